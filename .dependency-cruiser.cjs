@@ -33,7 +33,7 @@ const layers = {
   },
   formats: {
     types: ['wire', 'storage', 'state-machine'],
-    npm: ['yaml', '@humanwhocodes/momoa', 'dot-properties', 'csv-parse'],
+    npm: ['yaml', '@humanwhocodes/momoa', 'dot-properties', 'smol-toml', 'csv-parse'],
     node: ['fs', 'path'],
   },
   client: {

@@ -16,8 +16,9 @@ export {
   valueAt,
   type RawValue,
 } from './settings/raw-value.js'
-export { formatOf, parseTyped, readValues } from './settings/read-values.js'
 export { jsonOf, layoutPathsOver, treeAt, treeOf } from './settings/tree.js'
+export { formatOf, settingsFormats, type SettingsFormat } from './settings/formats.js'
+export { parseTyped, readValues, type Reading } from './settings/read-values.js'
 export type { ConfigurationFile } from './settings/flat-settings.js'
 export { readManifest, type ManifestObject } from './manifests/read-manifest.js'
 export { holdsSecretData, withoutSecretData } from './manifests/secrets.js'

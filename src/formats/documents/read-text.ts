@@ -10,9 +10,41 @@ export const depthMax = 32
 
 /** Reads a file as text, detecting its encoding as an editor does. */
 export async function readTextFile(file: string): Promise<string> {
-  const decoded = decodeText(await readBytes(file))
+  return textOf(await readBytes(file), file)
+}
+
+export function textOf(bytes: Uint8Array, file: string): string {
+  const decoded = decodeText(bytes)
   if (decoded.kind === 'refused') throw badInput(`${file} ${decoded.why}.`)
   return decoded.text
+}
+
+/** Keeps the byte order mark and the line ends, so that the text gives the same bytes again. */
+export function exactTextOf(bytes: Uint8Array, file: string): string {
+  if (!bytes.includes(0)) {
+    try {
+      return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
+    } catch {
+      // The error below names the file.
+    }
+  }
+  throw badInput(
+    `${file} is not UTF-8 text, so it cannot be stored byte for byte.`,
+    'Save it as UTF-8, or encode it with base64.',
+  )
+}
+
+export async function readInput(stdin: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+  const parts: Uint8Array[] = []
+  let size = 0
+  for await (const part of stdin) {
+    size += part.length
+    if (size > documentBytesMax) {
+      throw badInput(`Standard input is larger than ${documentBytesMax} bytes.`)
+    }
+    parts.push(part)
+  }
+  return new Uint8Array(Buffer.concat(parts))
 }
 
 /** Reads a JSON document as the bytes that its author hashed and signed, even if an editor has re-encoded the file. */

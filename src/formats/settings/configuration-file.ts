@@ -11,7 +11,7 @@ import { badInput, readFailure } from '../../base/failures.js'
 import { looksLikeJson } from '../documents/read-document.js'
 import { readTextFile } from '../documents/read-text.js'
 import { lineReaders, type LineSetting } from './read-lines.js'
-import { formatOf } from './read-values.js'
+import { formatOf } from './formats.js'
 import {
   flattenJson,
   flattenYaml,
@@ -34,7 +34,7 @@ export function readConfiguration(file: string, text: string): ConfigurationFile
     const isMistake = format === 'json' && yaml.odd.length === 0
     return isMistake ? { ...yaml, odd: [json] } : yaml
   }
-  const imported = format === undefined ? undefined : lineReaders[format](text)
+  const imported = format === undefined || format === 'toml' ? undefined : lineReaders[format](text)
   if (imported?.odd.length === 0) return { settings: withNotes(imported.settings, text), odd: [] }
   const isYaml = !['.properties', '.ini', '.cnf', '.toml'].includes(ending) && looksLikeYaml(text)
   return isYaml ? flattenYaml(text) : readLooseLines(text)

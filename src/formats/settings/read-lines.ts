@@ -14,6 +14,8 @@ export interface LineSetting {
   readonly line: number
   /** The comment after the value. Only `.env` has one. */
   readonly comment?: string
+  /** Says how other programs would read the value differently. */
+  readonly warning?: string
 }
 
 export interface OddLine {

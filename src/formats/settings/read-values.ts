@@ -1,63 +1,71 @@
 /** Picks the reader for a file of values, for `import`, `drift`, `check`, `--set-file` and change files. */
 import path from 'node:path'
-import { compareCodeUnits } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { looksLikeJson } from '../documents/read-document.js'
-import { readTextFile } from '../documents/read-text.js'
+import { exactTextOf, readBytes, readInput, textOf } from '../documents/read-text.js'
+import { formatOf, settingsFormats, type SettingsFormat } from './formats.js'
+import { dataOfConfigMap } from './read-configmap.js'
+import { readToml } from './read-toml.js'
 import { readJson } from './read-json.js'
 import { lineReaders, type ReadLines } from './read-lines.js'
 import { readYaml } from './read-yaml.js'
 import { ParseError, Plain, plainWord, type RawValue } from './raw-value.js'
 
-export type Format = 'env' | 'json' | 'yaml' | 'properties' | 'ini'
-
-const formats: ReadonlyMap<string, Format> = new Map([
-  ['.env', 'env'],
-  ['.json', 'json'],
-  ['.jsonc', 'json'],
-  ['.yaml', 'yaml'],
-  ['.yml', 'yaml'],
-  ['.properties', 'properties'],
-  ['.ini', 'ini'],
-])
-
-/** Returns the format for a file name, or undefined if it is not supported. `.env.production` counts as `.env`. */
-export function formatOf(file: string): Format | undefined {
-  const name = path.basename(file).toLowerCase()
-  return /^\.env(\.|$)/.test(name) ? 'env' : formats.get(path.extname(name))
+export interface Reading {
+  /** What the file name `-` stands for. */
+  readonly stdin?: AsyncIterable<Uint8Array>
+  /** Gets a line for each setting that other programs would read differently. */
+  readonly warn?: (line: string) => void
 }
 
-/** Reads a file of values. A file without an extension is read as `.env`. */
-export async function readValues(file: string, given = formatOf(file)): Promise<RawValue> {
+/** Reads a file of values. Without a format its extension decides, and a file without one is read as `.env`. */
+export async function readValues(
+  file: string,
+  given?: SettingsFormat,
+  { stdin, warn }: Reading = {},
+): Promise<RawValue> {
+  const input = file === '-' ? stdin : undefined
+  const shown = input === undefined ? file : 'standard input'
   const ending = path.extname(file)
-  const format = given ?? (ending === '' ? 'env' : undefined)
+  const format = given ?? formatOf(file) ?? (ending === '' && !input ? 'env' : undefined)
   if (format === undefined) {
     throw badInput(
-      `${file}: files that end in ${ending} are not read.`,
-      'Save it as .env, .json, .yaml, .yml, .properties or .ini.',
+      input
+        ? 'Standard input needs a format.'
+        : `${file}: files that end in ${ending} are not read.`,
+      `Name the format with --format: ${settingsFormats.join(', ')}. With text, the file is one value.`,
     )
   }
-  const text = await readTextFile(file)
+  const bytes = input === undefined ? await readBytes(file) : await readInput(input)
+  const text = format === 'text' ? exactTextOf(bytes, shown) : textOf(bytes, shown)
   try {
-    return parseValues(text, format)
+    return parseValues(text, format, (line, why) => warn?.(`${shown}, line ${line}: ${why}`))
   } catch (error) {
     if (!(error instanceof ParseError)) throw error
-    const where = error.line === undefined ? file : `${file}, line ${error.line}`
+    const where = error.line === undefined ? shown : `${shown}, line ${error.line}`
     throw badInput(`${where}: ${error.message}.`, 'docs/files.md says how files are read.')
   }
 }
 
-export function parseValues(text: string, format: Format): RawValue {
+type Warn = (line: number, why: string) => void
+
+export function parseValues(text: string, format: SettingsFormat, warn?: Warn): RawValue {
   switch (format) {
     case 'env':
     case 'properties':
     case 'ini':
-      return namesOf(lineReaders[format](text))
+      return namesOf(lineReaders[format](text), warn)
     case 'json':
       // An empty file has no values, as in YAML.
       return text.trim() === '' ? null : readJson(text)
     case 'yaml':
       return looksLikeJson(text) ? readBraces(text) : readYaml(text)
+    case 'toml':
+      return readToml(text)
+    case 'configmap':
+      return dataOfConfigMap(parseValues(text, 'yaml'))
+    case 'text':
+      return text
   }
 }
 
@@ -74,11 +82,12 @@ function readBraces(text: string): RawValue {
   }
 }
 
-function namesOf({ settings, odd: [odd] }: ReadLines): RawValue {
+function namesOf({ settings, odd: [odd] }: ReadLines, warn?: Warn): RawValue {
   if (odd !== undefined) throw new ParseError(odd.why, odd.line)
   const names = new Map<string, RawValue>()
   const places = new Map<string, number>()
-  for (const { section, name, text, isQuoted, line } of settings) {
+  for (const { section, name, text, isQuoted, line, warning } of settings) {
+    if (warning !== undefined) warn?.(line, warning)
     const place = JSON.stringify([section, name])
     const first = places.get(place)
     if (first !== undefined) {
@@ -96,8 +105,7 @@ function namesOf({ settings, odd: [odd] }: ReadLines): RawValue {
     }
     branch.set(name, isQuoted ? text : plainWord(text))
   }
-  // Sort by name, as paths are listed everywhere else.
-  return new Map([...names].sort(([a], [b]) => compareCodeUnits(a, b)))
+  return names
 }
 
 /**

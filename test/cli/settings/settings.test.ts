@@ -186,10 +186,10 @@ async function openBelow(prefix: string): Promise<readonly string[]> {
 await t.test('a folder is read through its links, and what is left out is named', async (t) => {
   await mkdir(at('mounted/..2026_01'), { recursive: true })
   await writeFile(at('mounted/..2026_01/web.yaml'), 'port: 80')
-  await writeFile(at('mounted/..2026_01/tea.toml'), 'kind = "green"')
+  await writeFile(at('mounted/..2026_01/tea.conf'), 'kind = "green"')
   await symlink('..2026_01', at('mounted/..data'))
   await symlink('..data/web.yaml', at('mounted/web.yaml'))
-  await symlink('..data/tea.toml', at('mounted/tea.toml'))
+  await symlink('..data/tea.conf', at('mounted/tea.conf'))
   await symlink('..', at('mounted/up'))
   await symlink('gone.yaml', at('mounted/lost.yaml'))
   await writeFile(at('mounted/.env.production'), 'A=1')
@@ -204,7 +204,7 @@ await t.test('a folder is read through its links, and what is left out is named'
     [
       ['.env.production', 'a hidden file'],
       ['lost.yaml', 'a broken link'],
-      ['tea.toml', 'files with this extension are not read'],
+      ['tea.conf', 'files with this extension are not read'],
       ['up', 'a link to a parent folder'],
     ],
   )
@@ -454,7 +454,7 @@ await t.test(
   'a file that is left out may hold what each part of its name stands for',
   async (t) => {
     await mkdir(at('dotted'))
-    for (const name of ['pay.v2.toml', 'web.yaml.gpg', 'README.md']) {
+    for (const name of ['pay.v2.conf', 'web.yaml.gpg', 'README.md']) {
       await writeFile(at(`dotted/${name}`), 'a')
     }
     await writeFile(at('dotted/a.yaml'), 'b: 1')

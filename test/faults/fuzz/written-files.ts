@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict'
 import { decodeText } from '../../../src/base/text.js'
 import { parseYaml } from '../../../src/formats/documents/read-document.js'
-import { parseTyped, parseValues, type Format } from '../../../src/formats/settings/read-values.js'
+import type { SettingsFormat as Format } from '../../../src/formats/settings/formats.js'
+import { parseTyped, parseValues } from '../../../src/formats/settings/read-values.js'
 import {
   ParseError,
   remarksOn,

@@ -2,7 +2,8 @@
 import t from 'tap'
 import { readConfiguration } from '../../../src/formats/settings/configuration-file.js'
 import { isRawMap, Plain, type RawValue } from '../../../src/formats/settings/raw-value.js'
-import { formatOf, parseValues } from '../../../src/formats/settings/read-values.js'
+import { formatOf } from '../../../src/formats/settings/formats.js'
+import { parseValues } from '../../../src/formats/settings/read-values.js'
 
 type Pair = readonly [name: string, text: string]
 

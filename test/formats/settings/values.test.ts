@@ -3,7 +3,8 @@ import fc from 'fast-check'
 import { stringify as stringifyProperties } from 'dot-properties'
 import t from 'tap'
 import { stringify as stringifyYaml } from 'yaml'
-import { parseTyped, parseValues, type Format } from '../../../src/formats/settings/read-values.js'
+import type { SettingsFormat as Format } from '../../../src/formats/settings/formats.js'
+import { parseTyped, parseValues } from '../../../src/formats/settings/read-values.js'
 import {
   ParseError,
   remarksOn,
