@@ -11,6 +11,7 @@ import {
 } from '../../client/import/index.js'
 import { lookUpRequesters, requestersOf, type Requesters } from '../changes/requesters.js'
 import type { WaitOptions } from '../changes/wait.js'
+import { ciRunOf, type CiRun } from '../deployments/ci-run.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { placingOf } from './placing-options.js'
@@ -23,6 +24,7 @@ export interface ImportOptions extends Placing, WaitOptions {
   readonly reason?: string
   readonly model?: string
   readonly requestedBy?: readonly string[]
+  readonly retry?: readonly string[]
   readonly dryRun?: true
 }
 
@@ -58,14 +60,22 @@ export async function readTask(
   }
   const asked = await lookUpRequesters(session, client, requesters)
   output.note(...asked.caveats.map(escapeLine))
-  const reason = [options.reason ?? [], asked.caveats].flat().join('\n')
+  const job = ciRunOf(session.environment.variables)
+  const reason = [options.reason ?? [], jobLines(job), asked.caveats].flat().join('\n')
   const named = {
+    ...(job.started !== undefined && { model: 'none (a pipeline)' }),
     ...options,
     title: options.title ?? titleOf(place),
     requestedBy: asked.requestedBy,
     ...(reason !== '' && { reason }),
   }
   return { request, options: named, asked }
+}
+
+/** These lines go into the signed reason. They are the pipeline's claims, which no node verifies. */
+function jobLines({ source: { repository, commit }, started }: CiRun): readonly string[] {
+  const from = [commit && `commit ${commit}`, repository].filter(Boolean).join(' of ')
+  return [from === '' ? [] : `Imported from ${from}`, started ?? []].flat()
 }
 
 /** Leaves room for " (12 of 345)". */

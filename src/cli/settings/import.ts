@@ -9,6 +9,7 @@ import { explain } from '../failure-text.js'
 import { countOption, gather } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import type { ImportProgress } from './import-report.js'
+import { gatherRetries } from './import-retry.js'
 import { readTask, type ImportOptions } from './import-task.js'
 import { addPlacingOptions } from './placing-options.js'
 import { awaitedOf, proposeImport } from './propose-import.js'
@@ -29,8 +30,16 @@ export function define(command: Command, open: OpenSession): void {
     )
     .option('--title <text>', 'title of the changes (default: "Import <place>")')
     .option('--reason <text>', 'why the changes are needed; stored with each')
-    .option('--model <name>', 'for agents: what wrote the files, e.g. "terraform 1.9"')
+    .option(
+      '--model <name>',
+      'for agents outside a pipeline: what wrote the files, e.g. "terraform 1.9"',
+    )
     .option(...requestedByOption)
+    .option(
+      '--retry <change>',
+      'propose the values of this rolled-back change again; repeatable',
+      gatherRetries,
+    )
     .option('--dry-run', 'only show what would be proposed')
     .option(...waitOption('all reporting units run the values'))
     .addHelpText('after', remarks)

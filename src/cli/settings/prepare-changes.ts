@@ -11,7 +11,8 @@ import { gistIn, previewLines } from '../present/risk.js'
 import { needText, requestersText, stageText } from '../../client/review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { nextIdOf, type ImportOrigin } from '../../client/import/index.js'
+import { nextIdOf, type ImportOrigin, type RolledBack } from '../../client/import/index.js'
+import { rolledBackText } from './import-retry.js'
 
 export interface PreparedChange extends PromptedChange {
   readonly message: Composed<ProposeBody>
@@ -28,6 +29,7 @@ interface PrepareOptions {
   readonly model?: string
   readonly requestedBy?: readonly string[]
   readonly origin: ImportOrigin
+  readonly rolledBack: readonly RolledBack[]
   /** True if older changes will be withdrawn first. A preview may then exceed the quota. */
   readonly freesQuota: boolean
 }
@@ -59,7 +61,7 @@ export async function prepareChanges(
   session: Session,
   client: CountersignClient,
   batches: readonly (readonly DiffView[])[],
-  { title, most, reason, model, requestedBy = [], origin, freesQuota }: PrepareOptions,
+  { title, most, reason, model, requestedBy = [], origin, rolledBack, freesQuota }: PrepareOptions,
 ): Promise<readonly PreparedChange[]> {
   const { output } = session
   const { signer } = await session.signer()
@@ -69,13 +71,17 @@ export async function prepareChanges(
     const ops = written.map(opOf)
     const place = batches.length === 1 ? '' : ` (${index + 1} of ${batches.length})`
     output.progress(`checking${place}`)
+    const retried = rolledBack
+      .filter(({ paths }) => written.some(({ path }) => paths.includes(path)))
+      .map(rolledBackText)
+    const why = [...retried, reason ?? []].flat().join('\n')
     const request = {
       ops,
       title: `${title}${place}`,
       asserts: [],
       dependsOn: [],
       requestedBy,
-      ...(reason !== undefined && { reason }),
+      ...(why !== '' && { reason: why }),
       ...(model !== undefined && { provenance: { model, tool: 'countersign import' } }),
     }
     const changeId = await nextIdOf(client, written, { ...origin, person: author.person })
@@ -99,6 +105,7 @@ export async function prepareChanges(
       ...gistIn(risk),
       remarks: [
         `${remarkStyle.bold(escapeLine(request.title))}: ${ops.length} paths${needs && `, needs ${needs}`}`,
+        ...retried.map((line) => `  ${line}`),
         ...(requesters === undefined ? [] : [`  started by ${requesters}`]),
         ...(message.body.stages ?? []).map(
           (stage, at) =>

@@ -1,9 +1,15 @@
 /** Compares the files with the cluster, and has the nodes check the changes that follow. Nothing is proposed yet. */
-import { pathsWithSecrets, planImport, type ImportPlan } from '../../client/import/index.js'
+import {
+  pathsWithSecrets,
+  planImport,
+  rolledBackAmong,
+  type ImportPlan,
+} from '../../client/import/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import type { DiffView } from '../../state-machine/index.js'
 import type { Session } from '../session.js'
 import { quotaUsedUp, readQuota, type Quota } from './import-quota.js'
+import { refuseRolledBack } from './import-retry.js'
 import type { ImportTask } from './import-task.js'
 import {
   onBaseOf,
@@ -33,6 +39,8 @@ export async function prepareImport(
   const { origin, sealFor } = request
   const plan = await planImport(client, { ...request, alsoSecret })
   const { entries, overtaken } = plan
+  const rolledBack = await rolledBackAmong(client, origin.below, plan.differences)
+  refuseRolledBack(rolledBack, options.retry)
   const batches = splitDifferences(plan.differences, options.perChange)
   const needed = batches.length
   const quota = await readQuota(session, client, overtaken.length)
@@ -41,6 +49,7 @@ export async function prepareImport(
   const prepared = await prepareChanges(session, onBaseOf(entries, origin.below, client), batches, {
     ...options,
     most,
+    rolledBack,
     origin,
     freesQuota: overtaken.length > 0,
   })

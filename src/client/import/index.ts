@@ -9,6 +9,7 @@ export {
 export { planImport, type ImportPlan, type ImportRequest } from './plan-import.js'
 export { leftOutLines, type LeftOut } from './read-folder.js'
 export { compareSettings, readSettings, type Placing } from './read-settings.js'
+export { rolledBackAmong, type RolledBack } from './rolled-back.js'
 export {
   maskedValue,
   maskSecrets,

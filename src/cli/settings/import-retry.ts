@@ -1,0 +1,36 @@
+/** `--retry`: a value that was rolled back is proposed again only on purpose, and approvers are told. */
+import { CountersignError } from '../../base/errors.js'
+import { usage } from '../../base/failures.js'
+import { shortId } from '../../base/short-id.js'
+import type { RolledBack } from '../../client/import/index.js'
+import { namesOf } from '../present/diff.js'
+
+/** The option names a change, so that it cannot stay in a pipeline and excuse every later rollback. */
+export function gatherRetries(text: string, earlier: readonly string[] = []): readonly string[] {
+  if (/^[0-9a-f]{8,32}$/i.test(text)) return [...earlier, text.toLowerCase()]
+  throw usage(`--retry needs the id of a change, or its first 8 digits, not "${text}".`)
+}
+
+export function refuseRolledBack(
+  found: readonly RolledBack[],
+  retries: readonly string[] = [],
+): void {
+  const refused = found.filter(
+    ({ change }) => !retries.some((id) => change.changeId.startsWith(id)),
+  )
+  const [first] = refused
+  if (first === undefined) return
+  const options = refused.map(({ change }) => `--retry ${shortId(change.changeId)}`).join(' ')
+  const next = `Revert these values in the files. To propose them again on purpose, add ${options}.`
+  throw new CountersignError('CHANGE_ROLLED_BACK', refused.map(rolledBackText).join(' '), {
+    details: {
+      changeId: first.change.changeId,
+      paths: refused.flatMap(({ paths }) => paths),
+      next,
+    },
+  })
+}
+
+export function rolledBackText({ change, paths }: RolledBack): string {
+  return `Change ${shortId(change.changeId)} was rolled back, and the files repeat what it wrote to ${namesOf(paths)}.`
+}
