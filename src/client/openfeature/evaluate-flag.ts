@@ -55,7 +55,7 @@ export function evaluateFlag(
     reason,
   })
   const matching = rules.filter(({ match }) =>
-    match.every(([attribute, accepted]) => accepted.includes(context[attribute])),
+    match.every(([attribute, accepted]) => isAccepted(context[attribute], accepted)),
   )
   let assignment: Assignment | undefined
   for (const { percent = 100, variant } of matching) {
@@ -71,6 +71,21 @@ export function evaluateFlag(
       return of(variant, 'SPLIT')
   }
   return of(otherwise, 'DEFAULT')
+}
+
+/** An attribute that is a list, such as a user's roles, needs one accepted item. */
+function isAccepted(attribute: unknown, accepted: readonly unknown[]): boolean {
+  const given: readonly unknown[] = Array.isArray(attribute) ? attribute : [attribute]
+  return given.map(comparable).some((item) => accepted.some((one) => comparable(one) === item))
+}
+
+/**
+ * A number or boolean counts as its text, because a targeting key is always a string and YAML reads 4711 as a number.
+ * A number beyond 2^53 has lost digits, so its text could be the id of another user.
+ */
+function comparable(value: unknown): unknown {
+  const isExact = typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER
+  return isExact || typeof value === 'boolean' || typeof value === 'bigint' ? String(value) : value
 }
 
 /** A user's variant and position (depth) in its share. When the share shrinks, users with the lowest depths stay. */

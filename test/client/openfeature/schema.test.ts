@@ -50,3 +50,42 @@ await t.test('it judges the form of a flag as the provider does', (t) => {
   }
   t.end()
 })
+
+const matching = (id: Json): Json => ({
+  variants: { on: true, off: false },
+  otherwise: 'off',
+  rules: [{ match: { id }, variant: 'on' }],
+})
+const faultsOf = (flag: Json) => validateAgainst(document.schema, flag, workOfEntry()).faults
+
+await t.test('a condition that it accepts matches ids and lists of roles', (t) => {
+  const rows: readonly (readonly [accepted: Json, attribute: unknown, isOn: boolean])[] = [
+    [[4711, 4712], '4711', true],
+    ['4711', 4711, true],
+    [true, 'true', true],
+    [null, null, true],
+    ['9007199254740993', 9007199254740993n, true],
+    ['admin', ['staff', 'admin'], true],
+    [['admin', 7], ['7'], true],
+    [[4711], '04711', false],
+    [0, '', false],
+    [null, 'null', false],
+    [null, undefined, false],
+    ['9007199254740992', 2 ** 53, false],
+    ['admin', ['staff'], false],
+    ['admin', [], false],
+  ]
+  for (const [accepted, id, value] of rows) {
+    const flag = matching(accepted)
+    t.same(faultsOf(flag), [])
+    t.has(evaluateFlag('search', flag, { id }), { value }, JSON.stringify([accepted, String(id)]))
+  }
+  t.end()
+})
+
+await t.test('it refuses a condition that no user can meet', (t) => {
+  for (const accepted of [[], { in: ['a'] }, [['a']], [{ id: 1 }]] as readonly Json[]) {
+    t.not(faultsOf(matching(accepted)).length, 0, JSON.stringify(accepted))
+  }
+  t.end()
+})
