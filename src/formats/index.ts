@@ -12,6 +12,7 @@ export {
   inFormat,
   isRawMap,
   ParseError,
+  Plain,
   remarksOn,
   valueAt,
   type RawValue,

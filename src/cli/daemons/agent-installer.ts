@@ -48,6 +48,7 @@ export class Installer {
   #isDue = false
   #failure: CountersignError | null = null
   #secrets: readonly string[] = []
+  #warnings: ReadonlySet<string> = new Set()
   #kept: Promise<void> = Promise.resolve()
   #pauseMs = 0
   #retryAtMs = Infinity
@@ -188,6 +189,17 @@ export class Installer {
     }
   }
 
+  /** A warning is printed once for as long as it applies, and not with every change. */
+  #newWarner(): (text: string) => void {
+    const before = this.#warnings
+    const now = new Set<string>()
+    this.#warnings = now
+    return (text) => {
+      if (!before.has(text) && !now.has(text)) this.#options.session.output.warn(escapeLine(text))
+      now.add(text)
+    }
+  }
+
   async #keep(): Promise<void> {
     const { memory, session } = this.#options
     const accepted = this.#isUnit() ? this.#uptake.kept() : null
@@ -214,7 +226,7 @@ export class Installer {
     try {
       const opened = await openValues(plan, configuration)
       this.#secrets = secretsIn(opened, configuration)
-      const files = await putInPlace({ plan, memory, run }, opened)
+      const files = await putInPlace({ plan, memory, run }, opened, this.#newWarner())
       await memory.keep().catch((thrown: unknown) => {
         output.warn(failureText(CountersignError.from(thrown)))
       })

@@ -7,9 +7,11 @@ import { escapeLine } from '../terminal-text.js'
 import {
   follow,
   Memory,
+  prefixWithLayout,
   putBack,
   readConfiguration,
   readPlan,
+  rememberedPrefix,
   runReload,
   type InstallOptions,
 } from '../../daemons/file-agent/index.js'
@@ -60,11 +62,18 @@ export function define(command: Command, open: OpenSession): void {
       if (memory.former.length > 0) await undo(memory, output)
 
       const client = await session.client({ proven: true, requireIdentity: true })
-      const { prefix, service: consumer } = plan
+      const { service: consumer } = plan
       // Without --unit, the whole service counts as one rollout unit.
       const reader = readerOf({ unit: consumer, ...options })
-      const reading = () => client.list(prefix, reader)
-      const initial = await readConfiguration(reading, memory.configuration)
+      const remembered = memory.configuration
+      let prefix = rememberedPrefix(plan, remembered?.values ?? new Map())
+      const reading = async () => {
+        const wanted = await prefixWithLayout(plan, (path) => client.get(path, reader))
+        const listed = await client.list(wanted, reader)
+        prefix = wanted
+        return listed
+      }
+      const initial = await readConfiguration(reading, remembered)
       const { configuration, outage } = initial
       if (outage !== null) {
         const since = `revision ${configuration.revision}`

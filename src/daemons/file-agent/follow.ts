@@ -11,7 +11,8 @@ import type { Json } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import type { Configuration } from './memory.js'
 import type { Plan } from './read-plan.js'
-import { sealedIn } from './template.js'
+import type { OpenedValues } from './render-files.js'
+import { sealedIn } from './template-scope.js'
 import type { WrittenPath } from '../../state-machine/index.js'
 
 /** Reads from the cluster. During an outage, returns the saved configuration together with the error. */
@@ -71,7 +72,7 @@ function valuesOf(
 export async function openValues(
   { identities, service, files }: Pick<Plan, 'identities' | 'service' | 'files'>,
   configuration: Configuration,
-): Promise<Configuration> {
+): Promise<Configuration & OpenedValues> {
   if (identities === undefined) return configuration
   const reads = files.flatMap(({ template }) => template.reads)
   const values = new Map(configuration.values)
@@ -81,7 +82,8 @@ export async function openValues(
     if (sealed === null || !isFor(sealed, service)) continue
     values.set(path, textOf(path, await openSealed(path, sealed, identities)))
   }
-  return { ...configuration, values }
+  const opened = [...values.keys()].filter((at) => values.get(at) !== configuration.values.get(at))
+  return { ...configuration, values, opened }
 }
 
 function isFor({ keyReference }: SealedContent, name: string): boolean {

@@ -4,6 +4,7 @@
  */
 export { Runner, type RunnerEvent } from './check/runner.js'
 export { follow, openValues, readConfiguration } from './follow.js'
+export { prefixWithLayout, rememberedPrefix } from './layouts-above.js'
 export { Memory, type Configuration } from './memory.js'
 export { putBack, putInPlace, runReload, type InstallOptions } from './put-in-place.js'
 export { readPlan, type Plan, type ReleasePlan } from './read-plan.js'

@@ -46,6 +46,8 @@ interface Stored {
   readonly values: Readonly<Record<string, Json>>
   /** The text of each file as the service last accepted it. */
   readonly taken: Readonly<Record<string, string>>
+  /** Those of them that hold an opened secret. Absent in the memory of an older build. */
+  readonly takenSecret?: readonly string[]
   /** The previous files, with their bytes in base64. */
   readonly former: readonly {
     readonly to: string
@@ -122,6 +124,11 @@ export class Memory {
     return text === undefined ? null : Buffer.from(text)
   }
 
+  /** Undefined if that was not recorded. */
+  hasTakenSecret(file: string): boolean | undefined {
+    return this.#stored.takenSecret?.includes(file)
+  }
+
   /** True if everything in memory has been written to the file. */
   get isKept(): boolean {
     return this.#isWritten
@@ -136,9 +143,12 @@ export class Memory {
    * Remembers the files that the service accepted and forgets the previous ones. The write is left to {@link keep}, so
    * that a full disk does not undo a successful reload.
    */
-  learnTaken(files: readonly { readonly to: string; readonly text: string }[]): void {
+  learnTaken(
+    files: readonly { readonly to: string; readonly text: string; readonly hasSecret: boolean }[],
+  ): void {
     this.#remember({
       taken: Object.fromEntries(files.map(({ to, text }) => [to, text])),
+      takenSecret: files.filter(({ hasSecret }) => hasSecret).map(({ to }) => to),
       former: [],
     })
   }
@@ -211,13 +221,14 @@ function storedIn(text: string): Stored | null {
     return null
   }
   if (typeof stored !== 'object' || stored === null) return null
-  const { of, revision, values, taken, former, accepted, release } = stored
+  const { of, revision, values, taken, takenSecret = [], former, accepted, release } = stored
   const isWhole =
     typeof of === 'string' &&
     Number.isSafeInteger(revision) &&
     isObject(values) &&
     isObject(taken) &&
     Object.values(taken).every((each) => typeof each === 'string') &&
+    Array.isArray(takenSecret) &&
     Array.isArray(former) &&
     former.every(isFormer) &&
     (!release || isApplied(release)) &&

@@ -4,9 +4,16 @@ import { mkdir, readFile, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { CountersignError, systemCodeOf } from '../../base/errors.js'
 import { readFailure } from '../../base/failures.js'
-import type { Configuration, FormerFile, Memory } from './memory.js'
+import type { FormerFile, Memory } from './memory.js'
 import { placeFile, writeFailure } from './place-file.js'
 import type { Plan, Reload } from './read-plan.js'
+import {
+  emptyRefusal,
+  isEmptyByMistake,
+  renderFiles,
+  type OpenedValues,
+  type RenderedFile,
+} from './render-files.js'
 
 export interface InstallOptions {
   readonly plan: Plan
@@ -18,26 +25,36 @@ export interface InstallOptions {
 /** Renders and installs the files, and returns those that changed. The caller must then call `memory.keep()`. */
 export async function putInPlace(
   { plan, memory, run }: InstallOptions,
-  { values }: Configuration,
+  values: OpenedValues,
+  warn: (text: string) => void = () => undefined,
 ): Promise<readonly string[]> {
-  const rendered = plan.files.map((file) => ({ ...file, text: file.template.render(values) }))
+  const rendered = renderFiles(plan, values, warn)
   // Restore first, or the leftovers of a failed attempt would count as the previous files.
   await putBack(memory)
-  const changed: ((typeof rendered)[number] & {
-    readonly bytes: FormerFile['bytes']
-    readonly formerMode: FormerFile['mode']
-  })[] = []
+  const changed: (RenderedFile & { readonly former: FormerFile })[] = []
   for (const file of rendered) {
-    const found = await readFormer(file.to)
-    if (isUnchanged(found, Buffer.from(file.text), file.mode)) continue
-    const former = found ?? { bytes: memory.taken(file.to), mode: file.mode }
-    changed.push({ ...file, bytes: former.bytes, formerMode: former.mode })
+    const { to, text, hasSecret } = file
+    const found = await readFormer(to)
+    if (found !== null && isExposed(file, found)) {
+      warn(
+        `${to} holds an opened secret, and every user can read it. Add mode: "0600" to its entry in the plan, or the mode that you want.`,
+      )
+    }
+    if (isUnchanged(found, Buffer.from(text), file.mode)) continue
+    const former = found ?? {
+      bytes: memory.taken(to),
+      mode: newMode(file, memory.hasTakenSecret(to) ?? hasSecret),
+    }
+    if (isEmptyByMistake(file)) {
+      if ((former.bytes?.toString() ?? '').trim() !== '') throw emptyRefusal(to)
+      warn(`${to} is empty. If that is intended, add allowEmpty: true to its entry in the plan.`)
+    }
+    const mode = found === null ? newMode(file, hasSecret) : undefined
+    changed.push({ ...file, ...(mode !== undefined && { mode }), former: { to, ...former } })
   }
   if (changed.length === 0) return []
 
-  await memory.keepFormer(
-    changed.map(({ to, bytes, formerMode }) => ({ to, bytes, mode: formerMode })),
-  )
+  await memory.keepFormer(changed.map(({ former }) => former))
   for (const { to, text, mode } of changed) {
     try {
       await placeInFolder(to, Buffer.from(text), mode)
@@ -53,6 +70,18 @@ export async function putInPlace(
   }
   memory.learnTaken(rendered)
   return changed.map(({ to }) => to)
+}
+
+/** The mode of a file that does not exist. Undefined is the default. */
+function newMode({ mode }: RenderedFile, hasSecret: boolean): number | undefined {
+  return mode ?? (hasSecret ? 0o600 : undefined)
+}
+
+/** A mode in the plan is a decision, and so is a group that may read. */
+function isExposed({ hasSecret, mode }: RenderedFile, found: FileOnDisk): boolean {
+  return (
+    hasSecret && mode === undefined && (found.mode & 0o004) !== 0 && process.platform !== 'win32'
+  )
 }
 
 /** Creates the folder too, because a folder under /run is gone after each reboot. */

@@ -42,8 +42,10 @@ export interface ReleasePlan {
 export interface PlannedFile {
   readonly to: string
   readonly template: Template
-  /** If absent, the file keeps its mode, and a new file gets 0644. */
+  /** If absent, the file keeps its mode, and a new file gets 0644, or 0600 if it has a secret. */
   readonly mode?: number
+  /** If true, an empty file may replace one with content. */
+  readonly allowEmpty?: boolean
 }
 
 export interface Reload {
@@ -96,9 +98,13 @@ export async function readPlan(file: string): Promise<Plan> {
     const template = resolvePath(folder, each.place('template'), name)
     const to = resolvePath(folder, each.place('to'), each.text('to'))
     const mode = modeOf(each)
+    const allowEmpty = each.any('allowEmpty') ?? false
+    if (typeof allowEmpty !== 'boolean') {
+      throw badInput(`${each.place('allowEmpty')} must be true or false.`)
+    }
     each.end()
     taken.set(template, 'a template')
-    return { name, template, to, mode, place: each.place('to') }
+    return { name, template, to, mode, allowEmpty, place: each.place('to') }
   })
   const checkGiven = fields.any('check')
   fields.end()
@@ -110,9 +116,10 @@ export async function readPlan(file: string): Promise<Plan> {
     taken.set(to, 'already the target of another template')
   }
   const files = await Promise.all(
-    planned.map(async ({ name, template, to, mode }) => ({
+    planned.map(async ({ name, template, to, mode, allowEmpty }) => ({
       to,
-      template: parseTemplate(await readTemplate(template), name),
+      allowEmpty,
+      template: parseTemplate(await readTemplate(template), name, to),
       ...(mode !== undefined && { mode }),
     })),
   )

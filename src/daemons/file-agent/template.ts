@@ -4,10 +4,20 @@
  */
 import { isPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { isObject } from '../../base/unknown-json.js'
-import type { SealedContent } from '../../client/index.js'
-import { compareCodeUnits, type Json } from '../../signing/index.js'
+import type { Json } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
+import { isSet, looksOff } from './template-conditions.js'
+import { isMisread, syntaxOf } from './template-misreading.js'
+import {
+  itemsOf,
+  lookUp,
+  sealedIn,
+  type Found,
+  type Reference,
+  type Scope,
+  type Values,
+} from './template-scope.js'
+import { split, type Tag } from './template-tags.js'
 
 export interface Template {
   /** The paths and prefixes (ending in "/") that the template reads. */
@@ -16,23 +26,25 @@ export interface Template {
    * Prefixes that the author may have meant instead of a path. Their content distinguishes a typo from an empty list.
    */
   readonly mayMean: readonly string[]
-  /** Throws UNKNOWN_PATH for a path that is not set, and INPUT_INVALID for a value of the wrong type. */
-  readonly render: (values: ReadonlyMap<string, Json>) => string
+  /** Those of `reads` whose output depends on a layout, which may lie in a prefix above them. */
+  readonly laidOut: readonly string[]
+  /**
+   * Throws UNKNOWN_PATH for a path that is not set, and INPUT_INVALID for a value of the wrong type. A warning never
+   * quotes a value, which may be secret.
+   */
+  readonly render: (values: Values, warn?: (text: string) => void) => string
 }
 
 type Node = (scope: Scope) => string
 type Form = 'line' | 'text' | 'json'
 
-interface Tag {
-  readonly words: string
-  readonly line: number
-}
-
-/** `name` identifies the template in error messages. */
-export function parseTemplate(text: string, name: string): Template {
+/** `name` identifies the template in messages. `to` is the file that it is for. */
+export function parseTemplate(text: string, name: string, to = ''): Template {
+  const syntax = syntaxOf(to)
   const parts = split(text, fault)
   const reads = new Set<string>()
   const mayMean = new Set<string>()
+  const laidOut = new Set<string>()
   let at = 0
   let loops = 0
   let depth = 0
@@ -40,7 +52,9 @@ export function parseTemplate(text: string, name: string): Template {
   return {
     reads: [...reads],
     mayMean: [...mayMean],
-    render: (values) => whole({ values, prefixes: new Map(), iterations: { count: 0 } }),
+    laidOut: [...laidOut],
+    render: (values, warn = () => undefined) =>
+      whole({ values, warn, cache: new Map(), iterations: { count: 0 } }),
   }
 
   /** Parses up to the `end` or `else` of the block that `opened` began, or to the end of the text. */
@@ -77,19 +91,39 @@ export function parseTemplate(text: string, name: string): Template {
     // Print the default as typed, so that version 1.10 does not become 1.1 and a long number keeps all its digits.
     const isAsTyped = form === 'json' || typeof instead === 'number'
     return (scope) => {
-      const found = lookUp(scope, from)
+      const found = lookUp(scope, from)?.value
       if (found === undefined && form === 'json') refuseWrongSlash(tag, from, scope)
       const value = found ?? instead
       if (value === undefined || value === null) throw missing(tag, from)
       if (value !== found && isAsTyped) return otherwise ?? ''
       const shown = inForm(value, form as Form)
       if (shown === undefined) throw wrongType(tag, value)
+      if (form === 'json' && losesNesting(from, found)) {
+        warn(
+          scope,
+          tag,
+          `{{ json ${reference} }} writes flat names with slashes`,
+          `For nested JSON, write {{ tree ${reference} }}.`,
+        )
+      }
+      const isText = form === 'line' && typeof found === 'string'
+      if (isText && syntax !== undefined && isMisread(syntax, found, tag.around)) {
+        warn(
+          scope,
+          tag,
+          `the value of ${reference} is not escaped, and a reader of ${syntax} files may get another one`,
+          `Write {{ ${syntax} ${reference} }} as the whole value, without quotes around it.`,
+        )
+      }
       return shown
     }
   }
 
-  function block(tag: Tag, word: 'each' | 'if', reference: string): Node {
+  function block(tag: Tag, word: 'each' | 'if', words: string): Node {
+    const reference = word === 'if' ? words.replace(/^on\s+/, '') : words
+    const isSwitch = reference !== words
     const from = referenceOf(tag, reference)
+    if (from.from.startsWith('/')) laidOut.add(from.from)
     if (word === 'each' && from.from.startsWith('/') && !from.from.endsWith('/')) {
       mayMean.add(`${from.from}/`)
     }
@@ -99,34 +133,56 @@ export function parseTemplate(text: string, name: string): Template {
     if (word === 'each') loops += 1
     const body = sequence(tag)
     if (word === 'each') loops -= 1
-    let otherwise: Node = () => ''
+    let otherwise: Node | undefined
     if (isTag(parts[at], 'else')) {
       at += 1
       otherwise = sequence(tag)
       if (isTag(parts[at], 'else')) throw fault(tag, `{{ ${tag.words} }} has two {{ else }}`)
     }
     depth -= 1
-    const valueOf = (scope: Scope): Json | undefined => {
+    const valueOf = (scope: Scope): Found | undefined => {
       const found = lookUp(scope, from)
       if (found === undefined) refuseWrongSlash(tag, from, scope)
       return found
     }
     if (word === 'if') {
-      return (scope) => (isSet(valueOf(scope)) ? body(scope) : otherwise(scope))
+      return (scope) => {
+        const found = valueOf(scope)
+        const isOff = looksOff(found?.value ?? null)
+        if (!isSet(found) || (isSwitch && isOff)) return otherwise?.(scope) ?? ''
+        if (isOff) {
+          warn(
+            scope,
+            tag,
+            `${reference} looks off or empty, but is not the boolean false, so {{ if }} takes it for true`,
+            `Write {{ if on ${reference} }} to take it for false.`,
+          )
+        }
+        return body(scope)
+      }
     }
     return (scope) => {
-      const found = valueOf(scope) ?? []
-      if (typeof found !== 'object')
+      const found = valueOf(scope)
+      const value = found?.value ?? []
+      if (typeof value !== 'object')
         throw fault(tag, `${reference} is neither a list nor an object`)
-      if (sealedIn(found) !== null) throw wrongType(tag, found)
-      const items = Object.entries(found as Readonly<Record<string, Json>>)
-      if (items.length === 0) return otherwise(scope)
+      if (sealedIn(value) !== null) throw wrongType(tag, value)
+      if (found === undefined && otherwise === undefined && from.from.startsWith('/')) {
+        warn(
+          scope,
+          tag,
+          `{{ each }} finds nothing at ${reference}`,
+          'Check the path. If that is expected, add {{ else }} before {{ end }}.',
+        )
+      }
+      const items = found === undefined ? [] : itemsOf(found, from)
+      if (items.length === 0) return otherwise?.(scope) ?? ''
       scope.iterations.count += items.length
       if (scope.iterations.count > iterationsMax) {
         const many = `the loops repeat more than ${iterationsMax} times`
         throw fault(tag, many, 'Nest fewer {{ each }} in each other.')
       }
-      return items.map(([key, value]) => body({ ...scope, item: { name: key, value } })).join('')
+      return items.map((item) => body({ ...scope, item })).join('')
     }
   }
 
@@ -159,7 +215,7 @@ export function parseTemplate(text: string, name: string): Template {
         `Write ${value} without the trailing /.`,
       )
     }
-    if (below(scope, `${from}/`) === undefined) return
+    if (lookUp(scope, { from: `${from}/`, keys }) === undefined) return
     throw fault(
       tag,
       `${from} is not set, but there are paths under it`,
@@ -196,6 +252,10 @@ export function parseTemplate(text: string, name: string): Template {
       : fault(tag, 'the value is a list or an object', 'Write {{ json ... }}, or {{ each ... }}.')
   }
 
+  function warn(scope: Scope, { line }: Tag, message: string, next: string): void {
+    scope.warn(`${name}, line ${line}: ${message}. ${next}`)
+  }
+
   function fault({ line }: Pick<Tag, 'line'>, message: string, next?: string) {
     return badInput(`${name}, line ${line}: ${message}.`, next)
   }
@@ -208,94 +268,13 @@ const iterationsMax = 5_000_000
 const knownTags =
   'A tag begins with a path, or with text, json, each, if, else or end. For two literal braces, write {{ "{{" }}.'
 
-type Fault = (at: Pick<Tag, 'line'>, message: string, next?: string) => CountersignError
-
-/**
- * Splits a template into text and tags. A tag cannot span lines. A block tag alone on its line leaves no empty line.
- */
-function split(text: string, fault: Fault): readonly (string | Tag)[] {
-  const parts: (string | Tag)[] = []
-  for (const [index, whole] of text.split(/(?<=\n|\r(?!\n))/).entries()) {
-    const found = splitLine(whole, index + 1, fault)
-    const tags = found.filter((part) => typeof part === 'object')
-    const around = found.filter((part) => typeof part === 'string').join('')
-    const isAlone = tags.length === 1 && /^(each|if|else|end)\b/.test(tags[0]?.words ?? '')
-    for (const part of isAlone && around.trim() === '' ? tags : found) {
-      const last = parts.at(-1)
-      if (typeof part === 'string' && typeof last === 'string') parts.splice(-1, 1, last + part)
-      else parts.push(part)
-    }
-  }
-  return parts
+function losesNesting({ from, keys }: Reference, value: Json | undefined): boolean {
+  const isPrefix = from.endsWith('/') && keys.length === 0
+  return isPrefix && Object.keys(value ?? {}).some((name) => name.includes('/'))
 }
-
-/** Returns alternating text and tags, starting and ending with text. */
-function splitLine(text: string, line: number, fault: Fault): readonly (string | Tag)[] {
-  const parts: (string | Tag)[] = []
-  let from = 0
-  for (;;) {
-    const open = text.indexOf('{{', from)
-    const before = text.slice(from, open === -1 ? undefined : open)
-    const slip = mistypedTag.exec(before)?.[0]
-    if (slip !== undefined) {
-      throw fault(
-        { line },
-        `${slip} looks like a tag, but does not begin with {{`,
-        'Begin the tag with {{. If this is literal text, write {{ "{" }} for its first brace.',
-      )
-    }
-    parts.push(before)
-    if (open === -1) return parts
-    const close = endOfTag(text, open + 2)
-    if (close === null) {
-      const shown = text.slice(open, open + 60).trimEnd()
-      throw fault(
-        { line },
-        `${shown} is not closed`,
-        'A tag ends with }} on the same line. For two literal braces, write {{ "{{" }}.',
-      )
-    }
-    parts.push({ words: text.slice(open + 2, close).trim(), line })
-    from = close + 2
-  }
-}
-
-/** Matches a mistyped tag: one opening brace, or the full-width braces of a Chinese or Japanese keyboard. */
-const mistypedTag = (() => {
-  // The pattern is narrow because other text in braces is common: `{ matchLabels: { name: web }}`, `{ /srv/a: /a }}`.
-  const item = String.raw`(?:name|value)(?:#[^\s{}]*)?`
-  const path = String.raw`\/[^\s{}]*`
-  const reference = String.raw`[ \t]+(?:(?:text|json|each|if)[ \t]+)?(?:${path}|${item})`
-  const close = String.raw`[ \t]*\}\}`
-  const end = String.raw`(?:[ \t]+or[ \t][^{}]*\}\}|${close})`
-  const tag = String.raw`(?:${reference}|\/[\w.~-]+\/[^\s{}]*)${end}|[ \t]+(?:else|end)${close}`
-  return new RegExp(String.raw`(?<!\{)\{(?:${tag})|｛｛[^｛｝]*｝｝`)
-})()
-
-/** Returns the position of the tag's `}}`, or null. JSON inside the tag may have its own braces and strings. */
-function endOfTag(line: string, from: number): number | null {
-  let depth = 0
-  for (let at = from; at < line.length; at += 1) {
-    const sign = line[at]
-    if (sign === '"') {
-      jsonText.lastIndex = at
-      if (!jsonText.test(line)) return null
-      at = jsonText.lastIndex - 1
-    } else if (sign === '{') depth += 1
-    else if (sign === '}' && depth > 0) depth -= 1
-    else if (sign === '}') return line[at + 1] === '}' ? at : null
-  }
-  return null
-}
-
-const jsonText = /"(?:[^"\\]|\\.)*"/y
 
 function isTag(part: string | Tag | undefined, words: string): boolean {
   return typeof part === 'object' && part.words === words
-}
-
-function isSet(value: Json | undefined): boolean {
-  return value !== undefined && value !== null && value !== false
 }
 
 /** Formats a value, or returns undefined if it does not fit the form. A line break could inject lines into the file. */
@@ -305,55 +284,4 @@ function inForm(value: Json, form: Form): string | undefined {
     return form === 'text' || !/[\u0000-\u001f\u007f]/.test(value) ? value : undefined
   }
   return typeof value === 'object' ? undefined : String(value)
-}
-
-/** A reference in a template: a path, a prefix or the item of a loop, optionally followed by keys into its value. */
-interface Reference {
-  /** A path, a prefix that ends in "/", or `name` or `value` of the innermost loop. */
-  readonly from: string
-  /** Object keys and list indexes, outermost first. */
-  readonly keys: readonly string[]
-}
-
-interface Scope {
-  readonly values: ReadonlyMap<string, Json>
-  /** Cached results by prefix, because a loop looks up the same prefix many times. */
-  readonly prefixes: Map<string, Json | undefined>
-  /** The number of iterations of all loops together. */
-  readonly iterations: { count: number }
-  readonly item?: { readonly name: string; readonly value: Json }
-}
-
-function lookUp(scope: Scope, { from, keys }: Reference): Json | undefined {
-  let found: Json | undefined
-  if (from === 'name' || from === 'value') found = scope.item?.[from]
-  else if (from.endsWith('/')) found = below(scope, from)
-  else found = scope.values.get(from)
-  for (const key of keys) {
-    if (typeof found !== 'object' || found === null || !Object.hasOwn(found, key)) return undefined
-    found = (found as Readonly<Record<string, Json>>)[key]
-  }
-  return found
-}
-
-/**
- * Returns the values under a prefix, keyed by the rest of their path (numbers first), or undefined if there are none.
- */
-function below({ values, prefixes }: Scope, prefix: string): Json | undefined {
-  if (!prefixes.has(prefix)) {
-    const found = [...values].filter(([path]) => path.startsWith(prefix))
-    found.sort(([a], [b]) => compareCodeUnits(a, b))
-    const names = found.map(([path, value]) => [path.slice(prefix.length), value] as const)
-    prefixes.set(prefix, names.length === 0 ? undefined : Object.fromEntries(names))
-  }
-  return prefixes.get(prefix)
-}
-
-/** Recognises a sealed value in the form that `follow` yields. */
-export function sealedIn(value: Json): SealedContent | null {
-  if (!isObject(value)) return null
-  const { ciphertext, keyReference } = value
-  return typeof ciphertext === 'string' && typeof keyReference === 'string'
-    ? { ciphertext, keyReference }
-    : null
 }

@@ -432,3 +432,43 @@ await t.test('it goes back from a change after which the cluster is lost', async
   t.same(seen, ['a = 2\n'])
   t.equal(reports.at(-1)?.problem?.why, 'the health command failed with exit code 7')
 })
+
+await t.test('it finds a layout above its values, also without the cluster', async (t) => {
+  const { agent, at, read } = await shop(t)
+  await writeFile(at('a.template'), '{{ each /shop/web/a }}{{ name }}{{ end }}')
+  const entries = Object.entries({
+    '/shop/web/a': { x: 1, y: 2 },
+    '/shop/~layout': { order: { '/web/a': ['y', 'x'] } },
+  }).map(([path, value]) => ({ path, content: { kind: 'value', value } }) as unknown as EntryView)
+  const client: CountersignClient = {
+    ...lone,
+    list: (prefix) =>
+      Promise.resolve({ value: entries.filter(({ path }) => path.startsWith(prefix)), revision }),
+    get(wanted) {
+      const value = entries.find(({ path }) => path === wanted)
+      return value === undefined
+        ? Promise.reject(new CountersignError('UNKNOWN_PATH', 'not set'))
+        : Promise.resolve({ value, revision })
+    },
+  }
+  await agent(client, '--once')
+  t.equal(await read(), 'yx')
+  await rm(at('a.conf'))
+  await agent({ ...away, get: client.get }, '--once')
+  t.equal(await read(), 'yx')
+})
+
+await t.test('a file that would become empty is reported, and a warning comes once', async (t) => {
+  const { agent, at, read } = await shop(t)
+  await writeFile(at('a.template'), '{{ if /shop/a }}on{{ end }}')
+  const { client, reports, until } = hearing(standing('off'))
+  async function* watch(): AsyncGenerator<WatchEvent, void> {
+    yield* [batchOf('no'), batchOf(false)]
+    await until(({ problem }) => problem !== undefined)
+  }
+  const { stderr } = await agent({ ...client, watch }, '--as', 'alice')
+  t.equal(stderr.split('looks off').length, 2, stderr)
+  t.match(stderr, /a\.conf would become empty/)
+  t.match(reports.find(({ problem }) => problem)?.problem, { kind: 'refused', why: /empty/ })
+  t.equal(await read(), 'on')
+})

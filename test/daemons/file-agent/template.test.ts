@@ -122,3 +122,76 @@ await t.test('what a template reads is known before it is rendered', (t) => {
   t.same(parseTemplate(text, '').reads, ['/a/b', '/c/', '/e'])
   t.end()
 })
+
+function withWarnings(text: string, given: Readonly<Record<string, Json>>, to = '') {
+  const warnings = new Set<string>()
+  const template = parseTemplate(text, 'x.template', to)
+  const out = template.render(new Map(Object.entries(given)), (warning) => warnings.add(warning))
+  return { out, warnings: [...warnings].join('\n') }
+}
+
+await t.test('a value that looks off is true with a warning, and false for "if on"', (t) => {
+  const text = '{{ if /a }}1{{ else }}0{{ end }}{{ if on /a }}1{{ else }}0{{ end }}'
+  for (const value of ['off', 'no', 'False', 'false', 'NO', '0', 0, '', ' ', 'none', []]) {
+    const { out, warnings } = withWarnings(text, { '/a': value })
+    t.equal(out, '10', JSON.stringify(value))
+    t.match(warnings, /line 1: .* not the boolean false.* Write \{\{ if on \/a \}\}/)
+  }
+  for (const value of ['on', 'True', 1, 'north', true, [0]]) {
+    t.strictSame(withWarnings(text, { '/a': value }), { out: '11', warnings: '' })
+  }
+  const imported = { '/a': 'no', '/~layout': { bare: ['/a'] } }
+  t.strictSame(withWarnings(text, imported), { out: '00', warnings: '' }, 'a bare no of YAML')
+  t.end()
+})
+
+await t.test('each follows the layout, and never shows it', (t) => {
+  const given = {
+    '/app/~layout': { order: { '': ['z', '10', 'a b'], '/z': ['/status', '7', '/*'] } },
+    '/app/z': { '/*': 1, '/status': 2, 7: 3 },
+    '/app/10': { b: 1, a: 2 },
+    '/app/a~20b': [4],
+    '/app/new/x': [],
+  }
+  const names = '{{ each /app/ }}{{ name }}({{ each value }}{{ name }} {{ end }}){{ end }}'
+  t.equal(withWarnings(names, given).out, 'z(/status 7 /* )10(a b )a b(0 )new/x()')
+  t.equal(withWarnings('{{ each /app/z }}{{ value }}{{ end }}', given).out, '231')
+  t.notMatch(withWarnings('{{ json /app/ }}', given).out, /layout/)
+  const clash = { '/app/~layout': { order: { '': ['b', 'a'] } }, '/app/a': 1, '/app/a/b': 2 }
+  t.equal(withWarnings('{{ each /app/ }}{{ value }}{{ end }}', clash).out, '12')
+  t.equal(withWarnings('{{ if /app/ }}some{{ end }}', { '/app/~layout': {} }).out, '')
+  t.end()
+})
+
+await t.test('lost nesting and a loop over nothing get a warning', (t) => {
+  t.match(withWarnings('{{ json /a/ }}', { '/a/b/c': 1 }).warnings, '{{ tree /a/ }}')
+  t.equal(withWarnings('{{ json /a/ }}', { '/a/b': { 'c/d': 1 } }).warnings, '')
+  t.match(withWarnings('{{ each /a/ }}x{{ end }}', {}).warnings, 'finds nothing at /a/')
+  t.equal(withWarnings('{{ each /a/ }}x{{ else }}{{ end }}', {}).warnings, '')
+  t.end()
+})
+
+await t.test("a plain tag warns of a value that the file's format would misread", (t) => {
+  const rows = [
+    ['app.env', 'A="_"', 'env', ['$5', 'a"b', 'a\\b'], ["Tom's offer"]],
+    ['.env.prod', 'A=_', 'env', ['a b', 'a;b', 'a#b'], ['https://a.example/b?c=d']],
+    ['run.sh', "A='_'", 'shell', ["Tom's"], ['$5 "off"']],
+    ['a.json', '{"a": "_"}', 'json', ['a"b', 'C:\\new'], ['a: b']],
+    ['a.json', '{"a": _}', 'json', ['word', '007'], ['12.50']],
+    ['a.yml', 'a: _', 'yaml', ['a: b', 'a #b', '*.example', '1.10', '0755', ''], ['a:1', 'a b']],
+    ['a.yaml', '  _', 'yaml', [], ['a: b']],
+    ['a.toml', 'a = _', 'toml', ['word'], ['2026-01-02']],
+    ['a.toml', 'a = "_"', 'toml', ['C:\\new'], ["Tom's"]],
+    ['a.properties', 'a=_', 'properties', ['C:\\new', ' a', 'Köln'], ['a "b" #c']],
+    ['my.cnf', 'a = _', 'ini', ['a ;b', 'a#b', 'a '], ['a b']],
+    ['a.env', '# _', 'env', [], ['a b']],
+    ['nginx.conf', 'a _;', '', [], ['a "b"']],
+  ] as const
+  for (const [to, line, tag, misread, fine] of rows) {
+    const warningsOf = (value: string) =>
+      withWarnings(line.replace('_', '{{ /a }}'), { '/a': value }, to).warnings
+    for (const value of misread) t.match(warningsOf(value), `Write {{ ${tag} /a }}`, value)
+    for (const value of fine) t.equal(warningsOf(value), '', value)
+  }
+  t.end()
+})

@@ -9,6 +9,7 @@ import { diffOps, valueOf, type OpenedRevision } from '../../../client/index.js'
 import type { Json } from '../../../signing/index.js'
 import { openValues } from '../follow.js'
 import type { CheckPlan, Plan } from '../read-plan.js'
+import { emptyRefusal, isEmptyByMistake, renderFiles } from '../render-files.js'
 import { namesOutsideFile, quotesKey } from './local-files.js'
 import { cleanLines, plainText } from './output-text.js'
 import { runCommand } from './run-command.js'
@@ -51,10 +52,10 @@ export async function checkFiles(
   const { ops, rollback } = change.body
   const before = earlier.reduce((now, each) => written(now, each, each.body.ops), values)
   const after = written(before, change, ops)
-  const outcome = await checkValues(context, subject, after)
+  const outcome = await checkValues(context, subject, after, before)
   if (!outcome.passed) return outcome
   if (rollback?.ops !== undefined) {
-    const back = await checkValues(context, subject, written(after, change, rollback.ops))
+    const back = await checkValues(context, subject, written(after, change, rollback.ops), after)
     if (!back.passed) return { ...back, text: `After its rollback plan: ${back.text}` }
     return { ...outcome, text: `${outcome.text} So did its rollback plan.` }
   }
@@ -82,8 +83,9 @@ async function checkValues(
   { plan, variables, keyText, signal }: CheckContext,
   { change }: CheckSubject,
   values: Values,
+  before: Values,
 ): Promise<CheckOutcome> {
-  const rendered = await render(plan, values)
+  const rendered = await renderAfter(plan, values, before)
   if (typeof rendered === 'string') {
     const text = `The files cannot be rendered: ${rendered}`
     return { passed: false, text, output: [], isConfidential: false }
@@ -125,15 +127,32 @@ interface Rendered {
   /** In the order of the plan's files. */
   readonly texts: readonly string[]
   readonly hasSecrets: boolean
+  /** The positions of the files that are empty although the plan does not allow that. */
+  readonly empty: readonly number[]
+}
+
+/** Also returns a reason if a file loses all its content, which the agent would refuse. */
+async function renderAfter(
+  plan: CheckPlan,
+  values: Values,
+  before: Values,
+): Promise<Rendered | string> {
+  const rendered = await render(plan, values)
+  if (typeof rendered === 'string' || rendered.empty.length === 0) return rendered
+  const former = await render(plan, before)
+  if (typeof former === 'string') return rendered
+  const emptied = rendered.empty.find((at) => !former.empty.includes(at))
+  return emptied === undefined ? rendered : emptyRefusal(plan.check.names[emptied] ?? '').message
 }
 
 /** Returns the reason if the agent could not write the files either. It names paths, and never a value. */
 async function render(plan: Plan, sealed: Values): Promise<Rendered | string> {
   try {
-    const { values } = await openValues(plan, { revision: 0, values: sealed })
+    const files = renderFiles(plan, await openValues(plan, { revision: 0, values: sealed }))
     return {
-      texts: plan.files.map(({ template }) => template.render(values)),
-      hasSecrets: [...values].some(([at, value]) => value !== sealed.get(at)),
+      texts: files.map(({ text }) => text),
+      hasSecrets: files.some(({ hasSecret }) => hasSecret),
+      empty: files.flatMap((file, at) => (isEmptyByMistake(file) ? [at] : [])),
     }
   } catch (thrown) {
     // Loops can multiply a value beyond the longest string.

@@ -3,6 +3,7 @@ import { globsOverlap, parsedGlobs, type Group, type Readers } from '../../../ap
 import { CountersignError } from '../../../base/errors.js'
 import { valueOf, type CountersignClient } from '../../../client/index.js'
 import type { Json } from '../../../signing/index.js'
+import { prefixWithLayout } from '../layouts-above.js'
 import type { Plan } from '../read-plan.js'
 
 /** Reads the latest writes, also those of a rollout in progress, because every unit will get them. */
@@ -12,7 +13,8 @@ export async function readLatestValues(
   person: string,
 ): Promise<ReadonlyMap<string, Json>> {
   await refuseHidden(client, plan, person)
-  const { value: entries } = await client.list(plan.prefix, { reader: 'tree' })
+  const prefix = await prefixWithLayout(plan, (path) => client.get(path, { reader: 'tree' }))
+  const { value: entries } = await client.list(prefix, { reader: 'tree' })
   return new Map(entries.map(({ path, content }) => [path, valueOf(content) ?? null]))
 }
 

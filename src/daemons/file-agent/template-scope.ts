@@ -1,0 +1,141 @@
+/** Looks up what a template refers to: a value, the values under a prefix, or the item of a loop. */
+import { isLayoutPath, nameOfSegment } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { isObject } from '../../base/unknown-json.js'
+import type { SealedContent } from '../../client/index.js'
+import {
+  isRawMap,
+  jsonOf,
+  layoutPathsOver,
+  treeAt,
+  treeOf,
+  type RawValue,
+} from '../../formats/index.js'
+import { compareCodeUnits, type Json } from '../../signing/index.js'
+
+export type Values = ReadonlyMap<string, Json>
+
+/** A reference in a template: a path, a prefix or the item of a loop, optionally followed by keys into its value. */
+export interface Reference {
+  /** A path, a prefix that ends in "/", or `name` or `value` of the innermost loop. */
+  readonly from: string
+  /** Object keys and list indexes, outermost first. */
+  readonly keys: readonly string[]
+}
+
+export interface Found {
+  readonly value: Json
+  /** The same value in the order and with the marks of its layout. Undefined if no layout applies. */
+  readonly tree?: RawValue | undefined
+}
+
+export interface Item extends Found {
+  readonly name: string
+}
+
+export interface Scope {
+  readonly values: Values
+  readonly warn: (text: string) => void
+  /** Cached results by path or prefix, because a loop looks up the same one many times. */
+  readonly cache: Map<string, Found | undefined>
+  /** The number of iterations of all loops together. */
+  readonly iterations: { count: number }
+  readonly item?: Item
+}
+
+export function lookUp(scope: Scope, { from, keys }: Reference): Found | undefined {
+  let found: Found | undefined
+  if (from === 'name') found = scope.item && { value: scope.item.name }
+  else found = from === 'value' ? scope.item : stored(scope, from)
+  for (const key of keys) found = found && memberOf(found, key)
+  return found
+}
+
+/** Returns the items of a list or object, or the values under a prefix by their true names. */
+export function itemsOf(found: Found, { from, keys }: Reference): readonly Item[] {
+  const { value, tree } = found
+  const names = tree && isRawMap(tree) ? [...tree.keys()] : Object.keys(value ?? {})
+  const isPrefix = from.endsWith('/') && keys.length === 0
+  return names.map((key) => ({
+    value: null,
+    ...memberOf(found, key),
+    name: isPrefix ? key.split('/').map(nameOfSegment).join('/') : key,
+  }))
+}
+
+function memberOf({ value, tree }: Found, key: string): Found | undefined {
+  if (typeof value !== 'object' || value === null || !Object.hasOwn(value, key)) return undefined
+  const items = Array.isArray(tree) ? (tree as readonly RawValue[]) : []
+  return {
+    value: (value as Readonly<Record<string, Json>>)[key] ?? null,
+    tree: tree && isRawMap(tree) ? tree.get(key) : items[Number(key)],
+  }
+}
+
+function stored({ values, cache }: Scope, from: string): Found | undefined {
+  if (!cache.has(from)) {
+    cache.set(from, from.endsWith('/') ? below(values, from) : valueAt(values, from))
+  }
+  return cache.get(from)
+}
+
+function valueAt(values: Values, path: string): Found | undefined {
+  const value = values.get(path)
+  if (value === undefined) return undefined
+  const layouts = layoutsOver(values, path)
+  return { value, tree: layouts.length > 0 ? treeAt(path, [[path, value], ...layouts]) : undefined }
+}
+
+type Entry = readonly [path: string, value: Json]
+
+function layoutsOver(values: Values, from: string): readonly Entry[] {
+  return layoutPathsOver(from).flatMap((path): Entry[] => {
+    const layout = values.get(path)
+    return layout === undefined ? [] : [[path, layout]]
+  })
+}
+
+/** Returns the values under a prefix, keyed by the rest of their path (numbers first), or undefined if there are none. */
+function below(values: Values, prefix: string): Found | undefined {
+  const all = [...values].filter(([path]) => path.startsWith(prefix))
+  const settings = all.filter(([path]) => !isLayoutPath(path))
+  if (settings.length === 0) return undefined
+  settings.sort(([a], [b]) => compareCodeUnits(a, b))
+  const layouts = [...layoutsOver(values, prefix), ...all.filter(([path]) => isLayoutPath(path))]
+  return {
+    value: Object.fromEntries(settings.map(([path, value]) => [path.slice(prefix.length), value])),
+    tree: layouts.length > 0 ? laidOut(prefix, settings, layouts) : undefined,
+  }
+}
+
+/** Returns the values by the rest of their path, in the order of the tree. Paths that form no tree have no such order. */
+function laidOut(
+  prefix: string,
+  settings: readonly Entry[],
+  layouts: readonly Entry[],
+): RawValue | undefined {
+  const flat = new Map<string, RawValue>()
+  // A second tree, with each path in the place of its value, tells folders from values that are objects.
+  const walk = (paths: RawValue, tree: RawValue): void => {
+    if (isRawMap(paths) && isRawMap(tree)) {
+      for (const [name, inner] of paths) walk(inner, tree.get(name) ?? null)
+    } else flat.set((jsonOf(paths) as string).slice(prefix.length), tree)
+  }
+  try {
+    const paths = settings.map(([path]): Entry => [path, path])
+    walk(treeOf(prefix, [...paths, ...layouts]), treeOf(prefix, [...settings, ...layouts]))
+  } catch (thrown) {
+    if (thrown instanceof CountersignError) return undefined
+    throw thrown
+  }
+  return flat
+}
+
+/** Recognises a sealed value in the form that `follow` yields. */
+export function sealedIn(value: Json): SealedContent | null {
+  if (!isObject(value)) return null
+  const { ciphertext, keyReference } = value
+  return typeof ciphertext === 'string' && typeof keyReference === 'string'
+    ? { ciphertext, keyReference }
+    : null
+}
