@@ -728,6 +728,19 @@ const sections = [
     },
   },
   {
+    title: 'Pull requests',
+    source: 'src/cli/forge/limits.ts',
+    intro: 'These apply to the calls to GitHub, GitLab and Gitea.',
+    values: ({ forge }) => forge.forgeLimits,
+    rows: {
+      commentBytesMax: ['the comment', 'it says how many lines are left out'],
+      summaryCharactersMax: ['the text of the status', 'it is cut'],
+      pagesMax: ['pages of 100 comments that are searched', '`FORGE_REFUSED`'],
+      answerMsMax: ['the wait for one answer', 'the call is tried again'],
+      attemptsMax: ['attempts of one call', '`FORGE_UNAVAILABLE`'],
+    },
+  },
+  {
     title: 'Witness port',
     source: 'src/daemons/witness/limits.ts',
     intro: 'Plain HTTP. See [Witnesses](audit.md#witnesses).',

@@ -1263,6 +1263,21 @@ export const errorTable = {
     sentence:
       'The files differ from the active configuration. Propose their values with `countersign import`, or correct the files.',
   },
+  FORGE_REFUSED: {
+    grpc: 'PERMISSION_DENIED',
+    http: 403,
+    exit: 5,
+    retryable: false,
+    sentence:
+      'GitHub, GitLab or Gitea refused a call about a pull request. Check the token of the job and its rights (docs/pull-requests.md).',
+  },
+  FORGE_UNAVAILABLE: {
+    grpc: 'UNAVAILABLE',
+    http: 503,
+    exit: 8,
+    retryable: true,
+    sentence: 'GitHub, GitLab or Gitea did not answer, or is overloaded. Run the job again.',
+  },
   DEPLOYMENT_REJECTED: {
     grpc: 'FAILED_PRECONDITION',
     http: 409,

@@ -1,0 +1,30 @@
+/** Keeps users' text from being read as Markdown, a mention, a reference or a quick action of GitLab. */
+import { escapeSentence } from '../terminal-text.js'
+
+const lineCharactersMax = 1000
+
+/** Puts lines into a code block of at most `bytesMax`. The last line says how many did not fit. */
+export function codeBlock(lines: readonly string[], bytesMax: number, language = 'text'): string {
+  const kept: string[] = []
+  // The fences and the last line take the rest.
+  let room = bytesMax - 100
+  for (const line of lines) {
+    const shown = inert(escapeSentence(shortened(line, lineCharactersMax)))
+    room -= Buffer.byteLength(shown) + 1
+    if (room < 0) break
+    kept.push(shown)
+  }
+  const more = lines.length - kept.length
+  if (more > 0) kept.push(`and ${more} more lines, which do not fit into a comment`)
+  return ['```' + language, ...kept, '```'].join('\n')
+}
+
+export function shortened(text: string, charactersMax: number): string {
+  if (text.length <= charactersMax) return text
+  return `${text.slice(0, charactersMax - 1).replace(/[\ud800-\udbff]$/, '')}…`
+}
+
+/** A fence ends a block only within three columns of the margin, and GitLab's own syntax only at the margin. */
+function inert(line: string): string {
+  return /^ {0,3}[`/>]/.test(line) ? `    ${line}` : line
+}

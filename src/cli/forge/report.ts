@@ -1,0 +1,162 @@
+/** Words the status and the comment of a pull request. Users' text appears only in code blocks. */
+import { isOpen, type ChangeState } from '../../approval/index.js'
+import { usage } from '../../base/failures.js'
+import { shortId } from '../../base/short-id.js'
+import type { OpenChange } from '../../client/changes/index.js'
+import { maskSecrets, pathsWithSecrets } from '../../client/import/index.js'
+import { openReport } from '../../client/index.js'
+import {
+  lackingText,
+  lacksApprovals,
+  severityText,
+  shownReport,
+  signedRating,
+  verdictText,
+} from '../../client/review/index.js'
+import { readReport } from '../../risk/index.js'
+import { shortCode, type Json } from '../../signing/index.js'
+import type { ChangeView } from '../../state-machine/index.js'
+import { changeLines } from '../present/diff.js'
+import { explanationLines } from '../present/state.js'
+import { escapeLine, plainStyle } from '../terminal-text.js'
+import type { Report } from './forge.js'
+import { forgeLimits } from './limits.js'
+import { codeBlock, shortened } from './markdown.js'
+
+export interface ReportOptions {
+  /** The address of a node's page. */
+  readonly page?: string | undefined
+  /** Lines of plain text that come first. */
+  readonly notes?: readonly string[]
+  readonly nowMs?: number
+}
+
+/** Each of the three short blocks may take this much. The difference takes the rest. */
+const blockBytesMax = 6000
+const proseBytesMax = 2000
+
+export function changeReport(found: OpenChange, options: ReportOptions = {}): Report {
+  const { change, reviewed } = found
+  const { page, notes = [], nowMs = Date.now() } = options
+  const id = shortId(change.changeId)
+  const view = shownReport(change)
+  const report = view === undefined ? null : (openReport(view).report ?? null)
+  const secrets = pathsWithSecrets(reviewed.diff, [report])
+  const diff = maskSecrets(reviewed.diff, secrets)
+  const masked = new Set(diff.flatMap((item, at) => (item === reviewed.diff[at] ? [] : item.path)))
+  const rating = view === undefined ? 'not rated' : signedRating(view)
+  const link = page === undefined ? undefined : linkOf(page, change)
+  const { state, words } = standingOf(change)
+  const standing = explanationLines(withoutQuotes(change, masked), { style: plainStyle, nowMs })
+  const risk = findingLines(report, masked)
+  const diffBytesMax = forgeLimits.commentBytesMax - 3 * blockBytesMax - proseBytesMax
+  const parts = [
+    `### Countersign: ${stateWords[change.state]}`,
+    `Change \`${id}\`, revision ${reviewed.body.revision}, short code \`${shortCode(reviewed.contentDigest)}\`.`,
+    link === undefined ? `Review it with \`countersign show ${id}\`.` : `[Review it](<${link}>).`,
+    ...blockOf(notes),
+    '**Difference**',
+    codeBlock(changeLines(diff, plainStyle, change.state).map(markFirst), diffBytesMax, 'diff'),
+    `**Risk: ${rating}**`,
+    ...blockOf(risk),
+    ...(isOpen(change) ? ['**Approvals**'] : []),
+    ...blockOf(standing.filter((line) => !line.startsWith('next: '))),
+    'This comment only informs. Signatures decide: read the change itself before you sign.',
+  ]
+  return {
+    state,
+    summary: summaryOf(`Change ${id} ${words}`),
+    ...(link !== undefined && { link }),
+    comment: parts.join('\n\n'),
+  }
+}
+
+/** For a pull request that has no change, or whose import failed. */
+export function plainReport(
+  state: Report['state'],
+  summary: string,
+  notes: readonly string[] = [],
+): Report {
+  const lines = [summary, ...notes].flatMap((text) => text.split('\n'))
+  return {
+    state,
+    summary: summaryOf(summary),
+    comment: `### Countersign\n\n${codeBlock(lines, forgeLimits.commentBytesMax - proseBytesMax)}`,
+  }
+}
+
+const stateWords: Readonly<Record<ChangeState, string>> = {
+  OPEN: 'waits for approval',
+  APPROVED: 'approved',
+  ACTIVE: 'active',
+  ROLLED_BACK: 'rolled back',
+  REJECTED: 'rejected',
+  WITHDRAWN: 'withdrawn',
+  EXPIRED: 'expired',
+  STALE: 'stale',
+  SUPERSEDED: 'superseded',
+  VOIDED: 'voided',
+}
+
+/** A status is green only if a merge can activate the change now, or has done so. */
+function standingOf(change: ChangeView): { state: Report['state']; words: string } {
+  const { state, explanation } = change
+  const [obstacle] = explanation.blocked
+  if (state === 'ACTIVE' || (state === 'APPROVED' && obstacle === undefined)) {
+    return { state: 'success', words: `is ${stateWords[state]}` }
+  }
+  if (!isOpen(state)) return { state: 'failure', words: `is ${stateWords[state]}` }
+  if (obstacle === undefined) return { state: 'pending', words: stateWords.OPEN }
+  const words = explanation.blocked.some(lacksApprovals)
+    ? `needs ${lackingText(explanation)}`
+    : `is blocked (${obstacle.code})`
+  return { state: 'pending', words }
+}
+
+/** A finding can quote a value, so its text is left out where the difference masks one. */
+function findingLines(json: Json, masked: ReadonlySet<string>): string[] {
+  const report = readReport(json)
+  if (report === null) return []
+  const lines = report.findings.map(({ severity, path, message, ruleId }) => {
+    const place = path === undefined ? '' : ` ${escapeLine(path)}`
+    const mayQuote = path === undefined ? masked.size > 0 : masked.has(path)
+    const text = mayQuote ? '' : `: ${escapeLine(message)}`
+    return `${severityText(severity)}${place}${text} (${escapeLine(ruleId)})`
+  })
+  const more = report.omitted === 0 ? [] : [`and ${report.omitted} more`]
+  return [...lines, ...more, verdictText(report) ?? []].flat()
+}
+
+/** The refusal of a schema can quote a value too. */
+function withoutQuotes(change: ChangeView, masked: ReadonlySet<string>): ChangeView {
+  if (masked.size === 0) return change
+  const blocked = change.explanation.blocked.map((each) =>
+    each.code === 'SCHEMA_INVALID' ? { ...each, message: 'A schema refuses a value.' } : each,
+  )
+  return { ...change, explanation: { ...change.explanation, blocked } }
+}
+
+/** A forge colours a line of a difference by its first character. */
+function markFirst(line: string): string {
+  return line.replace(/^( +)([+-]) /, '$2$1 ')
+}
+
+function blockOf(lines: readonly string[]): string[] {
+  return lines.length === 0 ? [] : [codeBlock(lines, blockBytesMax)]
+}
+
+/** GitHub refuses a description with a character of four bytes. */
+function summaryOf(text: string): string {
+  const line = escapeLine(text.split('\n', 1)[0] ?? '').replace(/[\u{10000}-\u{10ffff}]/gu, '?')
+  return shortened(line, forgeLimits.summaryCharactersMax)
+}
+
+/** GitLab takes a link of 255 characters. */
+function linkOf(page: string, { changeId }: ChangeView): string {
+  const url = URL.canParse(page) ? new URL(page) : undefined
+  const base = url === undefined ? '' : `${url.origin}${url.pathname.replace(/\/?$/, '/')}`
+  if (!/^https?:\/\/[^\s<>\\]{1,200}$/.test(base)) {
+    throw usage('The address of the page is not valid.', 'Give one like https://node1.example/.')
+  }
+  return `${base}#/changes/${changeId}`
+}
