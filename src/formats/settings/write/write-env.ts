@@ -1,0 +1,43 @@
+/** Writes environment variables. Where `sh` and dotenv readers disagree, `sh` decides: a mistake there runs code. */
+import { plainWord, type RawValue } from '../raw-value.js'
+import { cannotHold, leavesOf, type Leaf, type Place } from './places.js'
+import { textOf } from './write-json.js'
+
+/** Returns the names and texts of the variables for a tree. `db/pool-size` is `db_pool_size`, and a list is JSON. */
+export function variablesOf(tree: RawValue): Map<string, string> {
+  return new Map([...leavesOf(tree, asVariables)].map(([name, leaf]) => [name, variableText(leaf)]))
+}
+
+export function writeEnv(tree: RawValue): string {
+  return [...leavesOf(tree, asVariables)]
+    .map(([name, { value, place }]) => `${name}=${envValue(value, place)}\n`)
+    .join('')
+}
+
+const asVariables = { format: 'env', nameOf: variableName }
+
+function variableName(place: Place): string {
+  const name = place.join('_').replace(/[-./: ]/g, '_')
+  if (/^[A-Za-z_]\w*$/.test(name)) return name
+  const why = 'the name of a variable has only ASCII letters, digits and _, and no digit first'
+  throw cannotHold('env', place, why)
+}
+
+function variableText({ value, place }: Leaf): string {
+  const text = textOf('env', value, place)
+  if (text.includes('\0')) throw cannotHold('env', place, 'a variable cannot have a NUL character')
+  return text
+}
+
+export function envValue(value: RawValue, place: Place): string {
+  const text = variableText({ value, place })
+  // Quotes keep the string "2500" a string when the file is imported.
+  const looksTyped = typeof value === 'string' && plainWord(text).value !== text
+  if (/^[\w@%+=:,./-]*$/.test(text) && !looksTyped) return text
+  // A shell also reads 'a'\''b', but dotenv readers do not.
+  return text.includes("'") ? `"${text.replace(/["\\$`]/g, '\\$&')}"` : `'${text}'`
+}
+
+/** One word of a shell command. It is always quoted, so it is never empty, a keyword or an assignment. */
+export const shellValue = (value: RawValue): string =>
+  `'${variableText({ value, place: [] }).replaceAll("'", "'\\''")}'`

@@ -1,0 +1,58 @@
+/**
+ * Writes INI as Python's configparser reads it. It has no escapes, so what it would misread is refused. `%` is written
+ * as it is stored: `import` keeps `%%` and `%(name)s` too, so readers with and without interpolation see what they saw.
+ */
+import { isRawMap, type RawMap, type RawValue } from '../raw-value.js'
+import { cannotHold, leavesOf, namesOf, placeText, type Place } from './places.js'
+import { textOf } from './write-json.js'
+
+/** The first level of names gives the sections, and deeper names are dotted. */
+export function writeIni(tree: RawValue): string {
+  const members = [...namesOf('ini', tree)]
+  const beforeSections = settingLines(new Map(members.filter(([, value]) => !isRawMap(value))), [])
+  const sections = members.map(([name, value]) =>
+    isRawMap(value) ? header(name) + settingLines(value, [name]) : '',
+  )
+  return [beforeSections, ...sections].filter((part) => part !== '').join('\n')
+}
+
+function header(name: string): string {
+  if (name !== '' && !/[\r\n]/.test(name)) return `[${name}]\n`
+  throw cannotHold('ini', [name], 'the name of a section is one line, and is not empty')
+}
+
+function settingLines(settings: RawMap, section: Place): string {
+  const nameOf = (place: Place): string => placeText(place, '.')
+  return [...leavesOf(settings, { format: 'ini', nameOf })]
+    .map(([name, leaf]) => {
+      const place = [...section, ...leaf.place]
+      if (name === '' || /^[[#;]|[=:\r\n]/.test(name) || hasOuterBlank(name)) {
+        const why =
+          'a name cannot start with [ # or ;, or have = : a line break or a blank at an end'
+        throw cannotHold('ini', place, why)
+      }
+      // A name without a value is a switch, as in my.cnf.
+      if (leaf.value === null) return `${name}\n`
+      const text = iniValue(leaf.value, place)
+      return `${name} =${/^(\n|$)/.test(text) ? '' : ' '}${text}\n`
+    })
+    .join('')
+}
+
+/** Further lines are indented, which continues the value. */
+export function iniValue(value: RawValue, place: Place): string {
+  const text = textOf('ini', value, place)
+  const lines = text.split('\n')
+  if (text.includes('\r') || text.endsWith('\n') || lines.some(hasOuterBlank)) {
+    const why = 'readers drop carriage returns, blanks around a line, and a line break at the end'
+    throw cannotHold('ini', place, why)
+  }
+  if (/\n[#;]/.test(text)) {
+    throw cannotHold('ini', place, 'a further line that starts with # or ; is a comment')
+  }
+  return lines.map((line, at) => (at === 0 || line === '' ? line : `    ${line}`)).join('\n')
+}
+
+/** Python also strips these control characters. */
+// eslint-disable-next-line no-control-regex
+const hasOuterBlank = (text: string): boolean => /^[\s\x1c-\x1f\x85]|[\s\x1c-\x1f\x85]$/.test(text)

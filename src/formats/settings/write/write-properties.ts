@@ -1,0 +1,30 @@
+/** Writes `.properties` in ASCII, so that Java reads the same as ISO-8859-1 and as UTF-8. */
+import type { RawValue } from '../raw-value.js'
+import { leavesOf, placeText, type Place } from './places.js'
+import { textOf, unicodeEscape } from './write-json.js'
+
+/** Nested names are dotted and lists are `name[0]`, as Spring reads them. */
+export function writeProperties(tree: RawValue): string {
+  const nameOf = (place: Place): string => placeText(place, '.')
+  return [...leavesOf(tree, { format: 'properties', nameOf, opensLists: true })]
+    .map(([name, { value, place }]) => {
+      const key = escaped(name).replace(/[ :=#!]/g, '\\$&')
+      return `${key}=${propertiesValue(value, place)}\n`
+    })
+    .join('')
+}
+
+/** Java drops a blank at the start, and after a blank as separator also `=` or `:`. Editors drop a blank at the end. */
+export const propertiesValue = (value: RawValue, place: Place): string =>
+  escaped(textOf('properties', value, place)).replace(/^[ =:]| $/g, '\\$&')
+
+const escaped = (text: string): string =>
+  text.replace(/[^ -[\]-~]/g, (character) => escapes[character] ?? unicodeEscape(character))
+
+const escapes: Readonly<Record<string, string>> = {
+  '\\': '\\\\',
+  '\n': '\\n',
+  '\r': '\\r',
+  '\t': '\\t',
+  '\f': '\\f',
+}

@@ -1,0 +1,56 @@
+/** Writes settings in each format. What a format cannot hold is an error. No file of this folder imports a parser. */
+import type { Json } from '../../../signing/index.js'
+import type { SettingsFormat } from '../formats.js'
+import { Plain, type RawValue } from '../raw-value.js'
+import { treeAt } from '../tree.js'
+import { cannotHold } from './places.js'
+import { writeConfigMap } from './write-configmap.js'
+import { envValue, shellValue, writeEnv } from './write-env.js'
+import { iniValue, writeIni } from './write-ini.js'
+import { jsonText } from './write-json.js'
+import { propertiesValue, writeProperties } from './write-properties.js'
+import { tomlValue, writeToml } from './write-toml.js'
+import { writeYaml, yamlValue } from './write-yaml.js'
+
+/** Returns a whole file. `name` is the name of a ConfigMap. */
+export function writeSettings(
+  tree: RawValue,
+  format: SettingsFormat,
+  { name = 'settings' }: { readonly name?: string } = {},
+): string {
+  return writers[format](tree, name)
+}
+
+const writers: Readonly<Record<SettingsFormat, (tree: RawValue, name: string) => string>> = {
+  json: (tree) => `${jsonText(tree, '')}\n`,
+  yaml: writeYaml,
+  toml: writeToml,
+  env: writeEnv,
+  properties: writeProperties,
+  ini: writeIni,
+  configmap: writeConfigMap,
+  text: writeText,
+}
+
+function writeText(value: RawValue): string {
+  if (value instanceof Plain) return value.text
+  if (typeof value !== 'object') return String(value)
+  throw cannotHold('text', [], 'a text is one string, not a prefix, mapping, list or null')
+}
+
+export type QuotingFormat = Exclude<SettingsFormat, 'configmap' | 'text'> | 'shell'
+
+/** Returns one value as it stands after `name=` or `name: `, with its quotes if it needs any. */
+export function quotedFor(format: QuotingFormat, value: Json): string {
+  return quoters[format](treeAt('/value', [['/value', value]]) ?? null)
+}
+
+const quoters: Readonly<Record<QuotingFormat, (value: RawValue) => string>> = {
+  json: (value) => jsonText(value),
+  yaml: yamlValue,
+  toml: (value) => tomlValue(value, []),
+  env: (value) => envValue(value, []),
+  shell: shellValue,
+  properties: (value) => propertiesValue(value, []),
+  ini: (value) => iniValue(value, []),
+}
