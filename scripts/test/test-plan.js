@@ -1,7 +1,14 @@
 /** Decides which test files run, which of them share a process, and in which order the processes start. */
 
 /** These folders need more than Node. Each has its own npm script, which names the folder in full. */
-const needTools = ['web', 'system/install', 'system/python', 'system/go', 'system/kubernetes']
+const needTools = [
+  'web',
+  'system/install',
+  'system/python',
+  'system/go',
+  'system/kubernetes',
+  'system/gitea',
+]
 
 /** `npm run check` runs this folder. */
 const checkFolder = 'repo'
