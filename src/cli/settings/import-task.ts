@@ -15,6 +15,7 @@ import { ciRunOf, type CiRun } from '../deployments/ci-run.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { placingOf } from './placing-options.js'
+import type { SingleChange } from './prepare-changes.js'
 
 export interface ImportOptions extends Placing, WaitOptions {
   readonly prune?: true
@@ -25,6 +26,7 @@ export interface ImportOptions extends Placing, WaitOptions {
   readonly model?: string
   readonly requestedBy?: readonly string[]
   readonly retry?: readonly string[]
+  readonly pullRequest?: true
   readonly dryRun?: true
 }
 
@@ -32,6 +34,7 @@ export interface ImportTask {
   readonly request: ImportRequest
   readonly options: ImportOptions & { readonly title: string }
   readonly asked: Requesters
+  readonly single?: SingleChange
 }
 
 export async function readTask(

@@ -1,18 +1,17 @@
 import type { Command } from 'commander'
 import { limits } from '../../approval/index.js'
-import type { ErrorCode } from '../../base/errors.js'
 import { usage } from '../../base/failures.js'
-import { explainUnsatisfiable, requestedByOption } from '../changes/requesters.js'
+import { requestedByOption } from '../changes/requesters.js'
 import { thenWait, waitOption } from '../changes/wait.js'
 import type { OpenSession } from '../command-module.js'
-import { explain } from '../failure-text.js'
 import { countOption, gather } from '../shared-options.js'
-import { escapeLine } from '../terminal-text.js'
+import { retryingConflicts } from './import-conflicts.js'
 import type { ImportProgress } from './import-report.js'
 import { gatherRetries } from './import-retry.js'
 import { readTask, type ImportOptions } from './import-task.js'
 import { addPlacingOptions } from './placing-options.js'
 import { awaitedOf, proposeImport } from './propose-import.js'
+import { importPullRequest } from './pull-request.js'
 
 export function define(command: Command, open: OpenSession): void {
   addPlacingOptions(command)
@@ -40,34 +39,38 @@ export function define(command: Command, open: OpenSession): void {
       'propose the values of this rolled-back change again; repeatable',
       gatherRetries,
     )
+    .option(
+      '--pull-request',
+      'in a pipeline: keep one change for the pull request, and activate it on the merge',
+    )
     .option('--dry-run', 'only show what would be proposed')
     .option(...waitOption('all reporting units run the values'))
     .addHelpText('after', remarks)
     .action(async (place: string, options: ImportOptions) => {
       const session = open()
-      const { output } = session
       if (options.perChange > limits.opsMax) {
         throw usage(`--per-change is at most ${limits.opsMax}.`)
       }
       if (options.dryRun === true && options.wait !== undefined) {
         throw usage('--dry-run proposes nothing to wait for.', 'Leave out --wait or --dry-run.')
       }
+      if (options.pullRequest === true) {
+        await importPullRequest(session, place, options)
+        return
+      }
       const task = await readTask(session, place, options)
       const client = await session.client()
       const done: ImportProgress = { changes: [], withdrawn: [] }
-      await thenWait(session, options, async (signing) => {
-        for (let round = 1; ; round += 1) {
-          try {
+      await thenWait(session, options, (signing) =>
+        retryingConflicts(
+          session,
+          async () => {
             const plan = await proposeImport(signing, client, task, done)
-            return options.wait === undefined ? [] : await awaitedOf(client, plan, done)
-          } catch (thrown) {
-            const error = explainUnsatisfiable(thrown, task.asked)
-            if (!conflictCodes.has(error.code) || round === roundsMax) throw error
-            const why = escapeLine(explain(error).message)
-            output.note('', `Something changed in the meantime: ${why}`, 'Comparing again.', '')
-          }
-        }
-      })
+            return options.wait === undefined ? [] : awaitedOf(client, plan, done)
+          },
+          task.asked,
+        ),
+      )
     })
 }
 
@@ -75,14 +78,5 @@ const remarks = `
 Only differences are proposed. Values that already wait for approval are skipped, so you can run an interrupted
 import again.
 If the files have changed since an earlier import, its outdated changes are withdrawn, unless they have approvals.
-Sealed values are never changed, not even with --prune.`
-
-/** Errors that mean a concurrent write, decision or proposal between the comparison and the signature. */
-const conflictCodes: ReadonlySet<ErrorCode> = new Set([
-  'STALE_BASE',
-  'ASSERT_FAILED',
-  'WRONG_REVISION',
-  'CONTENT_MISMATCH',
-  'NOT_OPEN',
-])
-const roundsMax = 5
+Sealed values are never changed, not even with --prune.
+With --pull-request, --wait waits for the approvals: see docs/pull-requests.md.`

@@ -11,7 +11,12 @@ import { gistIn, previewLines } from '../present/risk.js'
 import { needText, requestersText, stageText } from '../../client/review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { nextIdOf, type ImportOrigin, type RolledBack } from '../../client/import/index.js'
+import {
+  nextIdOf,
+  pullRequestTool,
+  type ImportOrigin,
+  type RolledBack,
+} from '../../client/import/index.js'
 import { rolledBackText } from './import-retry.js'
 
 export interface PreparedChange extends PromptedChange {
@@ -22,7 +27,15 @@ export interface PreparedChange extends PromptedChange {
   readonly risk: Json
 }
 
+/** The one change of a pull request. It waits to be activated. */
+export interface SingleChange {
+  readonly next: NonNullable<Parameters<typeof composeChange>[3]>
+  /** True if it revises an open change, or takes the place of one. */
+  readonly replaces: boolean
+}
+
 interface PrepareOptions {
+  readonly single: SingleChange | undefined
   readonly title: string
   readonly most: number
   readonly reason?: string
@@ -61,11 +74,22 @@ export async function prepareChanges(
   session: Session,
   client: CountersignClient,
   batches: readonly (readonly DiffView[])[],
-  { title, most, reason, model, requestedBy = [], origin, rolledBack, freesQuota }: PrepareOptions,
+  {
+    title,
+    most,
+    reason,
+    model,
+    requestedBy = [],
+    origin,
+    rolledBack,
+    single,
+    freesQuota,
+  }: PrepareOptions,
 ): Promise<readonly PreparedChange[]> {
   const { output } = session
   const { signer } = await session.signer()
   const author = await ratingAuthor(session)
+  const tool = single === undefined ? 'countersign import' : pullRequestTool
   const prepared: PreparedChange[] = []
   for (const [index, written] of batches.slice(0, most).entries()) {
     const ops = written.map(opOf)
@@ -82,10 +106,13 @@ export async function prepareChanges(
       dependsOn: [],
       requestedBy,
       ...(why !== '' && { reason: why }),
-      ...(model !== undefined && { provenance: { model, tool: 'countersign import' } }),
+      ...(model !== undefined && { provenance: { model, tool } }),
+      ...(single !== undefined && { activate: 'manual' as const }),
     }
-    const changeId = await nextIdOf(client, written, { ...origin, person: author.person })
-    const next = changeId === undefined ? undefined : { changeId }
+    const changeId =
+      single?.next.changeId ??
+      (await nextIdOf(client, written, { ...origin, person: author.person }))
+    const next = changeId === undefined ? undefined : { ...single?.next, changeId }
     const { message } = await composeChange(client, request, author, next)
     const preview = await previewMessage(client, message, signer)
     if (preview?.result.kind === 'refused') {

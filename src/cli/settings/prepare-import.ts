@@ -1,4 +1,5 @@
 /** Compares the files with the cluster, and has the nodes check the changes that follow. Nothing is proposed yet. */
+import { CountersignError } from '../../base/errors.js'
 import {
   pathsWithSecrets,
   planImport,
@@ -35,7 +36,7 @@ export async function prepareImport(
   task: ImportTask,
   alsoSecret: ReadonlySet<string> = new Set(),
 ): Promise<PreparedImport> {
-  const { request, options } = task
+  const { request, options, single } = task
   const { origin, sealFor } = request
   const plan = await planImport(client, { ...request, alsoSecret })
   const { entries, overtaken } = plan
@@ -43,7 +44,16 @@ export async function prepareImport(
   refuseRolledBack(rolledBack, options.retry)
   const batches = splitDifferences(plan.differences, options.perChange)
   const needed = batches.length
-  const quota = await readQuota(session, client, overtaken.length)
+  if (single !== undefined && needed > 1) {
+    const next = 'Split the pull request, or import these files once without --pull-request.'
+    throw new CountersignError(
+      'TOO_LARGE',
+      `The differences at ${plan.differences.length} paths need ${needed} changes, and a pull request has one.`,
+      { details: { next } },
+    )
+  }
+  const freed = single?.replaces === true ? 1 : overtaken.length
+  const quota = await readQuota(session, client, freed)
   if (needed > 0 && quota.room === 0) throw quotaUsedUp(quota, needed)
   const most = options.dryRun === true ? needed : quota.room
   const prepared = await prepareChanges(session, onBaseOf(entries, origin.below, client), batches, {
@@ -51,7 +61,8 @@ export async function prepareImport(
     most,
     rolledBack,
     origin,
-    freesQuota: overtaken.length > 0,
+    single,
+    freesQuota: freed > 0,
   })
   const differences = batches.slice(0, most).flat()
   const reports = prepared.map(({ risk }) => risk)

@@ -51,18 +51,32 @@ export async function earlierChanges(
   const found: EarlierChange[] = []
   for (const { changeId } of value) {
     const change = (await client.getChange(changeId, { asker: person })).value
-    if (!isOpen(change)) continue
-    const opened = openRevision(change, { clusterId })
-    const { body, values } = opened
-    const base = new Map(body.base.map((each) => [each.path, each.modRevision]))
-    const diff = diffOps({ ops: body.ops, values }, { entries: new Map() }).map((item) => ({
-      ...item,
-      modRevision: base.get(item.path) ?? 0,
-    }))
-    const written = new Map(diff.map((item) => [item.path, writtenBy(item)]))
-    found.push({ change, opened, written, isOwn: isMadeBy(origin, changeId, diff) })
+    if (isOpen(change)) found.push(openEarlier(change, clusterId, origin))
   }
   return found
+}
+
+export function openEarlier(
+  change: ChangeView,
+  clusterId: string,
+  origin: ImportOrigin,
+): EarlierChange {
+  const opened = openRevision(change, { clusterId })
+  const { body, values } = opened
+  const base = new Map(body.base.map((each) => [each.path, each.modRevision]))
+  const diff = diffOps({ ops: body.ops, values }, { entries: new Map() }).map((item) => ({
+    ...item,
+    modRevision: base.get(item.path) ?? 0,
+  }))
+  const written = new Map(diff.map((item) => [item.path, writtenBy(item)]))
+  return { change, opened, written, isOwn: isMadeBy(origin, change.changeId, diff) }
+}
+
+export const pullRequestTool = 'countersign import --pull-request'
+
+/** The values of such a change may never be merged, so no other import counts on them. */
+export function isOfPullRequest({ opened }: EarlierChange): boolean {
+  return opened.body.provenance?.tool === pullRequestTool
 }
 
 /**

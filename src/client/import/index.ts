@@ -1,7 +1,9 @@
 /** Compares settings files with the active configuration and plans their import. */
 export {
+  earlierChanges,
   isUntouched,
   nextIdOf,
+  pullRequestTool,
   sourceOf,
   type EarlierChange,
   type ImportOrigin,
@@ -9,6 +11,12 @@ export {
 export { planImport, type ImportPlan, type ImportRequest } from './plan-import.js'
 export { leftOutLines, type LeftOut } from './read-folder.js'
 export { compareSettings, readSettings, type Placing } from './read-settings.js'
+export {
+  changeOfPullRequest,
+  withoutOthers,
+  writesExactly,
+  type PullRequestOrigin,
+} from './pull-request-change.js'
 export { rolledBackAmong, type RolledBack } from './rolled-back.js'
 export {
   maskedValue,

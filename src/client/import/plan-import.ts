@@ -7,6 +7,7 @@ import { pathsWithSecrets, secretBytesMax } from './secrets.js'
 import type { Author } from '../changes/index.js'
 import {
   earlierChanges,
+  isOfPullRequest,
   isOutdated,
   isSameOrSealed,
   isSealed,
@@ -24,6 +25,8 @@ export interface ImportRequest {
   readonly origin: ImportOrigin
   readonly author: Author
   readonly prune: boolean
+  /** A pull request's change holds all differences, whatever other changes wait. */
+  readonly isOfPullRequest?: true
   /** The services to seal secrets for. If empty, secrets stay in plain text. */
   readonly sealFor: readonly SealTarget[]
   /** Paths with secrets that only the nodes' scanner found. */
@@ -78,7 +81,8 @@ export async function planImport(
       writtenBy({ after: { kind: 'value', value: plainOf(inEffect.get(path)) ?? value } }),
     )
   }
-  const earlier = await earlierChanges(client, { ...author, ...origin })
+  const open = request.isOfPullRequest ? [] : await earlierChanges(client, { ...author, ...origin })
+  const earlier = open.filter((each) => !isOfPullRequest(each))
   const old = new Set(earlier.filter((each) => isOutdated(each, lines, isUnread)))
   const overtaken = [...old].filter(({ change }) => isUntouched(change))
   const remaining = earlier.filter((each) => !overtaken.includes(each))

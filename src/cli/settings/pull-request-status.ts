@@ -1,0 +1,114 @@
+/** Keeps the status and the comment of a pull request. They only inform, so a forge that fails stops nothing. */
+import { CountersignError } from '../../base/errors.js'
+import { readChange } from '../../client/changes/index.js'
+import type { ChangeView } from '../../state-machine/index.js'
+import { explain } from '../failure-text.js'
+import {
+  changeReport,
+  plainReport,
+  type Forge,
+  type PullRequest,
+  type Report,
+} from '../forge/index.js'
+import { createOutput, type Output } from '../output.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
+
+export class PullRequestStatus {
+  readonly #session: Session
+  readonly #forge: Forge
+  readonly #pull: PullRequest
+  readonly #context: string
+  /** Warnings are printed even with `--json`, and each only once. */
+  readonly #log: Output
+  readonly #said = new Set<string>()
+  readonly #notes = new Set<string>()
+  #published = ''
+  #shownError: CountersignError | undefined
+
+  constructor(session: Session, forge: Forge, pull: PullRequest, below: string) {
+    this.#session = session
+    this.#forge = forge
+    this.#pull = pull
+    this.#context = `countersign ${below}`
+    this.#log = createOutput(session.environment, { json: false, command: () => '' })
+  }
+
+  /** Adds a remark to the job's log and to the comment. */
+  note(text: string): void {
+    this.#notes.add(text)
+    this.#say(text)
+  }
+
+  /** Returns true if the job's event is outdated. If the forge does not say, the job goes on. */
+  async hasMovedOn(expected: 'open' | 'closed'): Promise<boolean> {
+    try {
+      const { state, head } = await this.#forge.pullRequest(this.#pull.number)
+      return state !== expected || (expected === 'open' && head !== this.#pull.head)
+    } catch (thrown) {
+      this.#warn(
+        'This job cannot tell whether the pull request has moved on, and continues',
+        thrown,
+      )
+      return false
+    }
+  }
+
+  async show(changeId: string): Promise<ChangeView> {
+    const session = this.#session
+    const { person } = await session.author()
+    const found = await readChange(session, await session.client(), changeId, { asker: person })
+    const page = session.environment.variables['COUNTERSIGN_PAGE'] ?? ''
+    const report = changeReport(found, { notes: [...this.#notes], ...(page !== '' && { page }) })
+    if (await this.#publish(report)) this.#published = standingOf(found.change)
+    return found.change
+  }
+
+  isCurrent(change: ChangeView): boolean {
+    return this.#published === standingOf(change)
+  }
+
+  async unchanged(): Promise<void> {
+    await this.#publish(
+      plainReport('success', 'The files match the active values.', [...this.#notes]),
+    )
+  }
+
+  /** Marks an error that the status explains already. Its report stays, with the difference and the approvers. */
+  shown(error: CountersignError): CountersignError {
+    this.#shownError = error
+    return error
+  }
+
+  async failed(error: CountersignError): Promise<void> {
+    if (error === this.#shownError) return
+    const { message, next } = explain(error)
+    await this.#publish(plainReport('failure', 'The import failed.', [message, next]))
+  }
+
+  async #publish(report: Report): Promise<boolean> {
+    try {
+      await this.#forge.report(this.#pull, this.#context, report)
+      return true
+    } catch (thrown) {
+      this.#warn(
+        'The pull request does not show this result; run the job again to update it',
+        thrown,
+      )
+      return false
+    }
+  }
+
+  #warn(what: string, thrown: unknown): void {
+    this.#say(`${what}: ${explain(CountersignError.from(thrown)).message}`)
+  }
+
+  #say(text: string): void {
+    if (!this.#said.has(text)) this.#log.note(escapeLine(text))
+    this.#said.add(text)
+  }
+}
+
+function standingOf({ state, updatedIndex, riskDigest, rulesDigest }: ChangeView): string {
+  return [state, updatedIndex, riskDigest, rulesDigest].join(' ')
+}

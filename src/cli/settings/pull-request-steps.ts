@@ -1,0 +1,187 @@
+/** What the job of a pull request signs: the revision that matches the files, a withdrawal, or the activation. */
+import { isAccount, isOpen, limits } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
+import { isDrillFolder, refuseProductionChange } from '../../client/changes/index.js'
+import {
+  changeOfPullRequest,
+  earlierChanges,
+  planImport,
+  withoutOthers,
+  writesExactly,
+  type EarlierChange,
+  type PullRequestOrigin,
+} from '../../client/import/index.js'
+import {
+  composeAction,
+  nextRevisionOf,
+  openRevision,
+  signAsync,
+  titleOf,
+} from '../../client/index.js'
+import { spellAccount } from '../../provisioning/index.js'
+import type { ChangeView, DiffView } from '../../state-machine/index.js'
+import { ciRunOf } from '../deployments/ci-run.js'
+import type { PullRequest } from '../forge/index.js'
+import { namesOf } from '../present/diff.js'
+import { proposalQuestion, signatoryLines } from '../present/review.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
+import { planLines, reportOf } from './import-report.js'
+import type { ImportTask } from './import-task.js'
+import { prepareImport } from './prepare-import.js'
+
+/** The author's account is in the same system as that of the person who started the job. */
+export function accountOfAuthor(
+  { environment }: Session,
+  { author }: PullRequest,
+): readonly string[] {
+  const [system] = ciRunOf(environment.variables).accounts[0]?.split(':') ?? []
+  return system === undefined ? [] : [spellAccount(`${system}:${author}`)].filter(isAccount)
+}
+
+const headLine = ({ head }: PullRequest): string => `Head of the pull request: ${head}`
+
+export function taskOfPullRequest(task: ImportTask, pull: PullRequest, title?: string): ImportTask {
+  const reason = [
+    `Pull request ${pull.number} by ${pull.author}: ${pull.url}`,
+    headLine(pull),
+    task.options.reason ?? [],
+    'The change has every difference between the files and the active values, also those that the pull request did not make.',
+  ]
+    .flat()
+    .join('\n')
+  return {
+    ...task,
+    request: { ...task.request, isOfPullRequest: true },
+    options: {
+      ...task.options,
+      title: title ?? titleOf({ reason: `#${pull.number} ${pull.title}` }) ?? task.options.title,
+      reason,
+      perChange: limits.opsMax,
+    },
+  }
+}
+
+interface Following {
+  readonly task: ImportTask
+  readonly origin: PullRequestOrigin
+  readonly pull: PullRequest
+  readonly isMerged: boolean
+  readonly isLate: () => Promise<boolean>
+  readonly note: (text: string) => void
+}
+
+/** Returns the change that holds the files' differences, after proposing or revising it if necessary. */
+export async function followFiles(
+  session: Session,
+  following: Following,
+): Promise<{ readonly changeId: string } | 'late' | 'nothing'> {
+  const { task, origin, pull, isMerged, isLate, note } = following
+  const client = await session.client()
+  const { latest, unusedId } = await changeOfPullRequest(client, origin)
+  const plan = await planImport(client, task.request)
+  session.output.note(...planLines(plan))
+  if (latest !== undefined && (await isKept(session, following, latest, plan.differences)))
+    return latest.change
+  const open = latest !== undefined && isOpen(latest.change) ? latest.change : undefined
+  if (plan.differences.length === 0) {
+    if (await isLate()) return 'late'
+    if (open !== undefined)
+      await signAction(session, 'withdraw', open, 'The files match the active values.')
+    return 'nothing'
+  }
+
+  const { genesis, name } = await session.cluster()
+  const revised =
+    open !== undefined && open.revision < genesis.limits.revisionsPerChange ? open : undefined
+  const next = revised === undefined ? { changeId: unusedId } : nextRevisionOf(revised, origin)
+  const ready = await prepareImport(session, client, {
+    ...task,
+    single: { next, replaces: open !== undefined },
+  })
+  const [prepared] = ready.prepared
+  if (prepared === undefined)
+    throw new CountersignError('STALE_BASE', 'The active values have just changed.')
+  const { sheet } = await reportOf(session, task.request, ready, { changes: [], withdrawn: [] })
+  const { message } = prepared
+  session.output.note(
+    ...sheet(session.output.remarkStyle),
+    '',
+    ...signatoryLines(message.body, name),
+    '',
+  )
+  await session.confirm(proposalQuestion([prepared], message.body.revision))
+  // If a newer job proposes after this check, the nodes refuse this revision, and the check is made again.
+  if (await isLate()) return 'late'
+  if (open !== undefined && revised === undefined) {
+    await signAction(
+      session,
+      'withdraw',
+      open,
+      `It has no revision left. Change ${shortId(unusedId)} follows it.`,
+    )
+  }
+  await client.propose(await signAsync(message, (await session.signer()).signer))
+  if (isMerged) {
+    note(
+      `No open change had what pull request ${pull.number} merged, on the values that are active now. The merged files are proposed instead, and need new approvals.`,
+    )
+  }
+  return next
+}
+
+/** Returns true if the latest change still stands for the files, so that its decisions stay. */
+async function isKept(
+  session: Session,
+  { origin, pull, isMerged, note }: Following,
+  latest: EarlierChange,
+  differences: readonly DiffView[],
+): Promise<boolean> {
+  const { change, opened } = latest
+  const isSameCommit = opened.rationale?.split('\n').includes(headLine(pull)) === true
+  // Only a new push can have changed the files on purpose.
+  const own =
+    isMerged || isSameCommit
+      ? withoutOthers(latest, differences, await earlierChanges(await session.client(), origin))
+      : differences
+  // A rejection must not be undone by running the job again.
+  const isStanding = isOpen(change) || change.state === 'REJECTED'
+  const isSame =
+    change.state === 'ACTIVE'
+      ? own.length === 0
+      : isStanding && writesExactly(latest, own, isSameCommit)
+  if (isSame && own.length < differences.length) {
+    const owned = new Set(own)
+    const left = differences.filter((item) => !owned.has(item)).map(({ path }) => path)
+    note(
+      `Left as they are, because other changes write them: ${namesOf(left)}. \`countersign drift\` compares all values.`,
+    )
+  }
+  return isSame
+}
+
+/** The message names the digest of the revision that was compared, so it applies to no other content. */
+export async function signAction(
+  session: Session,
+  action: 'activate' | 'withdraw',
+  change: ChangeView,
+  comment?: string,
+): Promise<void> {
+  const client = await session.client()
+  const author = await session.author()
+  const { body, contentDigest } = openRevision(change, author)
+  if (isDrillFolder(await session.cluster())) refuseProductionChange(body)
+  await session.confirm(
+    `${action === 'activate' ? 'Activate' : 'Withdraw'} "${escapeLine(body.title)}"?`,
+  )
+  const message = composeAction({
+    ...author,
+    notAfter: await client.notAfter(),
+    action,
+    change,
+    contentDigest,
+    ...(comment !== undefined && { comment }),
+  })
+  await client[action](await signAsync(message, (await session.signer()).signer))
+}

@@ -1,0 +1,241 @@
+/** `countersign import --pull-request` with a real state machine and a stand-in for GitHub. */
+import { once } from 'node:events'
+import { writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import path from 'node:path'
+import { text as textOf } from 'node:stream/consumers'
+import t from 'tap'
+import { defaultChangeLimits, limits } from '../../../src/approval/index.js'
+import { openRevision } from '../../../src/client/index.js'
+import { loneMachine } from '../lone-machine.js'
+import { run } from '../terminal.js'
+
+const workingDirectory = t.testdir({})
+await run(['init', '--example', '--dir', 'c'], { workingDirectory })
+const client = await loneMachine(path.join(workingDirectory, 'c'))
+const at = (name: string) => path.join(workingDirectory, name)
+
+const pulls = new Map<number, object>()
+const statuses = new Map<string, string>()
+const comments = new Map<number, string>()
+const forge = { isRefusing: false, onStatus: (): void => undefined }
+const server = createServer((request, response) => {
+  void textOf(request).then((text) => {
+    const sent = JSON.parse(text || '{}') as { state: string; body: string }
+    const [, kind, key = ''] =
+      /(statuses|pulls|issues\/comments|issues)\/(\w+)/.exec(request.url ?? '') ?? []
+    const [id, user] = [Number(key), { id: 1 }]
+    const answer = (value: unknown) =>
+      response.setHeader('content-type', 'application/json').end(JSON.stringify(value))
+    if (forge.isRefusing) return response.writeHead(403).end('{}')
+    if (kind === 'pulls') return answer(pulls.get(id))
+    if (kind === 'statuses') {
+      statuses.set(key, sent.state)
+      forge.onStatus()
+      return answer({ creator: user })
+    }
+    if (request.method === 'GET') {
+      const isListed = comments.has(id) && !/[?&]page=(?!1\b)/.test(request.url ?? '')
+      return answer(isListed ? [{ id, user, body: comments.get(id) }] : [])
+    }
+    comments.set(id, sent.body)
+    return answer({})
+  })
+}).listen(0, '127.0.0.1')
+await once(server, 'listening')
+t.teardown(() => {
+  server.close().closeAllConnections()
+})
+
+const cli = (line: string, environment = {}) =>
+  run([...line.split(' '), '--dir', 'c', '--json'], { workingDirectory, client, environment })
+const changeOf = async (id: string) => (await client.getChange(id)).value
+const active = async (prefix: string) =>
+  Object.fromEntries(
+    (await client.list(`/prod/${prefix}/`)).value.flatMap(({ path, content }) => {
+      const name = path.slice(path.lastIndexOf('/') + 1)
+      return content.kind === 'value' && name !== '~layout' ? [[name, content.value]] : []
+    }),
+  )
+
+async function approve(id: string): Promise<void> {
+  for (const person of ['bob', 'carol'])
+    t.equal((await cli(`approve ${id} --as ${person} --yes`)).exit, 0)
+}
+
+interface Event {
+  readonly state?: 'open' | 'merged' | 'closed'
+  readonly commit?: number
+  /** The forge has seen a newer event. */
+  readonly isLate?: true
+  readonly more?: string
+  readonly author?: string
+}
+
+let commits = 100
+async function job(number: number, prefix: string, files: string, event: Event = {}) {
+  const { state = 'open', commit = (commits += 1), more = '', author = 'erin' } = event
+  const head = String(commit).padStart(40, 'a')
+  const pull = {
+    number,
+    state: state === 'open' ? 'open' : 'closed',
+    merged: state === 'merged',
+    title: 'Raise the rate',
+    head: { sha: head },
+    base: { ref: 'main' },
+    user: { login: author },
+    html_url: `https://git.example/shop/config/pull/${number}`,
+  }
+  if (event.isLate !== true) pulls.set(number, pull)
+  await writeFile(at('event.json'), JSON.stringify({ pull_request: pull }))
+  await writeFile(at('shop.env'), files)
+  const ran = await cli(
+    `import shop.env --below /prod/${prefix} --as agent --yes --pull-request${more}`,
+    {
+      GITHUB_ACTIONS: 'true',
+      GITHUB_ACTOR: 'frank',
+      GITHUB_SHA: String((commits += 1)).padStart(40, 'b'),
+      GITHUB_SERVER_URL: 'https://git.example',
+      GITHUB_REPOSITORY: 'shop/config',
+      GITHUB_API_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      GITHUB_TOKEN: 'token',
+      GITHUB_EVENT_NAME: 'pull_request',
+      GITHUB_EVENT_PATH: at('event.json'),
+    },
+  )
+  const [change] = ran.exit === 0 ? (ran.json.result['changes'] as { changeId: string }[]) : []
+  const id = ran.exit === 0 ? (change?.changeId ?? '') : String(ran.json.error.details['changeId'])
+  return {
+    ran,
+    id,
+    change,
+    code: ran.exit === 0 ? 'ok' : ran.json.error.code,
+    status: statuses.get(head),
+  }
+}
+
+await t.test('pushes revise one change, and the merge activates it', async (t) => {
+  const first = await job(1, 'a', 'RATE=5\n', { commit: 1 })
+  t.match(first, { change: { state: 'OPEN', revision: 1 }, status: 'pending' })
+  const { id } = first
+  t.match(await job(1, 'a', 'RATE=6\n'), { id, change: { revision: 2 } })
+  t.match(await job(1, 'a', 'RATE=5\n', { commit: 1, isLate: true }), { code: 'ok' })
+  t.equal((await changeOf(id)).revision, 2, 'the late job of the first push undoes nothing')
+  await approve(id)
+  t.same(await active('a'), {}, 'approvals alone activate nothing')
+  const same = await job(1, 'a', '# why\nRATE=6\n')
+  t.match(same, { change: { state: 'APPROVED', revision: 2 }, status: 'success' })
+  for (const time of ['first', 'again']) {
+    t.match(
+      await job(1, 'a', 'RATE=6\n', { state: 'merged' }),
+      { id, change: { state: 'ACTIVE' } },
+      time,
+    )
+  }
+  t.same(await active('a'), { RATE: 6 })
+})
+
+await t.test('a merge of other files, or without approvals, activates nothing', async (t) => {
+  const { id } = await job(2, 'b', 'RATE=5\n')
+  t.match(await job(2, 'b', 'RATE=5\n', { state: 'merged' }), {
+    code: 'NOT_APPROVED',
+    status: 'pending',
+  })
+  await approve(id)
+  t.match(await job(2, 'b', 'RATE=5\nMORE=1\n', { state: 'merged' }), { id, code: 'NOT_APPROVED' })
+  t.match(comments.get(2), 'need new approvals')
+  t.same(await active('b'), {})
+  await approve(id)
+  await job(2, 'b', 'RATE=5\nMORE=1\n', { state: 'merged' })
+  t.same(await active('b'), { RATE: 5, MORE: 1 })
+})
+
+await t.test(
+  'two merges keep their approvals in any order, unless they write the same path',
+  async (t) => {
+    const more = ' --prune'
+    for (const [number, files] of [
+      [3, 'A=1\n'],
+      [4, 'B=1\n'],
+      [5, 'A=2\n'],
+    ] as const)
+      await approve((await job(number, 'c', files, { more })).id)
+    t.match(await job(4, 'c', 'A=1\nB=1\n', { state: 'merged', more }), { code: 'ok' })
+    t.same(await active('c'), { B: 1 })
+    t.match(await job(3, 'c', 'A=1\n', { state: 'merged', more }), { code: 'ok' })
+    t.match(await job(5, 'c', 'A=2\nB=1\n', { state: 'merged', more }), { code: 'NOT_APPROVED' })
+    t.same(await active('c'), { A: 1, B: 1 })
+  },
+)
+
+await t.test('closing withdraws, and reopening proposes again', async (t) => {
+  const { id } = await job(6, 'd', 'RATE=5\n')
+  t.match(await job(6, 'd', '"broken', { state: 'closed' }), { id, change: { state: 'WITHDRAWN' } })
+  const reopened = await job(6, 'd', 'RATE=5\n')
+  t.not(reopened.id, id)
+  await job(6, 'd', '', { state: 'closed', isLate: true })
+  t.equal((await changeOf(reopened.id)).state, 'OPEN', 'a late closing withdraws nothing')
+  await job(6, 'd', '', { state: 'closed' })
+})
+
+await t.test('a push that undoes the edit withdraws the change', async (t) => {
+  const { id } = await job(7, 'a', 'RATE=7\n')
+  t.match(await job(7, 'a', 'RATE=6\n'), { code: 'ok', status: 'success' })
+  t.equal((await changeOf(id)).state, 'WITHDRAWN')
+})
+
+await t.test('a change without revisions left is followed by a new one', async (t) => {
+  const ids: string[] = []
+  for (let rate = 0; rate <= defaultChangeLimits.revisionsPerChange; rate += 1)
+    ids.push((await job(8, 'e', `RATE=${rate}\n`)).id)
+  const changes = await Promise.all([...new Set(ids)].map(changeOf))
+  t.same(
+    changes.map(({ state }) => state),
+    ['WITHDRAWN', 'OPEN'],
+  )
+})
+
+await t.test('broken files and too many paths fail the status', async (t) => {
+  t.match(await job(9, 'f', 'A="open\n'), { code: 'INPUT_INVALID', status: 'failure' })
+  const many = Array.from({ length: limits.opsMax + 1 }, (_, n) => `N${n}=1\n`).join('')
+  t.match(await job(9, 'f', many), { code: 'TOO_LARGE', status: 'failure' })
+})
+
+await t.test('a forge that fails loses no change, and the next run shows it', async (t) => {
+  forge.isRefusing = true
+  const { id, ran, status } = await job(10, 'g', 'RATE=5\n', { commit: 2 })
+  forge.isRefusing = false
+  t.equal(status, undefined)
+  t.match(ran.stderr, 'does not show this result')
+  t.match(await job(10, 'g', 'RATE=5\n', { commit: 2 }), {
+    id,
+    change: { revision: 1 },
+    status: 'pending',
+  })
+})
+
+await t.test('--wait keeps the status current until the change is approved', async (t) => {
+  const { id, code } = await job(11, 'h', 'RATE=5\n', { more: ' --wait 0' })
+  t.equal(code, 'NOT_APPROVED')
+  const pending = new Promise<void>((resolve) => (forge.onStatus = resolve))
+  const waiting = job(11, 'h', 'RATE=5\n', { more: ' --wait 1h' })
+  await pending
+  await approve(id)
+  t.match(await waiting, { change: { state: 'APPROVED' }, status: 'success' })
+})
+
+await t.test('the author and the pusher are named, so that they cannot approve', async (t) => {
+  const { id } = await job(12, 'i', 'RATE=5\n', { author: 'Grace' })
+  t.same(openRevision(await changeOf(id), client.machine.status()).body.requestedBy, [
+    'github:frank',
+    'github:grace',
+  ])
+})
+
+await t.test('an ordinary import does not count on the change of a pull request', async (t) => {
+  const { id } = await job(13, 'j', 'RATE=5\n')
+  const ran = await cli('import shop.env --below /prod/j --as agent --yes --model m')
+  t.match(ran.json.result, { waiting: 0, changes: [{ state: 'OPEN' }] })
+  t.equal((await changeOf(id)).state, 'OPEN')
+})
