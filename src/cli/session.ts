@@ -82,7 +82,7 @@ export function createSession(
   })
   const resolve = (file: string): string => path.resolve(environment.workingDirectory, file)
   const directory = resolve(
-    options.dir ?? environment.variables['COUNTERSIGN_DIR'] ?? '.countersign',
+    options.dir ?? nonEmpty(environment.variables['COUNTERSIGN_DIR']) ?? '.countersign',
   )
   const isTimeoutGiven = command.getOptionValueSourceWithGlobals('timeout') === 'cli'
   let cluster: Promise<ClusterDirectory> | undefined

@@ -88,8 +88,16 @@ export function readerOf({ unit, label = [] }: ReaderOptions): { readonly reader
     if (label.length === 0) return {}
     throw usage('--label needs --unit.', 'Add --unit <name>, e.g. --unit payments-7.')
   }
-  const labels = label.map(parseLabel)
+  const labels = label.flatMap(labelsIn)
   return { reader: { unit, ...(labels.length > 0 && { labels }) } }
+}
+
+/** `a=1,b=2` is two labels, as in a stage. In `a=1,2` the comma is part of the value. */
+function labelsIn(text: string): readonly Label[] {
+  const parts = listIn(text)
+  return (parts.length > 0 && parts.every((part) => part.includes('=')) ? parts : [text]).map(
+    parseLabel,
+  )
 }
 
 const shareForm = /^(\d{1,3}) ?%$/

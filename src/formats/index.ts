@@ -3,7 +3,13 @@ export { Fields } from './documents/fields.js'
 export { policyAsSigned } from './documents/policy-spelling.js'
 export { readDocument } from './documents/read-document.js'
 export { readSchemaFile, type SchemaFile } from './documents/read-schema.js'
-export { documentBytesMax, readBytes, readJsonBytes, readTextFile } from './documents/read-text.js'
+export {
+  documentBytesMax,
+  readBytes,
+  readJsonBytes,
+  readTextFile,
+  textOf,
+} from './documents/read-text.js'
 export { momentText, parseMoment, parseMomentInFile } from './parse-moment.js'
 export { readSamples, readSamplesText, readSeries } from './series/read-series.js'
 export { looksLikeTime, readTimes } from './series/sample-times.js'

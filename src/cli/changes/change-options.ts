@@ -24,6 +24,7 @@ import {
   readTextFile,
   readValues,
   remarksOn,
+  textOf,
   valueAt,
   policyAsSigned,
   type RawValue,
@@ -167,19 +168,23 @@ async function fromOptions(
   const ops: ProposedOp[] = []
   for (const text of options.set ?? []) {
     const [at, value] = split(text, '--set')
-    ops.push(put(at, typed(value, at)))
+    const written = typed(value, at)
+    if (looksLikeData.test(value) && valueAt(at, written) === value) {
+      remarks.push(`${at}: the value is not valid JSON, so it is a string. ${jsonAdvice}`)
+    }
+    ops.push(put(at, written))
   }
   for (const text of options.setString ?? []) ops.push(put(...split(text, '--set-string')))
   for (const at of options.delete ?? []) ops.push({ action: 'delete', path: at })
   for (const text of options.setFile ?? []) {
     const [at, name] = split(text, '--set-file')
     const file = session.resolve(name)
-    if (!isData(file)) ops.push(put(at, withoutLastBreak(await readTextFile(file))))
+    if (!isData(file)) ops.push(put(at, await textIn(file, name, remarks)))
     else if (at.startsWith('/sys/schemas/')) {
       ops.push({ action: 'put', path: at, value: await schemaIn(name, session) })
     } else if (at.startsWith('/sys/')) {
       ops.push({ action: 'put', path: at, value: documentAt(at, await readDocument(file)) })
-    } else ops.push(put(at, await readValues(file)))
+    } else ops.push(put(at, await dataIn(file)))
   }
   remark(session, remarks)
   ops.push(...(await sealOps(options, session)))
@@ -216,6 +221,31 @@ async function fromOptions(
     ...definedFields({ sponsor: options.sponsor }),
     ...(Object.keys(provenance).length !== 0 && { provenance }),
   }
+}
+
+/** The Windows command prompt passes single quotes on, so one may come before the bracket. */
+const looksLikeData = /^\s*(['‘]?[[{]|["“])/
+
+const jsonAdvice =
+  'JSON needs double quotes and no trailing comma. If a string is meant, use --set-string.'
+
+async function textIn(file: string, name: string, remarks: string[]): Promise<string> {
+  const bytes = await readBytes(file)
+  const text = textOf(bytes, file)
+  if (text === '') remarks.push(`${name} is empty, so the value is an empty string.`)
+  else if (!Buffer.from(text).equals(bytes)) {
+    remarks.push(
+      `${name} is stored with plain line ends and no byte order mark. \`countersign import --format text\` keeps every byte.`,
+    )
+  }
+  return withoutLastBreak(text)
+}
+
+/** A generator that fails leaves an empty file, which must not become the value null. */
+async function dataIn(file: string): Promise<RawValue> {
+  const written = await readValues(file)
+  if (written !== null || /^\s*null\b/m.test(await readTextFile(file))) return written
+  throw badInput(`${file} is empty.`, 'Write a value into it. For null, use --set <path>=null.')
 }
 
 async function schemaIn(name: string, session: Session): Promise<Json> {

@@ -10,7 +10,8 @@ import { CountersignError } from '../../base/errors.js'
 import { badInput, readFailure } from '../../base/failures.js'
 import { looksLikeJson } from '../documents/read-document.js'
 import { readTextFile } from '../documents/read-text.js'
-import { lineReaders, type LineSetting } from './read-lines.js'
+import type { LineSetting } from './line-setting.js'
+import { lineReaders } from './read-lines.js'
 import { formatOf } from './formats.js'
 import {
   flattenJson,

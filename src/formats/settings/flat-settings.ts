@@ -1,6 +1,6 @@
 /** Flattens JSON and YAML into settings with dotted names, and keeps going after a mistake in YAML. */
 import type { Setting } from '../../risk/index.js'
-import type { OddLine } from './read-lines.js'
+import type { OddLine } from './line-setting.js'
 import type { ValueNode } from '@humanwhocodes/momoa'
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type YAMLMap } from 'yaml'
 import { definedFields } from '../../base/defined-fields.js'

@@ -42,6 +42,9 @@ export class ParseError extends Error {
 export const halfCharacter =
   'a \\u escape gives half of a character (a lone surrogate). Write the character itself, or both halves'
 
+export const secondDocument =
+  'a second document begins. Use one file for each document, or store the file as one text with `countersign import --format text`'
+
 export function wholeText(text: string, line: () => number): string {
   if (isWellFormed(text)) return text
   throw new ParseError(halfCharacter, line())
@@ -128,7 +131,8 @@ const isList = (written: RawValue): written is readonly RawValue[] => Array.isAr
 /** Returns warnings about strings that look like numbers or booleans, each with what to write instead. */
 export function remarksOn(written: RawValue, value: Json, at: string): readonly string[] {
   if (written instanceof Plain) {
-    const remark = typeof value === 'string' ? remarkOn(value) : undefined
+    const remark =
+      typeof value === 'string' ? (remarkOn(value) ?? remarkOnKept(written, value)) : undefined
     return remark === undefined ? [] : [`${at}: ${remark}`]
   }
   if (typeof value !== 'object' || value === null) return []
@@ -144,8 +148,14 @@ export function remarksOn(written: RawValue, value: Json, at: string): readonly 
     : []
 }
 
+/** `value` differs from the written text if it is a masked secret, which gets no remark. */
+function remarkOnKept(written: Plain, value: string): string | undefined {
+  if (typeof written.value === 'string' || value !== written.text) return undefined
+  return `${value} stays a string, because the active value is one. For a ${typeof written.value}, set it once with \`countersign propose --set\`.`
+}
+
 function remarkOn(text: string): string | undefined {
-  if (/^(yes|no|on|off)$/i.test(text)) {
+  if (/^(yes|no|on|off|true|false)$/i.test(text) && text !== 'true' && text !== 'false') {
     return `${text} is a string here. For a boolean, write true or false.`
   }
   if (typeof plainNumber(text) === 'number') return undefined

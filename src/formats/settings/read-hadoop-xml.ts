@@ -1,5 +1,5 @@
 import { definedFields } from '../../base/defined-fields.js'
-import type { OddLine } from './read-lines.js'
+import type { OddLine } from './line-setting.js'
 import type { ConfigurationFile, FileSetting } from './flat-settings.js'
 
 /** Reads `<property>` elements only. There is no support for a DTD, or for entities beyond the predefined five. */
@@ -9,29 +9,44 @@ export function readHadoopXml(text: string): ConfigurationFile {
   const lineAt = lineCounter(text)
   // Replace comments with spaces, so that positions stay the same.
   const bare = text.replace(/<!--[\s\S]*?(-->|$)/g, (comment) => comment.replace(/[^\n]/g, ' '))
-  const end = bare.lastIndexOf('</property>')
-  // Cut off the text after the last end tag, where every failed search would scan to the end of the file.
-  const whole = bare.slice(0, end === -1 ? 0 : end + '</property>'.length)
-  for (const { index, 1: inside = '' } of whole.matchAll(/<property>([\s\S]*?)<\/property>/g)) {
-    const name = elementOf(inside, 'name')
-    const value = elementOf(inside, 'value')
+  const starts = [...bare.matchAll(startTags)]
+  for (const [at, { index, 0: tag, 1: attributes = '' }] of starts.entries()) {
+    const rest = bare.slice(index + tag.length, starts[at + 1]?.index)
+    const end = attributes.endsWith('/') ? 0 : rest.indexOf('</property>')
+    if (end === -1) {
+      odd.push({ line: lineAt(index), why: 'a property that is not closed' })
+      continue
+    }
+    const inside = rest.slice(0, end)
+    const partOf = (part: string) => elementOf(inside, part) ?? attributeOf(attributes, part)
+    const name = partOf('name')
+    const value = partOf('value')
     if (name === undefined || name.text === '') {
       odd.push({ line: lineAt(index), why: 'a property without a name' })
       continue
     }
-    const note = elementOf(inside, 'description')?.text
     settings.push({
       name: name.text,
       text: value?.text ?? '',
-      line: lineAt(index + '<property>'.length + (value ?? name).index),
-      ...definedFields({ note }),
+      line: lineAt(index + tag.length + (value ?? name).index),
+      ...definedFields({ note: partOf('description')?.text }),
     })
   }
-  const open = bare.lastIndexOf('<property>')
-  if (open > end) {
-    odd.push({ line: lineAt(open), why: 'a property that is not closed' })
-  }
   return { settings, odd }
+}
+
+/** No part can cross a `<`, so a search that fails ends at the next tag. */
+const startTags = /<property(?=[\s/>])((?:[^<>"']|"[^<"]*"|'[^<']*')*)>/g
+
+/** Hadoop also reads the short form `<property name="a" value="b"/>`. */
+function attributeOf(
+  attributes: string,
+  name: string,
+): { text: string; index: number } | undefined {
+  for (const [, found, quoted = ''] of attributes.matchAll(/\s(\w+)\s*=\s*("[^"]*"|'[^']*')/g)) {
+    if (found === name) return { text: unescape(quoted.slice(1, -1)).trim(), index: 0 }
+  }
+  return undefined
 }
 
 function elementOf(inside: string, name: string): { text: string; index: number } | undefined {

@@ -2,7 +2,7 @@
 import { parse, type ValueNode } from '@humanwhocodes/momoa'
 import { depthMax } from '../documents/read-text.js'
 import { numberIn } from '../../base/numbers.js'
-import { ParseError, Plain, plainNumber, wholeText, type RawValue } from './raw-value.js'
+import { ParseError, Plain, wholeText, type RawValue } from './raw-value.js'
 
 export function readJson(text: string): RawValue {
   try {
@@ -64,10 +64,9 @@ export function parseErrorOf(error: unknown): ParseError {
 
 const quotesOfJson = 'In JSON, keys and strings need double quotes, and a backslash is written \\\\'
 
-/** Programs write numbers such as 1.0 and 1e-05. Only a person writes 1.10, and means a string. */
+/** JSON has quotes for strings, so 12.50 is a number. Only one that would be rounded stays text. */
 function jsonNumber(text: string): Plain {
-  const isOfProgram = /^-?\d+\.0$|[eE]/.test(text) || !/\.\d*0$/.test(text)
-  return new Plain(text, isOfProgram ? (numberIn(text) ?? text) : plainNumber(text), Number(text))
+  return new Plain(text, numberIn(text) ?? text, Number(text))
 }
 
 const tooDeep = (line?: number): ParseError =>

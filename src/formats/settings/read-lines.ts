@@ -1,32 +1,9 @@
 /** Reads `.env`, `.properties` and INI. Each reader lists the lines that it cannot read. */
 import { parseLines, Pair, type Node } from 'dot-properties'
 import { isWellFormed } from '../../signing/index.js'
-import { halfCharacter } from './raw-value.js'
-
-export interface LineSetting {
-  /** The INI section, or empty before the first one. */
-  readonly section: string
-  readonly name: string
-  readonly text: string
-  /** A quoted value is always a string. */
-  readonly isQuoted: boolean
-  /** The line number, from 1. */
-  readonly line: number
-  /** The comment after the value. Only `.env` has one. */
-  readonly comment?: string
-  /** Says how other programs would read the value differently. */
-  readonly warning?: string
-}
-
-export interface OddLine {
-  readonly line: number
-  readonly why: string
-}
-
-export interface ReadLines {
-  readonly settings: readonly LineSetting[]
-  readonly odd: readonly OddLine[]
-}
+import type { LineSetting, OddLine, ReadLines } from './line-setting.js'
+import { halfCharacter, secondDocument } from './raw-value.js'
+import { readIni } from './read-ini.js'
 
 /**
  * Reads `.env` as shells and Compose do. The npm packages and Node's own parser are not used: they cut a value at any
@@ -35,6 +12,7 @@ export interface ReadLines {
 function readEnv(text: string): ReadLines {
   const settings: LineSetting[] = []
   const odd: OddLine[] = []
+  const warnings: OddLine[] = []
   let line = 1
   for (let at = 0; at < text.length;) {
     const end = endOfLine(text, at)
@@ -57,14 +35,22 @@ function readEnv(text: string): ReadLines {
             comment: value.rest.replace(/^\s*#/, '').trim(),
           })
           next = value.end
+          if (hasVariable(text.slice(at + start.length, next - value.rest.length))) {
+            const why = `${name} has a $ variable, which is not expanded. Write its value, or use '...' for a plain $`
+            warnings.push({ line, why })
+          }
         }
       }
     }
     for (let seen = at; seen <= next; seen++) if (text.charCodeAt(seen) === 10) line++
     at = next + 1
   }
-  return { settings, odd }
+  return { settings, odd, warnings }
 }
+
+/** Returns true if a shell or Compose would fill something into this value, which still has its quotes. */
+const hasVariable = (source: string): boolean =>
+  !source.startsWith("'") && /\$[\w{(]/.test(source.replace(/\\[^]/g, ' '))
 
 type EnvValue =
   /** `rest` is the text after the value, up to the line's `end`. */
@@ -150,63 +136,47 @@ function endOfLine(text: string, from: number): number {
 function readProperties(given: string): ReadLines {
   // Java keeps trailing blanks in a value. They are invisible, so they are dropped.
   const text = given.replace(/(?<![\\ \t])[ \t]+$/gm, '')
-  let line = 1
-  let seen = 0
-  const nodes: readonly Node[] = parseLines(text, true)
-  const settings = nodes.flatMap((node): LineSetting[] => {
-    if (!(node instanceof Pair)) return []
-    const start = node.range?.[0] ?? 0
-    for (; seen < start; seen++) if (text.charCodeAt(seen) === 10) line++
-    return [{ section: '', name: node.key, text: node.value, isQuoted: false, line }]
-  })
-  const isWhole = ({ name, text }: LineSetting): boolean => isWellFormed(name) && isWellFormed(text)
-  return {
-    settings: settings.filter(isWhole),
-    odd: settings
-      .filter((each) => !isWhole(each))
-      .map(({ line }) => ({ line, why: halfCharacter })),
-  }
-}
-
-/**
- * Reads INI, which has no standard. The npm packages give no line numbers. A line on which INI parsers disagree (a
- * trailing comment, a continued value) is reported instead of guessed.
- */
-function readIni(text: string): ReadLines {
+  const [lines, givenLines] = [text.split('\n'), given.split('\n')]
   const settings: LineSetting[] = []
   const odd: OddLine[] = []
-  let section = ''
-  for (const [index, given] of text.split('\n').entries()) {
-    const content = given.trim()
-    const line = index + 1
-    const header = /^\[([^[\]]+)\]\s*(?:[#;].*)?$/.exec(content)?.[1]
-    if (header !== undefined) section = header.trim()
-    if (content === '' || /^[#;]/.test(content) || header !== undefined) continue
-    const separator = content.search(/[=:]/)
-    if (separator < 1) {
-      odd.push({ line, why: 'expected NAME=value. A comment begins with # or ;' })
-      continue
+  const warnings: OddLine[] = []
+  let line = 1
+  let seen = 0
+  let lastLine = 0
+  const nodes: readonly Node[] = parseLines(text, true)
+  for (const node of nodes) {
+    if (!(node instanceof Pair)) continue
+    const [start = 0, , , end = 0] = node.range ?? []
+    for (; seen < start; seen++) if (text.charCodeAt(seen) === 10) line++
+    for (let at = lastLine; lastLine > 0 && at < line - 1; at++) {
+      if (isDocumentBreak(lines, at)) odd.push({ line: at + 1, why: secondDocument })
     }
-    const name = content.slice(0, separator).trim()
-    const rest = content.slice(separator + 1).trim()
-    // Grafana uses triple quotes to keep a # or ; in a value.
-    const quoted = /^("{3}|["'])((?:(?!\1).)*)\1$/.exec(rest)?.[2]
-    if (quoted === undefined && /\s[#;]|\\$|^["']/.test(rest)) {
-      odd.push({
-        line,
-        why: 'INI parsers disagree about a comment, quote or \\ here: quote the whole value',
-      })
-    } else {
-      settings.push({
-        section,
-        name,
-        line,
-        text: quoted ?? rest,
-        isQuoted: quoted !== undefined,
-      })
+    const source = text.slice(start, end)
+    lastLine = line + source.split('\n').length - 1
+    const { key: name, value } = node
+    // Pairs of backslashes and continued lines are taken out, so that each backslash that is left starts an escape.
+    const escaped = source.replace(/\\\\|\\\n[ \t\f]*/g, '')
+    if (/\\u(?![\da-fA-F]{4})/.test(escaped)) {
+      odd.push({ line, why: 'Java refuses \\u without four hex digits. Write a backslash as \\\\' })
+    } else if (!isWellFormed(name) || !isWellFormed(value)) odd.push({ line, why: halfCharacter })
+    else settings.push({ section: '', name, text: value, isQuoted: false, line })
+    if (/\\(?![tnrfu])[a-zA-Z\d]/.test(escaped)) {
+      warnings.push({ line, why: `${name} loses a backslash, as in Java. To keep it, write \\\\` })
+    }
+    if (value !== '' && lines[lastLine - 1] !== givenLines[lastLine - 1]) {
+      const why = `${name} loses the blanks at its end, which Java keeps. To keep one, write "\\ "`
+      warnings.push({ line, why })
     }
   }
-  return { settings, odd }
+  return { settings, odd, warnings }
+}
+
+/** Spring starts a new document at `#---` or `!---`, unless a comment of the same kind is next to it. */
+function isDocumentBreak(lines: readonly string[], at: number): boolean {
+  const sign = /^([#!])---$/.exec(lines[at] ?? '')?.[1]
+  return (
+    sign !== undefined && ![lines[at - 1], lines[at + 1]].some((each) => each?.startsWith(sign))
+  )
 }
 
 export const lineReaders = { env: readEnv, properties: readProperties, ini: readIni } as const

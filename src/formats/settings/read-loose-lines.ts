@@ -1,5 +1,5 @@
 /** A tolerant reader for line-based files that `import` does not read, such as TOML, `.cnf` and `name value` files. */
-import type { OddLine } from './read-lines.js'
+import type { OddLine } from './line-setting.js'
 import type { ConfigurationFile, FileSetting } from './flat-settings.js'
 
 /**

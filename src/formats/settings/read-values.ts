@@ -7,7 +7,8 @@ import { formatOf, settingsFormats, type SettingsFormat } from './formats.js'
 import { dataOfConfigMap } from './read-configmap.js'
 import { readToml } from './read-toml.js'
 import { readJson } from './read-json.js'
-import { lineReaders, type ReadLines } from './read-lines.js'
+import type { ReadLines } from './line-setting.js'
+import { lineReaders } from './read-lines.js'
 import { readYaml } from './read-yaml.js'
 import { ParseError, Plain, plainWord, type RawValue } from './raw-value.js'
 
@@ -82,12 +83,11 @@ function readBraces(text: string): RawValue {
   }
 }
 
-function namesOf({ settings, odd: [odd] }: ReadLines, warn?: Warn): RawValue {
+function namesOf({ settings, odd: [odd], warnings }: ReadLines, warn?: Warn): RawValue {
   if (odd !== undefined) throw new ParseError(odd.why, odd.line)
   const names = new Map<string, RawValue>()
   const places = new Map<string, number>()
-  for (const { section, name, text, isQuoted, line, warning } of settings) {
-    if (warning !== undefined) warn?.(line, warning)
+  for (const { section, name, text, isQuoted, isAlone, line } of settings) {
     const place = JSON.stringify([section, name])
     const first = places.get(place)
     if (first !== undefined) {
@@ -103,8 +103,9 @@ function namesOf({ settings, odd: [odd] }: ReadLines, warn?: Warn): RawValue {
       branch = (found as Map<string, RawValue> | undefined) ?? new Map<string, RawValue>()
       names.set(section, branch)
     }
-    branch.set(name, isQuoted ? text : plainWord(text))
+    branch.set(name, isAlone ? null : isQuoted ? text : plainWord(text))
   }
+  for (const { line, why } of warnings) warn?.(line, why)
   return names
 }
 

@@ -17,6 +17,7 @@ import {
   ParseError,
   Plain,
   plainNumber,
+  secondDocument,
   wholeText,
   type RawValue,
   type RawMap,
@@ -36,7 +37,7 @@ export function readYaml(text: string): RawValue {
   if (document === undefined) return null
   if (second !== undefined) {
     const line = lineOf(second.contents?.range[0] ?? 0)
-    throw new ParseError('a second document begins. Use one file for each document', line)
+    throw new ParseError(secondDocument, line)
   }
   const written = new Reader(lineOf).read(document)
   const unseen = findLookAlike(document)

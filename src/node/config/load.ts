@@ -134,7 +134,8 @@ function parse(key: SettingKey, text: string, source: string): unknown {
   const { type } = settingOf(key)
   switch (type) {
     case 'string':
-      return text
+      if (text !== '') return text
+      throw invalid(key, `must not be empty: give ${source} a value, or remove it`)
     case 'integer':
       if (/^-?\d+$/.test(text)) return Number(text)
       throw invalid(key, `must be a whole number, not ${JSON.stringify(text)} (${source})`)
@@ -192,7 +193,8 @@ function finish(
 
 /** Resolves paths against the folder of the configuration file, including each `secretFile` in a list. */
 function withPaths(setting: Setting, value: unknown, base: string): unknown {
-  if (setting.isPath && typeof value === 'string') return resolve(base, value)
+  // An empty path would become the folder itself. It is left for the schema to refuse.
+  if (setting.isPath && typeof value === 'string' && value !== '') return resolve(base, value)
   if (!withSecrets.has(setting.type) || !Array.isArray(value)) return value
   return value.map((one: unknown) => {
     if (typeof one !== 'object' || one === null || !('secretFile' in one)) return one

@@ -2,8 +2,15 @@ import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Readable } from 'node:stream'
 import t from 'tap'
+import { readConfiguration } from '../../../src/formats/settings/configuration-file.js'
 import type { SettingsFormat } from '../../../src/formats/settings/formats.js'
-import { isRawMap, Plain, valueAt, type RawValue } from '../../../src/formats/settings/raw-value.js'
+import {
+  isRawMap,
+  Plain,
+  remarksOn,
+  valueAt,
+  type RawValue,
+} from '../../../src/formats/settings/raw-value.js'
 import { parseValues, readValues } from '../../../src/formats/settings/read-values.js'
 
 const read = (format: SettingsFormat, text: string): unknown =>
@@ -70,4 +77,86 @@ void t.test('standard input needs a format and has the limit of a file', async (
   await t.rejects(readValues('-', undefined, piped('A=1')), /needs a format/)
   await t.rejects(readValues('-', 'env', piped('A')), /standard input, line 1/)
   await t.rejects(readValues('-', 'text', piped('a'.repeat(2 ** 20 + 1))), /larger than/)
+})
+
+void t.test('INI values continue as in configparser, and a name may stand alone', (t) => {
+  const text = '[job:a]\nb =\n  x:1\n# c\n\n  y ; z\n\nskip-it\n[c]\n  d = 1\n  e = 2\n   3\n'
+  t.strictSame(read('ini', text), {
+    'job:a': { b: '\nx:1\n\ny ; z', 'skip-it': null },
+    c: { d: 1, e: '2\n3' },
+  })
+  t.end()
+})
+
+void t.test('what would be misread is refused with its line', (t) => {
+  const cases: readonly (readonly [SettingsFormat, string, number, RegExp])[] = [
+    ['properties', 'a=1\n#---\nb=2', 2, /second document.*--format text/],
+    ['properties', 'a=1\n# b\n!---\n\na=2', 3, /second document/],
+    ['yaml', 'a: 1\n---\nb: 2', 3, /second document.*--format text/],
+    ['properties', 'a=1\nb=C:\\users', 2, /Java refuses/],
+    ['properties', 'a\\u12=1', 1, /Java refuses/],
+    ['ini', '[a]\n!includedir /etc/b', 2, /included files/],
+    ['ini', '[a]\nport 80', 2, /expected NAME=value/],
+    ['ini', '[a]\nb = c \\\n  d', 2, /disagree/],
+  ]
+  for (const [format, text, line, message] of cases) {
+    t.throws(() => read(format, text), { line, message }, text)
+  }
+  t.strictSame(read('properties', '#---\na=\\\\u\n#---\n# b\n#---\nb=\\\n#---\nc=\\u00e9\n#---'), {
+    a: '\\u',
+    b: '#---',
+    c: 'é',
+  })
+  t.end()
+})
+
+void t.test('what other programs read differently gets a warning with its name', (t) => {
+  const cases: readonly (readonly [SettingsFormat, string, RegExp])[] = [
+    ['env', 'A="x${B}"\nC=$D/e\nF=$(g)', /^1 A has a \$ variable.*\n2 C .*\n3 F [^\n]*$/],
+    ['env', 'A=\'$B\'\nC="\\$D"\nE=5$ # $F', /^$/],
+    [
+      'properties',
+      'a=C:\\dir\nb=1 \nc= \nd=\\\\d\\ ',
+      /^1 a loses a back.*\n2 b loses the [^\n]*$/,
+    ],
+    ['ini', '[a]\nb=1\n  c=2\nd=\n  e=3', /^2 the indented lines after b [^\n]*$/],
+    ['ini', '[DEFAULT]\na=1\n[b]', /^1 \[DEFAULT\].*\n3 \[b\] is empty/],
+  ]
+  for (const [format, text, wanted] of cases) {
+    const warnings: string[] = []
+    parseValues(text, format, (line, why) => warnings.push(`${line} ${why}`))
+    t.match(warnings.join('\n'), wanted, text)
+  }
+  t.end()
+})
+
+void t.test('a string that looks like another type gets a remark', (t) => {
+  const remarks = (text: string, active?: string): string => {
+    const written = parseValues(text, 'env')
+    return remarksOn(written, valueAt('/a', written, active && { A: active }), '/a').join()
+  }
+  t.match(remarks('A=False'), /False is a string here/)
+  t.match(remarks('A=0.75', '1.0'), /0\.75 stays a string.*For a number.*--set/)
+  t.match(remarks('A=true', 'yes'), /true stays a string.*For a boolean/)
+  t.equal(remarks('A=0.75') + remarks('A=true') + remarks('A=b', 'c'), '')
+  t.end()
+})
+
+void t.test('a Hadoop property may be written with attributes', (t) => {
+  const text = `<configuration>
+<property name="a" value='1 > 0 &amp; b'/>
+<property final="true"><name>c</name>
+<value>2</value></property>
+<property value="3"/><property name="d">`
+  t.strictSame(readConfiguration('a.xml', text), {
+    settings: [
+      { name: 'a', text: '1 > 0 & b', line: 2 },
+      { name: 'c', text: '2', line: 4 },
+    ],
+    odd: [
+      { line: 5, why: 'a property without a name' },
+      { line: 5, why: 'a property that is not closed' },
+    ],
+  })
+  t.end()
 })

@@ -1,0 +1,28 @@
+/** What the readers of line-based formats return. */
+
+export interface LineSetting {
+  /** The INI section, or empty before the first one. */
+  readonly section: string
+  readonly name: string
+  readonly text: string
+  /** A quoted value is always a string. */
+  readonly isQuoted: boolean
+  /** The line number, from 1. */
+  readonly line: number
+  /** The comment after the value. Only `.env` has one. */
+  readonly comment?: string
+  /** The name has no value, as a switch of MySQL has none. */
+  readonly isAlone?: true
+}
+
+export interface OddLine {
+  readonly line: number
+  readonly why: string
+}
+
+export interface ReadLines {
+  readonly settings: readonly LineSetting[]
+  readonly odd: readonly OddLine[]
+  /** The lines that are read, but perhaps not as their author expects. */
+  readonly warnings: readonly OddLine[]
+}
