@@ -3,7 +3,7 @@ import { decodeChange, jsonOrString } from '../../../src/cli/changes/change-opti
 import { titleOf } from '../../../src/client/index.js'
 import { mergeRequests } from '../../../src/client/changes/change-request.js'
 import { parseMoment } from '../../../src/formats/parse-moment.js'
-import { parseStage } from '../../../src/cli/shared-options.js'
+import { parseStage, readerOf } from '../../../src/cli/shared-options.js'
 import { policyAsSigned } from '../../../src/formats/documents/policy-spelling.js'
 import { parseTime } from '../../../src/base/time-text.js'
 import { parseYaml } from '../../../src/formats/documents/read-document.js'
@@ -35,6 +35,14 @@ await t.test(
 
 await t.test('an object that says two things is refused', async (t) => {
   t.throws(() => jsonOrString('{"a":1,"a":2}'), { code: 'USAGE' })
+})
+
+await t.test('--label takes a list, and a comma inside a value', async (t) => {
+  t.strictSame(readerOf({ unit: 'u', label: ['a=1, b=2', 'c=3,4'] }).reader?.labels, [
+    { name: 'a', value: '1' },
+    { name: 'b', value: '2' },
+    { name: 'c', value: '3,4' },
+  ])
 })
 
 function decode(yaml: string): ReturnType<typeof decodeChange> {

@@ -183,6 +183,23 @@ async function openBelow(prefix: string): Promise<readonly string[]> {
   return value.map(({ changeId }) => changeId)
 }
 
+await t.test('an empty file and nearly-JSON are not proposed in silence', async (t) => {
+  const preview = (...words: string[]) =>
+    run(['preview', ...words, '--as', 'alice', '--dir', 'c'], { workingDirectory, client })
+  for (const [name, text] of Object.entries({ 'void.json': '', 'void.yaml': '# later\n' })) {
+    await writeFile(at(name), text)
+    const ran = await preview('--set-file', `/prod/void=${name}`)
+    t.not(ran.exit, 0)
+    t.match(ran.stderr, /is empty/)
+  }
+  await writeFile(at('null.json'), 'null\n')
+  t.equal((await preview('--set-file', '/prod/void=null.json')).exit, 0)
+  await writeFile(at('windows.conf'), 'a\r\nb\r\n')
+  t.match((await preview('--set-file', '/prod/a=windows.conf')).stderr, /--format text/)
+  t.match((await preview('--set', '/prod/a={"b":1,}')).stderr, /not valid JSON/)
+  t.notMatch((await preview('--set', '/prod/a={"b":1}')).stderr, /not valid JSON/)
+})
+
 await t.test('a folder is read through its links, and what is left out is named', async (t) => {
   await mkdir(at('mounted/..2026_01'), { recursive: true })
   await writeFile(at('mounted/..2026_01/web.yaml'), 'port: 80')

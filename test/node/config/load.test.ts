@@ -38,6 +38,18 @@ await t.test(
   },
 )
 
+await t.test('an empty path does not stand for the folder of the file', async (t) => {
+  const environment = { COUNTERSIGN_DATA_DIRECTORY: ' ' }
+  await t.rejects(loadNodeConfig({ file: await fileOf(least), environment }), {
+    code: 'CONFIG_INVALID',
+    message: /must not be empty: give COUNTERSIGN_DATA_DIRECTORY a value/,
+  })
+  await t.rejects(loadNodeConfig({ file: await fileOf({ ...least, dataDirectory: '' }) }), {
+    code: 'CONFIG_INVALID',
+    message: /dataDirectory/,
+  })
+})
+
 await t.test('file < environment < flags', async (t) => {
   const file = await fileOf({ ...least, raft: { tickMs: 20, heartbeatTicks: 11 } })
   const environment = { COUNTERSIGN_RAFT_TICK_MS: '30', COUNTERSIGN_LOG_PRETTY: 'true' }
