@@ -162,9 +162,8 @@ async function approvalOf(
   const { environment } = session
   const endMs = performance.now() + (options.wait ?? 0)
   const client = await session.client()
-  const progress = new Progress(
-    createOutput(environment, { json: false, command: () => '' }),
-    environment.wallMs,
+  const progress = new Progress(createOutput(environment, { json: false, command: () => '' }), () =>
+    environment.wallMs(),
   )
   const { stop, done } = session.abortOnInterrupt()
   const { signal } = stop

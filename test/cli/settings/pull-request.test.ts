@@ -7,7 +7,7 @@ import path from 'node:path'
 import { text as textOf } from 'node:stream/consumers'
 import t from 'tap'
 import { defaultChangeLimits, limits } from '../../../src/approval/index.js'
-import { openRevision } from '../../../src/client/index.js'
+import { generateIdentity, openRevision } from '../../../src/client/index.js'
 import { loneMachine } from '../lone-machine.js'
 import { run } from '../terminal.js'
 
@@ -238,4 +238,47 @@ await t.test('an ordinary import does not count on the change of a pull request'
   const ran = await cli('import shop.env --below /prod/j --as agent --yes --model m')
   t.match(ran.json.result, { waiting: 0, changes: [{ state: 'OPEN' }] })
   t.equal((await changeOf(id)).state, 'OPEN')
+})
+
+await t.test('running the job again does not undo a rejection', async (t) => {
+  const one = [{ count: 1, group: 'operators' }]
+  const propose = { groups: ['operators'], agents: 'sponsored' }
+  const rule = {
+    id: 'veto',
+    paths: ['/prod/k/**'],
+    propose,
+    need: [{ count: 2, group: 'operators' }],
+    veto: one,
+  }
+  await writeFile(at('veto.json'), JSON.stringify({ format: 1, rules: [rule] }))
+  const added = await cli(
+    'propose --set-file /sys/policies/veto=veto.json --title v --as alice --yes',
+  )
+  await approve(String(added.json.result['changeId']))
+  const { id } = await job(14, 'k', 'RATE=5\n')
+  await cli(`reject ${id} --as bob --yes --comment no`)
+  t.equal((await changeOf(id)).state, 'REJECTED')
+  t.match(await job(14, 'k', 'RATE=5\n'), { id, code: 'NOT_APPROVED', status: 'failure' })
+  t.match(await job(14, 'k', 'RATE=4\n'), { change: { state: 'OPEN', revision: 1 } })
+})
+
+await t.test('a sealed value counts as the same only for the same commit', async (t) => {
+  const { recipient } = await generateIdentity()
+  await writeFile(
+    at('service.json'),
+    JSON.stringify({ name: 'shop', reads: [], calls: [], recipient }),
+  )
+  const added = await cli(
+    'propose --set-file /sys/services/shop=service.json --title s --as alice --yes',
+  )
+  await approve(String(added.json.result['changeId']))
+  const [more, files] = [' --seal-secrets shop', 'DB_PASSWORD=correct-horse-battery\n']
+  const { id } = await job(15, 'l', 'DB_PASSWORD=green-leaves-falling\n', { more })
+  t.match(await job(15, 'l', files, { more, commit: 3 }), { id, change: { revision: 2 } })
+  t.notMatch(comments.get(15), 'correct-horse')
+  await approve(id)
+  t.match(await job(15, 'l', files, { more, commit: 3, state: 'merged' }), {
+    id,
+    change: { state: 'ACTIVE', revision: 2 },
+  })
 })
