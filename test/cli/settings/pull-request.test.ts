@@ -256,7 +256,7 @@ await t.test('running the job again does not undo a rejection', async (t) => {
   )
   await approve(String(added.json.result['changeId']))
   const { id } = await job(14, 'k', 'RATE=5\n')
-  await cli(`reject ${id} --as bob --yes --comment no`)
+  t.equal((await cli(`reject ${id} --as bob --yes --reason no`)).exit, 0)
   t.equal((await changeOf(id)).state, 'REJECTED')
   t.match(await job(14, 'k', 'RATE=5\n'), { id, code: 'NOT_APPROVED', status: 'failure' })
   t.match(await job(14, 'k', 'RATE=4\n'), { change: { state: 'OPEN', revision: 1 } })
