@@ -56,7 +56,9 @@ export { composeReadToken, composeReadTokenAsync, type ReadAs } from './read-tok
 export {
   generateIdentity,
   openSealed,
+  openSealedJson,
   recipientsOf,
+  sealJson,
   sealValue,
   type Identity,
   type SealedContent,

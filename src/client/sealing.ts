@@ -15,7 +15,8 @@ import {
   type Service,
 } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
-import { fromBase64, toBase64 } from '../signing/index.js'
+import { canonicalText, fromBase64, toBase64, type Json } from '../signing/index.js'
+import { badInput } from '../base/failures.js'
 import { readCurrent } from './raw.js'
 import type { CountersignClient } from './types.js'
 
@@ -65,15 +66,39 @@ export async function recipientsOf(
 }
 
 /** Encrypts a secret for these services. The path is sealed with it, so that a copy at another path is refused. */
-export async function sealValue(
+export function sealValue(
   path: Path,
+  secret: Uint8Array | string,
+  services: readonly SealTarget[],
+): Promise<SealedContent> {
+  return seal({ path, mark: '' }, secret, services)
+}
+
+/** Like {@link sealValue}, but a list, mapping or number keeps its type for {@link openSealedJson}. */
+export function sealJson(
+  path: Path,
+  value: Json,
+  services: readonly SealTarget[],
+): Promise<SealedContent> {
+  if (typeof value === 'string') return sealValue(path, value, services)
+  return seal({ path, mark: jsonMark }, canonicalText(value), services)
+}
+
+/**
+ * This body of the path's stanza says that the secret is JSON. Nodes and older readers ignore the body, and age
+ * authenticates it with the rest of the header.
+ */
+const jsonMark = 'json'
+
+async function seal(
+  { path, mark }: { readonly path: Path; readonly mark: string },
   secret: Uint8Array | string,
   services: readonly SealTarget[],
 ): Promise<SealedContent> {
   const age = await import('age-encryption')
   const encrypter = new age.Encrypter()
   encrypter.addRecipient({
-    wrapFileKey: () => [new age.Stanza([placeStanza, path], new Uint8Array(0))],
+    wrapFileKey: () => [new age.Stanza([placeStanza, path], new TextEncoder().encode(mark))],
   })
   for (const { recipient } of services) encrypter.addRecipient(recipient)
   const ciphertext = toBase64(await encrypter.encrypt(secret))
@@ -111,6 +136,38 @@ export async function openSealed(
   // The header is authenticated only by a successful decryption, so the path is checked afterwards.
   if (sealedPlace(stanzas) !== path) throw cannotOpen(path, 'it was sealed for another path')
   return secret
+}
+
+/**
+ * Decrypts a sealed value, and returns it with the type that it was sealed with. Throws CANNOT_OPEN, and INPUT_INVALID
+ * for a binary secret.
+ */
+export async function openSealedJson(
+  path: Path,
+  sealed: SealedContent,
+  identities: string,
+): Promise<Json> {
+  const text = textOf(path, await openSealed(path, sealed, identities))
+  const stanzas = readAgeHeader(fromBase64(sealed.ciphertext) ?? new Uint8Array(0))
+  const mark = stanzas?.find(({ words }) => words[0] === placeStanza)?.body
+  if (new TextDecoder().decode(mark) !== jsonMark) return text
+  try {
+    return JSON.parse(text) as Json
+  } catch {
+    // The parser's own message would quote the secret.
+    throw cannotOpen(path, 'it is marked as JSON, but is not')
+  }
+}
+
+function textOf(path: Path, secret: Uint8Array): string {
+  try {
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(secret)
+  } catch {
+    throw badInput(
+      `The secret at ${path} is not UTF-8 text.`,
+      'Encode it as base64 and seal it again.',
+    )
+  }
 }
 
 /** Comments begin with `#`, as in the files of `age-keygen`. */

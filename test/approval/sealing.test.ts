@@ -10,7 +10,13 @@ import {
   writeSealedFor,
   type Service,
 } from '../../src/approval/index.js'
-import { generateIdentity, openSealed, sealValue } from '../../src/client/index.js'
+import {
+  generateIdentity,
+  openSealed,
+  openSealedJson,
+  sealJson,
+  sealValue,
+} from '../../src/client/index.js'
 import { fromBase64, toBase64 } from '../../src/signing/index.js'
 import '../support/property-seed.js'
 
@@ -120,3 +126,21 @@ await t.test('only those open it for whom it is sealed, and only for its path', 
   t.equal(say('/a/b', content), 'ok', 'no node can tell')
   await t.rejects(openSealed('/a/b', content, shop.secret), { code: 'CANNOT_OPEN' })
 })
+
+await t.test(
+  'a sealed value opens with its type, and as JSON text for older readers',
+  async (t) => {
+    const { secret, recipient } = await generateIdentity()
+    const services = [{ name: 'app', recipient }]
+    for (const value of [[{ password: 'Quince-77' }], { a: 1 }, 4711, '4711', '["a"]']) {
+      const sealed = await sealJson('/prod/a', value, services)
+      t.strictSame(await openSealedJson('/prod/a', sealed, secret), value)
+      const text = Buffer.from(await openSealed('/prod/a', sealed, secret)).toString()
+      t.equal(text, typeof value === 'string' ? value : JSON.stringify(value))
+      t.equal(
+        checkSealed('/prod/a', sealed, () => ({ recipient }) as Service),
+        null,
+      )
+    }
+  },
+)

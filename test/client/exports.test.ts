@@ -10,8 +10,8 @@ const clientNames =
   createWriteCheck currentCa
   diffOps diffWayBack earlierObjections featureLevelMax generateIdentity kindOfPaths messageLifeMs
   nextRevisionOf openCheckResult openComment openEvidence openReport openRevision openRisk openSealed
-  outcomeOfRejection readClusterDirectory readCurrent readFailure readLevel recipientsOf requestOf
-  requestOfInverse sealValue sign signAsync signForPreview titleOf valueOf verifyOldValues`.split(
+  openSealedJson outcomeOfRejection readClusterDirectory readCurrent readFailure readLevel recipientsOf requestOf
+  requestOfInverse sealJson sealValue sign signAsync signForPreview titleOf valueOf verifyOldValues`.split(
     /\s+/,
   )
 

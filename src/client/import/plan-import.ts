@@ -1,5 +1,5 @@
 import { groupedBy } from '../../base/grouped-by.js'
-import { sealValue, type CountersignClient, type SealTarget } from '../index.js'
+import { sealJson, type CountersignClient, type SealTarget } from '../index.js'
 import { canonicalText } from '../../signing/index.js'
 import type { DiffView, EntryView } from '../../state-machine/index.js'
 import { badInput } from '../../base/failures.js'
@@ -163,5 +163,5 @@ async function sealedContent(
       'Leave out --levels, so that each key becomes its own path.',
     )
   }
-  return { kind: 'sealed', ...(await sealValue(path, text, sealFor)) }
+  return { kind: 'sealed', ...(await sealJson(path, value, sealFor)) }
 }

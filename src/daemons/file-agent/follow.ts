@@ -1,14 +1,13 @@
 import { isAtOrBelow, readSealedFor } from '../../approval/index.js'
 import { CountersignError, errorTable } from '../../base/errors.js'
 import {
-  openSealed,
+  openSealedJson,
   valueOf,
   type CountersignClient,
   type SealedContent,
   type WatchEvent,
 } from '../../client/index.js'
 import type { Json } from '../../signing/index.js'
-import { badInput } from '../../base/failures.js'
 import type { Configuration } from './memory.js'
 import type { Plan } from './read-plan.js'
 import type { OpenedValues } from './render-files.js'
@@ -80,7 +79,7 @@ export async function openValues(
     const isRead = reads.some((from) => isAtOrBelow(path, from))
     const sealed = isRead ? sealedIn(value) : null
     if (sealed === null || !isFor(sealed, service)) continue
-    values.set(path, textOf(path, await openSealed(path, sealed, identities)))
+    values.set(path, await openSealedJson(path, sealed, identities))
   }
   const opened = [...values.keys()].filter((at) => values.get(at) !== configuration.values.get(at))
   return { ...configuration, values, opened }
@@ -88,15 +87,4 @@ export async function openValues(
 
 function isFor({ keyReference }: SealedContent, name: string): boolean {
   return readSealedFor(keyReference)?.some(({ service }) => service === name) === true
-}
-
-function textOf(path: string, secret: Uint8Array): string {
-  try {
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(secret)
-  } catch {
-    throw badInput(
-      `The secret at ${path} is not UTF-8 text.`,
-      'Encode it as base64 and seal it again.',
-    )
-  }
 }
