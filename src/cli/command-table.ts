@@ -363,10 +363,11 @@ const reading: CommandRows = {
     load: () => import('./changes/diff.js'),
   },
   get: {
-    summary: 'print the value at a path',
+    summary: 'print the value at a path, or a prefix as a file',
     examples: [
       'get /prod/payments/timeout_ms',
       'get /prod/payments/timeout_ms --proven',
+      'get /prod/payments/ --format yaml',
       'get /prod/payments/pool --unit payments-7 --label region=eu',
     ],
     printsData: true,

@@ -1,4 +1,4 @@
-import type { Command } from 'commander'
+import { Option, type Command } from 'commander'
 import { restoreId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
@@ -9,30 +9,44 @@ import type { EntryView } from '../../state-machine/index.js'
 import { adoptionLine } from '../present/adoption.js'
 import { revealingJson, valueLines } from '../../client/review/index.js'
 import { canonicalText } from '../../signing/index.js'
-import { badInput } from '../../base/failures.js'
+import { badInput, usage } from '../../base/failures.js'
+import { settingsFormats, type SettingsFormat } from '../../formats/index.js'
 import { contentLine, contentLines, writerText } from '../present/content.js'
 import type { OpenSession } from '../command-module.js'
 import { plainJson } from '../present/plain-json.js'
 import { pendingRolloutText, stageNumberText } from '../present/rollout.js'
-import { addReaderOptions, readerOf, provenOption, type ReaderOptions } from '../shared-options.js'
+import { addReaderOptions, readerOf, provenOption } from '../shared-options.js'
 import { shellWord } from '../terminal-text.js'
+import { printAsFile, type FileOptions } from './get-as-file.js'
 
-interface Options extends ReaderOptions {
-  readonly local?: true
+interface Options extends FileOptions {
   readonly raw?: true
-  readonly proven?: true
+  readonly format?: SettingsFormat
 }
 
 export function define(command: Command, open: OpenSession): void {
   addReaderOptions(command)
-    .argument('<path>', 'e.g. /prod/payments/timeout_ms')
+    .argument('<path>', 'e.g. /prod/payments/timeout_ms; with --format also a prefix')
     .option('--local', 'read from any node, without the leader; may be out of date')
-    .option('--raw', 'print a string without quotes, exactly as it is stored')
+    .option('--raw', 'print a string without quotes; one without any line break gets one')
+    .addOption(
+      new Option('--format <format>', 'print as a file; text is one value, byte for byte')
+        .choices(settingsFormats)
+        .conflicts('raw'),
+    )
+    .option('--identity <file>', 'with --format: open sealed values with this identity file')
+    .option('--name <name>', 'with --format configmap: its name (default: from the path)')
     .addOption(provenOption())
     .action(async (path: string, options: Options) => {
-      const { output, client, environment } = open()
+      const session = open()
+      const { output, client, environment } = session
       if (!path.startsWith('/'))
         throw badInput(`"${path}" is not a path.`, `Did you mean /${path}?`)
+      refuseIdleOptions(options)
+      if (options.format !== undefined) {
+        await printAsFile(session, path, options.format, options)
+        return
+      }
       const reading = await client({ proven: options.proven === true })
       const { value: entry, revision } = await reading
         .get(path, { local: options.local === true, ...readerOf(options) })
@@ -41,7 +55,7 @@ export function define(command: Command, open: OpenSession): void {
       const raw =
         content.kind === 'value' || content.kind === 'detached' ? content.value : undefined
       if (options.raw === true && !output.json && typeof raw === 'string') {
-        environment.stdout.write(`${raw}\n`)
+        environment.stdout.write(raw.includes('\n') ? raw : `${raw}\n`)
         return
       }
       // Reports cannot be verified against genesis.json, so --proven leaves them out.
@@ -72,6 +86,13 @@ export function define(command: Command, open: OpenSession): void {
         output.note(`change ${shortId(adoption.changeId)}: ${adoptionLine(adoption, how)}`)
       }
     })
+}
+
+function refuseIdleOptions({ format, identity, name }: Options): void {
+  if (identity !== undefined && format === undefined) {
+    throw usage('--identity needs --format.', 'For one secret, add --format text.')
+  }
+  if (name !== undefined && format !== 'configmap') throw usage('--name needs --format configmap.')
 }
 
 /** Returns who runs the latest write of the path, or undefined if no unit reports. */
