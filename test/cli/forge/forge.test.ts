@@ -139,7 +139,7 @@ await t.test('a comment whose answer was lost is not added again', async (t) => 
 
 await t.test('a failure says what to do, follows no redirect and hides the token', async (t) => {
   const again = forgeLimits.attemptsMax
-  const cases: [Reply, object, number][] = [
+  const cases: [Reply, Record<string, unknown>, number][] = [
     [[307, {}, { location: `${url}/elsewhere` }], { details: { next: /no redirect/ } }, 1],
     [
       [403, { message: 'not token-of-the-job' }],

@@ -1,0 +1,46 @@
+# Keeps a change for each pull request. Copy it to .gitea/workflows/settings.yml (docs/pull-requests.md).
+#
+# It needs:
+#   deploy/countersign/    in the repository: cluster.json, genesis.json and ca.pem of your cluster
+#   secret PIPELINE_KEY    the text of pipeline.key.pem
+#   secret FORGE_TOKEN     a token with write:repository and write:issue, of an account that may write
+#   variable INSTALL_FROM  git+URL#COMMIT of Countersign
+#   a runner that reaches the client ports of the nodes
+#
+# Whoever can push a branch can use the key. It can propose, and activate what people have approved.
+name: Settings
+
+on:
+  pull_request:
+    types: [opened, synchronize, reopened, closed]
+  push:
+    branches: [main]
+
+jobs:
+  import:
+    # A merge is handled by its push, which has the merged files.
+    if: ${{ !github.event.pull_request.merged }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 70
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The branch of a closed pull request may be gone.
+          ref: ${{ github.event.action == 'closed' && github.base_ref || '' }}
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - name: Install Countersign
+        env:
+          INSTALL_FROM: ${{ vars.INSTALL_FROM }}
+        run: npm install --global "$INSTALL_FROM"
+      - name: Import
+        env:
+          PIPELINE_KEY: ${{ secrets.PIPELINE_KEY }}
+          GITEA_TOKEN: ${{ secrets.FORGE_TOKEN }}
+        run: |
+          key=$(mktemp)
+          trap 'rm -f "$key"' EXIT
+          printf '%s\n' "$PIPELINE_KEY" > "$key"
+          countersign import settings --below /prod/payments --pull-request --wait 1h \
+            --dir deploy/countersign --as pipeline --key "$key" --yes

@@ -1,0 +1,57 @@
+/** The status and the comment for a real change. */
+import { readFile } from 'node:fs/promises'
+import path from 'node:path'
+import t from 'tap'
+import { decodeGenesis } from '../../../src/approval/index.js'
+import { changeReport, forgeLimits } from '../../../src/cli/forge/index.js'
+import { openRevision } from '../../../src/client/index.js'
+import type { Json } from '../../../src/signing/index.js'
+import { loneMachine } from '../lone-machine.js'
+import { run } from '../terminal.js'
+
+const workingDirectory = t.testdir({})
+await run(['init', '--example', '--dir', 'c'], { workingDirectory })
+const client = await loneMachine(path.join(workingDirectory, 'c'))
+const line = 'propose --set /prod/payments/RATE=5 --title Rate --as alice --yes --json --dir c'
+const { json } = await run(line.split(' '), { workingDirectory, client })
+const { value: change } = await client.getChange(String(json.result['changeId']))
+const genesis = decodeGenesis(await readFile(path.join(workingDirectory, 'c', 'genesis.json')))
+if (genesis.kind === 'refused') throw new Error(genesis.refusal.message)
+const opened = openRevision(change, { clusterId: genesis.clusterId })
+const { defaults } = genesis.genesis
+
+function reportOf(edits: readonly (readonly [string, Json, Json])[], page?: string) {
+  const diff = edits.map(([path, was, is]) => ({
+    path,
+    modRevision: 2,
+    before: { kind: 'value', value: was } as const,
+    after: { kind: 'value', value: is } as const,
+  }))
+  const reviewed = { ...opened, diff, rollbackDiff: [], defaults }
+  const rest = { moved: [], writers: new Map<string, string>(), objections: [], revision: 2 }
+  return changeReport({ change, opened, reviewed, ...rest }, { page })
+}
+
+await t.test('old and new secrets are masked', (t) => {
+  const { state, summary, comment } = reportOf([['/prod/db/password', 'hunter-old', 'hunter-new']])
+  t.equal(state, 'pending')
+  t.match(summary, /^Change \w+ needs .*approval/)
+  t.match(comment, '(new secret)')
+  t.notMatch(comment, 'hunter')
+  t.end()
+})
+
+await t.test('a large difference is cut, and who must sign still follows it', (t) => {
+  const text = 'some words '.repeat(40)
+  const { comment } = reportOf(Array.from({ length: 256 }, (_, n) => [`/prod/a${n}`, 1, text]))
+  t.ok(Buffer.byteLength(comment) <= forgeLimits.commentBytesMax)
+  t.match(comment, /and \d+ more lines[^]*can approve: /)
+  t.end()
+})
+
+await t.test('the link is a web address without credentials', (t) => {
+  const { link } = reportOf([], 'https://me:word@node.example/ui?a=b')
+  t.equal(link, `https://node.example/ui/#/changes/${change.changeId}`)
+  t.throws(() => reportOf([], 'javascript:alert(1)'), /not valid/)
+  t.end()
+})
