@@ -54,5 +54,4 @@ export function iniValue(value: RawValue, place: Place): string {
 }
 
 /** Python also strips these control characters. */
-// eslint-disable-next-line no-control-regex
 const hasOuterBlank = (text: string): boolean => /^[\s\x1c-\x1f\x85]|[\s\x1c-\x1f\x85]$/.test(text)
