@@ -221,5 +221,14 @@ export {
 } from './release.js'
 export { isPlanSummary, planActions, type PlanAction, type PlanSummary } from './plan-summary.js'
 export { isLayoutPath, layoutPathOf } from './layout-path.js'
-export { emptyLayout, layoutValue, parseLayout, placeIn, type Layout } from './layouts/layout.js'
-export { nameOfSegment, segmentsOfName } from './layouts/names.js'
+export {
+  emptyLayout,
+  inOrder,
+  namesOfPlace,
+  layoutValue,
+  parseLayout,
+  placeIn,
+  type Layout,
+} from './layouts/layout.js'
+export { describeLayout } from './descriptions/layout.js'
+export { nameOfSegment, pathOfName, segmentsOfName } from './layouts/names.js'

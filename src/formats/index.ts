@@ -23,6 +23,7 @@ export {
   valueAt,
   type RawValue,
 } from './settings/raw-value.js'
+export { makeLayout, type Placed } from './settings/make-layout.js'
 export { jsonOf, layoutPathsOver, treeAt, treeOf } from './settings/tree.js'
 export { formatOf, settingsFormats, type SettingsFormat } from './settings/formats.js'
 export { parseTyped, readValues, type Reading } from './settings/read-values.js'

@@ -4,7 +4,7 @@
  * A place with `*` for each index stands for all items of its lists.
  */
 import { isObject } from '../../base/unknown-json.js'
-import type { Json } from '../../signing/index.js'
+import { compareCodeUnits, type Json } from '../../signing/index.js'
 
 export interface Layout {
   /** The names of a mapping in their order, by its place. A mapping without an entry is sorted. */
@@ -25,6 +25,17 @@ export const namesOfPlace = (place: string): readonly string[] =>
     .split('/')
     .slice(1)
     .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'))
+
+/** The items of a list share one order, so its ranks are computed once. */
+const ranks = new WeakMap<readonly string[], ReadonlyMap<string, number>>()
+
+/** Names that `order` lacks come last, sorted. */
+export function inOrder(names: Iterable<string>, order: readonly string[]): readonly string[] {
+  const rank = ranks.get(order) ?? new Map(order.map((name, index) => [name, index]))
+  ranks.set(order, rank)
+  const rankOf = (name: string): number => rank.get(name) ?? order.length
+  return [...names].sort((a, b) => rankOf(a) - rankOf(b) || compareCodeUnits(a, b))
+}
 
 /** Returns undefined for anything but a layout, so that a value that parses has nothing else to show. */
 export function parseLayout(value: Json | undefined): Layout | undefined {

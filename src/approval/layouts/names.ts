@@ -19,6 +19,10 @@ export function segmentsOfName(name: string): readonly string[] {
     : [escaped(name)]
 }
 
+/** `folder` may end in "/". */
+export const pathOfName = (folder: string, name: string): string =>
+  [folder.replace(/\/$/, ''), ...segmentsOfName(name)].join('/')
+
 function escaped(name: string): string {
   if (name === '') return emptyName
   const unsafe = /^\.\.?$/.test(name) ? /\./g : /[^A-Za-z0-9._-]/gu

@@ -5,31 +5,32 @@ import { escapeLine } from '../terminal-text.js'
 import { diffLines, namesOf } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
 import { provenOption } from '../shared-options.js'
+import { compareSettings, maskSecrets, planLayouts, readActive } from '../../client/import/index.js'
 import {
-  compareSettings,
-  leftOutLines,
-  maskSecrets,
-  readSettings,
-  type LeftOut,
-  type Placing,
-} from '../../client/import/index.js'
-import { addPlacingOptions, placingOf } from './placing-options.js'
+  addPlacingOptions,
+  orderOf,
+  placingOf,
+  readPlace,
+  type PlacingOptions,
+} from './placing-options.js'
 
 export function define(command: Command, open: OpenSession): void {
   addPlacingOptions(command)
     .addOption(provenOption())
     .addHelpText('after', remarks)
-    .action(async (place: string, options: Placing & { readonly proven?: true }) => {
-      const { output, client, resolve } = open()
+    .action(async (place: string, options: PlacingOptions & { readonly proven?: true }) => {
+      const session = open()
+      const { output } = session
       const placing = placingOf(options)
       output.progress('reading the files and the active values ...')
-      const leftOut: LeftOut[] = []
-      const settings = await readSettings(resolve(place), placing, leftOut)
-      output.note(...leftOutLines(leftOut))
-      const { value, revision } = await (
-        await client({ proven: options.proven === true })
-      ).list(placing.below, { reader: 'tree' })
-      const { differences, same, sealed } = compareSettings(settings, value)
+      const { settings, leftOut } = await readPlace(session, place, placing)
+      const client = await session.client({ proven: options.proven === true })
+      const { entries, revision } = await readActive(client, placing.below, settings)
+      const { differences: values, same, sealed } = compareSettings(settings, entries)
+      const order = await orderOf(session, options)
+      const layouts = planLayouts({ settings, entries, differences: values, order })
+      const differences = [...values, ...layouts.differences]
+      output.note(...layouts.remarks.map(escapeLine))
       const shown = maskSecrets(differences)
       const result = {
         below: placing.below,
@@ -53,5 +54,6 @@ export function define(command: Command, open: OpenSession): void {
 
 const remarks = `
 In the diff, "-" is the active value and "+" is the value in the file. A path on only one side is a difference too.
+Another order of names shows as a difference in the file's layout.
 Sealed values are not compared, and secrets are not shown.
 Exit codes: 0 no drift, 1 drift. Any other code means that the comparison failed.`

@@ -1,23 +1,16 @@
 /** Reads what an import is to do from its options, the files and the job that runs it. */
 import { limits } from '../../approval/index.js'
 import { recipientsOf } from '../../client/index.js'
-import {
-  leftOutLines,
-  readSettings,
-  sourceOf,
-  type ImportRequest,
-  type LeftOut,
-  type Placing,
-} from '../../client/import/index.js'
+import { sourceOf, type ImportRequest } from '../../client/import/index.js'
 import { lookUpRequesters, requestersOf, type Requesters } from '../changes/requesters.js'
 import type { WaitOptions } from '../changes/wait.js'
 import { ciRunOf, type CiRun } from '../deployments/ci-run.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { placingOf } from './placing-options.js'
 import type { SingleChange } from './prepare-changes.js'
+import { orderOf, placingOf, readPlace, type PlacingOptions } from './placing-options.js'
 
-export interface ImportOptions extends Placing, WaitOptions {
+export interface ImportOptions extends PlacingOptions, WaitOptions {
   readonly prune?: true
   readonly sealSecrets?: readonly string[]
   readonly perChange: number
@@ -47,9 +40,7 @@ export async function readTask(
   const requesters = requestersOf(session, options.requestedBy)
   output.progress('reading the files and the active values ...')
   const resolved = session.resolve(place)
-  const leftOut: LeftOut[] = []
-  const settings = await readSettings(resolved, placing, leftOut)
-  output.note(...leftOutLines(leftOut))
+  const { settings, leftOut } = await readPlace(session, place, placing)
   const author = await session.author()
   const client = await session.client()
   const services = [...new Set(options.sealSecrets)]
@@ -58,6 +49,7 @@ export async function readTask(
     leftOut,
     author,
     prune: options.prune === true,
+    order: await orderOf(session, options),
     origin: { below: placing.below, source: sourceOf(place, resolved) },
     sealFor: services.length === 0 ? [] : await recipientsOf(client, services),
   }

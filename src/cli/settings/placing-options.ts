@@ -1,14 +1,28 @@
 import { Option, type Command } from 'commander'
 import { isPath } from '../../approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
-import type { Placing } from '../../client/import/index.js'
+import {
+  leftOutLines,
+  readSettings,
+  type LeftOut,
+  type OrderChoice,
+  type Placing,
+  type Setting,
+} from '../../client/import/index.js'
+import { settingsFormats } from '../../formats/index.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
+
+export interface PlacingOptions extends Placing {
+  readonly keepOrder?: boolean
+}
 
 /** The most segments that a path can have. */
 const everyLevel = 32
 
 export function addPlacingOptions(command: Command): Command {
   return command
-    .argument('<place>', 'a .env, JSON, YAML, .properties or INI file, or a folder of them')
+    .argument('<place>', 'a file, a folder of files, or - for standard input')
     .requiredOption('--below <prefix>', 'the prefix that the settings go under, e.g. /prod/shop/')
     .addOption(
       new Option(
@@ -18,12 +32,50 @@ export function addPlacingOptions(command: Command): Command {
         .argParser(levelsOf)
         .default(everyLevel, 'all'),
     )
+    .addOption(
+      new Option('--format <format>', 'how to read the files (default: by extension)').choices(
+        settingsFormats,
+      ),
+    )
+    .option(
+      '--keep-order',
+      'the order of names counts, and is kept in a layout (default in new clusters)',
+    )
+    .option('--no-keep-order', 'leave layouts alone')
 }
 
-export function placingOf({ below, levels }: Placing): Placing {
+export function placingOf({ below, levels, format }: Placing): Placing {
   const prefix = below.endsWith('/') ? below : `${below}/`
-  if (prefix === '/' || isPath(prefix.slice(0, -1))) return { below: prefix, levels }
+  if (prefix === '/' || isPath(prefix.slice(0, -1))) return { below: prefix, levels, format }
   throw badInput(`"${below}" is not a prefix.`, 'A prefix looks like /prod/shop/.')
+}
+
+/** Reads the files, and says which were left out. */
+export async function readPlace(
+  { output, environment, resolve }: Session,
+  place: string,
+  placing: Placing,
+): Promise<{ readonly settings: readonly Setting[]; readonly leftOut: readonly LeftOut[] }> {
+  const leftOut: LeftOut[] = []
+  const settings = await readSettings(place === '-' ? place : resolve(place), placing, leftOut, {
+    ...(place === '-' && { stdin: environment.stdin }),
+    warn: (line) => {
+      output.note(escapeLine(line))
+    },
+  })
+  output.note(...leftOutLines(leftOut))
+  return { settings, leftOut }
+}
+
+/** Programs that read an older cluster may not expect a layout among its values. */
+const levelWithLayouts = 13
+
+export async function orderOf(
+  session: Session,
+  { keepOrder }: PlacingOptions,
+): Promise<OrderChoice> {
+  const folder = await session.clusterIfThere()
+  return { asked: keepOrder, isNewCluster: (folder?.genesis.featureLevel ?? 0) >= levelWithLayouts }
 }
 
 function levelsOf(text: string): number {

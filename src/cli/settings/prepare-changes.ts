@@ -60,7 +60,7 @@ export function onBaseOf(
   return {
     ...client,
     get(path, options) {
-      if (!path.startsWith(below)) return client.get(path, options)
+      if (!path.startsWith(below) && !found.has(path)) return client.get(path, options)
       const value = found.get(path)
       return value === undefined
         ? Promise.reject(new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`))

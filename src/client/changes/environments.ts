@@ -1,6 +1,7 @@
 /** Compares the values under two prefixes, and finds what a promotion from one to the other would write. */
 import {
   effectiveRules,
+  isLayoutPath,
   promotionsOf,
   type Duration,
   type Ms,
@@ -52,7 +53,9 @@ export async function compareEnvironments(
       differences.push({ path, modRevision, ...(before && { before }), ...(after && { after }) })
     }
   }
-  const same = paths.length - differences.length - sealed.length
+  // A layout is promoted with its values, but is not counted as one.
+  const others = new Set([...differences.map(({ path }) => path), ...sealed])
+  const same = paths.filter((path) => !others.has(path) && !isLayoutPath(path)).length
   return { differences, same, sealed, sources, revision: Math.min(there.revision, here.revision) }
 }
 

@@ -10,7 +10,6 @@ export {
 } from './earlier-imports.js'
 export { planImport, type ImportPlan, type ImportRequest } from './plan-import.js'
 export { leftOutLines, type LeftOut } from './read-folder.js'
-export { compareSettings, readSettings, type Placing } from './read-settings.js'
 export {
   changeOfPullRequest,
   withoutOthers,
@@ -18,6 +17,14 @@ export {
   type PullRequestOrigin,
 } from './pull-request-change.js'
 export { rolledBackAmong, type RolledBack } from './rolled-back.js'
+export { planLayouts, type OrderChoice } from './plan-layouts.js'
+export {
+  compareSettings,
+  readActive,
+  readSettings,
+  type Setting,
+  type Placing,
+} from './read-settings.js'
 export {
   maskedValue,
   maskSecrets,

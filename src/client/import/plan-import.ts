@@ -17,7 +17,8 @@ import {
   type ImportOrigin,
 } from './earlier-imports.js'
 import { mayHold, type LeftOut } from './read-folder.js'
-import { compareSettings, plainOf, type Setting } from './read-settings.js'
+import { planLayouts, reshapedPaths, writesLayouts, type OrderChoice } from './plan-layouts.js'
+import { compareSettings, plainOf, readActive, type Setting } from './read-settings.js'
 
 export interface ImportRequest {
   readonly settings: readonly Setting[]
@@ -27,6 +28,7 @@ export interface ImportRequest {
   readonly prune: boolean
   /** A pull request's change holds all differences, whatever other changes wait. */
   readonly isOfPullRequest?: true
+  readonly order: OrderChoice
   /** The services to seal secrets for. If empty, secrets stay in plain text. */
   readonly sealFor: readonly SealTarget[]
   /** Paths with secrets that only the nodes' scanner found. */
@@ -59,17 +61,25 @@ export async function planImport(
   client: CountersignClient,
   request: ImportRequest,
 ): Promise<ImportPlan> {
-  const { settings, leftOut, origin, prune, author } = request
-  const { value: entries } = await client.list(origin.below, { reader: 'tree' })
+  const { settings, leftOut, origin, prune, author, order } = request
+  const { entries } = await readActive(client, origin.below, settings)
   const compared = compareSettings(settings, entries)
   const isUnread = (path: string): boolean => leftOut.some((each) => mayHold(each, path))
   const gone = compared.differences.filter(({ after }) => after === undefined)
   const kept = prune ? gone.filter(({ path }) => isUnread(path)).map(({ path }) => path) : []
   const isKept = new Set(kept)
-  const plain = compared.differences.filter(
-    ({ path, after }) => after !== undefined || (prune && !isKept.has(path)),
+  const reshaped = reshapedPaths(
+    settings,
+    gone.filter(({ path }) => !isUnread(path)),
   )
-  const { differences: wanted, again } = await sealSecrets(plain, settings, entries, request)
+  const replaces = prune || writesLayouts(order, entries)
+  const plain = compared.differences.filter(
+    ({ path, after }) =>
+      after !== undefined || (prune && !isKept.has(path)) || (replaces && reshaped.has(path)),
+  )
+  const { differences: values, again } = await sealSecrets(plain, settings, entries, request)
+  const layouts = planLayouts({ settings, entries, differences: values, order })
+  const wanted = [...values, ...layouts.differences].sort((a, b) => (a.path < b.path ? -1 : 1))
 
   const inEffect = new Map(entries.map(({ path, content }) => [path, content]))
   const lines = new Map(wanted.map((item) => [item.path, writtenBy(item)]))
@@ -117,7 +127,14 @@ export async function planImport(
       .map(({ path }) => path),
     sealed: compared.sealed.filter(({ after }) => after !== undefined).map(({ path }) => path),
     kept,
-    remarks: compared.remarks,
+    remarks: [
+      ...layouts.remarks,
+      ...(replaces ? [] : [...reshaped]).map(
+        (path) =>
+          `${path} stays, so one path will be both a value and a folder. --prune deletes it.`,
+      ),
+      ...compared.remarks,
+    ],
   }
 }
 

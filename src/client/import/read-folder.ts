@@ -5,6 +5,7 @@
 import type { Stats } from 'node:fs'
 import { lstat, readdir, realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
+import { pathOfName } from '../../approval/index.js'
 import { systemCodeOf } from '../../base/errors.js'
 import { badInput, readFailure } from '../../base/failures.js'
 import { compareCodeUnits } from '../../signing/index.js'
@@ -72,14 +73,20 @@ export async function filesInFolder(
         const real = await realpath(file)
         if (name.startsWith('.')) leave('a hidden folder')
         else if (above.some((each) => isWithin(each, real))) leave('a link to a parent folder')
-        else await walk(shown, `${prefix}${name}/`, [...above, real])
+        else await walk(shown, `${pathOfName(prefix, name)}/`, [...above, real])
       } else if (!found.isFile()) leave('neither a file nor a folder')
       else if (name.startsWith('.') && stem !== '') {
         leave('a hidden file; import it on its own')
       } else if (stem === undefined) {
         const ending = path.extname(name) === '' ? 'without an extension' : 'with this extension'
         leave(`files ${ending} are not read`)
-      } else files.push({ file, shown, below: stem === '' ? prefix : `${prefix}${stem}/`, holds })
+      } else
+        files.push({
+          file,
+          shown,
+          below: stem === '' ? prefix : `${pathOfName(prefix, stem)}/`,
+          holds,
+        })
     }
   }
 }
@@ -111,13 +118,13 @@ const isNoSetting = /(~|\.(md|bak|orig|old|swp|example|sample|template|dist))$/i
  * `pay.v2.yaml.gpg` those of `pay.v2.yaml` or `pay`.
  */
 function heldBy(name: string, prefix: string): readonly string[] {
-  if (isNoSetting.test(name)) return [prefix + name]
+  if (isNoSetting.test(name)) return [pathOfName(prefix, name)]
   if (name.startsWith('.env')) return [prefix]
   const parts = name.split('.')
   return parts
     .map((_, index) => parts.slice(0, index + 1).join('.'))
     .filter((stem) => stem !== '')
-    .map((stem) => prefix + stem)
+    .map((stem) => pathOfName(prefix, stem))
 }
 
 export function mayHold({ holds }: LeftOut, at: string): boolean {

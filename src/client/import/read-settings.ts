@@ -1,11 +1,10 @@
 /**
- * Reads settings from .env, JSON, YAML, .properties and INI files, and gives each a path. In a folder, the names of
- * subfolders and files are part of the path: `shop/payments.yaml` sets the paths under `/shop/payments/`, and
- * `shop/.env` those under `/shop/`.
+ * Reads settings from files, and gives each a path. In a folder, the names of subfolders and files are part of the
+ * path: `shop/payments.yaml` sets the paths under `/shop/payments/`, and `shop/.env` those under `/shop/`.
  */
 import { stat } from 'node:fs/promises'
 import path from 'node:path'
-import { isPath } from '../../approval/index.js'
+import { isLayoutPath, isPath, limits, pathOfName } from '../../approval/index.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
 import type { DiffView, EntryContent, EntryView } from '../../state-machine/index.js'
 import { badInput, readFailure } from '../../base/failures.js'
@@ -16,7 +15,10 @@ import {
   remarksOn,
   valueAt,
   type RawValue,
+  type Reading,
+  type SettingsFormat,
 } from '../../formats/index.js'
+import { readCurrent, type CountersignClient } from '../index.js'
 import { contentLine } from '../review/index.js'
 import { filesInFolder, leftOutLines, type LeftOut } from './read-folder.js'
 import { maskedValue } from './secrets.js'
@@ -28,6 +30,12 @@ export interface Setting {
   readonly written: RawValue
   /** The file's path relative to the imported folder. */
   readonly file: string
+  /** The file's prefix, where its layout lies. It ends in "/". */
+  readonly prefix: string
+  /** The names that lead to the value from the top of the file. */
+  readonly names: readonly string[]
+  /** Whether quotes decide a type in the file's format. */
+  readonly isTyped: boolean
 }
 
 export interface Placing {
@@ -35,50 +43,91 @@ export interface Placing {
   readonly below: string
   /** How many levels of names become path segments. Deeper names stay in the value. With 0, a file is one value. */
   readonly levels: number
+  /** If absent, the extension decides. */
+  readonly format?: SettingsFormat | undefined
 }
 
-/** Reads a file or a folder. Skipped files of a folder are added to `leftOut`. */
+/** Reads a file, a folder, or standard input for `-`. Skipped files of a folder are added to `leftOut`. */
 export async function readSettings(
   place: string,
   placing: Placing,
   leftOut: LeftOut[] = [],
+  reading: Reading = {},
 ): Promise<readonly Setting[]> {
-  const found = await stat(place).catch((error: unknown) => {
-    throw readFailure(place, error)
-  })
-  const settings = found.isDirectory()
-    ? await settingsInFolder(place, placing, leftOut)
-    : settingsIn(await readValues(place), path.basename(place), placing)
+  const settings = (await isFolder(place))
+    ? await settingsInFolder(place, placing, leftOut, reading)
+    : await settingsInFile(place, placing, reading)
   if (settings.length === 0) {
     throw badInput(
       [`${place} has no settings.`, ...leftOutLines(leftOut)].join('\n'),
-      'Use .env, JSON, YAML, .properties or INI files.',
+      'Use .env, JSON, YAML, TOML, .properties or INI files, or --format text for any others.',
     )
   }
-  const places = new Map<string, string>()
-  for (const { path: at, file } of settings) {
-    const other = places.get(at)
-    if (other !== undefined) throw badInput(`${at} is set in both ${other} and ${file}.`)
-    places.set(at, file)
+  const places = new Map<string, Setting>()
+  for (const setting of settings) {
+    const other = places.get(setting.path)
+    if (other !== undefined) throw collision(other, setting)
+    places.set(setting.path, setting)
   }
   return settings
 }
 
+function collision(one: Setting, other: Setting): Error {
+  if (one.file !== other.file) {
+    return badInput(`${one.path} is set in both ${one.file} and ${other.file}.`)
+  }
+  const both = [one, other].map(({ names }) => names.map((name) => JSON.stringify(name)).join('.'))
+  return badInput(
+    `${one.file}: ${both.join(' and ')} would both be at ${one.path}.`,
+    'Rename one of them, or use --levels to keep them inside a value.',
+  )
+}
+
+async function isFolder(place: string): Promise<boolean> {
+  if (place === '-') return false
+  const found = await stat(place).catch((error: unknown) => {
+    throw readFailure(place, error)
+  })
+  return found.isDirectory()
+}
+
+async function settingsInFile(
+  file: string,
+  { below, levels, format: given }: Placing,
+  reading: Reading,
+): Promise<readonly Setting[]> {
+  const name = file === '-' ? 'standard input' : path.basename(file)
+  const format = given ?? formatOf(file) ?? (path.extname(file) === '' ? undefined : 'text')
+  if (format === 'text' && given === undefined) {
+    reading.warn?.(`${name} is taken as one text. To read the settings in it, name its --format.`)
+  }
+  const isNamed = format === 'text' && levels > 0 && file !== '-'
+  const prefix = isNamed ? `${pathOfName(below, name)}/` : below
+  return settingsIn(await readValues(file, format, reading), name, {
+    below: prefix,
+    levels,
+    format,
+  })
+}
+
 async function settingsInFolder(
   root: string,
-  { below, levels }: Placing,
+  { below, levels, format: given }: Placing,
   leftOut: LeftOut[],
+  reading: Reading,
 ): Promise<readonly Setting[]> {
-  const found = await filesInFolder(root, below, stemOf)
+  const found = await filesInFolder(root, below, given === 'text' ? (name) => name : stemOf)
   leftOut.push(...found.leftOut)
   const settings: Setting[] = []
   for (const { file, shown, below: prefix, holds } of found.files) {
-    const document = await readValues(file)
+    const format = given ?? formatOf(file)
+    const document = await readValues(file, format, reading)
     if (isEmpty(document)) {
       leftOut.push({ file: shown, why: 'it has no settings', holds })
       continue
     }
-    for (const one of settingsIn(document, shown, { below: prefix, levels })) settings.push(one)
+    for (const one of settingsIn(document, shown, { below: prefix, levels, format }))
+      settings.push(one)
   }
   return settings
 }
@@ -90,21 +139,24 @@ function stemOf(name: string): string | undefined {
 
 function settingsIn(
   document: RawValue,
-  shown: string,
-  { below, levels }: Placing,
+  file: string,
+  { below: prefix, levels, format }: Placing,
 ): readonly Setting[] {
-  if (!isBranch(document)) {
+  const isWhole = format === 'text' || (levels === 0 && Array.isArray(document))
+  if (!isWhole && !isBranch(document)) {
     throw badInput(
-      `${shown} has no names with values.`,
-      'Give each value a name: PORT=8080 in .env, PORT: 8080 in YAML, {"PORT": 8080} in JSON.',
+      `${file} has no names with values.`,
+      'Give each value a name: PORT=8080 in .env, PORT: 8080 in YAML, {"PORT": 8080} in JSON. A list needs --levels 0.',
     )
   }
-  return flat(document, below.slice(0, -1), levels).map(([at, written]) => {
+  const isTyped = format === 'json' || format === 'yaml' || format === 'toml'
+  return flat({ path: prefix.slice(0, -1), names: [], written: document }, levels).map((leaf) => {
+    const at = leaf.path
     const isRight: boolean = isPath(at)
-    if (isRight) return { path: at, value: valueAt(at, written), written, file: shown }
+    if (isRight) return { ...leaf, value: valueAt(at, leaf.written), file, prefix, isTyped }
     throw badInput(
-      `${shown}: "${at}" is not a path.`,
-      'Names may have letters, digits and . _ ~ -. Or use --levels to keep deeper names inside a value; --levels 0 makes the whole file one value.',
+      `${file}: "${at}" is not a path.`,
+      `A path has 1 to ${limits.pathSegmentsMax} segments and at most ${limits.pathBytesMax} bytes. Choose another --below, or use --levels 0 to make the whole file one value.`,
     )
   })
 }
@@ -115,16 +167,18 @@ function extensionOf(name: string): string {
   return base === '.env' ? base : path.extname(base).toLowerCase()
 }
 
-function flat(
-  branch: ReadonlyMap<string, RawValue>,
-  above: string,
-  levels: number,
-): readonly (readonly [string, RawValue])[] {
-  if (levels === 0) return [[above, branch]]
-  return [...branch].flatMap(([name, value]) => {
-    const at = `${above}/${name}`
-    return levels > 1 && isBranch(value) ? flat(value, at, levels - 1) : [[at, value] as const]
-  })
+type Leaf = Pick<Setting, 'path' | 'names' | 'written'>
+
+/** A mapping below the top stays one value if a path would be too long or too deep for one of its names. */
+function flat(leaf: Leaf, levels: number): readonly Leaf[] {
+  if (levels === 0 || !isBranch(leaf.written)) return [leaf]
+  const members = [...leaf.written].map(([name, written]) => ({
+    path: pathOfName(leaf.path, name),
+    names: [...leaf.names, name],
+    written,
+  }))
+  if (leaf.names.length > 0 && !members.every(({ path: at }) => isPath(at))) return [leaf]
+  return members.flatMap((member) => flat(member, levels - 1))
 }
 
 const isBranch = (written: RawValue): written is ReadonlyMap<string, RawValue> =>
@@ -148,12 +202,28 @@ export function plainOf(content: EntryContent | undefined): Json | undefined {
   return content === undefined || content.kind === 'sealed' ? undefined : content.value
 }
 
+/** Reads what the files are compared with. A whole file lies at the prefix itself, which a list leaves out. */
+export async function readActive(
+  client: CountersignClient,
+  below: string,
+  settings: readonly Setting[],
+): Promise<{ readonly entries: readonly EntryView[]; readonly revision: number }> {
+  const { value, revision } = await client.list(below, { reader: 'tree' })
+  const whole = settings.filter(({ path: at }) => !at.startsWith(below)).map(({ path: at }) => at)
+  if (whole.length === 0) return { entries: value, revision }
+  const { entries } = await readCurrent(client, whole)
+  return { entries: [...whole.flatMap((at) => entries.get(at) ?? []), ...value], revision }
+}
+
+/** Compares the settings alone. Layouts are compared in plan-layouts.ts. */
 export function compareSettings(
   settings: readonly Setting[],
   entries: readonly EntryView[],
 ): Comparison {
   const inFiles = new Map(settings.map((setting) => [setting.path, setting]))
-  const inEffect = new Map(entries.map((entry) => [entry.path, entry]))
+  const inEffect = new Map(
+    entries.filter(({ path }) => !isLayoutPath(path)).map((entry) => [entry.path, entry]),
+  )
   const paths = [...new Set([...inFiles.keys(), ...inEffect.keys()])].sort(compareCodeUnits)
   const all = paths.map((path): DiffView => {
     const setting = inFiles.get(path)

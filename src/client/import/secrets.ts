@@ -2,6 +2,7 @@
  * Finds plain-text secrets in new values, with the rules of the risk report (docs/risk.md), and masks them for output.
  * More people read a terminal or a pipeline's log than the file itself.
  */
+import { isLayoutPath, parseLayout } from '../../approval/index.js'
 import { readReport } from '../../risk/index.js'
 import { findSecurityFaults } from '../../risk/rules.js'
 import type { Json } from '../../signing/index.js'
@@ -90,6 +91,7 @@ function secretsIn(
   value: Json | undefined,
   found = new Set<Scalar>(),
 ): ReadonlySet<Scalar> {
+  if (isLayoutPath(path) && parseLayout(value) !== undefined) return found
   if (typeof value === 'string' || typeof value === 'number') {
     if (isSecret(path, value)) found.add(value)
   } else if (Array.isArray(value)) {

@@ -1,6 +1,8 @@
-/** The sentences about a change to documents under `/sys/`, computed from the values that the signer has verified. */
+/** The sentences about a change to documents under `/sys/` and to layouts, computed from values that the signer has verified. */
 import {
   describeDocuments,
+  describeLayout,
+  isLayoutPath,
   type DescriptionContext,
   type DocumentEdit,
   type Path,
@@ -23,7 +25,11 @@ export function sentencesOf(
   context: DescriptionContext,
 ): ReadonlyMap<Path, readonly Sentence[]> {
   const edits = diff.flatMap(editOf)
-  const described = describeDocuments(edits, context)
+  const described = new Map(describeDocuments(edits, context))
+  for (const edit of edits) {
+    const said = isLayoutPath(edit.path) ? describeLayout(edit) : undefined
+    if (said !== undefined) described.set(edit.path, said)
+  }
   // The sentences about a new document build on each other, so they keep their order.
   const isNew = new Set(edits.flatMap(({ path, before }) => (before === undefined ? path : [])))
   const rank = ({ weakens }: Sentence): number => (weakens === undefined ? 1 : 0)

@@ -1,6 +1,5 @@
 /** Follows a layout down a tree, and says what it has for each place. */
 import { emptyLayout, placeIn, type Layout } from '../../approval/index.js'
-import { compareCodeUnits } from '../../signing/index.js'
 import { Plain } from './raw-value.js'
 
 /** What YAML 1.1, YAML 1.2, TOML or JSON reads as a boolean, a number or a time. None of it can end a scalar early. */
@@ -18,17 +17,6 @@ export const looksLikeOtherType = (text: string): boolean =>
 
 /** Only such a number can be marked as a float: any other shows that it is one. */
 export const looksWhole = (value: number): boolean => /^-?\d+$/.test(String(value))
-
-/** The items of a list share one order, so its ranks are computed once. */
-const ranks = new WeakMap<readonly string[], ReadonlyMap<string, number>>()
-
-/** Names that `order` lacks come last, sorted. */
-export function inOrder(names: Iterable<string>, order: readonly string[]): readonly string[] {
-  const rank = ranks.get(order) ?? new Map(order.map((name, index) => [name, index]))
-  ranks.set(order, rank)
-  const rankOf = (name: string): number => rank.get(name) ?? order.length
-  return [...names].sort((a, b) => rankOf(a) - rankOf(b) || compareCodeUnits(a, b))
-}
 
 const noNames: readonly string[] = []
 

@@ -3,6 +3,7 @@
  * are nested, the nearest one decides. The library imports this file, so it must not import a parser.
  */
 import {
+  inOrder,
   isLayoutPath,
   layoutPathOf,
   nameOfSegment,
@@ -12,7 +13,7 @@ import {
 } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
 import type { Json } from '../../signing/index.js'
-import { inOrder, LayoutPlace } from './layout-place.js'
+import { LayoutPlace } from './layout-place.js'
 import { isRawMap, Plain, type RawMap, type RawValue } from './raw-value.js'
 
 type Values = Iterable<readonly [path: string, value: Json]>

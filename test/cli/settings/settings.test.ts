@@ -64,17 +64,17 @@ await t.test('names of folders, files and settings make the path', async (t) => 
 await t.test('what files say is proposed, takes effect, and is no drift then', async (t) => {
   t.equal((await cli('drift config --below /prod')).exit, 1)
   const shown = await cli('import config --below /prod --as alice --dry-run')
-  t.match(shown.json.result, { changes: [], differences: { length: 7 } })
+  t.match(shown.json.result, { changes: [], differences: { length: 9 } }, '7 values and 2 layouts')
   t.same((await client.listChanges()).value, [], 'nothing was sent')
 
   const { json } = await cli('import config --below /prod --as alice --yes --per-change 4')
   const changes = json.result['changes'] as { changeId: string; paths: number }[]
   t.same(
     changes.map(({ paths }) => paths),
-    [4, 3],
+    [4, 4, 1],
   )
   const again = await cli('import config --below /prod --as alice --yes')
-  t.match(again.json.result, { waiting: 7, changes: [] }, 'they wait already')
+  t.match(again.json.result, { waiting: 9, changes: [] }, 'they wait already')
   for (const { changeId } of changes) await approve(changeId)
   t.match((await cli('drift config --below /prod')).json.result, { same: 7, differences: [] })
   t.match((await cli('import config --below /prod --as alice --yes')).json.result, { same: 7 })
@@ -127,7 +127,7 @@ await t.test('what would be refused is refused before anything is sent', async (
 
 await t.test('a mistake in a file is named with its place', async (t) => {
   for (const [name, text, message] of [
-    ['bad.yaml', 'a b: 1', /bad\.yaml: "\/x\/a b" is not a path/],
+    ['bad.yaml', 'a/b: 1\na: {b: 2}', /bad\.yaml: "a\/b" and "a"\."b" would both be at/],
     ['list.json', '[1]', /list\.json has no names/],
     ['none.env', '# nothing', /has no/],
   ] as const) {
@@ -253,7 +253,7 @@ await t.test('an import follows its file: what it has overtaken is withdrawn', a
   t.same(await changesOf('RATE=5'), [0, 1, 0])
   t.same(await changesOf('RATE=6\nNEW=1', ' --dry-run'), [0, 0, 1])
   t.same(await changesOf('RATE=6\nNEW=1'), [0, 1, 1])
-  t.same(await changesOf('RATE=6\nNEW=1'), [2, 0, 0], 'called again')
+  t.same(await changesOf('RATE=6\nNEW=1'), [3, 0, 0], 'called again, with the layout')
   t.same(await changesOf('RATE=6'), [0, 1, 1], 'a line has gone')
   t.same(await changesOf('RATE=5'), [0, 1, 1], 'the same content as once before')
   const [open = '', ...others] = await openBelow('/prod/moving')
@@ -362,7 +362,7 @@ await t.test('secrets are noticed, masked, and sealed on request', async (t) => 
   await approve(added.json.result['changeId'])
   const sealed = await cli(`${line} --seal-secrets shop`)
   t.match(sealed.json.result, { secrets: [], changes: { length: 1 } })
-  t.match((await cli(line)).json.result, { waiting: 6, overtaken: [] }, 'no plain text instead')
+  t.match((await cli(line)).json.result, { waiting: 7, overtaken: [] }, 'no plain text instead')
   await approve((sealed.json.result['changes'] as { changeId: string }[])[0]?.changeId)
   for (const [name, value] of Object.entries(secrets)) {
     const { content } = (await client.get(`/prod/keys/${name}`)).value

@@ -1,0 +1,154 @@
+/** Decides which layouts an import writes or deletes, and which active paths stand in the way of the files' trees. */
+import {
+  isLayoutPath,
+  isSystemPath,
+  layoutPathOf,
+  layoutValue,
+  parseLayout,
+  type Layout,
+} from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { badInput } from '../../base/failures.js'
+import { groupedBy } from '../../base/grouped-by.js'
+import { makeLayout, treeAt, treeOf, valueAt, type Placed } from '../../formats/index.js'
+import type { Json } from '../../signing/index.js'
+import type { DiffView, EntryView } from '../../state-machine/index.js'
+import { plainOf, type Setting } from './read-settings.js'
+
+export interface OrderChoice {
+  /** `--keep-order` or `--no-keep-order`. */
+  readonly asked: boolean | undefined
+  readonly isNewCluster: boolean
+}
+
+export interface LayoutPlan {
+  readonly differences: readonly DiffView[]
+  readonly remarks: readonly string[]
+}
+
+interface Comparing {
+  readonly settings: readonly Setting[]
+  readonly entries: readonly EntryView[]
+  /** What the import does to the settings. */
+  readonly differences: readonly DiffView[]
+  readonly order: OrderChoice
+}
+
+export const writesLayouts = (
+  { asked, isNewCluster }: OrderChoice,
+  entries: readonly EntryView[],
+): boolean => asked ?? (isNewCluster || entries.some(({ path }) => isLayoutPath(path)))
+
+/** An active layout stays as long as it gives the file back, so that adding or removing a last name does not write it. */
+export function planLayouts({ settings, entries, differences, order }: Comparing): LayoutPlan {
+  const active = new Map(entries.map((entry) => [entry.path, entry]))
+  const changed = new Map(differences.map(({ path, after }) => [path, after]))
+  const inFiles = new Set(settings.map(({ path }) => path))
+  const remaining = entries.filter(
+    ({ path }) => !isLayoutPath(path) && !inFiles.has(path) && !changed.has(path),
+  )
+  const shared = new Set(remaining.flatMap(({ path }) => prefixesOver(path)))
+  const files = groupedBy(
+    settings.filter(({ path }) => !isSystemPath(path)),
+    ({ prefix }) => prefix,
+  )
+  const isWriting = writesLayouts(order, entries)
+  const planned: DiffView[] = []
+  const lost: string[] = []
+  for (const [prefix, own] of files) {
+    const path = layoutPathOf(prefix)
+    const entry = active.get(path)
+    const before = parseLayout(plainOf(entry?.content))
+    const values = own.map((setting) => {
+      const content = active.get(setting.path)?.content
+      const isSealed = content?.kind === 'sealed' || changed.get(setting.path)?.kind === 'sealed'
+      const value = isSealed ? undefined : valueAt(setting.path, setting.written, plainOf(content))
+      return { ...setting, value }
+    })
+    const wanted = makeLayout(values, shared.has(prefix) ? before : undefined)
+    if (entry === undefined && saysNothing(wanted)) continue
+    if (!isWriting) {
+      lost.push(own[0]?.file ?? prefix)
+      continue
+    }
+    const tree = treeText(prefix, values, wanted)
+    if (tree === undefined) throw unclearNames(own)
+    if (before !== undefined && treeText(prefix, values, before) === tree) continue
+    planned.push({
+      ...(entry === undefined ? { path, modRevision: 0 } : deletionOf(entry)),
+      ...(!saysNothing(wanted) && { after: { kind: 'value', value: layoutValue(wanted) } }),
+    })
+  }
+  // The layout of a file that is gone goes with the last of its values, or it would overrule the layouts above it.
+  for (const entry of isWriting ? entries : []) {
+    const prefix = entry.path.slice(0, entry.path.lastIndexOf('/') + 1)
+    if (isLayoutPath(entry.path) && !files.has(prefix) && !shared.has(prefix)) {
+      planned.push(deletionOf(entry))
+    }
+  }
+  return { differences: planned, remarks: order.asked === false ? [] : lossLines(lost) }
+}
+
+const deletionOf = ({ path, modRevision, content }: EntryView): DiffView => ({
+  path,
+  modRevision,
+  before: content,
+})
+
+const saysNothing = ({ order, bare, float }: Layout): boolean =>
+  order.size + bare.size + float.size === 0
+
+/** Includes the path itself as a prefix, where the layout of a whole file lies. */
+const prefixesOver = (path: string): readonly string[] =>
+  [...`${path}/`.matchAll(/\//g)].map(({ index }) => `${path.slice(0, index)}/`)
+
+/** Returns a text that is the same for the same trees, or undefined if the paths give no tree. */
+function treeText(
+  prefix: string,
+  values: readonly (Placed & { readonly path: string })[],
+  layout: Layout,
+): string | undefined {
+  const all = values.map(({ path, value }): [string, Json] => [path, value ?? null])
+  all.push([layoutPathOf(prefix), layoutValue(layout)])
+  try {
+    const tree = [treeAt(prefix.slice(0, -1), all), treeOf(prefix, all)]
+    return JSON.stringify(tree, (_, item: unknown) =>
+      item instanceof Map ? { map: [...item] } : item,
+    )
+  } catch (error) {
+    if (error instanceof CountersignError) return undefined
+    throw error
+  }
+}
+
+function unclearNames(own: readonly Setting[]): CountersignError {
+  const files = [...new Set(own.map(({ file }) => file))].join(' and ')
+  return badInput(
+    `In ${files}, one name is both a value and a mapping.`,
+    'Rename one of the two, or use --no-keep-order.',
+  )
+}
+
+function lossLines([first, ...others]: readonly string[]): readonly string[] {
+  if (first === undefined) return []
+  const more = others.length === 0 ? '' : ` and ${others.length} more files`
+  return [
+    `${first}${more}: readers get the names sorted, and the file may not come back as it is written. Use --keep-order.`,
+  ]
+}
+
+/** Returns the active paths that the files replace: a value that is now a mapping, or the members of a former mapping. */
+export function reshapedPaths(
+  settings: readonly Setting[],
+  gone: readonly DiffView[],
+): ReadonlySet<string> {
+  const values = new Set(settings.map(({ path }) => `${path}/`))
+  const folders = new Set(settings.flatMap(({ path }) => prefixesOver(path)))
+  return new Set(
+    gone
+      .map(({ path }) => path)
+      .filter(
+        (path) => folders.has(`${path}/`) || prefixesOver(path).some((each) => values.has(each)),
+      ),
+  )
+}

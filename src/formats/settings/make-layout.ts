@@ -1,0 +1,109 @@
+/** Makes the smallest layout that gives a file back as it was written. */
+import { inOrder, nameOfSegment, segmentsOfName, type Layout } from '../../approval/index.js'
+import type { Json } from '../../signing/index.js'
+import { LayoutPlace, looksLikeOtherType, looksWhole } from './layout-place.js'
+import { isRawMap, Plain, type RawValue } from './raw-value.js'
+
+/** One value of a file. */
+export interface Placed {
+  /** The names that lead to it from the top of the file. */
+  readonly names: readonly string[]
+  readonly written: RawValue
+  /** The value as it is stored. Undefined if it is sealed: a layout says nothing about what is inside a secret. */
+  readonly value: Json | undefined
+  /** False in formats such as .env, where quotes do not decide a type. */
+  readonly isTyped: boolean
+}
+
+/** What was found at the places that share a general place, by exact place. */
+type Found<Kind> = Map<string, Map<string, Kind>>
+
+/** `kept` is an earlier layout. What it says about names that are not in `values` stays. */
+export function makeLayout(values: readonly Placed[], kept?: Layout): Layout {
+  const folders = new Map<string, Set<string>>()
+  const mappings: Found<readonly string[]> = new Map()
+  const strings: Found<boolean> = new Map()
+  const numbers: Found<boolean> = new Map()
+  const ownPlaces = new Set<string>()
+  for (const { names, written, value, isTyped } of values) {
+    let place = new LayoutPlace()
+    for (const name of names) {
+      folders.set(place.exact, (folders.get(place.exact) ?? new Set<string>()).add(name))
+      place = place.member(name)
+    }
+    ownPlaces.add(place.exact)
+    if (value !== undefined) visit(written, value, place, isTyped)
+  }
+  const isForeign = (place: string): boolean => {
+    const steps = place.split('/')
+    return !steps.some((_, end) => ownPlaces.has(steps.slice(0, end + 1).join('/')))
+  }
+  const order = new Map([...(kept?.order ?? [])].filter(([place]) => isForeign(place)))
+  for (const [place, own] of folders) {
+    const names = [...new Set([...own, ...(order.get(place) ?? [])])]
+    if (isInOrder(names, []) && names.every(comesBack)) order.delete(place)
+    else order.set(place, names)
+  }
+  for (const [general, found] of mappings) {
+    if ([...found.values()].every((names) => isInOrder(names, []))) continue
+    const shared = merged(found.values())
+    order.set(general, shared)
+    for (const [exact, names] of found) if (!isInOrder(names, shared)) order.set(exact, names)
+  }
+  return {
+    order,
+    bare: new Set([...marked(strings), ...[...(kept?.bare ?? [])].filter(isForeign)]),
+    float: new Set([...marked(numbers), ...[...(kept?.float ?? [])].filter(isForeign)]),
+  }
+
+  function visit(written: RawValue, value: Json, place: LayoutPlace, isTyped: boolean): void {
+    const text = isTyped && written instanceof Plain ? written.text : undefined
+    if (typeof value === 'string') {
+      if (looksLikeOtherType(value)) note(strings, place, text !== undefined)
+    } else if (typeof value === 'number') {
+      if (looksWhole(value)) note(numbers, place, /^[-+]?[\d_]+[.e]/i.test(text ?? ''))
+    } else if (isRawMap(written)) {
+      note(mappings, place, [...written.keys()])
+      const members = new Map<string, Json>(Object.entries(value ?? {}))
+      for (const [name, item] of written) {
+        visit(item, members.get(name) ?? null, place.member(name), isTyped)
+      }
+    } else if (Array.isArray(written) && Array.isArray(value)) {
+      for (const [index, item] of (written as readonly RawValue[]).entries()) {
+        visit(item, (value as readonly Json[])[index] ?? null, place.item(index), isTyped)
+      }
+    }
+  }
+}
+
+function note<Kind>(found: Found<Kind>, { general, exact }: LayoutPlace, what: Kind): void {
+  found.set(general, (found.get(general) ?? new Map<string, Kind>()).set(exact, what))
+}
+
+function marked(found: Found<boolean>): readonly string[] {
+  return [...found].flatMap(([general, places]) => {
+    const exact = [...places].filter(([, isMarked]) => isMarked).map(([place]) => place)
+    return exact.length === places.size ? [general] : exact
+  })
+}
+
+const comesBack = (name: string): boolean => nameOfSegment(segmentsOfName(name)[0] ?? '') === name
+
+const isInOrder = (names: readonly string[], order: readonly string[]): boolean =>
+  inOrder(names, order).every((name, index) => name === names[index])
+
+/** One order for all items of a list: a name that the earlier items lack goes after the name that it follows. */
+function merged(orders: Iterable<readonly string[]>): readonly string[] {
+  const next = new Map<string | null, string | undefined>([[null, undefined]])
+  for (const names of orders) {
+    for (const [index, name] of names.entries()) {
+      if (next.has(name)) continue
+      const before = names[index - 1] ?? null
+      next.set(name, next.get(before))
+      next.set(before, name)
+    }
+  }
+  const all: string[] = []
+  for (let name = next.get(null); name !== undefined; name = next.get(name)) all.push(name)
+  return all
+}

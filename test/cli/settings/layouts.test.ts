@@ -1,0 +1,147 @@
+/** Files go in as paths and a layout, and come back as they were: docs/files.md#layouts. */
+import { Readable } from 'node:stream'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import t from 'tap'
+import { treeOf } from '../../../src/formats/index.js'
+import { isRawMap, Plain, type RawValue } from '../../../src/formats/settings/raw-value.js'
+import { loneMachine } from '../lone-machine.js'
+import { run } from '../terminal.js'
+
+const workingDirectory = t.testdir()
+await run(['init', '--example', '--dir', 'c'], { workingDirectory })
+const client = await loneMachine(path.join(workingDirectory, 'c'))
+
+function write(name: string, text: string): void {
+  const file = path.join(workingDirectory, name)
+  mkdirSync(path.dirname(file), { recursive: true })
+  writeFileSync(file, text)
+}
+
+const plainly = (line: string) =>
+  run([...line.split(' '), '--dir', 'c'], { workingDirectory, client })
+const cli = (line: string) => plainly(`${line} --json`)
+
+/** Imports and approves. Returns the paths that were written, with "-" before those that were deleted. */
+async function imported(line: string): Promise<readonly string[]> {
+  const { json } = await cli(`import ${line} --as alice --yes`)
+  for (const { changeId } of json.result['changes'] as { changeId: string }[]) {
+    for (const person of ['bob', 'carol']) await cli(`approve ${changeId} --as ${person} --yes`)
+  }
+  const differences = json.result['differences'] as { path: string; after?: unknown }[]
+  return differences.map((each) => (each.after ? '' : '-') + each.path)
+}
+
+const drifts = async (line: string): Promise<number> => (await cli(`drift ${line}`)).exit
+
+function shown(tree: RawValue): string {
+  if (tree instanceof Plain) return tree.text
+  if (typeof tree !== 'object' || tree === null) return JSON.stringify(tree)
+  if (!isRawMap(tree)) return `[${tree.map(shown).join(', ')}]`
+  const members = [...tree].map(([name, item]) => `${JSON.stringify(name)}: ${shown(item)}`)
+  return `{${members.join(', ')}}`
+}
+
+async function active(prefix: string): Promise<string> {
+  const { value } = await client.list(prefix)
+  const values = value.map(
+    ({ path: at, content }) => [at, 'value' in content ? content.value : null] as const,
+  )
+  return shown(treeOf(prefix, values))
+}
+
+await t.test('names, order and bare scalars come back, at any number of levels', async (t) => {
+  const text =
+    `{"z": no, "$schema": "no", "a.io/b": 1.10, "a~20b": 1, "": {"${'語'.repeat(30)}": 1, "10": 2, "2": 3}, ` +
+    '"list[0]": [{"to": 1, "by": on}, {"to": 1, "if": 2, "by": "on"}, {"by": 1, "to": 2}], "__proto__": {}}'
+  write('all.yaml', text)
+  for (const levels of [0, 1, 32]) {
+    const line = `all.yaml --below /prod/all${levels}/f/ --levels ${levels}`
+    await imported(line)
+    t.equal(await active(`/prod/all${levels}/`), `{"f": ${text}}`)
+    t.equal(await drifts(line), 0)
+    t.strictSame(await imported(line), [])
+  }
+})
+
+await t.test('another order is drift, and approvers read it in words', async (t) => {
+  const line = 'order.yaml --below /prod/order/'
+  write('order.yaml', 'a: 1\nb: 2\n')
+  t.strictSame(
+    await imported(line),
+    ['/prod/order/a', '/prod/order/b'],
+    'a sorted file needs no layout',
+  )
+  write('order.yaml', 'b: 2\na: 1\n')
+  t.equal(await drifts(line), 1)
+  t.equal(await drifts(`${line} --no-keep-order`), 0)
+  t.strictSame(await imported(line), ['/prod/order/~layout'])
+  write('order.yaml', 'b: 2\na: 1\nc: 3\n')
+  t.strictSame(await imported(line), ['/prod/order/c'], 'a new last name leaves the layout alone')
+  write('order.yaml', 'c: 3\na: 1\nb: 2\n')
+  t.match((await plainly(`drift ${line}`)).stderr, 'The order of these names changes:')
+  write('order.yaml', 'a: 1\nb: 2\nc: 3\n')
+  t.strictSame(await imported(line), ['-/prod/order/~layout'])
+})
+
+await t.test('two files under one prefix keep the order of both', async (t) => {
+  write('one.env', 'B=1\nA=1\n')
+  write('two.env', 'D=1\nC=1\n')
+  await imported('one.env --below /prod/two/')
+  await imported('two.env --below /prod/two/')
+  t.equal(await active('/prod/two/'), '{"D": 1, "C": 1, "B": 1, "A": 1}')
+  t.strictSame(await imported('one.env --below /prod/two/'), [])
+})
+
+await t.test('a value that became a mapping is replaced, and the reverse', async (t) => {
+  const line = 'shape.yaml --below /prod/shape/'
+  write('shape.yaml', 'a: 1\nb: {c: 1}\nkept: 1\n')
+  await imported(line)
+  write('shape.yaml', 'a: {c: 1}\nb: 1\n')
+  t.match(
+    (await plainly(`import ${line} --as alice --dry-run --no-keep-order`)).stderr,
+    '/prod/shape/a stays',
+  )
+  await imported(line)
+  t.equal(await active('/prod/shape/'), '{"a": {"c": 1}, "b": 1, "kept": 1}')
+})
+
+await t.test('the layout of a removed file is pruned with its values', async (t) => {
+  write('many/a.yaml', 'x: 1\n')
+  write('many/b c.yaml', 'z: 1\nx: 1\n')
+  await imported('many --below /prod/many/')
+  rmSync(path.join(workingDirectory, 'many/b c.yaml'))
+  t.strictSame(await imported('many --below /prod/many/'), [])
+  t.strictSame(
+    await imported('many --below /prod/many/ --prune'),
+    ['x', 'z', '~layout'].map((name) => `-/prod/many/b~20c/${name}`),
+  )
+})
+
+await t.test('any other file is one text, byte for byte', async (t) => {
+  const text = '\ufeffdeny all; \r\n\n'
+  write('texts/acl.conf', text)
+  write('texts/empty.yaml', '')
+  t.strictSame(await imported('texts/acl.conf --below /prod/texts/'), ['/prod/texts/acl.conf'])
+  t.strictSame(await imported('texts --below /prod/texts/ --format text'), [
+    '/prod/texts/empty.yaml',
+  ])
+  t.equal(await active('/prod/texts/'), `{"acl.conf": ${JSON.stringify(text)}, "empty.yaml": ""}`)
+  write('texts/acl.conf', text.trimEnd())
+  t.equal(await drifts('texts --below /prod/texts/ --format text'), 1)
+})
+
+await t.test('standard input is read in the given format', async (t) => {
+  write('piped.toml', 'b = 1.0\na = 1979-05-27\n')
+  await imported('piped.toml --below /prod/piped/')
+  t.equal(await active('/prod/piped/'), '{"b": 1.0, "a": 1979-05-27}')
+  const input = Readable.from([Buffer.from('b = 1.0\na = 1979-05-27\n')])
+  const line = 'drift - --format toml --below /prod/piped/ --dir c'
+  t.equal((await run(line.split(' '), { workingDirectory, client, input })).exit, 0)
+})
+
+await t.test('names with the same path are refused', async (t) => {
+  write('twice.json', '{"a b": 1, "a~20b": 2}')
+  const { stderr } = await plainly('drift twice.json --below /prod/twice/')
+  t.match(stderr, '"a b" and "a~20b" would both be at /prod/twice/a~20b')
+})
