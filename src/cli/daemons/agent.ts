@@ -32,7 +32,7 @@ interface Options extends ReaderOptions {
 
 export function define(command: Command, open: OpenSession): void {
   addReaderOptions(command)
-    .argument('<file>', 'the plan: templates, target files and reload command, or a release (YAML)')
+    .argument('<file>', 'the plan: files, templates and reload command, or a release (YAML)')
     .option('--once', 'update the files or the release, or check the changes that wait, and exit')
     .option('--no-reload', 'write the files, but do not reload the service')
     .addOption(checkOption('--check', "write nothing: run the plan's check on open changes"))

@@ -2,15 +2,23 @@
 import { stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
-import { releasePath, validateCheckReport } from '../../approval/index.js'
+import { isPath, releasePath, validateCheckReport } from '../../approval/index.js'
 import { decodeText } from '../../base/text.js'
 import { badInput } from '../../base/failures.js'
 import { isTarget } from '../../client/deployments/index.js'
 import { revertAfterMsMin, timerMsMax } from '../../client/unit/index.js'
-import { Fields, readBytes, readDocument, readTextFile } from '../../formats/index.js'
+import {
+  Fields,
+  formatOf,
+  readBytes,
+  readDocument,
+  readTextFile,
+  settingsFormats,
+} from '../../formats/index.js'
 import { parseTime } from '../../base/time-text.js'
 import { usualRolloutWaitMs } from './release/limits.js'
 import { parseTemplate, type Template } from './template.js'
+import { wholeFile, type WholeFile } from './whole-file.js'
 
 export interface Plan {
   readonly service: string
@@ -92,23 +100,14 @@ export async function readPlan(file: string): Promise<Plan> {
     [memory, "the agent's memory file"],
     ...(identityFile === undefined ? [] : [[identityFile, 'the identity file'] as const]),
   ])
-  const planned = fields.list('files').map((item, index) => {
-    const each = new Fields(item, `files[${index}]`)
-    const name = each.text('template')
-    const template = resolvePath(folder, each.place('template'), name)
-    const to = resolvePath(folder, each.place('to'), each.text('to'))
-    const mode = modeOf(each)
-    const allowEmpty = each.any('allowEmpty') ?? false
-    if (typeof allowEmpty !== 'boolean') {
-      throw badInput(`${each.place('allowEmpty')} must be true or false.`)
-    }
-    each.end()
-    taken.set(template, 'a template')
-    return { name, template, to, mode, allowEmpty, place: each.place('to') }
-  })
+  const planned = fields
+    .list('files')
+    .map((item, index) => entryOf(new Fields(item, `files[${index}]`), folder))
+  for (const { source } of planned) if ('file' in source) taken.set(source.file, 'a template')
   const checkGiven = fields.any('check')
   fields.end()
-  if (planned.length === 0) throw badInput('files must name at least one template.')
+  if (planned.length === 0)
+    throw badInput('files must name at least one template, or one prefix with from.')
   const targets = planned.map(({ to }) => to)
   for (const { to, place } of planned) {
     const owner = taken.get(to)
@@ -116,10 +115,13 @@ export async function readPlan(file: string): Promise<Plan> {
     taken.set(to, 'already the target of another template')
   }
   const files = await Promise.all(
-    planned.map(async ({ name, template, to, mode, allowEmpty }) => ({
+    planned.map(async ({ source, to, mode, allowEmpty }) => ({
       to,
       allowEmpty,
-      template: parseTemplate(await readTemplate(template), name, to),
+      template:
+        'file' in source
+          ? parseTemplate(await readTemplate(source.file), source.name, to)
+          : wholeFile({ ...source, to, allowEmpty }),
       ...(mode !== undefined && { mode }),
     })),
   )
@@ -134,6 +136,56 @@ export async function readPlan(file: string): Promise<Plan> {
       check: checkOf(new Fields(checkGiven, 'check'), folder, targets),
     }),
   }
+}
+
+interface FileEntry {
+  readonly source:
+    { readonly file: string; readonly name: string } | Pick<WholeFile, 'from' | 'format'>
+  readonly to: string
+  readonly mode: number | undefined
+  readonly allowEmpty: boolean
+  /** Names `to` in messages. */
+  readonly place: string
+}
+
+function entryOf(fields: Fields, folder: string): FileEntry {
+  const place = fields.place('to')
+  const to = resolvePath(folder, place, fields.text('to'))
+  const source = fields.has('from') ? fromOf(fields, to) : templateOf(fields, folder)
+  const mode = modeOf(fields)
+  const allowEmpty = fields.any('allowEmpty') ?? false
+  if (typeof allowEmpty !== 'boolean') {
+    throw badInput(`${fields.place('allowEmpty')} must be true or false.`)
+  }
+  fields.end()
+  return { source, to, mode, allowEmpty, place }
+}
+
+function templateOf(fields: Fields, folder: string): FileEntry['source'] {
+  const name = fields.text('template')
+  return { name, file: resolvePath(folder, fields.place('template'), name) }
+}
+
+function fromOf(fields: Fields, to: string): FileEntry['source'] {
+  const from = fields.text('from')
+  if (fields.has('template')) {
+    throw badInput(`${fields.place('from')} cannot go with a template.`, 'Leave one of them out.')
+  }
+  if (!isPath(from.replace(/(.)\/$/, '$1'))) {
+    throw badInput(
+      `${fields.place('from')} is not a path.`,
+      'Write a prefix such as /prod/shop/, or the path of one value.',
+    )
+  }
+  const given = fields.textOrNone('format')
+  const format = settingsFormats.find((each) => each === given)
+  const isPrefix = from.endsWith('/')
+  const known = settingsFormats.filter((each) => !isPrefix || each !== 'text')
+  const isNeeded = given !== undefined || (isPrefix && formatOf(to) === undefined)
+  if (isNeeded && !known.some((each) => each === format)) {
+    throw badInput(`${fields.place('format')} must be one of ${known.join(', ')}.`)
+  }
+  return { from, format }
 }
 
 /** An agent that returned to an earlier release by itself would be denied by the webhook, so `revertAfter` is here too. */

@@ -2,7 +2,7 @@
  * Recognises a value that a plain tag writes so that the file's reader gets another one. The format is known only from
  * the file's name and the tag's own line, so the result is a warning and never a refusal.
  */
-import path from 'node:path'
+import { formatOf } from '../../formats/index.js'
 
 /** The text of the template on the line of a tag. Other tags on it count as a letter. */
 export interface Around {
@@ -13,19 +13,8 @@ export interface Around {
 /** The name of a format is also the tag that escapes for it. */
 export type Syntax = 'env' | 'shell' | 'json' | 'yaml' | 'toml' | 'properties' | 'ini'
 
-const extensions: readonly (readonly [RegExp, Syntax])[] = [
-  [/\.(?:sh|bash|envrc)$/, 'shell'],
-  [/\.jsonc?$/, 'json'],
-  [/\.ya?ml$/, 'yaml'],
-  [/\.toml$/, 'toml'],
-  [/\.properties$/, 'properties'],
-  [/\.(?:ini|cnf)$/, 'ini'],
-  [/\.env$|^\.env\./, 'env'],
-]
-
 export function syntaxOf(file: string): Syntax | undefined {
-  const name = path.basename(file).toLowerCase()
-  return extensions.find(([pattern]) => pattern.test(name))?.[1]
+  return /\.(?:sh|bash|envrc)$/.test(file) ? 'shell' : formatOf(file)
 }
 
 export function isMisread(syntax: Syntax, text: string, around: Around): boolean {

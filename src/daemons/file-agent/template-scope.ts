@@ -23,6 +23,9 @@ export interface Reference {
   readonly keys: readonly string[]
 }
 
+export const isPrefix = ({ from, keys }: Reference): boolean =>
+  from.endsWith('/') && keys.length === 0
+
 export interface Found {
   readonly value: Json
   /** The same value in the order and with the marks of its layout. Undefined if no layout applies. */
@@ -52,14 +55,13 @@ export function lookUp(scope: Scope, { from, keys }: Reference): Found | undefin
 }
 
 /** Returns the items of a list or object, or the values under a prefix by their true names. */
-export function itemsOf(found: Found, { from, keys }: Reference): readonly Item[] {
+export function itemsOf(found: Found, from: Reference): readonly Item[] {
   const { value, tree } = found
   const names = tree && isRawMap(tree) ? [...tree.keys()] : Object.keys(value ?? {})
-  const isPrefix = from.endsWith('/') && keys.length === 0
   return names.map((key) => ({
     value: null,
     ...memberOf(found, key),
-    name: isPrefix ? key.split('/').map(nameOfSegment).join('/') : key,
+    name: isPrefix(from) ? key.split('/').map(nameOfSegment).join('/') : key,
   }))
 }
 

@@ -7,8 +7,10 @@ import { CountersignError } from '../../base/errors.js'
 import type { Json } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { isSet, looksOff } from './template-conditions.js'
-import { isMisread, syntaxOf } from './template-misreading.js'
+import { prefixIn, valueIn, type Escape } from './template-escapes.js'
+import { isMisread, openQuote, syntaxOf } from './template-misreading.js'
 import {
+  isPrefix,
   itemsOf,
   lookUp,
   sealedIn,
@@ -83,11 +85,17 @@ export function parseTemplate(text: string, name: string, to = ''): Template {
       const literal = jsonOf(tag, tag.words) as string
       return () => literal
     }
-    const match = /^(?:(text|json)\s+)?(\S+)(?:\s+or\s+(.+))?$/.exec(tag.words)
+    const match =
+      /^(?:(text|json|tree|env|shell|yaml|toml|properties|ini)\s+)?(\S+)(?:\s+or\s+(.+))?$/.exec(
+        tag.words,
+      )
     if (match === null) throw fault(tag, `{{ ${tag.words} }} is not a valid tag`, knownTags)
     const [, form = 'line', reference = '', otherwise] = match
     const from = referenceOf(tag, reference)
     const instead = otherwise === undefined ? undefined : jsonOf(tag, otherwise)
+    if (form !== 'line' && form !== 'text' && form !== 'json') {
+      return escaped(tag, form as Escape, from, otherwise)
+    }
     // Print the default as typed, so that version 1.10 does not become 1.1 and a long number keeps all its digits.
     const isAsTyped = form === 'json' || typeof instead === 'number'
     return (scope) => {
@@ -96,7 +104,7 @@ export function parseTemplate(text: string, name: string, to = ''): Template {
       const value = found ?? instead
       if (value === undefined || value === null) throw missing(tag, from)
       if (value !== found && isAsTyped) return otherwise ?? ''
-      const shown = inForm(value, form as Form)
+      const shown = inForm(value, form)
       if (shown === undefined) throw wrongType(tag, value)
       if (form === 'json' && losesNesting(from, found)) {
         warn(
@@ -116,6 +124,37 @@ export function parseTemplate(text: string, name: string, to = ''): Template {
         )
       }
       return shown
+    }
+  }
+
+  function escaped(tag: Tag, form: Escape, from: Reference, otherwise: string | undefined): Node {
+    const instead = otherwise === undefined ? undefined : { value: jsonOf(tag, otherwise) }
+    if (from.from.startsWith('/')) laidOut.add(from.from)
+    const isQuoted =
+      ['env', 'shell', 'yaml', 'toml'].includes(form) && /["']$/.test(tag.around.before)
+    return (scope) => {
+      const found = lookUp(scope, from)
+      if (found === undefined) refuseWrongSlash(tag, from, scope)
+      const shown = found?.value === null ? (instead ?? found) : (found ?? instead)
+      if (shown === undefined) throw missing(tag, from)
+      if (shown === instead && typeof instead.value === 'number') return otherwise ?? ''
+      const isWhole = shown === found && isPrefix(from)
+      const parts = isWhole ? itemsOf(shown, from) : [shown]
+      const sealed = parts.find(({ value }) => sealedIn(value) !== null)
+      if (sealed !== undefined) throw wrongType(tag, sealed.value)
+      if (isQuoted && openQuote(tag.around.before) !== undefined) {
+        warn(scope, tag, `{{ ${form} ... }} writes its own quotes`, 'Remove those around it.')
+      }
+      try {
+        return isWhole ? prefixIn(form, from.from, scope.values) : valueIn(form, shown)
+      } catch (thrown) {
+        if (!(thrown instanceof CountersignError)) throw thrown
+        throw fault(
+          tag,
+          thrown.message.replace(/\.$/, ''),
+          thrown.details['next'] as string | undefined,
+        )
+      }
     }
   }
 
@@ -266,11 +305,10 @@ const depthMax = 32
 const iterationsMax = 5_000_000
 
 const knownTags =
-  'A tag begins with a path, or with text, json, each, if, else or end. For two literal braces, write {{ "{{" }}.'
+  'A tag begins with a path, or with text, json, tree, env, shell, yaml, toml, properties, ini, each, if, else or end. For two literal braces, write {{ "{{" }}.'
 
-function losesNesting({ from, keys }: Reference, value: Json | undefined): boolean {
-  const isPrefix = from.endsWith('/') && keys.length === 0
-  return isPrefix && Object.keys(value ?? {}).some((name) => name.includes('/'))
+function losesNesting(from: Reference, value: Json | undefined): boolean {
+  return isPrefix(from) && Object.keys(value ?? {}).some((name) => name.includes('/'))
 }
 
 function isTag(part: string | Tag | undefined, words: string): boolean {

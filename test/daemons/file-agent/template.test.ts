@@ -1,6 +1,9 @@
 /** Templates of the file agent: what comes out, and what a mistake is answered with. */
+import { execFileSync } from 'node:child_process'
 import t from 'tap'
+import { parse } from 'yaml'
 import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
+import { quotedFor } from '../../../src/formats/index.js'
 import type { Json } from '../../../src/signing/index.js'
 
 const values = new Map<string, Json>([
@@ -193,5 +196,36 @@ await t.test("a plain tag warns of a value that the file's format would misread"
     for (const value of misread) t.match(warningsOf(value), `Write {{ ${tag} /a }}`, value)
     for (const value of fine) t.equal(warningsOf(value), '', value)
   }
+  t.end()
+})
+
+await t.test('a tag of a format escapes one value, or writes a whole prefix', (t) => {
+  const offer = `Tom's  "offer": $5 \\ # off`
+  const given = {
+    '/app/~layout': { order: { '': ['offer', 'mail'], '/mail/by': ['z', 'a'] } },
+    '/app/offer': offer,
+    '/app/mail/by': { a: 1, z: 2 },
+  }
+  const out = (text: string) => withWarnings(text, given).out
+  for (const tag of ['env', 'shell']) {
+    const script = `${out(`A={{ ${tag} /app/offer }}`)}\nprintf %s "$A"`
+    t.equal(execFileSync('sh', ['-c', script], { encoding: 'utf8' }), offer, tag)
+  }
+  t.strictSame(parse(out('a: {{ yaml /app/offer }}')), { a: offer })
+  for (const tag of ['toml', 'properties'] as const) {
+    t.equal(out(`{{ ${tag} /app/offer }}`), quotedFor(tag, offer))
+  }
+  t.equal(out('{{ ini /app/mail/by#z }} {{ env /app/new or 1.10 }}'), '2 1.10')
+  t.strictSame(parse(out('a: {{ yaml /app/new or "a: b" }}')), { a: 'a: b' })
+  const whole = JSON.stringify({ offer, mail: { by: { z: 2, a: 1 } } })
+  t.equal(JSON.stringify(JSON.parse(out('{{ tree /app/ }}'))), whole)
+  t.equal(JSON.stringify(parse(out('{{ yaml /app/ }}'))), whole)
+  t.equal(JSON.stringify(parse(out('{{ yaml /app/mail/by }}'))), '{"z":2,"a":1}')
+  t.match(withWarnings('A="{{ env /app/offer }}"', given).warnings, 'writes its own quotes')
+  t.throws(() => out('{{ tree /app }}'), { message: /there are paths under it/ })
+  t.throws(() => out('{{ tree /none/ }}'), { code: 'UNKNOWN_PATH' })
+  t.throws(() => rendered('{{ tree /shop/ }}'), { message: /the value is sealed/ })
+  t.throws(() => rendered('{{ env /shop/sealed }}'), { message: /the value is sealed/ })
+  t.throws(() => withWarnings('\n{{ toml /a }}', { '/a': null }), { message: /line 2: / })
   t.end()
 })

@@ -45,6 +45,11 @@ export function quotedFor(format: QuotingFormat, value: Json): string {
   return quoters[format](treeAt('/value', [['/value', value]]) ?? null)
 }
 
+/** The same for a value in the order and with the marks of its layout. */
+export function quotedTreeFor(format: QuotingFormat, tree: RawValue): string {
+  return quoters[format](tree)
+}
+
 const quoters: Readonly<Record<QuotingFormat, (value: RawValue) => string>> = {
   json: (value) => jsonText(value),
   yaml: yamlValue,

@@ -1,0 +1,61 @@
+/** A file without a template: the values under a prefix, or one value, in a format. */
+import { isAtOrBelow } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { badInput } from '../../base/failures.js'
+import {
+  configMapNameOf,
+  formatOf,
+  treeAt,
+  treeOf,
+  writeSettings,
+  type SettingsFormat,
+} from '../../formats/index.js'
+import { sealedIn, type Values } from './template-scope.js'
+import type { Template } from './template.js'
+
+export interface WholeFile {
+  /** A path, or a prefix that ends in "/". */
+  readonly from: string
+  readonly to: string
+  /** If undefined, a string is written as it is, and anything else in the format of the extension of `to`. */
+  readonly format: SettingsFormat | undefined
+  readonly allowEmpty: boolean
+}
+
+export function wholeFile(file: WholeFile): Template {
+  const { from } = file
+  return { reads: [from], mayMean: [], laidOut: [from], render: (values) => textOf(file, values) }
+}
+
+function textOf({ from, to, format: given, allowEmpty }: WholeFile, values: Values): string {
+  refuseSealed(from, values)
+  const isPrefix = from.endsWith('/')
+  const tree = isPrefix ? treeOf(from, values) : treeAt(from, values)
+  const isUnset = tree === undefined || (isPrefix && tree instanceof Map && tree.size === 0)
+  if (isUnset && !allowEmpty) {
+    const next =
+      'Check the path: a prefix ends in /, and a value does not. For an empty file, add allowEmpty: true to its entry in the plan.'
+    throw new CountersignError(
+      'UNKNOWN_PATH',
+      `Nothing is set at ${from}, so the file would be empty.`,
+      { details: { next } },
+    )
+  }
+  const isText = typeof values.get(from) === 'string'
+  const format = given ?? (isText ? undefined : formatOf(to)) ?? 'text'
+  const nothing = format === 'text' ? '' : new Map<string, never>()
+  return writeSettings(tree === undefined ? nothing : tree, format, { name: configMapNameOf(from) })
+}
+
+/** A service would take the ciphertext for its setting. */
+function refuseSealed(from: string, values: Values): void {
+  for (const [path, value] of values) {
+    const isRead = from.endsWith('/') ? isAtOrBelow(path, from) : path === from
+    const sealed = isRead ? sealedIn(value) : null
+    if (sealed === null) continue
+    throw badInput(
+      `${path} is sealed (${sealed.keyReference}).`,
+      'Add the identity file of the service to the plan: identity: <file>. The value must be sealed for that service.',
+    )
+  }
+}

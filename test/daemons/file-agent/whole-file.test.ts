@@ -1,0 +1,57 @@
+/** Files that a plan names with `from`, without a template. */
+import path from 'node:path'
+import t, { type Test } from 'tap'
+import { writeFile } from 'node:fs/promises'
+import { readPlan } from '../../../src/daemons/file-agent/read-plan.js'
+import { renderFiles } from '../../../src/daemons/file-agent/render-files.js'
+import type { Json } from '../../../src/signing/index.js'
+
+const values = new Map<string, Json>([
+  ['/app/~layout', { order: { '': ['port', 'mail'] } }],
+  ['/app/port', 80],
+  ['/app/mail/host', 'mx'],
+  ['/text', '{ "a":1 }\r\n\n'],
+  ['/object', { a: 1 }],
+  ['/keys/a', { ciphertext: 'YQ==', keyReference: 'age:x' }],
+])
+
+function renderer(t: Test): (entry: string) => Promise<string | undefined> {
+  const file = path.join(t.testdir(), 'plan.yaml')
+  return async (entry) => {
+    await writeFile(file, `service: app\nfiles: [{${entry}}]`)
+    return renderFiles(await readPlan(file), { values })[0]?.text
+  }
+}
+
+await t.test('the format comes from the plan, or from the name of the file', async (t) => {
+  const render = renderer(t)
+  for (const [entry, expected] of [
+    ['from: /app/, to: a.yml', 'port: 80\nmail:\n  host: mx\n'],
+    ['from: /app/, to: a.conf, format: yaml', 'port: 80\nmail:\n  host: mx\n'],
+    ['from: /app/mail/, to: a.properties', 'host=mx\n'],
+    ['from: /object, to: a.yaml', 'a: 1\n'],
+    ['from: /text, to: a.json', '{ "a":1 }\r\n\n'],
+    ['from: /none, to: a.txt, allowEmpty: true', ''],
+    ['from: /none/, to: a.json, allowEmpty: true', '{}\n'],
+  ] as const) {
+    t.equal(await render(entry), expected, entry)
+  }
+})
+
+await t.test('what gives no good file is refused', async (t) => {
+  const render = renderer(t)
+  for (const [entry, message] of [
+    ['from: /none/, to: a.json', /Nothing is set at \/none\//],
+    ['from: /app, to: a.json', /Nothing is set at \/app,/],
+    ['from: /keys/, to: a.json', /\/keys\/a is sealed/],
+    ['from: /keys/a, to: a.txt', /\/keys\/a is sealed/],
+    ['from: /app/, to: a.conf', /files\[0\]\.format must be one of json, /],
+    ['from: /app/, to: a.json, format: text', /format must be one of/],
+    ['from: /text, to: a.json, format: xml', /format must be one of .*text/],
+    ['from: app/, to: a.json', /from is not a path/],
+    ['from: /app/, to: a.json, template: t', /cannot go with a template/],
+    ['from: /app/, to: a.json, allowEmpty: yes', /allowEmpty must be true or false/],
+  ] as const) {
+    await t.rejects(render(entry), { message }, entry)
+  }
+})
