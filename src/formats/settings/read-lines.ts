@@ -158,6 +158,8 @@ function readProperties(given: string): ReadLines {
     const escaped = source.replace(/\\\\|\\\n[ \t\f]*/g, '')
     if (/\\u(?![\da-fA-F]{4})/.test(escaped)) {
       odd.push({ line, why: 'Java refuses \\u without four hex digits. Write a backslash as \\\\' })
+    } else if (lines[line - 1]?.trim() === '\\') {
+      odd.push({ line, why: 'a \\ alone continues nothing. Remove the line' })
     } else if (!isWellFormed(name) || !isWellFormed(value)) odd.push({ line, why: halfCharacter })
     else settings.push({ section: '', name, text: value, isQuoted: false, line })
     if (/\\(?![tnrfu])[a-zA-Z\d]/.test(escaped)) {

@@ -95,6 +95,7 @@ void t.test('what would be misread is refused with its line', (t) => {
     ['yaml', 'a: 1\n---\nb: 2', 3, /second document.*--format text/],
     ['properties', 'a=1\nb=C:\\users', 2, /Java refuses/],
     ['properties', 'a\\u12=1', 1, /Java refuses/],
+    ['properties', 'a=1\n\\\n#b=2', 2, /continues nothing/],
     ['ini', '[a]\n!includedir /etc/b', 2, /included files/],
     ['ini', '[a]\nport 80', 2, /expected NAME=value/],
     ['ini', '[a]\nb = c \\\n  d', 2, /disagree/],
