@@ -55,6 +55,7 @@ export const slowFiles = [
   'test/faults/simulation/cluster/dishonest/dishonest.test.ts',
   'test/faults/simulation/health/health-simulation.test.ts',
   'test/faults/simulation/rollouts/rollout-simulation.test.ts',
+  'test/formats/settings/round-trip.test.ts',
   'test/incidents/unit-comparison.test.ts',
   'test/node/analysis/analyser.test.ts',
   'test/node/analysis/analysis-thread.test.ts',
