@@ -76,6 +76,7 @@ const inner = [
   ...clientTools,
   'provisioning/launcher',
   ...['daemons/admission', 'daemons/edge', 'daemons/file-agent', 'daemons/mcp', 'daemons/witness'],
+  'daemons/exec',
   'signing/ssh',
   'audit/receipt',
   ...['client/config', 'client/deployments', 'client/openfeature', 'client/review'],
@@ -86,6 +87,8 @@ const inner = [
 ]
 
 const innerDoors = [
+  // `exec` needs more of the library than the package exports through the index.
+  '^src/client/config/open-config\\.ts$',
   // Every command that signs loads this file on demand. Through the index it would load the whole folder.
   '^src/client/changes/drill\\.ts$',
   // The same holds for `get`, which scripts call often.

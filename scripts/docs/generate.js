@@ -49,6 +49,7 @@ async function makePages() {
     edge: await built('daemons/edge/limits.js'),
     admission: await built('daemons/admission/limits.js'),
     consumer: await built('client/config/limits.js'),
+    exec: await built('daemons/exec/limits.js'),
     unit: await built('client/unit/limits.js'),
     applying: await built('daemons/file-agent/release/limits.js'),
     deployments: await built('client/deployments/limits.js'),

@@ -500,6 +500,8 @@ const sections = [
       longestWaitMs: ['`wait`', '`INPUT_INVALID`'],
       entriesListedMax: ['entries of a list', '`INPUT_INVALID`; continue at `next`'],
       listBytesMax: ['values of a list', 'continue at `next`'],
+      treeValuesMax: ['values of a `?tree`', '`INPUT_INVALID`; read the list'],
+      treeBytesMax: ['their size, with their paths', 'the same'],
       eventTextsMax: ['events cached for other readers of a prefix', 'they are encoded again'],
       eventTextBytesMax: ['their size', 'the same'],
       readerLabelsMax: ['labels of a reader', '`INPUT_INVALID`'],
@@ -648,6 +650,17 @@ const sections = [
       validateMsMax: ['time for one call of `validate`', 'the values are refused'],
       followAgainMs: ['delay before a watch is restarted', '-'],
       keepConfirmedEveryMs: ['how much too high the reported age can be after a restart', '-'],
+    },
+  },
+  {
+    title: 'Exec',
+    source: 'src/daemons/exec/limits.ts',
+    intro: 'For [`countersign exec`](file-agent.md#environment-variables).',
+    values: ({ exec }) => exec,
+    rows: {
+      variableBytesMax: ['one variable, with its name', 'the values are refused'],
+      environmentBytesMax: ['all variables and arguments', 'the same'],
+      usualStopMs: ['time for a program to end at a restart (`--stop-timeout`)', 'it is killed'],
     },
   },
   {

@@ -107,6 +107,7 @@ export const slowFiles = [
   'test/system/process/disk-full.test.ts',
   'test/system/process/downgrade.test.ts',
   'test/system/process/edge.test.ts',
+  'test/system/process/exec.test.ts',
   'test/system/process/federation.test.ts',
   'test/system/process/identity.test.ts',
   'test/system/process/kill-loop.test.ts',

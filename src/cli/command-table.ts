@@ -597,6 +597,14 @@ const machines: CommandRows = {
     ],
     load: () => import('./daemons/agent.js'),
   },
+  exec: {
+    summary: 'run a program with the values under a prefix as its environment',
+    examples: [
+      'exec /prod/payments/ -- node server.js',
+      'exec /prod/payments/ --as payments --identity payments.identity -- ./server',
+    ],
+    load: () => import('./daemons/exec.js'),
+  },
   'report-check': {
     summary: 'sign the result of a check that a rule requires, e.g. from a pipeline',
     examples: [

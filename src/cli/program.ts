@@ -32,14 +32,14 @@ export async function runCommandLine(
   environment: CliEnvironment,
 ): Promise<number> {
   // Scan for --json directly, because parsing may fail before the options are known.
-  const json = argv.includes('--json')
+  const json = argv.slice(0, dashesIn(argv)).includes('--json')
   const running: Running = { command: wordsOf(argv), canReadLocally: false }
   const sessions: Session[] = []
   const words = helpAsOption(argv)
   const program = createProgram(words, environment, running, sessions)
   try {
     await program.parseAsync(words, { from: 'user' })
-    return 0
+    return sessions.at(-1)?.exitCode ?? 0
   } catch (thrown) {
     if (thrown instanceof CommanderError && thrown.exitCode === 0) return 0
     const error = asFailure(thrown, running.command)
@@ -116,7 +116,8 @@ function createProgram(
     if (load === undefined) return
     const module = await load()
     module.define(command, () => {
-      const session = createSession(environment, command, { printsData })
+      const afterDashes = argv.slice(dashesIn(argv) + 1)
+      const session = createSession(environment, command, { printsData, afterDashes })
       sessions.push(session)
       return session
     })
@@ -158,6 +159,11 @@ function wordsOf(argv: readonly string[]): string {
     rows = rows[word]?.commands
   }
   return words.length === 0 ? 'countersign' : words.join(' ')
+}
+
+/** Returns the position of `--`, after which no word is an option, or the end. */
+function dashesIn(argv: readonly string[]): number {
+  return argv.includes('--') ? argv.indexOf('--') : argv.length
 }
 
 /** Rewrites `help propose` to `propose --help`, which loads the command's file. */

@@ -53,6 +53,10 @@ export interface Session {
   readonly confirm: (question: string) => Promise<void>
   readonly resolve: (file: string) => string
   readonly close: () => void
+  /** The words of the command line after `--`. */
+  readonly afterDashes: readonly string[]
+  /** The exit code if the command does not fail. `exec` sets that of its program. */
+  exitCode: number
 }
 
 const silentNodeMs = 2_000
@@ -71,7 +75,7 @@ export interface ClientNeeds {
 export function createSession(
   environment: CliEnvironment,
   command: Command,
-  { printsData = false } = {},
+  { printsData = false, afterDashes = [] as readonly string[] } = {},
 ): Session {
   const options = command.optsWithGlobals<SharedOptions>()
   const name = commandName(command)
@@ -99,6 +103,8 @@ export function createSession(
     dirOption: options.dir === undefined ? '' : ` --dir ${shellWord(options.dir)}`,
     options,
     resolve,
+    afterDashes,
+    exitCode: 0,
     cluster: () => (cluster ??= readCluster()),
     clusterIfThere: async () =>
       existsSync(path.join(directory, 'cluster.json')) ? session.cluster() : undefined,

@@ -1,5 +1,7 @@
 /** The configuration as a service sees it. */
+import { isLayoutPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { jsonOf, treeAt, treeOf } from '../../formats/settings/tree.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import { openSealed, type SealedContent } from '../index.js'
 import type { ConfigChange, ValuesView, VersionedValue } from '../unit/index.js'
@@ -49,6 +51,11 @@ export interface ConfigValues {
   secret(name: string): Promise<string>
   /** All values under a prefix (ending in `/`), keyed by the rest of their paths. Default: everything. */
   list(prefix?: string): ReadonlyMap<string, Json>
+  /**
+   * The values under a folder as one nested object, with the names and the order of the imported file. Default:
+   * everything. The name of a value gives that value. Throws INPUT_INVALID if a path is both a value and a folder.
+   */
+  tree(name?: string): Json
   /** The full path of a name. */
   pathOf(name: string): string
 }
@@ -119,7 +126,7 @@ export class HeldConfig implements Config, FollowerEvents {
   get<T>(name: string, fallback: T): Plain<T>
   get(name: string, ...fallback: readonly unknown[]): unknown {
     const path = this.pathOf(name)
-    const held = this.#values.get(path)
+    const held = isLayoutPath(path) ? undefined : this.#values.get(path)
     if (fallback.length === 0) {
       if (held === undefined)
         throw new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`)
@@ -150,8 +157,21 @@ export class HeldConfig implements Config, FollowerEvents {
 
   list(prefix = ''): ReadonlyMap<string, Json> {
     const all = this.pathOf(prefix)
-    const found = [...this.#values].filter(([path]) => path.startsWith(all))
+    const found = [...this.#values].filter(([path]) => path.startsWith(all) && !isLayoutPath(path))
     return new Map(found.map(([path, { value }]) => [path.slice(all.length), value]))
+  }
+
+  tree(name = ''): Json {
+    const path = this.pathOf(name)
+    const values = this.stored()
+    if (path.endsWith('/')) return jsonOf(treeOf(path, values))
+    const value = treeAt(path, values)
+    return jsonOf(value === undefined ? treeOf(`${path}/`, values) : value)
+  }
+
+  /** All values by their full paths, with the layouts. */
+  stored(): readonly (readonly [path: string, value: Json])[] {
+    return Array.from(this.#values, ([path, { value }]) => [path, value])
   }
 
   watch<T>(name: string, fallback: T, use: (value: Plain<T>) => unknown): () => void {

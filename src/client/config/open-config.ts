@@ -1,6 +1,6 @@
 /** Connects the parts that keep the configuration of a service up to date. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { isDrillName, type Reader } from '../../approval/index.js'
+import { isDrillName, isLayoutPath, type Reader } from '../../approval/index.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
 import { sha256Hex } from '../../signing/index.js'
 import {
@@ -87,6 +87,25 @@ export interface ConfigOptions {
  * the current nor the cached values.
  */
 export async function openConfig(options: ConfigOptions): Promise<Config> {
+  return (await openUnit(options, { isKeyRequired: false })).config
+}
+
+interface UnitOptions extends Omit<ConfigOptions, 'validate'> {
+  readonly validate?: (candidate: HeldConfig) => unknown
+}
+
+/** A configuration that is held for another process, as by `exec`. The package does not export it. */
+export interface Unit {
+  readonly config: HeldConfig
+  /** Closes the configuration. The last report says that the unit is failing, and not that it has left. */
+  fail(why: string): Promise<void>
+}
+
+/** With `isKeyRequired`, a key that the cluster refuses is an error, where a service would go on with fewer values. */
+export async function openUnit(
+  options: UnitOptions,
+  { isKeyRequired }: { readonly isKeyRequired: boolean },
+): Promise<Unit> {
   const { prefix = '/', service, cacheDir } = options
   if (!prefix.startsWith('/') || !prefix.endsWith('/')) {
     throw new CountersignError(
@@ -117,13 +136,13 @@ export async function openConfig(options: ConfigOptions): Promise<Config> {
       local: true,
       ...(trust && { trust }),
       ...(reader && { reader }),
-      ...(key && { readAs: { ...key, notCounted } }),
+      ...(key && { readAs: { ...key, notCounted, isRequired: isKeyRequired } }),
     })
   const aside = connect(where)
   const source = new ConfigSource({ options, prefix, reader, key, cache, kept, dial, aside })
   try {
     await source.start()
-    return source.config
+    return source
   } catch (thrown) {
     await source.abandon()
     throw thrown
@@ -133,7 +152,7 @@ export async function openConfig(options: ConfigOptions): Promise<Config> {
 async function placeOf({
   cluster,
   trust,
-}: ConfigOptions): Promise<ClusterPlace & Pick<ConfigOptions, 'trust'>> {
+}: UnitOptions): Promise<ClusterPlace & Pick<ConfigOptions, 'trust'>> {
   if (typeof cluster !== 'string') return { ...cluster, ...(trust && { trust }) }
   const { nodes, caNow: ca, genesisBytes, restores } = await readClusterDirectory(cluster)
   const addresses = nodes.map(({ client }) => client)
@@ -145,7 +164,7 @@ function hashOf(file: Uint8Array | string | undefined): string {
 }
 
 interface Parts {
-  readonly options: ConfigOptions
+  readonly options: UnitOptions
   readonly prefix: string
   readonly reader: Reader | undefined
   readonly key: ReportKey | undefined
@@ -156,7 +175,7 @@ interface Parts {
   readonly aside: CountersignClient
 }
 
-class ConfigSource implements Source {
+class ConfigSource implements Source, Unit {
   readonly config: HeldConfig
   readonly #parts: Parts
   readonly #client: CountersignClient
@@ -245,9 +264,14 @@ class ConfigSource implements Source {
     return (this.#closed ??= this.#close())
   }
 
-  async #close(): Promise<void> {
+  fail(why: string): Promise<void> {
+    return (this.#closed ??= this.#close(why))
+  }
+
+  async #close(failure?: string): Promise<void> {
     await Promise.all([this.#follower.stop(), this.#uptake.stop()])
-    await Promise.all([this.#keep(), this.#reporter?.stop({ hasLeft: true })])
+    if (failure !== undefined) this.#uptake.failed(failure)
+    await Promise.all([this.#keep(), this.#reporter?.stop({ hasLeft: failure === undefined })])
     this.#client.close()
     this.#parts.aside.close()
   }
@@ -277,7 +301,8 @@ class ConfigSource implements Source {
       isRepeatable: true,
       accept: (candidate, isNew) => (isNew ? this.#validate(candidate) : Promise.resolve()),
       use: async (change, isStart) => {
-        const done = isStart || change.paths.length === 0 ? [] : this.config.change(change)
+        const paths = change.paths.filter((path) => !isLayoutPath(path))
+        const done = isStart || paths.length === 0 ? [] : this.config.change({ ...change, paths })
         // The code that awaits `openConfig` runs in this turn. Values that crash it must not get into the cache.
         await nextTurn()
         // `close` writes the cache itself, and nothing may be written once it has resolved.

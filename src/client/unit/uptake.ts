@@ -158,6 +158,13 @@ export class Uptake {
     })
   }
 
+  /** Reports that the service has failed with the values that it has, whatever it has yet to say about them. */
+  failed(failure: string): void {
+    this.#uses += 1
+    this.#used = { revision: this.#running.revision, failure }
+    this.#report()
+  }
+
   async stop(): Promise<void> {
     this.#state = 'stopped'
     this.#reverter?.stop()

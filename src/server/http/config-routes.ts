@@ -24,6 +24,7 @@ import {
   type StreamPosition,
   type ConfigRequest,
 } from './config-streams.js'
+import { treeAnswer } from './config-tree.js'
 import {
   entriesListedMax,
   listBytesMax,
@@ -50,6 +51,7 @@ const query = {
   properties: {
     wait: { type: 'string', maxLength: 20 },
     limit: { type: 'integer', minimum: 1, maximum: entriesListedMax, default: entriesListedMax },
+    tree: { type: 'string', enum: ['', 'true', '1'] },
     after: { type: 'string', maxLength: 1024 },
     since: { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER },
     consumer: { type: 'string', maxLength: 63 },
@@ -65,6 +67,8 @@ const query = {
 interface Query {
   readonly wait?: string
   readonly limit: number
+  /** Asks for a prefix as one nested object. */
+  readonly tree?: string
   /** The path after which a list continues. */
   readonly after?: string
   /** The revision after which a stream starts. */
@@ -199,12 +203,14 @@ export function addConfigRoutes(
   }
 
   function look(request: Request, reply: FastifyReply, selection: ConfigRequest): Promise<Answer> {
+    if (request.query.tree !== undefined) return tree(request, selection, reply)
     return selection.prefix.endsWith('/')
       ? list(selection, request.query, reply)
       : value(selection, isTagKnown(request, absentTag), reply)
   }
 
   function follow(request: Request, reply: FastifyReply, selection: ConfigRequest): void {
+    if (request.query.tree !== undefined) throw invalid('tree', 'is not a stream: use `wait`')
     streams.refuseWhenFull()
     const now = selection.source.status().machine.appliedIndex
     const start = startOf(request) ?? { revision: now, taken: Infinity }
@@ -277,6 +283,25 @@ async function list(
   const send = (reply: FastifyReply): FastifyReply =>
     sendJson(reply, { revision, entries: new Encoded(items.map(({ json }) => json)), next })
   return { revision, tag: `W/"${tagOf(items)}"`, discard, send }
+}
+
+async function tree(
+  request: Request,
+  selection: ConfigRequest,
+  response: FastifyReply,
+): Promise<Answer> {
+  const { limit, after } = request.query
+  if (!selection.prefix.endsWith('/')) throw invalid('tree', 'needs a prefix that ends in "/"')
+  if (after !== undefined || limit !== entriesListedMax) {
+    throw invalid('tree', 'has no pages: leave out `limit` and `after`')
+  }
+  const found = await readInTurns(selection.source, readFor(response), (now: () => EntryReads) =>
+    treeAnswer(now, selection, (tag) => isKnown(request, tag)),
+  )
+  const { value, revision, discard } = found
+  const send = (reply: FastifyReply): FastifyReply =>
+    reply.type('application/json; charset=utf-8').send(value.json)
+  return { revision, tag: value.tag, discard, send }
 }
 
 const bodiless: Pick<Answer, 'send' | 'discard'> = {

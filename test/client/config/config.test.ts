@@ -86,6 +86,24 @@ await t.test(
   },
 )
 
+await t.test('a layout orders the tree, and is no value and no change', async (t) => {
+  const on = await setup(t)
+  on.write('/prod/mail/host', 'mx')
+  on.write('/prod/mail/retry/count', 4)
+  const config = await on.open()
+  const changed = next(config, 'change')
+  on.write('/prod/~layout', { order: { '/mail': ['retry', 'host'] } })
+  on.write('/prod/limit', 1)
+  t.same((await changed).paths, ['/prod/limit'])
+  t.equal(JSON.stringify(config.tree()), '{"limit":1,"mail":{"retry":{"count":4},"host":"mx"}}')
+  t.same(
+    ['mail/retry', 'mail/retry/', 'mail/host', 'none'].map((name) => config.tree(name)),
+    [{ count: 4 }, { count: 4 }, 'mx', {}],
+  )
+  t.same([...config.list().keys()].sort(), ['limit', 'mail/host', 'mail/retry/count'])
+  t.throws(() => config.get('~layout'), { code: 'UNKNOWN_PATH' })
+})
+
 await t.test('a value of another type is told once, and the default serves', async (t) => {
   const on = await setup(t)
   on.write('/prod/limit', 'ten')

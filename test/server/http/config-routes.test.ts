@@ -13,6 +13,7 @@ import {
   type ConfigHttpLimits,
   type ErrorAnswer,
 } from '../../../src/server/http/index.js'
+import { treeBytesMax } from '../../../src/server/http/limits.js'
 import type { WatchRequest } from '../../../src/node/ports/index.js'
 import type { Json } from '../../../src/signing/index.js'
 import { FakeCluster } from '../../support/fake-cluster.js'
@@ -87,6 +88,28 @@ await t.test('values and lists, with tags that hold as long as they do', async (
   on.write({ '/prod/x/a': 2 })
   t.equal((await on.get('/config/prod/x/', tagged)).status, 200)
   t.equal((await on.get('/config/prod/x/a', { 'if-none-match': `"${revision}"` })).status, 200)
+})
+
+await t.test('a tree is nested and ordered, can be waited for, and has a limit', async (t) => {
+  const on = await setup(t)
+  on.write({ '/prod/x/10': 1, '/prod/x/m/a': [null], '/prod/x/m/b': 'no' })
+  on.write({ '/prod/x/~layout': { order: { '': ['m', '10'], '/m': ['b', 'a'] }, bare: ['/m/b'] } })
+  const whole = await on.get('/config/prod/x/?tree')
+  t.equal(await whole.text(), '{"m":{"b":"no","a":[null]},"10":1}')
+  t.equal(await (await on.get('/config/prod/x/m/?tree')).text(), '{"b":"no","a":[null]}')
+  const tagged = { 'if-none-match': whole.headers.get('etag') ?? '' }
+  t.equal((await on.get('/config/prod/x/?tree', tagged)).status, 304)
+  const waiting = on.get('/config/prod/x/?tree&wait=60s', tagged)
+  on.write({ '/prod/x/10': 2 })
+  t.match(await (await waiting).json(), { 10: 2 })
+
+  const part = 'x'.repeat(treeBytesMax / 16)
+  for (let n = 0; n < 15; n++) on.write({ [`/prod/y/v${n}`]: part })
+  t.equal((await on.get('/config/prod/y/?tree')).status, 200)
+  on.write({ '/prod/y/last': part, '/prod/x/m': 1 })
+  for (const wrong of ['y/?tree', 'x/?tree', 'x/10?tree', 'x/m/?tree&limit=1']) {
+    t.equal((await on.get(`/config/prod/${wrong}`)).status, 400, wrong)
+  }
 })
 
 await t.test('HEAD is GET without a body, and never a stream', async (t) => {

@@ -1,0 +1,92 @@
+/** Makes a program's environment from values. No error quotes a value, because other people read the reasons. */
+import { isLayoutPath } from '../../approval/index.js'
+import { badInput } from '../../base/failures.js'
+import { isObject } from '../../base/unknown-json.js'
+import { openSealedJson } from '../../client/index.js'
+import { treeOf, variablesOf } from '../../formats/index.js'
+import type { Json } from '../../signing/index.js'
+import { canRunCode } from './code-names.js'
+import { environmentBytesMax, variableBytesMax } from './limits.js'
+
+export type Environment = ReadonlyMap<string, string>
+type Values = readonly (readonly [path: string, value: Json])[]
+
+export interface EnvironmentOptions {
+  readonly prefix: string
+  readonly command: readonly string[]
+  readonly inherited: Readonly<Record<string, string | undefined>>
+  /** The names that a setting may have although they can run code. */
+  readonly allowed: readonly string[]
+  /** The text of the identity file. */
+  readonly identity: string | undefined
+}
+
+/** The system counts a zero byte and a pointer for each text. */
+const bytesPerText = 9
+
+export class Environments {
+  readonly #options: EnvironmentOptions
+  /** The latest secret of each path, so that a change decrypts only what it has changed. */
+  readonly #opened = new Map<string, { readonly ciphertext: string; readonly secret: Json }>()
+
+  constructor(options: EnvironmentOptions) {
+    this.#options = options
+  }
+
+  /** Throws INPUT_INVALID or CANNOT_OPEN if the program cannot or must not get these values. */
+  async of(values: Values): Promise<Environment> {
+    const { prefix, inherited, command } = this.#options
+    if (values.every(([path]) => isLayoutPath(path))) {
+      throw badInput(`Nothing that this reader may read is set under ${prefix}.`)
+    }
+    const opened: Values[number][] = []
+    for (const [path, value] of values) opened.push([path, await this.#open(path, value)])
+    const environment = new Map<string, string>()
+    for (const [name, text] of Object.entries(inherited)) {
+      // The program gets its secrets, and has no need to find the key to all others.
+      if (text !== undefined && name !== 'COUNTERSIGN_IDENTITY') environment.set(name, text)
+    }
+    for (const [name, text] of variablesOf(treeOf(prefix, opened))) {
+      this.#check(name, text)
+      environment.set(name, text)
+    }
+    const texts = [...command, ...Array.from(environment, ([name, text]) => `${name}=${text}`)]
+    const bytes = texts.reduce((sum, text) => sum + Buffer.byteLength(text) + bytesPerText, 0)
+    if (bytes > environmentBytesMax) {
+      throw badInput(
+        `The environment and the arguments have ${bytes} bytes, and the limit is ${environmentBytesMax}. Read a narrower prefix.`,
+      )
+    }
+    return environment
+  }
+
+  #check(name: string, text: string): void {
+    if (canRunCode(name) && !this.#options.allowed.includes(name)) {
+      throw badInput(
+        `The variable ${name} can make a program run other code. Rename the setting, or add --allow ${name}.`,
+      )
+    }
+    if (Buffer.byteLength(`${name}=${text}\0`) > variableBytesMax) {
+      throw badInput(
+        `${name} is longer than the ${variableBytesMax} bytes of a variable. Let the file agent write it to a file.`,
+      )
+    }
+  }
+
+  async #open(path: string, value: Json): Promise<Json> {
+    if (!isObject(value)) return value
+    const { ciphertext, keyReference } = value
+    if (typeof ciphertext !== 'string' || typeof keyReference !== 'string') return value
+    const { identity } = this.#options
+    if (identity === undefined) throw badInput(`${path} is sealed. Add --identity <file>.`)
+    const known = this.#opened.get(path)
+    if (known?.ciphertext === ciphertext) return known.secret
+    const secret = await openSealedJson(path, { ciphertext, keyReference }, identity)
+    this.#opened.set(path, { ciphertext, secret })
+    return secret
+  }
+}
+
+export function isSameEnvironment(a: Environment, b: Environment): boolean {
+  return a.size === b.size && [...a].every(([name, text]) => b.get(name) === text)
+}

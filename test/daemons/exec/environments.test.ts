@@ -1,0 +1,51 @@
+import t from 'tap'
+import { generateIdentity, sealValue } from '../../../src/client/index.js'
+import { canRunCode } from '../../../src/daemons/exec/code-names.js'
+import { Environments, type EnvironmentOptions } from '../../../src/daemons/exec/environments.js'
+import { variableBytesMax } from '../../../src/daemons/exec/limits.js'
+import type { Json } from '../../../src/signing/index.js'
+
+async function of(
+  values: Readonly<Record<string, Json>>,
+  options: Partial<EnvironmentOptions> = {},
+): Promise<Record<string, string>> {
+  const usual = { prefix: '/p/', command: ['x'], inherited: {}, allowed: [], identity: undefined }
+  const given = Object.entries(values).map(([name, value]) => [`/p/${name}`, value] as const)
+  return Object.fromEntries(await new Environments({ ...usual, ...options }).of(given))
+}
+
+await t.test('settings replace inherited variables, and the identity is not named', async (t) => {
+  const inherited = { PORT: '1', PATH: '/bin', COUNTERSIGN_IDENTITY: 'shop.identity' }
+  t.strictSame(await of({ PORT: 2 }, { inherited }), { PORT: '2', PATH: '/bin' })
+})
+
+await t.test('a name that runs code needs to be allowed', async (t) => {
+  const names =
+    'LD_PRELOAD DYLD_X PATH npm_config_prefix NODE_OPTIONS BASH_ENV PYTHONPATH JAVA_TOOL_OPTIONS'
+  for (const name of names.split(' ')) t.ok(canRunCode(name), name)
+  const harmless = ['LDAP_URL', 'DATA_PATH', 'NODE_ENV', 'PORT', 'path', 'env', 'home']
+  for (const name of harmless) t.notOk(canRunCode(name, 'linux'), name)
+  t.ok(canRunCode('Path', 'win32'))
+  await t.rejects(of({ 'LD/PRELOAD': 'a' }), { message: /--allow LD_PRELOAD/ })
+  t.strictSame(await of({ PATH: '/opt' }, { allowed: ['PATH'] }), { PATH: '/opt' })
+})
+
+await t.test('what cannot be an environment is refused', async (t) => {
+  const longest = 'x'.repeat(variableBytesMax - 3)
+  t.equal((await of({ A: longest }))['A'], longest)
+  await t.rejects(of({ A: `${longest}x` }), { message: /A is longer/ })
+  const many = Object.fromEntries(Array.from('ABCDEFGHI', (name) => [name, longest]))
+  await t.rejects(of(many), { message: /narrower prefix/ })
+  await t.rejects(of({ A: 'a\0b' }), { message: /NUL/ })
+  await t.rejects(of({ 'A/B': 1, A_B: 2 }), { message: /A_B/ })
+  await t.rejects(of({}), { message: /Nothing/ })
+})
+
+await t.test('a secret is opened, or refused', async (t) => {
+  const { secret: identity, recipient } = await generateIdentity()
+  const sealed = await sealValue('/p/TOKEN', 'quince', [{ name: 'shop', recipient }])
+  const TOKEN = { ciphertext: sealed.ciphertext, keyReference: sealed.keyReference }
+  t.strictSame(await of({ TOKEN }, { identity }), { TOKEN: 'quince' })
+  await t.rejects(of({ TOKEN }), { message: /--identity/ })
+  await t.rejects(of({ MOVED: TOKEN }, { identity }), { code: 'CANNOT_OPEN' })
+})
