@@ -11,12 +11,12 @@ export interface Campaign {
   readonly endsAtMs: number
   /** The campaign ends early after this many failures. */
   readonly failuresMax: number
-  /** The real time allowed per seed, including shrinking. A seed that takes longer counts as hung. */
+  /** The time allowed per seed, including shrinking, by {@link seedClock}. A seed that takes longer counts as hung. */
   readonly seedMsMax?: number
   readonly done: (done: JobResult) => void
 }
 
-/** Far above what a seed and its shrinking need on a busy machine. */
+/** The limit is far above what a seed and its shrinking need. */
 const seedMsMaxDefault = 10 * 60_000
 
 /** Resolves when every seed that was started has ended. Rejects when a thread itself fails. */
@@ -36,7 +36,7 @@ export async function runCampaign(campaign: Campaign): Promise<void> {
     let worker = startWorker()
     try {
       for (let job = next(); job !== null; job = next()) {
-        const done = await workOn(worker, job, seedMsMax)
+        const done = await workOn(worker, job, seedMsMax, seedClock(worker, campaign.threads))
         if (done === null) {
           // An endless loop never handles a message, so the thread has to be terminated.
           await worker.terminate()
@@ -57,8 +57,28 @@ function startWorker(): Worker {
   return new Worker(new URL('./worker.js', import.meta.url), { resourceLimits })
 }
 
+/**
+ * Returns the milliseconds that a thread has spent computing or idle since this call. Waiting for a core does not count,
+ * because a busy machine can starve a sound seed for many minutes. Node 20 has no processor time per thread, so the
+ * clock takes an equal share of the process's.
+ */
+function seedClock(worker: Worker, threads: number): () => number {
+  const cpuBefore = process.cpuUsage()
+  const idleBefore = worker.performance.eventLoopUtilization().idle
+  return () => {
+    const { user, system } = process.cpuUsage(cpuBefore)
+    const idleMs = worker.performance.eventLoopUtilization().idle - idleBefore
+    return (user + system) / 1000 / threads + idleMs
+  }
+}
+
 /** Resolves to null if the seed does not finish in time. */
-function workOn(worker: Worker, job: Job, msMax: number): Promise<JobResult | null> {
+function workOn(
+  worker: Worker,
+  job: Job,
+  msMax: number,
+  spentMs: () => number,
+): Promise<JobResult | null> {
   return new Promise((resolve, reject) => {
     const failed = (error: Error): void => {
       const { level, seed } = job
@@ -69,12 +89,14 @@ function workOn(worker: Worker, job: Job, msMax: number): Promise<JobResult | nu
       settle()
       resolve(done)
     }
-    const limit = setTimeout(() => {
+    const endIfHung = (): void => {
+      if (spentMs() < msMax) return
       settle()
       resolve(null)
-    }, msMax)
+    }
+    const limit = setInterval(endIfHung, Math.min(msMax, 1000))
     const settle = (): void => {
-      clearTimeout(limit)
+      clearInterval(limit)
       worker.off('message', ended)
       worker.off('error', failed)
     }
@@ -86,7 +108,7 @@ function workOn(worker: Worker, job: Job, msMax: number): Promise<JobResult | nu
 
 function hungResult(job: Job, msMax: number): JobResult {
   const kind = 'a seed ends'
-  const message = `seed ${job.seed}: ${kind}: this one has not within ${msMax / 1000} s of real time`
+  const message = `seed ${job.seed}: ${kind}: this one has not within ${msMax / 1000} s of its own time`
   const options = levels[job.level].options(job.seed, job.change)
   const failure = { message, stack: '', kind, options, shrunk: job.change, shrinkRuns: 0 }
   return { job, kind: 'failed', failure }
