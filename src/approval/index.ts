@@ -78,6 +78,7 @@ export {
   type ChangeScope,
   type MatchedPolicies,
 } from './rules/effective.js'
+export { layoutRefusal, ruleAroundLayout } from './rules/layouts.js'
 export {
   allFilled,
   approvalsMinOf,

@@ -100,6 +100,7 @@ interface CachedRevision {
 
 interface CachedSchemaCheck {
   readonly schemasVersion: number
+  readonly featureLevel: number
   readonly fault: Refusal | null
 }
 
@@ -190,11 +191,13 @@ export class ChangeReader {
   valueFault(change: ChangeRow): Refusal | null {
     const { state } = this
     const kept = this.keep(change)
-    const { schemasVersion } = state.governance
-    if (kept.values?.schemasVersion === schemasVersion) return kept.values.fault
+    const { schemasVersion, featureLevel } = state.governance
+    const { values } = kept
+    if (values?.schemasVersion === schemasVersion && values.featureLevel === featureLevel)
+      return values.fault
     const { ops } = kept.body
     const fault = checkValues({ state }, ops, () => this.parts(change))
-    if (!writesSchemas(ops)) kept.values = { schemasVersion, fault }
+    if (!writesSchemas(ops)) kept.values = { schemasVersion, featureLevel, fault }
     return fault
   }
 

@@ -5,6 +5,7 @@
 import {
   checkSealed,
   hasFeature,
+  isLayoutPath,
   limits,
   tooMuchWork,
   validateEntry,
@@ -58,7 +59,7 @@ export function checkWritten(
   const { schemas } = state.governance
   if (schemas.size === 0) return null
   for (const { path, content } of written) {
-    const fault = checkContent(schemas, path, content, work)
+    const fault = checkContent(state, schemas, { path, content }, work)
     if (fault !== null) return fault
   }
   return null
@@ -77,14 +78,15 @@ function schemaIn({ path, content }: PendingValue): readonly NamedSchema[] {
     : []
 }
 
-/** A sealed value cannot be validated and passes. Its readers must check it themselves. */
+/** A sealed value cannot be validated and passes. Its readers must check it themselves. A layout is no setting. */
 function checkContent(
+  { governance }: State,
   schemas: ReadonlyMap<string, SchemaDocument>,
-  path: Path,
-  content: EntryContent | undefined,
+  { path, content }: PendingValue,
   work: Work,
 ): Refusal | null {
   if (content === undefined || content.kind === 'sealed') return null
+  if (isLayoutPath(path) && hasFeature(governance, 'layouts')) return null
   const entry = { path, value: content.value, isDetached: content.kind === 'detached' }
   return validateEntry(schemas, entry, work)
 }
@@ -104,12 +106,16 @@ function checkSchemas(state: State, documents: readonly NamedSchema[], work: Wor
     const check = (path: Path, row: EntryRow | undefined): Refusal | null => {
       // Skipping a sealed or deleted value counts as work too.
       if (--work.left < 0) return tooMuchWork(path)
-      const fault = checkContent(only, path, row?.content, work)
+      const fault = checkContent(state, only, { path, content: row?.content }, work)
       return fault && aboutExistingValue(fault)
     }
     const digest = sha256Hex(encodeCanonical(document as unknown as Json))
     for (const glob of document.paths) {
-      const values = { name: digest, start: literalStartOf(glob) }
+      // The level is in the name, because it decides what a range costs.
+      const values = {
+        name: `${digest}@${state.governance.featureLevel}`,
+        start: literalStartOf(glob),
+      }
       const fault = state.passedRanges.firstFault(values, work, check)
       if (fault !== null) return fault
     }

@@ -7,7 +7,17 @@ import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import type { ProposeBody } from '../approval/index.js'
-import { epochPath, hasFeature, isActiveHuman, isOpen, later, ownersOf } from '../approval/index.js'
+import {
+  epochPath,
+  hasFeature,
+  isActiveHuman,
+  isLayoutPath,
+  isOpen,
+  later,
+  layoutRefusal,
+  ownersOf,
+  ruleAroundLayout,
+} from '../approval/index.js'
 import { checkAfterState, checkDeletions, isRemoval } from './after-state.js'
 import { newChallenge } from './challenge.js'
 import { checkReviser } from './ownership.js'
@@ -36,6 +46,7 @@ export function propose(
   const refused =
     checkRevision(context, before, body) ??
     checkAuthor(context, body, binding) ??
+    checkLayouts(context, body) ??
     checkSponsor(context, body) ??
     checkAgentQuota(context, admitted, before, body) ??
     checkLimits(context, before, body) ??
@@ -94,6 +105,17 @@ function checkRevision(
   const most = context.constants.genesis.limits.revisionsPerChange
   if (body.revision > most) {
     return refusal('QUOTA_EXCEEDED', `A change has at most ${most} revisions.`)
+  }
+  return null
+}
+
+/** Check 10 for layouts. A rollback is exempt, because it only restores what an approved change replaced. */
+function checkLayouts({ state }: ApplyContext, { kind, ops }: ProposeBody): Refusal | null {
+  const { governance } = state
+  if (kind === 'rollback' || !hasFeature(governance, 'layouts')) return null
+  for (const { path } of ops.filter((op) => isLayoutPath(op.path))) {
+    const rule = ruleAroundLayout(governance, path, kind === 'emergency' ? kind : 'ordinary')
+    if (rule !== undefined) return layoutRefusal(path, rule)
   }
   return null
 }

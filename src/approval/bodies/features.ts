@@ -66,6 +66,8 @@ export const features = {
   requiredStages: 13,
   /** Units report what they have applied. A stage waits for that, and their failures roll a change back. */
   unitReports: 13,
+  /** A layout must fall under the rules of the values that it orders, and schemas do not apply to it. */
+  layouts: 13,
 } as const
 
 export type Feature = keyof typeof features

@@ -4,6 +4,7 @@ import {
   featureLevelPath,
   features,
   globMatches,
+  isLayoutPath,
   limits,
   validateAgainst,
   schemaFaultsOf,
@@ -157,8 +158,8 @@ async function entriesUnder(
     const { value } = await client.list(folderOf(glob), { reader: 'tree' })
     for (const entry of value) if (globMatches(glob, entry.path)) found.set(entry.path, entry)
   }
-  // A wide glob also matches system documents, to which schemas do not apply.
-  return [...found.values()].filter(({ path }) => !path.startsWith('/sys/'))
+  // A wide glob also matches system documents and layouts, to which schemas do not apply.
+  return [...found.values()].filter(({ path }) => !path.startsWith('/sys/') && !isLayoutPath(path))
 }
 
 /** Returns the longest path prefix without a wildcard. */

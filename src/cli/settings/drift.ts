@@ -5,6 +5,7 @@ import { escapeLine } from '../terminal-text.js'
 import { diffLines, namesOf } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
 import { provenOption } from '../shared-options.js'
+import { readPolicies } from '../../client/changes/index.js'
 import { compareSettings, maskSecrets, planLayouts, readActive } from '../../client/import/index.js'
 import {
   addPlacingOptions,
@@ -28,7 +29,8 @@ export function define(command: Command, open: OpenSession): void {
       const { entries, revision } = await readActive(client, placing.below, settings)
       const { differences: values, same, sealed } = compareSettings(settings, entries)
       const order = await orderOf(session, options)
-      const layouts = planLayouts({ settings, entries, differences: values, order })
+      const governed = await readPolicies(client)
+      const layouts = planLayouts({ settings, entries, differences: values, order, governed })
       const differences = [...values, ...layouts.differences]
       output.note(...layouts.remarks.map(escapeLine))
       const shown = maskSecrets(differences)

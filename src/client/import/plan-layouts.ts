@@ -3,9 +3,12 @@ import {
   isLayoutPath,
   isSystemPath,
   layoutPathOf,
+  layoutRefusal,
   layoutValue,
   parseLayout,
+  ruleAroundLayout,
   type Layout,
+  type NamedPolicy,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
@@ -32,6 +35,7 @@ interface Comparing {
   /** What the import does to the settings. */
   readonly differences: readonly DiffView[]
   readonly order: OrderChoice
+  readonly governed: { policies(): readonly NamedPolicy[] }
 }
 
 export const writesLayouts = (
@@ -40,7 +44,13 @@ export const writesLayouts = (
 ): boolean => asked ?? (isNewCluster || entries.some(({ path }) => isLayoutPath(path)))
 
 /** An active layout stays as long as it gives the file back, so that adding or removing a last name does not write it. */
-export function planLayouts({ settings, entries, differences, order }: Comparing): LayoutPlan {
+export function planLayouts({
+  settings,
+  entries,
+  differences,
+  order,
+  governed,
+}: Comparing): LayoutPlan {
   const active = new Map(entries.map((entry) => [entry.path, entry]))
   const changed = new Map(differences.map(({ path, after }) => [path, after]))
   const inFiles = new Set(settings.map(({ path }) => path))
@@ -86,7 +96,14 @@ export function planLayouts({ settings, entries, differences, order }: Comparing
       planned.push(deletionOf(entry))
     }
   }
-  return { differences: planned, remarks: order.asked === false ? [] : lossLines(lost) }
+  const allowed: DiffView[] = []
+  const remarks = order.asked === false ? [] : [...lossLines(lost)]
+  for (const item of planned) {
+    const around = ruleAroundLayout(governed, item.path)
+    if (around === undefined) allowed.push(item)
+    else remarks.push(`The order of names is not kept: ${layoutRefusal(item.path, around).message}`)
+  }
+  return { differences: allowed, remarks }
 }
 
 const deletionOf = ({ path, modRevision, content }: EntryView): DiffView => ({

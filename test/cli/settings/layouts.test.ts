@@ -145,3 +145,15 @@ await t.test('names with the same path are refused', async (t) => {
   const { stderr } = await plainly('drift twice.json --below /prod/twice/')
   t.match(stderr, '"a b" and "a~20b" would both be at /prod/twice/a~20b')
 })
+
+await t.test('a layout over values of a narrower rule is left out, with a warning', async (t) => {
+  const need = [{ count: 2, group: 'operators' }]
+  const rules = [{ id: 'table', paths: ['/prod/ruled/access/**'], need }]
+  write('policies/narrow.json', JSON.stringify({ format: 1, rules }))
+  await imported('policies --below /sys/policies/ --levels 0')
+  write('ruled.yaml', 'access: {b: 1, a: 2}\n')
+  const line = 'ruled.yaml --below /prod/ruled/'
+  t.match((await plainly(`import ${line} --as alice --dry-run`)).stderr, /not kept.*narrow\/table/s)
+  t.strictSame(await imported(line), ['/prod/ruled/access/a', '/prod/ruled/access/b'])
+  t.equal(await drifts(line), 0)
+})

@@ -1,0 +1,48 @@
+/** Layouts under rules and schemas (feature level 13). */
+import t from 'tap'
+import type { Json } from '../../src/signing/index.js'
+import { AuditHarness } from '../support/state-machine/audit-harness.js'
+import { json, minute, outcome, policy, rule } from '../support/state-machine/harness.js'
+
+const layout = { order: { '/access': ['b', 'a'] } }
+
+function harnessWith(paths: string[], level = 13): AuditHarness {
+  const policies = [{ name: 'narrow', document: policy(rule('access', paths)) }]
+  const harness = new AuditHarness({ policies }, level)
+  harness.tick(minute)
+  return harness
+}
+
+const proposed = (harness: AuditHarness, set: Record<string, Json>): string =>
+  outcome(harness.propose({ by: 'alice', set }))
+
+await t.test('a layout cannot order values whose rule does not cover it', async (t) => {
+  const rows: readonly (readonly [paths: string[], level: number, expected: string])[] = [
+    [['/prod/app/access/**'], 13, 'AUTHOR_NOT_ALLOWED'],
+    [['/prod/*/access'], 13, 'AUTHOR_NOT_ALLOWED'],
+    [['/prod/app'], 13, 'AUTHOR_NOT_ALLOWED'],
+    [['/prod/app/access/**', '/prod/app/~layout'], 13, 'OPEN'],
+    [['/prod/app/**'], 13, 'OPEN'],
+    [['/prod/other/**'], 13, 'OPEN'],
+    [['/prod/app/access/**'], 12, 'OPEN'],
+  ]
+  for (const [paths, level, expected] of rows) {
+    const set = { '/prod/app/~layout': layout }
+    t.equal(proposed(harnessWith(paths, level), set), expected, `${paths.join(' ')} at ${level}`)
+  }
+})
+
+await t.test('a schema does not apply to a layout, new or active', async (t) => {
+  const quorum = ['bob', 'carol']
+  const schema = { '/sys/schemas/all': json({ paths: ['/prod/**'], schema: { type: 'integer' } }) }
+  for (const level of [12, 13]) {
+    const expected = level === 13 ? 'OPEN' : 'SCHEMA_INVALID'
+    const withSchema = harnessWith(['/other/**'], level)
+    withSchema.carry({ by: 'alice', set: schema }, quorum)
+    t.equal(proposed(withSchema, { '/prod/app/~layout': layout }), expected)
+    t.equal(proposed(withSchema, { '/prod/app/layout': layout }), 'SCHEMA_INVALID')
+    const withLayout = harnessWith(['/other/**'], level)
+    withLayout.carry({ by: 'alice', set: { '/prod/app/~layout': layout } }, quorum)
+    t.equal(proposed(withLayout, schema), expected)
+  }
+})
