@@ -77,6 +77,7 @@ export {
   rulesThatBind,
   type ChangeScope,
   type MatchedPolicies,
+  ruleMatches,
 } from './rules/effective.js'
 export { layoutRefusal, ruleAroundLayout } from './rules/layouts.js'
 export {

@@ -511,6 +511,14 @@ export const errorTable = {
     sentence:
       'The rules require a more careful rollout. Propose or revise the change as the message says.',
   },
+  SECRET_NOT_SEALED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'Nothing was recorded. Seal the secret: `import --seal-secrets <service>`, or `propose --seal <path> --for <service>`. If it is no secret, propose to add its path to `notSecret` in the rule.',
+  },
   NOT_PROMOTED: {
     grpc: 'FAILED_PRECONDITION',
     http: 409,

@@ -60,10 +60,15 @@ export function noRollbackFields(featureLevel: number): Pick<Rule, 'rollback'> {
   return hasDefaultRollouts(featureLevel) ? { rollback: { plan: 'none' } } : {}
 }
 
+/** Returns the field that keeps secrets in plain text out of the log. */
+export function secretsFields(featureLevel: number): Pick<Rule, 'secrets'> {
+  return hasFeature(featureLevel, 'sealedSecrets') ? { secrets: 'sealed' } : {}
+}
+
 export function withExampleRollouts(founding: GenesisPlan, choices: RolloutChoices): GenesisPlan {
   const fields: Readonly<Record<string, Partial<Rule>>> = {
-    'prod-default': rolloutFields(choices),
-    deployments: deploymentFields(choices),
+    'prod-default': { ...rolloutFields(choices), ...secretsFields(choices.featureLevel) },
+    deployments: { ...deploymentFields(choices), ...secretsFields(choices.featureLevel) },
     // One change can write under both /prod/ and /admission/.
     admission: noRollbackFields(choices.featureLevel),
   }

@@ -116,5 +116,6 @@ export {
   noRollbackFields,
   reporterId,
   rolloutFields,
+  secretsFields,
   withExampleRollouts,
 } from './default-rollouts.js'

@@ -39,3 +39,10 @@ export { checkExtent, findSealed, recallEarlierChanges } from './changed-paths.j
 export { findPlanRisks } from './infrastructure-plans.js'
 export { findWeakenings } from './weakenings.js'
 export { utcText } from './utc-text.js'
+export {
+  checkSecrets,
+  plainSecretsIn,
+  plainWritesOf,
+  withoutPlainSecrets,
+  type PlainWrite,
+} from './security/plain-secrets.js'

@@ -234,6 +234,8 @@ var (
 		"bake?":           bakeForm,
 		"stages?":         listOf(stage, 2, 8),
 		"promote?":        promotionForm,
+		"secrets?":        oneOf("sealed"),
+		"notSecret?":      uniqueListOf(glob, 1, 32, ""),
 		"rollback?":       either(record(fields{"plan": oneOf("none")}), record(fields{"plan": oneOf("inverse"), "by": lines, "freeze?": duration})),
 		"ttl?":            duration,
 		"ratify?":         record(fields{"need": lines, "within": duration, "else": oneOf("inverse")}),

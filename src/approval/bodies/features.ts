@@ -68,6 +68,8 @@ export const features = {
   unitReports: 13,
   /** A layout must fall under the rules of the values that it orders, and schemas do not apply to it. */
   layouts: 13,
+  /** Rules can demand that secrets are sealed. The state machine only stores the demand. */
+  sealedSecrets: 13,
 } as const
 
 export type Feature = keyof typeof features

@@ -330,6 +330,15 @@ export function ruleWording(context: DescriptionContext, others: readonly Rule[]
         ? clause('approvals no longer need a device-bound key', 'safeguard')
         : clause('approvals need a device-bound key'),
     ],
+    secrets: (_before, after) => [
+      after === undefined
+        ? clause('secrets no longer have to be sealed', 'safeguard')
+        : clause('secrets must be sealed'),
+    ],
+    notSecret: names(
+      (globs) => clause(`values at ${globs} need not be sealed`, 'safeguard'),
+      (globs) => clause(`values at ${globs} are no longer exempt from sealing`),
+    ),
     origins,
     veto,
     checks,

@@ -102,6 +102,8 @@ export const policySchema = {
         veto: lines,
         distinct: { enum: ['rule', 'global'] },
         keys: { enum: ['device-bound'] },
+        secrets: { enum: ['sealed'] },
+        notSecret: { type: 'array', minItems: 1, maxItems: 32, uniqueItems: true, items: glob },
         checks: {
           type: 'array',
           minItems: 1,

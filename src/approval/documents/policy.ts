@@ -102,7 +102,10 @@ const rollbackInverse = object<Extract<Rule['rollback'], { readonly plan: 'inver
 })
 
 type Bake = NonNullable<Rule['bake']>
-type RuleWithout<Later extends keyof Rule> = Omit<Rule, Later | 'stages' | 'promote'>
+type RuleWithout<Later extends keyof Rule> = Omit<
+  Rule,
+  Later | 'stages' | 'promote' | 'secrets' | 'notSecret'
+>
 
 const bakeFields = { for: required(duration), watch: optional(names) }
 
@@ -252,6 +255,8 @@ export const policyDocument = documentOf(
       bake: optional(bake),
       stages: optional(stages),
       promote: optional(promotion),
+      secrets: optional(oneOf('sealed')),
+      notSecret: optional(uniqueListOf(glob, itself, { min: 1, max: limits.globsPerRuleMax })),
     },
     (one, at) => checkRule(one, at) ?? checkChecks(one, at) ?? checkRollout(one, at),
   ),

@@ -91,6 +91,10 @@ export interface Rule {
   /** The least careful rollout that a change of configuration may have (feature level 13). */
   readonly stages?: readonly Stage[]
   readonly promote?: RulePromotion
+  /** Clients and the leader refuse a secret in plain text before it reaches the log (feature level 13). */
+  readonly secrets?: 'sealed'
+  /** The paths that `secrets` of this rule leaves alone, because their values only look like secrets. */
+  readonly notSecret?: readonly Glob[]
 }
 
 /** What a rule requires in addition from this risk tier on. */

@@ -55,6 +55,8 @@ function tightensRule(before: Rule, after: Rule, defaults: Deadlines): boolean {
     keepsChecks(before.checks, after.checks) &&
     !(before.distinct === 'global' && after.distinct !== 'global') &&
     (before.keys === undefined || after.keys === before.keys) &&
+    (before.secrets === undefined || after.secrets === before.secrets) &&
+    isSubset(after.notSecret ?? [], before.notSecret ?? []) &&
     notLonger(before.open, after.open ?? defaults.loosest?.open, defaults.open) &&
     notLonger(before.use, after.use ?? defaults.loosest?.use, defaults.use) &&
     notLonger(before.ttl, after.ttl, zero) &&

@@ -11,13 +11,20 @@ import { needText, plainWords } from '../../client/review/index.js'
 import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
 import { titleOf } from '../../client/index.js'
-import { composeChange, needPreview, tierIn, verifiedSheet } from '../../client/changes/index.js'
+import {
+  composeChange,
+  needPreview,
+  refusalOfSecrets,
+  tierIn,
+  verifiedSheet,
+} from '../../client/changes/index.js'
 import { escapeLine } from '../terminal-text.js'
 import { plainJson } from '../present/plain-json.js'
 import { reviewLines } from '../present/review.js'
 import { previewLines } from '../present/risk.js'
 import { rollbackLines, ungrantedPlanLines } from '../present/rollout.js'
 import { maskSecrets, pathsWithSecrets } from '../../client/import/index.js'
+import { withoutPlainSecrets } from '../../risk/index.js'
 import { shortCode } from '../../signing/index.js'
 
 export function define(command: Command, open: OpenSession): void {
@@ -35,10 +42,25 @@ export function define(command: Command, open: OpenSession): void {
       const client = await session.client()
       const asked = await readRequest(options, session)
       // A preview needs no real title, because only its author sees it.
-      const request = { ...asked, title: titleOf(asked) ?? 'Preview' }
+      const title = titleOf(asked) ?? 'Preview'
+      const refusal = await refusalOfSecrets(
+        client,
+        asked.ops.filter((op) => 'value' in op),
+      )
+      // The nodes get placeholders for refused secrets, so that the rest of the change is still judged.
+      const ops = asked.ops.map((op) =>
+        refusal !== null && 'value' in op
+          ? { ...op, value: withoutPlainSecrets(op.path, op.value) }
+          : op,
+      )
+      const request = { ...asked, ops, title }
       const { message, reviewed: claimed } = await composeChange(client, request, author)
       const composed = await verifiedSheet(session, claimed)
-      const { value: preview, revision } = await needPreview(client, message, signer)
+      const { value: answer, revision } = await needPreview(client, message, signer)
+      const preview =
+        refusal === null
+          ? answer
+          : { ...answer, events: [], result: { kind: 'refused', refusal } as const }
       const secrets = pathsWithSecrets(composed.diff, [preview.risk])
       const reviewed = {
         ...composed,

@@ -6,6 +6,7 @@ import {
   reachOf,
   Reporter,
   Uptake,
+  textsIn,
   withoutSecrets,
   type Service,
   type ValuesView,
@@ -254,7 +255,7 @@ function configurationOf(view: ValuesView): Configuration {
 function secretsIn(opened: Configuration, sealed: Configuration): readonly string[] {
   if (opened === sealed) return []
   return [...opened.values].flatMap(([path, value]) =>
-    typeof value === 'string' && value !== sealed.values.get(path) ? [value] : [],
+    value === sealed.values.get(path) ? [] : textsIn(value),
   )
 }
 

@@ -29,6 +29,7 @@ import {
   readPublicKeyFile,
   reporterId,
   rolloutFields,
+  secretsFields,
   type PlannedNode,
 } from '../../provisioning/index.js'
 
@@ -276,7 +277,10 @@ function policiesOf({ approvals, paths, places, stages, featureLevel }: InitSett
       ? [{ ...guarded, ...noRollbackFields(featureLevel) }]
       : []
   return {
-    config: { format: 1, rules: [{ ...rule('config', paths), ...rollouts }, ...guards] },
+    config: {
+      format: 1,
+      rules: [{ ...rule('config', paths), ...rollouts, ...secretsFields(featureLevel) }, ...guards],
+    },
     governance: { format: 1, rules: [rule('governance', ['/sys/**'])] },
   }
 }

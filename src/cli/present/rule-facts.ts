@@ -28,6 +28,8 @@ export function ruleFacts(rule: Rule, groups: readonly Group[]): readonly RuleFa
     ...(rule.checks ?? []).map(
       ({ name, by }) => ['check', `${name} must pass, signed by ${by.join(' or ')}`] as const,
     ),
+    ['secrets', rule.secrets && 'must be sealed'],
+    ['', rule.notSecret && `no secrets: ${rule.notSecret.join(', ')}`],
     ['veto', veto && anyOf(veto)],
     ...windows.map(
       ({ days, from, to }) => ['window', `${days.join(', ')}, ${from} to ${to} UTC`] as const,

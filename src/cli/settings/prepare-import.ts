@@ -1,5 +1,6 @@
 /** Compares the files with the cluster, and has the nodes check the changes that follow. Nothing is proposed yet. */
-import { CountersignError } from '../../base/errors.js'
+import { refusalOfSecrets } from '../../client/changes/index.js'
+import { CountersignError, errorTable } from '../../base/errors.js'
 import {
   pathsWithSecrets,
   planImport,
@@ -7,6 +8,7 @@ import {
   type ImportPlan,
 } from '../../client/import/index.js'
 import type { CountersignClient } from '../../client/index.js'
+import { withoutPlainSecrets } from '../../risk/index.js'
 import type { DiffView } from '../../state-machine/index.js'
 import type { Session } from '../session.js'
 import { quotaUsedUp, readQuota, type Quota } from './import-quota.js'
@@ -56,7 +58,9 @@ export async function prepareImport(
   const quota = await readQuota(session, client, freed)
   if (needed > 0 && quota.room === 0) throw quotaUsedUp(quota, needed)
   const most = options.dryRun === true ? needed : quota.room
-  const prepared = await prepareChanges(session, onBaseOf(entries, origin.below, client), batches, {
+  const base = onBaseOf(entries, origin.below, client)
+  const sent = await sendable(session, base, batches, options.dryRun === true)
+  const prepared = await prepareChanges(session, base, sent, {
     ...options,
     most,
     rolledBack,
@@ -71,4 +75,29 @@ export async function prepareImport(
   const isSealable = sealFor.length > 0 && [...secrets].some((path) => !alsoSecret.has(path))
   if (!isSealable) return { plan, prepared, differences, secrets, quota, needed }
   return prepareImport(session, client, task, secrets)
+}
+
+/** Refuses secrets that a rule wants sealed before any batch is previewed. A dry run goes on with placeholders. */
+async function sendable(
+  { output }: Session,
+  client: CountersignClient,
+  batches: readonly (readonly DiffView[])[],
+  isDryRun: boolean,
+): Promise<readonly (readonly DiffView[])[]> {
+  const writes = batches
+    .flat()
+    .flatMap(({ path, after }) => (after?.kind === 'value' ? { path, value: after.value } : []))
+  const refusal = await refusalOfSecrets(client, writes)
+  if (refusal === null) return batches
+  if (!isDryRun) throw CountersignError.fromRefusal(refusal)
+  output.warn(
+    `The import would be refused. ${refusal.message} ${errorTable[refusal.code].sentence}`,
+  )
+  return batches.map((batch) =>
+    batch.map(({ after, ...item }) =>
+      after?.kind === 'value'
+        ? { ...item, after: { ...after, value: withoutPlainSecrets(item.path, after.value) } }
+        : { ...item, ...(after && { after }) },
+    ),
+  )
 }

@@ -22,3 +22,4 @@ export { findChangeId, findChangeIds, readChange, type OpenChange } from './read
 export { readUnits, type UnitsOfChange } from './read-units.js'
 export { verifiedDiff, verifiedSheet, type Reviewed } from './verified-diff.js'
 export type { PreviousVersion } from '../proposals/previous-versions.js'
+export { refusalOfSecrets } from '../proposals/plain-secrets.js'

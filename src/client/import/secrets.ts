@@ -3,7 +3,7 @@
  * More people read a terminal or a pipeline's log than the file itself.
  */
 import { isLayoutPath, parseLayout } from '../../approval/index.js'
-import { readReport } from '../../risk/index.js'
+import { plainSecretsIn, readReport } from '../../risk/index.js'
 import { findSecurityFaults } from '../../risk/rules.js'
 import type { Json } from '../../signing/index.js'
 import type { DiffView } from '../../state-machine/index.js'
@@ -18,7 +18,10 @@ export function pathsWithSecrets(
   const findings = reports.flatMap((report) => readReport(report)?.findings ?? [])
   const reported = new Set(findings.filter(isAboutSecret).map((finding) => finding.path))
   const found = diff.filter(
-    ({ path, after }) => reported.has(path) || secretsIn(path, valueOf(after)).size > 0,
+    ({ path, after }) =>
+      reported.has(path) ||
+      secretsIn(path, valueOf(after)).size > 0 ||
+      plainSecretsIn(path, valueOf(after) ?? null).size > 0,
   )
   return new Set(found.map(({ path }) => path))
 }
@@ -63,6 +66,7 @@ export function secretLines(secrets: ReadonlySet<string>): readonly string[] {
     'These secrets would stay readable in the configuration and its history for ever:',
     ...[...secrets].map((path) => `  ${path}`),
     'Seal them for the service that needs them: --seal-secrets <service>',
+    'A rule with `secrets: sealed` refuses them before they are sent.',
   ]
 }
 
@@ -103,6 +107,8 @@ function secretsIn(
 }
 
 function isSecret(path: string, value: Scalar): boolean {
+  // A placeholder such as `${DB_PASSWORD}` only names a secret.
+  if (/^\$\{\w+\}$/.test(String(value))) return false
   const isNamed = secretName.test(path) && !/public[^/]*$/i.test(path)
   // A secret of only digits is parsed as a number.
   if (typeof value === 'number') return isNamed && String(value).length >= 4

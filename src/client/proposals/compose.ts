@@ -3,12 +3,14 @@ import { hasFeature, isId, isPath, type ProposeBody, type Tier } from '../../app
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
+import { plainWritesOf } from '../../risk/index.js'
 import { decodeDetached, detachedDigest, type Json } from '../../signing/index.js'
 import type { DiffView } from '../../state-machine/index.js'
 import { deploymentAt } from '../deployments/index.js'
 import { composePropose, type Composed, type ProposeInput } from '../messages.js'
 import { diffOps, diffWayBack, readCurrent, readLevel, type CurrentEntries } from '../raw.js'
 import type { CountersignClient } from '../types.js'
+import { refusalOfSecrets } from './plain-secrets.js'
 import { choosePlan, dependsOnTier, readStagingRules } from './plan.js'
 import type { ProposalRequest } from './request.js'
 
@@ -80,6 +82,10 @@ export async function composeProposal(
       ...accountable,
     })
   const draft = composeFor(undefined)
+  // The writes of a rollback are in the log already.
+  const fresh = request.target === undefined ? draft.body : { ...draft.body, ops: [] }
+  const secret = await refusalOfSecrets(client, plainWritesOf(fresh, draft.detached))
+  if (secret !== null) throw CountersignError.fromRefusal(secret)
   const tier = dependsOnTier(rules) ? await rate?.(draft) : undefined
   const message = tier === undefined ? draft : composeFor(tier)
   return { message, ...differencesOf(message, current) }

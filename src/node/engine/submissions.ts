@@ -28,6 +28,7 @@ import {
   type LeaderWait,
 } from './leadership.js'
 import type { LogClock } from './log-clock.js'
+import { refusalOfSecrets } from './plain-secrets.js'
 
 /** Refusals that a stale state can cause. Only a leader that has caught up returns them. */
 const staleStateCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
@@ -272,7 +273,12 @@ export class Submissions {
   #precheck(command: Command): CommandResult | 'too early' | null {
     const { options, leadership, appliedIndex, hint } = this.#parts
     const found = options.machine.check(command, options.verify, this.#builds())
-    if (found.kind === 'append') return null
+    if (found.kind === 'append') {
+      const secret = leadership.leads
+        ? refusalOfSecrets(options.machine, command, options.verify)
+        : null
+      return secret && this.#refusedBeforeLog(command, secret)
+    }
     if (found.kind === 'known') return found.result
     // A follower's knowledge of the other members' builds may be incomplete.
     if (found.refusal.code === 'LEVEL_UNSUPPORTED' && !leadership.leads) throw hint.notLeader()

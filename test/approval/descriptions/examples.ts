@@ -36,6 +36,7 @@ export const ordinary = {
   rollback: { plan: 'inverse', by: [line(2, 'detectors'), line(2, 'oncall')], freeze: '2h' },
   origins: [{ from: 'eu', stood: '2h', need: [line(2, 'owners')] }],
   checks: [{ name: 'nginx', by: ['runner', 'spare'] }],
+  ...{ secrets: 'sealed', notSecret: ['/prod/demo/**'] },
 }
 
 const stages = [

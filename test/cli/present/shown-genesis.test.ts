@@ -56,6 +56,7 @@ const example = genesisOf({
       high: { need: [line(1, 'oncall')], stages },
     },
     stages,
+    ...{ secrets: 'sealed', notSecret: ['/prod/demo/**'] },
     promote: { from: '/staging/', to: '/prod/', stood: '1h' },
     windows: [{ days: ['mon', 'tue'], from: '8h', to: '17h' }],
     ...{

@@ -232,6 +232,8 @@ _rule = {
     }),
     'stages?': list_of(_stage, 2, 8),
     'promote?': _promotion,
+    'secrets?': one_of('sealed'),
+    'notSecret?': unique_list_of(glob, 1, 32),
     'rollback?': either(record({'plan': one_of('none')}), record({'plan': one_of('inverse'), 'by': _lines, 'freeze?': duration})),
     'ttl?': duration,
     'ratify?': record({'need': _lines, 'within': duration, 'else': one_of('inverse')}),

@@ -1,0 +1,27 @@
+/** Applies the rule field `secrets` on the author's machine, before a value is sent even for a preview. */
+import type { Refusal } from '../../base/errors.js'
+import { checkSecrets, plainSecretsIn, type PlainWrite } from '../../risk/index.js'
+import { readCurrent } from '../raw.js'
+import type { CountersignClient } from '../types.js'
+import { readPolicies } from './policies.js'
+
+export async function refusalOfSecrets(
+  client: Pick<CountersignClient, 'get'> & Partial<Pick<CountersignClient, 'list'>>,
+  writes: readonly PlainWrite[],
+): Promise<Refusal | null> {
+  const list = client.list?.bind(client)
+  const suspects = writes.filter(({ path, value }) => plainSecretsIn(path, value).size > 0)
+  if (list === undefined || suspects.length === 0) return null
+  const [governed, { entries }] = await Promise.all([
+    readPolicies({ list }),
+    readCurrent(client, [...new Set(suspects.map(({ path }) => path))]),
+  ])
+  return checkSecrets(
+    suspects,
+    () => governed.policies(),
+    (path) => {
+      const content = entries.get(path)?.content
+      return content !== undefined && 'value' in content ? content.value : undefined
+    },
+  )
+}

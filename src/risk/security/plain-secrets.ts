@@ -1,0 +1,151 @@
+/**
+ * Finds what the rule field `secrets: sealed` refuses (docs/policies.md#secrets). Clients and the leader run this before
+ * a proposal reaches the log. The state machine never does, so it may change between builds. It loads no parser, and
+ * takes linear time, because it runs in the page and on the leader's main thread.
+ */
+import {
+  globMatches,
+  isLayoutPath,
+  ruleMatches,
+  type NamedPolicy,
+  type Path,
+  type ProposeBody,
+} from '../../approval/index.js'
+import { refusal, type Refusal } from '../../base/errors.js'
+import { decodeDetached, detachedDigest, type Json } from '../../signing/index.js'
+
+type Scalar = string | number
+
+export interface PlainWrite {
+  readonly path: Path
+  readonly value: Json
+}
+
+/** Returns the plain values of a proposal and of its rollback plan. */
+export function plainWritesOf(
+  { ops, rollback }: Pick<ProposeBody, 'ops' | 'rollback'>,
+  detached: readonly Uint8Array[],
+): readonly PlainWrite[] {
+  const parts = new Map(detached.map((bytes) => [detachedDigest(bytes), bytes]))
+  const planned = rollback !== undefined && 'ops' in rollback ? (rollback.ops ?? []) : []
+  return [...ops, ...planned].flatMap((op) => {
+    if ('value' in op) return { path: op.path, value: op.value }
+    const bytes = 'detached' in op ? parts.get(op.detached.digest) : undefined
+    const part = bytes && decodeDetached(bytes)
+    return part?.kind === 'ok' ? { path: op.path, value: part.value } : []
+  })
+}
+
+/**
+ * Refuses secrets that a rule wants sealed. A rule of any kind counts for every change, because the log keeps an
+ * emergency too. A secret that is active at its path passes, because the log has it already.
+ */
+export function checkSecrets(
+  writes: readonly PlainWrite[],
+  policies: () => readonly NamedPolicy[],
+  activeAt: (path: Path) => Json | undefined,
+): Refusal | null {
+  const suspects = writes.filter(({ path, value }) => plainSecretsIn(path, value).size > 0)
+  if (suspects.length === 0) return null
+  const demands = policies().flatMap(({ name, document }) =>
+    document.rules.flatMap((rule) => (rule.secrets ? { name: `${name}/${rule.id}`, rule } : [])),
+  )
+  const [paths, rules] = [new Set<Path>(), new Set<string>()]
+  for (const { path, value } of suspects) {
+    const binding = demands.filter(
+      ({ rule }) =>
+        ruleMatches(rule, path) && !(rule.notSecret ?? []).some((glob) => globMatches(glob, path)),
+    )
+    if (binding.length === 0) continue
+    const active = plainSecretsIn(path, activeAt(path) ?? null)
+    if ([...plainSecretsIn(path, value)].every((secret) => active.has(secret))) continue
+    paths.add(path)
+    for (const { name } of binding) rules.add(name)
+  }
+  if (paths.size === 0) return null
+  const named = [...paths].slice(0, namedMax)
+  const more = paths.size > namedMax ? ` and ${paths.size - namedMax} more paths` : ''
+  return refusal(
+    'SECRET_NOT_SEALED',
+    `The rules (${[...rules].join(', ')}) demand sealed secrets, and there is one in plain text at ${named.join(', ')}${more}.`,
+    { paths: named, rules: [...rules] },
+  )
+}
+
+const namedMax = 10
+
+export function plainSecretsIn(path: Path, value: Json): ReadonlySet<Scalar> {
+  const found = new Set<Scalar>()
+  replaceSecrets(path, value, (secret) => {
+    found.add(secret)
+    return secret
+  })
+  return found
+}
+
+/** Returns the value with a placeholder for each secret, so that it can be sent for a preview. */
+export function withoutPlainSecrets(path: Path, value: Json): Json {
+  return replaceSecrets(path, value, () => '<secret>')
+}
+
+function replaceSecrets(path: Path, whole: Json, replace: (secret: Scalar) => Scalar): Json {
+  const walk = (name: string, value: Json): Json => {
+    if (typeof value === 'string') return inText(name, value, replace)
+    // A password of only digits is read as a number. Under other names, a number is a count.
+    if (typeof value === 'number') {
+      return isSecretName(name) && /pass|pwd/i.test(name) && value >= 1000 ? replace(value) : value
+    }
+    if (typeof value !== 'object' || value === null) return value
+    if (Array.isArray(value)) return (value as readonly Json[]).map((item) => walk(name, item))
+    const fields = Object.entries(value as Readonly<Record<string, Json>>)
+    // Kubernetes lists variables as `{name, value}`.
+    const label = fields.find(([key]) => key === 'name')?.[1]
+    const nameOf = (key: string) => (key === 'value' && typeof label === 'string' ? label : key)
+    return Object.fromEntries(fields.map(([key, one]) => [key, walk(nameOf(key), one)]))
+  }
+  // A layout holds names, and no values.
+  return isLayoutPath(path) ? whole : walk(path.slice(path.lastIndexOf('/') + 1), whole)
+}
+
+function inText(name: string, text: string, replace: (secret: Scalar) => Scalar): Scalar {
+  if (/-----BEGIN [A-Z ]{0,20}PRIVATE KEY/.test(text)) return replace(text)
+  if (isSecretName(name) && isSpelledOut(text)) return replace(text)
+  return text
+    .replace(knownToken, (token) => String(replace(token)))
+    .replace(passwordInUrl, (all, start: string, password: string) =>
+      reference.test(password) ? all : `${start}${replace(password)}@`,
+    )
+    .replace(assignment, (all, start: string, key: string, secret: string) =>
+      isSecretName(key) && isSpelledOut(secret) && /[^a-z.]/i.test(secret)
+        ? `${start}${replace(secret)}`
+        : all,
+    )
+}
+
+const knownToken =
+  /AGE-SECRET-KEY-1\w+|\b(?:gh[opsur]_|github_pat_|glpat-|xox[abprs]-|[sr]k_live_)[\w-]{10,}|\bnpm_[A-Za-z\d]{36}|\b(?:AKIA|ASIA)[0-9A-Z]{16}\b|(?<![\w-])eyJ[\w-]{10,}\.eyJ[\w-]{10,}\.[\w-]*/g
+const passwordInUrl = /(:\/\/[^\s/:@]{0,100}:)([^\s/@]{1,200})@/g
+/** A line of a file, an option, or a part of a connection string. A plain word there is too often prose. */
+const assignment =
+  /(?<![\w.-])(([\w.-]{0,80}(?:pass|password|passwd|passphrase|pwd|secret|token|key))["']?[ \t]{0,40}[=:][ \t]{0,40}["']?)([^\s"';&,]+)/gi
+
+/** Matches `dbPassword` or `token_old`, but not `bypass`, `max_token` or `existingSecret`. */
+function isSecretName(whole: string): boolean {
+  const name = whole.slice(-100)
+  return secretName.test(name) && !aboutSecret.test(name)
+}
+
+const secretName =
+  /(passwords?|passwd|passphrase|pwd|pass|secret|token|credentials?|(api|private|access|signing|encryption|secret|master)[-_.]?key|secret_key_base)([-_.]?(\d+|old|new|previous|next|prod|staging|test|dev))?$/i
+const aboutSecret =
+  /public|^(old)?pwd$|(by|com|proxy_|cgi_)pass$|(existing|external|pull|tls|max)[-_.]?(secret|token)$/i
+
+function isSpelledOut(text: string): boolean {
+  return text.trim().length >= 4 && !reference.test(text) && !mode.test(text)
+}
+
+/** These texts say where a secret is kept. `$ecret-1` and a base64 text that begins with a slash do not. */
+const reference =
+  /^(\$[{(]|\$[A-Z_][A-Z\d_]*$|\{\{|#\{|%\(|%\w+%$|@[\w.]+@$|<.*>$|\*+$|[.~]{0,2}\/[\w.-]+\/[\w./-]*$|ENC[[(]|\{cipher\}|arn:|https?:\/\/[^@?]*$|(vault|secrets?|env|file|ref|op|ssm|awssm|gcpsm|kms)(\+[a-z]+)?:)/
+const mode =
+  /^(none|null|file|vault|true|false|(en|dis)abled|required|optional|include|omit|same-origin)$/i

@@ -1,0 +1,56 @@
+import t from 'tap'
+import type { Rule } from '../../../src/approval/index.js'
+import { checkSecrets, plainSecretsIn, withoutPlainSecrets } from '../../../src/risk/index.js'
+import type { Json } from '../../../src/signing/index.js'
+
+const secret = 'Zk3-uW8p-r41Tq'
+
+await t.test('a secret is found by its name or its form, and can be taken out', (t) => {
+  const rows: readonly (readonly [string, Json])[] = [
+    ['DB_PASSWORD', secret],
+    ['accounts', [{ login: 'feed', password: secret }]],
+    ['env', [{ name: 'API_TOKEN', value: secret }]],
+    ['url', `postgres://shop:${secret}@db/shop`],
+    ['my.cnf', `[client]\npassword = ${secret}\n`],
+    ['dsn', `Server=db;Password=${secret};`],
+  ]
+  for (const [name, value] of rows) {
+    t.same([...plainSecretsIn(`/prod/${name}`, value)], [secret], name)
+    const rest = withoutPlainSecrets(`/prod/${name}`, value)
+    t.notOk(JSON.stringify(rest).includes(secret))
+    t.equal(plainSecretsIn(`/prod/${name}`, rest).size, 0)
+  }
+  t.end()
+})
+
+await t.test('references, counts and switches are no secrets', (t) => {
+  const value = {
+    ...{ password: '${DB_PASSWORD}', token: '/run/secrets/token', secret: '', max_token: 4096 },
+    ...{ existingSecret: 'shop-db', url: 'postgres://shop:${PASS}@db', credentials: 'include' },
+  }
+  t.same([...plainSecretsIn('/prod/a', value)], [])
+  t.end()
+})
+
+await t.test('only a new secret under a rule that demands sealing is refused', (t) => {
+  const path = '/prod/db/password'
+  const check = (rules: readonly Partial<Rule>[], active?: Json) => {
+    const whole = rules.map((rule) => ({ id: 'r', paths: ['/prod/**'], ...rule }))
+    const policy = { name: 'p', document: { format: 1, rules: whole } } as const
+    return checkSecrets(
+      [{ path, value: secret }],
+      () => [policy],
+      () => active,
+    )
+  }
+  const demand = { secrets: 'sealed' } as const
+  const exempt = { ...demand, notSecret: ['/prod/db/*'] }
+  t.match(check([demand]), { code: 'SECRET_NOT_SEALED', details: { paths: [path] } })
+  t.notOk(JSON.stringify(check([demand])).includes(secret))
+  t.ok(check([demand], 'an-older-0ne'))
+  t.ok(check([demand, exempt]), "one rule's exception does not lift another rule")
+  t.equal(check([demand], secret), null)
+  t.equal(check([exempt]), null)
+  t.equal(check([{}, { ...demand, paths: ['/dev/**'] }]), null)
+  t.end()
+})
