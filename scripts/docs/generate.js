@@ -54,6 +54,7 @@ async function makePages() {
     applying: await built('daemons/file-agent/release/limits.js'),
     deployments: await built('client/deployments/limits.js'),
     review: await built('client/review/limits.js'),
+    printing: await built('cli/values/limits.js'),
     forge: await built('cli/forge/limits.js'),
     witness: await built('daemons/witness/limits.js'),
     monitor: await built('client/audit-log/limits.js'),

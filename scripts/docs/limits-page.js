@@ -741,6 +741,13 @@ const sections = [
     },
   },
   {
+    title: 'Printing a file',
+    source: 'src/cli/values/limits.ts',
+    intro: 'For [`get --format`](files.md#print-a-prefix-as-a-file).',
+    values: ({ printing }) => printing,
+    rows: { readsMax: ['reads of a prefix until two in a row are equal', '`BUSY`'] },
+  },
+  {
     title: 'Pull requests',
     source: 'src/cli/forge/limits.ts',
     intro: 'These apply to the calls to GitHub, GitLab and Gitea.',

@@ -18,6 +18,7 @@ import { pendingRolloutText } from '../present/rollout.js'
 import { readIdentities } from '../sealing/seal-ops.js'
 import { readerOf, type ReaderOptions } from '../shared-options.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
+import { readsMax } from './limits.js'
 
 export interface FileOptions extends ReaderOptions {
   readonly local?: true
@@ -64,8 +65,6 @@ export async function printAsFile(
 }
 
 const parentOf = (path: string): string => path.replace(/[^/]+\/?$/, '')
-
-const readsMax = 6
 
 /**
  * A change can become active between two pages of a list, and the file would then have half of it. Two equal reads in
