@@ -52,10 +52,12 @@ export function placingOf({ below, levels, format }: Placing): Placing {
 
 /** Reads the files, and says which were left out. */
 export async function readPlace(
-  { output, environment, resolve }: Session,
+  session: Session,
   place: string,
-  placing: Placing,
+  given: Placing,
 ): Promise<{ readonly settings: readonly Setting[]; readonly leftOut: readonly LeftOut[] }> {
+  const { output, environment, resolve } = session
+  const placing = { ...given, isOlderCluster: !(await isNewCluster(session)) }
   const leftOut: LeftOut[] = []
   const settings = await readSettings(place === '-' ? place : resolve(place), placing, leftOut, {
     ...(place === '-' && { stdin: environment.stdin }),
@@ -70,12 +72,16 @@ export async function readPlace(
 /** Programs that read an older cluster may not expect a layout among its values. */
 const levelWithLayouts = 13
 
+async function isNewCluster(session: Session): Promise<boolean> {
+  const folder = await session.clusterIfThere()
+  return (folder?.genesis.featureLevel ?? 0) >= levelWithLayouts
+}
+
 export async function orderOf(
   session: Session,
   { keepOrder }: PlacingOptions,
 ): Promise<OrderChoice> {
-  const folder = await session.clusterIfThere()
-  return { asked: keepOrder, isNewCluster: (folder?.genesis.featureLevel ?? 0) >= levelWithLayouts }
+  return { asked: keepOrder, isNewCluster: await isNewCluster(session) }
 }
 
 function levelsOf(text: string): number {

@@ -45,7 +45,14 @@ export interface Placing {
   readonly levels: number
   /** If absent, the extension decides. */
   readonly format?: SettingsFormat | undefined
+  /** A pipeline of an older cluster must get no new paths from the same files, unless it names a `format`. */
+  readonly isOlderCluster?: boolean
 }
+
+const readsAsBefore = ({ isOlderCluster, format }: Placing): boolean =>
+  isOlderCluster === true && format === undefined
+
+const newerExtensions = ['.toml', '.cnf', '.cfg']
 
 /** Reads a file, a folder, or standard input for `-`. Skipped files of a folder are added to `leftOut`. */
 export async function readSettings(
@@ -112,11 +119,17 @@ async function settingsInFile(
 
 async function settingsInFolder(
   root: string,
-  { below, levels, format: given }: Placing,
+  placing: Placing,
   leftOut: LeftOut[],
   reading: Reading,
 ): Promise<readonly Setting[]> {
-  const found = await filesInFolder(root, below, given === 'text' ? (name) => name : stemOf)
+  const { below, levels, format: given } = placing
+  const found = await filesInFolder(
+    root,
+    below,
+    given === 'text' ? (name) => name : stemOf,
+    readsAsBefore(placing) ? newerExtensions : [],
+  )
   leftOut.push(...found.leftOut)
   const settings: Setting[] = []
   for (const { file, shown, below: prefix, holds } of found.files) {

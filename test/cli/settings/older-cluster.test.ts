@@ -1,0 +1,62 @@
+/** In a cluster that was founded below level 13, a pipeline gets the same paths from the same files as before. */
+import path from 'node:path'
+import t from 'tap'
+import { loneMachine } from '../lone-machine.js'
+import { run } from '../terminal.js'
+
+const workingDirectory = t.testdir({
+  mixed: {
+    'a.yaml': 'x: 1\n',
+    'b.toml': 'x = 1\n',
+    'c.CNF': '[s]\nx = 1\n',
+    'd.cfg': '[s]\nx = 1\n',
+  },
+  'order.yaml': 'b: 1\na: 2\n',
+})
+
+async function foundedAt(level: number) {
+  const dir = `level${level}`
+  await run(['init', '--example', '--dir', dir, '--feature-level', String(level)], {
+    workingDirectory,
+  })
+  const client = await loneMachine(path.join(workingDirectory, dir))
+  const cli = (line: string) =>
+    run([...line.split(' '), '--dir', dir], { workingDirectory, client })
+  /** Imports and approves, and returns the paths that were written. */
+  async function imported(line: string): Promise<readonly string[]> {
+    const { json } = await cli(`import ${line} --as alice --yes --json`)
+    for (const { changeId } of json.result['changes'] as { changeId: string }[]) {
+      for (const person of ['bob', 'carol']) await cli(`approve ${changeId} --as ${person} --yes`)
+    }
+    return (json.result['differences'] as { path: string }[]).map((each) => each.path)
+  }
+  return { cli, imported }
+}
+
+const older = await foundedAt(12)
+const newer = await foundedAt(13)
+
+await t.test('TOML, .cnf and .cfg files of a folder stay left out', async (t) => {
+  const line = 'mixed --below /prod/mixed/'
+  t.strictSame(await older.imported(line), ['/prod/mixed/a/x'])
+  const { exit, stderr } = await older.cli(`drift ${line}`)
+  t.equal(exit, 0)
+  t.match(stderr, /left out: b\.toml, c\.CNF, d\.cfg \(.*import each on its own\)/)
+  t.strictSame(await older.imported('mixed/b.toml --below /prod/mixed/b/'), ['/prod/mixed/b/x'])
+  t.strictSame(await older.imported(`${line} --prune`), [], 'their paths are not pruned')
+  t.strictSame(
+    await newer.imported(line),
+    ['a/x', 'b/x', 'c/s/x', 'd/s/x'].map((name) => `/prod/mixed/${name}`),
+  )
+})
+
+await t.test('a lost order is a warning that names --keep-order, and no drift', async (t) => {
+  const line = 'order.yaml --below /prod/order/'
+  const warning = /order\.yaml: readers get the names sorted.*Use --keep-order/
+  t.match((await older.cli(`import ${line} --as alice --dry-run`)).stderr, warning)
+  t.strictSame(await older.imported(line), ['/prod/order/a', '/prod/order/b'])
+  t.match(await older.cli(`drift ${line}`), { exit: 0, stderr: warning })
+  t.notMatch((await older.cli(`drift ${line} --no-keep-order`)).stderr, warning)
+  t.strictSame(await older.imported(`${line} --keep-order`), ['/prod/order/~layout'])
+  t.notMatch((await older.cli(`drift ${line}`)).stderr, warning)
+})
