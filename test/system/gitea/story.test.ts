@@ -1,4 +1,4 @@
-/** From a push to an active value, with a real Gitea and a real node. The test takes the place of the runner. */
+/** From a push to a running program, with a real Gitea and a real node. The test takes the place of the runner. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
@@ -87,8 +87,11 @@ await node('"msg":"serving"')
 
 const seed = ['--set', '/prod/payments/RATE=4', '--title=Start', '--as=alice', '--yes']
 await approve(textOf((await countersign('propose', ...seed))['changeId']), 'bob', 'carol')
+const script = 'echo "rate $RATE."; read line'
+const program = start('exec', '/prod/payments/', ...common, '--', 'sh', '-c', script)
+await program('rate 4.')
 
-await t.test('a pull request is approved and merged, and its value is active', async (t) => {
+await t.test('a pull request is approved and merged, and the program has its value', async (t) => {
   const { number, id, head: first } = await opened('rate', 'RATE=5\n')
   t.equal(await repository.status(first), 'pending')
   t.equal(await repository.merge(number), undefined, 'the protected branch refuses the merge')
@@ -113,8 +116,7 @@ await t.test('a pull request is approved and merged, and its value is active', a
   const squashed = await mergedCommit(number)
   const merged = await job(await repository.pushJob(squashed), 'RATE=6\n')
   t.match(merged.change, { changeId: id, state: 'ACTIVE', revision: 2 })
-  const { stdout } = await run(['get', '/prod/payments/RATE', ...common], { workingDirectory })
-  t.equal(stdout.trim(), '6')
+  t.notMatch(await program('rate 6.'), 'rate 5.')
   const comments = await repository.comments(number)
   t.equal(comments.length, 1)
   t.match(comments[0], 'Countersign: active')
