@@ -231,6 +231,7 @@ export {
   parseLayout,
   placeIn,
   type Layout,
+  type Quote,
 } from './layouts/layout.js'
 export { describeLayout } from './descriptions/layout.js'
 export { nameOfSegment, pathOfName, segmentsOfName } from './layouts/names.js'

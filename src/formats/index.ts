@@ -22,8 +22,10 @@ export {
   remarksOn,
   valueAt,
   type RawValue,
+  type RawMap,
 } from './settings/raw-value.js'
 export { makeLayout, type Placed } from './settings/make-layout.js'
+export { spellingOf, type Spelling } from './settings/spelling.js'
 export { jsonOf, layoutPathsOver, treeAt, treeOf } from './settings/tree.js'
 export { formatOf, settingsFormats, type SettingsFormat } from './settings/formats.js'
 export { parseTyped, readValues, type Reading } from './settings/read-values.js'

@@ -51,3 +51,18 @@ await t.test('the sentences about a layout show all that changes', async (t) => 
   )
   t.equal(describeLayout({ before, after: { ...after, hidden: 1 } }), undefined)
 })
+
+await t.test('the sentences show bare names and quotes too', async (t) => {
+  const before = { bareNames: ['/on'], quotes: { '/a': '"', '/b': '"', '/c': '"' } }
+  const after = { bareNames: ['/404'], quotes: { '/a': '"', '/b': "'", '/d': '"' } }
+  t.strictSame(
+    describeLayout({ before, after })?.map((said) => [said.text, said.after]),
+    [
+      ['Files get the names at these places without quotes:', ['/404']],
+      ['Files get the names at these places with quotes:', ['/on']],
+      ['INI files get the strings at these places in these quotes:', { '/b': "'", '/d': '"' }],
+      ['INI files get the strings at these places without quotes:', ['/c']],
+    ],
+  )
+  t.equal(describeLayout({ before, after: { quotes: { '/a': 'x' } } }), undefined)
+})

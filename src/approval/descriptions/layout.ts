@@ -15,6 +15,8 @@ export function describeLayout({ before, after }: Sides<Json>): readonly Sentenc
     ...places.flatMap((place) => orderSentences(place, was, is)),
     ...markSentences(was.bare, is.bare, 'without quotes', 'with quotes', 'strings'),
     ...markSentences(was.float, is.float, 'as floats, like 1.0', 'as integers', 'whole numbers'),
+    ...markSentences(was.bareNames, is.bareNames, 'without quotes', 'with quotes', 'names'),
+    ...quoteSentences(was.quotes, is.quotes),
   ]
   return said.length === 0 ? undefined : said
 }
@@ -35,6 +37,18 @@ function orderText(before?: readonly string[], after?: readonly string[]): strin
   return isSame(common, inOrder(common, after))
     ? 'Names come or go, and the others keep their order:'
     : 'The order of these names changes:'
+}
+
+function quoteSentences(before: Layout['quotes'], after: Layout['quotes']): readonly Sentence[] {
+  const changed = [...after].filter(([place, quote]) => before.get(place) !== quote)
+  const removed = [...before.keys()].filter((place) => !after.has(place))
+  const say = (how: string): Sentence => clause(`INI files get the strings at these places ${how}:`)
+  return [
+    ...(changed.length === 0
+      ? []
+      : [withValues(say('in these quotes'), undefined, Object.fromEntries(changed))]),
+    ...(removed.length === 0 ? [] : [withValues(say('without quotes'), undefined, removed)]),
+  ]
 }
 
 function markSentences(

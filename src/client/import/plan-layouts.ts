@@ -13,7 +13,15 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
-import { makeLayout, treeAt, treeOf, valueAt, type Placed } from '../../formats/index.js'
+import {
+  makeLayout,
+  spellingOf,
+  treeAt,
+  treeOf,
+  valueAt,
+  type Placed,
+  type RawMap,
+} from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
 import type { DiffView, EntryView } from '../../state-machine/index.js'
 import { plainOf, type Setting } from './read-settings.js'
@@ -112,8 +120,8 @@ const deletionOf = ({ path, modRevision, content }: EntryView): DiffView => ({
   before: content,
 })
 
-const saysNothing = ({ order, bare, float }: Layout): boolean =>
-  order.size + bare.size + float.size === 0
+const saysNothing = ({ order, bare, float, bareNames, quotes }: Layout): boolean =>
+  order.size + bare.size + float.size + bareNames.size + quotes.size === 0
 
 /** Includes the path itself as a prefix, where the layout of a whole file lies. */
 const prefixesOver = (path: string): readonly string[] =>
@@ -130,13 +138,16 @@ function treeText(
   try {
     const tree = [treeAt(prefix.slice(0, -1), all), treeOf(prefix, all)]
     return JSON.stringify(tree, (_, item: unknown) =>
-      item instanceof Map ? { map: [...item] } : item,
+      item instanceof Map ? { map: spelledMembers(item as RawMap) } : item,
     )
   } catch (error) {
     if (error instanceof CountersignError) return undefined
     throw error
   }
 }
+
+const spelledMembers = (mapping: RawMap): readonly unknown[] =>
+  [...mapping].map(([name, item]) => [name, item, spellingOf(mapping, name)])
 
 function unclearNames(own: readonly Setting[]): CountersignError {
   const files = [...new Set(own.map(({ file }) => file))].join(' and ')

@@ -13,10 +13,12 @@ import {
   isRawMap,
   readValues,
   remarksOn,
+  spellingOf,
   valueAt,
   type RawValue,
   type Reading,
   type SettingsFormat,
+  type Spelling,
 } from '../../formats/index.js'
 import { readCurrent, type CountersignClient } from '../index.js'
 import { contentLine } from '../review/index.js'
@@ -34,6 +36,8 @@ export interface Setting {
   readonly prefix: string
   /** The names that lead to the value from the top of the file. */
   readonly names: readonly string[]
+  /** The spelling of each of `names`. */
+  readonly spellings: readonly (Spelling | undefined)[]
   /** Whether quotes decide a type in the file's format. */
   readonly isTyped: boolean
 }
@@ -59,8 +63,9 @@ export async function readSettings(
   place: string,
   placing: Placing,
   leftOut: LeftOut[] = [],
-  reading: Reading = {},
+  given: Reading = {},
 ): Promise<readonly Setting[]> {
+  const reading = { ...given, keepsEmptySections: !readsAsBefore(placing) }
   const settings = (await isFolder(place))
     ? await settingsInFolder(place, placing, leftOut, reading)
     : await settingsInFile(place, placing, reading)
@@ -163,7 +168,10 @@ function settingsIn(
     )
   }
   const isTyped = format === 'json' || format === 'yaml' || format === 'toml'
-  return flat({ path: prefix.slice(0, -1), names: [], written: document }, levels).map((leaf) => {
+  return flat(
+    { path: prefix.slice(0, -1), names: [], spellings: [], written: document },
+    levels,
+  ).map((leaf) => {
     const at = leaf.path
     const isRight: boolean = isPath(at)
     if (isRight) return { ...leaf, value: valueAt(at, leaf.written), file, prefix, isTyped }
@@ -180,14 +188,16 @@ function extensionOf(name: string): string {
   return base === '.env' ? base : path.extname(base).toLowerCase()
 }
 
-type Leaf = Pick<Setting, 'path' | 'names' | 'written'>
+type Leaf = Pick<Setting, 'path' | 'names' | 'spellings' | 'written'>
 
 /** A mapping below the top stays one value if a path would be too long or too deep for one of its names. */
 function flat(leaf: Leaf, levels: number): readonly Leaf[] {
-  if (levels === 0 || !isBranch(leaf.written)) return [leaf]
-  const members = [...leaf.written].map(([name, written]) => ({
+  const mapping = leaf.written
+  if (levels === 0 || !isBranch(mapping)) return [leaf]
+  const members = [...mapping].map(([name, written]) => ({
     path: pathOfName(leaf.path, name),
     names: [...leaf.names, name],
+    spellings: [...leaf.spellings, spellingOf(mapping, name)],
     written,
   }))
   if (leaf.names.length > 0 && !members.every(({ path: at }) => isPath(at))) return [leaf]

@@ -1,6 +1,7 @@
 /** Follows a layout down a tree, and says what it has for each place. */
 import { emptyLayout, placeIn, type Layout } from '../../approval/index.js'
 import { Plain } from './raw-value.js'
+import type { Spelling } from './spelling.js'
 
 /** What YAML 1.1, YAML 1.2, TOML or JSON reads as a boolean, a number or a time. None of it can end a scalar early. */
 const otherTypes = [
@@ -14,6 +15,10 @@ const otherTypes = [
 /** Only such a string can be marked as bare. A mark on any other string does nothing. */
 export const looksLikeOtherType = (text: string): boolean =>
   otherTypes.some((pattern) => pattern.test(text))
+
+/** Only such a name can be marked as bare. */
+export const isAmbiguousName = (name: string): boolean =>
+  looksLikeOtherType(name) || /^(~|null)$/i.test(name)
 
 /** Only such a number can be marked as a float: any other shows that it is one. */
 export const looksWhole = (value: number): boolean => /^-?\d+$/.test(String(value))
@@ -54,6 +59,15 @@ export class LayoutPlace {
   number(value: number): Plain {
     const isFloat = this.#isIn(this.#layout.float) && looksWhole(value)
     return new Plain(isFloat ? `${value}.0` : String(value), value)
+  }
+
+  /** The spelling of the member at this place, whose name is `name`. */
+  spelling(name: string): Spelling | undefined {
+    const { bareNames, quotes } = this.#layout
+    const quote = quotes.get(this.exact)
+    const isBareName = this.#isIn(bareNames) && isAmbiguousName(name)
+    if (!isBareName && quote === undefined) return undefined
+    return { ...(isBareName && { isBareName }), ...(quote !== undefined && { quote }) }
   }
 
   #isIn(places: ReadonlySet<string>): boolean {

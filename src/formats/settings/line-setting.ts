@@ -1,4 +1,5 @@
 /** What the readers of line-based formats return. */
+import type { Quote } from '../../approval/index.js'
 
 export interface LineSetting {
   /** The INI section, or empty before the first one. */
@@ -7,12 +8,19 @@ export interface LineSetting {
   readonly text: string
   /** A quoted value is always a string. */
   readonly isQuoted: boolean
+  /** The quotes around the value. Only INI tells them, because only its readers may keep them. */
+  readonly quote?: Quote
   /** The line number, from 1. */
   readonly line: number
   /** The comment after the value. Only `.env` has one. */
   readonly comment?: string
   /** The name has no value, as a switch of MySQL has none. */
   readonly isAlone?: true
+}
+
+export interface EmptySection {
+  readonly section: string
+  readonly line: number
 }
 
 export interface OddLine {
@@ -25,4 +33,6 @@ export interface ReadLines {
   readonly odd: readonly OddLine[]
   /** The lines that are read, but perhaps not as their author expects. */
   readonly warnings: readonly OddLine[]
+  /** The sections of INI that have no settings. */
+  readonly emptySections?: readonly EmptySection[]
 }

@@ -1,13 +1,22 @@
 /** Makes the smallest layout that gives a file back as it was written. */
-import { inOrder, nameOfSegment, segmentsOfName, type Layout } from '../../approval/index.js'
+import {
+  inOrder,
+  nameOfSegment,
+  segmentsOfName,
+  type Layout,
+  type Quote,
+} from '../../approval/index.js'
 import type { Json } from '../../signing/index.js'
-import { LayoutPlace, looksLikeOtherType, looksWhole } from './layout-place.js'
+import { isAmbiguousName, LayoutPlace, looksLikeOtherType, looksWhole } from './layout-place.js'
 import { isRawMap, Plain, type RawValue } from './raw-value.js'
+import { spellingOf, type Spelling } from './spelling.js'
 
 /** One value of a file. */
 export interface Placed {
   /** The names that lead to it from the top of the file. */
   readonly names: readonly string[]
+  /** The spelling of each of `names`. */
+  readonly spellings: readonly (Spelling | undefined)[]
   readonly written: RawValue
   /** The value as it is stored. Undefined if it is sealed: a layout says nothing about what is inside a secret. */
   readonly value: Json | undefined
@@ -24,12 +33,15 @@ export function makeLayout(values: readonly Placed[], kept?: Layout): Layout {
   const mappings: Found<readonly string[]> = new Map()
   const strings: Found<boolean> = new Map()
   const numbers: Found<boolean> = new Map()
+  const ambiguousNames: Found<boolean> = new Map()
+  const quotes = new Map<string, Quote>()
   const ownPlaces = new Set<string>()
-  for (const { names, written, value, isTyped } of values) {
+  for (const { names, spellings, written, value, isTyped } of values) {
     let place = new LayoutPlace()
-    for (const name of names) {
+    for (const [index, name] of names.entries()) {
       folders.set(place.exact, (folders.get(place.exact) ?? new Set<string>()).add(name))
       place = place.member(name)
+      noteSpelling(name, spellings[index], place)
     }
     ownPlaces.add(place.exact)
     if (value !== undefined) visit(written, value, place, isTyped)
@@ -54,6 +66,19 @@ export function makeLayout(values: readonly Placed[], kept?: Layout): Layout {
     order,
     bare: new Set([...marked(strings), ...[...(kept?.bare ?? [])].filter(isForeign)]),
     float: new Set([...marked(numbers), ...[...(kept?.float ?? [])].filter(isForeign)]),
+    bareNames: new Set([
+      ...marked(ambiguousNames),
+      ...[...(kept?.bareNames ?? [])].filter((place) => isForeign(place) && !folders.has(place)),
+    ]),
+    quotes: new Map([
+      ...quotes,
+      ...[...(kept?.quotes ?? [])].filter(([place]) => isForeign(place)),
+    ]),
+  }
+
+  function noteSpelling(name: string, spelling: Spelling | undefined, place: LayoutPlace): void {
+    if (isAmbiguousName(name)) note(ambiguousNames, place, spelling?.isBareName === true)
+    if (spelling?.quote !== undefined) quotes.set(place.exact, spelling.quote)
   }
 
   function visit(written: RawValue, value: Json, place: LayoutPlace, isTyped: boolean): void {
@@ -66,7 +91,9 @@ export function makeLayout(values: readonly Placed[], kept?: Layout): Layout {
       note(mappings, place, [...written.keys()])
       const members = new Map<string, Json>(Object.entries(value ?? {}))
       for (const [name, item] of written) {
-        visit(item, members.get(name) ?? null, place.member(name), isTyped)
+        const inner = place.member(name)
+        noteSpelling(name, spellingOf(written, name), inner)
+        visit(item, members.get(name) ?? null, inner, isTyped)
       }
     } else if (Array.isArray(written) && Array.isArray(value)) {
       for (const [index, item] of (written as readonly RawValue[]).entries()) {

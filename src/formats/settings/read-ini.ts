@@ -2,7 +2,8 @@
  * Reads INI, which has no standard. The npm packages give no line numbers. Indented lines continue a value as in
  * Python's configparser, and a name may stand alone as in MySQL. A line on which parsers disagree is reported.
  */
-import type { LineSetting, OddLine, ReadLines } from './line-setting.js'
+import type { Quote } from '../../approval/index.js'
+import type { EmptySection, LineSetting, OddLine, ReadLines } from './line-setting.js'
 
 /** A line, with the lines that continue it. */
 interface Entry {
@@ -39,8 +40,9 @@ export function readIni(text: string): ReadLines {
     }
   }
   const filled = new Set(settings.map((setting) => setting.section))
+  const emptySections: EmptySection[] = []
   for (const [name, line] of headers) {
-    if (!filled.has(name)) warnings.push({ line, why: `[${name}] is empty, so it is not stored` })
+    if (name !== '' && !filled.has(name)) emptySections.push({ section: name, line })
     else if (name === 'DEFAULT' && headers.size > 1) {
       warnings.push({
         line,
@@ -48,7 +50,7 @@ export function readIni(text: string): ReadLines {
       })
     }
   }
-  return { settings, odd, warnings }
+  return { settings, odd, warnings, emptySections }
 }
 
 const headerIn = (content: string): string | undefined =>
@@ -92,9 +94,10 @@ function settingIn(
     return { name, text: [rest, ...more].join('\n'), isQuoted: true }
   }
   // Grafana uses triple quotes to keep a # or ; in a value.
-  const quoted = /^("{3}|["'])((?:(?!\1).)*)\1$/.exec(rest)?.[2]
+  const [, quote, quoted] = /^("{3}|["'])((?:(?!\1).)*)\1$/.exec(rest) ?? []
   if (quoted === undefined && /\s[#;]|\\$|^["']/.test(rest)) {
     return 'INI parsers disagree about a comment, quote or \\ here: quote the whole value'
   }
-  return { name, text: quoted ?? rest, isQuoted: quoted !== undefined }
+  if (quoted === undefined) return { name, text: rest, isQuoted: false }
+  return { name, text: quoted, isQuoted: true, quote: quote as Quote }
 }

@@ -7,23 +7,26 @@ import { formatOf, settingsFormats, type SettingsFormat } from './formats.js'
 import { dataOfConfigMap } from './read-configmap.js'
 import { readToml } from './read-toml.js'
 import { readJson } from './read-json.js'
-import type { ReadLines } from './line-setting.js'
+import type { EmptySection, LineSetting, ReadLines } from './line-setting.js'
 import { lineReaders } from './read-lines.js'
 import { readYaml } from './read-yaml.js'
 import { ParseError, Plain, plainWord, type RawValue } from './raw-value.js'
+import { setMember } from './spelling.js'
 
 export interface Reading {
   /** What the file name `-` stands for. */
   readonly stdin?: AsyncIterable<Uint8Array>
   /** Gets a line for each setting that other programs would read differently. */
   readonly warn?: (line: string) => void
+  /** An empty section of INI becomes an empty mapping. Otherwise it is left out, with a warning. */
+  readonly keepsEmptySections?: boolean
 }
 
 /** Reads a file of values. Without a format its extension decides, and a file without one is read as `.env`. */
 export async function readValues(
   file: string,
   given?: SettingsFormat,
-  { stdin, warn }: Reading = {},
+  { stdin, warn, keepsEmptySections }: Reading = {},
 ): Promise<RawValue> {
   const input = file === '-' ? stdin : undefined
   const shown = input === undefined ? file : 'standard input'
@@ -40,7 +43,8 @@ export async function readValues(
   const bytes = input === undefined ? await readBytes(file) : await readInput(input)
   const text = format === 'text' ? exactTextOf(bytes, shown) : textOf(bytes, shown)
   try {
-    return parseValues(text, format, (line, why) => warn?.(`${shown}, line ${line}: ${why}`))
+    const warnAt: Warn = (line, why) => warn?.(`${shown}, line ${line}: ${why}`)
+    return parseValues(text, format, warnAt, keepsEmptySections)
   } catch (error) {
     if (!(error instanceof ParseError)) throw error
     const where = error.line === undefined ? shown : `${shown}, line ${error.line}`
@@ -50,12 +54,17 @@ export async function readValues(
 
 type Warn = (line: number, why: string) => void
 
-export function parseValues(text: string, format: SettingsFormat, warn?: Warn): RawValue {
+export function parseValues(
+  text: string,
+  format: SettingsFormat,
+  warn?: Warn,
+  keepsEmptySections = false,
+): RawValue {
   switch (format) {
     case 'env':
     case 'properties':
     case 'ini':
-      return namesOf(lineReaders[format](text), warn)
+      return namesOf(lineReaders[format](text), warn, keepsEmptySections)
     case 'json':
       // An empty file has no values, as in YAML.
       return text.trim() === '' ? null : readJson(text)
@@ -83,29 +92,42 @@ function readBraces(text: string): RawValue {
   }
 }
 
-function namesOf({ settings, odd: [odd], warnings }: ReadLines, warn?: Warn): RawValue {
+function namesOf(
+  { settings, odd: [odd], warnings, emptySections = [] }: ReadLines,
+  warn: Warn | undefined,
+  keepsEmptySections: boolean,
+): RawValue {
   if (odd !== undefined) throw new ParseError(odd.why, odd.line)
   const names = new Map<string, RawValue>()
   const places = new Map<string, number>()
-  for (const { section, name, text, isQuoted, isAlone, line } of settings) {
+  const sectionNamed = (section: string, line: number): Map<string, RawValue> => {
+    const found = names.get(section)
+    if (found !== undefined && !(found instanceof Map)) {
+      throw new ParseError(`${section} is the name of both a value and a section`, line)
+    }
+    const branch = (found as Map<string, RawValue> | undefined) ?? new Map<string, RawValue>()
+    names.set(section, branch)
+    return branch
+  }
+  const kept = keepsEmptySections ? emptySections : []
+  const entries: (LineSetting | EmptySection)[] = [...settings, ...kept]
+  for (const entry of entries.sort((a, b) => a.line - b.line)) {
+    const { section, line } = entry
+    const branch = section === '' ? names : sectionNamed(section, line)
+    if (!('name' in entry)) continue
+    const { name, text, isQuoted, isAlone, quote } = entry
     const place = JSON.stringify([section, name])
     const first = places.get(place)
     if (first !== undefined) {
       throw new ParseError(`${name} appears twice, first in line ${first}`, line)
     }
     places.set(place, line)
-    let branch = names
-    if (section !== '') {
-      const found = names.get(section)
-      if (found !== undefined && !(found instanceof Map)) {
-        throw new ParseError(`${section} is the name of both a value and a section`, line)
-      }
-      branch = (found as Map<string, RawValue> | undefined) ?? new Map<string, RawValue>()
-      names.set(section, branch)
-    }
-    branch.set(name, isAlone ? null : isQuoted ? text : plainWord(text))
+    setMember(branch, name, isAlone ? null : isQuoted ? text : plainWord(text), quote && { quote })
   }
   for (const { line, why } of warnings) warn?.(line, why)
+  for (const { section, line } of keepsEmptySections ? [] : emptySections) {
+    warn?.(line, `[${section}] is empty, so it is not stored. With --format ini it is`)
+  }
   return names
 }
 

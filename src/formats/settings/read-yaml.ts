@@ -12,6 +12,7 @@ import {
   type YAMLMap,
 } from 'yaml'
 import { depthMax, documentBytesMax } from '../documents/read-text.js'
+import { isAmbiguousName } from './layout-place.js'
 import { findLookAlike } from './look-alikes.js'
 import {
   ParseError,
@@ -22,6 +23,7 @@ import {
   type RawValue,
   type RawMap,
 } from './raw-value.js'
+import { setMember, spellingOf } from './spelling.js'
 
 export function readYaml(text: string): RawValue {
   // The parser would take a long time on such nesting and then overflow the stack.
@@ -186,7 +188,8 @@ class Reader {
     const merged: RawMap[] = []
     let hasMerge = false
     for (const { key, value } of node.items as { key: Node | null; value: Node | null }[]) {
-      const name = this.#name(key, node)
+      const written = this.#name(key, node)
+      const name = written instanceof Plain ? written.text : written
       // YAML reads `{hosts: a,b}` as two keys, but the author meant one string.
       if (value === null) {
         const advice = 'Put a string with a comma in quotes'
@@ -202,26 +205,32 @@ class Reader {
         continue
       }
       this.#refuseTextOfNames(key ?? node, value)
-      names.set(name, this.#written(value, depth + 1))
+      const isBareName = written instanceof Plain && isAmbiguousName(name)
+      setMember(
+        names,
+        name,
+        this.#written(value, depth + 1),
+        isBareName ? { isBareName } : undefined,
+      )
     }
     // The mapping's own keys win, then those of the first merged mapping.
-    for (const [name, written] of merged.flatMap((each) => [...each])) {
-      if (!names.has(name)) names.set(name, written)
+    for (const each of merged) {
+      for (const [name, written] of each) {
+        if (!names.has(name)) setMember(names, name, written, spellingOf(each, name))
+      }
     }
     return names
   }
 
-  #name(key: Node | null, node: Node): string {
+  #name(key: Node | null, node: Node): Plain | string {
     if (key !== null && isAlias(key)) {
       const { written } = this.#anchored(key, key.source)
-      if (typeof written === 'string') return written
-      if (written instanceof Plain) return written.text
+      if (typeof written === 'string' || written instanceof Plain) return written
     }
     if (!isScalar(key) || isEmpty(key)) {
       throw this.#error(key ?? node, 'a key is not a string: put it in quotes')
     }
-    const written = this.#written(key, 0)
-    return written instanceof Plain ? written.text : (written as string)
+    return this.#written(key, 0) as Plain | string
   }
 
   #merged(value: Node, depth: number): readonly RawMap[] {

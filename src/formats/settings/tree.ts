@@ -15,6 +15,7 @@ import { badInput } from '../../base/failures.js'
 import type { Json } from '../../signing/index.js'
 import { LayoutPlace } from './layout-place.js'
 import { isRawMap, Plain, type RawMap, type RawValue } from './raw-value.js'
+import { setMember } from './spelling.js'
 
 type Values = Iterable<readonly [path: string, value: Json]>
 
@@ -119,7 +120,9 @@ function folderOf(folder: Branch, place: LayoutPlace, layouts: Layouts): RawMap 
   const tree = new Map<string, RawValue>()
   for (const name of inOrder(named.keys(), place.order)) {
     const branch = named.get(name)
-    if (branch !== undefined) tree.set(name, contentOf(branch, place.member(name), layouts))
+    if (branch === undefined) continue
+    const inner = place.member(name)
+    setMember(tree, name, contentOf(branch, inner, layouts), inner.spelling(name))
   }
   return tree
 }
@@ -155,10 +158,10 @@ function laidOut(value: Json, place: LayoutPlace): RawValue {
     return (value as readonly Json[]).map((item, index) => laidOut(item, place.item(index)))
   }
   const members = new Map<string, Json>(Object.entries(value))
-  return new Map(
-    inOrder(members.keys(), place.order).map((name) => [
-      name,
-      laidOut(members.get(name) ?? null, place.member(name)),
-    ]),
-  )
+  const tree = new Map<string, RawValue>()
+  for (const name of inOrder(members.keys(), place.order)) {
+    const inner = place.member(name)
+    setMember(tree, name, laidOut(members.get(name) ?? null, inner), inner.spelling(name))
+  }
+  return tree
 }

@@ -84,6 +84,22 @@ await t.test('another order is drift, and approvers read it in words', async (t)
   t.strictSame(await imported(line), ['-/prod/order/~layout'])
 })
 
+await t.test('other quotes alone are drift', async (t) => {
+  for (const [format, one, other] of [
+    ['yaml', 'on:\n  push: 1\n', '"on":\n  push: 1\n'],
+    ['ini', 'a = "x"\n\n[empty]\n', 'a = x\n\n[empty]\n'],
+  ] as const) {
+    const prefix = `/prod/quotes-${format}/`
+    const line = `quotes.${format} --below ${prefix}`
+    for (const text of [one, other]) {
+      write(`quotes.${format}`, text)
+      t.equal(await drifts(line), 1)
+      await imported(line)
+      t.equal((await plainly(`get ${prefix} --format ${format}`)).stdout, text)
+    }
+  }
+})
+
 await t.test('two files under one prefix keep the order of both', async (t) => {
   write('one.env', 'B=1\nA=1\n')
   write('two.env', 'D=1\nC=1\n')

@@ -11,6 +11,7 @@ const workingDirectory = t.testdir({
     'c.CNF': '[s]\nx = 1\n',
     'd.cfg': '[s]\nx = 1\n',
   },
+  'sections.ini': '[a]\nx = 1\n[empty]\n',
   'order.yaml': 'b: 1\na: 2\n',
 })
 
@@ -48,6 +49,13 @@ await t.test('TOML, .cnf and .cfg files of a folder stay left out', async (t) =>
     await newer.imported(line),
     ['a/x', 'b/x', 'c/s/x', 'd/s/x'].map((name) => `/prod/mixed/${name}`),
   )
+})
+
+await t.test('an empty section is stored only with --format ini', async (t) => {
+  const line = 'sections.ini --below /prod/sections/'
+  t.strictSame(await older.imported(line), ['/prod/sections/a/x'])
+  t.match(await older.cli(`drift ${line}`), { exit: 0, stderr: /\[empty\] is empty.*--format ini/ })
+  t.strictSame(await older.imported(`${line} --format ini`), ['/prod/sections/empty'])
 })
 
 await t.test('a lost order is a warning that names --keep-order, and no drift', async (t) => {

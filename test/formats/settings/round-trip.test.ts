@@ -28,10 +28,11 @@ const name = oneOf('zeta|alpha|Mid|10|2|a b|$schema|list[0]|x.y|größe|__proto_
 function members<Value>(
   names: fc.Arbitrary<string>,
   value: fc.Arbitrary<Value>,
+  minLength = 1,
 ): fc.Arbitrary<(readonly [string, Value])[]> {
   return fc.uniqueArray(fc.tuple(names, value), {
-    selector: ([key]) => key,
-    minLength: 1,
+    selector: ([key]) => key.replaceAll('"', ''),
+    minLength,
     maxLength: 5,
   })
 }
@@ -41,9 +42,13 @@ const escapedAs = (pattern: RegExp, given: string): string =>
 const quoted = (given: string): string => escapedAs(/[\u007f\u0085\u2028]/g, JSON.stringify(given))
 
 /** JSON, YAML and TOML all have a form with brackets. */
-function nested(bare: string, sign: string): fc.Arbitrary<readonly string[]> {
+function nested(
+  bare: string,
+  sign: string,
+  names = name.map(quoted),
+): fc.Arbitrary<readonly string[]> {
   const pairs = (value: fc.Arbitrary<string>): fc.Arbitrary<string[]> =>
-    members(name, value).map((all) => all.map(([key, item]) => quoted(key) + sign + item))
+    members(names, value).map((all) => all.map(([key, item]) => key + sign + item))
   const valueOf = (depth: number): fc.Arbitrary<string> => {
     const scalar = fc.oneof(text.map(quoted), oneOf(`{}|[]|true|false|0|-7|0.25|1.0|12.50|${bare}`))
     if (depth === 0) return scalar
@@ -62,10 +67,14 @@ const assigned = (all: readonly (readonly [string, string])[], sign: string): st
   lines(all.map(([key, value]) => key + sign + value))
 const word = oneOf('|8080|1.10|007|true|False|a/b|x=y|5%')
 const iniLine = oneOf('a b|100%|%%|%(a)s|a#b|c:\\d|é|x = y|1.0')
+const iniQuoted = oneOf(`"x"|'x'|""|"5"|" a ; b "|'say "a"'|"""a "#" b"""`)
+const yamlName = fc.oneof(name.map(quoted), oneOf('on|No|404|10|1.10|0x1F|null|2024-01-31'))
 
 const originals: Readonly<Record<ReadOutside, fc.Arbitrary<string>>> = {
   json: nested('null|1e-07|1e21|12345678901234567890', ': ').map((all) => `{${all.join(',\n')}}`),
-  yaml: nested('null|~|no|On|0755|0x1F|1_000|1.10|1e3|.inf|2024-01-31|word', ': ').map(lines),
+  yaml: nested('null|~|no|On|0755|0x1F|1_000|1.10|1e3|.inf|2024-01-31|word', ': ', yamlName).map(
+    lines,
+  ),
   toml: nested(
     '1e-07|0x1F|1_000|inf|9007199254740993|2024-01-31|07:32:00|1979-05-27T07:32:00Z',
     ' = ',
@@ -95,8 +104,10 @@ const originals: Readonly<Record<ReadOutside, fc.Arbitrary<string>>> = {
       name,
       fc.oneof(
         word,
+        iniQuoted,
         fc.array(iniLine, { maxLength: 3 }).map((all) => all.join('\n\t')),
       ),
+      0,
     ),
   ).map((all) => all.map(([section, own]) => `[${section}]\n${assigned(own, ' = ')}`).join('')),
 }

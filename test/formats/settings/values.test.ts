@@ -111,7 +111,7 @@ await t.test('a text in effect is no drift when the file has it without quotes',
   const written = parseValues('a: 80\nb: 4.21', 'yaml') as ReadonlyMap<string, RawValue>
   const settings = [...written].map(([name, item]) => ({
     ...{ path: `/${name}`, file: 'a.yaml', written: item, value: valueAt(`/${name}`, item) },
-    ...{ prefix: '/', names: [name], isTyped: true },
+    ...{ prefix: '/', names: [name], spellings: [], isTyped: true },
   }))
   const entry = (path: string, value: Json): EntryView => ({
     ...{ path, content: { kind: 'value', value }, createRevision: 1, modRevision: 1, changeId: '' },

@@ -80,3 +80,18 @@ await t.test('what a format cannot hold is refused by its place', (t) => {
   t.throws(() => writeSettings(tree({}), 'configmap', { name: 'A' }), /name of a ConfigMap/)
   t.end()
 })
+
+await t.test('a mark that does not fit its name or value does nothing', async (t) => {
+  const marked = (value: Json, layout: Json): RawValue =>
+    treeAt('/a', [
+      ['/a', value],
+      ['/a/~layout', layout],
+    ]) ?? null
+  const quotes = { '/a': '"', '/b': '"', '/c': '"', '/d': '"""', '/e': '"' }
+  t.equal(
+    writeSettings(marked({ a: 'x"y', b: 'x\ny', c: 5, d: 'x"', e: 'x' }, { quotes }), 'ini'),
+    'a = x"y\nb = x\n    y\nc = 5\nd = x"\ne = "x"\n',
+  )
+  const bareNames = ['/a: b', '/on']
+  t.equal(writeSettings(marked({ 'a: b': 1, on: 2 }, { bareNames }), 'yaml'), '"a: b": 1\non: 2\n')
+})

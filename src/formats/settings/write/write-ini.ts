@@ -3,13 +3,19 @@
  * as it is stored: `import` keeps `%%` and `%(name)s` too, so readers with and without interpolation see what they saw.
  */
 import { isRawMap, type RawMap, type RawValue } from '../raw-value.js'
+import { spellingOf } from '../spelling.js'
 import { cannotHold, leavesOf, namesOf, placeText, type Place } from './places.js'
 import { textOf } from './write-json.js'
 
 /** The first level of names gives the sections, and deeper names are dotted. */
 export function writeIni(tree: RawValue): string {
-  const members = [...namesOf('ini', tree)]
-  const beforeSections = settingLines(new Map(members.filter(([, value]) => !isRawMap(value))), [])
+  const top = namesOf('ini', tree)
+  const members = [...top]
+  const beforeSections = settingLines(
+    new Map(members.filter(([, value]) => !isRawMap(value))),
+    [],
+    top,
+  )
   const sections = members.map(([name, value]) =>
     isRawMap(value) ? header(name) + settingLines(value, [name]) : '',
   )
@@ -21,7 +27,8 @@ function header(name: string): string {
   throw cannotHold('ini', [name], 'the name of a section is one line, and is not empty')
 }
 
-function settingLines(settings: RawMap, section: Place): string {
+/** `spelled` is the mapping that has the spellings of `settings`. */
+function settingLines(settings: RawMap, section: Place, spelled = settings): string {
   const nameOf = (place: Place): string => placeText(place, '.')
   return [...leavesOf(settings, { format: 'ini', nameOf })]
     .map(([name, leaf]) => {
@@ -33,10 +40,19 @@ function settingLines(settings: RawMap, section: Place): string {
       }
       // A name without a value is a switch, as in my.cnf.
       if (leaf.value === null) return `${name}\n`
-      const text = iniValue(leaf.value, place)
+      const text = inItsQuotes(spelled, name) ?? iniValue(leaf.value, place)
       return `${name} =${/^(\n|$)/.test(text) ? '' : ' '}${text}\n`
     })
     .join('')
+}
+
+/** Returns undefined if the string had no quotes, or has changed so that they cannot hold it. */
+function inItsQuotes(settings: RawMap, name: string): string | undefined {
+  const quote = spellingOf(settings, name)?.quote
+  const value = settings.get(name)
+  if (quote === undefined || typeof value !== 'string') return undefined
+  const fits = (value + quote).indexOf(quote) === value.length && !/[\r\n]/.test(value)
+  return fits ? quote + value + quote : undefined
 }
 
 /** Further lines are indented, which continues the value. */

@@ -1,8 +1,9 @@
 /**
- * Writes YAML that means the same in versions 1.1 and 1.2. The one exception is a scalar that was bare in the imported
- * file, such as `no` or `0755`. It is bare again, so that each reader sees what it saw there.
+ * Writes YAML that means the same in versions 1.1 and 1.2. The one exception is a name or scalar that was bare in the
+ * imported file, such as `no` or `0755`. It is bare again, so that each reader sees what it saw there.
  */
-import { isRawMap, Plain, type RawValue } from '../raw-value.js'
+import { isRawMap, Plain, type RawMap, type RawValue } from '../raw-value.js'
+import { spellingOf } from '../spelling.js'
 import { isList } from './places.js'
 import { doubleQuoted } from './write-json.js'
 
@@ -18,11 +19,14 @@ export function yamlValue(value: RawValue): string {
   if (isList(value)) return `[${value.map(yamlValue).join(', ')}]`
   if (!isRawMap(value)) return typeof value === 'string' ? doubleQuoted(value) : String(value)
   const members = [...value].map(([name, item]) => {
-    const key = doubleQuoted(name)
+    const key = isBare(value, name) ? name : doubleQuoted(name)
     return `${key.length > keyLengthMax ? '? ' : ''}${key}: ${yamlValue(item)}`
   })
   return `{${members.join(', ')}}`
 }
+
+const isBare = (mapping: RawMap, name: string): boolean =>
+  spellingOf(mapping, name)?.isBareName === true
 
 /** YAML needs a `?` before a key of more than 1024 characters. */
 const keyLengthMax = 1000
@@ -38,7 +42,7 @@ function blockLines(value: RawValue, indent: string): readonly string[] | undefi
   }
   if (!isRawMap(value) || value.size === 0) return undefined
   return [...value].map(([name, item]) => {
-    const key = word(name)
+    const key = isBare(value, name) ? name : word(name)
     const start = key.length > keyLengthMax ? `${indent}? ${key}\n${indent}:` : `${indent}${key}:`
     const lines = blockLines(item, inner)
     return lines === undefined ? `${start} ${scalar(item, inner)}` : `${start}\n${lines.join('\n')}`

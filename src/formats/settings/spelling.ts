@@ -1,0 +1,30 @@
+/** How the members of a mapping were written, where that is no part of a name or value but changes what readers see. */
+import type { Quote } from '../../approval/index.js'
+import type { RawMap, RawValue } from './raw-value.js'
+
+export interface Spelling {
+  /** The name had no quotes in YAML, although some readers then take it for another type. */
+  readonly isBareName?: true
+  /** The quotes around the value in INI. */
+  readonly quote?: Quote
+}
+
+/** The spellings lie beside the mappings, so that code that does not write files sees ordinary names and strings. */
+const spellings = new WeakMap<RawMap, Map<string, Spelling>>()
+
+export function setMember(
+  mapping: Map<string, RawValue>,
+  name: string,
+  value: RawValue,
+  spelling: Spelling | undefined,
+): void {
+  mapping.set(name, value)
+  if (spelling === undefined) return
+  spellings.set(
+    mapping,
+    (spellings.get(mapping) ?? new Map<string, Spelling>()).set(name, spelling),
+  )
+}
+
+export const spellingOf = (mapping: RawMap, name: string): Spelling | undefined =>
+  spellings.get(mapping)?.get(name)
