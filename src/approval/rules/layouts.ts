@@ -1,5 +1,5 @@
 /**
- * A layout decides the order and quoting of all values under its prefix. Whoever may change it under a broad rule could
+ * A layout decides the order and quoting of all values under its prefix. People who may change it under a broad rule could
  * otherwise reorder a table that a narrower rule protects.
  */
 import { refusal, type Refusal } from '../../base/errors.js'
