@@ -7,7 +7,7 @@
 #   variable INSTALL_FROM  git+URL#COMMIT of Countersign
 #   a runner that reaches the client ports of the nodes
 #
-# Whoever can push a branch can use the key. It can propose, and activate what people have approved.
+# Anybody who can push a branch can use the key. It can propose, and activate what people have approved.
 name: Settings
 
 on:

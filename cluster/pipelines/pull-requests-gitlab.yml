@@ -7,7 +7,7 @@
 #   URL and COMMIT below   of Countersign
 #   a runner that reaches the client ports of the nodes
 #
-# Whoever can push a branch can use the key and the token. The key can propose, and activate what people have approved.
+# Anybody who can push a branch can use the key and the token. The key can propose, and activate what people have approved.
 settings:
   image: node:22
   timeout: 70m
