@@ -5,7 +5,7 @@ import { decodeReport, type UnitReport } from '../../../src/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { Reporter, Uptake, type KeptValues } from '../../../src/client/unit/index.js'
 import { retryRevertedMs } from '../../../src/client/unit/limits.js'
-import { withoutSecrets } from '../../../src/client/unit/reasons.js'
+import { textsIn, withoutSecrets } from '../../../src/client/unit/reasons.js'
 import type { Clock } from '../../../src/client/unit/time.js'
 import { generateSigner } from '../../../src/signing/key-file.js'
 
@@ -357,4 +357,12 @@ await t.test('a reason has no secret, no long part of one, and no encoding of on
     t.equal(withoutSecrets(`bad: "${quoted}"`, [secret, '']), 'bad: "(secret)"')
   }
   t.end()
+})
+
+await t.test('a reason has none of the texts inside a list or mapping', async (t) => {
+  const opened = { logins: [{ password: 'tr0ub4dor' }, 'xyzzy-42'], spare: null }
+  t.equal(
+    withoutSecrets('bad password tr0ub4dor or xyzzy-42', textsIn(opened)),
+    'bad password (secret) or (secret)',
+  )
 })
