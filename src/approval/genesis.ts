@@ -142,6 +142,10 @@ function checkLevel(genesis: Genesis): Refusal | null {
     const message = `genesis: checks and their keys need feature level ${features.checks}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
+  if (!hasFeature(genesis, 'sealedSecrets') && usesSealedSecrets(genesis)) {
+    const message = `genesis: rules with \`secrets\` or \`notSecret\` need feature level ${features.sealedSecrets}`
+    return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
+  }
   for (const [i, { document }] of genesis.schemas.entries()) {
     const at = `genesis: schemas[${i}].document.schema`
     const [fault] = schemaFaultsOf(document.schema, at, genesis.featureLevel)
@@ -163,6 +167,12 @@ function usesChecks({ keys, policies }: Genesis): boolean {
   return (
     keys.some(({ uses }) => uses.includes('check')) ||
     policies.some(({ document }) => document.rules.some((rule) => rule.checks !== undefined))
+  )
+}
+
+function usesSealedSecrets({ policies }: Genesis): boolean {
+  return policies.some(({ document }) =>
+    document.rules.some((rule) => rule.secrets !== undefined || rule.notSecret !== undefined),
   )
 }
 

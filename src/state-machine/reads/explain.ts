@@ -269,6 +269,10 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
     const what = 'Rules with `stages`, `promote`, `bake.reports` or `bake.overlap`'
     return withLevel(context, refusal, what, features.requiredStages)
   }
+  if (isSealingTooEarly(context, refusal)) {
+    const what = 'Rules with `secrets` or `notSecret`'
+    return withLevel(context, refusal, what, features.sealedSecrets)
+  }
   const isUncovered =
     refusal.code === 'AUTHOR_NOT_ALLOWED' && refusal.message.startsWith('no rule lets anybody')
   // Only check 12 gives `floor` in its details. The same code also refuses unsatisfiable policies.
@@ -333,6 +337,11 @@ function isRolloutTooEarly({ state }: ReadContext, { code, message }: Refusal): 
     'bake.overlap',
   ]
   return fields.some((field) => message.endsWith(`${field} is not a known field`))
+}
+
+function isSealingTooEarly({ state }: ReadContext, { code, message }: Refusal): boolean {
+  if (code !== 'BODY_INVALID' || hasFeature(state.governance, 'sealedSecrets')) return false
+  return /\]\.(secrets|notSecret) is not a known field$/.test(message)
 }
 
 function withLevel(
