@@ -41,6 +41,7 @@ export { findWeakenings } from './weakenings.js'
 export { utcText } from './utc-text.js'
 export {
   checkSecrets,
+  isSuspect,
   plainSecretsIn,
   plainWritesOf,
   withoutPlainSecrets,

@@ -4,11 +4,12 @@ import { CountersignError, errorTable } from '../../base/errors.js'
 import {
   pathsWithSecrets,
   planImport,
+  reportedSecrets,
   rolledBackAmong,
   type ImportPlan,
 } from '../../client/import/index.js'
 import type { CountersignClient } from '../../client/index.js'
-import { withoutPlainSecrets } from '../../risk/index.js'
+import { withoutPlainSecrets, type PlainWrite } from '../../risk/index.js'
 import type { DiffView } from '../../state-machine/index.js'
 import type { Session } from '../session.js'
 import { quotaUsedUp, readQuota, type Quota } from './import-quota.js'
@@ -59,7 +60,11 @@ export async function prepareImport(
   if (needed > 0 && quota.room === 0) throw quotaUsedUp(quota, needed)
   const most = options.dryRun === true ? needed : quota.room
   const base = onBaseOf(entries, origin.below, client)
-  const sent = await sendable(session, base, batches, options.dryRun === true)
+  const refuse = (writes: readonly PlainWrite[]) =>
+    refuseSecrets(session, base, writes, options.dryRun === true)
+  // A dry run goes on with placeholders, so that no refused secret is sent for a preview.
+  const isRefused = await refuse(writesOf(plan.differences))
+  const sent = isRefused ? batches.map((batch) => batch.map(withPlaceholders)) : batches
   const prepared = await prepareChanges(session, base, sent, {
     ...options,
     most,
@@ -73,31 +78,39 @@ export async function prepareImport(
   const secrets = pathsWithSecrets(differences, reports)
   // The nodes' risk reports detect more secrets than this client does. Plan again to seal those too.
   const isSealable = sealFor.length > 0 && [...secrets].some((path) => !alsoSecret.has(path))
-  if (!isSealable) return { plan, prepared, differences, secrets, quota, needed }
-  return prepareImport(session, client, task, secrets)
+  if (isSealable) return prepareImport(session, client, task, secrets)
+  if (!isRefused) {
+    const reported = reportedSecrets(reports)
+    const writes = writesOf(differences).filter(({ path }) => reported.has(path))
+    await refuse(writes.map((write) => ({ ...write, isReported: true })))
+  }
+  return { plan, prepared, differences, secrets, quota, needed }
 }
 
-/** Refuses secrets that a rule wants sealed before any batch is previewed. A dry run goes on with placeholders. */
-async function sendable(
+/** Throws if a rule wants one of the values sealed. A dry run only warns, and returns true. */
+async function refuseSecrets(
   { output }: Session,
   client: CountersignClient,
-  batches: readonly (readonly DiffView[])[],
+  writes: readonly PlainWrite[],
   isDryRun: boolean,
-): Promise<readonly (readonly DiffView[])[]> {
-  const writes = batches
-    .flat()
-    .flatMap(({ path, after }) => (after?.kind === 'value' ? { path, value: after.value } : []))
+): Promise<boolean> {
   const refusal = await refusalOfSecrets(client, writes)
-  if (refusal === null) return batches
+  if (refusal === null) return false
   if (!isDryRun) throw CountersignError.fromRefusal(refusal)
   output.warn(
     `The import would be refused. ${refusal.message} ${errorTable[refusal.code].sentence}`,
   )
-  return batches.map((batch) =>
-    batch.map(({ after, ...item }) =>
-      after?.kind === 'value'
-        ? { ...item, after: { ...after, value: withoutPlainSecrets(item.path, after.value) } }
-        : { ...item, ...(after && { after }) },
-    ),
+  return true
+}
+
+function writesOf(differences: readonly DiffView[]): readonly PlainWrite[] {
+  return differences.flatMap(({ path, after }) =>
+    after?.kind === 'value' ? { path, value: after.value } : [],
   )
+}
+
+function withPlaceholders(item: DiffView): DiffView {
+  const { path, after } = item
+  if (after?.kind !== 'value') return item
+  return { ...item, after: { ...after, value: withoutPlainSecrets(path, after.value) } }
 }

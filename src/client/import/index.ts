@@ -29,6 +29,7 @@ export {
   maskedValue,
   maskSecrets,
   pathsWithSecrets,
+  reportedSecrets,
   secretBytesMax,
   secretLines,
 } from './secrets.js'

@@ -26,6 +26,14 @@ export function pathsWithSecrets(
   return new Set(found.map(({ path }) => path))
 }
 
+/** Returns the paths at which the nodes' risk reports name a secret. A text that only looks random does not count. */
+export function reportedSecrets(reports: readonly (Json | null)[]): ReadonlySet<string> {
+  const findings = reports.flatMap((report) => readReport(report)?.findings ?? [])
+  return new Set(
+    findings.flatMap(({ ruleId, path }) => (ruleId === 'security.secret' ? (path ?? []) : [])),
+  )
+}
+
 /** Masks secrets in both the old and the new values. `secrets` comes from {@link pathsWithSecrets}. */
 export function maskSecrets(
   diff: readonly DiffView[],
@@ -66,7 +74,7 @@ export function secretLines(secrets: ReadonlySet<string>): readonly string[] {
     'These secrets would stay readable in the configuration and its history for ever:',
     ...[...secrets].map((path) => `  ${path}`),
     'Seal them for the service that needs them: --seal-secrets <service>',
-    'A rule with `secrets: sealed` refuses them before they are sent.',
+    'A rule can refuse secrets in plain text: docs/policies.md#secrets',
   ]
 }
 

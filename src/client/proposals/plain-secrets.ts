@@ -1,6 +1,6 @@
 /** Applies the rule field `secrets` on the author's machine, before a value is sent even for a preview. */
 import type { Refusal } from '../../base/errors.js'
-import { checkSecrets, plainSecretsIn, type PlainWrite } from '../../risk/index.js'
+import { checkSecrets, isSuspect, type PlainWrite } from '../../risk/index.js'
 import { readCurrent } from '../raw.js'
 import type { CountersignClient } from '../types.js'
 import { readPolicies } from './policies.js'
@@ -10,7 +10,7 @@ export async function refusalOfSecrets(
   writes: readonly PlainWrite[],
 ): Promise<Refusal | null> {
   const list = client.list?.bind(client)
-  const suspects = writes.filter(({ path, value }) => plainSecretsIn(path, value).size > 0)
+  const suspects = writes.filter(isSuspect)
   if (list === undefined || suspects.length === 0) return null
   const [governed, { entries }] = await Promise.all([
     readPolicies({ list }),

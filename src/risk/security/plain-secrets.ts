@@ -19,6 +19,12 @@ type Scalar = string | number
 export interface PlainWrite {
   readonly path: Path
   readonly value: Json
+  /** True if a node's risk report names a secret in the value. It does not say which, so an active one counts too. */
+  readonly isReported?: boolean
+}
+
+export function isSuspect({ path, value, isReported }: PlainWrite): boolean {
+  return isReported === true || plainSecretsIn(path, value).size > 0
 }
 
 /** Returns the plain values of a proposal and of its rollback plan. */
@@ -45,20 +51,21 @@ export function checkSecrets(
   policies: () => readonly NamedPolicy[],
   activeAt: (path: Path) => Json | undefined,
 ): Refusal | null {
-  const suspects = writes.filter(({ path, value }) => plainSecretsIn(path, value).size > 0)
+  const suspects = writes.filter(isSuspect)
   if (suspects.length === 0) return null
   const demands = policies().flatMap(({ name, document }) =>
     document.rules.flatMap((rule) => (rule.secrets ? { name: `${name}/${rule.id}`, rule } : [])),
   )
   const [paths, rules] = [new Set<Path>(), new Set<string>()]
-  for (const { path, value } of suspects) {
+  for (const { path, value, isReported } of suspects) {
     const binding = demands.filter(
       ({ rule }) =>
         ruleMatches(rule, path) && !(rule.notSecret ?? []).some((glob) => globMatches(glob, path)),
     )
     if (binding.length === 0) continue
     const active = plainSecretsIn(path, activeAt(path) ?? null)
-    if ([...plainSecretsIn(path, value)].every((secret) => active.has(secret))) continue
+    const isKnown = [...plainSecretsIn(path, value)].every((secret) => active.has(secret))
+    if (isKnown && isReported !== true) continue
     paths.add(path)
     for (const { name } of binding) rules.add(name)
   }

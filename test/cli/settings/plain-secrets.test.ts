@@ -1,0 +1,125 @@
+/** The command line under `secrets: sealed`, which the example cluster has for /prod/. */
+import { writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import t from 'tap'
+import {
+  generateIdentity,
+  type CountersignClient,
+  type SignedMessage,
+} from '../../../src/client/index.js'
+import { loneMachine, tick } from '../lone-machine.js'
+import { run } from '../terminal.js'
+
+const secret = 'Zk3-uW8p-r41Tq'
+const workingDirectory = t.testdir({
+  'shop.env': `PORT=80\nDB_PASSWORD=${secret}\n`,
+  'odd.env': `PORT=80\nLICENCE=${secret}\n`,
+})
+await run(['init', '--example'], { workingDirectory })
+const directory = path.join(workingDirectory, '.countersign')
+const lone = await loneMachine(directory)
+
+/** The bodies that reached the node, and the findings that its previews report. */
+const node = { previewed: [] as string[], proposed: [] as string[], findings: [] as Finding[] }
+type Finding = Readonly<Record<'ruleId' | 'severity' | 'path' | 'message' | 'advice', string>>
+const textOf = ({ envelope }: SignedMessage): string => Buffer.from(envelope.body).toString()
+const client: CountersignClient = {
+  ...lone,
+  propose(message) {
+    node.proposed.push(textOf(message))
+    return lone.propose(message)
+  },
+  async preview(message) {
+    node.previewed.push(textOf(message))
+    const { value, revision } = await lone.preview(message)
+    const risk = { tier: 'high', scorePpm: 0, findings: node.findings }
+    return { value: { ...value, risk }, revision }
+  },
+}
+t.beforeEach(() => {
+  Object.assign(node, { previewed: [], proposed: [], findings: [] })
+})
+
+const cs = (line: string, person = 'alice') =>
+  run([...line.split(' '), '--as', person, '--yes'], { workingDirectory, client })
+const write = (name: string, document: object) =>
+  writeFile(path.join(workingDirectory, name), JSON.stringify(document))
+
+async function activate(line: string): Promise<string> {
+  const { json, stdout } = await cs(`${line} --title x --json`)
+  if (!json.ok) throw new Error(stdout)
+  const id = String(json.result['changeId'])
+  for (const person of ['bob', 'carol']) await cs(`approve ${id}`, person)
+  await tick(lone, directory)
+  return id
+}
+
+async function setLabRule(fields: object): Promise<void> {
+  const need = [{ count: 2, group: 'operators' }]
+  const rule = { id: 'lab', paths: ['/lab/**'], propose: { groups: ['operators'] }, need }
+  await write('lab.json', { format: 1, rules: [{ ...rule, ...fields }] })
+  await activate('propose --set-file /sys/policies/lab=lab.json')
+}
+
+await setLabRule({})
+await activate(`propose --set /lab/password=${secret}`)
+await setLabRule({ secrets: 'sealed', notSecret: ['/lab/open/**'] })
+
+await t.test('propose and import refuse, and send nothing', async (t) => {
+  const at = '/prod/shop/DB_PASSWORD'
+  const rollback = { plan: 'ops', ops: [{ action: 'put', path: at, value: secret }] }
+  await write('plan.json', { title: 'x', set: { [at]: '${PASSWORD}' }, rollback })
+  for (const line of [
+    `propose --title x --set ${at}=${secret}`,
+    'propose --file plan.json',
+    'preview --file plan.json',
+    'import shop.env --below /prod/shop/',
+  ]) {
+    const { exit, stdout, stderr } = await cs(line)
+    t.equal(exit, 4, line)
+    t.match(stderr, /SECRET_NOT_SEALED.*\/prod\/shop\/DB_PASSWORD/)
+    t.notMatch(stdout + stderr, secret)
+  }
+  t.same([...node.previewed, ...node.proposed], [])
+})
+
+await t.test('preview and a dry run report the refusal, and send placeholders', async (t) => {
+  const preview = await cs(`preview --set /prod/shop/DB_PASSWORD=${secret} --json`)
+  t.match(preview.json.result, { verdict: 'refused', refusal: { code: 'SECRET_NOT_SEALED' } })
+  const dry = await cs('import shop.env --below /prod/shop/ --dry-run')
+  t.match(dry.stderr, /would be refused.*\/prod\/shop\/DB_PASSWORD/)
+  t.match(node.previewed, [/<secret>/, /<secret>/])
+  const texts = [preview.stdout, preview.stderr, dry.stdout, dry.stderr, ...node.previewed]
+  t.notMatch(texts.join(), secret)
+  t.same(node.proposed, [])
+})
+
+await t.test('a rollback may bring back a secret that was active', async (t) => {
+  const deletion = await activate('propose --delete /lab/password')
+  t.equal((await cs(`propose --title x --set /lab/password=${secret}`)).exit, 4)
+  await activate(`rollback ${deletion} --propose`)
+  t.match((await lone.get('/lab/password')).value.content, { value: secret })
+})
+
+await t.test('import does not sign a secret that only the nodes recognise', async (t) => {
+  const importInto = (below: string, more = '', ruleId = 'security.secret') => {
+    const finding = { ruleId, severity: 'high', message: 'a secret', advice: 'Seal it.' }
+    node.findings = [{ ...finding, path: `${below}LICENCE` }]
+    return cs(`import odd.env --below ${below}${more}`)
+  }
+  const refused = await importInto('/lab/a/')
+  t.equal(refused.exit, 4)
+  t.match(refused.stderr, /SECRET_NOT_SEALED.*\/lab\/a\/LICENCE/)
+  t.match((await importInto('/lab/a/', ' --dry-run')).stderr, /would be refused.*\/lab\/a\/LICENCE/)
+  t.same(node.proposed, [])
+
+  const { recipient } = await generateIdentity()
+  await write('service.json', { name: 'shop', reads: [], calls: [], recipient })
+  await activate('propose --set-file /sys/services/shop=service.json')
+  t.equal((await importInto('/lab/a/', ' --seal-secrets shop')).exit, 0)
+  t.match(node.proposed.at(-1), '/lab/a/LICENCE')
+  t.notMatch(node.proposed.join(), secret)
+
+  t.equal((await importInto('/lab/open/')).exit, 0, 'notSecret')
+  t.equal((await importInto('/lab/b/', '', 'security.random-text')).exit, 0, 'a guess passes')
+})
