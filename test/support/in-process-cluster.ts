@@ -2,7 +2,7 @@
 import { turns } from '../../src/base/turns.js'
 import { analysesWith } from '../../src/node/analysis/analyses.js'
 import { assess } from '../../src/risk/index.js'
-import { pino } from 'pino'
+import { pino, type Logger } from 'pino'
 import type { Genesis, GenesisNode, PersonKey } from '../../src/approval/index.js'
 import { decodeGenesis } from '../../src/approval/index.js'
 import {
@@ -81,6 +81,8 @@ export interface InProcessOptions {
   readonly keyless?: ReadonlySet<string>
   /** Modifies a node's state machine, to act like a faulty build. */
   readonly patch?: (id: string, machine: Machine) => void
+  /** The logger of all nodes. By default they are silent. */
+  readonly log?: Logger
   /** Wraps a node's log store, to inject faults. */
   readonly logStore?: (id: string, store: LogStore) => LogStore
 }
@@ -207,7 +209,9 @@ export class InProcessCluster {
       clock: this.clock,
       defer: setImmediate,
       turns,
-      log: pino({ level: process.env['TEST_LOG'] ?? 'silent', base: { node: id } }),
+      log:
+        this.#options.log ??
+        pino({ level: process.env['TEST_LOG'] ?? 'silent', base: { node: id } }),
       nodeKey,
       auditKeys: this.#auditKeysOf(id),
       analyserKey: this.analyserKeys.get(id) ?? null,

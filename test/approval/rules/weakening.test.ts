@@ -57,6 +57,11 @@ const oneWay: Record<string, readonly [Rule, Rule]> = {
     { ...base, veto: lines([1, 'a']) },
   ],
   'veto: it appears': [base, { ...base, veto: lines([1, 'a']) }],
+  'secrets: sealed': [base, { ...base, secrets: 'sealed' }],
+  'notSecret: it goes': [
+    { ...base, secrets: 'sealed', notSecret: ['/prod/a'] },
+    { ...base, secrets: 'sealed' },
+  ],
   'distinct: global': [base, { ...base, distinct: 'global' }],
   'propose: a smaller set': [
     { ...base, propose: { groups: ['a', 'b'] } },

@@ -23,6 +23,13 @@ await t.test('a secret is found by its name or its form, and can be taken out', 
   t.end()
 })
 
+await t.test('private keys and common tokens are found under any name', (t) => {
+  for (const text of ['-----BEGIN PRIVATE KEY-----\nMC4CAQ', `ghp_${'a1'.repeat(18)}`]) {
+    t.same([...plainSecretsIn('/prod/a', text)], [text])
+  }
+  t.end()
+})
+
 await t.test('references, counts and switches are no secrets', (t) => {
   const value = {
     ...{ password: '${DB_PASSWORD}', token: '/run/secrets/token', secret: '', max_token: 4096 },
