@@ -26,9 +26,15 @@ interface Branch {
 }
 
 type Layouts = ReadonlyMap<string, Layout>
+type LeafOf = (value: Json, place: LayoutPlace) => RawValue
 
 /** Returns the values under `prefix`, which ends in "/". `values` may have other paths, such as layouts above it. */
 export function treeOf(prefix: string, values: Values): RawMap {
+  return foldersOf(prefix, values, laidOut)
+}
+
+/** Like `treeOf`, but `leafOf` says what stands for each value, so that a node can lay the values out in steps. */
+export function foldersOf(prefix: string, values: Values, leafOf: LeafOf): RawMap {
   const top: Branch = { path: prefix.replace(/\/$/, ''), children: new Map() }
   const start = `${top.path}/`
   const layouts = new Map<string, Layout>()
@@ -36,7 +42,7 @@ export function treeOf(prefix: string, values: Values): RawMap {
     if (isLayoutPath(path)) addLayout(layouts, path, value)
     else if (path.startsWith(start)) branchAt(top, path.slice(start.length)).value = value
   }
-  return folderOf(top, placeOf(top.path, layouts), layouts)
+  return folderOf(top, placeOf(top.path, layouts), layouts, leafOf)
 }
 
 /** Returns the one value at `path`, or undefined if there is none. */
@@ -110,7 +116,7 @@ function listedIn(
     .sort((a, b) => b.segments.length - a.segments.length)
 }
 
-function folderOf(folder: Branch, place: LayoutPlace, layouts: Layouts): RawMap {
+function folderOf(folder: Branch, place: LayoutPlace, layouts: Layouts, leafOf: LeafOf): RawMap {
   const named = new Map<string, Branch>()
   for (const { name, segments } of listedIn(place)) {
     const branch = takeOut(folder, segments)
@@ -122,7 +128,7 @@ function folderOf(folder: Branch, place: LayoutPlace, layouts: Layouts): RawMap 
     const branch = named.get(name)
     if (branch === undefined) continue
     const inner = place.member(name)
-    setMember(tree, name, contentOf(branch, inner, layouts), inner.spelling(name))
+    setMember(tree, name, contentOf(branch, inner, layouts, leafOf), inner.spelling(name))
   }
   return tree
 }
@@ -138,19 +144,24 @@ function takeOut(folder: Branch, [first = '', ...rest]: readonly string[]): Bran
   return taken
 }
 
-function contentOf(branch: Branch, inherited: LayoutPlace, layouts: Layouts): RawValue {
+function contentOf(
+  branch: Branch,
+  inherited: LayoutPlace,
+  layouts: Layouts,
+  leafOf: LeafOf,
+): RawValue {
   const own = layouts.get(layoutPathOf(`${branch.path}/`))
   const place = own === undefined ? inherited : new LayoutPlace(own)
-  if (branch.value === undefined) return folderOf(branch, place, layouts)
+  if (branch.value === undefined) return folderOf(branch, place, layouts, leafOf)
   const [child] = branch.children.values()
-  if (child === undefined) return laidOut(branch.value, place)
+  if (child === undefined) return leafOf(branch.value, place)
   throw badInput(
     `${branch.path} is both a value and a folder, with ${child.path} in it. A tree cannot have both.`,
     'Delete one of the two, or read a prefix that has only one.',
   )
 }
 
-function laidOut(value: Json, place: LayoutPlace): RawValue {
+export function laidOut(value: Json, place: LayoutPlace): RawValue {
   if (typeof value === 'string') return place.text(value)
   if (typeof value === 'number') return place.number(value)
   if (typeof value !== 'object' || value === null) return value

@@ -298,7 +298,8 @@ async function tree(
   const found = await readInTurns(selection.source, readFor(response), (now: () => EntryReads) =>
     treeAnswer(now, selection, (tag) => isKnown(request, tag)),
   )
-  const { value, revision, discard } = found
+  // A change may come while the tree is written, and a reader that waits must not miss it.
+  const { value, firstRevision: revision, discard } = found
   const send = (reply: FastifyReply): FastifyReply =>
     reply.type('application/json; charset=utf-8').send(value.json)
   return { revision, tag: value.tag, discard, send }

@@ -1,17 +1,16 @@
 /** Answers `?tree`: the values under a prefix as one nested object, in the order of the imported file. */
 import { CountersignError } from '../../base/errors.js'
 import type { Steps } from '../../base/steps.js'
-import { layoutPathsOver, treeOf } from '../../formats/settings/tree.js'
+import { foldersOf, laidOut, layoutPathsOver } from '../../formats/settings/tree.js'
 import type { EntryReads } from '../../node/ports/index.js'
 import type { EntryView } from '../../state-machine/index.js'
 import { entriesPage } from '../reading/index.js'
 import { bodyOf, tagOf, type ConfigRequest } from './config-streams.js'
 import { treeBytesMax, treeValuesMax } from './limits.js'
 
-type Tree = ReturnType<typeof treeOf>
-type Part = NonNullable<ReturnType<Tree['get']>> | null
+type Part = ReturnType<typeof laidOut>
 
-/** The values are read in steps and nested in one, which the limits keep short. `json` is empty if the tag is known. */
+/** Values are read and written in steps. Their folders are made in one, which the limits keep short. `json` is empty if the tag is known. */
 export function* treeAnswer(
   now: () => EntryReads,
   { prefix, reader: viewer }: ConfigRequest,
@@ -29,7 +28,18 @@ export function* treeAnswer(
   const tag = `W/"tree-${tagOf(entries)}"`
   if (isKnown(tag)) return { tag, json: '' }
   const values = entries.map((entry) => [entry.path, bodyOf(entry).json] as const)
-  return { tag, json: textOf(treeOf(prefix, values)) }
+  // Each value stands in the folders as its number in this list.
+  const leaves: (() => Part)[] = []
+  const folders = foldersOf(prefix, values, (value, place) =>
+    String(leaves.push(() => laidOut(value, place)) - 1),
+  )
+  const texts: string[] = []
+  for (const leaf of leaves) {
+    texts.push(textOf(leaf(), JSON.stringify))
+    // The bytes were counted when they were read.
+    yield 0
+  }
+  return { tag, json: textOf(folders, (number) => texts[Number(number)] ?? '') }
 }
 
 /** A part of a file has its order in the layout of the whole file, if the reader may read that. */
@@ -50,11 +60,15 @@ function layoutAbove(
 }
 
 /** An object would put names such as "10" first, so the text is written from the tree itself. */
-function textOf(part: Part): string {
+function textOf(part: Part, ofString: (text: string) => string): string {
+  if (typeof part === 'string') return ofString(part)
   if (typeof part !== 'object' || part === null) return JSON.stringify(part)
   if ('text' in part) return JSON.stringify(part.value)
-  if ('length' in part) return `[${part.map(textOf).join(',')}]`
-  const members = Array.from(part, ([name, item]) => `${JSON.stringify(name)}:${textOf(item)}`)
+  if ('length' in part) return `[${part.map((item) => textOf(item, ofString)).join(',')}]`
+  const members = Array.from(
+    part,
+    ([name, item]) => `${JSON.stringify(name)}:${textOf(item, ofString)}`,
+  )
   return `{${members.join(',')}}`
 }
 

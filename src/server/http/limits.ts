@@ -27,7 +27,7 @@ export const longestWaitMs = 60_000
 export const entriesListedMax = 1000
 /** The approximate size of the values in one response. The first entry is always included. */
 export const listBytesMax = 4 * 1024 * 1024
-/** A tree is nested in one step, so it is smaller than a list. The bytes include the paths. */
+/** The folders of a tree are made in one step, so it is smaller than a list. The bytes include the paths. */
 export const treeValuesMax = 5000
 export const treeBytesMax = 512 * 1024
 /** The cache of encoded events, which readers of the same prefix share. */

@@ -167,6 +167,7 @@ export const routeRows: readonly Row[] = [
   route('/config/*', 'a large value', `/config${largePath(30)}`),
   route('/config/*', 'large values', `/config${largePrefix}`),
   route('/config/*', 'small values', '/config/prod/teams/'),
+  route('/config/*', 'a tree', '/config/prod/teams/t0/?tree'),
   {
     name: 'GET /config/*: large values, 20 readers at once',
     covers: [],

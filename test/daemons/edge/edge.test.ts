@@ -31,6 +31,7 @@ await t.test(
     t.match(again.edge.status(), { ready: true, revision, above: { following: null } })
     t.ok((again.edge.status().viewAgeMs ?? 0) >= minute, 'it says how old that is')
     t.same(await again.get('/config/prod/a'), [200, 1])
+    t.same(await again.get('/config/prod/b/?tree'), [200, { c: { deep: true } }])
     t.match(await again.get('/config/sys/people/alice'), [200, { id: 'alice' }])
 
     await on.restart(on.node)

@@ -200,6 +200,7 @@ await t.test('property: nor does one over HTTP', async (t) => {
           : `Bearer ${composeReadToken({ clusterId, person, signer: signerOf(person) })}`
       const urls = [
         ...['/changes', '/incidents', '/config/', '/config/prod/', '/config/prod/secret/'],
+        ...['/config/prod/?tree', '/config/prod/secret/?tree', '/config/prod/web/?tree'],
         ...paths.map((path) => `/config${path}`),
         ...changeIds.flatMap((id) => [`/receipts/${id}`, `/incidents/${id}`]),
       ]
@@ -219,6 +220,31 @@ await t.test('property: nor does one over HTTP', async (t) => {
     { numRuns: casesOf(24) },
   )
   t.pass('no value was told')
+})
+
+await t.test('a tree goes without a layout that is closed to its reader', async (t) => {
+  const { node, harness, cluster } = await setup([
+    { paths: ['/prod/*'], people: ['alice'], groups: [] },
+  ])
+  const set = {
+    '/prod/~layout': { order: { '/m/n': ['e', 'd'] } },
+    '/prod/m/n/d': 1,
+    '/prod/m/n/e': 2,
+  }
+  harness.carry({ by: 'alice', set }, quorum)
+  cluster.deliver()
+  const server = createStatusServer({ node, listen: '' })
+  t.teardown(() => server.close())
+  const { clusterId } = harness
+  const namesFor = async (person: Asker) => {
+    const token = person && composeReadToken({ clusterId, person, signer: signerOf(person) })
+    const headers = token === null ? {} : { authorization: `Bearer ${token}` }
+    const answer = await server.inject({ url: '/config/prod/m/n/?tree', headers })
+    return Object.keys(answer.json<object>())
+  }
+  t.same(await namesFor('alice'), ['e', 'd'])
+  t.same(await namesFor('bob'), ['d', 'e'])
+  t.same(await namesFor(null), ['d', 'e'])
 })
 
 await t.test('a refusal is the same whether anything stands there or not', async (t) => {

@@ -92,11 +92,19 @@ await t.test('values and lists, with tags that hold as long as they do', async (
 
 await t.test('a tree is nested and ordered, can be waited for, and has a limit', async (t) => {
   const on = await setup(t)
-  on.write({ '/prod/x/10': 1, '/prod/x/m/a': [null], '/prod/x/m/b': 'no' })
-  on.write({ '/prod/x/~layout': { order: { '': ['m', '10'], '/m': ['b', 'a'] }, bare: ['/m/b'] } })
+  on.write({ '/prod/x/10': 1, '/prod/x/m/a': [null, { 1: 1, z: 2 }], '/prod/x/m/b': 'no' })
+  on.write({
+    '/prod/x/~layout': {
+      order: { '': ['m', '10'], '/m': ['b', 'a'], '/m/a/*': ['z', '1'] },
+      bare: ['/m/b'],
+    },
+  })
   const whole = await on.get('/config/prod/x/?tree')
-  t.equal(await whole.text(), '{"m":{"b":"no","a":[null]},"10":1}')
-  t.equal(await (await on.get('/config/prod/x/m/?tree')).text(), '{"b":"no","a":[null]}')
+  t.equal(await whole.text(), '{"m":{"b":"no","a":[null,{"z":2,"1":1}]},"10":1}')
+  t.equal(
+    await (await on.get('/config/prod/x/m/?tree')).text(),
+    '{"b":"no","a":[null,{"z":2,"1":1}]}',
+  )
   const tagged = { 'if-none-match': whole.headers.get('etag') ?? '' }
   t.equal((await on.get('/config/prod/x/?tree', tagged)).status, 304)
   const waiting = on.get('/config/prod/x/?tree&wait=60s', tagged)
