@@ -1,5 +1,5 @@
 /** Says what a change does to a layout. The sentences cover all of it, and its names are only in their values. */
-import type { Json } from '../../signing/index.js'
+import { compareCodeUnits, type Json } from '../../signing/index.js'
 import { emptyLayout, inOrder, parseLayout, type Layout } from '../layouts/layout.js'
 import { isSame, type Sides } from './compare-fields.js'
 import { clause, withValues, type Sentence } from './sentence.js'
@@ -10,7 +10,7 @@ export function describeLayout({ before, after }: Sides<Json>): readonly Sentenc
     side === undefined ? emptyLayout : parseLayout(side),
   )
   if (was === undefined || is === undefined) return undefined
-  const places = [...new Set([...was.order.keys(), ...is.order.keys()])].sort()
+  const places = [...new Set([...was.order.keys(), ...is.order.keys()])].sort(compareCodeUnits)
   const said = [
     ...places.flatMap((place) => orderSentences(place, was, is)),
     ...markSentences(was.bare, is.bare, 'without quotes', 'with quotes', 'strings'),

@@ -6,8 +6,8 @@ import type { RolledBack } from '../../client/import/index.js'
 import { namesOf } from '../present/diff.js'
 
 /** The option names a change, so that it cannot stay in a pipeline and excuse every later rollback. */
-export function gatherRetries(text: string, earlier: readonly string[] = []): readonly string[] {
-  if (/^[0-9a-f]{8,32}$/i.test(text)) return [...earlier, text.toLowerCase()]
+export function retriedId(text: string): string {
+  if (/^[0-9a-f]{8,32}$/i.test(text)) return text.toLowerCase()
   throw usage(`--retry needs the id of a change, or its first 8 digits, not "${text}".`)
 }
 

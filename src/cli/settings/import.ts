@@ -7,7 +7,7 @@ import type { OpenSession } from '../command-module.js'
 import { countOption, gather } from '../shared-options.js'
 import { retryingConflicts } from './import-conflicts.js'
 import type { ImportProgress } from './import-report.js'
-import { gatherRetries } from './import-retry.js'
+import { retriedId } from './import-retry.js'
 import { readTask, type ImportOptions } from './import-task.js'
 import { addPlacingOptions } from './placing-options.js'
 import { awaitedOf, proposeImport } from './propose-import.js'
@@ -37,7 +37,7 @@ export function define(command: Command, open: OpenSession): void {
     .option(
       '--retry <change>',
       'propose the values of this rolled-back change again; repeatable',
-      gatherRetries,
+      gather,
     )
     .option(
       '--pull-request',
@@ -46,8 +46,9 @@ export function define(command: Command, open: OpenSession): void {
     .option('--dry-run', 'only show what would be proposed')
     .option(...waitOption('all reporting units run the values'))
     .addHelpText('after', remarks)
-    .action(async (place: string, options: ImportOptions) => {
+    .action(async (place: string, given: ImportOptions) => {
       const session = open()
+      const options = { ...given, retry: (given.retry ?? []).map(retriedId) }
       if (options.perChange > limits.opsMax) {
         throw usage(`--per-change is at most ${limits.opsMax}.`)
       }

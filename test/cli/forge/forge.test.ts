@@ -152,7 +152,7 @@ await t.test('a failure says what to do, follows no redirect and hides the token
   ]
   for (const [reply, error, count] of cases) {
     replies = { 'GET /repos/o/r/pulls/7': [reply] }
-    await t.rejects(github.pullRequest(7), error)
+    t.match(await github.pullRequest(7).catch((thrown: unknown) => thrown), error)
     t.same(
       calls.splice(0).map(({ token }) => token),
       Array(count).fill('Bearer token-of-the-job'),

@@ -454,7 +454,7 @@ await t.test('it finds a layout above its values, also without the cluster', asy
   await agent(client, '--once')
   t.equal(await read(), 'yx')
   await rm(at('a.conf'))
-  await agent({ ...away, get: client.get }, '--once')
+  await agent({ ...away, get: (...given) => client.get(...given) }, '--once')
   t.equal(await read(), 'yx')
 })
 

@@ -20,11 +20,11 @@ async function agentOf(t: Test, files: string) {
     at,
     modeOf: async (name: string) => (await stat(at(name))).mode & 0o777,
     /** Returns the warnings. */
-    async install(
+    install: async (
       given: Readonly<Record<string, Json>>,
       opened: readonly string[] = [],
       failure: string | null = null,
-    ) {
+    ) => {
       const warnings: string[] = []
       const values = new Map(Object.entries(given))
       const options = { plan, memory, run: () => Promise.resolve(failure) }
