@@ -145,7 +145,7 @@ function isSecretName(whole: string): boolean {
 const secretName =
   /(passwords?|passwd|passphrase|pwd|pass|secret|token|credentials?|(api|private|access|signing|encryption|secret|master)[-_.]?key|secret_key_base)([-_.]?(\d+|old|new|previous|next|prod|staging|test|dev))?$/i
 const aboutSecret =
-  /public|^(old)?pwd$|(by|com|proxy_|cgi_)pass$|(existing|external|pull|tls|max)[-_.]?(secret|token)$/i
+  /public|^(old)?pwd$|(by|com|proxy_|cgi_)pass$|(existing|external|from|pull|tls|max)[-_.]?(secret|token)$/i
 
 function isSpelledOut(text: string): boolean {
   return text.trim().length >= 4 && !reference.test(text) && !mode.test(text)

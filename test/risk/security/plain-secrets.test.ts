@@ -34,6 +34,7 @@ await t.test('references, counts and switches are no secrets', (t) => {
   const value = {
     ...{ password: '${DB_PASSWORD}', token: '/run/secrets/token', secret: '', max_token: 4096 },
     ...{ existingSecret: 'shop-db', url: 'postgres://shop:${PASS}@db', credentials: 'include' },
+    'cert-manager.io/inject-ca-from-secret': 'shop/webhook-ca',
   }
   t.same([...plainSecretsIn('/prod/a', value)], [])
   t.end()
