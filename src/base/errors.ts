@@ -1269,7 +1269,7 @@ export const errorTable = {
     exit: 1,
     retryable: false,
     sentence:
-      'The files differ from the active configuration. Propose their values with `countersign import`, or correct the files.',
+      'The files differ from the active configuration. Propose their values with `countersign import` (with --prune to delete paths), or correct the files.',
   },
   FORGE_REFUSED: {
     grpc: 'PERMISSION_DENIED',

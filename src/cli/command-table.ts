@@ -337,7 +337,7 @@ const changing: CommandRows = {
     load: decision('ratify', undefined, emergencyRemark),
   },
   import: {
-    summary: 'propose the settings in .env, JSON, YAML, .properties or INI files',
+    summary: 'propose the settings in files, such as .env, JSON, YAML, TOML or INI',
     examples: [
       'import shop.env --below /prod/shop/ --as alice --dry-run',
       'import config/ --below /prod/ --as alice --prune',

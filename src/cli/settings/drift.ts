@@ -31,7 +31,7 @@ export function define(command: Command, open: OpenSession): void {
       const order = await orderOf(session, options)
       const governed = await readPolicies(client)
       const layouts = planLayouts({ settings, entries, differences: values, order, governed })
-      const differences = [...values, ...layouts.differences]
+      const differences = [...values, ...layouts.differences, ...layouts.blocked]
       output.note(...layouts.remarks.map(escapeLine))
       const shown = maskSecrets(differences)
       const result = {

@@ -135,9 +135,16 @@ export async function planImport(
         (path) =>
           `${path} stays, so one path will be both a value and a folder. --prune deletes it.`,
       ),
+      ...unprunedLines(prune ? [] : gone.filter(({ path }) => !reshaped.has(path))),
       ...compared.remarks,
     ],
   }
+}
+
+function unprunedLines([first, ...others]: readonly DiffView[]): readonly string[] {
+  if (first === undefined) return []
+  const more = others.length === 0 ? '' : ` and ${others.length} more`
+  return [`in no file, and kept without --prune: ${first.path}${more}`]
 }
 
 /** Seals new secrets, and also active plain-text secrets that match the files. `again` counts the latter. */

@@ -34,6 +34,8 @@ export interface OrderChoice {
 
 export interface LayoutPlan {
   readonly differences: readonly DiffView[]
+  /** Active layouts that differ from the files, and that the rules do not let anybody write. */
+  readonly blocked: readonly DiffView[]
   readonly remarks: readonly string[]
 }
 
@@ -111,7 +113,9 @@ export function planLayouts({
     if (around === undefined) allowed.push(item)
     else remarks.push(`The order of names is not kept: ${layoutRefusal(item.path, around).message}`)
   }
-  return { differences: allowed, remarks }
+  const isAllowed = new Set(allowed)
+  const blocked = planned.filter((item) => item.before !== undefined && !isAllowed.has(item))
+  return { differences: allowed, blocked, remarks }
 }
 
 const deletionOf = ({ path, modRevision, content }: EntryView): DiffView => ({

@@ -74,7 +74,7 @@ export function secretLines(secrets: ReadonlySet<string>): readonly string[] {
     'These secrets would stay readable in the configuration and its history for ever:',
     ...[...secrets].map((path) => `  ${path}`),
     'Seal them for the service that needs them: --seal-secrets <service>',
-    'A rule can refuse secrets in plain text: docs/policies.md#secrets',
+    'A rule can refuse those that it recognises for certain: docs/policies.md#secrets',
   ]
 }
 

@@ -24,7 +24,8 @@ export interface WholeFile {
 
 export function wholeFile(file: WholeFile): Template {
   const { from } = file
-  return { reads: [from], mayMean: [], laidOut: [from], render: (values) => textOf(file, values) }
+  const mayMean = from.endsWith('/') ? [] : [`${from}/`]
+  return { reads: [from], mayMean, laidOut: [from], render: (values) => textOf(file, values) }
 }
 
 function textOf({ from, to, format: given, allowEmpty }: WholeFile, values: Values): string {

@@ -12,13 +12,18 @@ const otherTypes = [
   /^\d{4}-\d\d?-\d\d?([T ]\d\d?:\d\d(:\d\d(\.\d*)?)?( ?(Z|[-+]\d\d?(:\d\d)?))?)?$/i,
 ]
 
-/** Only such a string can be marked as bare. A mark on any other string does nothing. */
+const isOtherType = (text: string): boolean => otherTypes.some((pattern) => pattern.test(text))
+
+/**
+ * Only such a string can be marked as bare. A mark on any other string does nothing. A bare `true` or `false` is stored
+ * as a boolean, so that string was approved as a string on purpose.
+ */
 export const looksLikeOtherType = (text: string): boolean =>
-  otherTypes.some((pattern) => pattern.test(text))
+  text !== 'true' && text !== 'false' && isOtherType(text)
 
 /** Only such a name can be marked as bare. */
 export const isAmbiguousName = (name: string): boolean =>
-  looksLikeOtherType(name) || /^(~|null)$/i.test(name)
+  isOtherType(name) || /^(~|null)$/i.test(name)
 
 /** Only such a number can be marked as a float: any other shows that it is one. */
 export const looksWhole = (value: number): boolean => /^-?\d+$/.test(String(value))

@@ -78,7 +78,11 @@ export function valueAt(path: string, written: RawValue, inEffect?: Json): Json 
 function valueFor(written: RawValue, inEffect?: Json): Json {
   if (written instanceof Plain) {
     if (written.value === null) return null
-    return typeof inEffect === 'string' ? written.text : written.value
+    if (typeof inEffect !== 'string') return written.value
+    // The remark on `off` advises to write false, so that must give a boolean.
+    return typeof written.value === 'boolean' && isSwitchWord(inEffect)
+      ? written.value
+      : written.text
   }
   if (isRawMap(written)) {
     const before = isObject(inEffect) ? inEffect : null
@@ -154,8 +158,12 @@ function remarkOnKept(written: Plain, value: string): string | undefined {
   return `${value} stays a string, because the active value is one. For a ${typeof written.value}, set it once with \`countersign propose --set\`.`
 }
 
+function isSwitchWord(text: string): boolean {
+  return /^(yes|no|on|off|true|false)$/i.test(text) && text !== 'true' && text !== 'false'
+}
+
 function remarkOn(text: string): string | undefined {
-  if (/^(yes|no|on|off|true|false)$/i.test(text) && text !== 'true' && text !== 'false') {
+  if (isSwitchWord(text)) {
     return `${text} is a string here. For a boolean, write true or false.`
   }
   if (typeof plainNumber(text) === 'number') return undefined

@@ -35,10 +35,8 @@ function readEnv(text: string): ReadLines {
             comment: value.rest.replace(/^\s*#/, '').trim(),
           })
           next = value.end
-          if (hasVariable(text.slice(at + start.length, next - value.rest.length))) {
-            const why = `${name} has a $ variable, which is not expanded. Write its value, or use '...' for a plain $`
-            warnings.push({ line, why })
-          }
+          const why = shellWarning(name, text.slice(at + start.length, next - value.rest.length))
+          if (why !== undefined) warnings.push({ line, why })
         }
       }
     }
@@ -48,9 +46,18 @@ function readEnv(text: string): ReadLines {
   return { settings, odd, warnings }
 }
 
-/** Returns true if a shell or Compose would fill something into this value, which still has its quotes. */
-const hasVariable = (source: string): boolean =>
-  !source.startsWith("'") && /\$[\w{(]/.test(source.replace(/\\[^]/g, ' '))
+/** Says where a shell or Compose would read something else from this value, which still has its quotes. */
+function shellWarning(name: string, source: string): string | undefined {
+  if (source.startsWith("'")) return undefined
+  const active = source.replace(/\\[^]/g, ' ')
+  if (/\$[\w{(]/.test(active)) {
+    return `${name} has a $ variable, which is not expanded. Write its value, or use '...' for a plain $`
+  }
+  if (active.includes('`') || /^~(\/|\s*$)/.test(source) || /^[^"\\]*\\ /.test(source)) {
+    return `${name} has a \`, ~ or \\ that a shell would read differently. Put the value that you mean in '...'`
+  }
+  return undefined
+}
 
 type EnvValue =
   /** `rest` is the text after the value, up to the line's `end`. */

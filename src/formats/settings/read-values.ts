@@ -48,7 +48,10 @@ export async function readValues(
   } catch (error) {
     if (!(error instanceof ParseError)) throw error
     const where = error.line === undefined ? shown : `${shown}, line ${error.line}`
-    throw badInput(`${where}: ${error.message}.`, 'docs/files.md says how files are read.')
+    throw badInput(
+      `${where}: ${error.message}.`,
+      'docs/files.md says how files are read. `import --format text` stores a file as it is.',
+    )
   }
 }
 

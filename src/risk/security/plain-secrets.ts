@@ -122,6 +122,12 @@ function inText(name: string, text: string, replace: (secret: Scalar) => Scalar)
     .replace(passwordInUrl, (all, start: string, password: string) =>
       reference.test(password) ? all : `${start}${replace(password)}@`,
     )
+    .replace(afterKeyword, (all, start: string, secret: string) =>
+      isSpelledOut(secret) && /\d|=$/.test(secret) ? `${start}${replace(secret)}` : all,
+    )
+    .replace(passwordInDsn, (all, start: string, password: string, end: string) =>
+      reference.test(password) ? all : `${start}${replace(password)}${end}`,
+    )
     .replace(assignment, (all, start: string, key: string, secret: string) =>
       isSecretName(key) && isSpelledOut(secret) && /[^a-z.]/i.test(secret)
         ? `${start}${replace(secret)}`
@@ -132,6 +138,11 @@ function inText(name: string, text: string, replace: (secret: Scalar) => Scalar)
 const knownToken =
   /AGE-SECRET-KEY-1\w+|\b(?:gh[opsur]_|github_pat_|glpat-|xox[abprs]-|[sr]k_live_)[\w-]{10,}|\bnpm_[A-Za-z\d]{36}|\b(?:AKIA|ASIA)[0-9A-Z]{16}\b|(?<![\w-])eyJ[\w-]{10,}\.eyJ[\w-]{10,}\.[\w-]*/g
 const passwordInUrl = /(:\/\/[^\s/:@]{0,100}:)([^\s/@]{1,200})@/g
+/** HTTP's header, and the lines of Redis and nginx, which have no `=`. Without a digit, the word is too often prose. */
+const afterKeyword =
+  /((?:Authorization["':= \t]{1,8}(?:Basic|Bearer)|\b(?:requirepass|masterauth)|\bset \$\w{0,40}(?:password|secret|token))[ \t]{1,40}["']?)([^\s"';]+)/gi
+/** Go's driver for MySQL takes `user:password@tcp(host)`. */
+const passwordInDsn = /(\w:)([^\s:@]{1,200})(@(?:tcp|unix)\()/g
 /** A line of a file, an option, or a part of a connection string. A plain word there is too often prose. */
 const assignment =
   /(?<![\w.-])(([\w.-]{0,80}(?:pass|password|passwd|passphrase|pwd|secret|token|key))["']?[ \t]{0,40}[=:][ \t]{0,40}["']?)([^\s"';&,]+)/gi

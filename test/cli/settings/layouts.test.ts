@@ -173,3 +173,39 @@ await t.test('a layout over values of a narrower rule is left out, with a warnin
   t.strictSame(await imported(line), ['/prod/ruled/access/a', '/prod/ruled/access/b'])
   t.equal(await drifts(line), 0)
 })
+
+await t.test('an active layout that a later rule blocks still drifts', async (t) => {
+  const line = 'late.yaml --below /prod/late/'
+  write('late.yaml', 'access: {b: 1, a: 2}\n')
+  await imported(line)
+  const rules = [
+    { id: 'late', paths: ['/prod/late/access/**'], need: [{ count: 2, group: 'operators' }] },
+  ]
+  write('later/late.json', JSON.stringify({ format: 1, rules }))
+  await imported('later --below /sys/policies/ --levels 0')
+  t.equal(await drifts(line), 0)
+  write('late.yaml', 'access: {a: 2, b: 1}\n')
+  t.equal(await drifts(line), 1)
+})
+
+await t.test('false after off is a boolean, and the string "false" keeps its quotes', async (t) => {
+  const line = 'switch.yaml --below /prod/switch/'
+  write('switch.yaml', 'a: off\nb: NO\n')
+  await imported(line)
+  write('switch.yaml', 'a: false\nb: "false"\n')
+  await imported(`${line} --no-keep-order`)
+  t.match((await client.get('/prod/switch/a')).value, { content: { value: false } })
+  t.equal(await active('/prod/switch/'), '{"a": false, "b": "false"}')
+})
+
+await t.test(
+  'import names what stays without --prune, and what a shell reads differently',
+  async (t) => {
+    write('some.env', 'A=1\nB=2\n')
+    await imported('some.env --below /prod/some/')
+    write('some.env', "A=`id`\nC=~/x\nD=a\\ b\nE='~/`'\n")
+    const { stderr } = await plainly('import some.env --below /prod/some/ --as alice --dry-run')
+    t.match(stderr, /without --prune: \/prod\/some\/B/)
+    t.strictSame(stderr.match(/\w(?= has a `)/g), ['A', 'C', 'D'])
+  },
+)

@@ -30,6 +30,21 @@ await t.test('private keys and common tokens are found under any name', (t) => {
   t.end()
 })
 
+await t.test('a secret is found where no = follows its name', (t) => {
+  for (const text of [
+    `proxy_set_header Authorization "Basic ${secret}";`,
+    `port 6379\nrequirepass ${secret}\n`,
+    `set $db_password "${secret}";`,
+    `app:${secret}@tcp(db:3306)/shop`,
+  ]) {
+    t.same([...plainSecretsIn('/prod/a', text)], [secret], text)
+  }
+  const harmless =
+    'Authorization: Bearer token\nAuthorization "Bearer ${TOKEN2}"\n# requirepass is off'
+  t.same([...plainSecretsIn('/prod/a', harmless)], [])
+  t.end()
+})
+
 await t.test('references, counts and switches are no secrets', (t) => {
   const value = {
     ...{ password: '${DB_PASSWORD}', token: '/run/secrets/token', secret: '', max_token: 4096 },
