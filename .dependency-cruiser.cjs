@@ -93,6 +93,7 @@ const innerDoors = [
   '^src/client/changes/drill\\.ts$',
   // The same holds for `get`, which scripts call often.
   '^src/client/changes/adoption-if-known\\.ts$',
+  '^src/formats/settings/formats\\.ts$',
   `^src/(${inner.join('|')})/index\\.ts$`,
   '^src/audit/receipt/in-browser\\.ts$',
 ]

@@ -10,14 +10,14 @@ import { adoptionLine } from '../present/adoption.js'
 import { revealingJson, valueLines } from '../../client/review/index.js'
 import { canonicalText } from '../../signing/index.js'
 import { badInput, usage } from '../../base/failures.js'
-import { settingsFormats, type SettingsFormat } from '../../formats/index.js'
+import { settingsFormats, type SettingsFormat } from '../../formats/settings/formats.js'
 import { contentLine, contentLines, writerText } from '../present/content.js'
 import type { OpenSession } from '../command-module.js'
 import { plainJson } from '../present/plain-json.js'
 import { pendingRolloutText, stageNumberText } from '../present/rollout.js'
 import { addReaderOptions, readerOf, provenOption } from '../shared-options.js'
 import { shellWord } from '../terminal-text.js'
-import { printAsFile, type FileOptions } from './get-as-file.js'
+import type { FileOptions } from './get-as-file.js'
 
 interface Options extends FileOptions {
   readonly raw?: true
@@ -44,6 +44,8 @@ export function define(command: Command, open: OpenSession): void {
         throw badInput(`"${path}" is not a path.`, `Did you mean /${path}?`)
       refuseIdleOptions(options)
       if (options.format !== undefined) {
+        // The writers load parsers, which would slow down every other read.
+        const { printAsFile } = await import('./get-as-file.js')
         await printAsFile(session, path, options.format, options)
         return
       }
