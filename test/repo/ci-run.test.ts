@@ -72,7 +72,7 @@ await t.test('lanes run side by side', async (t) => {
     `touch ${own}; timeout 60 sh -c 'until [ -e ${other} ]; do sleep 0.05; done';;`
   const { status } = ci(
     t,
-    `'run test:page') ${meets('a', 'b')}\n*mixed-version) ${meets('b', 'a')}`,
+    `'run test:page') ${meets('a', 'b')}\n'run test:kubernetes') ${meets('b', 'a')}`,
   )
   t.equal(status, 0)
 })

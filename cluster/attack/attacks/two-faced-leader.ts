@@ -27,7 +27,8 @@ export const twoFacedLeader: Attack = {
       noticeIn(logs.map((lineWith) => lineWith('HISTORY_CONTRADICTED')).find(Boolean)),
     )
 
-    await target.stop(others)
+    // A handover to node-3 would give it a later term. The others would then halt before it sees their checkpoint.
+    await target.kill(others)
     await target.restore({ ...told, ids: ['node-2'] })
     const lineWith = target.logOf('node-3')
     record.action('reconnects the three nodes, each with its own history')
