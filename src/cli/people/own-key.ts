@@ -13,7 +13,12 @@ import {
 } from '../../client/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import { needsPassphrase } from '../../signing/key-file.js'
-import { fingerprintOf, readOpenSshKey, readPublicKeyLine } from '../../signing/ssh/index.js'
+import {
+  fingerprintOf,
+  readOpenSshKey,
+  readPublicKeyLine,
+  readPublicKeys,
+} from '../../signing/ssh/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import type { FoundCluster } from '../find-cluster.js'
 import { nextWithoutPerson, peekKeyFile, peopleWithKeys, readSigner } from '../local-files.js'
@@ -21,6 +26,7 @@ import type { SharedOptions } from '../shared-options.js'
 import { escapeLine, shortPath } from '../terminal-text.js'
 import {
   agentPrefix,
+  firstInAgent,
   isSameKey,
   keysInAgent,
   keysInAgentIfAny,
@@ -241,12 +247,12 @@ async function agentKeysNamed(
   if ((await stat(file).catch(() => undefined))?.isFile() !== true) {
     const text = named.startsWith(agentPrefix) ? named.slice(agentPrefix.length) : named
     refusePastedText(text)
-    const pasted = readPublicKeyLine(text)
-    if (pasted !== null || text !== named) return keysInAgent(session, pasted ?? text)
+    const pasted = await firstInAgent(session, readPublicKeys(text))
+    if (pasted !== undefined || text !== named) return keysInAgent(session, pasted ?? text)
   }
   const text = await peekKeyFile(file)
-  const publicKey = readPublicKeyLine(text)
-  if (publicKey !== null) return keysInAgent(session, publicKey)
+  const publicKey = await firstInAgent(session, readPublicKeys(text))
+  if (publicKey !== undefined) return keysInAgent(session, publicKey)
   const sshKey = readOpenSshKey(text)?.publicKey
   if (sshKey === undefined) return undefined
   const loaded = (await keysInAgentIfAny(session)).filter(({ key }) => isSameKey(key, sshKey))

@@ -64,6 +64,19 @@ export async function keysInAgentIfAny(terminal: Terminal): Promise<readonly Age
 
 export const isSameKey = (a: SshKey, b: SshKey): boolean => toHex(a.blob) === toHex(b.blob)
 
+/** Picks the first of `keys` that an agent can sign with. If there is none, it picks the first, for the error to name. */
+export async function firstInAgent(
+  terminal: Terminal,
+  keys: readonly SshKey[],
+): Promise<SshKey | undefined> {
+  if (keys.length < 2) return keys[0]
+  const loaded = await keysInAgentIfAny(terminal)
+  const found = keys.find((one) => loaded.some(({ key }) => isSameKey(key, one)))
+  if (found === undefined) return keys[0]
+  terminal.output.note(`Of ${keys.length} public keys, using ${sshKeyText(found)}.`)
+  return found
+}
+
 /**
  * Returns the first agent's keys that match `wanted`: a public key, a comment, a fingerprint prefix, or empty for all.
  * If none matches or can sign, throws SSH_AGENT.

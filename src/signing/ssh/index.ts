@@ -1,4 +1,10 @@
 /** Existing SSH keys, in an ssh-agent or in OpenSSH files. This folder does I/O, so it has its own entry point. */
 export { agentSigner, listAgentKeys, type AgentOptions } from './agent.js'
-export { fingerprintOf, readPublicKeyLine, spkiOfSshKey, type SshKey } from './public-key.js'
+export {
+  fingerprintOf,
+  readPublicKeyLine,
+  readPublicKeys,
+  spkiOfSshKey,
+  type SshKey,
+} from './public-key.js'
 export { openOpenSshKey, openSshHeader, readOpenSshKey } from './private-key.js'

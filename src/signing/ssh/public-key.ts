@@ -65,6 +65,15 @@ export function readPublicKeyLine(text: string): SshKey | null {
   return null
 }
 
+/** Reads a list with one key in each line, such as `authorized_keys`, or one key in any form of `readPublicKeyLine`. */
+export function readPublicKeys(text: string): readonly SshKey[] {
+  const first = readPublicKeyLine(text)
+  if (first === null) return []
+  const listed = text.split('\n').flatMap((line) => readPublicKeyLine(line) ?? [])
+  const isListed = listed.some((key) => fingerprintOf(key) === fingerprintOf(first))
+  return isListed ? listed : [first, ...listed]
+}
+
 function sshKeyInPem(body: string): SshKey | null {
   const spki = fromBase64(body.replace(/\s/g, ''))
   const raw = spki === null ? null : rawPublicKey(spki)

@@ -93,6 +93,20 @@ await t.test('a key is registered', withoutOpenSsh, async (t) => {
     t.notMatch(stderr, 'BEGIN')
   })
 
+  await t.test('as the first of several public keys that the agent can sign with', async (t) => {
+    const [absent, unfit] = [await agent.keygen('gone'), await agent.keygen('p256', '-t', 'ecdsa')]
+    await agent.add(unfit)
+    const others = await Promise.all([absent, unfit].map((each) => readFile(`${each}.pub`, 'utf8')))
+    const list = path.join(workingDirectory, 'authorized_keys')
+    await writeFile(list, [...others, line].join(''))
+    for (const named of [list, await readFile(list, 'utf8')]) t.equal(await keyIdOf(named), keyId)
+    t.match(
+      (await keyNew(['erin', '--from-ssh', list])).stderr,
+      /Of 3 public keys, using SHA256:\S+ \(erin@desk\)/,
+    )
+    t.match((await keyNew(['erin', '--from-ssh', others.join('')])).stderr, 'has no key SHA256:')
+  })
+
   await t.test('from the agent that IdentityAgent names, if the usual one lacks it', async (t) => {
     const HOME = t.testdir()
     await mkdir(path.join(HOME, '.ssh'))
