@@ -26,6 +26,7 @@ import {
   type Reviewed,
 } from '../../client/changes/index.js'
 import { contentLine, type Content } from '../present/content.js'
+import { namesOf } from '../present/diff.js'
 import { proposalQuestion, reviewLines, signatoryLines } from '../present/review.js'
 import { gistIn, previewLines } from '../present/risk.js'
 import { ungrantedPlanLines } from '../present/rollout.js'
@@ -105,6 +106,7 @@ async function confirmUnchanged(
       [
         ...ungrantedPlanLines(reviewed.body, preview?.wayBack, output.remarkStyle),
         ...riskLines(preview, output.remarkStyle),
+        ...droppedLines(shown, output.remarkStyle),
         ...(news.length === 0 ? [] : ['', ...news]),
       ],
     )
@@ -131,6 +133,16 @@ function riskLines(preview: Preview | undefined, style: Style): readonly string[
   if (preview?.result.kind === 'refused') return []
   const lines = previewLines(preview?.risk ?? null, style)
   return lines.length === 0 ? ['Risk: no report yet.'] : lines
+}
+
+/** `revise --set` replaces all operations, and the diff alone does not show which ones are gone. */
+function droppedLines({ previous, message }: ComposedChange, style: Style): readonly string[] {
+  const kept = new Set(message.body.ops.map(({ path }) => path))
+  const dropped = (previous?.body.ops ?? []).flatMap(({ path }) => (kept.has(path) ? [] : path))
+  if (dropped.length === 0) return []
+  return [
+    `${style.yellow('warning')}: this revision no longer changes ${namesOf(dropped)}. To keep a path, give it again.`,
+  ]
 }
 
 const conflictCodes: ReadonlySet<ErrorCode> = new Set([

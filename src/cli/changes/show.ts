@@ -5,7 +5,8 @@ import { findChangeId, readChange, readUnits } from '../../client/changes/index.
 import { shownChecks, shownComments } from '../../client/review/index.js'
 import { plainJson } from '../present/plain-json.js'
 import { riskJson } from '../present/risk.js'
-import { sinceDecision, wholeChangeLines } from '../present/change-sheet.js'
+import { wholeChangeLines } from '../present/change-sheet.js'
+import { sinceDecision } from '../present/since-revision.js'
 import { shortCode } from '../../signing/index.js'
 import { waitFor, waitOption, type WaitOptions } from './wait.js'
 
@@ -46,7 +47,7 @@ export function define(command: Command, open: OpenSession): void {
           ...definedFields({ adoption: units.adoption }),
           revision: found.revision,
         },
-        () => wholeChangeLines({ ...found, ...units }, output.style, environment.wallMs(), since),
+        () => wholeChangeLines({ ...found, ...units }, output.style, environment.wallMs(), person),
       )
     })
 }

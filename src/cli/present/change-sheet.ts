@@ -1,15 +1,10 @@
 import { isOpen, restoreId, keepsRunningText } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { openRevision } from '../../client/index.js'
 import {
-  compareRevisions,
-  earlierDecision,
-  isSameContent,
   rulesText,
   verifiedComment,
   waitsForText,
   whyNotCounted,
-  type RevisionDifference,
 } from '../../client/review/index.js'
 import type { ActionView, ChangeView, DecisionView } from '../../state-machine/index.js'
 import type { OpenChange, UnitsOfChange } from '../../client/changes/index.js'
@@ -21,10 +16,11 @@ import { checkSection } from './checks.js'
 import { conversationLines } from './conversation.js'
 import { explanationLines, ratificationLines, stateText } from './state.js'
 import { fact, reviewLines, type DecisionWord } from './review.js'
-import { diffLines, namesOf, revisionDifferenceLines } from './diff.js'
+import { diffLines, namesOf } from './diff.js'
 import { sourceLines } from './release.js'
 import { riskLines } from './risk.js'
 import { rolloutLines, rollbackLines, ungrantedPlanLines } from './rollout.js'
+import { sinceLines } from './since-revision.js'
 
 interface Options {
   readonly word: DecisionWord
@@ -47,7 +43,7 @@ export function decisionSheet(found: OpenChange, options: Options): string[] {
     objectionLines(found, style),
     decisions.length === 0 ? [] : ['Decisions so far', ...decisions],
     conversationLines(change, style, 'brief'),
-    sinceDecisionLines(sinceDecision(found, person), style),
+    sinceLines(found, person, style),
     moved.length === 0
       ? []
       : [
@@ -81,7 +77,7 @@ export function wholeChangeLines(
   found: OpenChange & UnitsOfChange,
   style: Style,
   nowMs: number,
-  since?: SinceDecision,
+  reader?: string,
 ): string[] {
   const { change, reviewed } = found
   const open = isOpen(change)
@@ -117,6 +113,7 @@ export function wholeChangeLines(
   }
   const decisions = decisionLines(change, style)
   const conversation = conversationLines(change, style)
+  const since = sinceLines(found, reader, style)
   const previous = previousLines(found)
   const risk = riskLines(change, style)
   // The checks of an open change are listed with what blocks it.
@@ -144,7 +141,7 @@ export function wholeChangeLines(
     ...(rollback.length === 0 ? [] : ['', ...rollback]),
     ...(decisions.length === 0 ? [] : ['', 'Decisions', ...decisions]),
     ...(conversation.length === 0 ? [] : ['', ...conversation]),
-    ...(since === undefined ? [] : ['', ...sinceDecisionLines(since, style)]),
+    ...(since.length === 0 ? [] : ['', ...since]),
     ...explanationSection(found, style, nowMs),
   ]
 }
@@ -281,38 +278,4 @@ function notCountedText(decision: DecisionView, style: Style): string {
   return style.yellow(
     `, does not count: ${whyNotCounted(decision) ?? ''} (${escapeLine(whyNot.code)})`,
   )
-}
-
-/** The difference to the earlier revision that a person approved or rejected. */
-interface SinceDecision {
-  readonly decision: 'approve' | 'reject'
-  readonly revision: number
-  readonly difference: RevisionDifference
-}
-
-/** Returns undefined if the person has not decided, or decided on the current revision. */
-export function sinceDecision(
-  { change, opened }: Pick<OpenChange, 'change' | 'opened'>,
-  person: string | undefined,
-): SinceDecision | undefined {
-  const isStillOpen = isOpen(change)
-  const earlier = person === undefined || !isStillOpen ? undefined : earlierDecision(change, person)
-  if (earlier === undefined) return undefined
-  const { revision } = earlier
-  if (!change.revisions.some((kept) => kept.revision === revision)) return undefined
-  const { clusterId } = opened.body
-  return {
-    decision: earlier.decision === 'reject' ? 'reject' : 'approve',
-    revision,
-    difference: compareRevisions(openRevision(change, { clusterId, revision }), opened, timeText),
-  }
-}
-
-function sinceDecisionLines(since: SinceDecision | undefined, style: Style): string[] {
-  if (since === undefined) return []
-  const { decision, revision, difference } = since
-  const intro = `You ${decision === 'approve' ? 'approved' : 'rejected'} revision ${revision}.`
-  return isSameContent(difference)
-    ? [style.bold(`${intro} This revision has the same content, based on newer values.`)]
-    : [style.bold(`${intro} Since then:`), ...revisionDifferenceLines(difference, style)]
 }

@@ -66,3 +66,18 @@ await t.test('the same content on a newer base', async (t) => {
     'You approved revision 2. This revision has the same content',
   )
 })
+
+await t.test('the author is warned of dropped paths, and a commenter sees them', async (t) => {
+  await json(`comment ${id} --as carol`, 'Why so long?')
+  const revised = await cs(`revise ${id} --as alice --set /prod/timeout=90`)
+  t.match(revised.stderr, 'warning: this revision no longer changes /prod/new, /prod/page.')
+  const told = 'You commented on revision 3. Since then:\n  /prod/new: no longer changed\n'
+  t.match((await cs(`show ${id} --as carol`)).stdout, told)
+  t.notOk('sinceDecision' in (await json(`show ${id} --as carol`)).result)
+  t.match((await cs(`approve ${id} --as carol`)).stderr, told)
+  t.notMatch((await cs(`show ${id} --as carol`)).stdout, 'You commented')
+  t.notMatch(
+    (await cs(`revise ${id} --as alice --set /prod/timeout=80`)).stderr,
+    'no longer changes',
+  )
+})
