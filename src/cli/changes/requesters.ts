@@ -39,14 +39,15 @@ export interface Requesters {
   readonly caveats: readonly string[]
 }
 
+/** `isJob` says that a pipeline proposes. By default, that is so in a CI system that is recognised. */
 export async function lookUpRequesters(
   session: Session,
   client: CountersignClient,
   accounts: readonly string[],
+  isJob = ciRunOf(session.environment.variables).started !== undefined,
 ): Promise<Requesters> {
   const none = { requestedBy: [], people: [] }
   if (accounts.length === 0) {
-    const isJob = ciRunOf(session.environment.variables).started !== undefined
     const caveat = 'The job does not say who started it, so that person can approve this change.'
     return { ...none, caveats: isJob ? [caveat] : [] }
   }

@@ -59,7 +59,7 @@ export async function proposeDeployment(
   const author = await ratingAuthor(session)
   const { signer } = await session.signer()
   const isAgent = await isAgentIn(client, author.person)
-  const asked = await lookUpRequesters(session, client, requesters)
+  const asked = await lookUpRequesters(session, client, requesters, isAgent || undefined)
   const { writes, asserts } = status
   const commits = await commitLines(client, status, session.environment)
   const reason = [...forewordOf(status), ...reasons, ...asked.caveats, ...commits].join('\n')

@@ -121,9 +121,10 @@ function newKeyLines({ path, before, after }: DiffView): string[] {
 function authorText(body: ProposeBody): string {
   const { person, sponsor, provenance } = body
   const parts = [escapeLine(person)]
-  if (sponsor !== undefined) parts.push(`asked by ${escapeLine(sponsor)}`)
+  // A pipeline is an agent without a model. Its sponsor answers for it, and need not have started the job.
+  const role = /^none\b/.test(provenance?.model ?? '') ? 'sponsored' : 'asked'
+  if (sponsor !== undefined) parts.push(`${role} by ${escapeLine(sponsor)}`)
   if (provenance !== undefined) {
-    // A pipeline is an agent without a model.
     const by = provenance.model === 'none' ? '' : `written by ${escapeLine(provenance.model)} `
     parts.push(`${by}through ${escapeLine(provenance.tool)}`)
   }

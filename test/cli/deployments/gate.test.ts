@@ -69,7 +69,7 @@ await t.test('it proposes once, and says who has to approve and where', async (t
   t.match(first, { exit: 15, json: { error: { code: 'DEPLOYMENT_PENDING', retryable: true } } })
   t.equal(first.json.error.details['url'], `http://127.0.0.1:7301/#/changes/${changeId}`)
   t.match(first.stderr, /0 of 2 from operators .*can approve: bob, carol\n/, 'also beside --json')
-  t.match(first.stderr, /author +pipeline, asked by alice, through countersign gate\n/)
+  t.match(first.stderr, /author +pipeline, sponsored by alice, through countersign gate\n/)
   t.same((await signedOf(changeId)).body.ops, [
     { action: 'put', path: pathOf('a'), value: valueOf('a') },
   ])
@@ -145,7 +145,8 @@ await t.test('a rejection holds until somebody asks again by its id', async (t) 
 
   const again = ['--again', first, '--reason', 'It is Monday']
   const second = idOf(await gate('f', again))
-  t.equal((await signedOf(second)).rationale, `Asked again. ${message}\nIt is Monday`)
+  const caveat = 'The job does not say who started it, so that person can approve this change.'
+  t.equal((await signedOf(second)).rationale, `Asked again. ${message}\nIt is Monday\n${caveat}`)
   t.same([idOf(await gate('f', again)), idOf(await gate('f'))], [second, second])
   await reject(second)
   t.match(await gate('f', again), { exit: 12, json: { error: { details: { changeId: second } } } })
