@@ -1,11 +1,12 @@
 import { constants } from 'node:os'
 import type { Command } from 'commander'
 import { isId } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
 import { usage } from '../../base/failures.js'
 import { parseTime } from '../../base/time-text.js'
 import { runProgram, usualStopMs, type Ending, type RunOptions } from '../../daemons/exec/index.js'
 import type { OpenSession } from '../command-module.js'
-import { readIdentities } from '../sealing/seal-ops.js'
+import { identityOption, readIdentities } from '../sealing/identities.js'
 import type { Session } from '../session.js'
 import { addReaderOptions, gather, readerOf, type ReaderOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
@@ -52,6 +53,7 @@ export function define(command: Command, open: OpenSession): void {
         inherited: environment.variables,
         workingDirectory: environment.workingDirectory,
         identity: file === '' ? undefined : await readIdentities(session, file),
+        identityOption: identityOption(session),
         reading: await readingOf(session, options),
         note: (line) => {
           output.note(`countersign: ${escapeLine(line)}`)
@@ -59,7 +61,7 @@ export function define(command: Command, open: OpenSession): void {
         problem: (error) => {
           output.note(`countersign: ${failureText(error)}`)
         },
-      })
+      }).catch(throwWithNextStep)
       session.exitCode = endLike(ending)
     })
 }
@@ -71,6 +73,16 @@ The program gets only verified values: db/host becomes db_host. Signals and the
 exit status are passed on. A change that cannot become an environment is refused,
 and the program keeps running. With --as it reports what it has applied or refused.
 See docs/file-agent.md#environment-variables`
+
+/** The usual advice for refused values, a rollback, is wrong at a start: most often an option is missing. */
+function throwWithNextStep(thrown: unknown): never {
+  if (!(thrown instanceof CountersignError) || thrown.code !== 'VALUES_REFUSED') throw thrown
+  const next = 'The program was not started. Correct the options or the values, and run this again.'
+  throw new CountersignError(thrown.code, thrown.message, {
+    cause: thrown,
+    details: { ...thrown.details, next },
+  })
+}
 
 function actionOf(text: string): RunOptions['onChange'] {
   if (text === 'restart') return text

@@ -20,7 +20,7 @@ export interface WantedKey {
   readonly file: string
   readonly fromSsh?: string | true
   readonly encrypt?: true
-  /** If false, the key of the person at the terminal is not offered. */
+  /** If false, neither the key of the person at the terminal nor a passphrase is offered. */
   readonly isHuman?: boolean
 }
 
@@ -39,7 +39,10 @@ export async function findOrMakeKey(session: Session, wanted: WantedKey): Promis
     key ??
     ((await exists(file)) ? file : await chosenInAgent(session, wanted))
   if (named !== undefined) return openNamedKey(session, named, { person, option: '--from-ssh ' })
-  const passphrase = await newPassphrase(session, wanted.encrypt === true)
+  // Nobody can type a passphrase when a program signs, so none is offered for its key.
+  const isOffered =
+    wanted.isHuman !== false || (wanted.encrypt ?? session.options.passphraseFile) !== undefined
+  const passphrase = isOffered ? await newPassphrase(session, wanted.encrypt === true) : undefined
   const signer = generateSigner()
   await mkdir(path.dirname(file), { recursive: true, mode: 0o700 })
   await writeKeyFile(file, signer, passphrase === undefined ? {} : { passphrase })

@@ -30,6 +30,7 @@ export function programSteps(
   const copy = `mkdir -p ${usualFolder} && cp ${files.map((name) => word(path.join(folder, name))).join(' ')} ${usualFolder}/`
   return [
     here,
+    `For an AI agent, its MCP client runs: countersign mcp --as ${id}${where}${withKey} --model NAME`,
     'For a pipeline:',
     `  1. Store the whole text of ${word(keyFile)} as the CI secret ${secretName} (in GitLab a protected variable of type File). Then delete that file: anybody who has it can propose as ${id}.`,
     ...(isFolderNamed

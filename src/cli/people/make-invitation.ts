@@ -9,6 +9,7 @@ import {
   encodeInvitation,
   invitationLimits,
   invitationLink,
+  invitedPerson,
   isForHuman,
   signInvitation,
   whyMayNotAdd,
@@ -22,6 +23,7 @@ import type { Session } from '../session.js'
 import { escapeLine, plainStyle } from '../terminal-text.js'
 import { invitedId, subjectOf, subjectText, type InvitationOptions } from './invitation-subject.js'
 import { qrLines } from './qr-lines.js'
+import { idleAgentWarning } from './rights.js'
 
 const pageForm = /^https?:\/\/[\w.:/~%[\]-]{1,200}$/
 
@@ -57,6 +59,8 @@ export async function makeInvitation(
     ? undefined
     : (options.page ?? (await pageOf(session, client, listed)))
   print(session, invitation, page)
+  const idle = subject.adds === 'person' && idleAgentWarning(found.governed, invitedPerson(subject))
+  if (typeof idle === 'string') session.output.warn(idle)
   return invitation
 }
 

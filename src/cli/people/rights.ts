@@ -75,6 +75,21 @@ export function rightsOf(
   return { rights, obstacles: [...obstacles, { stops: ['approve'], text }] }
 }
 
+/** Returns a warning if the person is an AI agent or a pipeline that no rule lets propose anything in its scope. */
+export function idleAgentWarning(governed: Governed, person: Person): string | undefined {
+  if (person.kind !== 'agent') return undefined
+  const { id } = person
+  const { rights } = rightsOf(governed, {
+    id,
+    person,
+    key: undefined,
+    standing: undefined,
+    hasKey: false,
+  })
+  if (rights.some(({ notYet }) => notYet.includes('propose'))) return undefined
+  return `no rule lets ${id} propose anything yet. A rule for the paths of its --scope needs \`propose: {agents: sponsored}\`, and a group of its sponsor.`
+}
+
 function allowedActs(
   governed: Governed,
   person: Person,

@@ -1,6 +1,6 @@
 import { decodeText, withoutLastBreak } from '../../base/text.js'
 import { recipientsOf, sealValue, type ProposedOp } from '../../client/index.js'
-import { readBytes, readTextFile } from '../../formats/index.js'
+import { readBytes } from '../../formats/index.js'
 import { badInput, cancelled, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { secretBytesMax } from '../../client/import/index.js'
@@ -77,16 +77,4 @@ export function secretIn(bytes: Uint8Array): Uint8Array {
   const isLikeUtf16 = (bytes[0] ?? 0) >= 0xfe
   if (isLikeUtf16 && !/[\n\x20-\x7e]/.test(decoded.text)) return bytes
   return new TextEncoder().encode(withoutLastBreak(decoded.text))
-}
-
-export async function readIdentities(
-  { environment, resolve }: Session,
-  option: string | undefined,
-): Promise<string> {
-  const file = option ?? environment.variables['COUNTERSIGN_IDENTITY']
-  if (file !== undefined && file !== '') return readTextFile(resolve(file))
-  throw usage(
-    'An identity file is needed to open a sealed value.',
-    'Add --identity <file>, or set COUNTERSIGN_IDENTITY.',
-  )
 }

@@ -3,7 +3,7 @@ import { openSealed } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
 import { provenOption } from '../shared-options.js'
-import { readIdentities } from './seal-ops.js'
+import { readIdentities } from './identities.js'
 
 interface Options {
   readonly identity?: string

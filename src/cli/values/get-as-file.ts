@@ -15,7 +15,7 @@ import type { Json } from '../../signing/index.js'
 import type { EntryView } from '../../state-machine/index.js'
 import type { OpenSession } from '../command-module.js'
 import { pendingRolloutText } from '../present/rollout.js'
-import { readIdentities } from '../sealing/seal-ops.js'
+import { readIdentities } from '../sealing/identities.js'
 import { readerOf, type ReaderOptions } from '../shared-options.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { readsMax } from './limits.js'
@@ -115,7 +115,7 @@ async function openedValues(
       if (identity === undefined) {
         throw badInput(
           `The value at ${path} is sealed.`,
-          'To print it with its secret, add --identity <file>.',
+          'To print it with its secret, add --identity <file>. `countersign list` shows the values without secrets.',
         )
       }
       identities ??= await readIdentities(session, identity)

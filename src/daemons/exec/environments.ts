@@ -19,6 +19,8 @@ export interface EnvironmentOptions {
   readonly allowed: readonly string[]
   /** The text of the identity file. */
   readonly identity: string | undefined
+  /** What an error suggests if there is no identity. */
+  readonly identityOption?: string
 }
 
 /** The system counts a zero byte and a pointer for each text. */
@@ -77,8 +79,8 @@ export class Environments {
     if (!isObject(value)) return value
     const { ciphertext, keyReference } = value
     if (typeof ciphertext !== 'string' || typeof keyReference !== 'string') return value
-    const { identity } = this.#options
-    if (identity === undefined) throw badInput(`${path} is sealed. Add --identity <file>.`)
+    const { identity, identityOption = '--identity <file>' } = this.#options
+    if (identity === undefined) throw badInput(`${path} is sealed. Add ${identityOption}.`)
     const known = this.#opened.get(path)
     if (known?.ciphertext === ciphertext) return known.secret
     const secret = await openSealedJson(path, { ciphertext, keyReference }, identity)

@@ -134,7 +134,8 @@ await t.test('a stolen invitation is a conflict that only the short code settles
 await t.test('a pipeline joins in its repository, and is told what to store', async (t) => {
   const terms = '--kind agent --sponsor alice --scope /prod/ci/** --quota-open 2 --quota-per-day 9'
   const line = `join ${await invite(`ci ${terms}`)} --dir deploy/countersign`
-  const joining = await started((more) => at('repo', line, more), codeForm)
+  // At a terminal too, a program's key gets no passphrase unless one is asked for.
+  const joining = await started((more) => at('repo', line, { ...more, answers: [] }), codeForm)
   await inInbox(/ci asks to join \(.*alice.*scope \/prod\/ci/)
   t.match(
     (await as('bob', `person add ci --kind service ${patiently}`)).stderr,
@@ -143,6 +144,7 @@ await t.test('a pipeline joins in its repository, and is told what to store', as
   await approve(await as('alice', `person add ci ${patiently}`))
   const key = 'deploy/countersign/people/ci.key.pem'
   t.match(await joining.ended, { exit: 0, stderr: `${key} as the CI secret PIPELINE_KEY` })
+  t.match((await joining.ended).stderr, 'countersign mcp --as ci --dir deploy/countersign')
   t.match((await stage.client.get('/sys/people/ci')).value.content, {
     value: {
       kind: 'agent',
@@ -157,6 +159,13 @@ await t.test('a pipeline joins in its repository, and is told what to store', as
   })
   t.equal(readFileSync(path.join(homes, 'repo', key, '../.gitignore'), 'utf8'), '*\n')
   t.notOk(existsSync(path.join(homes, 'repo', '.config')), 'the folder is not listed')
+})
+
+await t.test('invite warns of an agent that no rule lets propose', async (t) => {
+  const invited = (scope: string): Promise<Ran> =>
+    as('alice', `invite idle --kind agent --sponsor alice --scope ${scope}`)
+  t.match(await invited('/elsewhere/**'), { exit: 0, stderr: 'no rule lets idle propose' })
+  t.notMatch((await invited('/**')).stderr, 'no rule lets')
 })
 
 await t.test(
@@ -181,6 +190,16 @@ await t.test(
     await approve(
       await as('alice', 'propose --seal /prod/token=token.txt --for shop --title A --yes'),
     )
+    const named = '--identity .config/countersign/'
+    for (const words of [
+      'sealed open /prod/token',
+      'sealed open /prod/token --identity shop.identity',
+      'exec /prod/ -- true',
+    ]) {
+      const { stderr } = await at('shop', words)
+      t.match(stderr, named, words)
+      t.notMatch(stderr, 'Roll the change back')
+    }
 
     const token = await invite('shop --sealed')
     const again = await started((more) => at('shop', `join ${token}`, more), codeForm)
