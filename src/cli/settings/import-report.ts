@@ -84,6 +84,18 @@ export function doneLines({ changes, withdrawn }: ImportProgress): readonly stri
   ]
 }
 
+/** More ids would not fit into a line. */
+const idsShownMax = 5
+
+export function approvalLines({ changes }: ImportProgress): readonly string[] {
+  const ids = changes.flatMap(({ changeId, state }) => (state === 'OPEN' ? shortId(changeId) : []))
+  if (ids.length === 0) return []
+  const command = ids.length > idsShownMax ? 'inbox' : `approve ${ids.join(' ')}`
+  return [
+    `Each line ends with the change's short code. Ask the approvers to run: countersign ${command}`,
+  ]
+}
+
 export function planLines({
   overtaken,
   rivals,

@@ -18,6 +18,7 @@ import { decisionQuestion, proposalQuestion, signatoryLines } from '../present/r
 import type { Session } from '../session.js'
 import { quotaNext, quotaUsedUp, resumeNext } from './import-quota.js'
 import {
+  approvalLines,
   doneLines,
   planLines,
   reportOf,
@@ -79,6 +80,7 @@ export async function proposeImport(
     throw quotaUsedUp(quota, needed)
   }
   output.result(result(), () => [...(done.changes.length > 0 ? [] : [nothing]), ...doneLines(done)])
+  output.note(...approvalLines(done))
   return plan
 }
 

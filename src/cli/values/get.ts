@@ -108,8 +108,8 @@ async function adoptionOf(
 }
 
 /**
- * Rethrows. For an unknown path it names the rollout that is bringing its first value. Otherwise it suggests to list the
- * parent, which shows whether the path is a typo or a folder.
+ * Rethrows. For a prefix it names the commands that take one. For an unknown path it names the rollout that is bringing
+ * its first value. Otherwise it suggests to list the parent, which shows whether the path is a typo or a folder.
  */
 async function throwWithNextStep(
   thrown: unknown,
@@ -118,6 +118,14 @@ async function throwWithNextStep(
   { local, proven }: Options,
 ): Promise<never> {
   const error = CountersignError.from(thrown)
+  if (path.endsWith('/') && ['INPUT_INVALID', 'UNKNOWN_PATH'].includes(error.code)) {
+    const prefix = shellWord(path)
+    const next = `For the values under it, run \`countersign list ${prefix}\`, or add --format yaml.`
+    throw new CountersignError(error.code, error.message, {
+      cause: error,
+      details: { ...error.details, next },
+    })
+  }
   if (error.code !== 'UNKNOWN_PATH') throw error
   const parent = path.slice(0, path.lastIndexOf('/')) || '/'
   const latest =

@@ -92,7 +92,7 @@ export function secretLines(secrets: ReadonlySet<string>, isRefused = false): re
     ...[...secrets].map((path) => `  ${path}`),
     'Seal them for the service that needs them: --seal-secrets <service>',
     isRefused
-      ? 'The service must be registered first: docs/files.md#secrets-in-files'
+      ? 'A service that is not registered yet must be invited first: countersign invite <service> --sealed'
       : 'A rule can refuse those that it recognises for certain: docs/policies.md#secrets',
   ]
 }

@@ -126,5 +126,6 @@ await t.test('a path whose first value is in a rollout names that change', async
       next: `Its first value is being rolled out (stage 1 of 3): countersign show ${added}`,
     },
   })
+  t.match((await json('get /prod/')).error.details, { next: /list \/prod\/.*--format yaml/ })
   t.match((await json('get /prod/typo')).error.details, { next: /countersign list \/prod$/ })
 })

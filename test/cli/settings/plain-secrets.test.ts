@@ -112,10 +112,16 @@ await t.test('the placeholders that were sent for secrets are no findings', asyn
 
 await t.test('a dry run suggests a rule only if none refuses the secrets', async (t) => {
   const refused = await cs('import shop.env --below /prod/shop/ --dry-run')
-  t.match(refused.stdout + refused.stderr, 'The service must be registered first')
+  t.match(refused.stdout + refused.stderr, 'countersign invite <service> --sealed')
   t.notMatch(refused.stdout + refused.stderr, 'A rule can refuse')
   const open = await cs('import shop.env --below /lab/open/shop/ --dry-run')
   t.match(open.stdout + open.stderr, 'A rule can refuse')
+})
+
+await t.test('an import says how its changes are approved', async (t) => {
+  const { stdout, stderr } = await cs('import shop.env --below /lab/open/told/')
+  const [, id = ''] = /^change (\w{8})/m.exec(stdout) ?? []
+  t.match(stderr, `countersign approve ${id}\n`)
 })
 
 await t.test('a rollback may bring back a secret that was active', async (t) => {
