@@ -3,6 +3,7 @@ import { keyKindText, type Person } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { table } from '../columns.js'
+import { shortCode } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
 import { readGovernance } from '../governed-documents.js'
 import { knownClusters } from '../known-clusters.js'
@@ -67,6 +68,7 @@ async function showIdentity(session: Session, local: boolean): Promise<void> {
       output.style.bold(escapeLine(id)) + kindText(person),
       ...fact('groups', escapeLine(own.join(', ')) || 'none'),
       ...fact('key', keyId === null ? 'none here' : keyText(keyId, holder)),
+      ...(keyId === null ? [] : fact('short code', `${shortCode(keyId)} (of the key)`)),
       ...clusterLines,
       ...(rights.length === 0 ? [] : ['', ...rightsLines(rights, output.style)]),
       ...(obstacles.length === 0 ? [] : ['']),

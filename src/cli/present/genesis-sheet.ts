@@ -99,7 +99,7 @@ function nodeLines({ nodes }: Genesis): string[] {
       nodeCode(node),
     ]),
   )
-  return [...rows, "OWNER is only a label. It does not say who holds the node's keys."]
+  return [...rows, "OWNER is only a label. A node's keys are on the machine that made them."]
 }
 
 function permanentLines(genesis: Genesis): string[] {

@@ -195,7 +195,7 @@ await t.test('everybody can compare what the cluster was founded with', async (t
   t.match(stdout, `short code  ${code}`)
   for (const [person, keyCode] of codes) t.match(stdout, new RegExp(`${person} .*${keyCode}`))
   t.match(stdout, /\/sys\/\*\* +2 of operators/)
-  t.match(stdout, "OWNER is only a label. It does not say who holds the node's keys.")
+  t.match(stdout, "OWNER is only a label. A node's keys are on the machine that made them.")
   const onNode = path.join(made, 'nodes/node-2/genesis.json')
   t.match((await run(['genesis', onNode], here)).stdout, code)
 })

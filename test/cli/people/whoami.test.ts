@@ -2,6 +2,7 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { featureLevelMax } from '../../../src/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
+import { shortCode } from '../../../src/signing/index.js'
 import { writeKeyFile } from '../../../src/signing/key-file.js'
 import {
   group,
@@ -50,6 +51,7 @@ await t.test('it takes all rules over a path together, as the nodes do', async (
     'carol',
     '  groups      operators',
     `  key         ${signerOf('carol').keyId.slice(0, 8)} (approve, propose)`,
+    `  short code  ${shortCode(signerOf('carol').keyId)} (of the key)`,
     `  cluster     example (${harness.clusterId.slice(0, 8)})`,
     '  folder      .countersign (this folder)',
     '',
