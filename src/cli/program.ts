@@ -3,13 +3,14 @@
  * suggestions. This file configures Commander not to print errors or exit on its own.
  */
 import { Command, CommanderError } from 'commander'
-import { CountersignError } from '../base/errors.js'
+import { CountersignError, errorTable } from '../base/errors.js'
 import { commandGroups, type CommandRow, type CommandRows } from './command-table.js'
 import { defineCommand, defineLater } from './command-module.js'
 import { toExitCode, usage } from '../base/failures.js'
 import { guessedWords } from './guessed-words.js'
 import { commonOptionsOf, firstScreen, helpTopics, rareOptionsRemark } from './help.js'
 import { topicSummaries } from './help-topics.js'
+import { rejoinInvitation } from './join/wrapped-line.js'
 import { helpLayout } from './layout/fit-help.js'
 import { createOutput } from './output.js'
 import { createSession, commandName, type Session } from './session.js'
@@ -39,7 +40,7 @@ export async function runCommandLine(
   const running: Running = { command: wordsOf(argv), canReadLocally: false }
   const sessions: Session[] = []
   const at = commandIn(argv)
-  const words = helpAsOption(argv, at)
+  const words = argv[at] === 'join' ? rejoinInvitation(argv) : helpAsOption(argv, at)
   const program = createProgram(words, environment, running, sessions)
   try {
     const topic = argv[at] === 'help' ? helpTopics.get(argv[at + 1] ?? '') : undefined
@@ -56,6 +57,10 @@ export async function runCommandLine(
     const error = asFailure(thrown, running.command)
     const { command, canReadLocally } = running
     createOutput(environment, { json, command: () => command, canReadLocally }).failure(error)
+    // A refusal is an answer, so the nodes can be asked. After silence, that would only be a second wait.
+    if (!errorTable[error.code].retryable && error.code !== 'CANCELLED') {
+      await sessions.at(-1)?.finish()
+    }
     return toExitCode(error)
   } finally {
     for (const session of sessions) session.close()

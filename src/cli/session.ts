@@ -59,7 +59,7 @@ export interface Session {
   /** Asks for confirmation at the terminal, unless `--yes` is given. Without a terminal, `--yes` is required. */
   readonly confirm: (question: string) => Promise<void>
   readonly resolve: (file: string) => string
-  /** Called after the command has succeeded. It notes changes of the nodes for the next command, and never fails. */
+  /** Called after the command has succeeded or was refused. It notes changes of the nodes for the next command, and never fails. */
   readonly finish: () => Promise<void>
   readonly close: () => void
   /** The words of the command line after `--`. */
