@@ -5,6 +5,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import type { CliEnvironment } from './environment.js'
+import type { Output } from './output.js'
 
 type Place = Pick<CliEnvironment, 'variables' | 'workingDirectory'>
 
@@ -77,6 +78,23 @@ export function rememberCluster(
     writeFileSync(path.join(list, listed + ending), `${JSON.stringify(entry, null, 2)}\n`)
   } catch {
     return undefined
+  }
+  return listed
+}
+
+/** Like `rememberCluster`, and warns if commands that found the user's only cluster no longer do. */
+export function rememberAndWarn(
+  { environment, output }: { readonly environment: Place; readonly output: Output },
+  name: string,
+  folder: string,
+  person?: string,
+): string | undefined {
+  const before = knownClusters(environment).length
+  const listed = rememberCluster(environment, name, folder, person)
+  if (before === 1 && knownClusters(environment).length === 2) {
+    output.warn(
+      'you now have 2 clusters. Outside their folders, commands need --cluster <name> or COUNTERSIGN_CLUSTER.',
+    )
   }
   return listed
 }

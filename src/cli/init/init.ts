@@ -4,7 +4,7 @@ import { featureLevelMax, features } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../../base/failures.js'
-import { rememberCluster } from '../known-clusters.js'
+import { rememberAndWarn } from '../known-clusters.js'
 import { addChoices, choose } from './choose.js'
 import { genesisDocument } from './genesis-document.js'
 import type { InviteOptions } from './invite.js'
@@ -87,7 +87,7 @@ export function define(command: Command, open: OpenSession): void {
     .option('--if-missing', 'do nothing and succeed if the cluster already exists')
     .action(async (options: Options) => {
       const session = open()
-      const { output, directory, environment } = session
+      const { output, directory } = session
       refuseMixed(options)
       const given = await placesOf(session, options)
       if (options.invite !== undefined) {
@@ -115,7 +115,7 @@ export function define(command: Command, open: OpenSession): void {
         )
       }
       const created = await create(session, options, plan, elsewhere)
-      if (options.example !== true) rememberCluster(environment, created.genesis.name, directory)
+      if (options.example !== true) rememberAndWarn(session, created.genesis.name, directory)
       output.note(...nextSteps(session, places, created), ...laterSteps(session, created))
     })
 }

@@ -20,7 +20,7 @@ import {
 } from '../../provisioning/index.js'
 import { shortCode } from '../../signing/index.js'
 import { findOrMakeKey, keyAdvice, moveKey } from '../join/find-or-make-key.js'
-import { hasCluster, rememberCluster } from '../known-clusters.js'
+import { hasCluster, rememberAndWarn } from '../known-clusters.js'
 import { ownerOf } from '../people/key-request-file.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -138,10 +138,10 @@ async function handOut(
   session: Session,
   { state, desk, cluster, founder, forMs }: Created,
 ): Promise<void> {
-  const { directory, environment, output } = session
+  const { directory, output } = session
   const { genesis, name, clusterId } = cluster
   await moveKey(state.keyFileOf(founder), path.join(directory, 'people', `${founder}.key.pem`))
-  rememberCluster(environment, name, directory, founder)
+  rememberAndWarn(session, name, directory, founder)
   desk.handOut(cluster, forMs)
   const waiting = (): string[] => desk.unserved(genesis)
   if (waiting().length > 0) output.note(`Handing the files to ${waiting().join(', ')} ...`)

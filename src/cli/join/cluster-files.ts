@@ -17,7 +17,7 @@ import {
   folderForNewCluster,
   hasCluster,
   knownClusters,
-  rememberCluster,
+  rememberAndWarn,
 } from '../known-clusters.js'
 import { LearnedNodes } from '../learned-nodes.js'
 import type { Session } from '../session.js'
@@ -62,15 +62,16 @@ export async function clusterOf(
  * for a program is not listed, because the user's own commands would then have two clusters to choose from.
  */
 export function listCluster(
-  { environment, isFolderNamed }: Session,
+  session: Session,
   { name, directory }: ClusterDirectory,
   human?: string,
 ): string {
+  const { environment, isFolderNamed } = session
   const before = knownClusters(environment).find(({ folder }) => folder === directory)
   const listed =
     human === undefined && isFolderNamed
       ? undefined
-      : rememberCluster(environment, name, directory, before?.person ?? human)
+      : rememberAndWarn(session, name, directory, before?.person ?? human)
   if (listed === undefined) return ` --dir ${shellWord(shortPath(environment, directory))}`
   return knownClusters(environment).length > 1 ? ` --cluster ${listed}` : ''
 }

@@ -30,7 +30,7 @@ import {
   hasCluster,
   knownClusters,
   listFolder,
-  rememberCluster,
+  rememberAndWarn,
 } from '../known-clusters.js'
 import { installEnrolment } from '../nodes/accept-enrolment.js'
 import { makeNodeKeys } from '../nodes/new-node-keys.js'
@@ -95,7 +95,7 @@ async function joinAsPerson(
     advice = keyAdvice(key, file)
   }
   const { genesis, clusterId } = await readClusterDirectory(folder)
-  rememberCluster(environment, genesis.name, folder, person)
+  rememberAndWarn(session, genesis.name, folder, person)
   await moveKey(file, keyIn(folder))
   const self = decodeArrival(await readDocument(recordIn(folder)))
   await reportDone(invitation, self.handedIn)
