@@ -69,7 +69,14 @@ export async function subjectOf(
   options: InvitationOptions,
 ): Promise<Subject> {
   if (options.sealed) {
-    const replaces = (await readService(client, id))?.recipient
+    const service = await readService(client, id)
+    if (service === undefined && found.governed.person(id)?.kind === 'human') {
+      throw badInput(
+        `${id} is a person, and sealed values are opened by services.`,
+        `Name the service, as in \`countersign invite shop --sealed\`. To give ${id} another key: countersign invite ${id}`,
+      )
+    }
+    const replaces = service?.recipient
     return { adds: 'recipient', id, groups: [], ...definedFields({ replaces }) }
   }
   if (options.node === undefined) {

@@ -153,7 +153,10 @@ await t.test('a pipeline joins in its repository, and is told what to store', as
       quota: { open: 2, perDay: 9 },
     },
   })
-  t.match((await at('repo', 'whoami --dir deploy/countersign --json')).json.result, {
+  // A key is `waiting` until the first Tick after its registration.
+  const whoami = () => at('repo', 'whoami --dir deploy/countersign --json')
+  const known = await stage.until('a Tick', whoami, ({ stdout }) => !stdout.includes('"waiting"'))
+  t.match(known.json.result, {
     person: 'ci',
     key: { uses: { length: 1, 0: 'propose' }, state: 'active' },
   })
@@ -225,6 +228,30 @@ await t.test('a machine that only reads gets the public files, and nothing else'
   t.match((await at('misled', `join ${other} --json`)).json.error, { code: 'WRONG_CLUSTER' })
 })
 
+await t.test('a line that mail has wrapped before a dash is not taken for options', async (t) => {
+  const real = decodeInvitation(await invite('--read-only')) as ReaderInvitation
+  // One of three such pins is aligned so that base64url writes it as dashes.
+  const pins = ['0001', '0002', '0003'].map((end) => 'fbefbe'.repeat(10) + end)
+  const token = encodeInvitation({ ...real, caPins: [...real.caPins, ...pins] })
+  for (const cut of [token.search(/-{20}/), token.search(/(?<=-{20})-[^-]/)]) {
+    t.equal(token[cut], '-')
+    const ran = await at('wrapped', `join ${token.slice(0, cut)} ${token.slice(cut)} --json`)
+    t.match(ran.json, { ok: true, result: { clusterId } })
+  }
+  t.match((await at('wrapped', `join ${token} --encript`)).stderr, "Unknown option '--encript'")
+})
+
+await t.test('joining a second cluster says that commands must now name one', async (t) => {
+  const line = `join ${await invite('--read-only')}`
+  const other = await ProcessCluster.open()
+  t.teardown(() => other.close())
+  const first = await at('members', `invite --read-only --json --dir ${other.directory}`)
+  await at('two', `join ${String(first.json.result['invitation'])}`)
+  t.match((await at('two', line)).stderr, /you now have 2 clusters.*--cluster/)
+  t.notMatch((await at('two', line)).stderr, 'you now have')
+  t.notMatch((await at('one', line)).stderr, 'you now have')
+})
+
 await t.test('files that do not match the invitation are not saved', async (t) => {
   const real = decodeInvitation(await invite('gina')) as MemberInvitation
   const other = 'f'.repeat(64)
@@ -253,6 +280,7 @@ await t.test('invite refuses what could not be proposed', async (t) => {
     'hal --kind service --uses approve': 'can only be for',
     'hal --sponsor alice': 'Add --kind agent',
     'hal --sealed --group operators': 'signs nothing',
+    'bob --sealed': 'bob is a person',
     'hal --read-only': 'adds nobody',
     'hal --node node-9': 'one person or one node',
   }
@@ -262,6 +290,7 @@ await t.test('invite refuses what could not be proposed', async (t) => {
 })
 
 await t.test('a node joins, and its analyser and detector with it', async (t) => {
+  await at('refused', `join ${await invite('--read-only')}`)
   const inviting = await started((more) => as('alice', 'invite --node own --yes', more), tokenForm)
   const [host = ''] = loopbackHosts(1)
   const words = ['join', inviting.printed, '--node', `own=${host}`]
@@ -286,6 +315,9 @@ await t.test('a node joins, and its analyser and detector with it', async (t) =>
     await stage.until('the reader to ask the node', asked, ({ stdout }) =>
       stdout.includes(`${host}:7200`),
     )
+    const refused = await at('refused', 'get /prod/not-there')
+    t.match(refused.stderr, /^error UNKNOWN_PATH/)
+    t.match(refused.stderr, /They are now: .*own/, 'a refused command learns of the node too')
     const { stdout } = await as('bob', 'people')
     for (const service of ['analyser-own', 'detector-own']) t.match(stdout, service)
   } finally {
