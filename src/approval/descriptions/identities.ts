@@ -93,7 +93,7 @@ export function keySubject({ keyId, person }: PersonKey): string {
 const uses: Readonly<Record<KeyUse, string>> = {
   propose: 'propose',
   approve: 'approve',
-  detect: 'report incidents',
+  detect: 'report signals and incidents',
   analyse: 'sign risk reports',
   check: 'sign the results of checks',
 }
