@@ -31,7 +31,7 @@ export async function fetchPublicFiles(
     const isWrong = errors.some((error) => error instanceof CountersignError)
     const next = isWrong
       ? 'Nothing was saved. Another cluster answers there, or somebody is in between. Tell the person who invited you.'
-      : 'Check that this machine reaches a node. If it has another address here, add --address <host:port>.'
+      : 'Check that this machine reaches a node. If it has another address here, add --address <host:port>. If the nodes have moved, ask for a new invitation.'
     throw new CountersignError(
       isWrong ? 'WRONG_CLUSTER' : 'UNREACHABLE',
       ['No node sent the files that the invitation names.', ...lines].join('\n'),
