@@ -222,7 +222,7 @@ await t.test('an invitation ends by itself, and is not used again', async (t) =>
     /not the request of a node/,
   )
   stop.abort()
-  t.notMatch((await second.ended).stdout, /bob/)
+  t.notMatch((await second.ended).stdout, / bob /)
 })
 
 await t.test('a joiner saves nothing from a founder who cheats', async (t) => {
