@@ -14,6 +14,7 @@ import { gather, addTextOptions, type TextOptions } from '../shared-options.js'
 import { groupNamed, putKey, putPerson, withMember } from './propose-identity.js'
 import { nameOf, refuseKnownKey } from './find-person.js'
 import { acknowledgeText, compareCodeText, readKeyRequest, type KeySource } from './new-key.js'
+import { idleAgentWarning } from './rights.js'
 import { codeOption, findInvited } from './invited.js'
 import {
   addProgramOptions,
@@ -65,6 +66,11 @@ export async function proposePerson(session: Session, id: string, options: Optio
     session.output.warn(
       `${id} will not be in any group, and so cannot propose or approve. Add --group <name>. \`countersign people\` lists the groups.`,
     )
+  }
+  // `invite` has warned already.
+  if (document.kind === 'agent' && options.invitationId === undefined) {
+    const idle = idleAgentWarning((await readGovernance(client, genesis)).governed, document)
+    if (idle !== undefined) session.output.warn(idle)
   }
   if (!isOfNode(request, options)) session.output.note(compareCodeText(request), '')
   const joined = groups.length === 0 ? '' : ` to ${groups.join(', ')}`

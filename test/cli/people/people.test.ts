@@ -295,6 +295,12 @@ await t.test('people and key ack say what a new key waits for', async (t) => {
   )
 })
 
+await t.test('person add warns of an agent that no rule lets propose', async (t) => {
+  await cs('key new idle --uses propose')
+  const add = 'person add idle --as alice --kind agent --sponsor alice --yes --scope'
+  t.match(await cs(add, '/elsewhere/**'), { exit: 0, stderr: 'no rule lets idle propose' })
+})
+
 await t.test('a key that only proposes stays so in every suggested command', async (t) => {
   const elsewhere = path.join(workingDirectory, 'elsewhere')
   const make = (): Promise<Ran> =>
