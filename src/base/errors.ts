@@ -1021,7 +1021,7 @@ export const errorTable = {
     exit: 8,
     retryable: true,
     sentence:
-      'No node answered. Start the nodes with `countersign up` in their folder. If others run them, ask whether they are up. If all have moved, delete cluster.json and join with a new line from `countersign invite --read-only`.',
+      'No node answered. Start the nodes with `countersign up` in their folder. If they are running, check the addresses. If all have moved, delete cluster.json and join with a new line from `countersign invite --read-only`.',
   },
   CERTIFICATE_MISFIT: {
     grpc: 'UNAUTHENTICATED',

@@ -1,7 +1,15 @@
 /** People, programs, a second key and a node join a cluster of real nodes, each from a home folder of their own. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { loopbackHosts } from '../../../cluster/harness/loopback.js'
@@ -226,6 +234,21 @@ await t.test('a machine that only reads gets the public files, and nothing else'
     clusterId: 'f'.repeat(64),
   })
   t.match((await at('misled', `join ${other} --json`)).json.error, { code: 'WRONG_CLUSTER' })
+})
+
+await t.test('a machine whose nodes have all moved gets back as the error says', async (t) => {
+  const line = `join ${await invite('--read-only')}`
+  const { result } = (await at('lost', `${line} --json`)).json
+  const file = path.join(String(result['folder']), 'cluster.json')
+  const [gone = ''] = loopbackHosts(1)
+  writeFileSync(file, readFileSync(file, 'utf8').replace(/127(\.\d+){3}/g, gone))
+  t.match(await at('lost', 'list / --timeout 1s'), {
+    exit: 8,
+    stderr: /check the addresses.*delete cluster\.json and join/,
+  })
+  rmSync(file)
+  t.equal((await at('lost', line)).exit, 0)
+  t.equal((await at('lost', 'get /sys/people/alice --proven')).exit, 0)
 })
 
 await t.test('a line that mail has wrapped before a dash is not taken for options', async (t) => {
