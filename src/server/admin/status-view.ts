@@ -196,7 +196,8 @@ export function statusView(
       last: raft.lastIndex,
       durable: raft.durableIndex,
       commit: raft.commitIndex,
-      applied: raft.appliedIndex,
+      // Raft's own applied index lags by a turn of the event loop, so it would not match `stateDigest`.
+      applied: machine.appliedIndex,
       first: raft.firstIndex,
     },
     snapshot: status.snapshot,
