@@ -39,7 +39,7 @@ const watchWithinMs = 15_000
 
 export async function checkPhase(evidence: Evidence): Promise<PhaseChecks> {
   const { chaos, recorder, watchers, endedBefore } = evidence
-  const { views, split, tookMs } = await converge(chaos, convergeWithinMs)
+  const { views, split, tookMs } = await converge(chaos.cluster.file.nodes, convergeWithinMs)
   const ended = chaos.unexpectedExits.slice(endedBefore)
   const first: Check[] = [
     {

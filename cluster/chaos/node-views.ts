@@ -1,7 +1,6 @@
 /** Reads the status of nodes, and waits until they converge. */
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { ChaosCluster } from './chaos-cluster.js'
 
 export interface NodeView {
   readonly id: string
@@ -44,26 +43,28 @@ export async function termOf(status: string): Promise<number | undefined> {
 export interface Convergence {
   /** The nodes' views once all had applied the same last index. Undefined if that did not happen in time. */
   readonly views: readonly NodeView[] | undefined
-  /** Names a node whose state differed from another node's at the same index. */
+  /** Names two answers with different digests at the same index. One node may have given both. */
   readonly split: string | undefined
   readonly tookMs: number
 }
 
 /** Polls until all nodes have applied the same last index. Equal indexes must mean equal digests. */
-export async function converge(chaos: ChaosCluster, withinMs: number): Promise<Convergence> {
+export async function converge(
+  nodes: readonly { readonly id: string; readonly status: string }[],
+  withinMs: number,
+): Promise<Convergence> {
   const startedMs = performance.now()
-  const digests = new Map<number, string>()
+  const firstViews = new Map<number, NodeView>()
   for (;;) {
-    const { nodes } = chaos.cluster.file
     const views = await Promise.all(nodes.map(({ id, status }) => viewOf(id, status)))
     const tookMs = Math.round(performance.now() - startedMs)
     for (const view of views) {
       if (view === undefined) continue
-      const known = digests.get(view.appliedIndex)
-      if (known !== undefined && known !== view.stateDigest) {
-        return { views: undefined, split: `${view.id} at index ${view.appliedIndex}`, tookMs }
+      const known = firstViews.get(view.appliedIndex) ?? view
+      if (known.stateDigest !== view.stateDigest) {
+        return { views: undefined, split: splitText(known, view), tookMs }
       }
-      digests.set(view.appliedIndex, view.stateDigest)
+      firstViews.set(view.appliedIndex, known)
     }
     const answered = views.filter((view) => view !== undefined)
     const [first] = answered
@@ -76,6 +77,11 @@ export async function converge(chaos: ChaosCluster, withinMs: number): Promise<C
     if (tookMs > withinMs) return { views: undefined, split: undefined, tookMs }
     await delay(pollMs)
   }
+}
+
+function splitText(first: NodeView, second: NodeView): string {
+  const gave = ({ id, stateDigest }: NodeView): string => `${id} gave ${stateDigest.slice(0, 12)}`
+  return `two state digests at index ${first.appliedIndex}: ${gave(first)}, ${gave(second)}`
 }
 
 /** Returns the resident memory of a process in MiB (proc(5): VmRSS), or undefined without /proc. */
