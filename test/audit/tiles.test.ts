@@ -1,3 +1,4 @@
+// @slow
 /**
  * Tiles and bundles, C2SP tlog-tiles. A log grows entry by entry to 70,000; at each size exactly what
  * `tilesToWrite` says is written. Roots out of the tiles are compared with a naive tree at every size

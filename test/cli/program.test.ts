@@ -1,3 +1,4 @@
+// @slow
 import t from 'tap'
 import { CountersignError, errorCodes, errorTable, type ErrorCode } from '../../src/base/errors.js'
 import { commandGroups, type CommandRows } from '../../src/cli/command-table.js'

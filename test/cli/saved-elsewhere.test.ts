@@ -1,3 +1,4 @@
+// @slow
 /** Files that another program saved since: commands say the same as of the files that we wrote. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @slow
 /** A command answers at once because it loads little: that is counted here, since time would tell of the machine. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// @slow
 /** No command drops an argument or an option in silence. Each test walks the whole command table. */
 import { Command, type Option } from 'commander'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @slow
 /** A client that takes only what is proven, on nodes that lie. */
 import t, { type Test } from 'tap'
 import {

@@ -1,3 +1,4 @@
+// @slow
 import t from 'tap'
 import { UnitComparison, type Round, type UnitsVerdict } from '../../src/incidents/index.js'
 import { begin, harmed, healthy, roundOf, worseAfter, type Measured } from './fleets.js'

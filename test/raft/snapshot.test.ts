@@ -1,3 +1,4 @@
+// @slow
 /** Snapshots in a group: scenarios 44 to 52 of consensus, as far as the core goes. */
 import fc from 'fast-check'
 import t from 'tap'

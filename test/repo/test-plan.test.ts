@@ -1,4 +1,4 @@
-/** `npm test` leaves slow files out. These tests keep that list current, and every folder in the quick set. */
+/** `npm test` leaves slow files out. These tests keep their markers in working order, and every folder in the quick set. */
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
@@ -9,7 +9,6 @@ interface Group {
 }
 
 interface TestPlan {
-  readonly slowFiles: readonly string[]
   readonly selectFiles: (
     files: readonly string[],
     wanted: { readonly words: readonly string[]; readonly all: boolean },
@@ -18,9 +17,11 @@ interface TestPlan {
 }
 
 const planUrl = pathToFileURL(path.join(repositoryRoot, 'scripts/test/test-plan.js'))
-const { slowFiles, selectFiles, planOf } = (await import(planUrl.href)) as TestPlan
+const { selectFiles, planOf } = (await import(planUrl.href)) as TestPlan
 
 const files = repositoryFiles().filter((file) => /^test\/.*\.test\.ts$/.test(file))
+// A marker in any line counts here, so that a misplaced one fails the first test.
+const slowFiles = files.filter((file) => /^\/\/ *@slow/m.test(readRepositoryFile(file)))
 const all = selectFiles(files, { words: [], all: true })
 const quick = selectFiles(files, { words: [], all: false })
 

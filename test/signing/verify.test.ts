@@ -1,3 +1,4 @@
+// @slow
 /** The rule by which signatures count (docs/signing.md), and that no library decides it. */
 import { generateKeyPairSync, sign, verify } from 'node:crypto'
 import { ed25519 } from '@noble/curves/ed25519.js'

@@ -1,3 +1,4 @@
+// @slow
 /** Log time was ahead, and people set it back (feature level 9). */
 import fc from 'fast-check'
 import t from 'tap'

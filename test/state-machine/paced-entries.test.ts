@@ -1,3 +1,4 @@
+// @slow
 /** Entries that need many rows are applied in attempts that each read few, with the result of a machine in memory. */
 import t, { type Test } from 'tap'
 import type { Op } from '../../src/approval/index.js'

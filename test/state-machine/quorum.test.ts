@@ -1,3 +1,4 @@
+// @slow
 /**
  * The claim that everything rests on: no log prefix with fewer distinct eligible humans than the
  * policy asks ever yields ACTIVE. The oracle reads the raw signed messages only, keeps its own

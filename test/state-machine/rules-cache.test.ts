@@ -1,3 +1,4 @@
+// @slow
 /** What a machine remembers of rules shows nowhere: one that remembers nothing writes the same. */
 import fc from 'fast-check'
 import t from 'tap'

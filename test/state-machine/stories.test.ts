@@ -1,3 +1,4 @@
+// @slow
 /** Whatever happens, a value stands only where an approved change put it, and every machine comes to the same. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'

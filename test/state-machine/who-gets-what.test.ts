@@ -1,3 +1,4 @@
+// @slow
 /**
  * Whatever people, detectors and clocks do: a reader that follows its watch has exactly what it would read,
  * whether it followed live or catches up, and on whatever node.

@@ -1,3 +1,4 @@
+// @slow
 /** A part of the corruption sweep (corruption.ts); `npm run corruption-sweep` is the whole. */
 import { cp, rm } from 'node:fs/promises'
 import { join } from 'node:path'

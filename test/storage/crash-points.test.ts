@@ -1,3 +1,4 @@
+// @slow
 /**
  * The process ends before each operation that changes the disk, of lives that append, truncate,
  * snapshot, purge and install (crash-points.ts), and of a repair; then the power may be cut too.

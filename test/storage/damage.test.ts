@@ -1,3 +1,4 @@
+// @slow
 /**
  * One change to one file of a closed store, then a start: it is refused, or everything that was
  * acknowledged is there. Never a start on less. (Kinds of damage: reliability of LevelDB was

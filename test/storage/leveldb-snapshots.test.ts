@@ -1,3 +1,4 @@
+// @slow
 /** LevelDB 1.20 brings back old values when it compacts under a snapshot (disk.ts). These are our two long reads. */
 import { randomBytes } from 'node:crypto'
 import { readdir } from 'node:fs/promises'

@@ -1,3 +1,4 @@
+// @slow
 import { join } from 'node:path'
 import t from 'tap'
 import type { LogIndex } from '../../src/raft/index.js'

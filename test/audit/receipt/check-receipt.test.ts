@@ -1,3 +1,4 @@
+// @slow
 /** What a receipt proves, and that nothing in it can be changed or left out unseen. */
 import t from 'tap'
 import { parseTrustPolicy, type TrustPolicy } from '../../../src/audit/index.js'

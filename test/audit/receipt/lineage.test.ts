@@ -1,3 +1,4 @@
+// @slow
 /** Not even all nodes together can invent an approver, and no honest history is refused for it. */
 import fc from 'fast-check'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @slow
 /** A cluster's log written into files for other systems, gone on with, and checked. */
 import { appendFile, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

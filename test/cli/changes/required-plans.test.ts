@@ -1,3 +1,4 @@
+// @slow
 /** Nobody types what the rules require: commands fill in the stages, and take values from the environment before. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'

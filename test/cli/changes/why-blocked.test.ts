@@ -1,3 +1,4 @@
+// @slow
 /** `countersign show` says why a change is blocked or closed, and who can help (docs/policies.md). */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'

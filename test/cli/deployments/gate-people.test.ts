@@ -1,3 +1,4 @@
+// @slow
 /** People and the gate: who started the job cannot approve, and a veto holds for every change of the same digest. */
 import { createHash } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'

@@ -1,3 +1,4 @@
+// @slow
 /** `countersign gate --manifest` and `--max-age` against a real state machine, with real receipts. */
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @slow
 /** What a new cluster lets one person undo, and what `--stages` adds. */
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @slow
 /** How people found a cluster of their own: by questions, by options, by a file; and how they compare it. */
 import { copyFile, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @slow
 /** What happens every month: somebody joins, leaves, has a new laptop, lost a key, is called otherwise. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @slow
 /** A difference hides nothing: it shows every change, and no two new values read the same. */
 import fc from 'fast-check'
 import t from 'tap'

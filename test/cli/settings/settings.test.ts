@@ -1,3 +1,4 @@
+// @slow
 /** `countersign import` and `countersign drift`: files beside what is in effect. */
 import { mkdir, rename, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path'

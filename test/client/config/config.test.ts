@@ -1,3 +1,4 @@
+// @slow
 /** The configuration of a service: proven, followed, and kept for the day on which nobody answers. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import os from 'node:os'

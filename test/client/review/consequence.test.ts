@@ -1,3 +1,4 @@
+// @slow
 /** What people are told that a signature will do is what the state machine then does. */
 import fc from 'fast-check'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @slow
 /** The webhook over TLS, with its copy of a ReceiptHarness. */
 import type { ClientRequest, IncomingMessage } from 'node:http'
 import https from 'node:https'

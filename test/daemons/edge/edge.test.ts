@@ -1,3 +1,4 @@
+// @slow
 /** An edge with nodes above it that are gone, that lie, or that are edges themselves. */
 import path from 'node:path'
 import t from 'tap'

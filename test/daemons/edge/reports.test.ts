@@ -1,3 +1,4 @@
+// @slow
 /** Reports of units through real edges and chains of them, up to the registry of a node. */
 import t, { type Test } from 'tap'
 import type { UnitReport } from '../../../src/approval/index.js'

@@ -1,3 +1,4 @@
+// @slow
 /** Edges of a cluster that was restored from a backup which lacks what they have seen. */
 import path from 'node:path'
 import t, { type Test } from 'tap'

@@ -1,3 +1,4 @@
+// @slow
 /** Whatever happens to a rollout, the view of an edge gives each reader what the state machine of a node gives it. */
 import { deepStrictEqual, ok } from 'node:assert'
 import fc from 'fast-check'

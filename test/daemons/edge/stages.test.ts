@@ -1,3 +1,4 @@
+// @slow
 /** Staged changes through real edges: their ports, their folders, and upstreams that are older or that lie. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'

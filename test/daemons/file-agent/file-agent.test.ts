@@ -1,3 +1,4 @@
+// @slow
 /** `countersign agent` with real files and a real command that reads them. */
 import { chmod, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'

@@ -1,3 +1,4 @@
+// @slow
 /** `countersign agent` with a plan for a release, and a script in the place of kubectl. */
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

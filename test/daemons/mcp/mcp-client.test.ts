@@ -1,3 +1,4 @@
+// @slow
 /** `countersign mcp` as a process, and the official client that starts it: what editors and agents do. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// @slow
 /** The short run of the fuzz targets: seeded mutations, without coverage to guide them. `npm run fuzz` is the long one. */
 import fc from 'fast-check'
 import t from 'tap'

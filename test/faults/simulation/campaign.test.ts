@@ -1,3 +1,4 @@
+// @slow
 /** Seeds in threads, as `npm run simulate` runs them. Needs the build: a thread is a program. */
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'

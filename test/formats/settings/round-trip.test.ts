@@ -1,3 +1,4 @@
+// @slow
 /** Programs that are not ours read what we write as they read the original. */
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'

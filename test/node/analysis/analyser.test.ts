@@ -1,3 +1,4 @@
+// @slow
 /** The leader analyses each proposal, and people see its report before they approve. */
 import t from 'tap'
 import { exampleGenesisPlan } from '../../../src/provisioning/genesis.js'

@@ -1,3 +1,4 @@
+// @slow
 /** The thread gives the same report as the analyses here, out of the portions that it is sent. */
 import fc from 'fast-check'
 import t from 'tap'

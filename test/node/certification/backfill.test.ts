@@ -1,3 +1,4 @@
+// @slow
 /** Leaves that a node lacks come from its peers, and nothing wrong is ever kept. */
 import { isDeepStrictEqual } from 'node:util'
 import { pino } from 'pino'

@@ -1,3 +1,4 @@
+// @slow
 /** What old leaves say is removed by decision, and everything that is proven goes on. */
 import { pino } from 'pino'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @slow
 /** Checkpoints of a cluster before real witnesses: cosigned, refused, contradicted. */
 import t from 'tap'
 import {

@@ -1,3 +1,4 @@
+// @slow
 /** A machine on a store, with hardly any cache and across restarts, against one that has everything in memory. */
 import assert from 'node:assert/strict'
 import { readdirSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @slow
 /** A node whose log is damaged: real stores, real streams, three nodes in this process. */
 import { readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @slow
 /** Which snapshots stay when a newer one is saved, and what an interruption leaves. */
 import t from 'tap'
 import { turns } from '../../../src/base/turns.js'

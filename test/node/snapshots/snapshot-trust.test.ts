@@ -1,3 +1,4 @@
+// @slow
 /** A snapshot is taken when the cluster has certified it, or when everybody else knows it too. */
 import { pino } from 'pino'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @slow
 import { pino } from 'pino'
 import t from 'tap'
 import type { PeerLink } from '../../../src/node/ports/index.js'

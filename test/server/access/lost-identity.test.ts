@@ -1,3 +1,4 @@
+// @slow
 /**
  * A caller whose key or person is no longer valid reads exactly what an anonymous caller reads, and gets the reason. A
  * token that is itself faulty is refused, because its holder can fix it.

@@ -1,3 +1,4 @@
+// @slow
 /**
  * Nobody reads what is closed to him, by whatever route: each answer is searched for the values themselves, in
  * clear, in base64 and in signed bytes.

@@ -1,3 +1,4 @@
+// @slow
 import { once } from 'node:events'
 import type http2 from 'node:http2'
 import net from 'node:net'

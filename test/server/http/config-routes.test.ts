@@ -1,3 +1,4 @@
+// @slow
 /** The configuration over HTTP, as nodes and edges serve it. */
 import { once } from 'node:events'
 import http from 'node:http'

@@ -1,3 +1,4 @@
+// @slow
 /** A list that is gathered while others write is exactly the one that a single turn would give at its end. */
 import fc from 'fast-check'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @slow
 /** Finding changes: by what, in which order, and that a search in steps misses none. */
 import { readdirSync } from 'node:fs'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @slow
 /** In a large configuration the subject of an analysis is read in small steps, stays bounded, and has what matters. */
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'

@@ -1,3 +1,4 @@
+// @slow
 /** Risk reports at apply: they make a change harder to approve, never easier, and their absence does not block. */
 import fc from 'fast-check'
 import t from 'tap'

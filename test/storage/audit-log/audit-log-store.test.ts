@@ -1,3 +1,4 @@
+// @slow
 import { join } from 'node:path'
 import t from 'tap'
 import { systemDisk, type Disk } from '../../../src/storage/disk.js'

@@ -1,3 +1,4 @@
+// @slow
 /**
  * A mirror whose process ends, or whose power goes, at every operation that changes the disk: it opens at
  * the checkpoint before the running step or at the one after it, with a tree that gives its root.

@@ -1,3 +1,4 @@
+// @slow
 /** Tests the checker against histories with a known verdict, and against the definition of linearizability. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { spawnSync } from 'node:child_process'

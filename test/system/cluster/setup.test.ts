@@ -1,3 +1,4 @@
+// @slow
 /** The set-up that every script runs first, on a small project of its own. */
 import { execFile, execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @slow
 /** The attack program itself: one short run, and options that make no sense. */
 import { spawn } from 'node:child_process'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @slow
 /** A backup does not rest on the first node, and can still be begun when the cluster has removed old leaves. */
 import { cp, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'

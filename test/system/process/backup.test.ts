@@ -1,3 +1,4 @@
+// @slow
 /** Backups of a real cluster, taken by processes that are killed in between. */
 import { spawn } from 'node:child_process'
 import { appendFile, readdir } from 'node:fs/promises'

@@ -1,3 +1,4 @@
+// @slow
 /**
  * Certificates on three running nodes. The CA is replaced by the steps of docs/founding.md while
  * changes and reads continue. A node whose certificate has expired is repaired without a restart.

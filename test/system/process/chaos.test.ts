@@ -1,3 +1,4 @@
+// @slow
 /** The chaos program itself: one short run, and what it says of runs that it cannot make. */
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @slow
 /**
  * All clocks of a machine are three days ahead for a moment, as when its hypervisor or its time
  * server is wrong, and a node is killed and starts meanwhile. When they are right again, people go on

@@ -1,3 +1,4 @@
+// @slow
 /** The clock of the leader is set wrong while people work, and set right again. */
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @slow
 /**
  * docker-compose.yml without Docker: its commands, run as processes on this machine. Volumes become
  * folders, the services' names become loopback addresses, and nothing else is changed.

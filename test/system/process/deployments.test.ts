@@ -1,3 +1,4 @@
+// @slow
 /** Deployments on three real nodes: the gate as a process, its receipt offline, the record, and the snippets. */
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'

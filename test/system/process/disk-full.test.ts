@@ -1,3 +1,4 @@
+// @slow
 /**
  * The disk of the leader fills up. It ends with its own exit code, what was acknowledged stands on
  * the others, and it comes back when there is space again. The disk is a small tmpfs.

@@ -1,3 +1,4 @@
+// @slow
 /** A build that does not know the cluster's feature level is refused before it serves anybody. */
 import { spawnSync } from 'node:child_process'
 import { cp, readFile, rm, symlink, writeFile } from 'node:fs/promises'

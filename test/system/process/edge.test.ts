@@ -1,3 +1,4 @@
+// @slow
 /** An edge as a process: the cluster dies, the edge dies, and what it has shown is still there. */
 import path from 'node:path'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @slow
 /** `exec` with real processes and a real node. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// @slow
 /** Two real clusters: what takes effect in one is brought to the other, which needs neither its word nor its life. */
 import path from 'node:path'
 import t from 'tap'

@@ -1,3 +1,4 @@
+// @slow
 /** The commands of docs/founding.md as real processes, each with a home folder of its own. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

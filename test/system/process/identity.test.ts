@@ -1,3 +1,4 @@
+// @slow
 /** Disks that went back, and folders that were copied: what operators do at night, with real processes. */
 import { spawn } from 'node:child_process'
 import { cp, rm } from 'node:fs/promises'

@@ -1,3 +1,4 @@
+// @slow
 /**
  * Three real nodes under load, killed with SIGKILL again and again. Afterwards every change whose
  * activation was acknowledged stands in the history of every node, and all nodes hold one state.

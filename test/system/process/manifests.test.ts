@@ -1,3 +1,4 @@
+// @slow
 /** Kubernetes manifests and the systemd unit say what a node and `countersign init` really do. */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'

@@ -1,3 +1,4 @@
+// @slow
 /** The built program on machines where a native binary does not load, as on glibc 2.28 or Alpine. */
 import { execFileSync, fork } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// @slow
 /** Real nodes that made their own keys: one joins a running cluster, and another is all that a restore leaves. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

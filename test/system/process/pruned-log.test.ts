@@ -1,3 +1,4 @@
+// @slow
 /** What a released build has stored after removing old leaves (record-pruned-log.ts) opens whole. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @slow
 /**
  * The reflex, on three real nodes: each has a Prometheus of its own, notices by itself that errors begin, and
  * signs it. Two that agree put the old value back. Nobody of the test asks for it.

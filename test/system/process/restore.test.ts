@@ -1,3 +1,4 @@
+// @slow
 /** Clusters that are lost and made again, by the commands that docs/disaster.md names, some of them killed. */
 import { spawn } from 'node:child_process'
 import { rm } from 'node:fs/promises'

@@ -1,3 +1,4 @@
+// @slow
 /** What an operator does to processes, and what the system limits. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,3 +1,4 @@
+// @slow
 /**
  * The unit of systemd lets a node make every system call that it needs. systemd itself has to be process 1, so the
  * calls of a whole life are traced (Debian's `strace`) and held against what the unit allows (`systemd-analyze`).

@@ -1,3 +1,4 @@
+// @slow
 /** One signed message through a real cluster: one trace, and one id in the logs of all nodes. */
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,3 +1,4 @@
+// @slow
 /**
  * A witness that is killed while logs submit, again and again, on a real disk. The log lies: it signs
  * two histories and submits both at once. Whatever got out of the witness, over all of its lives, is

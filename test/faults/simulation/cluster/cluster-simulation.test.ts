@@ -1,3 +1,4 @@
+// @slow
 /**
  * A few dozen virtual seconds of whole clusters on every run; `npm run simulate -- --level cluster`
  * runs as many seeds as there is time for. A failure names the seed and every option.

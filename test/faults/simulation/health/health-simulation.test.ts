@@ -1,3 +1,4 @@
+// @slow
 import t from 'tap'
 import { degradations } from './degradations.js'
 import { simulateHealth } from './simulate-health.js'

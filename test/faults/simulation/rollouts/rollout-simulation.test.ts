@@ -1,3 +1,4 @@
+// @slow
 /** ROLLOUT_SEEDS=N runs every scenario with N seeds, and ROLLOUT_SEED=N with that one. */
 import t from 'tap'
 import { lies } from './sim-units.js'

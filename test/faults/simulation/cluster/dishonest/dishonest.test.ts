@@ -1,3 +1,4 @@
+// @slow
 /** The two properties about a dishonest member and agent hold, and each of them can fail. */
 import t from 'tap'
 import { features } from '../../../../../src/approval/index.js'
