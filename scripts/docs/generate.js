@@ -16,7 +16,7 @@ const root = path.resolve(import.meta.dirname, '..', '..')
 async function makePages() {
   if (!isBuilt(root)) build(root)
   const built = (name) => import(pathToFileURL(path.join(root, 'dist', 'src', name)).href)
-  const errors = await built('base/errors.js')
+  const errors = await built('base/error-table.js')
   const { renderConfigurationDocs } = await built('node/config/index.js')
   const { metricCatalogue } = await built('server/admin/metric-catalogue.js')
 

@@ -1,6 +1,6 @@
 /** Generates the pages of docs/ that each mirror one table of the program. */
 
-/** docs/errors.md from the tables of src/base/errors.ts. `runbook` is the index that says where each entry is. */
+/** docs/errors.md from the tables of src/base/error-table.ts. `runbook` is the index that says where each entry is. */
 export function errorsPage({ errorTable, exitCodes }, runbook) {
   const entryOf = (anchor) => new RegExp(`runbook-\\w+\\.md#${anchor}(?=\\))`).exec(runbook)?.[0]
   const returned = Object.entries(errorTable).filter(([, row]) => !row.isReserved)
@@ -9,7 +9,7 @@ export function errorsPage({ errorTable, exitCodes }, runbook) {
       `| \`${code}\` | ${row.grpc} | ${row.http} | ${row.exit} | ${row.retryable ? '*Retry.* ' : ''}${row.sentence.replaceAll('|', '\\|')}${row.runbook === undefined ? '' : ` [Runbook](${entryOf(row.runbook)})`} |`,
   )
   return [
-    '<!-- Made from src/base/errors.ts by `npm run generate`. Do not edit. -->',
+    '<!-- Made from src/base/error-table.ts by `npm run generate`. Do not edit. -->',
     '',
     '# Errors',
     '',

@@ -1,5 +1,6 @@
 /** Errors about what the user typed or supplied. `next` is the line that tells the user what to do. */
-import { CountersignError, errorTable, messageOf } from './errors.js'
+import { errorTable } from './error-table.js'
+import { CountersignError, messageOf } from './errors.js'
 
 export function usage(message: string, next?: string): CountersignError {
   return new CountersignError('USAGE', message, withNext(next))

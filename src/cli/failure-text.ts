@@ -1,4 +1,5 @@
-import { errorTable, type CountersignError } from '../base/errors.js'
+import { errorTable } from '../base/error-table.js'
+import type { CountersignError } from '../base/errors.js'
 import { plainWords } from '../client/review/index.js'
 import { escapeLine, escapeSentence, type Style } from './terminal-text.js'
 import { timeText } from '../base/time-text.js'

@@ -1,4 +1,4 @@
-import { errorTable } from '../base/errors.js'
+import { errorTable } from '../base/error-table.js'
 import { processEnvironment } from './environment.js'
 import { runCommandLine } from './program.js'
 

@@ -6,7 +6,8 @@
  *
  * A streaming command such as `watch` prints one line per event.
  */
-import { errorTable, type CountersignError } from '../base/errors.js'
+import { errorTable } from '../base/error-table.js'
+import type { CountersignError } from '../base/errors.js'
 import type { CliEnvironment, TextSink } from './environment.js'
 import { failureLines, type FailureContext } from './failure-text.js'
 import { fitLines } from './layout/fit-lines.js'

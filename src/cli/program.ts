@@ -3,7 +3,8 @@
  * suggestions. This file configures Commander not to print errors or exit on its own.
  */
 import { Command, CommanderError } from 'commander'
-import { CountersignError, errorTable } from '../base/errors.js'
+import { errorTable } from '../base/error-table.js'
+import { CountersignError } from '../base/errors.js'
 import { commandGroups, type CommandRow, type CommandRows } from './command-table.js'
 import { defineCommand, defineLater } from './command-module.js'
 import { toExitCode, usage } from '../base/failures.js'

@@ -4,7 +4,8 @@
  */
 import { Backoff, pause } from '../base/backoff.js'
 import { toBuffer } from '../base/bytes.js'
-import { CountersignError, type ErrorCode } from '../base/errors.js'
+import type { ErrorCode } from '../base/error-table.js'
+import { CountersignError } from '../base/errors.js'
 import { writeTraceparent, type Method } from '../wire/index.js'
 import type { Failure } from './attempt.js'
 import type { Connections } from './connections.js'

@@ -1,7 +1,8 @@
 /** The client. It offers every call of `countersign.v1` and routes each to a node that can answer it. */
 import { setMaxListeners } from 'node:events'
 import { splitAddress } from '../base/address.js'
-import { CountersignError, type ErrorCode } from '../base/errors.js'
+import type { ErrorCode } from '../base/error-table.js'
+import { CountersignError } from '../base/errors.js'
 import {
   auditMethods,
   changesMethods,

@@ -3,7 +3,8 @@
  * old value, so a node that could choose the old value could hide any part of the new one.
  */
 import type { Path } from '../approval/index.js'
-import { CountersignError, errorTable } from '../base/errors.js'
+import { errorTable } from '../base/error-table.js'
+import { CountersignError } from '../base/errors.js'
 import type { EntryView } from '../state-machine/index.js'
 import type { ClaimedDiff, ShownDiff } from './review/index.js'
 import type { CountersignClient } from './types.js'

@@ -3,7 +3,8 @@
  * other nodes are tried with local reads.
  */
 import { beginningOf, epochPath, restoreId, restoreProofId } from '../approval/index.js'
-import { CountersignError, errorTable, type ErrorCode } from '../base/errors.js'
+import { errorTable, type ErrorCode } from '../base/error-table.js'
+import { CountersignError } from '../base/errors.js'
 import type { EntryView } from '../state-machine/index.js'
 import type { ReceiptLevel } from '../audit/receipt/index.js'
 import { isBelow, unproven, type Proofs, type ProvenWrites } from './proofs.js'

@@ -2,7 +2,7 @@
  * The public types of the client. Views are those of the state machine, decoded from the wire. Every digest that a
  * person signs is computed from raw bytes (messages.ts), never taken from a server.
  *
- * Every call rejects with a CountersignError: `code` is stable (src/base/errors.ts), `message` says what to do, and
+ * Every call rejects with a CountersignError: `code` is stable (src/base/error-table.ts), `message` says what to do, and
  * `details` holds facts for programs. `details.requestId` identifies the request in the nodes' logs. UNREACHABLE names
  * every address that was tried.
  */

@@ -1,6 +1,7 @@
 import type { Logger } from 'pino'
 import { loadNodeConfig } from '../node/config/index.js'
-import { CountersignError, errorTable, type ErrorCode, type ErrorRow } from '../base/errors.js'
+import { errorTable, type ErrorCode } from '../base/error-table.js'
+import { CountersignError } from '../base/errors.js'
 import { InvariantViolation } from '../base/invariant.js'
 import { workDone } from '../base/work-done.js'
 import { createLogger } from './log-output.js'
@@ -91,7 +92,7 @@ export type { Survivor, SurvivorOptions }
 export { restoredStart } from '../node/index.js'
 
 function runbookOf(code: ErrorCode): string {
-  const { runbook }: ErrorRow = errorTable[code]
+  const { runbook } = errorTable[code]
   return `docs/runbook.md${runbook === undefined ? '' : `#${runbook}`}`
 }
 

@@ -1,5 +1,6 @@
 /** The events of an entry, including refusals. Every node produces the same events in the same order. */
-import type { ErrorCode, Refusal } from '../base/errors.js'
+import type { ErrorCode } from '../base/error-table.js'
+import type { Refusal } from '../base/errors.js'
 import type {
   ChangeState,
   CheckOutcome,

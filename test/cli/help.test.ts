@@ -1,5 +1,5 @@
 import t from 'tap'
-import { errorCodes, errorTable } from '../../src/base/errors.js'
+import { errorCodes, errorTable } from '../../src/base/error-table.js'
 import { commandGroups, type CommandRows } from '../../src/cli/command-table.js'
 import { guessedWords } from '../../src/cli/guessed-words.js'
 import { helpTopics } from '../../src/cli/help.js'

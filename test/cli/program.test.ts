@@ -1,6 +1,7 @@
 // @slow
 import t from 'tap'
-import { CountersignError, errorCodes, errorTable, type ErrorCode } from '../../src/base/errors.js'
+import { errorCodes, errorTable, type ErrorCode } from '../../src/base/error-table.js'
+import { CountersignError } from '../../src/base/errors.js'
 import { commandGroups, type CommandRows } from '../../src/cli/command-table.js'
 import { explain } from '../../src/cli/failure-text.js'
 import { createOutput, failureJson } from '../../src/cli/output.js'

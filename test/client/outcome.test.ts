@@ -1,6 +1,7 @@
 import t from 'tap'
 import { outcomeOfRejection } from '../../src/client/index.js'
-import { CountersignError, type ErrorCode } from '../../src/base/errors.js'
+import type { ErrorCode } from '../../src/base/error-table.js'
+import { CountersignError } from '../../src/base/errors.js'
 
 const of = (code: ErrorCode) => outcomeOfRejection(new CountersignError(code, 'because'))
 

@@ -1,7 +1,7 @@
 /** What a catalogue or a page names exists in the program: codes, settings, metrics, variables, options. */
 import t from 'tap'
 import { environmentName, settingKeys } from '../../src/node/config/schema.js'
-import { errorTable, type ErrorRow } from '../../src/base/errors.js'
+import { errorTable } from '../../src/base/error-table.js'
 import { metricCatalogue } from '../../src/server/admin/metric-catalogue.js'
 import { readRepositoryFile, repositoryFiles } from '../support/repository.js'
 
@@ -28,8 +28,8 @@ const unknownIn = (pattern: RegExp, isKnown: (name: string) => boolean): readonl
   )
 
 await t.test('every error code is returned by something, or reserved', (t) => {
-  const words = wordsBeside('src/base/errors.ts')
-  const rows: readonly (readonly [string, ErrorRow])[] = Object.entries(errorTable)
+  const words = wordsBeside('src/base/error-table.ts')
+  const rows = Object.entries(errorTable)
   const unlike = rows.filter(([code, row]) => words.has(code) === (row.isReserved ?? false))
   t.same(Object.keys(Object.fromEntries(unlike)), [])
   t.end()

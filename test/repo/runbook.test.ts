@@ -1,7 +1,7 @@
 /** Every alert, and the last log line of a node, links to an entry of the runbook. */
 import t from 'tap'
 import { parse } from 'yaml'
-import { errorTable, type ErrorRow } from '../../src/base/errors.js'
+import { errorTable } from '../../src/base/error-table.js'
 import { readRepositoryFile } from '../support/repository.js'
 
 interface Alerts {
@@ -65,12 +65,12 @@ await t.test('every alert names its entry of the runbook', (t) => {
 })
 
 await t.test('every error that a node may end with names its entry of the runbook', (t) => {
-  for (const [code, row] of Object.entries(errorTable) as [string, ErrorRow][]) {
+  for (const [code, row] of Object.entries(errorTable)) {
     const endsNode = (row.http === 500 || row.http === 507) && row.isReserved !== true
     if (!endsNode && row.runbook === undefined) continue
     t.ok(
       entries.has(row.runbook ?? ''),
-      `${code}: add "### <symptom>" with what to do to a page of the runbook, its line to docs/runbook.md, and runbook: '<symptom-with-hyphens>' to the row in src/base/errors.ts`,
+      `${code}: add "### <symptom>" with what to do to a page of the runbook, its line to docs/runbook.md, and runbook: '<symptom-with-hyphens>' to the row in src/base/error-table.ts`,
     )
   }
   t.end()

@@ -1,6 +1,6 @@
 /** House rules as a test: none is broken here, and each one reports a bad example. */
 import t from 'tap'
-import { errorTable, type ErrorRow } from '../../src/base/errors.js'
+import { errorTable } from '../../src/base/error-table.js'
 import { readRepositoryFile, repositoryFiles } from '../support/repository.js'
 import { tidyRules, type Finding, type Tree } from './tidy-rules.js'
 
@@ -196,7 +196,7 @@ await t.test('pages that released builds name still exist', async (t) => {
 await t.test('docs/errors.md and the table of codes name the same codes', async (t) => {
   const page = repository.get('docs/errors.md') ?? ''
   const listed = [...page.matchAll(/^\| `([A-Z_]+)` \|/gm)].map((match) => match[1])
-  const rows: readonly (readonly [string, ErrorRow])[] = Object.entries(errorTable)
+  const rows = Object.entries(errorTable)
   const returned = rows.flatMap(([code, row]) => (row.isReserved === true ? [] : code))
   t.same(listed, returned)
 })

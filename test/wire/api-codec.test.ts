@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
-import { CountersignError, errorCodes, refusal } from '../../src/base/errors.js'
+import { errorCodes } from '../../src/base/error-table.js'
+import { CountersignError, refusal } from '../../src/base/errors.js'
 import type { ChangeView } from '../../src/state-machine/index.js'
 import {
   changesMethods,

@@ -1,7 +1,7 @@
 /** A disk that fills up. */
 import { cp, mkdir, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { errorTable } from '../../../src/base/errors.js'
+import { errorTable } from '../../../src/base/error-table.js'
 import { nodeFolder } from '../chaos-cluster.js'
 import { pause, type Nemesis } from '../nemesis.js'
 import { fill, mountSmallDisk } from './small-disk.js'

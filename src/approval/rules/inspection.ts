@@ -1,5 +1,6 @@
 /** Shared input and caches for the satisfiability checks of one state (satisfiable.ts). */
-import { refusal, type ErrorCode, type ErrorDetails, type Refusal } from '../../base/errors.js'
+import type { ErrorCode } from '../../base/error-table.js'
+import { refusal, type ErrorDetails, type Refusal } from '../../base/errors.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { hasFeature } from '../bodies/features.js'
 import { globsOverlap, parseGlob } from '../forms/path.js'

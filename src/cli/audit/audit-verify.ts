@@ -8,7 +8,8 @@ import {
   type ProofReport,
   type Verdict,
 } from '../../audit/index.js'
-import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import type { ErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { textBytes } from '../../base/text.js'
 import { looksLikeReceipt, receiptBytesMax, type ReceiptLevel } from '../../audit/receipt/index.js'
 import { toHex } from '../../signing/index.js'

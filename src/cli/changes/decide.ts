@@ -4,7 +4,8 @@
  */
 import type { Command } from 'commander'
 import { isOfDrill, keepsRunningText } from '../../approval/index.js'
-import { CountersignError, errorTable } from '../../base/errors.js'
+import { errorTable } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
   composeAction,

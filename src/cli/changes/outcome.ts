@@ -1,5 +1,6 @@
 import { definedFields } from '../../base/defined-fields.js'
-import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import type { ErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import type { CountersignClient, SubmitResult } from '../../client/index.js'
 import { movedSince, plainWords } from '../../client/review/index.js'

@@ -4,7 +4,8 @@
  */
 import type { PathRevision, ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
-import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import type { ErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
   signAsync,

@@ -1,7 +1,8 @@
 /** `--wait`: follows changes until all reporting units run them, or run the old values again after a rollback. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { isOpen } from '../../approval/index.js'
-import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
+import { errorTable, type ErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { cancelled } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { parseTime, timeText } from '../../base/time-text.js'

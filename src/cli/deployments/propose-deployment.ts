@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { limits, type Hex16, type Hex32 } from '../../approval/index.js'
-import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
+import { errorTable, type ErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { shortDigest, type Deployment } from '../../client/deployments/index.js'
 import { readCurrent, signAsync, valueOf, type CountersignClient } from '../../client/index.js'

@@ -1,6 +1,7 @@
 import type { Command } from 'commander'
 import { pause } from '../../base/backoff.js'
-import { CountersignError, errorTable } from '../../base/errors.js'
+import { errorTable } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { plainWords } from '../../client/review/index.js'
 import type { ChangeSummary } from '../../state-machine/index.js'

@@ -1,7 +1,8 @@
 /** Hands a request to every node, again and again, until the cluster has decided on it. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { openStates } from '../../approval/index.js'
-import { CountersignError, errorTable } from '../../base/errors.js'
+import { errorTable } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import type { CountersignClient } from '../../client/index.js'
 import { openRequest, type HandedIn, type SignedRequest } from '../../client/invitations/index.js'

@@ -4,7 +4,8 @@
  */
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { CountersignError, errorTable } from '../../base/errors.js'
+import { errorTable } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { jsonBytes, textBytes } from '../../base/text.js'
 import type { ReceiptLevel, Trust } from '../../audit/receipt/index.js'
 import { escapeLines } from '../../client/review/index.js'

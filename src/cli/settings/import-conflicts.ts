@@ -1,4 +1,4 @@
-import type { ErrorCode } from '../../base/errors.js'
+import type { ErrorCode } from '../../base/error-table.js'
 import { explainUnsatisfiable, type Requesters } from '../changes/requesters.js'
 import { explain } from '../failure-text.js'
 import type { Session } from '../session.js'

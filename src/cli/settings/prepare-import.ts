@@ -1,6 +1,7 @@
 /** Compares the files with the cluster, and has the nodes check the changes that follow. Nothing is proposed yet. */
 import { refusalOfSecrets } from '../../client/changes/index.js'
-import { CountersignError, errorTable } from '../../base/errors.js'
+import { errorTable } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import {
   pathsWithSecrets,
   planImport,

@@ -1,7 +1,8 @@
 /** `import --pull-request`: decides from the pipeline's event what happens to the change, and tells the forge. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { isOpen } from '../../approval/index.js'
-import { CountersignError, errorTable } from '../../base/errors.js'
+import { errorTable } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { cancelled, usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { changeOfPullRequest, sourceOf, type PullRequestOrigin } from '../../client/import/index.js'

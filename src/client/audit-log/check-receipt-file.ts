@@ -4,7 +4,8 @@
  */
 import { decodeGenesis, isRestoreName, restoreNameForm } from '../../approval/index.js'
 import { parseTrustPolicy } from '../../audit/index.js'
-import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import type { ErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import {
   checkReceiptFile,
   decodeReceiptFile,

@@ -3,6 +3,7 @@ export type { Config, ConfigEvents, ConfigStatus, ConfigValues, Plain } from './
 export { openConfig, type ClusterPlace, type ConfigOptions } from './open-config.js'
 export type { ReportOptions } from './unit-options.js'
 export type { ConfigChange } from '../unit/index.js'
-export { CountersignError, type ErrorCode } from '../../base/errors.js'
+export type { ErrorCode } from '../../base/error-table.js'
+export { CountersignError } from '../../base/errors.js'
 export type { TrustOptions } from '../index.js'
 export type { Json } from '../../signing/index.js'

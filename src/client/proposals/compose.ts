@@ -1,7 +1,8 @@
 /** Turns a request into a message that is ready to be signed, based on the current values. */
 import { hasFeature, isId, isPath, type ProposeBody, type Tier } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
-import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import type { ErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import { plainWritesOf } from '../../risk/index.js'
 import { decodeDetached, detachedDigest, type Json } from '../../signing/index.js'

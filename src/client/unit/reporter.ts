@@ -10,7 +10,8 @@ import {
   type UnitProblem,
   type UnitReport,
 } from '../../approval/index.js'
-import { CountersignError, errorTable, messageOf } from '../../base/errors.js'
+import { errorTable } from '../../base/error-table.js'
+import { CountersignError, messageOf } from '../../base/errors.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import { composeReport, signAsync, type CountersignClient } from '../index.js'
 import { announceMsMax, heartbeatMsMin, leaveMsMax, usualReportEveryMs } from './limits.js'

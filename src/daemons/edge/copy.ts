@@ -4,7 +4,8 @@
 import { decodeGenesis } from '../../approval/index.js'
 import { parseTrustPolicy } from '../../audit/index.js'
 import type { ProvenLevel, RestoreTrust, Trust } from '../../audit/receipt/index.js'
-import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import type { ErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import {
   connect,
   type ConnectOptions,

@@ -2,7 +2,8 @@
  * Distinguishes a stuck copy from one whose upstreams are down. With upstreams down, the copy stays ready and serves
  * its data. A stuck copy keeps refusing what the upstreams send, so the cluster may have moved on without it.
  */
-import type { CountersignError, ErrorCode } from '../../base/errors.js'
+import type { ErrorCode } from '../../base/error-table.js'
+import type { CountersignError } from '../../base/errors.js'
 import { refusalKeptMs } from './limits.js'
 
 const refusals: ReadonlySet<ErrorCode> = new Set<ErrorCode>([

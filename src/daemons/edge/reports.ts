@@ -1,6 +1,7 @@
 /** Takes the reports of an edge's units, and sends them upstream (docs/edge.md#reports-through-an-edge). */
 import type { Id, PlainReport } from '../../approval/index.js'
-import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
+import { errorTable, type ErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import type { PresentState } from '../../node/ports/index.js'
 import { activeOwnerOf } from '../../server/access/index.js'
 import { ReportIntake, ReportRelay, reportTickMs } from '../../server/reports/index.js'

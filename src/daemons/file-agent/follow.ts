@@ -1,5 +1,6 @@
 import { isAtOrBelow, readSealedFor } from '../../approval/index.js'
-import { CountersignError, errorTable } from '../../base/errors.js'
+import { errorTable } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import {
   openSealedJson,
   valueOf,

@@ -1,5 +1,6 @@
 import { Ajv, type ErrorObject } from 'ajv'
-import { CountersignError, errorTable } from '../../base/errors.js'
+import { errorTable } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 

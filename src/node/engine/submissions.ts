@@ -8,7 +8,8 @@
  * nothing whose check an unapplied entry could overturn.
  */
 import { hasFeature } from '../../approval/index.js'
-import { CountersignError, type ErrorCode, type Refusal } from '../../base/errors.js'
+import type { ErrorCode } from '../../base/error-table.js'
+import { CountersignError, type Refusal } from '../../base/errors.js'
 import { membersOf, type Event, type ProposalOutcome } from '../../raft/index.js'
 import {
   featureLevelMax,

@@ -11,7 +11,8 @@ import {
   type SamplesBody,
   type Signal,
 } from '../../approval/index.js'
-import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import type { ErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import type { Round, Sample } from '../../incidents/index.js'
 import {

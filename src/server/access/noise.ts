@@ -1,4 +1,4 @@
-import type { ErrorCode } from '../../base/errors.js'
+import type { ErrorCode } from '../../base/error-table.js'
 
 /**
  * Noise is a message without an authenticated sender: it fails checks 1 to 6 of docs/approval-model.md, or

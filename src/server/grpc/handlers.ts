@@ -9,7 +9,8 @@ import type {
   UntypedServiceImplementation,
 } from '@grpc/grpc-js'
 import { toBuffer } from '../../base/bytes.js'
-import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import type { ErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { turns } from '../../base/turns.js'
 import type { Tracing } from '../../node/ports/index.js'
 import type { Envelope } from '../../signing/index.js'

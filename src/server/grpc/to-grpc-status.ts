@@ -1,5 +1,6 @@
 import { Metadata, status, type StatusObject } from '@grpc/grpc-js'
-import { CountersignError, errorTable, refusal, type Refusal } from '../../base/errors.js'
+import { errorTable } from '../../base/error-table.js'
+import { CountersignError, refusal, type Refusal } from '../../base/errors.js'
 import {
   encodeRefusal,
   encodeStatusDetails,

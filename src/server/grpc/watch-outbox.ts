@@ -5,7 +5,8 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { ServerWritableStream } from '@grpc/grpc-js'
-import { CountersignError, errorTable } from '../../base/errors.js'
+import { errorTable } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { turns } from '../../base/turns.js'
 import type { ReceiptLevel } from '../../node/ports/index.js'
 import { configMethods, type WatchResponse } from '../../wire/index.js'

@@ -1,6 +1,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { parseAddress } from '../../base/address.js'
-import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
+import { errorTable, type ErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 
 /** Port 0 picks a free port. Returns `http://host:port` as bound. Throws CONFIG_INVALID for an unusable address. */
 export async function listenOn(
@@ -48,7 +49,7 @@ function withoutQuery(url: string): string {
   return url.slice(0, 200).split('?')[0] ?? ''
 }
 
-/** The body of every HTTP error response. The codes are the stable ones of base/errors.ts. */
+/** The body of every HTTP error response. The codes are the stable ones of base/error-table.ts. */
 export interface ErrorAnswer {
   readonly error: {
     readonly code: ErrorCode

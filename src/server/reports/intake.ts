@@ -10,7 +10,8 @@ import {
   type ReportBody,
   type UnitReport,
 } from '../../approval/index.js'
-import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import type { ErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { reportClockSkewMsMax, type Taken } from '../../incidents/index.js'
 import type { PresentState } from '../../node/ports/index.js'

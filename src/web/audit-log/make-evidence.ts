@@ -1,7 +1,8 @@
 /** Makes the three files of evidence in the browser, with the code of `countersign audit export --evidence`. */
 import type { Readers } from '../../approval/index.js'
 import { tileAt, tileWidthMax } from '../../audit/index.js'
-import { CountersignError, isErrorCode } from '../../base/errors.js'
+import { isErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import {
   checkProofLines,
   csvLines,

@@ -16,7 +16,8 @@ import {
   type Tile,
   type TileContent,
 } from '../../audit/index.js'
-import { CountersignError, isErrorCode } from '../../base/errors.js'
+import { isErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { parseNote, type Note } from '../../signing/index.js'
 import { addressOf } from '../addresses.js'
 

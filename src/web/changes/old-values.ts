@@ -1,6 +1,7 @@
 /** Verifies the old values of a difference in the browser, as the command line does. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
+import { errorTable, type ErrorCode } from '../../base/error-table.js'
+import { CountersignError } from '../../base/errors.js'
 import { verifyOldValues } from '../../client/in-browser.js'
 import type { ClaimedDiff, ShownDiff } from '../../client/review/index.js'
 import { fetchBytes, type Settled } from '../http.js'

@@ -1,4 +1,5 @@
-import { isErrorCode, type Refusal } from '../../base/errors.js'
+import { isErrorCode } from '../../base/error-table.js'
+import type { Refusal } from '../../base/errors.js'
 import { decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
 import type {
   DiffView,

@@ -1,5 +1,6 @@
 /** Codecs for refusals, inside an answer and in the trailers of a failed call. */
-import { errorTable, isErrorCode, refusal, type Refusal } from '../../base/errors.js'
+import { errorTable, isErrorCode } from '../../base/error-table.js'
+import { refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import { countersign, decodeBytes, encodeBytes, google, malformed } from '../protobuf.js'
 import { custom } from './message.js'

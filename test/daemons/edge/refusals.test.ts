@@ -1,5 +1,6 @@
 import t from 'tap'
-import { CountersignError, type ErrorCode } from '../../../src/base/errors.js'
+import type { ErrorCode } from '../../../src/base/error-table.js'
+import { CountersignError } from '../../../src/base/errors.js'
 import { Refusals } from '../../../src/daemons/edge/refusals.js'
 
 type Step = readonly [seconds: number, what: ErrorCode | 'got on']

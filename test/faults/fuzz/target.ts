@@ -1,5 +1,6 @@
 /** A parser to fuzz, with valid seed inputs and the properties that must hold for any input. */
-import { CountersignError, type ErrorCode } from '../../../src/base/errors.js'
+import type { ErrorCode } from '../../../src/base/error-table.js'
+import { CountersignError } from '../../../src/base/errors.js'
 
 export interface Parser {
   readonly name: string

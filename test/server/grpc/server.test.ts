@@ -14,7 +14,8 @@ import {
   listStatesMax,
   payloadTypeBytesMax,
 } from '../../../src/server/grpc/limits.js'
-import { CountersignError, errorCodes, errorTable, refusal } from '../../../src/base/errors.js'
+import { errorCodes, errorTable } from '../../../src/base/error-table.js'
+import { CountersignError, refusal } from '../../../src/base/errors.js'
 import type { Refusal } from '../../../src/base/errors.js'
 import {
   changesMethods,

@@ -12,7 +12,7 @@ import { launch, type RunningCluster } from '../../../src/provisioning/launcher/
 import { loopbackHosts } from '../../../cluster/harness/loopback.js'
 import { runProgram } from '../../../cluster/harness/program.js'
 import { composePropose, connect, sign } from '../../../src/client/index.js'
-import { errorTable } from '../../../src/base/errors.js'
+import { errorTable } from '../../../src/base/error-table.js'
 import { readKeyFile } from '../../../src/signing/key-file.js'
 
 /** The reserve of 32 MiB, and a little to run with. */

@@ -9,7 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { loopbackHosts } from '../../../cluster/harness/loopback.js'
 import { programPath, runProgram } from '../../../cluster/harness/program.js'
-import { errorTable } from '../../../src/base/errors.js'
+import { errorTable } from '../../../src/base/error-table.js'
 
 interface Started {
   readonly child: ChildProcess

@@ -4,7 +4,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { isOpen, limits, openStates } from '../../../approval/index.js'
-import { CountersignError, errorTable } from '../../../base/errors.js'
+import { errorTable } from '../../../base/error-table.js'
+import { CountersignError } from '../../../base/errors.js'
 import {
   composeCheck,
   signAsync,
