@@ -68,7 +68,14 @@ const layers = {
 }
 
 /** The parts of client/ for operators' tools. They may run the state machine and read files of any format. */
-const clientTools = ['client/audit-log', 'client/changes', 'client/federation', 'client/import']
+const clientTools = [
+  'client/audit-log',
+  'client/changes',
+  'client/federation',
+  'client/forge',
+  'client/gate',
+  'client/import',
+]
 const inClientTools = `^src/(${clientTools.join('|')})/`
 
 /** Subfolders that are entered through their own index.ts. */
@@ -93,6 +100,8 @@ const innerDoors = [
   '^src/client/changes/drill\\.ts$',
   // The same holds for `get`, which scripts call often.
   '^src/client/changes/adoption-if-known\\.ts$',
+  // And for `deployments` and `rollback`, which run no gate.
+  '^src/client/gate/(read-record|revoked-images)\\.ts$',
   '^src/formats/settings/formats\\.ts$',
   `^src/(${inner.join('|')})/index\\.ts$`,
   '^src/audit/receipt/in-browser\\.ts$',

@@ -55,7 +55,7 @@ async function makePages() {
     deployments: await built('client/deployments/limits.js'),
     review: await built('client/review/limits.js'),
     printing: await built('cli/values/limits.js'),
-    forge: await built('cli/forge/limits.js'),
+    forge: await built('client/forge/limits.js'),
     witness: await built('daemons/witness/limits.js'),
     founding: await built('provisioning/founding/limits.js'),
     invitations: await built('client/invitations/limits.js'),

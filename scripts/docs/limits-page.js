@@ -789,7 +789,7 @@ const sections = [
   },
   {
     title: 'Pull requests',
-    source: 'src/cli/forge/limits.ts',
+    source: 'src/client/forge/limits.ts',
     intro: 'These apply to the calls to GitHub, GitLab and Gitea.',
     values: ({ forge }) => forge.forgeLimits,
     rows: {

@@ -26,3 +26,8 @@ export function isLoopback(host: string): boolean {
 
 /** Also matches the IPv4-mapped form that a dual-stack socket reports. */
 const loopbackV4 = /^(::ffff:)?127(\.(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)){3}$/iu
+
+/** Strips credentials from a URL. A token in a change would be visible to every reader, permanently. */
+export function withoutCredentials(address: string): string {
+  return address.replace(/^([a-z+]+:\/\/)[^/]*@/i, '$1')
+}

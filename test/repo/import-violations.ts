@@ -114,6 +114,11 @@ const rulesForAll: readonly Violation[] = [
   },
   {
     rule: 'library-stays-small',
+    file: 'src/client/unit/gated.ts',
+    content: value('../gate/index.js'),
+  },
+  {
+    rule: 'library-stays-small',
     file: 'src/client/reads.ts',
     content: value('../formats/index.js'),
   },
@@ -179,6 +184,7 @@ export const bystanders: Readonly<Record<string, string>> = {
   'src/risk/models/index.ts': 'export const used = 1\n',
   'src/wire/generated/code.ts': 'export type T = 1\n',
   'src/wire/hen.ts': value('./egg.js'),
+  'src/client/gate/index.ts': 'export const used = 1\n',
   'src/client/import/index.ts': 'export const used = 1\n',
   'src/daemons/edge/replica.ts': 'export const used = 1\n',
   'cluster/other.ts': 'export const used = 1\n',

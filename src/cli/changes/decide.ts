@@ -28,7 +28,7 @@ import {
 } from '../../client/review/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
-import { withRevokedImages } from '../deployments/revoked-images.js'
+import { withRevokedImages } from '../../client/gate/revoked-images.js'
 import { checkCodes, codeOption } from './short-codes.js'
 import {
   findChangeIds,

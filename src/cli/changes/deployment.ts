@@ -15,7 +15,7 @@ import {
 import type { CliEnvironment } from '../environment.js'
 import { badInput, usage } from '../../base/failures.js'
 import type { Deployment } from '../../client/changes/index.js'
-import { withoutCredentials } from '../deployments/ci-run.js'
+import { withoutCredentials } from '../../base/address.js'
 
 interface DeploymentOptions {
   /** A local clone. */

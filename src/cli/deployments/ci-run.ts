@@ -1,4 +1,5 @@
 /** Reads the details of the current job from the CI system's variables. They are not verified. */
+import { withoutCredentials } from '../../base/address.js'
 import type { DeploymentSource } from '../../client/deployments/index.js'
 import type { CliEnvironment } from '../environment.js'
 
@@ -50,11 +51,6 @@ export function ciRunOf(variables: CliEnvironment['variables']): CiRun {
     })
   }
   return { source: {}, accounts: [] }
-}
-
-/** Strips credentials from a URL. A token in a change would be visible to every reader, permanently. */
-export function withoutCredentials(address: string): string {
-  return address.replace(/^([a-z+]+:\/\/)[^/]*@/i, '$1')
 }
 
 type Facts = Readonly<Record<'repository' | 'commit' | 'by' | 'url', string | undefined>> &

@@ -2,18 +2,18 @@
 import { readRelease, releaseTargetAt } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { releasesOf, shortCommit, type DeploymentSource } from '../../client/deployments/index.js'
+import type { Proposal } from '../../client/gate/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import { reviewLimits } from '../../client/review/index.js'
 import { gitIn } from '../changes/deployment.js'
 import type { CliEnvironment } from '../environment.js'
-import type { Unrequested } from './subject.js'
 
 const subjectLengthMax = 100
 
 /** Returns lines for the reason of a change that writes a release, and none for any other. */
 export async function commitLines(
   client: Pick<CountersignClient, 'history'>,
-  { writes: [write] }: Pick<Unrequested, 'writes'>,
+  { writes: [write] }: Pick<Proposal, 'writes'>,
   environment: CliEnvironment,
 ): Promise<readonly string[]> {
   const target = write === undefined ? null : releaseTargetAt(write.path)

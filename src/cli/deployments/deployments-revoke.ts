@@ -1,21 +1,10 @@
 import type { Command } from 'commander'
 import { hasFeature, keepsRunningText } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
-import {
-  deploymentAt,
-  deploymentsPrefix,
-  approvedBy,
-  shortDigest,
-  type Deployment,
-} from '../../client/deployments/index.js'
-import type { CountersignClient } from '../../client/index.js'
-import type { ChangeView, EntryView } from '../../state-machine/index.js'
+import { findApproval, onlyAdded, titleFor } from '../../client/gate/index.js'
 import { decide } from '../changes/decide.js'
 import { proposeOps } from '../changes/propose-change.js'
 import type { OpenSession } from '../command-module.js'
 import { readArtifact, readTarget, targetOption } from './artifact.js'
-import { titleFor } from './propose-deployment.js'
-import { usage } from '../../base/failures.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 
 export function define(command: Command, open: OpenSession): void {
@@ -60,37 +49,3 @@ const remarks = `
 While you may roll back the change that approved it, this does so at once.
 Otherwise it proposes a change, and the approval holds until that one is approved.
 Revoking stops new deployments. It does not stop what is running.`
-
-/** `digest` may be a prefix. */
-async function findApproval(
-  client: CountersignClient,
-  target: string,
-  digest: string,
-): Promise<{ readonly entry: EntryView; readonly deployment: Deployment }> {
-  const { value: entries } = await client.list(`${deploymentsPrefix}${target}/`, { reader: 'tree' })
-  const [found, ...others] = entries.flatMap((entry) => {
-    const key = deploymentAt(entry.path)
-    if (key?.target !== target || !key.digest.startsWith(digest)) return []
-    const deployment = approvedBy(entry)
-    return deployment === null ? [] : { entry, deployment }
-  })
-  if (others.length > 0) throw usage(`Several digests begin with ${digest}.`, 'Give more digits.')
-  if (found !== undefined) return found
-  throw new CountersignError(
-    'UNKNOWN_PATH',
-    `There is no approval of ${shortDigest(digest)} for ${target}.`,
-    { details: { next: `See what is approved: countersign deployments ${target} --active` } },
-  )
-}
-
-/** Returns true if rolling the change back would delete this approval and nothing else. */
-function onlyAdded({ state, activation, wayBack }: ChangeView, entry: EntryView): boolean {
-  const [write, ...others] = activation?.written ?? []
-  return (
-    state === 'ACTIVE' &&
-    others.length === 0 &&
-    write?.modRevision === entry.modRevision &&
-    write.previousModRevision === 0 &&
-    (wayBack?.steps ?? []).every(({ does }) => does === 'deletes')
-  )
-}

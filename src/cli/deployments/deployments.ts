@@ -11,7 +11,7 @@ import {
 import { table } from '../columns.js'
 import type { OpenSession } from '../command-module.js'
 import { readTarget } from './artifact.js'
-import { readRecord } from './read-record.js'
+import { readRecord } from '../../client/gate/read-record.js'
 import { countOption } from '../shared-options.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'

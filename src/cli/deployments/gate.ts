@@ -2,6 +2,7 @@ import { access, constants, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
 import type { ProvenLevel, Trust } from '../../audit/receipt/index.js'
+import { withoutCredentials } from '../../base/address.js'
 import { messageOf, type CountersignError } from '../../base/errors.js'
 import {
   deploymentValue,
@@ -12,8 +13,17 @@ import {
 } from '../../client/deployments/index.js'
 import { readTrustPolicy } from '../audit/trust.js'
 import { trustInFolder } from '../../client/audit-log/index.js'
+import {
+  digestSubject,
+  Gate,
+  releaseSubject,
+  type GateRequest,
+  type Manifest,
+  type Subject,
+} from '../../client/gate/index.js'
 import { requestedByOption, requestersOf } from '../changes/requesters.js'
 import type { OpenSession } from '../command-module.js'
+import { explain } from '../failure-text.js'
 import { approvalJson, approvalLines, policyOption, provenLevelOption } from './approval.js'
 import {
   artifactArgument,
@@ -22,27 +32,24 @@ import {
   usualReceiptFile,
   type Artifact,
 } from './artifact.js'
-import { ciRunOf, withoutCredentials, type CiRun } from './ci-run.js'
-import { Gate, type GateRequest } from './run-gate.js'
+import { ciRunOf, type CiRun } from './ci-run.js'
 import { badInput, usage } from '../../base/failures.js'
 import { createOutput, type Output } from '../output.js'
 import type { Session } from '../session.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 import { parseDurationText, parseTime } from '../../base/time-text.js'
 import { definedFields } from '../../base/defined-fields.js'
-import { digestSubject } from './digest-subject.js'
 import {
   addManifestOptions,
   loadManifest,
   refuseWithoutManifest,
-  type Manifest,
   type ManifestOptions,
 } from './manifest.js'
 import { mistakeIn } from './mistaken-file.js'
 import { escapeLine } from '../terminal-text.js'
+import { Progress } from './progress.js'
+import { proposeDeployment, type DeploymentRequest } from './propose-deployment.js'
 import { planOption, readArtifactOrPlan } from './read-plan.js'
-import { releaseSubject } from './release-subject.js'
-import type { Subject } from './subject.js'
 
 interface Options extends TextOptions, ManifestOptions {
   readonly for: string
@@ -105,17 +112,8 @@ export function define(command: Command, open: OpenSession): void {
       const subject = await subjectOf(session, manifest ?? text, options)
       const request = await requestOf(session, subject, options)
       await refuseUnwritable(session, text, options)
-      const { clusterId } = await session.cluster()
-      const client = await session.client({ proven: false, requireIdentity: true })
       const log = logOf(session)
-      const stop = new AbortController()
-      const done = environment.onInterrupt(() => {
-        stop.abort()
-        client.close()
-      })
-      const identity = { client, clusterId, person: session.person() }
-      const gate = new Gate({ ...identity, session, log, signal: stop.signal }, request)
-      const { approval, receipt } = await gate.pass().finally(done)
+      const { approval, receipt } = await passGate(session, log, request)
       await write(session.resolve(options.receipt), 'receipt', receipt)
       if (manifest !== undefined) await handOver({ session, log }, manifest, options)
       const how = { style: output.style, nowMs: environment.wallMs() }
@@ -123,6 +121,39 @@ export function define(command: Command, open: OpenSession): void {
         approvalLines(approval, options.receipt, how),
       )
     })
+}
+
+async function passGate(
+  session: Session,
+  log: Output,
+  request: GateRequest & DeploymentRequest,
+): ReturnType<Gate['pass']> {
+  const { environment } = session
+  const cluster = await session.cluster()
+  const client = await session.client({ proven: false, requireIdentity: true })
+  const timeoutMs = session.timeoutMs()
+  const connection = { ca: cluster.caNow, deadlineMs: timeoutMs, ...(await session.readAs()) }
+  const nowMs = (): number => environment.wallMs()
+  const stop = new AbortController()
+  const done = environment.onInterrupt(() => {
+    stop.abort()
+    client.close()
+  })
+  const gate = new Gate(
+    {
+      ...{ client, cluster, timeoutMs, nowMs },
+      clusterId: cluster.clusterId,
+      person: session.person(),
+      signal: stop.signal,
+      progress: new Progress(log, nowMs),
+      explain: (error) => explain(error).message,
+      dial: (address, nodeCertified) =>
+        environment.connect({ ...connection, addresses: [address], nodeCertified }),
+      propose: (proposal) => proposeDeployment({ session, client, log }, request, proposal),
+    },
+    request,
+  )
+  return gate.pass().finally(done)
 }
 
 /** Progress and warnings go to stderr, also beside `--json`. */
@@ -147,7 +178,7 @@ async function requestOf(
   session: Session,
   subject: Subject,
   options: Options,
-): Promise<GateRequest> {
+): Promise<GateRequest & DeploymentRequest> {
   const { variables } = session.environment
   const { title, reason, ticket, open, model, level, wait, maxAge } = options
   const run = ciRunOf(variables)

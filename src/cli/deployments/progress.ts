@@ -1,7 +1,7 @@
 /** Reports a waiting gate's progress in whole lines and only when it changes, because a CI log cannot redraw. */
 import { isOpen } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
-import { commentLine, plainWords } from '../../client/review/index.js'
+import { commentLine, waitsFor } from '../../client/review/index.js'
 import type { ChangeView, DecisionView } from '../../state-machine/index.js'
 import { explain } from '../failure-text.js'
 import type { Output } from '../output.js'
@@ -80,11 +80,4 @@ export class Progress {
   #event(text: string): void {
     this.say(`${this.#log.remarkStyle.dim(timeText(this.#nowMs()))}  ${escapeLine(text)}`)
   }
-}
-
-/** Describes what blocks the change. The caller must escape the text. */
-export function waitsFor({ explanation: { blocked } }: ChangeView): string {
-  return blocked.length === 0
-    ? 'It has its approvals, and is not activated yet.'
-    : blocked.map(({ message }) => plainWords(message)).join(' ')
 }

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { Option } from 'commander'
-import { planActions, type PlanSummary } from '../../approval/index.js'
+import { planActions } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
 import { deploymentLimits, type Deployment } from '../../client/deployments/index.js'
 import { summarizePlan } from '../../formats/index.js'
@@ -81,16 +81,4 @@ function failureOf(
     `${program} cannot read ${text}: ${escapeLine(said)}`,
     `Name the file of \`${program} plan -out FILE\`, and run this in its folder after \`${program} init\`.`,
   )
-}
-
-/** A title has 200 bytes, and a target has no character of more than one. */
-const targetShownMax = 100
-
-/** For example `Plan for prod/network: destroy 1, replace 2, change 0, create 5`. */
-export function planTitle(target: string, plan: PlanSummary): string {
-  const count = (...actions: (keyof PlanSummary)[]): number =>
-    actions.reduce((sum, action) => sum + (plan[action]?.length ?? 0), 0)
-  const replaced = count('destroyThenCreate', 'createThenDestroy')
-  const name = target.length > targetShownMax ? `…${target.slice(-targetShownMax)}` : target
-  return `Plan for ${name}: destroy ${count('destroy')}, replace ${replaced}, change ${count('update')}, create ${count('create')}`
 }

@@ -4,16 +4,16 @@ import { receiptBytesMax, type ProvenLevel, type Trust } from '../../audit/recei
 import { CountersignError } from '../../base/errors.js'
 import { textBytes } from '../../base/text.js'
 import type { DeploymentApproval } from '../../client/deployments/index.js'
+import {
+  digestClaim,
+  releaseClaim,
+  verifyApproval,
+  whyTooOld,
+  type Claim,
+} from '../../client/gate/index.js'
 import { resolveTrust, type TrustFlags } from '../audit/trust.js'
 import type { OpenSession } from '../command-module.js'
-import {
-  approvalIn,
-  approvalJson,
-  approvalLines,
-  policyOption,
-  provenLevelOption,
-  whyTooOld,
-} from './approval.js'
+import { approvalJson, approvalLines, policyOption, provenLevelOption } from './approval.js'
 import { artifactArgument, readTarget, targetOption, usualReceiptFile } from './artifact.js'
 import { readBytes } from '../../formats/index.js'
 import { badInput, usage } from '../../base/failures.js'
@@ -21,7 +21,6 @@ import type { Session } from '../session.js'
 import { restoreOption } from '../shared-options.js'
 import { parseTime } from '../../base/time-text.js'
 import { shellWord } from '../terminal-text.js'
-import { digestClaim } from './digest-subject.js'
 import {
   addManifestOptions,
   loadManifest,
@@ -29,8 +28,6 @@ import {
   type ManifestOptions,
 } from './manifest.js'
 import { planOption, readArtifactOrPlan } from './read-plan.js'
-import { releaseClaim } from './release-subject.js'
-import type { Claim } from './subject.js'
 
 interface Options extends TrustFlags, ManifestOptions {
   readonly for: string
@@ -61,7 +58,7 @@ export function define(command: Command, open: OpenSession): void {
       const claim = await claimOf(session, text, options)
       const receipt = { name, bytes: await readReceipt(session, name) }
       const trust = await trustOf(session, options)
-      const approval = approvalIn(receipt, { trust, level }, claim)
+      const approval = verifyApproval(receipt, { trust, level }, claim)
       const nowMs = environment.wallMs()
       if (maxAge !== undefined) refuseOld(approval, maxAge, { nowMs, maxAgeMs })
       output.result(approvalJson(approval, name), () =>

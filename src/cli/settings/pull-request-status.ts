@@ -3,16 +3,11 @@ import { CountersignError } from '../../base/errors.js'
 import { readChange } from '../../client/changes/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { explain } from '../failure-text.js'
-import {
-  changeReport,
-  plainReport,
-  type Forge,
-  type PullRequest,
-  type Report,
-} from '../forge/index.js'
+import type { Forge, PullRequest, Report } from '../../client/forge/index.js'
 import { createOutput, type Output } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
+import { changeReport, plainReport } from './pull-request-report.js'
 
 export class PullRequestStatus {
   readonly #session: Session

@@ -23,7 +23,7 @@ import {
 import { spellAccount } from '../../provisioning/index.js'
 import type { ChangeView, DiffView } from '../../state-machine/index.js'
 import { ciRunOf } from '../deployments/ci-run.js'
-import type { PullRequest } from '../forge/index.js'
+import type { PullRequest } from '../../client/forge/index.js'
 import { namesOf } from '../present/diff.js'
 import { proposalQuestion, signatoryLines } from '../present/review.js'
 import type { Session } from '../session.js'

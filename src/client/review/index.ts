@@ -84,7 +84,7 @@ export { sourceFacts, type SourceFact } from './source-links.js'
 export { reviewLimits } from './limits.js'
 export { numbersIn } from './numbers.js'
 export { placeFindings, type PlacedFindings } from './place-findings.js'
-export { awaitedChanges, obstacleText } from './obstacle-text.js'
+export { awaitedChanges, obstacleText, waitsFor } from './obstacle-text.js'
 export {
   checkAdvice,
   checkSummaryText,

@@ -2,6 +2,7 @@
 import type { Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
+import type { ChangeView } from '../../state-machine/index.js'
 import { escapeLine } from './escape.js'
 import { plainWords } from './plain-words.js'
 
@@ -11,6 +12,13 @@ export function obstacleText({ message, details = {} }: Refusal): string {
   if (baking.length > 0) return escapeLine(`It waits for the bake time of ${baking.join(', ')}.`)
   if (freezes.length > 0) return escapeLine(`It is frozen by ${freezes.join(', ')}.`)
   return escapeLine(plainWords(message))
+}
+
+/** Describes what blocks the change. The caller must escape the text. */
+export function waitsFor({ explanation: { blocked } }: ChangeView): string {
+  return blocked.length === 0
+    ? 'It has its approvals, and is not activated yet.'
+    : blocked.map(({ message }) => plainWords(message)).join(' ')
 }
 
 export function awaitedChanges({ details = {} }: Refusal): readonly string[] {

@@ -1,7 +1,8 @@
 /** The calls to a forge, against a real Gitea. */
 import t from 'tap'
 import { startGitea } from '../../../cluster/harness/gitea.js'
-import { forgeOf, plainReport } from '../../../src/cli/forge/index.js'
+import { forgeOf } from '../../../src/client/forge/index.js'
+import { plainReport } from '../../../src/cli/settings/pull-request-report.js'
 import { makeRepository, route } from './repository.js'
 
 t.setTimeout(600_000)

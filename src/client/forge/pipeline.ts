@@ -1,7 +1,6 @@
 /** Finds the forge, the repository and the token in the variables of a pipeline's job. */
+import { withoutCredentials } from '../../base/address.js'
 import { usage } from '../../base/failures.js'
-import { withoutCredentials } from '../deployments/ci-run.js'
-import type { CliEnvironment } from '../environment.js'
 import { ForgeApi, type ApiAccess } from './api.js'
 import type { Forge } from './forge.js'
 import { actionsForge } from './github.js'
@@ -35,7 +34,7 @@ const forms = {
 
 /** Throws USAGE outside a pipeline of the three forges, or if a variable is missing. */
 export function forgeOf(
-  variables: CliEnvironment['variables'],
+  variables: Readonly<Record<string, string | undefined>>,
   pacing: Pick<ApiAccess, 'wait'> = {},
 ): Forge {
   const has = (name: string): boolean => (variables[name] ?? '') !== ''

@@ -1,8 +1,8 @@
 /** What a gate is asked to have approved. The gate's flow is the same for each kind: a digest or a release. */
 import type { Hex16, Hex32, Id, Path, Revision } from '../../approval/index.js'
-import type { DeploymentKey, Entry, EntryVerdict } from '../../client/deployments/index.js'
-import type { CountersignClient } from '../../client/index.js'
-import type { Objection } from '../../client/review/index.js'
+import type { DeploymentKey, Entry, EntryVerdict } from '../deployments/index.js'
+import type { CountersignClient } from '../index.js'
+import type { Objection } from '../review/index.js'
 import type { Json } from '../../signing/index.js'
 import type { ChangeView, HistoryView } from '../../state-machine/index.js'
 

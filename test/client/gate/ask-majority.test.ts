@@ -1,7 +1,7 @@
 /** Whose word the gate needs for "the approval still holds". */
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
-import { askMajority, votersOf } from '../../../src/cli/deployments/ask-majority.js'
+import { askMajority, proveVoters } from '../../../src/client/gate/ask-majority.js'
 import {
   checkDeployment,
   deploymentPath,
@@ -117,7 +117,7 @@ await t.test('the voters are those of the receipt, also after a restore', async 
   const client = { listChanges: () => Promise.resolve({ value: [] }) } as never
   const folder = { clusterId: harness.clusterId, restores: [] } as unknown as ClusterDirectory
   const proven = async () =>
-    votersOf(client, await harness.receiptBytes(changeId), folder, harness.trust)
+    proveVoters(client, await harness.receiptBytes(changeId), folder, harness.trust)
   const members = () => harness.machine.membership().nodes.map(({ id }) => id)
   t.same(await proven(), members())
   harness.restore()

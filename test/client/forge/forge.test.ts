@@ -6,7 +6,8 @@ import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
-import { forgeLimits, forgeOf, plainReport } from '../../../src/cli/forge/index.js'
+import { forgeLimits, forgeOf } from '../../../src/client/forge/index.js'
+import { plainReport } from '../../../src/cli/settings/pull-request-report.js'
 
 type Reply = readonly [status: number, body: unknown, headers?: Record<string, string>]
 

@@ -1,10 +1,8 @@
 /** From the text of a manifest to the value of a release. */
-import path from 'node:path'
 import t from 'tap'
 import { expandedObject, readRelease } from '../../../src/approval/index.js'
-import { manifestOf } from '../../../src/cli/deployments/manifest.js'
-import { mistakeIn } from '../../../src/cli/deployments/mistaken-file.js'
-import { pinned, readPins } from '../../../src/cli/deployments/pins.js'
+import { parseManifest } from '../../../src/client/gate/manifest.js'
+import { pinned, readPins } from '../../../src/client/gate/pins.js'
 import {
   deploymentLimits,
   imagesOfRelease,
@@ -18,7 +16,7 @@ const pinsOf = (...lines: string[]) => readPins({ file: 'pins', text: lines.join
 function releaseOf(objects: readonly Json[], { namespace = '', pins = pinsOf() } = {}) {
   const text = objects.map((each) => JSON.stringify(each)).join('\n---\n')
   const reading = { target: 'prod', pins, ...(namespace !== '' && { namespace }) }
-  return manifestOf({ file: 'all.yaml', text }, reading).release
+  return parseManifest({ file: 'all.yaml', text }, reading).release
 }
 
 const object = (kind: string, name: string, more: JsonObject = {}, apiVersion = 'v1') => ({
@@ -199,38 +197,3 @@ await t.test('what does not fit a change is refused with the next step', (t) => 
   t.throws(() => releaseOf(pods), /images, and a release holds/)
   t.end()
 })
-
-await t.test(
-  'a file that only names a digest is refused, and a doubtful one gets a warning',
-  async (t) => {
-    const refused = {
-      'image.digest': `${digest(1)}\n`,
-      'windows.txt': Buffer.from(`\ufeffregistry.example/web:1@${digest(1)}\r\n`, 'utf16le'),
-      'hex.txt': digest(1).slice(7),
-      'quoted.txt': `"${digest(1)}"`,
-      'refs.txt': `a@${digest(1)}\nb@${digest(2)}\n`,
-      'metadata.json': JSON.stringify({ 'containerimage.digest': digest(1) }, null, 2),
-    }
-    const warned = {
-      empty: '',
-      SHA256SUMS: `${digest(1).slice(7)}  app.tar\n`,
-      'all.yaml': 'apiVersion: v1\nkind: Pod\n',
-    }
-    const plain = {
-      'app.tar': Buffer.from([0, 255]),
-      Dockerfile: `FROM a@${digest(1)}\n`,
-      blank: '\n',
-    }
-    const folder = t.testdir({ ...refused, ...warned, ...plain })
-    const mistake = (name: string) => mistakeIn(path.join(folder, name), name)
-    for (const name of Object.keys(refused)) {
-      await t.rejects(
-        mistake(name),
-        { code: 'INPUT_INVALID', details: { next: /countersign gate / } },
-        name,
-      )
-    }
-    for (const name of Object.keys(warned)) t.type(await mistake(name), 'string', name)
-    for (const name of [...Object.keys(plain), 'no-file']) t.equal(await mistake(name), null, name)
-  },
-)

@@ -10,15 +10,15 @@ import {
   checkDeployment,
   type Deployment,
   type Entry,
-} from '../../client/deployments/index.js'
-import { openRevision, type OpenedRevision } from '../../client/index.js'
+} from '../deployments/index.js'
+import { openRevision, type OpenedRevision } from '../index.js'
 import {
   isClosedAsTwin,
   objectionIn,
   revocationIn,
   setsPath,
   type Objection,
-} from '../../client/review/index.js'
+} from '../review/index.js'
 import type { ChangeSummary, ChangeView, HistoryView } from '../../state-machine/index.js'
 import type { Approved, Claim, DeploymentStatus, GateIdentity, Unrequested } from './subject.js'
 

@@ -5,10 +5,10 @@
  */
 import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
-import type { CountersignClient, ClusterDirectory } from '../../client/index.js'
+import type { CountersignClient, ClusterDirectory } from '../index.js'
 import type { HistoryView } from '../../state-machine/index.js'
 import { decodeReceiptFile, signersOf, type Trust } from '../../audit/receipt/index.js'
-import { trustInFolder } from '../../client/audit-log/index.js'
+import { trustInFolder } from '../audit-log/index.js'
 import type { Standing } from './subject.js'
 
 export interface MajorityQuery {
@@ -120,7 +120,7 @@ async function askOnce(
 }
 
 /** Returns the voters, as proven by signatures. `receipt` must already be verified against `trust`. Throws UNPROVEN. */
-export async function votersOf(
+export async function proveVoters(
   client: CountersignClient,
   receipt: Uint8Array,
   cluster: ClusterDirectory,

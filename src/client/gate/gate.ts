@@ -5,21 +5,17 @@ import { asksForLineage } from '../../audit/receipt/index.js'
 import { errorTable, type ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import { isClosedAsTwin, plainWords } from '../../client/review/index.js'
-import type { CountersignClient } from '../../client/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
-import { explain } from '../failure-text.js'
-import type { Output } from '../output.js'
-import type { Session } from '../session.js'
-import { escapeLine } from '../terminal-text.js'
-import { approvalIn, whyTooOld, type Trusted, type VerifiedApproval } from './approval.js'
-import { askMajority, votersOf } from './ask-majority.js'
-import { Progress, waitsFor } from './progress.js'
-import { changeIdFor, proposeDeployment, type DeploymentRequest } from './propose-deployment.js'
+import type { ClusterDirectory, CountersignClient } from '../index.js'
+import { escapeLine, isClosedAsTwin, plainWords, waitsFor } from '../review/index.js'
+import { verifyApproval, whyTooOld, type Trusted, type VerifiedApproval } from './approval.js'
+import { askMajority, proveVoters, type MajorityQuery } from './ask-majority.js'
 import { objectionFor } from './deployment-status.js'
-import type { Approved, GateIdentity, Obstacle, Standing, Unrequested } from './subject.js'
+import { changeIdFor, type Proposal } from './proposal.js'
+import type { Approved, GateIdentity, Obstacle, Standing, Subject, Unrequested } from './subject.js'
 
-export interface GateRequest extends DeploymentRequest, Trusted {
+export interface GateRequest extends Trusted {
+  readonly subject: Subject
   readonly waitMs: number
   /** Id prefixes of the rejected, withdrawn, revoked or superseded changes that `--again` overrides. */
   readonly again: readonly string[]
@@ -31,17 +27,25 @@ export interface GateRequest extends DeploymentRequest, Trusted {
   readonly trustsOneNode: boolean
 }
 
-export interface GateResult {
+interface GateResult {
   readonly approval: VerifiedApproval
   readonly receipt: Uint8Array
 }
 
-interface GateContext extends GateIdentity {
+interface GateContext extends GateIdentity, Pick<MajorityQuery, 'dial' | 'timeoutMs' | 'signal'> {
   readonly client: CountersignClient
-  readonly session: Session
-  /** Human-readable progress, printed even with `--json`. */
-  readonly log: Output
-  readonly signal: AbortSignal
+  readonly cluster: ClusterDirectory
+  readonly nowMs: () => number
+  /** Returns false if another proposal won the race. */
+  readonly propose: (proposal: Proposal) => Promise<boolean>
+  /** Words an error of the client for people. */
+  readonly explain: (error: CountersignError) => string
+  readonly progress: {
+    /** The lines are escaped. */
+    say(...lines: readonly string[]): void
+    seen(change: ChangeView): void
+    away(error: CountersignError): void
+  }
 }
 
 /** Polling interval. No watch reports decisions, and a second is enough because people take minutes. */
@@ -60,7 +64,6 @@ const obstacleCodes: Readonly<Record<Obstacle['kind'], ErrorCode>> = {
 export class Gate {
   readonly #context: GateContext
   readonly #request: GateRequest
-  readonly #progress: Progress
   /** The change that the gate waits for, and its URL on the web page. */
   #followed: { readonly changeId: Hex16; readonly url: string } | null = null
   #racesLost = 0
@@ -70,7 +73,6 @@ export class Gate {
   constructor(context: GateContext, request: GateRequest) {
     this.#context = context
     this.#request = request
-    this.#progress = new Progress(context.log, () => context.session.environment.wallMs())
   }
 
   /** Resolves only with a verified approval. */
@@ -85,7 +87,7 @@ export class Gate {
       if (isError && !errorTable[outcome.code].retryable) throw outcome
       const leftMs = endMs - performance.now()
       if (leftMs <= 0) throw isError ? this.#unanswered(outcome) : this.#pending(outcome)
-      if (isError) this.#progress.away(outcome)
+      if (isError) this.#context.progress.away(outcome)
       await delay(Math.min(pause, leftMs), undefined, { signal }).catch(() => undefined)
     }
   }
@@ -104,11 +106,11 @@ export class Gate {
         const result = await this.#verify(status)
         if ('approval' in result) return result
         this.#expired = status.revision
-        this.#progress.say(`${result.tooOld} Asking for a fresh approval.`)
+        this.#context.progress.say(`${result.tooOld} Asking for a fresh approval.`)
       }
     }
     const { value: change } = await client.getChange(this.#followed.changeId)
-    this.#progress.seen(change)
+    this.#context.progress.seen(change)
     if (isOpen(change) && subject.asksFor(change, clusterId)) return change
     return this.#conclude(change)
   }
@@ -155,7 +157,7 @@ export class Gate {
       status,
       this.#racesLost,
     )
-    if (await proposeDeployment(this.#context, this.#request, { changeId, status })) {
+    if (await this.#context.propose({ ...status, changeId })) {
       await this.#follow(changeId, 'Proposed', '.')
     } else this.#racesLost += 1
   }
@@ -163,57 +165,46 @@ export class Gate {
   async #follow(changeId: Hex16, how: string, rest: string): Promise<void> {
     const url = `${this.#request.page ?? (await this.#pageOfNode())}/#/changes/${changeId}`
     this.#followed = { changeId, url }
-    this.#progress.say(
+    this.#context.progress.say(
       `${how} change ${shortId(changeId)}${rest}`,
       `Review it at ${escapeLine(url)}`,
     )
   }
 
   async #pageOfNode(): Promise<string> {
-    const { session, client } = this.#context
-    const { nodes } = await session.cluster()
+    const { client, cluster } = this.#context
+    const { nodes } = cluster
     const status = await client.status().catch(() => undefined)
     const node = nodes.find(({ id }) => id === status?.nodeId) ?? nodes[0]
     return `http://${node?.status ?? ''}`
   }
 
   async #verify({ changeId, needs }: Approved): Promise<GateResult | { readonly tooOld: string }> {
-    const { client, session } = this.#context
+    const { client } = this.#context
     const { subject, level, trust, maxAgeMs } = this.#request
     const receipt = await client.receipt(changeId, { level, lineage: asksForLineage(trust) })
     const name = `The receipt of change ${shortId(changeId)}`
-    const approval = approvalIn({ name, bytes: receipt }, this.#request, subject)
-    const nowMs = session.environment.wallMs()
+    const approval = verifyApproval({ name, bytes: receipt }, this.#request, subject)
+    const nowMs = this.#context.nowMs()
     const tooOld = maxAgeMs === undefined ? null : whyTooOld(approval, { nowMs, maxAgeMs })
     if (tooOld !== null) return { tooOld }
     const remarks = await subject.remarks(client, approval.revision)
     if (!this.#request.trustsOneNode) await this.#confirm({ receipt, approval }, needs)
-    if (remarks.length > 0) this.#progress.say(...remarks.map(escapeLine))
+    if (remarks.length > 0) this.#context.progress.say(...remarks.map(escapeLine))
     return { receipt, approval }
   }
 
   async #confirm({ receipt, approval }: GateResult, needs: readonly Standing[]): Promise<void> {
     const { path, check, endedBy } = this.#request.subject
     const holds: Standing['holds'] = (write) => check(write).kind === 'approved'
-    const { session, client, signal } = this.#context
-    const cluster = await session.cluster()
-    const { nodes, caNow: ca } = cluster
-    const reader = await session.readAs()
-    const timeoutMs = session.timeoutMs()
+    const { client, cluster, dial, timeoutMs, signal } = this.#context
     const dissent = await askMajority({
       approvals: [{ path, revision: approval.revision, holds }, ...needs],
+      voters: await proveVoters(client, receipt, cluster, this.#request.trust),
+      addresses: [...new Set([...client.addresses, ...cluster.nodes.map((node) => node.client)])],
+      dial,
       timeoutMs,
       signal,
-      voters: await votersOf(client, receipt, cluster, this.#request.trust),
-      addresses: [...new Set([...client.addresses, ...nodes.map((node) => node.client)])],
-      dial: (address, nodeCertified) =>
-        session.environment.connect({
-          addresses: [address],
-          ca,
-          deadlineMs: timeoutMs,
-          nodeCertified,
-          ...reader,
-        }),
     })
     if (dissent === null) return
     const obstacle = endedBy(dissent.write, approval.changeId)
@@ -257,7 +248,11 @@ export class Gate {
   #unanswered(error: CountersignError): CountersignError {
     const { next: own } = error.details
     const next = `${typeof own === 'string' ? own : 'Check the cluster with `countersign status`.'} Running the job again is safe.`
-    return this.#failure('DEPLOYMENT_UNANSWERED', `${explain(error).message} (${error.code})`, next)
+    return this.#failure(
+      'DEPLOYMENT_UNANSWERED',
+      `${this.#context.explain(error)} (${error.code})`,
+      next,
+    )
   }
 
   #interrupted(): CountersignError {

@@ -12,8 +12,8 @@ import {
   releasesOf,
   type RecordedDeployment,
   type TargetReleases,
-} from '../../client/deployments/index.js'
-import type { CountersignClient, ReadOptions } from '../../client/index.js'
+} from '../deployments/index.js'
+import type { CountersignClient, ReadOptions } from '../index.js'
 
 interface Query {
   readonly prefix: string

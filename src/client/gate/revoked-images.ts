@@ -6,10 +6,9 @@ import {
   deploymentPath,
   imagesOfRelease,
   type Deployment,
-} from '../../client/deployments/index.js'
-import { readCurrent, type CountersignClient } from '../../client/index.js'
-import type { RollbackWrites } from '../../client/review/index.js'
-import { escapeLine } from '../terminal-text.js'
+} from '../deployments/index.js'
+import { readCurrent, type CountersignClient } from '../index.js'
+import { escapeLine, type RollbackWrites } from '../review/index.js'
 
 /** Adds a warning if a restored release has such images. A failed read adds none, so that it stops no rollback. */
 export async function withRevokedImages(

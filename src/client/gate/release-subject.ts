@@ -17,9 +17,9 @@ import {
   releaseDigest,
   shortDigest,
   type Deployment,
-} from '../../client/deployments/index.js'
-import { openRevision, type CountersignClient } from '../../client/index.js'
-import { isClosedAsTwin, revocationIn } from '../../client/review/index.js'
+} from '../deployments/index.js'
+import { openRevision, type CountersignClient } from '../index.js'
+import { isClosedAsTwin, revocationIn } from '../review/index.js'
 import type { Json } from '../../signing/index.js'
 import type { ChangeSummary, ChangeView, HistoryView } from '../../state-machine/index.js'
 import {
@@ -30,8 +30,8 @@ import {
   revisionOf,
   vetoAgainst,
 } from './deployment-status.js'
-import { titleFor } from './propose-deployment.js'
 import type { Claim, DeploymentStatus, GateIdentity, Obstacle, Subject } from './subject.js'
+import { titleFor } from './titles.js'
 
 export function releaseClaim(release: Release): Claim {
   const key = { target: release.target, digest: releaseDigest(release) }

@@ -2,4 +2,4 @@
 export type { Forge, PipelineEvent, PullRequest, Report } from './forge.js'
 export { forgeLimits } from './limits.js'
 export { forgeOf } from './pipeline.js'
-export { changeReport, plainReport } from './report.js'
+export { codeBlock, shortened } from './markdown.js'

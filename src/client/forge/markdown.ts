@@ -1,5 +1,5 @@
 /** Keeps users' text from being read as Markdown, a mention, a reference or a quick action of GitLab. */
-import { escapeSentence } from '../terminal-text.js'
+import { escapeSentence } from '../review/index.js'
 
 const lineCharactersMax = 1000
 

@@ -3,6 +3,7 @@ import { isOpen, type ChangeState } from '../../approval/index.js'
 import { usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { OpenChange } from '../../client/changes/index.js'
+import { codeBlock, forgeLimits, shortened, type Report } from '../../client/forge/index.js'
 import { maskSecrets, pathsWithSecrets } from '../../client/import/index.js'
 import { openReport } from '../../client/index.js'
 import {
@@ -19,9 +20,6 @@ import type { ChangeView } from '../../state-machine/index.js'
 import { changeLines } from '../present/diff.js'
 import { explanationLines } from '../present/state.js'
 import { escapeLine, plainStyle } from '../terminal-text.js'
-import type { Report } from './forge.js'
-import { forgeLimits } from './limits.js'
-import { codeBlock, shortened } from './markdown.js'
 
 export interface ReportOptions {
   /** The address of a node's page. */

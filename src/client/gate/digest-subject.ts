@@ -10,13 +10,12 @@ import {
   shortDigest,
   type Deployment,
   type DeploymentKey,
-} from '../../client/deployments/index.js'
-import type { CountersignClient } from '../../client/index.js'
-import { revocationIn } from '../../client/review/index.js'
+} from '../deployments/index.js'
+import type { CountersignClient } from '../index.js'
+import { revocationIn } from '../review/index.js'
 import { asksFor, readStatus } from './deployment-status.js'
-import { titleFor } from './propose-deployment.js'
-import { planTitle } from './read-plan.js'
 import type { Claim, Subject } from './subject.js'
+import { planTitle, titleFor } from './titles.js'
 
 export function digestClaim(requested: DeploymentKey & Pick<Deployment, 'plan'>): Claim {
   const { target, digest } = requested

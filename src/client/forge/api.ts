@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { Backoff } from '../../base/backoff.js'
 import { causeMessageOf, CountersignError } from '../../base/errors.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
-import { escapeLine } from '../terminal-text.js'
+import { escapeLine } from '../review/index.js'
 import { forgeLimits } from './limits.js'
 
 export interface ApiAccess {

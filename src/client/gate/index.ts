@@ -1,0 +1,11 @@
+/** The gate of a pipeline: has a digest or a release approved, and decides whether that approval still holds. */
+export { verifyApproval, whyTooOld, type VerifiedApproval } from './approval.js'
+export { digestClaim, digestSubject } from './digest-subject.js'
+export { Gate, type GateRequest } from './gate.js'
+export { parseManifest, splitAdvice, type Manifest, type TextFile } from './manifest.js'
+export { readPins } from './pins.js'
+export { composeDeployment, sendDeployment, type Proposal } from './proposal.js'
+export { releaseClaim, releaseSubject } from './release-subject.js'
+export { findApproval, onlyAdded } from './revocation.js'
+export type { Claim, Subject } from './subject.js'
+export { titleFor } from './titles.js'
