@@ -1,3 +1,4 @@
+import { readBounded } from '../../base/read-bounded.js'
 import { decodeText, withoutLastBreak } from '../../base/text.js'
 import { recipientsOf, sealValue, type ProposedOp } from '../../client/index.js'
 import { readBytes } from '../../formats/index.js'
@@ -54,18 +55,11 @@ async function readSecret(
     if (typed === null || typed === '') throw cancelled('No secret was given. Nothing was sent.')
     return new TextEncoder().encode(typed)
   }
-  const parts: Uint8Array[] = []
-  let size = 0
-  for await (const part of environment.stdin) {
-    size += part.length
-    if (size > secretBytesMax) {
-      throw badInput(`The secret is larger than ${secretBytesMax} bytes.`)
-    }
-    parts.push(part)
-  }
-  if (size === 0)
+  const piped = await readBounded(environment.stdin, secretBytesMax)
+  if (piped === null) throw badInput(`The secret is larger than ${secretBytesMax} bytes.`)
+  if (piped.length === 0)
     throw badInput('The secret on stdin is empty.', 'Pipe it in, or use --seal <path>=<file>.')
-  return secretIn(new Uint8Array(Buffer.concat(parts)))
+  return secretIn(new Uint8Array(piped))
 }
 
 /** Normalizes text to UTF-8 without its last line break. Binary data, such as a key, is kept byte for byte. */

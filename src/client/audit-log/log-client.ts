@@ -14,6 +14,7 @@ import {
 } from '../../audit/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { causeMessageOf, CountersignError } from '../../base/errors.js'
+import { readBounded } from '../../base/read-bounded.js'
 import { version } from '../../base/version.js'
 import { withTimeout } from '../../base/with-timeout.js'
 import { detachedDigest, malformed, noteBytesMax, type Parsed } from '../../signing/index.js'
@@ -151,15 +152,15 @@ export class LogClient {
       },
     })
     if (response.status === 404 || response.status === 410) {
-      const answer = await readBounded(response, refusalBytesMax)
-      const entriesFrom = answer.kind === 'bytes' ? statedStart(answer.bytes) : 0
-      return { kind: 'missing', entriesFrom }
+      const refusal = await readBounded(response.body, refusalBytesMax)
+      return { kind: 'missing', entriesFrom: refusal === null ? 0 : statedStart(refusal) }
     }
     if (!response.ok) {
       await response.body?.cancel()
       throw new BadStatus(response.status)
     }
-    return readBounded(response, bytesMax)
+    const body = await readBounded(response.body, bytesMax)
+    return body === null ? { kind: 'too-large' } : { kind: 'bytes', bytes: new Uint8Array(body) }
   }
 }
 
@@ -187,18 +188,6 @@ class BadStatus extends Error {
     super(`HTTP ${status}`)
     this.status = status
   }
-}
-
-/** Reads a response of at most `bytesMax` bytes, counted after decompression. */
-async function readBounded(response: Response, bytesMax: number): Promise<Answer> {
-  const parts: Uint8Array[] = []
-  let length = 0
-  for await (const part of (response.body ?? []) as AsyncIterable<Uint8Array>) {
-    length += part.length
-    if (length > bytesMax) return { kind: 'too-large' }
-    parts.push(part)
-  }
-  return { kind: 'bytes', bytes: new Uint8Array(Buffer.concat(parts)) }
 }
 
 /** A 4xx status will not change within seconds, except for 408 and 429. */

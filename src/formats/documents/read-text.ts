@@ -1,4 +1,5 @@
 import { readFile, stat } from 'node:fs/promises'
+import { readBounded } from '../../base/read-bounded.js'
 import { decodeText, jsonBytes } from '../../base/text.js'
 import { badInput, readFailure } from '../../base/failures.js'
 
@@ -35,16 +36,9 @@ export function exactTextOf(bytes: Uint8Array, file: string): string {
 }
 
 export async function readInput(stdin: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
-  const parts: Uint8Array[] = []
-  let size = 0
-  for await (const part of stdin) {
-    size += part.length
-    if (size > documentBytesMax) {
-      throw badInput(`Standard input is larger than ${documentBytesMax} bytes.`)
-    }
-    parts.push(part)
-  }
-  return new Uint8Array(Buffer.concat(parts))
+  const bytes = await readBounded(stdin, documentBytesMax)
+  if (bytes === null) throw badInput(`Standard input is larger than ${documentBytesMax} bytes.`)
+  return new Uint8Array(bytes)
 }
 
 /** Reads a JSON document as the bytes that its author hashed and signed, even if an editor has re-encoded the file. */

@@ -1,5 +1,6 @@
 /** HTTP client for an external witness (C2SP tlog-witness). The caller verifies the answers. */
 import { CountersignError } from '../../base/errors.js'
+import { readBounded } from '../../base/read-bounded.js'
 import { withTimeout } from '../../base/with-timeout.js'
 import {
   decodeVerifierKey,
@@ -9,7 +10,6 @@ import {
   type VerifierKey,
 } from '../../signing/index.js'
 import type { NodeConfig } from '../config/index.js'
-import { readBounded } from '../http-answers.js'
 
 /** An answer is a few signature lines, or a checkpoint note. */
 const answerBytesMax = 64 * 1024
@@ -39,9 +39,9 @@ export function httpWitness(key: VerifierKey, url: string): WitnessLink {
   ): Promise<WitnessAnswer> =>
     withTimeout(answerTimeoutMs, request.signal, async (signal) => {
       const response = await fetch(`${url}/${path}`, { ...request, signal, redirect: 'error' })
-      const body = await readBounded(response, answerBytesMax)
+      const body = await readBounded(response.body, answerBytesMax)
       if (body === null) throw new Error('the answer is too long')
-      return { status: response.status, body }
+      return { status: response.status, body: body.toString() }
     })
   return {
     key,

@@ -1,7 +1,7 @@
 /** Polls Prometheus with instant queries (`/api/v1/query` of its HTTP API). */
 import { causeMessageOf } from '../../base/errors.js'
+import { readBounded } from '../../base/read-bounded.js'
 import type { Sample } from '../../incidents/index.js'
-import { readBounded } from '../http-answers.js'
 import type { Clock, Random } from '../ports/index.js'
 import {
   pullAnswerBytesMax,
@@ -41,7 +41,8 @@ export function prometheusAt(url: string, authorization: string | null): Prometh
   ): Promise<{ readonly status: number; readonly text: string | null }> => {
     const address = `${url}/api/v1/query?${new URLSearchParams(parameters).toString()}`
     const response = await fetch(address, { headers, signal, redirect: 'error' })
-    return { status: response.status, text: await readBounded(response, bytesMax) }
+    const body = await readBounded(response.body, bytesMax)
+    return { status: response.status, text: body?.toString() ?? null }
   }
   return {
     async ask(query, signal, { by, scrapes }) {

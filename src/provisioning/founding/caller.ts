@@ -6,6 +6,7 @@ import { connect } from 'node:tls'
 import { splitAddress } from '../../base/address.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
 import { badInput, cancelled } from '../../base/failures.js'
+import { readBounded } from '../../base/read-bounded.js'
 import type { FoundingInvitation } from '../../client/invitations/index.js'
 import { Fields } from '../../formats/index.js'
 import { toHex, type Json } from '../../signing/index.js'
@@ -99,23 +100,14 @@ async function call(
     // An error after the headers also ends the response, and is reported there.
     sent.on('error', () => undefined)
     const [response] = (await once(sent, 'response')) as [IncomingMessage]
-    return decodeAnswer(await bodyOf(response))
+    const answer = await readBounded(response, foundingLimits.answerBytesMax)
+    if (answer === null) throw badInput("The founder's answer is too large.")
+    return decodeAnswer(answer.toString())
   } finally {
     clearTimeout(timer)
     signal.removeEventListener('abort', giveUp)
     socket.destroy()
   }
-}
-
-async function bodyOf(response: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = []
-  let length = 0
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    length += chunk.length
-    if (length > foundingLimits.answerBytesMax) throw badInput("The founder's answer is too large.")
-    chunks.push(chunk)
-  }
-  return Buffer.concat(chunks).toString()
 }
 
 function decodeAnswer(text: string): Answer {
