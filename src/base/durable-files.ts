@@ -1,5 +1,5 @@
 /** Writes files and folders so that a crash leaves them complete or absent: write beside the target, sync, rename. */
-import { access, chmod, mkdir, mkdtemp, open, readdir, rm, stat } from 'node:fs/promises'
+import { access, chmod, mkdir, mkdtemp, open, readdir, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { CountersignError } from './errors.js'
 
@@ -35,6 +35,23 @@ export async function draftBeside(target: string): Promise<Draft> {
   const at = await mkdtemp(path.join(parent, prefix))
   await chmod(at, 0o755)
   return { at, target }
+}
+
+/** Lets `fill` write into a draft, and renames the draft to `target`. If either fails, the draft is removed. */
+export async function createFolder(
+  target: string,
+  fill: (draft: string) => Promise<void>,
+): Promise<void> {
+  const { at } = await draftBeside(target)
+  try {
+    await fill(at)
+    await syncFolder(at)
+    await rename(at, target)
+    await syncFolder(path.dirname(target))
+  } catch (thrown) {
+    await rm(at, { recursive: true, force: true })
+    throw thrown
+  }
 }
 
 /** Returns true if a process was killed before it could rename its draft to `target`. */

@@ -2,7 +2,7 @@
  * Creates the folder of a node that joins an existing cluster. The folder appears atomically and includes the document
  * to propose (member.json), so an interrupted `node add` can resume from it.
  */
-import { readFile, rename, rm } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { GenesisNode } from '../approval/index.js'
 import { jsonBytes, textIn } from '../base/text.js'
@@ -13,13 +13,7 @@ import { Fields } from '../formats/index.js'
 import { generateSigner } from '../signing/key-file.js'
 import { makeKeyRequest } from './key-request.js'
 import { authorityOf } from './authority.js'
-import {
-  draftBeside,
-  exists,
-  refuseExisting,
-  syncFolder,
-  writeFileSynced,
-} from '../base/durable-files.js'
+import { createFolder, exists, refuseExisting, writeFileSynced } from '../base/durable-files.js'
 import { memberOf, writeEnrolment, type Member } from './enrolment.js'
 import { detectorOf, detectorsGroup } from './genesis.js'
 import {
@@ -60,9 +54,8 @@ export async function addedNode(request: AddedNodeRequest): Promise<GenesisNode>
   const detector = generateSigner()
   const keys = { ...newNodeKeys(), analyser, detector }
   const document = nodeDocument(place, keys, { owner, role })
-  const draft = await draftBeside(folder)
-  try {
-    await writeNodeFolder(draft.at, {
+  await createFolder(folder, async (draft) => {
+    await writeNodeFolder(draft, {
       authority,
       genesisBytes: jsonBytes(await readFile(path.join(cluster.directory, 'genesis.json'))),
       clusterId: cluster.clusterId,
@@ -72,18 +65,12 @@ export async function addedNode(request: AddedNodeRequest): Promise<GenesisNode>
       configuration: joiningNodeFile(request, document),
       ...(request.dataLater && { dataLater: true }),
     })
-    await writeFileSynced(path.join(draft.at, memberFile), jsonText(document))
+    await writeFileSynced(path.join(draft, memberFile), jsonText(document))
     const holder = { id: place.id, clusterId: cluster.clusterId, nowMs: request.nowMs }
     for (const [name, text] of await serviceRequests(holder, keys)) {
-      await writeFileSynced(path.join(draft.at, name), text)
+      await writeFileSynced(path.join(draft, name), text)
     }
-    await syncFolder(draft.at)
-    await rename(draft.at, folder)
-    await syncFolder(path.dirname(folder))
-  } catch (thrown) {
-    await rm(draft.at, { recursive: true, force: true })
-    throw thrown
-  }
+  })
   return document
 }
 

@@ -1,4 +1,4 @@
-import { mkdir, rename, rm } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
 import { stringify } from 'yaml'
@@ -7,12 +7,7 @@ import { encodeVerifierKey } from '../../signing/index.js'
 import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
 import { WitnessState } from '../../storage/index.js'
 import type { OpenSession } from '../command-module.js'
-import {
-  draftBeside,
-  refuseExisting,
-  syncFolder,
-  writeFileSynced,
-} from '../../base/durable-files.js'
+import { createFolder, refuseExisting, writeFileSynced } from '../../base/durable-files.js'
 import { badInput } from '../../base/failures.js'
 import { readPassphrase } from '../local-files.js'
 import { gather } from '../shared-options.js'
@@ -53,8 +48,7 @@ export function define(command: Command, open: OpenSession): void {
           ? {}
           : { passphrase: await readPassphrase(session.resolve(passphraseFile)) }
       await refuseExisting([target])
-      const { at } = await draftBeside(target)
-      try {
+      await createFolder(target, async (at) => {
         const data = path.join(at, names.data)
         await mkdir(data, { mode: 0o700 })
         await WitnessState.create(data)
@@ -66,13 +60,7 @@ export function define(command: Command, open: OpenSession): void {
           logs: [...logs.values()].map((keys) => ({ keys })),
         }
         await writeFileSynced(path.join(at, configName), stringify(config, { lineWidth: 0 }))
-        await syncFolder(at)
-        await rename(at, target)
-        await syncFolder(path.dirname(target))
-      } catch (thrown) {
-        await rm(at, { recursive: true, force: true })
-        throw thrown
-      }
+      })
       const config = path.join(target, configName)
       session.output.result({ name: options.name, vkey, config, logs: [...logs.keys()] }, () => [
         `witness ${options.name}`,

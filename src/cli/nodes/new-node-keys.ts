@@ -1,15 +1,10 @@
 /** `key new --node`: on the machine of a node, creates its folder with all private keys and its request. */
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
-import { chmod, rename, rm } from 'node:fs/promises'
+import { chmod } from 'node:fs/promises'
 import path from 'node:path'
 import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
 import { usage } from '../../base/failures.js'
-import {
-  draftBeside,
-  refuseExisting,
-  syncFolder,
-  writeFileSynced,
-} from '../../base/durable-files.js'
+import { createFolder, refuseExisting, writeFileSynced } from '../../base/durable-files.js'
 import {
   eachNodeKey,
   isHost,
@@ -53,8 +48,7 @@ export async function makeNodeKeys(session: Session, options: NodeKeyOptions): P
     tlsKey: tls.publicKey.export({ type: 'spki', format: 'der' }),
   }
   const requestName = `${place.id}${nodeRequestSuffix}`
-  const { at } = await draftBeside(folder)
-  try {
+  await createFolder(folder, async (at) => {
     await chmod(at, 0o700)
     for (const name of nodeKeyNames) {
       await writeKeyFile(path.join(at, `${name}.key.pem`), signers[name])
@@ -63,13 +57,7 @@ export async function makeNodeKeys(session: Session, options: NodeKeyOptions): P
     await writeFileSynced(path.join(at, 'certificate.key.pem'), pem, 0o600)
     const signed = signNodeRequest(request, signers, tls.privateKey)
     await writeFileSynced(path.join(at, requestName), `${JSON.stringify(signed, null, 2)}\n`)
-    await syncFolder(at)
-    await rename(at, folder)
-    await syncFolder(path.dirname(folder))
-  } catch (thrown) {
-    await rm(at, { recursive: true, force: true })
-    throw thrown
-  }
+  })
   return { folder, request, requestFile: path.join(folder, requestName) }
 }
 
