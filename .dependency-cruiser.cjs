@@ -10,7 +10,7 @@
 const layers = {
   base: {
     npm: ['fastest-levenshtein'],
-    node: ['crypto', 'diagnostics_channel', 'fs', 'path', 'perf_hooks', 'timers'],
+    node: ['crypto', 'diagnostics_channel', 'fs', 'path', 'perf_hooks', 'timers', 'tls'],
   },
   raft: { pure: true },
   signing: {

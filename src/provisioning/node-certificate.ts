@@ -1,6 +1,7 @@
 /** Checks whether a given node of this cluster answers at an address, by its TLS certificate. */
-import tls, { type PeerCertificate } from 'node:tls'
+import type { PeerCertificate } from 'node:tls'
 import { splitAddress } from '../base/address.js'
+import { tlsHandshake } from '../base/tls-handshake.js'
 
 export interface NodeAt {
   readonly id: string
@@ -12,26 +13,15 @@ export interface NodeAt {
  * Returns the node's certificate, or 'expired'. Returns null if there is no answer in time, or if the certificate is
  * that of a different node or cluster.
  */
-export function certificateAt(
+export async function certificateAt(
   { id, address }: NodeAt,
   ca: string,
   waitMs: number,
 ): Promise<PeerCertificate | 'expired' | null> {
-  const { host, port } = splitAddress(address)
-  return new Promise((resolve) => {
-    const socket = tls.connect({ host, port, ca, servername: `${id}.node`, ALPNProtocols: ['h2'] })
-    const end = (shown: PeerCertificate | 'expired' | null): void => {
-      clearTimeout(timer)
-      socket.destroy()
-      resolve(shown)
-    }
-    const timer = setTimeout(end, waitMs, null)
-    // No client certificate is needed, because a node presents its own first.
-    socket.once('secureConnect', () => {
-      end(socket.getPeerCertificate())
-    })
-    socket.on('error', ({ code }: NodeJS.ErrnoException) => {
-      end(code === 'CERT_HAS_EXPIRED' ? 'expired' : null)
-    })
-  })
+  // No client certificate is needed, because a node presents its own first.
+  const options = { ...splitAddress(address), ca, servername: `${id}.node` }
+  const { shown, code } = await tlsHandshake(options, waitMs, (socket) =>
+    socket.getPeerCertificate(),
+  )
+  return shown ?? (code === 'CERT_HAS_EXPIRED' ? 'expired' : null)
 }

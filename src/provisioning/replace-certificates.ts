@@ -3,12 +3,12 @@ import type { X509Certificate } from 'node:crypto'
 import { chown, copyFile, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { connect } from 'node:tls'
 import { splitAddress } from '../base/address.js'
 import { certificatesIn, summaryOf } from '../base/certificates.js'
 import { systemCodeOf } from '../base/errors.js'
 import { textIn } from '../base/text.js'
 import { readFailure } from '../base/failures.js'
+import { tlsHandshake } from '../base/tls-handshake.js'
 import type { ClusterNode, StatusView } from '../client/index.js'
 import { syncFolder, writeFileSynced } from '../base/durable-files.js'
 import type { Certified } from './enrolment.js'
@@ -38,27 +38,15 @@ export function hostOf({ client }: Pick<ClusterNode, 'client'>): string {
  * Returns the certificate that a node presents, even an expired one. It is not verified, because no data is sent.
  * Returns 'refused' if nothing listens at the address, and null for any other failure.
  */
-export function presentedCertificate(
+export async function presentedCertificate(
   { client }: ClusterNode,
   waitMs: number,
 ): Promise<X509Certificate | null | 'refused'> {
-  const { host, port } = splitAddress(client)
-  return new Promise((resolve) => {
-    const to = { host, port, ALPNProtocols: ['h2'] }
-    const socket = connect({ ...to, rejectUnauthorized: false })
-    const end = (shown: X509Certificate | null | 'refused'): void => {
-      clearTimeout(timer)
-      socket.destroy()
-      resolve(shown)
-    }
-    const timer = setTimeout(end, waitMs, null)
-    socket.on('error', ({ code }: NodeJS.ErrnoException) => {
-      end(code === 'ECONNREFUSED' ? 'refused' : null)
-    })
-    socket.once('secureConnect', () => {
-      end(socket.getPeerX509Certificate() ?? null)
-    })
-  })
+  const options = { ...splitAddress(client), rejectUnauthorized: false }
+  const { shown, code } = await tlsHandshake(options, waitMs, (socket) =>
+    socket.getPeerX509Certificate(),
+  )
+  return shown ?? (code === 'ECONNREFUSED' ? 'refused' : null)
 }
 
 export type Use = 'in use' | 'not yet' | 'no answer'

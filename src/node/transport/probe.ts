@@ -14,6 +14,7 @@ import {
   warnDays,
   type CertificateSummary,
 } from '../../base/certificates.js'
+import { tlsHandshake } from '../../base/tls-handshake.js'
 import type { KnownPeer, PeerIdentity, PeersOptions } from './options.js'
 import { certificateName } from './peer-identity.js'
 
@@ -52,28 +53,14 @@ const recheckMs = 60_000
  * Fetches a peer's current certificate; an open stream knows only the one it started with. Returns null on a timeout or
  * error. Nothing is sent to the peer, so it is not verified.
  */
-export function shownCertificate(
+export async function shownCertificate(
   { ca, certificate, key }: PeerIdentity,
   { host, port }: HostPort,
   waitMs: number,
 ): Promise<CertificateSummary | null> {
-  return new Promise((resolve) => {
-    const own = { ca, cert: certificate, key, ALPNProtocols: ['h2'] }
-    const socket = connect({ host, port, ...own, rejectUnauthorized: false })
-    const end = (shown: CertificateSummary | null): void => {
-      clearTimeout(timer)
-      socket.destroy()
-      resolve(shown)
-    }
-    const timer = setTimeout(end, waitMs, null)
-    socket.on('error', () => {
-      end(null)
-    })
-    socket.once('secureConnect', () => {
-      const shown = socket.getPeerX509Certificate()
-      end(shown === undefined ? null : summaryOf(shown))
-    })
-  })
+  const options = { host, port, ca, cert: certificate, key, rejectUnauthorized: false }
+  const { shown } = await tlsHandshake(options, waitMs, (socket) => socket.getPeerX509Certificate())
+  return shown === undefined ? null : summaryOf(shown)
 }
 
 /** Tracks one peer's certificate. One that expires soon is fetched periodically until it is renewed. */
