@@ -2,6 +2,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
 import { messageOf } from './errors.js'
 import { textIn } from './text.js'
+import { counted } from './wording.js'
 
 export interface CertificateSummary {
   readonly endsAtMs: number
@@ -314,5 +315,5 @@ function when(endsAtMs: number, nowMs: number): string {
   if (endsAtMs <= nowMs) return `expired on ${date}`
   const days = Math.round((endsAtMs - nowMs) / dayMs)
   if (days === 0) return `expires today or tomorrow, at ${new Date(endsAtMs).toISOString()}`
-  return `expires in ${days} ${days === 1 ? 'day' : 'days'}, on ${date}`
+  return `expires in ${counted(days, 'day')}, on ${date}`
 }

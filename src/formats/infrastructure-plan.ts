@@ -3,6 +3,7 @@ import { planActions, type PlanAction, type PlanSummary } from '../approval/inde
 import { badInput } from '../base/failures.js'
 import { groupedBy } from '../base/grouped-by.js'
 import { isObject, listOf, membersOf, textOf } from '../base/unknown-json.js'
+import { firstFew } from '../base/wording.js'
 import { compareCodeUnits } from '../signing/index.js'
 
 type Line = readonly [action: PlanAction, text: string]
@@ -105,9 +106,7 @@ function hasTrue(mask: unknown): boolean {
 function withNames(subject: string, names: readonly string[]): string {
   const sorted = [...new Set(names)].sort(compareCodeUnits)
   if (sorted.length === 0) return subject
-  const more = sorted.length - attributesNamedMax
-  const shown = sorted.slice(0, attributesNamedMax).join(', ')
-  return `${subject} (${shown}${more > 0 ? ` and ${more} more` : ''})`
+  return `${subject} (${firstFew(sorted, attributesNamedMax)})`
 }
 
 /** The configuration names a resource without the keys of `count` and `for_each`. */

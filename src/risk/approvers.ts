@@ -1,6 +1,7 @@
 /** Reports how a change to people, keys or policies would hinder the approval of later changes. */
 import type { ApprovalGap, Line, WaitingApprover } from '../approval/index.js'
 import { groupedBy } from '../base/grouped-by.js'
+import { counted } from '../base/wording.js'
 import type { Finding, Subject } from './subject.js'
 import { utcText } from './utc-text.js'
 
@@ -52,9 +53,7 @@ function tight({ approvers, need }: ApprovalGap, where: string): Finding {
 
 function needed(need: readonly Line[]): string {
   const lines = need.filter(({ count }) => count > 0)
-  const each = lines.map(
-    ({ count, group }) => `${count} ${count === 1 ? 'approval' : 'approvals'} from ${group}`,
-  )
+  const each = lines.map(({ count, group }) => `${counted(count, 'approval')} from ${group}`)
   return `A change needs ${listed(each, 'and')}.`
 }
 

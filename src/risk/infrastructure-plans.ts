@@ -1,6 +1,7 @@
 /** Reports what an approved OpenTofu or Terraform plan would destroy or run. */
 import { isDeploymentPath, isPlanSummary, type PlanAction } from '../approval/index.js'
 import { membersOf } from '../base/unknown-json.js'
+import { firstFew } from '../base/wording.js'
 import type { Finding, Severity, Subject } from './subject.js'
 
 type PlanRule = readonly [ruleId: string, severity: Severity, does: string, advice: string]
@@ -53,8 +54,7 @@ export function findPlanRisks({ edits }: Pick<Subject, 'edits'>): readonly Findi
     return [...rules].flatMap(([action, [ruleId, severity, does, advice]]) => {
       const lines = plan[action]
       if (lines === undefined) return []
-      const more = lines.length > namedMax ? ` and ${lines.length - namedMax} more` : ''
-      const message = `The plan ${does} ${lines.slice(0, namedMax).join(', ')}${more}`
+      const message = `The plan ${does} ${firstFew(lines, namedMax)}`
       return [{ ruleId, severity, path, message, advice }]
     })
   })

@@ -1,6 +1,7 @@
 import type { Command } from 'commander'
 import { isDrill, type RecoverBody } from '../../approval/index.js'
 import type { RestoreDocument } from '../../audit/receipt/index.js'
+import { counted } from '../../base/wording.js'
 import { planEpoch, restoreMachine } from '../../state-machine/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
@@ -83,9 +84,8 @@ export function define(command: Command, open: OpenSession): void {
       // Keep the signatures that others added while the user was reading.
       const next = withSignatures(now.signed, [{ keyId: signer.keyId, signature }])
       await writeRestoreFile(file, next)
-      const count = next.signatures.length
       output.result({ file, person, ...restoreJson(body, next) }, () => [
-        `signed by ${person}: ${file} has ${count} ${count === 1 ? 'signature' : 'signatures'}`,
+        `signed by ${person}: ${file} has ${counted(next.signatures.length, 'signature')}`,
       ])
       output.note('Next: send the file to the next signer, or back to the person who prepared it.')
     })

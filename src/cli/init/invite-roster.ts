@@ -3,6 +3,7 @@ import { isId } from '../../approval/index.js'
 import { messageOf } from '../../base/errors.js'
 import { usage } from '../../base/failures.js'
 import { listIn } from '../../base/text.js'
+import { counted } from '../../base/wording.js'
 import { foundingLimits, reporterId, type Arrival } from '../../provisioning/index.js'
 import { founderOf, type Members } from './settings.js'
 
@@ -115,7 +116,7 @@ export class Roster {
       const [wanted = 1, ids] = [this.#expected[kind], this.#idsOf(kind)]
       if (typeof wanted !== 'number') return [...wanted.keys()].filter((id) => !ids.includes(id))
       const more = wanted - ids.length
-      return more > 0 ? [`${more} ${more === 1 ? kind : plural[kind]}`] : []
+      return more > 0 ? [counted(more, kind, plural[kind])] : []
     })
   }
 

@@ -11,6 +11,7 @@ import {
   parseGlob,
 } from '../../approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
+import { counted } from '../../base/wording.js'
 import {
   analyserId,
   detectorOf,
@@ -193,7 +194,7 @@ function refuseUnfitForStages(paths: readonly string[]): void {
 /** A change needs its author plus `approvals` other people. */
 export function refuseTooFew(founders: readonly Founder[], approvals: number): void {
   if (founders.length > approvals) return
-  const have = founders.length === 1 ? '1 person' : `${founders.length} people`
+  const have = counted(founders.length, 'person', 'people')
   throw badInput(
     `Too few people: a change needs its author and ${approvals} others, and you named ${have}.`,
     `Name ${approvals + 1} people or more. With ${approvals + 2}, the cluster survives a lost key.`,

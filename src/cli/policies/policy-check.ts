@@ -13,6 +13,7 @@ import {
   type Signal,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { counted } from '../../base/wording.js'
 import { readLevel, type CountersignClient } from '../../client/index.js'
 import { encodeCanonical, sha256Hex } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -63,9 +64,7 @@ export function define(command: Command, open: OpenSession): void {
           remarks,
         },
         () => [
-          `policy ${escapeLine(name)}: ${policy.rules.length} ${
-            policy.rules.length === 1 ? 'rule' : 'rules'
-          }, ${against === 'form' ? 'valid format (people and groups not checked)' : `valid for this ${against}`}`,
+          `policy ${escapeLine(name)}: ${counted(policy.rules.length, 'rule')}, ${against === 'form' ? 'valid format (people and groups not checked)' : `valid for this ${against}`}`,
         ],
       )
       for (const { rule, field, message } of remarks) {

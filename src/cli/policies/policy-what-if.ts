@@ -8,6 +8,7 @@ import {
   type GovernedDocument,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { counted } from '../../base/wording.js'
 import {
   evaluateOpenChange,
   plainWords,
@@ -121,17 +122,13 @@ function withoutPerson(governed: Governed, id: string): GovernedDocument {
 function openSummary(affected: number, all: number): string {
   if (all === 0) return 'There are no open changes.'
   if (affected === 0) return 'No open change would be affected.'
-  return `${affected} of ${countOf(all, 'open')} would be affected:`
+  return `${affected} of ${counted(all, 'open change')} would be affected:`
 }
 
 function pastSummary(affected: number, all: number): string {
   if (all === 0) return 'There are no past changes to check.'
   if (affected > 0)
-    return `${affected} of ${countOf(all, 'past')} would not pass with the same approvals:`
+    return `${affected} of ${counted(all, 'past change')} would not pass with the same approvals:`
   if (all === 1) return 'The one past change would still pass.'
   return `${all === 2 ? 'Both' : `All ${all}`} past changes would still pass.`
-}
-
-function countOf(count: number, which: 'open' | 'past'): string {
-  return `${count} ${which} ${count === 1 ? 'change' : 'changes'}`
 }

@@ -13,6 +13,7 @@ import {
   type SchemaDocument,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { counted } from '../../base/wording.js'
 import type { Json } from '../../signing/index.js'
 import type { EntryView } from '../../state-machine/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -94,9 +95,7 @@ export function define(command: Command, open: OpenSession): void {
       }
       output.result({ ...result, findings }, () => [
         `schema ${escapeLine(file)}: valid format; ${passing(values.length)}`,
-        ...(sealed === 0
-          ? []
-          : [`${sealed} sealed ${sealed === 1 ? 'value' : 'values'} cannot be checked`]),
+        ...(sealed === 0 ? [] : [`${counted(sealed, 'sealed value')} cannot be checked`]),
       ])
       for (const line of lines(deprecated)) output.warn(line)
       const ofStored = checked.slice(options.value?.length ?? 0)

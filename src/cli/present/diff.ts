@@ -7,6 +7,7 @@ import {
   type Sentence,
 } from '../../approval/index.js'
 import { timeText } from '../../base/time-text.js'
+import { firstFew } from '../../base/wording.js'
 import {
   approvedImages,
   compareContents,
@@ -154,8 +155,7 @@ function missingLine(path: string, style: Style): string {
 const namesMax = 10
 
 export function namesOf(paths: readonly string[]): string {
-  const more = paths.length > namesMax ? ` and ${paths.length - namesMax} more` : ''
-  return paths.slice(0, namesMax).map(escapeLine).join(', ') + more
+  return firstFew(paths, namesMax, escapeLine)
 }
 
 function itemLines(item: ShownDiff, style: Style): string[] {

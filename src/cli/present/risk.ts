@@ -1,5 +1,6 @@
 import { isOpen } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
+import { counted } from '../../base/wording.js'
 import { openReport } from '../../client/index.js'
 import {
   basisFacts,
@@ -83,8 +84,8 @@ function reportLines(report: RiskReport, style: Style): string[] {
       return style.dim(`  ${way} the learned risk: ${escapeLine(meaning)}`)
     }),
     stays.length === 0
-      ? `  reversible: ${paths(restores)}`
-      : `  reversible: ${paths(restores)}, but not ${stays.map(escapeLine).join(', ')}`,
+      ? `  reversible: ${counted(restores, 'path')}`
+      : `  reversible: ${counted(restores, 'path')}, but not ${stays.map(escapeLine).join(', ')}`,
   ]
 }
 
@@ -99,10 +100,6 @@ function findingLines({ ruleId, severity, path, message, advice }: Finding, styl
 /** Shortens hashes to eight digits, enough to tell them apart. The diff shows the full path. */
 export function shortHashes(text: string): string {
   return text.replace(/\b([0-9a-f]{8})[0-9a-f]{56}\b/g, '$1...')
-}
-
-function paths(count: number): string {
-  return count === 1 ? '1 path' : `${count} paths`
 }
 
 function coloured(rating: Rating, style: Style, text: string = rating): string {

@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import { CountersignError } from '../../base/errors.js'
+import { firstFew } from '../../base/wording.js'
 import { checkSettings, type Finding, type Severity } from '../../risk/index.js'
 import {
   readConfiguration,
@@ -46,9 +47,7 @@ export function define(command: Command, open: OpenSession): void {
           ? { files: [], odd: [] }
           : await readKnownGood(resolve(options.valid), checkedFile)
       if (known.odd.length > 0) {
-        const some = known.odd.slice(0, 3).map(escapeLine).join(', ')
-        const more = known.odd.length > 3 ? ` and ${known.odd.length - 3} more` : ''
-        output.warn(`skipped lines that are not settings in ${some}${more}`)
+        output.warn(`skipped lines that are not settings in ${firstFew(known.odd, 3, escapeLine)}`)
       }
       const found = checkSettings(file.settings, known.files)
       const findings = locateFindings(file, [...found, ...excusedFindings(file, known, found)])

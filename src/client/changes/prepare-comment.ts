@@ -3,6 +3,7 @@ import { features, hasFeature, limits } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { definedFields } from '../../base/defined-fields.js'
+import { firstFew } from '../../base/wording.js'
 import { composeComment, readLevel, type CountersignClient } from '../index.js'
 import type { Author } from './change-request.js'
 import type { ClusterAccess } from './cluster-access.js'
@@ -45,10 +46,9 @@ export async function prepareComment(
   if (isDrillFolder(cluster)) refuseProductionChange(body)
   const paths = body.ops.map((op) => op.path)
   if (path !== undefined && !paths.includes(path)) {
-    const more = paths.length > pathsNamedMax ? ` and ${paths.length - pathsNamedMax} more` : ''
     throw badInput(
       `The change does not write ${path}.`,
-      `Name one of its paths, or none: ${paths.slice(0, pathsNamedMax).join(', ')}${more}.`,
+      `Name one of its paths, or none: ${firstFew(paths, pathsNamedMax)}.`,
     )
   }
   const message = composeComment({

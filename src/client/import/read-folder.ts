@@ -8,6 +8,8 @@ import path from 'node:path'
 import { pathOfName } from '../../approval/index.js'
 import { systemCodeOf } from '../../base/errors.js'
 import { badInput, readFailure } from '../../base/failures.js'
+import { groupedBy } from '../../base/grouped-by.js'
+import { firstFew } from '../../base/wording.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { escapeLine } from '../review/index.js'
 
@@ -142,12 +144,10 @@ export function mayHold({ holds }: LeftOut, at: string): boolean {
 
 /** Returns one line per reason, however many files were skipped. */
 export function leftOutLines(leftOut: readonly LeftOut[]): readonly string[] {
-  const reasons = new Map<string, string[]>()
-  for (const { file, why } of leftOut) reasons.set(why, [...(reasons.get(why) ?? []), file])
-  return [...reasons].map(([why, files]) => {
-    const more = files.length > shownMax ? ` and ${files.length - shownMax} more` : ''
-    return `left out: ${files.slice(0, shownMax).map(escapeLine).join(', ')}${more} (${why})`
-  })
+  return [...groupedBy(leftOut, ({ why }) => why)].map(
+    ([why, files]) =>
+      `left out: ${firstFew(files, shownMax, ({ file }) => escapeLine(file))} (${why})`,
+  )
 }
 
 const shownMax = 10

@@ -19,6 +19,7 @@ import {
   type Quorum,
 } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
+import { counted } from '../../base/wording.js'
 import type { TimeText } from './compare-revisions.js'
 import { lackingText } from './approvals.js'
 import { escapeLine } from './escape.js'
@@ -309,10 +310,6 @@ function governedOf({ groups }: ChangeContext): { group(name: Id): Group } {
 
 function needs(quorum: Quorum, noun?: string): string {
   return `needs ${lackingText(quorum, noun)}`
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`
 }
 
 function consequence(effect: Consequence['effect'], ...sentences: readonly string[]): Consequence {

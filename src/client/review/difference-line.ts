@@ -5,6 +5,7 @@
 import { isSystemPath, readRelease, releaseTargetAt, type Path } from '../../approval/index.js'
 import { timeText } from '../../base/time-text.js'
 import { isObject } from '../../base/unknown-json.js'
+import { truncate } from '../../base/wording.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import { deploymentAt, imagesOfRelease, readDeploymentValue } from '../deployments/index.js'
 import { compareFields, type FieldDifference } from './compare-fields.js'
@@ -43,7 +44,7 @@ export function differenceLine({
   const room = reviewLimits.differenceLengthMax - countLength
   let [line, shown] = ['', 0]
   for (const part of parts.slice(0, partsMax)) {
-    const longer = shown === 0 ? cut(part(), room) : `${line}, ${part()}`
+    const longer = shown === 0 ? truncate(part(), room) : `${line}, ${part()}`
     if (longer.length > room) break
     ;[line, shown] = [longer, shown + 1]
   }
@@ -89,7 +90,7 @@ function nameOf(path: Path, writes: readonly LineWrite[]): string {
     writes.some((other) => other.path !== path && other.path.endsWith(`/${end}`))
   let length = isSystemPath(path) ? segments.length : 1
   while (length < segments.length && isShared(segments.slice(-length).join('/'))) length++
-  return cut(escapeLine(segments.slice(-length).join('/')), nameLengthMax)
+  return truncate(escapeLine(segments.slice(-length).join('/')), nameLengthMax)
 }
 
 function sentenceParts(write: Parameters<typeof sentencesOf>[0][number]): readonly Part[] {
@@ -154,7 +155,7 @@ function releaseParts(target: string, was: Json | undefined, is: Json): readonly
 }
 
 function fieldText(prefix: string, { place, about, before, after }: FieldDifference): string {
-  const name = prefix + cut(escapeJson(place.slice(0, 2 * nameLengthMax)), nameLengthMax)
+  const name = prefix + truncate(escapeJson(place.slice(0, 2 * nameLengthMax)), nameLengthMax)
   if (about !== undefined) return `${name} (${about})`
   if (after === undefined) return `- ${name}`
   return before === undefined
@@ -178,11 +179,5 @@ function shortValue(value: Json): string {
 }
 
 function shortText(json: string): string {
-  return cut(escapeJson(json.slice(0, 2 * valueLengthMax)), valueLengthMax)
-}
-
-/** Never ends in half of a surrogate pair. */
-function cut(text: string, lengthMax: number): string {
-  if (text.length <= lengthMax) return text
-  return `${text.slice(0, lengthMax - 3).replace(/[\ud800-\udbff]$/, '')}...`
+  return truncate(escapeJson(json.slice(0, 2 * valueLengthMax)), valueLengthMax)
 }

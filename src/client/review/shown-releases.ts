@@ -1,5 +1,6 @@
 /** Prepares the releases of a change, and the approvals of their images, alike for the terminal, the page and MCP. */
 import { readRelease, releaseTargetAt, type Release } from '../../approval/index.js'
+import { counted } from '../../base/wording.js'
 import { canonicalText } from '../../signing/index.js'
 import { approvedBy, deploymentValue, imagesOfRelease } from '../deployments/index.js'
 import type { WrittenContent } from './content.js'
@@ -39,17 +40,14 @@ export function shownRelease(item: WrittenDiff): ShownRelease | undefined {
     [total - count('changed') - count('added'), 'unchanged'] as const,
   ]
     .filter(([number]) => number > 0)
-    .map(([number, edit], at) => `${at === 0 ? objectsText(number) : number} ${edit}`)
-  const what = was === undefined || counts.length === 0 ? objectsText(total) : counts.join(', ')
+    .map(([number, edit], at) => `${at === 0 ? counted(number, 'object') : number} ${edit}`)
+  const what =
+    was === undefined || counts.length === 0 ? counted(total, 'object') : counts.join(', ')
   return {
     summary: `Release of ${escapeLine(target)}: ${what}.`,
     source: sourceFacts(was?.source, is?.source),
     objects,
   }
-}
-
-function objectsText(count: number): string {
-  return count === 1 ? '1 object' : `${count} objects`
 }
 
 /** Says how many fields of an object are not shown at first. Undefined if all are. */
@@ -122,5 +120,5 @@ export function approvedImages({ images }: ReleaseContext, path: string): readon
 }
 
 export function approvedImagesText({ length }: readonly string[]): string {
-  return `It also approves ${length === 1 ? '1 image' : `${length} images`} of this release:`
+  return `It also approves ${counted(length, 'image')} of this release:`
 }

@@ -1,12 +1,13 @@
 /** A notice before it gets the format of a webhook, and how an event becomes one. */
 import type { Id } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
+import { truncate } from '../../base/wording.js'
 import type { Json } from '../../signing/index.js'
 import type { WebhookEvent } from '../config/index.js'
 import type { ConfigReads } from '../ports/index.js'
 import { factsOf, type ChangeFacts, type NoticeSources, type Subject } from './change-facts.js'
 import { noticeLifeMs, quoteLengthMax, usersTextLengthMax } from './limits.js'
-import { cut, quoted, say, withUsersText, type Phrase } from './phrase.js'
+import { quoted, say, withUsersText, type Phrase } from './phrase.js'
 
 export type NoticeType = WebhookEvent
 type Data = Readonly<Record<string, Json>>
@@ -103,7 +104,7 @@ export function changeNotice(
 
 /** The text is also cut before it is escaped, to bound the work. */
 function printable({ escape }: NoticeSources, text: string, lengthMax: number): string {
-  return cut(escape(cut(text, lengthMax)), lengthMax)
+  return truncate(escape(truncate(text, lengthMax)), lengthMax)
 }
 
 /** Returns null if the event is too old, or needs no notice any more. */

@@ -37,9 +37,3 @@ export function plainText(phrase: Phrase): string {
 export function spelled(character: string): string {
   return `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`
 }
-
-/** Never ends in half of a surrogate pair. */
-export function cut(text: string, lengthMax: number): string {
-  if (text.length <= lengthMax) return text
-  return `${text.slice(0, lengthMax - 3).replace(/[\ud800-\udbff]$/, '')}...`
-}

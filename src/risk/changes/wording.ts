@@ -1,4 +1,5 @@
 /** Words findings about a place in a value. More people read the report than the value, so secrets are hidden. */
+import { counted, firstFew } from '../../base/wording.js'
 import type { Json } from '../../signing/index.js'
 import type { Finding, Severity } from '../subject.js'
 import { isList, isRecord, type Place } from './differences.js'
@@ -46,13 +47,7 @@ export function isHidden({ words }: Pick<Place, 'words'>, text: string): boolean
 
 /** Formats the first few names of a list. */
 export function shownNames(names: readonly string[]): string {
-  const first = names.slice(0, 4).map((name) => masked(name, valueLengthMax))
-  const more = names.length - first.length
-  return more > 0 ? `${first.join(', ')} and ${more} more` : first.join(', ')
-}
-
-export function counted(count: number, one: string, many = `${one}s`): string {
-  return `${count} ${count === 1 ? one : many}`
+  return firstFew(names, 4, (name) => masked(name, valueLengthMax))
 }
 
 /** Shortens a text, and hides credentials in URLs and words that could be tokens. */

@@ -1,3 +1,4 @@
+import { firstFew } from '../../base/wording.js'
 import { afterChanges, type Edit, type Finding, type Severity, type Subject } from '../subject.js'
 import { modelLoad, type ServiceLoad } from './load-model.js'
 import { amountPaths, readServices, servicesPrefix, type Services } from './services.js'
@@ -41,21 +42,17 @@ const namedMax = 5
 
 function blastRadiusFindings({ readers, dependants }: BlastRadius): readonly Finding[] {
   if (readers.length === 0) return []
-  const reach = dependants.length === 0 ? '' : `; also affects their callers: ${named(dependants)}`
+  const reach =
+    dependants.length === 0 ? '' : `; also affects their callers: ${firstFew(dependants, namedMax)}`
   return [
     {
       ruleId: 'impact.blast-radius',
       severity: readers.length + dependants.length >= manyServices ? 'medium' : 'low',
-      message: `read by ${named(readers)}${reach}`,
+      message: `read by ${firstFew(readers, namedMax)}${reach}`,
       advice:
         'Ask somebody who knows these services for a review. Watch them once the change is active.',
     },
   ]
-}
-
-function named(names: readonly string[]): string {
-  const more = names.length - namedMax
-  return `${names.slice(0, namedMax).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
 }
 
 function bottlenecks(

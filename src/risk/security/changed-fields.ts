@@ -1,4 +1,5 @@
 /** The fields that a change sets, as the security rules read them. They mostly recognise one by the words of its name. */
+import { firstFew } from '../../base/wording.js'
 import { differencesOf, type Compared } from '../changes/compare.js'
 import { isScalar, type Place, type Scalar, type Sides } from '../changes/differences.js'
 import { findingAt, shown, type Wording } from '../changes/wording.js'
@@ -53,7 +54,5 @@ const listedMax = 4
 
 export function listed(place: Place, values: readonly Scalar[] | undefined): string {
   if (values === undefined) return '(not set)'
-  const first = values.slice(0, listedMax).map((value) => shown(place, value))
-  const more = values.length - first.length
-  return more > 0 ? `${first.join(', ')} and ${more} more` : first.join(', ') || '(empty)'
+  return firstFew(values, listedMax, (value) => shown(place, value)) || '(empty)'
 }

@@ -1,7 +1,8 @@
 /** Reports a collection that loses most of its entries or their use, or that grows by a multiple. */
+import { counted } from '../../base/wording.js'
 import type { Json } from '../../signing/index.js'
 import { isRecord, isScalar, memberOf, type Differences } from '../changes/differences.js'
-import { counted, findingAt } from '../changes/wording.js'
+import { findingAt } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
 import { collectionsOf, peersOf, type Collection } from './collections.js'
 import {

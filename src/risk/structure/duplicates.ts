@@ -1,7 +1,8 @@
 /** Reports entries that were all different and are no longer. */
+import { counted } from '../../base/wording.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
 import { contentOf, isList, isScalar, memberOf, type Differences } from '../changes/differences.js'
-import { counted, findingAt, shownNames } from '../changes/wording.js'
+import { findingAt, shownNames } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
 import { collectionsOf, peersOf, type Collection } from './collections.js'
 import { isProse, vocabulary, wordsIn } from './meanings.js'

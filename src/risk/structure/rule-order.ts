@@ -1,6 +1,7 @@
 /** Reports a rule that takes over from the rules after it, in a list where the first match wins. */
 import ipaddr from 'ipaddr.js'
 import { groupedBy } from '../../base/grouped-by.js'
+import { counted } from '../../base/wording.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
 import {
   contentOf,
@@ -12,7 +13,7 @@ import {
   type Differences,
 } from '../changes/differences.js'
 import { linesOf } from '../changes/read-settings.js'
-import { counted, findingAt } from '../changes/wording.js'
+import { findingAt } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
 import { isWildcard, vocabulary, wordsIn } from './meanings.js'
 

@@ -1,9 +1,10 @@
 /** A notice as one webhook may show it. The formats differ only in how they lay it out and escape it. */
 import { shortId } from '../../../base/short-id.js'
+import { counted, truncate } from '../../../base/wording.js'
 import type { ChangeFacts, Needed } from '../change-facts.js'
 import { pathsShownMax, peopleNamedMax, usersTextLengthMax } from '../limits.js'
 import type { Notice } from '../notice.js'
-import { cut, say, unquoted, type Phrase } from '../phrase.js'
+import { say, unquoted, type Phrase } from '../phrase.js'
 
 export interface Audience {
   /** The URL of the web page, with a slash at its end. Null if the readers cannot reach one. */
@@ -60,7 +61,7 @@ export function linesOf({ notice, link, command, difference, quote }: Message): 
 
 function changeLines({ isRestricted, paths, pathCount, risk, needed }: ChangeFacts): Phrase[] {
   const shown = paths.slice(0, pathsShownMax)
-  const listed = unquoted(cut(shown.join(', '), usersTextLengthMax))
+  const listed = unquoted(truncate(shown.join(', '), usersTextLengthMax))
   const lines = isRestricted
     ? []
     : [say`Paths: ${listed}${more(pathCount - shown.length)}`, say`Risk: ${risk ?? 'no report'}`]
@@ -73,7 +74,7 @@ export function neededText({ what, count, groups, people }: Needed): string {
   const who = people.length === 0 ? 'nobody can give one now' : namesOf(people)
   if (what === 'activation') return `activation (${who})`
   const from = groups.length === 0 ? '' : ` from ${namesOf(groups)}`
-  return `${count} ${what}${count === 1 ? '' : 's'}${from} (${who})`
+  return `${counted(count, what)}${from} (${who})`
 }
 
 function namesOf(names: readonly string[]): string {

@@ -1,5 +1,6 @@
 /** A message for an incoming webhook of Slack, in Block Kit. Users' text is only in `plain_text`, which has no markup. */
-import { cut, plainText, type Phrase } from '../phrase.js'
+import { truncate } from '../../../base/wording.js'
+import { plainText, type Phrase } from '../phrase.js'
 import { inertText } from './json.js'
 import { linesOf, linkText, type Message } from './message.js'
 
@@ -30,7 +31,7 @@ export function slackBody(message: Message): object {
 function plainSection(lines: readonly Phrase[]): object {
   // Each line has its share, so that a long comment cannot push out the risk.
   const share = Math.floor(textLengthMax / lines.length) - 1
-  const text = lines.map((line) => cut(escaped(plainText(line)), share)).join('\n')
+  const text = lines.map((line) => truncate(escaped(plainText(line)), share)).join('\n')
   return { type: 'section', text: { type: 'plain_text', emoji: false, text } }
 }
 
