@@ -11,6 +11,7 @@ import {
 } from '../approval/index.js'
 import { certificatesIn } from '../base/certificates.js'
 import { CountersignError, systemCodeOf } from '../base/errors.js'
+import { tryParseJson } from '../base/parse-json.js'
 import { jsonBytes, textIn } from '../base/text.js'
 import { badInput, readFailure } from '../base/failures.js'
 
@@ -104,12 +105,8 @@ function openGenesis(bytes: Uint8Array): Genesis {
 }
 
 function decodeClusterFile(text: string, file: string): ClusterFile {
-  let value: unknown
-  try {
-    value = JSON.parse(text)
-  } catch {
-    throw badInput(`${file} is not JSON.`)
-  }
+  const value = tryParseJson(text)
+  if (value === undefined) throw badInput(`${file} is not JSON.`)
   if (!isClusterFile(value)) throw badInput(`${file} is not a cluster file of format 1.`)
   const restores: unknown = value.restores ?? []
   if (!Array.isArray(restores) || !restores.every(isRestoreName)) {

@@ -5,6 +5,7 @@
 import { beginningOf, epochPath, restoreId, restoreProofId } from '../approval/index.js'
 import { errorTable, type ErrorCode } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
+import { groupedBy } from '../base/grouped-by.js'
 import type { EntryView } from '../state-machine/index.js'
 import type { ReceiptLevel } from '../audit/receipt/index.js'
 import { isBelow, unproven, type Proofs, type ProvenWrites } from './proofs.js'
@@ -86,7 +87,7 @@ export class ProvenReads {
     const { value: entries, revision } = await this.#reads.list(prefix, from)
     const stray = entries.find(({ path }) => !isBelow(path, prefix))
     if (stray !== undefined) throw unproven(`${stray.path} is not under ${prefix}`)
-    const changes = [...byChange(entries)]
+    const changes = [...groupedBy(entries, ({ changeId }) => changeId)]
     const receipts = new Map<string, Uint8Array>()
     for (let at = 0; at < changes.length; at += receiptsAtOnce) {
       const some = changes.slice(at, at + receiptsAtOnce)
@@ -170,16 +171,6 @@ export class ProvenReads {
 /** Reports whether an entry was carried over by a restore, while the receipt is for a later change with the same id. */
 function isBefore({ modRevision }: EntryView, { at, index }: ProvenWrites): boolean {
   return at !== null && modRevision <= beginningOf(index)
-}
-
-function byChange(entries: readonly EntryView[]): ReadonlyMap<string, readonly EntryView[]> {
-  const changes = new Map<string, EntryView[]>()
-  for (const entry of entries) {
-    const its = changes.get(entry.changeId)
-    if (its === undefined) changes.set(entry.changeId, [entry])
-    else its.push(entry)
-  }
-  return changes
 }
 
 /** Caps the claimed revision at the newest verified entry, so that a watch from there misses nothing. */

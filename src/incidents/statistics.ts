@@ -1,3 +1,5 @@
+import { partitionPoint } from '../base/binary-search.js'
+
 export interface Sample {
   /** Milliseconds since the Unix epoch. */
   readonly at: number
@@ -173,11 +175,5 @@ function normalTail(z: number): number {
 
 /** Returns the index at which a value is, or would be inserted, in an ascending list. */
 export function sortedIndex(value: number, rising: readonly number[]): number {
-  let [low, high] = [0, rising.length]
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if ((rising[middle] ?? value) < value) low = middle + 1
-    else high = middle
-  }
-  return low
+  return partitionPoint(rising, (each) => each < value)
 }

@@ -3,6 +3,7 @@
  * past changes. It is plain data from the caller, so the same subject always gives the same findings.
  */
 import type { ApprovalGap, Genesis, Sentence } from '../approval/index.js'
+import { partitionPoint } from '../base/binary-search.js'
 import { canonicalText, compareCodeUnits, type Json } from '../signing/index.js'
 
 export interface Edit {
@@ -139,23 +140,13 @@ export function configurationOf(values: ReadonlyMap<string, Json>): Configuratio
     valueAt: (path) => values.get(path),
     *under(prefix) {
       const paths = (sorted ??= [...values.keys()].sort(compareCodeUnits))
-      for (let at = firstAtOrAfter(paths, prefix); paths[at]?.startsWith(prefix) === true; at++) {
+      const first = partitionPoint(paths, (path) => path < prefix)
+      for (let at = first; paths[at]?.startsWith(prefix) === true; at++) {
         const path = paths[at] as string
         yield [path, values.get(path) as Json]
       }
     },
   }
-}
-
-function firstAtOrAfter(paths: readonly string[], prefix: string): number {
-  let low = 0
-  let high = paths.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((paths[middle] as string) < prefix) low = middle + 1
-    else high = middle
-  }
-  return low
 }
 
 /** Returns the configuration after these changes. They write disjoint paths, so their order is irrelevant. */

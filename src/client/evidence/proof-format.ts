@@ -3,6 +3,7 @@
  * that leads to the current nodes, and one receipt for each row. A receipt that could not be had is `null`.
  */
 import { frontierOf, type Frontier } from '../../audit/index.js'
+import { tryParseJson } from '../../base/parse-json.js'
 import { isObject } from '../../base/unknown-json.js'
 import { fromBase64, type JsonObject } from '../../signing/index.js'
 import { signedTreeIn, type SignedTree } from './checkpoints.js'
@@ -63,10 +64,6 @@ export function parseHead(line: string): OpenedHead | null {
 }
 
 export function objectIn(line: string): Readonly<Record<string, unknown>> | null {
-  try {
-    const value: unknown = JSON.parse(line)
-    return isObject(value) ? value : null
-  } catch {
-    return null
-  }
+  const value = tryParseJson(line)
+  return isObject(value) ? value : null
 }

@@ -7,6 +7,7 @@ import {
   type Rule,
   type Tier,
 } from '../../approval/index.js'
+import { groupedBy } from '../../base/grouped-by.js'
 import type { SeatView } from '../../state-machine/index.js'
 import { escapeLine } from './escape.js'
 
@@ -18,11 +19,9 @@ export interface ApprovalGroup {
 }
 
 export function groupApprovals(requiredApprovals: readonly SeatView[]): ApprovalGroup[] {
-  const groups = new Map<string, SeatView[]>()
-  for (const required of requiredApprovals) {
-    const key = JSON.stringify([required.policy, required.rule, required.line, required.group])
-    groups.set(key, [...(groups.get(key) ?? []), required])
-  }
+  const groups = groupedBy(requiredApprovals, ({ policy, rule, line, group }) =>
+    JSON.stringify([policy, rule, line, group]),
+  )
   return [...groups.values()].flatMap((members) => {
     const [first] = members
     if (first === undefined) return []

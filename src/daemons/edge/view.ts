@@ -4,6 +4,7 @@
  * previous values, for the readers that it has not reached.
  */
 import { deliveredAt, restoreId, type Delivery, type Path } from '../../approval/index.js'
+import { partitionPoint } from '../../base/binary-search.js'
 import {
   isFor,
   progressOf,
@@ -300,11 +301,5 @@ export class View {
 }
 
 function firstAfter(batches: readonly WatchBatch[], revision: number): number {
-  let [low, high] = [0, batches.length]
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if ((batches[middle] as WatchBatch).revision > revision) high = middle
-    else low = middle + 1
-  }
-  return low
+  return partitionPoint(batches, (batch) => batch.revision <= revision)
 }

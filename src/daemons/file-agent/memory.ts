@@ -9,6 +9,7 @@
 import { mkdir, readFile, rename } from 'node:fs/promises'
 import path from 'node:path'
 import { systemCodeOf } from '../../base/errors.js'
+import { tryParseJson } from '../../base/parse-json.js'
 import { isObject } from '../../base/unknown-json.js'
 import type { KeptValues } from '../../client/unit/index.js'
 import type { Json, JsonObject } from '../../signing/index.js'
@@ -214,12 +215,7 @@ async function setAside(file: string, why: string): Promise<string> {
 
 /** Returns null if the text is not in the format that {@link Memory} writes. */
 function storedIn(text: string): Stored | null {
-  let stored: Partial<Stored> | null
-  try {
-    stored = JSON.parse(text) as Partial<Stored> | null
-  } catch {
-    return null
-  }
+  const stored = tryParseJson(text) as Partial<Stored> | null | undefined
   if (typeof stored !== 'object' || stored === null) return null
   const { of, revision, values, taken, takenSecret = [], former, accepted, release } = stored
   const isWhole =

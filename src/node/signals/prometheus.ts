@@ -1,5 +1,6 @@
 /** Polls Prometheus with instant queries (`/api/v1/query` of its HTTP API). */
 import { causeMessageOf } from '../../base/errors.js'
+import { tryParseJson } from '../../base/parse-json.js'
 import { readBounded } from '../../base/read-bounded.js'
 import type { Sample } from '../../incidents/index.js'
 import type { Clock, Random } from '../ports/index.js'
@@ -87,7 +88,7 @@ async function lastScrapes(
 }
 
 function readScrapes(text: string): Scraped | null {
-  const answer = parsed(text)
+  const answer = tryParseJson(text) as Answer | undefined
   const { resultType, result } = answer?.data ?? {}
   if (answer?.status !== 'success' || resultType !== 'vector' || !Array.isArray(result)) return null
   const times = new Map<string, number>()
@@ -118,7 +119,7 @@ function measured(value: PulledValue, { times }: Scraped, scrapes: ScrapeWatch):
 
 /** Parses an answer into exactly one number, one number per unit, or a problem. */
 export function readAnswer(status: number, text: string, by?: string): PulledValue {
-  const answer = parsed(text)
+  const answer = tryParseJson(text) as Answer | undefined
   if (answer === undefined) {
     return problem(`the answer (HTTP ${status}) is not JSON: is this a Prometheus server?`)
   }
@@ -153,15 +154,6 @@ type Answer = {
   readonly warnings?: unknown
   readonly data?: { readonly resultType?: unknown; readonly result?: unknown }
 } | null
-
-/** Returns undefined for invalid JSON. */
-function parsed(text: string): Answer | undefined {
-  try {
-    return JSON.parse(text) as Answer
-  } catch {
-    return undefined
-  }
-}
 
 type Series = {
   readonly metric?: Readonly<Record<string, unknown>>

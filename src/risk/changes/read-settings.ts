@@ -6,14 +6,11 @@ type Pair = readonly [name: string, value: Json]
 
 /** A name that occurs several times gets the list of its values. */
 export function recordOf(pairs: readonly Pair[]): JsonObject {
-  const values = new Map<string, Json[]>()
-  for (const [name, value] of pairs) {
-    const known = values.get(name)
-    if (known === undefined) values.set(name, [value])
-    else known.push(value)
-  }
   return Object.fromEntries(
-    [...values].map(([name, all]) => [name, all.length === 1 ? (all[0] ?? null) : all]),
+    [...groupedBy(pairs, ([name]) => name)].map(([name, same]) => {
+      const values = same.map(([, value]) => value)
+      return [name, values.length === 1 ? (values[0] ?? null) : values]
+    }),
   )
 }
 

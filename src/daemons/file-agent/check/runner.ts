@@ -2,8 +2,8 @@
  * Follows the open changes that require a check, runs it, and signs the results. The cluster says which results are
  * missing or outdated, so a runner keeps nothing across a restart, and several can share one check.
  */
-import { setTimeout as delay } from 'node:timers/promises'
 import { isOpen, limits, openStates } from '../../../approval/index.js'
+import { pause } from '../../../base/backoff.js'
 import { errorTable } from '../../../base/error-table.js'
 import { CountersignError } from '../../../base/errors.js'
 import {
@@ -334,8 +334,4 @@ function passingError(thrown: unknown): CountersignError {
 
 function interrupted(): CountersignError {
   return new CountersignError('CANCELLED', 'Interrupted. Checks that were running are not signed.')
-}
-
-async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  await delay(ms, undefined, { signal }).catch(() => undefined)
 }
