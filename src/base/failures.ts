@@ -1,6 +1,6 @@
 /** Errors about what the user typed or supplied. `next` is the line that tells the user what to do. */
-import { errorTable } from './error-table.js'
-import { CountersignError, messageOf } from './errors.js'
+import { errorTable, type ErrorCode } from './error-table.js'
+import { CountersignError, messageOf, systemCodeOf } from './errors.js'
 
 export function usage(message: string, next?: string): CountersignError {
   return new CountersignError('USAGE', message, withNext(next))
@@ -27,4 +27,11 @@ export function readFailure(file: string, error: unknown): CountersignError {
     cause: error,
     details: { next: 'Check the path and the permissions.' },
   })
+}
+
+/** For `.catch()`: an error with this code, ours or the system's, becomes undefined. Any other is thrown again. */
+export function ignoring(code: ErrorCode | 'ENOENT'): (thrown: unknown) => undefined {
+  return (thrown) => {
+    if (systemCodeOf(thrown) !== code) throw thrown
+  }
 }

@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { openStates } from '../../approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
+import { ignoring } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { CountersignClient } from '../../client/index.js'
 import { openRequest, type HandedIn, type SignedRequest } from '../../client/invitations/index.js'
@@ -160,10 +161,5 @@ export async function entryAt(
   client: CountersignClient,
   path: string,
 ): Promise<EntryView | undefined> {
-  try {
-    return (await client.get(path)).value
-  } catch (thrown) {
-    if (CountersignError.from(thrown).code === 'UNKNOWN_PATH') return undefined
-    throw thrown
-  }
+  return (await client.get(path).catch(ignoring('UNKNOWN_PATH')))?.value
 }

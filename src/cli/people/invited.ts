@@ -1,7 +1,7 @@
 /** Takes a request to join from the nodes' mailboxes. No node is believed: each request is verified here. */
 import type { PersonKey } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { badInput } from '../../base/failures.js'
+import { badInput, ignoring } from '../../base/failures.js'
 import { membersOf, textOf } from '../../base/unknown-json.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
 import {
@@ -108,12 +108,8 @@ async function keyDocument(
   keyId: string,
 ): Promise<PersonKey | undefined> {
   if (keyId === '') return undefined
-  try {
-    return valueOf((await client.get(`/sys/keys/${keyId}`)).value.content) as PersonKey | undefined
-  } catch (thrown) {
-    if (CountersignError.from(thrown).code === 'UNKNOWN_PATH') return undefined
-    throw thrown
-  }
+  const found = await client.get(`/sys/keys/${keyId}`).catch(ignoring('UNKNOWN_PATH'))
+  return found && (valueOf(found.value.content) as PersonKey | undefined)
 }
 
 function plainCode(code: string): string {

@@ -7,6 +7,7 @@ import path from 'node:path'
 import { existsSync } from 'node:fs'
 import { isOpen, openStates } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { ignoring } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { diffOps, openRevision, type CountersignClient, type OpenedRevision } from '../index.js'
 import { canonicalText, sha256OfText } from '../../signing/index.js'
@@ -126,14 +127,8 @@ export async function nextIdOf(
   const content = digestOf(diff)
   for (let time = 0; time < timesMax; time += 1) {
     const changeId = idOf(content, origin, time)
-    const found = await client.getChange(changeId).then(
-      ({ value }) => value,
-      (error: unknown) => {
-        if (CountersignError.from(error).code === 'UNKNOWN_CHANGE') return null
-        throw error
-      },
-    )
-    if (found === null) return changeId
+    const found = (await client.getChange(changeId).catch(ignoring('UNKNOWN_CHANGE')))?.value
+    if (found === undefined) return changeId
     // Another person may import the same file, and a revised change has different content. Neither is a duplicate.
     if (isOpen(found) && found.author === person && found.revision === 1) {
       throw new CountersignError(

@@ -3,6 +3,7 @@
  * has to remember it, and of two concurrent jobs only one can open it.
  */
 import { CountersignError } from '../../base/errors.js'
+import { ignoring } from '../../base/failures.js'
 import { canonicalText, sha256OfText } from '../../signing/index.js'
 import type { DiffView } from '../../state-machine/index.js'
 import type { CountersignClient } from '../index.js'
@@ -36,13 +37,10 @@ export async function changeOfPullRequest(
   for (let time = 0; time < changesMax; time += 1) {
     const name = ['pull request', person, repository, number, below, source, time]
     const changeId = sha256OfText(canonicalText(name)).slice(0, 32)
-    const change = await client.getChange(changeId, { asker: person }).then(
-      ({ value }) => value,
-      (error: unknown) => {
-        if (CountersignError.from(error).code === 'UNKNOWN_CHANGE') return undefined
-        throw error
-      },
-    )
+    const found = await client
+      .getChange(changeId, { asker: person })
+      .catch(ignoring('UNKNOWN_CHANGE'))
+    const change = found?.value
     if (change === undefined) return { latest, unusedId: changeId }
     // Anybody can propose under any id, and a sponsor can take a change over.
     if (change.author === person) latest = openEarlier(change, clusterId, origin)

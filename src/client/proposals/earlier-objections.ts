@@ -1,5 +1,5 @@
 import { isOpen, type Hex16, type Path, type ProposeBody } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
+import { ignoring } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { approvedBy, deploymentAt, shortDigest } from '../deployments/index.js'
@@ -63,12 +63,9 @@ async function objectionsAt(
   )
   const objections = writes.filter((write) => approvedBy(write) === null).map(revocationIn)
   for (const changeId of new Set(others.map((each) => each.changeId))) {
-    const found = await source.getChange(changeId, read).catch((thrown: unknown) => {
-      // Below feature level 11 one person can make a change too large to read. That must not block approvals.
-      if (thrown instanceof CountersignError && thrown.code === 'TOO_LARGE') return null
-      throw thrown
-    })
-    if (found === null) {
+    // Below feature level 11 one person can make a change too large to read. That must not block approvals.
+    const found = await source.getChange(changeId, read).catch(ignoring('TOO_LARGE'))
+    if (found === undefined) {
       const text = `Change ${shortId(changeId)} is too large to read. It may have been rejected.`
       objections.push({ kind: 'rejected', changeId, text })
       continue

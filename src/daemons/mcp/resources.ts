@@ -1,7 +1,7 @@
 /** Offers the configuration as MCP resources, such as `countersign:///prod/payments/timeout_ms` or a whole prefix. */
 import { isPath, isSystemPath } from '../../approval/index.js'
+import { ignoring } from '../../base/failures.js'
 import type { CountersignClient } from '../../client/index.js'
-import { CountersignError } from '../../base/errors.js'
 import type { Json } from '../../signing/index.js'
 import { jsonText } from './marked-text.js'
 import { plainContent } from './views.js'
@@ -62,12 +62,8 @@ export function configurationResources(client: CountersignClient): Resources {
 
   async function at(path: string): Promise<Json | undefined> {
     if (!isPath(path)) return undefined
-    try {
-      return plainContent((await client.get(path)).value.content)
-    } catch (thrown) {
-      if (thrown instanceof CountersignError && thrown.code === 'UNKNOWN_PATH') return undefined
-      throw thrown
-    }
+    const found = await client.get(path).catch(ignoring('UNKNOWN_PATH'))
+    return found && plainContent(found.value.content)
   }
 
   async function below(prefix: string): Promise<Json | undefined> {

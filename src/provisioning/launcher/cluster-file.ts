@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { systemCodeOf } from '../../base/errors.js'
+import { ignoring } from '../../base/failures.js'
 
 export interface ClusterNode {
   readonly id: string
@@ -38,10 +38,7 @@ interface Stored {
 /** Returns undefined if the directory holds no cluster. */
 export async function readClusterFile(directory: string): Promise<ClusterFile | undefined> {
   const text = await readFile(path.join(directory, 'cluster.json'), 'utf8').catch(
-    (error: unknown) => {
-      if (systemCodeOf(error) === 'ENOENT') return undefined
-      throw error
-    },
+    ignoring('ENOENT'),
   )
   if (text === undefined) return undefined
   const stored = JSON.parse(text) as Stored

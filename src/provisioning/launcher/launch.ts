@@ -6,10 +6,11 @@ import { mkdir, rename } from 'node:fs/promises'
 import net from 'node:net'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { ignoring } from '../../base/failures.js'
 import { connect } from '../../client/index.js'
 import { loadNodeConfig } from '../../node/config/index.js'
 import { splitAddress } from '../../base/address.js'
-import { CountersignError, systemCodeOf } from '../../base/errors.js'
+import { CountersignError } from '../../base/errors.js'
 import { lockHolder } from '../../storage/lock-holder.js'
 import { readClusterFile, type ClusterFile, type ClusterNode } from './cluster-file.js'
 import { NodeProcess } from './node-process.js'
@@ -39,9 +40,7 @@ const logFileOf = (directory: string, id: string) => path.join(directory, 'logs'
 
 /** Keeps the previous run's log as `<file>.1`. */
 async function setAsideLog(file: string): Promise<void> {
-  await rename(file, `${file}.1`).catch((error: unknown) => {
-    if (systemCodeOf(error) !== 'ENOENT') throw error
-  })
+  await rename(file, `${file}.1`).catch(ignoring('ENOENT'))
 }
 
 /** The time to wait for a taken address. Nodes whose launcher was killed need a moment to stop by themselves. */

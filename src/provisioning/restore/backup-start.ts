@@ -21,6 +21,7 @@ import {
 } from '../../audit/receipt/index.js'
 import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
+import { ignoring } from '../../base/failures.js'
 import type { ClusterDirectory, CountersignClient } from '../../client/index.js'
 import { toHex } from '../../signing/index.js'
 import { restoreMachine, type LogReplay, type Machine } from '../../state-machine/index.js'
@@ -61,10 +62,7 @@ export async function fetchStart(
   folder: string,
   { log, client, clusterId, entriesFrom }: StartSource,
 ): Promise<void> {
-  const { value: decided } = await client.get(auditFromPath).catch((thrown: unknown) => {
-    if (CountersignError.from(thrown).code === 'UNKNOWN_PATH') return { value: undefined }
-    throw thrown
-  })
+  const decided = (await client.get(auditFromPath).catch(ignoring('UNKNOWN_PATH')))?.value
   const allowed = decided?.content.kind === 'value' ? Number(decided.content.value) : 0
   if (decided === undefined || entriesFrom > allowed) {
     const message = `A node lacks the leaves before ${entriesFrom}, though nobody has decided to remove them.`
