@@ -32,11 +32,11 @@ await t.test('all that there is to know about a change', async (t) => {
   await visit(harness.discussed(), 'Give the payment provider more time')
   t.match(
     await page.locator('.byline').innerText(),
-    /open[^]*agent \(for alice\)[^]*Expires in 2 d unless it is approved/,
+    /open[^]*agent proposed this[^]*Expires in 2 d unless it is approved/,
   )
   t.match(
     await page.locator('.change-about').innerText(),
-    /🐢[^]*Model\s+example-model-2\s+Tool\s+countersign mcp/,
+    /🐢[^]*Author\s+agent, asked by alice, written by example-model-2 through countersign mcp/,
   )
   t.equal(
     await at(page, '/prod/payments/timeout_ms').locator('.diff-values').innerText(),

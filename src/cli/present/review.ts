@@ -1,21 +1,16 @@
 /** Renders everything that the signature will cover. */
+import { isOpen, type ChangeState } from '../../approval/index.js'
 import {
-  clockPath,
-  isOpen,
-  kindOfPath,
-  type ChangeState,
-  type ProposeBody,
-} from '../../approval/index.js'
-import {
+  conditionTerms,
   newKeyCheck,
   newNodeCheck,
   newRecipientCheck,
-  requestersText,
-  sealedTexts,
+  originTerms,
+  plainText,
   signatoryText,
-  stageText,
   type questions,
   type ShownSignatory,
+  type Term,
 } from '../../client/review/index.js'
 import type { Reason } from '../../risk/models/index.js'
 import { shortCode } from '../../signing/index.js'
@@ -70,23 +65,12 @@ export function reviewLines(
 }
 
 /** Renders the signed fields other than the title, the reason and the values. */
-export function termLines(reviewed: Reviewed): string[] {
-  const { body } = reviewed
-  const requesters = requestersText(body)
-  return [
-    ...fact('author', authorText(body)),
-    ...(requesters === undefined ? [] : fact('started by', requesters)),
-    ...(body.ticket === undefined ? [] : fact('ticket', escapeLine(body.ticket))),
-    ...targetLines(reviewed),
-    ...originLines(body),
-    ...conditionLines(body),
-    ...freezeLines(body),
-    ...clockLines(body),
-    ...deploymentFacts(body.deploy, reviewed.deploymentRisk).flatMap(([name, value]) =>
-      fact(name, value),
-    ),
-    ...sealedTexts(body).flatMap((text) => fact('sealed', text)),
-  ]
+export function termLines({ body, targetTitle, deploymentRisk }: Reviewed): string[] {
+  const deploymentNotes = deploymentRisk === undefined ? [] : [codeRiskTerm(deploymentRisk)]
+  const context = { body, timeText, momentText, targetTitle, deploymentNotes }
+  return [...originTerms(context), ...conditionTerms(context)].flatMap(({ name, lines }) =>
+    lines.flatMap((line, at) => fact(at === 0 ? name : '', plainText(line))),
+  )
 }
 
 /** `clusterName` is undefined if only the cluster id is known. */
@@ -118,82 +102,6 @@ function newKeyLines({ path, before, after }: DiffView): string[] {
   return [`New key of ${key.owner}: its short code is ${key.code}. ${key.check}`]
 }
 
-function authorText(body: ProposeBody): string {
-  const { person, sponsor, provenance } = body
-  const parts = [escapeLine(person)]
-  // A pipeline is an agent without a model. Its sponsor answers for it, and need not have started the job.
-  const role = /^none\b/.test(provenance?.model ?? '') ? 'sponsored' : 'asked'
-  if (sponsor !== undefined) parts.push(`${role} by ${escapeLine(sponsor)}`)
-  if (provenance !== undefined) {
-    const by = provenance.model === 'none' ? '' : `written by ${escapeLine(provenance.model)} `
-    parts.push(`${by}through ${escapeLine(provenance.tool)}`)
-  }
-  return parts.join(', ')
-}
-
-/** Shows the target's full id: authors choose change ids, so two can share a prefix. */
-function targetLines({ body: { target }, targetTitle }: Reviewed): string[] {
-  if (target === undefined) return []
-  const title = targetTitle === undefined ? '' : ` "${escapeLine(targetTitle)}"`
-  return fact('rolls back', `change ${target.changeId}${title}`)
-}
-
-/** The origin (a change in another cluster) is shown as verified, because the nodes check its proof on proposal. */
-function originLines({ origin }: ProposeBody): string[] {
-  if (origin === undefined) return []
-  const { from, changeId, stood } = origin
-  return fact(
-    'origin',
-    `${escapeLine(from)}: change ${changeId}, active there for ${stood} (verified)`,
-  )
-}
-
-function conditionLines(body: ProposeBody): string[] {
-  const lines: string[] = []
-  if (body.activate === 'manual')
-    lines.push(...fact('activation', 'manual, with `countersign activate`'))
-  if (body.schedule !== undefined)
-    lines.push(...fact('not before', timeText(body.schedule.notBefore)))
-  for (const [at, stage] of (body.stages ?? []).entries()) {
-    lines.push(...fact(at === 0 ? 'first to' : 'then to', `${stageText(stage)} for ${stage.bake}`))
-  }
-  if (body.open !== undefined) lines.push(...fact('open', `${body.open} to collect approvals`))
-  if (body.use !== undefined) lines.push(...fact('use', `${body.use} to activate after approval`))
-  if (body.rollback !== undefined) {
-    const { plan, until, triggers } = body.rollback
-    const time = until === undefined ? '' : `, for ${until} at most`
-    const signals = triggers === undefined ? '' : `, also by the signals ${triggers.join(', ')}`
-    lines.push(...fact('rollback', `${plan}${time}${signals}`))
-  }
-  if (body.dependsOn !== undefined) lines.push(...fact('depends on', body.dependsOn.join(', ')))
-  for (const { path, modRevision } of body.asserts ?? []) {
-    lines.push(...fact('relies on', `${escapeLine(path)} at index ${modRevision}`))
-  }
-  return lines
-}
-
-/** Shows the times of a freeze readably, because its document has them in milliseconds. */
-function freezeLines({ ops, rollback }: ProposeBody): string[] {
-  return [...ops, ...(rollback?.ops ?? [])].flatMap((op, at) => {
-    const value = kindOfPath(op.path) === 'freeze' && 'value' in op ? op.value : null
-    if (typeof value !== 'object' || value === null) return []
-    const { from, until } = value as { readonly from?: unknown; readonly until?: unknown }
-    if (typeof from !== 'number' || typeof until !== 'number') return []
-    const when = at < ops.length ? '' : ', after a rollback'
-    return [...fact('frozen from', momentText(from) + when), ...fact('until', momentText(until))]
-  })
-}
-
-function clockLines({ ops }: ProposeBody): string[] {
-  return ops.flatMap((op) => {
-    if (op.path !== clockPath || !('value' in op) || typeof op.value !== 'number') return []
-    return [
-      ...fact('clock', `The cluster's time goes back to ${momentText(op.value)}.`),
-      ...fact('', 'Deadlines and waits follow the new time. Nothing that has ended reopens.'),
-    ]
-  })
-}
-
 function rationaleLines({ body, rationale }: Reviewed): string[] {
   if (body.rationaleDigest === undefined) return []
   if (rationale === undefined) return fact('reason', '(not available; only its hash is signed)')
@@ -206,29 +114,14 @@ export function textLines(name: string, text: string): string[] {
   return [...fact(name, first), ...rest.map((line) => `${' '.repeat(14)}${line}`)]
 }
 
-/** A fact with an empty name continues the previous one. */
-type Fact = readonly [name: string, value: string]
-
-function deploymentFacts(deploy: ProposeBody['deploy'], risk: Deployment['risk']): readonly Fact[] {
-  if (deploy === undefined) return []
-  const { repository, from, to, artifact } = deploy
-  return [
-    ['deploys', escapeLine(repository)],
-    ['', `${escapeLine(from)} ..`],
-    ['', escapeLine(to)],
-    ...(artifact === undefined ? [] : [['', `artifact ${escapeLine(artifact)}`] as const]),
-    ...(risk === undefined ? [] : riskFacts(risk)),
-  ]
-}
-
-function riskFacts({ chancePpm, reasons, isShallow }: NonNullable<Deployment['risk']>): Fact[] {
+function codeRiskTerm({ chancePpm, reasons, isShallow }: NonNullable<Deployment['risk']>): Term {
   const percent = (chancePpm / 10_000).toFixed(0)
-  const facts: Fact[] = [
-    ['code risk', `${percent} % of similar code changes caused a bug in other projects`],
-    ...reasons.map((reason) => ['', reasonText(reason)] as const),
+  const lines = [
+    `${percent} % of similar code changes caused a bug in other projects`,
+    ...reasons.map(reasonText),
   ]
-  if (isShallow) facts.push(['', 'The clone is shallow. The estimate needs the older commits.'])
-  return facts
+  if (isShallow) lines.push('The clone is shallow. The estimate needs the older commits.')
+  return { name: 'code risk', lines }
 }
 
 function reasonText({ meaning, valueMilli, logOddsMilli }: Reason): string {

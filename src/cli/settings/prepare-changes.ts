@@ -1,6 +1,7 @@
 /** Turns the differences of an import into changes that the nodes have previewed, ready to sign. */
 import { limits, type ProposeBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { timeText } from '../../base/time-text.js'
 import type { Composed, CountersignClient, ProposedOp } from '../../client/index.js'
 import type { PlainWrite } from '../../risk/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
@@ -9,7 +10,7 @@ import { composeChange, previewMessage, tierIn } from '../../client/changes/inde
 import { ratingAuthor } from '../changes/rating-author.js'
 import type { PromptedChange } from '../present/review.js'
 import { gistIn, previewLines } from '../present/risk.js'
-import { needText, requestersText, stageText } from '../../client/review/index.js'
+import { fieldTerms, needText, plainText } from '../../client/review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import {
@@ -19,6 +20,7 @@ import {
   type ImportOrigin,
   type RolledBack,
 } from '../../client/import/index.js'
+import { momentText } from '../../formats/index.js'
 import { rolledBackText } from './import-retry.js'
 
 export interface PreparedChange extends PromptedChange {
@@ -136,7 +138,8 @@ export async function prepareChanges(
     )
     const needs = rules.map(({ rule }) => needText(rule, tierIn(risk))).join('; ')
     const { remarkStyle } = output
-    const requesters = requestersText(message.body)
+    const context = { body: message.body, timeText, momentText }
+    const terms = fieldTerms(['ticket', 'requestedBy', 'stages'], context)
     prepared.push({
       message,
       paths: ops.length,
@@ -146,12 +149,7 @@ export async function prepareChanges(
       remarks: [
         `${remarkStyle.bold(escapeLine(request.title))}: ${ops.length} paths${needs && `, needs ${needs}`}`,
         ...retried.map((line) => `  ${line}`),
-        ...(ticket === undefined ? [] : [`  ticket ${escapeLine(ticket)}`]),
-        ...(requesters === undefined ? [] : [`  started by ${requesters}`]),
-        ...(message.body.stages ?? []).map(
-          (stage, at) =>
-            `  ${at === 0 ? 'first' : 'then'} to ${stageText(stage)} for ${stage.bake}`,
-        ),
+        ...terms.map(({ name, lines }) => `  ${name} ${plainText(lines)}`),
         ...(risk === null ? [] : previewLines(risk, remarkStyle)),
       ],
     })

@@ -2,9 +2,9 @@
 import { groupedBy } from '../../base/grouped-by.js'
 import type { Adoption, Straggler } from '../../incidents/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
-import type { TimeText } from './compare-revisions.js'
 import { escapeLine } from './escape.js'
 import { quotedText, wordText } from './rollout-texts.js'
+import type { TimeText } from './signed-terms.js'
 
 type State = Straggler['state']
 

@@ -1,6 +1,6 @@
 /** Compares two revisions of a change, for people who have read or signed the earlier one. */
 import type { Path, ProposeBody } from '../../approval/index.js'
-import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
+import { compareCodeUnits } from '../../signing/index.js'
 import type { ChangeView, DecisionView } from '../../state-machine/index.js'
 import {
   contentLine,
@@ -12,6 +12,7 @@ import {
 } from './content.js'
 import { escapeLine } from './escape.js'
 import type { ShownDiff } from '../shown-diff.js'
+import { comparedTexts, type TimeText } from './signed-terms.js'
 
 export interface RevisionDifference {
   /** Paths at which the two revisions write different values, sorted. */
@@ -38,19 +39,18 @@ export interface TermDifference {
   readonly after?: string
 }
 
-export type TimeText = (ms: number) => string
-
 /** Compares by meaning: it makes no difference whether a value is inline or detached. */
 export function compareRevisions(
   before: SignedRevision,
   after: SignedRevision,
   timeText: TimeText,
 ): RevisionDifference {
+  const later = comparedTexts(after, timeText)
   return {
     writes: writeDifferences(before, after, ({ ops }) => ops),
     rollbackWrites: writeDifferences(before, after, ({ rollback }) => rollback?.ops ?? []),
-    terms: terms.flatMap(([name, textOf]) => {
-      const [was, is] = [textOf(before, timeText), textOf(after, timeText)]
+    terms: [...comparedTexts(before, timeText)].flatMap(([name, was]) => {
+      const is = later.get(name)
       return was === is ? [] : [{ name, ...sides(shown(was), shown(is)) }]
     }),
   }
@@ -93,40 +93,6 @@ function sides<T>(
 
 function shown(text: string | undefined): string | undefined {
   return text === undefined ? undefined : escapeLine(text)
-}
-
-type TextOf = (revision: SignedRevision, timeText: TimeText) => string | undefined
-
-/** The compared fields, in reading order. Ids, keys and the base are not content, so they are left out. */
-const terms: readonly (readonly [name: string, textOf: TextOf])[] = [
-  ['title', ({ body }) => body.title],
-  ['reason', ({ body, rationale }) => rationale ?? body.rationaleDigest],
-  ['ticket', ({ body }) => body.ticket],
-  ['asked by', ({ body }) => body.sponsor],
-  ['requested by', ({ body }) => body.requestedBy?.join(', ')],
-  ['written by', ({ body }) => json(body.provenance)],
-  ['activation', ({ body }) => (body.activate === 'manual' ? 'by hand' : undefined)],
-  ['not before', ({ body }, timeText) => body.schedule && timeText(body.schedule.notBefore)],
-  ['stages', ({ body }) => json(body.stages)],
-  ['open for', ({ body }) => body.open],
-  ['usable for', ({ body }) => body.use],
-  ['rollback', ({ body }) => rollbackText(body)],
-  ['only after', ({ body }) => body.dependsOn?.join(', ')],
-  ['relies on', ({ body }) => json(body.asserts)],
-  ['deployment', ({ body }) => json(body.deploy)],
-  ['takes back', ({ body }) => json(body.target)],
-  ['proven by', ({ body }) => json(body.origin)],
-]
-
-/** Leaves out the plan's ops, which are compared like those of the change. */
-function rollbackText({ rollback }: ProposeBody): string | undefined {
-  if (rollback === undefined) return undefined
-  const { ops: _ops, ...rest } = rollback
-  return json(rest)
-}
-
-function json(value: object | undefined): string | undefined {
-  return value === undefined ? undefined : canonicalText(value as Json)
 }
 
 /** Longer values are only reported as changed, because truncated ones could look equal. */

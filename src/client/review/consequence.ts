@@ -20,7 +20,6 @@ import {
 } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { counted } from '../../base/wording.js'
-import type { TimeText } from './compare-revisions.js'
 import { lackingText } from './approvals.js'
 import { escapeLine } from './escape.js'
 import { obstacleText } from './obstacle-text.js'
@@ -31,6 +30,7 @@ import {
   type ChangeAction,
 } from './possible-actions.js'
 import { stageText } from './rollout-texts.js'
+import type { TimeText } from './signed-terms.js'
 
 export interface Consequence {
   /**

@@ -49,7 +49,16 @@ export { isProgressKnown, noMajorityText, roleWord } from './node-texts.js'
 export { measuredText, recoveredText, triggerText } from './incident-texts.js'
 export { shownComments } from './shown-comments.js'
 export { shownReport } from './shown-report.js'
-export { requestersText, sealedTexts } from './signed-terms.js'
+export {
+  clockTerms,
+  conditionTerms,
+  fieldTerms,
+  originTerms,
+  type Term,
+  type TermContext,
+  type TimeText,
+} from './signed-terms.js'
+export { plainText, renderPhrase, type Mark, type Phrase } from './phrase.js'
 export { newNodeCheck, nodeCode } from './node-code.js'
 export { newRecipientCheck, recipientCode } from './recipient-code.js'
 export {
@@ -110,7 +119,6 @@ export {
   pathText,
   type RevisionDifference,
   type TermDifference,
-  type TimeText,
   type WriteDifference,
 } from './compare-revisions.js'
 export {

@@ -1,16 +1,12 @@
 /** Detects what happened to a change between showing it and signing, because people must sign what they read. */
 import { isOpen, type Hex32 } from '../../approval/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
-import {
-  compareRevisions,
-  differenceText,
-  isSameContent,
-  type TimeText,
-} from './compare-revisions.js'
+import { compareRevisions, differenceText, isSameContent } from './compare-revisions.js'
 import type { SignedRevision } from './content.js'
 import { escapeLine } from './escape.js'
 import { plainWords } from './plain-words.js'
 import { signedRating } from './risk-texts.js'
+import type { TimeText } from './signed-terms.js'
 
 /** A change as it was shown, decoded from its signed bytes. */
 export interface ShownChange {

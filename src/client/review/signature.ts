@@ -7,8 +7,8 @@ import {
 import { shortId } from '../../base/short-id.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { needText } from './approvals.js'
-import type { TimeText } from './compare-revisions.js'
 import { escapeLine } from './escape.js'
+import type { TimeText } from './signed-terms.js'
 
 export type Signatory = Pick<ReadTokenBody, 'clusterId' | 'person' | 'keyId' | 'notAfter'>
 

@@ -1,26 +1,26 @@
 /** The signed fields of a change besides its values: origin, deployment, timing and rollback. */
 import type { ComponentChildren } from 'preact'
-import { clockPath, kindOfPath, lengthInWords, type ProposeBody } from '../../approval/index.js'
-import { membersOf } from '../../base/unknown-json.js'
+import { lengthInWords, type ProposeBody } from '../../approval/index.js'
 import { diffWayBack } from '../../client/in-browser.js'
 import {
+  conditionTerms,
   escapeLine,
+  fieldTerms,
   plainWords,
   planDiff,
-  requestersText,
-  sealedTexts,
-  stageText,
   triggersOf,
   ungrantedPlanText,
   whyNoRollback,
+  type Term,
+  type TermContext,
 } from '../../client/review/index.js'
 import type { RollbackView } from '../../state-machine/index.js'
 import { Id } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'
 import { momentText } from '../parts/moments.js'
+import { capitalised, Phrases, Words } from '../parts/phrases.js'
 import { Age } from '../parts/time.js'
-import { UserText } from '../parts/user-text.js'
 import { ValueDiff } from '../parts/value-diff.js'
 import { linkTo } from '../routes.js'
 import type { OpenedChange } from './open-answer.js'
@@ -28,66 +28,31 @@ import { useSentences } from './use-sentences.js'
 
 type Row = readonly [name: string, value: ComponentChildren]
 
-export function originRows(body: ProposeBody): readonly Row[] {
-  const { provenance, origin, target, deploy } = body
-  return [
-    ...row('Started by', requestersText(body)),
-    // A pipeline has no model.
-    ...row(
-      'Model',
-      provenance && provenance.model !== 'none' ? <UserText of={provenance.model} /> : undefined,
-    ),
-    ...row('Tool', provenance && <UserText of={provenance.tool} />),
+export function inLocalTime(body: ProposeBody): TermContext {
+  return { body, timeText: momentText, momentText }
+}
 
-    ...row('Rolls back', target && <WholeId id={target.changeId} />),
-    ...row(
-      'Origin',
-      origin &&
-        `${escapeLine(origin.from)}: change ${origin.changeId}, active there for ${origin.stood} (verified)`,
-    ),
-    ...row('Deploys', deploy && <code>{escapeLine(deploy.repository)}</code>),
-    ...row(
-      'Commits',
-      deploy && <code>{`${escapeLine(deploy.from)} → ${escapeLine(deploy.to)}`}</code>,
-    ),
-    ...row('Artifact', deploy?.artifact && <code>sha256:{deploy.artifact}</code>),
-  ]
+export function termRows(terms: readonly Term[]): readonly Row[] {
+  return terms.map(({ name, lines }) => [capitalised(name), <Phrases of={lines} />])
+}
+
+/** Shows one field in a line, outside a list of facts. */
+export function TermLine({
+  body,
+  field,
+}: {
+  readonly body: ProposeBody
+  readonly field: 'ticket' | 'target'
+}) {
+  return fieldTerms([field], inLocalTime(body)).map(({ name, lines }) => (
+    <span key={name} class="term-line">
+      {capitalised(name)} <Words of={lines} />
+    </span>
+  ))
 }
 
 export function Conditions({ body }: { readonly body: ProposeBody }) {
-  const { activate, schedule, stages, open, use, rollback, dependsOn, asserts } = body
-  const sealed = sealedTexts(body).map((text) => <p key={text}>{text}</p>)
-  const rows = [
-    ...timeRows(body),
-    ...row('Activation', activate === 'manual' ? 'Only when somebody activates it' : undefined),
-    ...row('Not before', schedule && momentText(schedule.notBefore)),
-    ...row(
-      'Stages',
-      stages?.map((stage, at) => (
-        <p key={at}>{`${at === 0 ? 'First' : 'Then'} ${stageText(stage)} for ${stage.bake}`}</p>
-      )),
-    ),
-    ...row('Open for', open && `${open} to collect approvals`),
-    ...row('Usable for', use && `${use} after its last approval`),
-    ...row('Rollback plan', rollback && planText(rollback)),
-    ...row(
-      'Only after',
-      dependsOn?.map((id) => (
-        <p key={id}>
-          <WholeId id={id} />
-        </p>
-      )),
-    ),
-    ...row(
-      'Only if',
-      asserts?.map(({ path, modRevision }) => (
-        <p key={path}>
-          <code>{escapeLine(path)}</code> is still at index {modRevision}
-        </p>
-      )),
-    ),
-    ...row('Sealed', sealed.length === 0 ? undefined : sealed),
-  ]
+  const rows = termRows(conditionTerms(inLocalTime(body)))
   if (rows.length === 0) return null
   return (
     <Panel title="Conditions">
@@ -96,55 +61,8 @@ export function Conditions({ body }: { readonly body: ProposeBody }) {
   )
 }
 
-const plans = {
-  inverse: 'Restores the previous values',
-  ops: 'Writes the values that it names',
-  none: 'None',
-} as const
-
-function planText({ plan, until, triggers }: NonNullable<ProposeBody['rollback']>): string {
-  const time = until === undefined ? '' : `, for ${until} at most`
-  const signals = triggers === undefined ? '' : `. Signals: ${triggers.map(escapeLine).join(', ')}`
-  return `${plans[plan]}${time}${signals}`
-}
-
-/** Shows the times of freezes and clock changes as dates, since their documents hold milliseconds. */
-function timeRows({ ops, rollback }: ProposeBody): readonly Row[] {
-  const backTo = clockSetBy({ ops })
-  const frozen = [...ops, ...(rollback?.ops ?? [])].flatMap((op, at) => {
-    const { from, until } = membersOf(
-      kindOfPath(op.path) === 'freeze' && 'value' in op ? op.value : null,
-    )
-    if (!isMoment(from) || !isMoment(until)) return []
-    const when = at < ops.length ? '' : ', after a rollback'
-    return <p key={at}>{`From ${momentText(from)} until ${momentText(until)}${when}`}</p>
-  })
-  return [...row('Frozen', frozen.length === 0 ? undefined : frozen), ...row('Clock', backTo)]
-}
-
-/** Returns a warning if the change sets log time back. */
-export function clockSetBy({ ops }: Pick<ProposeBody, 'ops'>): string | undefined {
-  const clock = ops.find(({ path }) => path === clockPath)
-  if (clock === undefined || !('value' in clock) || !isMoment(clock.value)) return undefined
-  return `This sets the cluster's log time back to ${momentText(clock.value)}. Deadlines and waiting times count from then.`
-}
-
-/** A node may send anything: only a valid time is formatted as one. */
-function isMoment(value: unknown): value is number {
-  return typeof value === 'number' && Math.abs(value) <= 8.64e15
-}
-
 function row(name: string, value: ComponentChildren): readonly Row[] {
   return value === undefined ? [] : [[name, value]]
-}
-
-/** Shows a referenced change id in full. Authors choose their ids, so two can share a prefix. */
-export function WholeId({ id }: { readonly id: string }) {
-  return (
-    <a href={linkTo(['changes', id])}>
-      <code>{id}</code>
-    </a>
-  )
 }
 
 export function ChangeLinks({ ids }: { readonly ids: readonly string[] }) {

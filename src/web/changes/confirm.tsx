@@ -3,6 +3,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { isSystemPath } from '../../approval/index.js'
 import { clocksDifferMs } from '../../client/in-browser.js'
 import {
+  clockTerms,
   consequenceOf,
   escapeLine,
   hasFields,
@@ -15,8 +16,8 @@ import {
   shownReport,
   signedRating,
   verdictText,
-  type Move,
   type ChangeAction,
+  type Move,
 } from '../../client/review/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { Failure } from '../http.js'
@@ -26,15 +27,15 @@ import { FailureNote } from '../parts/answered.js'
 import { Unbroken } from '../parts/diff-line.js'
 import { Field, Notice } from '../parts/layout.js'
 import { momentText } from '../parts/moments.js'
+import { Phrases } from '../parts/phrases.js'
 import { UserText } from '../parts/user-text.js'
 import { useLive } from '../store.js'
-import { clockSetBy, WholeId } from './conditions.js'
+import { inLocalTime, TermLine } from './conditions.js'
 import { Differences } from './differences.js'
 import { Objections } from './objections.js'
 import { rollbackWritesOf, type OpenedChange } from './open-answer.js'
 import { actionLabels, signShown } from './sign-shown.js'
 import { useSignatory, useSignatoryText } from './signatory.js'
-import { Ticket } from './ticket.js'
 
 /** The page behind the dialog lists all paths. */
 const pathsMax = 5
@@ -199,12 +200,8 @@ function Subject({ action, shown }: Pick<ConfirmProps, 'action' | 'shown'>) {
       <strong>
         <UserText of={opened.body.title} />
       </strong>
-      <Ticket of={opened.body.ticket} />
-      {opened.body.target !== undefined && (
-        <p>
-          Rolls back change <WholeId id={opened.body.target.changeId} />
-        </p>
-      )}
+      <TermLine body={opened.body} field="ticket" />
+      <TermLine body={opened.body} field="target" />
       {action === 'rollback' ? <Restored shown={shown} /> : <Written diff={diff} />}
       <p class="signed-code">
         <code>{shortCode(opened.contentDigest)}</code>
@@ -281,7 +278,7 @@ function Warnings({
   const where = worst?.path === undefined ? '' : `${escapeLine(worst.path)}: `
   const failed = (shown.change.checks ?? []).filter(({ state }) => state === 'failed')
   return [
-    clockSetBy(shown.opened.body),
+    ...clockTerms(inLocalTime(shown.opened.body)).map(({ lines }) => <Phrases of={lines} />),
     action === 'approve' && failed.length > 0
       ? `Failed checks: ${failed.map(({ name }) => escapeLine(name)).join(', ')}. A corrected revision needs your approval again.`
       : undefined,

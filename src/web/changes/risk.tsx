@@ -4,6 +4,7 @@ import { basisFacts, escapeLine, unevaluatedTexts, verdictText } from '../../cli
 import type { Finding, RiskReport } from '../../risk/index.js'
 import { Badge } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'
+import { capitalised } from '../parts/phrases.js'
 import { RiskFindings, toneOfRating } from '../parts/risk-findings.js'
 import { Facts } from '../parts/table.js'
 
@@ -78,8 +79,6 @@ export function RiskSummary({
     </Panel>
   )
 }
-
-const capitalised = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`
 
 function countText(findings: readonly Finding[]): string {
   if (findings.length === 1) return '1 finding.'

@@ -29,6 +29,8 @@ export function dayText(ms: number, nowMs?: number): string {
  * Formats as `3 Mar 2026, 09:39:07 UTC+1`. The offset is shown because people on a call are seldom in one time zone.
  */
 export function momentText(ms: number): string {
+  // A time that another person signed can be any number.
+  if (Math.abs(ms) > 8.64e15) return String(ms)
   const ahead = -new Date(ms).getTimezoneOffset()
   const [hours, minutes] = [Math.floor(Math.abs(ahead) / 60), Math.abs(ahead) % 60]
   const offset = `${ahead < 0 ? '-' : '+'}${hours}${minutes === 0 ? '' : `:${two(minutes)}`}`

@@ -56,9 +56,9 @@ export function Facts({
 }) {
   return (
     <dl class="facts" aria-label={label}>
-      {rows.map((row) =>
+      {rows.map((row, at) =>
         row === null ? null : (
-          <div key={row[0]}>
+          <div key={at}>
             <dt>{row[0]}</dt>
             <dd>{row[1]}</dd>
           </div>

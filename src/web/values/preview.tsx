@@ -4,17 +4,17 @@ import {
   escapeLine,
   groupApprovals,
   needText,
+  originTerms,
   plainWords,
   planDiff,
 } from '../../client/review/index.js'
 import { readReport, type RiskReport } from '../../risk/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { RollbackView } from '../../state-machine/index.js'
-import { Conditions, originRows } from '../changes/conditions.js'
+import { Conditions, inLocalTime, termRows } from '../changes/conditions.js'
 import { Differences } from '../changes/differences.js'
 import { RiskSummary } from '../changes/risk.js'
 import { useSignatoryText } from '../changes/signatory.js'
-import { TicketLink } from '../changes/ticket.js'
 import type { Failure } from '../http.js'
 import { isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
 import { send, type Signer } from '../keys/signer.js'
@@ -111,8 +111,7 @@ function Terms({
             ],
         report === null ? ['Risk', 'No report yet.'] : null,
         wayBack === undefined ? null : ['To undo it', undoText(wayBack)],
-        body.ticket === undefined ? null : ['Ticket', <TicketLink of={body.ticket} />],
-        ...originRows(body),
+        ...termRows(originTerms(inLocalTime(body))),
         ['Short code', <code>{shortCode(digest)}</code>],
       ]}
     />

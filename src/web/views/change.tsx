@@ -1,14 +1,21 @@
 /** The view of one change, decoded from its signed bytes, with the buttons to sign. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { isOpen } from '../../approval/index.js'
-import { contentMove, escapeLine, shownReport, signedRating } from '../../client/review/index.js'
+import {
+  contentMove,
+  escapeLine,
+  originTerms,
+  shownReport,
+  signedRating,
+  type Term,
+} from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { Approvals, Deadline } from '../changes/approvals.js'
 import { Checks } from '../changes/checks.js'
 import { useMayComment } from '../changes/comment-form.js'
-import { Conditions, originRows, RollbackPlan } from '../changes/conditions.js'
+import { Conditions, inLocalTime, RollbackPlan, TermLine, termRows } from '../changes/conditions.js'
 import { Moved } from '../changes/confirm.js'
 import { Decide, type DecideProps } from '../changes/decide.js'
 import { Differences } from '../changes/differences.js'
@@ -22,7 +29,6 @@ import { PreviousVersions } from '../changes/previous-versions.js'
 import { RiskSummary } from '../changes/risk.js'
 import { NotFound, ShortId } from '../changes/short-id.js'
 import { SinceRevision } from '../changes/since-revision.js'
-import { Ticket } from '../changes/ticket.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
 import { useAnswer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
@@ -128,9 +134,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
           <span class={body.kind === 'emergency' ? 'tag warn' : 'tag'}>{body.kind}</span>
         )}
         <span>
-          <strong>{escapeLine(body.person)}</strong>
-          {body.sponsor !== undefined && ` (for ${escapeLine(body.sponsor)})`} proposed this{' '}
-          <Age ms={change.openedAt} />
+          <strong>{escapeLine(body.person)}</strong> proposed this <Age ms={change.openedAt} />
         </span>
         {body.revision > 1 && <span>Revision {body.revision}</span>}
         {report !== null && report.rating !== 'low' && (
@@ -138,7 +142,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
         )}
         <Deadline change={change} />
         <Id of={body.changeId} />
-        <Ticket of={body.ticket} />
+        <TermLine body={body} field="ticket" />
       </PageHeader>
       <aside class="change-side" aria-label="State and signing">
         <div class="change-standing">
@@ -175,7 +179,11 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
 }
 
 function About({ opened: { body, rationale } }: Pick<OpenedChange, 'opened'>) {
-  const rows = originRows(body)
+  // The header has the ticket, and an author about whom there is no more to say.
+  const isPlainAuthor = body.sponsor === undefined && body.provenance === undefined
+  const isInHeader = ({ name }: Term): boolean =>
+    name === 'ticket' || (name === 'author' && isPlainAuthor)
+  const rows = termRows(originTerms(inLocalTime(body)).filter((term) => !isInHeader(term)))
   const hasReason = body.rationaleDigest !== undefined
   if (!hasReason && rows.length === 0) return null
   return (

@@ -1,0 +1,29 @@
+/** Wording as data. The terminal prints a phrase with colours, and the page with links and running times. */
+
+/** One line. All of its text is safe to print. */
+export type Phrase = string | Mark | readonly Phrase[]
+
+/** A mark only adds to its text, so a reader who gets the text alone misses nothing. */
+export type Mark =
+  /** `name` is text that a user chose, which may run from right to left. */
+  | { readonly as: 'code' | 'name' | 'ticket'; readonly text: string }
+  | { readonly as: 'change'; readonly text: string; readonly id: string }
+
+/** Builds a phrase from a template literal. */
+export function phrase(words: TemplateStringsArray, ...parts: readonly Phrase[]): Phrase {
+  return words.map((word, at) => [word, parts[at] ?? ''])
+}
+
+export function joinPhrases(phrases: readonly Phrase[]): Phrase {
+  return phrases.map((one, at) => (at === 0 ? one : [', ', one]))
+}
+
+/** Renders each part with `render`, and returns the parts in reading order. */
+export function renderPhrase<T>(whole: Phrase, render: (mark: Mark) => T): (T | string)[] {
+  if (typeof whole === 'string') return [whole]
+  return 'as' in whole ? [render(whole)] : whole.flatMap((part) => renderPhrase(part, render))
+}
+
+export function plainText(whole: Phrase): string {
+  return renderPhrase(whole, ({ text }) => text).join('')
+}

@@ -1,0 +1,51 @@
+/** Shows the wording that the page shares with the terminal. */
+import type { ComponentChildren } from 'preact'
+import { isTicket } from '../../approval/index.js'
+import { renderPhrase, type Mark, type Phrase } from '../../client/review/index.js'
+import { linkTo } from '../routes.js'
+
+/** Shows each phrase as a paragraph. */
+export function Phrases({ of }: { readonly of: readonly Phrase[] }) {
+  return of.map((line, at) => (
+    <p key={at}>
+      <Words of={line} />
+    </p>
+  ))
+}
+
+export function Words({ of }: { readonly of: Phrase }) {
+  return <>{renderPhrase(of, renderMark)}</>
+}
+
+function renderMark(mark: Mark): ComponentChildren {
+  switch (mark.as) {
+    case 'code':
+      return <code>{mark.text}</code>
+    case 'name':
+      return <bdi dir="auto">{mark.text}</bdi>
+    case 'ticket':
+      return <TicketLink text={mark.text} />
+    case 'change':
+      return (
+        <a href={linkTo(['changes', mark.id])}>
+          <code title={mark.id}>{mark.text}</code>
+        </a>
+      )
+  }
+}
+
+/** The author of a change chose the address, so the link shows all of it, and the host in bold. */
+function TicketLink({ text }: { readonly text: string }) {
+  if (!isTicket(text) || !URL.canParse(text)) return <code>{text}</code>
+  // These are the parts as the browser reads them, so the host that is shown is the one that a click opens.
+  const { href, origin, host } = new URL(text)
+  return (
+    <a class="ticket" href={href} target="_blank" rel="noopener noreferrer">
+      <strong>{host}</strong>
+      {href.slice(origin.length)}
+    </a>
+  )
+}
+
+export const capitalised = (text: string): string =>
+  `${text.charAt(0).toUpperCase()}${text.slice(1)}`
