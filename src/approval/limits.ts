@@ -1,181 +1,262 @@
-/** All limits on signed content. Where a cluster chooses a limit in its genesis, the value here bounds that choice. */
+/**
+ * All limits on signed content. Where a cluster chooses a limit in its genesis, the value here bounds that choice.
+ * See docs/limits.md#signed-messages-and-documents. Exceeded: `BODY_INVALID`.
+ */
 export const limits = {
-  /** One signed body. In base64 it fits a log leaf of at most 65,535 bytes (C2SP tlog-tiles). */
+  /** One signed body. In base64 it fits a log leaf of at most 65,535 bytes (C2SP tlog-tiles). Exceeded: `TOO_LARGE`. */
   bodyBytesMax: 40 * 1024,
-  /** One command with its detached parts (values and comments that the signed body names only by digest). */
+  /** One command with its detached parts, which the signed body names only by digest. Exceeded: `TOO_LARGE`. */
   commandBytesMax: 1024 * 1024,
+  /** The genesis file. Exceeded: `GENESIS_INVALID`. */
   genesisBytesMax: 1024 * 1024,
+  /** Operations in one revision. */
   opsMax: 256,
+  /** Paths in `asserts`. */
   assertsMax: 256,
+  /** Changes in `dependsOn`. */
   dependsOnMax: 64,
+  /** Names in `rollback.triggers`. */
   triggersMax: 32,
+  /** Title of a change, UTF-8. */
   titleBytesMax: 200,
+  /** A comment, or the reason of a decision, withdrawal, rollback or pause. Exceeded: `TOO_LARGE`. */
   commentBytesMax: 4096,
-  /** Messages of type `comment` by one person about one change. */
+  /** Comments by one person on one change. Exceeded: `QUOTA_EXCEEDED`. */
   commentsPerPersonMax: 64,
-  /** Their detached parts together. */
+  /** The detached parts of those comments together. Exceeded: `QUOTA_EXCEEDED`. */
   commentBytesPerPersonMax: 64 * 1024,
   /** A ticket's URL, and a prefix of one. */
   ticketBytesMax: 500,
-  /** Messages of one kind by one person about one revision. */
+  /** Messages of one kind, such as approvals, by one person about one revision. Exceeded: `QUOTA_EXCEEDED`. */
   decisionsPerRevisionMax: 16,
-  /** Comments, earlier revisions' values and earlier reports in the answer about one change. */
+  /** Comments, and earlier values and reports, in the answer about one change. Exceeded: the oldest are left out. */
   changeHistoryBytesMax: 3 * 1024 * 1024,
   /** The name of the external key that opens a sealed value. */
   keyReferenceBytesMax: 200,
+  /** `deploy.repository`. */
   deployRepositoryBytesMax: 200,
   /** A deployment's `from` and `to`. A SHA-256 in hex fits. */
   deployRevisionBytesMax: 64,
+  /** Stages of a change. */
   stagesMax: 8,
-  /** Percent. */
+  /** `share` of a stage, in percent. */
   stageShareMax: 100,
+  /** Labels of a stage. */
   stageLabelsMax: 8,
+  /** Name or value of such a label. */
   stageLabelBytesMax: 64,
-  /** Units that a rollout selects by name, beyond its share. */
+  /** Units that a rollout selects by name, beyond its share. Exceeded: no more are selected by name. */
   selectedUnitsMax: 64,
-  /** The unit names that one selection adds to a rollout. */
+  /** The unit names that one selection adds to a rollout. Exceeded: the next selection adds the others. */
   unitsAddedMax: 16,
-  /** Selections in one stage that the tallies of one node complete. */
+  /** Selections in one stage that the tallies of one node complete. Exceeded: `QUOTA_EXCEEDED`. */
   selectionsPerStageMax: 4,
-  /** The `select` tallies of one node about one stage, within `agreementWindow` of the first of them. */
+  /** `select` tallies of one node about a stage, in one `agreementWindow`. Exceeded: `QUOTA_EXCEEDED` until it ends. */
   selectsPerWindowMax: 8,
-  /** Each of `model`, `promptDigest` and `tool`. */
+  /** `model`, `promptDigest` and `tool` of `provenance`, each. */
   provenanceBytesMax: 200,
   /** Accounts in `requestedBy`. */
   requestersMax: 4,
   /** How far ahead of log time `notAfter` may be. */
   notAfterAheadMs: 30 * 24 * 60 * 60 * 1000,
+  /** Text of the result of a check. */
   checkTextBytesMax: 2048,
+  /** Link of the result of a check. */
   checkLinkBytesMax: 500,
-  /** Paths in the `reads` of one result. */
+  /** Paths in the `reads` of that result. */
   checkReadsMax: 32,
-  /** Results of one service for one check and revision. A write that outdates the last one allows another. */
+  /**
+   * Results of one service for one check and revision. Exceeded: `QUOTA_EXCEEDED`, except for a fail after a pass, and
+   * after a result that is outdated or whose key is revoked.
+   */
   checkAttemptsMax: 100,
-  /** Activations between a result's `basedOn` and its arrival, which every node searches for writes to its `reads`. */
+  /** Activations between the `basedOn` of a result with `reads` and its arrival. Exceeded: the result is outdated. */
+  // Every node searches them for writes.
   checkActivationsBehindMax: 1000,
-  /** Messages remembered after their `notAfter`, so that they cannot be replayed if log time is set back. */
-  keptMessagesMax: 10_000,
 
+  /** Characters of an id. */
   idLengthMax: 63,
+  /** A path. Exceeded: `BODY_INVALID`; in a read, `INPUT_INVALID`. */
   pathBytesMax: 512,
+  /** Segments of a path. Exceeded: the same. */
   pathSegmentsMax: 32,
+  /** One segment. Exceeded: the same. */
   pathSegmentBytesMax: 128,
   /** `**` in one glob. */
   globDeepMax: 2,
-  /** Digits before a unit; 99,999 days are more than a lifetime. */
+  /** Digits before one unit of a duration. 99,999 days are more than a lifetime. */
   durationDigitsMax: 5,
 
+  /** Rules of a policy. */
   rulesPerPolicyMax: 64,
+  /** Rules, groups and policies of a cluster. Exceeded: `TOO_LARGE`. */
   rulesInClusterMax: 1000,
-  /** Rules that apply to one change. */
+  /** Rules that apply to one change. Exceeded: `TOO_LARGE`. */
   rulesPerChangeMax: 32,
-  /** With 256 paths per change and 1,000 rules, this bounds the work of one log entry. */
+  /** Globs of all rules together. Exceeded: `TOO_LARGE`. */
+  // With 256 paths per change and 1,000 rules, this bounds the work of one log entry.
   globsInClusterMax: 4000,
-  /** Globs in rules with `distinct: global`, which are checked together with all overlapping rules. */
+  /** Globs of all rules with `distinct: global`. Exceeded: `TOO_LARGE`. */
+  // They are checked together with all overlapping rules.
   globalGlobsMax: 64,
-  /** Globs in rules with `keys: device-bound`, for the same reason. */
+  /** Globs of all rules with `keys: device-bound`. They are checked likewise. Exceeded: `TOO_LARGE`. */
   deviceBoundGlobsMax: 64,
-  /** Globs in rules that can apply under `/sys/`. Each literal name in them is checked. */
+  /** Globs of all rules that can apply under `/sys/`. Each literal name in them is checked. Exceeded: `TOO_LARGE`. */
   sysGlobsMax: 128,
+  /** Required approvals of a rule, at its highest tier. Exceeded: `TOO_LARGE`. */
   seatsPerRuleMax: 64,
-  /** Required approvals that are matched together because of `distinct: global`. */
+  /** Required approvals that are matched together because of `distinct: global`. Exceeded: `TOO_LARGE`. */
   seatsTogetherMax: 2048,
+  /** Globs of a rule. */
   globsPerRuleMax: 32,
+  /** Checks of a rule. */
   checksPerRuleMax: 8,
+  /** Prefixes in `ticket` of a rule. */
   ticketPrefixesMax: 8,
+  /** Channels in `notify` of a rule. */
   channelsPerRuleMax: 8,
+  /** Services that may sign one check. */
   servicesPerCheckMax: 4,
+  /** Lines in one `need`, `veto` or `by`. */
   linesMax: 8,
+  /** `count` of a line. */
   lineCountMax: 16,
+  /** Names in one list of a rule. */
   namesMax: 32,
+  /** Windows of a rule. */
   windowsMax: 16,
+  /** `note` of a rule, in characters. */
   noteCharactersMax: 1000,
+  /** Members of a group. */
   groupMembersMax: 1000,
+  /** `purpose` of a group. */
   groupPurposeBytesMax: 200,
+  /** `displayName` of a person. */
   displayNameBytesMax: 100,
+  /** An account, such as `github:bob`. */
   accountBytesMax: 128,
+  /** `accounts` of a person. */
   accountsMax: 16,
+  /** Globs in an AI agent's `scope`. */
   scopeGlobsMax: 64,
-  /** The largest daily quota of an agent. */
+  /** `perDay` of an AI agent's quota. */
   quotaPerDayMax: 100_000,
-  /** Each of `reads` and `oneWay`. */
+  /** Globs in `reads` or in `oneWay` of a service. */
   serviceGlobsMax: 64,
-  /** `oneWay` globs of all services. Each activation tests up to 256 paths against them. */
+  /** `oneWay` globs of all services, from feature level 5 on. Exceeded: `TOO_LARGE`. */
+  // Each activation tests up to 256 paths against them.
   oneWayGlobsInClusterMax: 1000,
+  /** `calls` of a service. */
   serviceCallsMax: 64,
-  /** This fits a day in milliseconds, and a million requests per second in thousandths. */
+  /** Any number in a service document. A day in milliseconds fits, and a million requests per second in thousandths. */
   serviceAmountMax: 1_000_000_000,
-  /** Globs of all schemas, which bounds the matching for a change of 256 paths. */
+  /** Globs of all schemas together. This bounds the matching for a change of 256 paths. Exceeded: `TOO_LARGE`. */
   schemaGlobsInClusterMax: 1000,
   /** Nesting of schemas that apply to one value, including references. Below level 12, of all schemas. */
   schemaDepthMax: 64,
-  /** Schemas that validation is inside of at once. No node may overflow its stack where another does not. */
+  /** Nesting of a recursive schema while it checks a value. Exceeded: `TOO_LARGE`. */
+  // No node may overflow its stack where another does not.
   schemaRecursionMax: 256,
-  /** An `$id`, resolved against those around it. */
+  /** Characters of an `$id` in a schema, resolved against those around it. */
   schemaAddressLengthMax: 500,
-  /** The states of one pattern's automaton. */
+  /** Parts of a pattern in a schema, with its repeated groups written out. They are the states of its automaton. */
   patternStatesMax: 10_000,
+  /** Nesting of groups in a pattern. */
   patternDepthMax: 32,
+  /** Names in a `required` of a schema. */
   schemaNamesMax: 1000,
+  /** `x-replaced-by` of a schema. */
   schemaReplacedByBytesMax: 200,
-  /** Validation steps per log entry (see {@link Work}), about 50 ms. */
+  /** Steps of schema validation for one entry. They take about 50 ms, see {@link Work}. Exceeded: `TOO_LARGE`. */
   schemaStepsMax: 200_000,
+  /** `unit` of a signal. */
   signalUnitBytesMax: 20,
+  /** `sources` of a signal. */
   signalSourcesMax: 8,
+  /** `query` of a source. */
   signalQueryBytesMax: 500,
+  /** `units.by` of a source. */
   signalLabelBytesMax: 64,
+  /** `unit` of a posted sample. */
   unitBytesMax: 200,
-  /** Exporters are not scraped faster than the minimum. Beyond the maximum, a bake time gets too few samples. */
+  /** Shortest `interval` of a signal. Exporters are not scraped faster. */
   signalIntervalMsMin: 1000,
+  /** Longest `interval` of a signal. Beyond it, a bake time gets too few samples. */
   signalIntervalMsMax: 60 * 60 * 1000,
-  /** A threshold, in thousandths of the unit. A terabyte fits. */
+  /** Absolute value of `milli` in a threshold. A terabyte fits. */
   signalMilliMax: 1_000_000_000_000_000,
-  /** Samples that one threshold considers. */
+  /** `samples` of a threshold. */
   signalSamplesMax: 100,
   /** Samples in one posted message. */
   postedSamplesMax: 256,
-  /** One report of units. A node decodes it in one turn. */
+  /** One signed report of units. A node decodes it in one turn. Exceeded: `TOO_LARGE`. */
   reportBytesMax: 64 * 1024,
+  /** `units` of a report. */
   reportUnitsMax: 500,
+  /** Shortest `everyMs` of a report. */
   reportEveryMsMin: 100,
+  /** Longest `everyMs` of a report. */
   reportEveryMsMax: 10 * 60 * 1000,
-  /** Prefixes and paths that one unit reads. */
+  /** Prefixes and paths in `reads` of a reported unit. */
   reportReadsMax: 32,
+  /** `why` of a unit's problem. */
   reportWhyBytesMax: 500,
-  /** A reader's labels, and the characters of its unit (process or host), of each label's name and value, and of `run`. */
+  /** Labels of a reader or a reported unit. Exceeded: `BODY_INVALID`; over HTTP, `INPUT_INVALID`. */
   readerLabelsMax: 32,
+  /** Characters of its `unit`, `run`, and each label's name and value. Exceeded: the same. */
   readerTextMax: 128,
-  /** All texts of one unit in a report together, so that it always fits into a batch. */
+  /** All texts of one reported unit together. So it always fits into a batch. */
   reportedUnitBytesMax: 4096,
-  /** A voter that was silent for less time may just be restarting. */
+  /** Shortest `after` of an autopilot. A voter that was silent for less time may just be restarting. */
   autopilotAfterMsMin: 60 * 1000,
+  /** `reason` of an isolated node. */
   isolationReasonBytesMax: 500,
-  /** Entries of `people` (and below, of `carry`) in the document of another cluster. */
+  /** `people` of another cluster. */
   federatedPeopleMax: 64,
+  /** `carry` of another cluster. */
   federatedPrefixesMax: 32,
+  /** `origins` of a rule. */
   ruleOriginsMax: 8,
+  /** Globs of a freeze. */
   freezeGlobsMax: 32,
+  /** `reason` of a freeze. */
   freezeReasonBytesMax: 500,
-  /** Far above any future level, and far below integer overflow. */
+  /** `/sys/cluster/featureLevel`. Far above any future level, and far below integer overflow. */
   featureLevelNumberMax: 1_000_000,
 
+  /** Nodes in genesis. Exceeded: `GENESIS_INVALID`. */
   nodesMax: 64,
+  /** `reason` of a restore. */
   recoveryReasonBytesMax: 1000,
+  /** `owner` of a node. */
   nodeOwnerBytesMax: 100,
-  /** A DNS name has at most 253 characters. */
+  /** `address` of a node. A DNS name has at most 253 characters. */
   addressBytesMax: 255,
-  /** A larger quorum makes each commit slower and the cluster no safer in practice. */
+  /** Voters of a cluster. Exceeded: `VOTERS_UNSAFE`. */
+  // A larger quorum makes each commit slower and the cluster no safer in practice.
   votersMax: 9,
+  /** People, and keys, in genesis. Exceeded: `GENESIS_INVALID`. */
   peopleInGenesisMax: 1000,
+  /** The minimum number of approvals (`floor`). Exceeded: `GENESIS_INVALID`. */
   floorMax: 16,
+  /** `limits.openChanges` of a genesis. Exceeded: `GENESIS_INVALID`. */
   openChangesMax: 10_000,
+  /** `limits.openChangesPerPerson` of a genesis; `open` of an AI agent's quota. */
   openChangesPerPersonMax: 1000,
+  /** `limits.revisionsPerChange` of a genesis. Exceeded: `GENESIS_INVALID`. */
   revisionsPerChangeMax: 64,
+
+  // Users do not meet the rest.
+  /** Messages remembered after their `notAfter`, so that they cannot be replayed if log time is set back. */
+  keptMessagesMax: 10_000,
 } as const
 
-/** The defaults that `countersign init` writes into a genesis. */
+/** The defaults of a new genesis. See docs/limits.md#quotas-of-a-cluster. Exceeded: `QUOTA_EXCEEDED`. */
 export const defaultChangeLimits = {
+  /** Open changes of the cluster. */
   openChanges: 1000,
+  /** Open changes of one author. */
   openChangesPerPerson: 100,
+  /** Revisions of a change. */
   revisionsPerChange: 16,
 } as const

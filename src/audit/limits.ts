@@ -1,14 +1,16 @@
-/** Limits of the audit log's formats. docs/limits.md says what happens above them. */
+/** Limits of the audit log's formats. See docs/limits.md#proofs-notes-and-trust-policies. */
 
-/** Hashes in an inclusion proof. A tree of 2^64-1 leaves is 64 levels high. */
+/** Hashes of a proof file. A tree of 2^64-1 leaves is 64 levels high. Exceeded: `PROOF_MALFORMED`. */
 export const inclusionPathMax = 64
-/** Hashes in a consistency proof, as limited by C2SP tlog-witness. */
+/** Hashes of a request to a witness. C2SP tlog-witness sets this. Exceeded: HTTP 400. */
 export const consistencyPathMax = 63
-/** The largest size that an entry bundle's two-byte length prefix can express (C2SP tlog-tiles). */
+/** An entry of a bundle. Its two-byte length prefix holds no more (C2SP tlog-tiles). Exceeded: it is not written. */
 export const entryBytesMax = 65_535
-/** Maximum size of our leaves. A signed body of 40 KiB takes 54,616 of these bytes in base64. */
+/** A leaf of the audit log. Exceeded: its body is replaced by a digest. */
+// A signed body of 40 KiB takes 54,616 bytes in base64.
 export const leafBytesMax = 60_000
-/** A bundle has 256 entries, each with its length prefix. */
+/** A bundle of 256 entries. Exceeded: `TILES_DAMAGED`; when following a log, `LOG_CONTRADICTED`. */
 export const bundleBytesMax = 256 * (2 + entryBytesMax)
-/** C2SP requires support for 32 logs, witnesses and groups. With ML-DSA-44 keys, that is about 130 kB. */
+/** A trust policy. Exceeded: `TRUST_POLICY_INVALID`. */
+// C2SP requires support for 32 logs, witnesses and groups. With ML-DSA-44 keys, that is about 130 kB.
 export const policyBytesMax = 1024 * 1024

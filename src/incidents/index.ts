@@ -26,7 +26,7 @@ export { selectionOf } from './units/selection.js'
 export type { StandsIn } from './units/entries.js'
 export { countingReporters, membersOf } from './units/reporters.js'
 export { silenceMsOf, UnitRegistry, type RegistryOptions, type Taken } from './units/registry.js'
-export { relayCycleMs, reportClockSkewMsMax } from './units/registry-limits.js'
+export { relayCycleMs, reportClockSkewMsMax } from './units/limits.js'
 export { countsAgainst, standingsOf, stragglerOf, type History } from './units/standing.js'
 export {
   countsOf,

@@ -10,10 +10,10 @@ import { CountersignError, refusal, type Refusal } from '../base/errors.js'
 import { writeCanonical } from './canonical-writer.js'
 import type { Json } from './json.js'
 
-/** The documented nesting limit of a configuration value. */
+/** Nesting of a configuration value. Exceeded: `VALUE_NOT_CANONICAL`. See docs/limits.md#json. */
 export const valueDepthMax = 32
 
-/** The nesting limit of a whole document, which contains such values. It bounds the recursion. */
+/** Nesting of a signed body, which contains such values. It bounds the recursion. Exceeded: `VALUE_NOT_CANONICAL`. */
 export const documentDepthMax = 64
 
 interface CanonicalOptions {

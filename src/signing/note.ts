@@ -32,9 +32,10 @@ export interface NoteVerifier {
   verify(text: string, signature: Uint8Array): boolean
 }
 
-/** C2SP requires support for at least 16. Go's sumdb/note also stops at 100. */
+/** Signatures of a note. Exceeded: `PROOF_MALFORMED`, HTTP 400. See docs/limits.md#proofs-notes-and-trust-policies. */
+// C2SP requires support for at least 16. Go's sumdb/note also stops at 100.
 export const noteSignaturesMax = 100
-/** A hundred lines of ML-DSA-44 are about 340 kB. */
+/** A signed note. A hundred lines of ML-DSA-44 are about 340 kB. Exceeded: `PROOF_MALFORMED`, HTTP 400. */
 export const noteBytesMax = 1024 * 1024
 
 const encoder = new TextEncoder()

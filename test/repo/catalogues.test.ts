@@ -14,9 +14,13 @@ const pages = repositoryFiles()
   .filter(isPage)
   .map((file) => [file, readRepositoryFile(file)] as const)
 
-/** Words of the program without the catalogue itself. */
+/** Words of the program without the catalogue itself, and without the codes that the comments of limits name. */
 const wordsBeside = (catalogue: string): ReadonlySet<string> =>
-  new Set(textOf(source.filter((file) => !file.startsWith(catalogue))).match(/[\w$]+/g))
+  new Set(
+    textOf(source.filter((file) => !file.startsWith(catalogue)))
+      .replaceAll(/Exceeded:[^*]*/g, '')
+      .match(/[\w$]+/g),
+  )
 
 /** Of each page what the pattern finds in it, and the program does not know. */
 const unknownIn = (pattern: RegExp, isKnown: (name: string) => boolean): readonly string[] =>

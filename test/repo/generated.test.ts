@@ -4,7 +4,6 @@ import { readdirSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
-import { limits } from '../../src/approval/limits.js'
 import { inRepository, readRepositoryFile, repositoryRoot } from '../support/repository.js'
 
 interface Run {
@@ -64,16 +63,43 @@ await t.test('a changed byte, and a page that is missing, are found and named', 
   t.notMatch(changed.output, /configuration|limits|countersign\.(js|d\.ts)/, 'and only those')
 })
 
-await t.test('a limit without a description, and the reverse, fail', async (t) => {
-  const generator = pathToFileURL(path.join(repositoryRoot, 'scripts/docs/limits-page.js')).href
-  const { limitsPage } = (await import(generator)) as {
-    readonly limitsPage: (modules: Readonly<Record<string, unknown>>) => string
-  }
-  const page = (approval: Readonly<Record<string, unknown>>) => () => limitsPage({ approval })
-  const { titleBytesMax: _, ...fewer } = limits
-  t.throws(page({ limits: fewer }), /describes titleBytesMax/)
-  t.throws(
-    page({ limits: { ...limits, subtitleBytesMax: 1 } }),
-    /subtitleBytesMax of src\/approval\/limits\.ts has no row/,
-  )
+const generator = pathToFileURL(path.join(repositoryRoot, 'scripts/docs/limits-page.js')).href
+const { findLimits, limitsPage } = (await import(generator)) as {
+  readonly findLimits: (file: string, text: string) => readonly object[]
+  readonly limitsPage: (sources: Readonly<Record<string, string>>) => string
+}
+
+await t.test('a limit is found in any file, with its value and its comment', async (t) => {
+  const text = `
+    const KiB = 1024
+    /** One note. This is the reason. Exceeded: HTTP 400. See docs/limits.md#json. */
+    const noteBytesMax = (2 + 2) * KiB
+    /** Not a limit. */
+    const pauseMs = 5`
+  t.same(findLimits('src/any/note.ts', text), [
+    {
+      file: 'src/any/note.ts',
+      anchor: 'json',
+      name: 'noteBytesMax',
+      value: 4096,
+      what: 'One note',
+      outcome: 'HTTP 400',
+    },
+  ])
+})
+
+await t.test('a limit in a limits.ts needs a description, unless users do not meet it', (t) => {
+  const file = 'src/approval/limits.ts'
+  const withField = (field: string) => () =>
+    findLimits(file, readRepositoryFile(file).replace('  opsMax: 256,', `$&\n${field}`))
+  t.throws(withField('subtitleBytesMax: 1,'), /subtitleBytesMax of src\/approval\/limits\.ts needs/)
+  t.doesNotThrow(withField('// Users do not meet the rest.\nsubtitleBytesMax: 1,'))
+  t.throws(() => findLimits(file, '/** Notes. */\nexport const notesMax = 1'), /notesMax of/)
+  t.end()
+})
+
+await t.test('a limit without a section, and a section without a limit, fail', async (t) => {
+  const text = '/** Notes. Exceeded: `BUSY`. See docs/limits.md#notes. */\nconst notesMax = 1'
+  t.throws(() => limitsPage({ 'src/note.ts': text }), /notesMax of src\/note\.ts needs "See/)
+  t.throws(() => limitsPage({}), /"Signed messages and documents" of docs\/limits\.md has no limit/)
 })

@@ -18,7 +18,9 @@ import { pendingRolloutText } from '../present/rollout.js'
 import { readIdentities } from '../sealing/identities.js'
 import { readerOf, type ReaderOptions } from '../shared-options.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
-import { readsMax } from './limits.js'
+
+/** Reads of a prefix until two in a row are equal. Exceeded: `BUSY`. See docs/limits.md#printing-a-file. */
+const readsMax = 6
 
 export interface FileOptions extends ReaderOptions {
   readonly local?: true

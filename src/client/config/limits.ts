@@ -1,12 +1,15 @@
-/** Limits and timeouts of a service's configuration. docs/limits.md says what happens when they are exceeded. */
-/** The largest cache file. */
+/** Limits and timeouts of a service's configuration. See docs/limits.md#library. */
+
+/** Characters in the cache file. Exceeded: `CACHE_FAILED`; the old file stays. */
 export const cacheCharactersMax = 64 * 1024 * 1024
 
-/** Default time to wait for the cluster's first answer. After that, a service starts from its cache. */
+/** Default time to wait for the cluster's first answer. Exceeded: the service starts from its cache. */
 export const usualStartMs = 5_000
+/** Time for one call of `validate`. Exceeded: the values are refused. */
+export const validateMsMax = 10_000
+
+// Users do not meet the rest.
 /** Pause before a new watch, after one has ended with an error that it does not retry. */
 export const followAgainMs = 1_000
 /** How often an unchanged cache is rewritten. This bounds the error of the values' age after a restart. */
 export const keepConfirmedEveryMs = 60_000
-/** Time for one call of `validate`. */
-export const validateMsMax = 10_000

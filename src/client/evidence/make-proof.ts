@@ -16,11 +16,13 @@ import { timeText } from '../../base/time-text.js'
 import { isObject } from '../../base/unknown-json.js'
 import { renderNote, toBase64, type JsonObject } from '../../signing/index.js'
 import { lateStartOf, leavesBefore, signedAtOf, type SignedTree } from './checkpoints.js'
-import { receiptsAheadMax } from './limits.js'
 import { changeOf, PeriodWrites } from './period-writes.js'
 import { evidenceFormat, noReceipt, objectIn, type Head } from './proof-format.js'
 import { readCheckOf, type ReadAccess } from './read-check.js'
 import type { Scope } from './scope.js'
+
+/** Receipts that are fetched at once. Each may take 4 MiB of memory. */
+const receiptsAheadMax = 8
 
 export interface EvidenceSource extends ReadAccess {
   readonly signed: SignedTree

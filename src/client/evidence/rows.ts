@@ -3,8 +3,10 @@ import type { EffectiveRule, ProposeBody } from '../../approval/index.js'
 import type { Receipt } from '../../audit/receipt/index.js'
 import { decodeDetached, detachedDigest } from '../../signing/index.js'
 import { differenceLine, escapeLine, writtenAt, type WrittenContent } from '../review/index.js'
-import { rememberedLengthMax } from './limits.js'
 import type { Write } from './period-writes.js'
+
+/** Characters of a value, as JSON. Exceeded: the next row lacks it as the old value. See docs/limits.md#evidence. */
+const rememberedLengthMax = 2048
 
 /** A text is empty, and a time null, if it does not apply or the receipt is missing. */
 export interface Row extends Pick<

@@ -1,10 +1,14 @@
+/** Limits of the calls to GitHub, GitLab and Gitea. See docs/limits.md#pull-requests. */
 export const forgeLimits = {
-  /** GitHub takes 65,536 characters, and the other two take more. */
+  /** The comment. Exceeded: it says how many lines are left out. */
+  // GitHub takes 65,536 characters, and the other two take more.
   commentBytesMax: 60_000,
-  /** GitHub takes 140 characters, and the other two take more. */
+  /** The text of the status. GitHub takes 140 characters, and the other two take more. Exceeded: it is cut. */
   summaryCharactersMax: 140,
-  /** A page has 100 comments or pull requests. */
+  /** Pages of 100 comments or pull requests that are searched. Exceeded: `FORGE_REFUSED`. */
   pagesMax: 100,
+  /** The wait for one answer. Exceeded: the call is tried again. */
   answerMsMax: 30_000,
+  /** Attempts of one call. Exceeded: `FORGE_UNAVAILABLE`. */
   attemptsMax: 4,
 } as const

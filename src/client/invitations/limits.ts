@@ -1,11 +1,16 @@
-/** Limits of invitations and of the mailbox in which each node keeps their requests. */
+/** Limits of invitations and of the mailbox in which each node keeps their requests. See docs/limits.md#invitations. */
 export const invitationLimits = {
+  /** How long an invitation is valid. Exceeded: `BODY_INVALID`. */
   lifeMsMax: 7 * 86_400_000,
+  /** Groups of an invitation. Exceeded: `BODY_INVALID`. */
   groupsMax: 16,
+  /** One request. Exceeded: `TOO_LARGE`. */
   requestBytesMax: 16 * 1024,
-  /** Two already show a conflict. The third leaves room for the true holder after two wrong ones. */
+  /** Different requests with one invitation. Exceeded: `QUOTA_EXCEEDED`. */
+  // Two already show a conflict. The third leaves room for the true holder after two wrong ones.
   requestsPerInvitationMax: 3,
-  /** Invitations of one person whose requests wait on a node. */
+  /** Invitations of one person whose requests wait on a node. Exceeded: `QUOTA_EXCEEDED`. */
   invitationsPerInviterMax: 20,
+  /** Requests in one list. Exceeded: later ones are left out. */
   listedMax: 200,
 } as const

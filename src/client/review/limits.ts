@@ -1,10 +1,14 @@
+/** Limits of what a reviewer sees at first. See docs/limits.md#reviewing-a-change. */
 export const reviewLimits = {
-  /** Above this, the objects with the most lines are folded, so that a large one cannot bury a small one. */
+  /** Lines of differing fields in a release. Exceeded: the largest objects are folded. */
+  // A large object must not bury a small one.
   releaseLinesMax: 300,
-  /** The lines that a folded object keeps, for what it runs and with which rights. */
+  /** Lines of a folded object. They say what it runs and with which rights. Exceeded: its other fields are counted. */
   foldedLinesMax: 16,
-  /** In each direction, in the reason of a release. */
+  /** Commits in the reason of a release, in each direction. Exceeded: the rest is counted. */
   commitsListedMax: 30,
+
+  // Users do not meet the rest.
   /** The line that says in a list or a notice what a change does. */
   differenceLengthMax: 160,
 } as const

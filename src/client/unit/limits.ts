@@ -1,14 +1,19 @@
-/** Limits and timeouts of a unit. docs/limits.md says what happens when they are exceeded. */
-export const usualReportEveryMs = 2_000
-/** A health check, and a node that gets a report, may take as long as a heartbeat, and at least this long. */
+/** Limits and timeouts of a unit. See docs/limits.md#reporting-units. */
+
+/** Least time for a node to take a report, and for `health`. Exceeded: another node is tried; the unit is `failing`. */
+// Both may take as long as a heartbeat, if that is longer.
 export const heartbeatMsMin = 1_000
+/** Changes that are left out in turn to find the refused one. Exceeded: the oldest is blamed. */
+export const suspectsMax = 8
+/** Least `revertAfterMs`. Exceeded: `INPUT_INVALID`. */
+export const revertAfterMsMin = 100
+/** Largest `revertAfterMs`. It is the longest delay of a timer. Exceeded: `INPUT_INVALID`. */
+export const timerMsMax = 2 ** 31 - 1
+
+// Users do not meet the rest.
+export const usualReportEveryMs = 2_000
 /** How long a start waits for its first report, once it has its values. */
 export const announceMsMax = 250
 export const leaveMsMax = 1_000
-/** How often the values are checked again, each time without one change, to find the change that is refused. */
-export const suspectsMax = 8
-export const revertAfterMsMin = 100
 /** When a change is tried once more, if going back from it has restored the connection and it is still active. */
 export const retryRevertedMs = 300_000
-/** The longest delay of a timer. */
-export const timerMsMax = 2 ** 31 - 1

@@ -1,36 +1,55 @@
-/** Limits and timeouts of the admission webhook. docs/limits.md says what happens when one is exceeded. */
+/** Limits and timeouts of the admission webhook. See docs/limits.md#kubernetes-admission. */
 export const admissionLimits = {
-  /** The API server accepts objects of up to 3 MiB, and the review of an update contains two. */
+  /** One review, with the old and the new object. Exceeded: HTTP 413. */
+  // The API server accepts objects of up to 3 MiB, and the review of an update contains two.
   reviewBytesMax: 8 * 1024 * 1024,
-  /** TLS delivers up to 16 KiB at a time, and Go writes at least 4 KiB. */
+  /** Pieces in which one review arrives. Exceeded: HTTP 413. */
+  // TLS delivers up to 16 KiB at a time, and Go writes at least 4 KiB.
   reviewPiecesMax: 16_384,
-  /** A container counts as three values: itself, its name and its image. The largest pods have a few thousand. */
+  /** Values on the way to the images of both objects, three for a container. Exceeded: the object is denied. */
+  // The largest pods have a few thousand.
   valuesReadMax: 131_072,
-  /** Lower, because a pod may be compared with each earlier release. */
+  /** Values in an object that is compared with a release. Exceeded: the object is denied. */
+  // A pod may be compared with each earlier one.
   valuesComparedMax: 32_768,
+  /** Unfinished requests of all connections. Exceeded: the address that holds the most gets HTTP 429 for its oldest. */
   bytesInFlightMax: 128 * 1024 * 1024,
+  /** New or changed images in one object. Exceeded: the object is denied. */
   imagesMax: 256,
-  /** Room for a name of 255 characters, a tag of 128, and a digest. */
+  /** Characters of an image reference. Exceeded: the object is denied. */
+  // Room for a name of 255 characters, a tag of 128, and a digest.
   imageLengthMax: 512,
-  imagesShownMax: 8,
-  /** Room for the longest name, target and image in a hook of Flagger. */
+  /** Body of a POST to `/approval/`. Exceeded: HTTP 413. */
+  // The longest name, target and image in a hook of Flagger fit.
   hookBytesMax: 4096,
-  /** kubectl indents an object to several times its stored size. */
+  /** One object given to `admission check --running`. Exceeded: `INPUT_INVALID`. */
+  // kubectl indents an object to several times its stored size.
   listedBytesMax: 32 * 1024 * 1024,
+  /** Rows of each table that it prints. Exceeded: only `--json` has the others. */
   findingsShownMax: 1000,
+  /** Connections of each port. Exceeded: the address with the most loses its least recently used one. */
   connectionsMax: 2048,
+  /** Time to receive a request. Exceeded: HTTP 408. */
   requestTimeoutMs: 10_000,
-  /**
-   * The API server closes idle connections after 90 s. If the webhook closed first, a review in transit could be lost.
-   */
+  /** Time between two requests on a connection. Exceeded: the connection is closed. */
+  // The API server closes idle connections after 90 s. If the webhook closed first, a review in transit could be lost.
   idleTimeoutMs: 120_000,
-  catchUpMs: 15_000,
-  /** Idle nodes sign a checkpoint every 90 s. */
+  /** Time without a new checkpoint. Idle nodes sign one every 90 s. Exceeded: `fail: open` applies, if it is set. */
   silenceMs: 150_000,
+  /** Log lines that wait for a slow reader. Exceeded: lines are dropped and counted. */
   logWaitingBytesMax: 1024 * 1024,
+  /** `namespaces` of a policy, and its `warnOnly`. Exceeded: the policy is not valid. */
   namespacesMax: 4096,
+  /** `exceptions` of a policy. Exceeded: the policy is not valid. */
   exceptionsMax: 128,
+  /** `kinds` of a policy. Exceeded: the policy is not valid. */
   kindsMax: 64,
+  /** `sharedTargets`, and items of one list in an exception, a kind or `releases`. Exceeded: the same. */
   patternsMax: 32,
+  /** Earlier releases that pods are compared with. Exceeded: pods of an older one count as older than the first. */
   earlierReleasesMax: 16,
+
+  // Users do not meet the rest.
+  imagesShownMax: 8,
+  catchUpMs: 15_000,
 } as const

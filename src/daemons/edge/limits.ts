@@ -1,17 +1,32 @@
-/** Limits and timeouts of an edge. docs/limits.md says what happens when one is exceeded. */
-/** Concurrent gRPC watches and HTTP readers. */
+/** Limits and timeouts of an edge. See docs/limits.md#edge-replicas. */
+
+/** Watches, streams and waiting requests. Exceeded: `BUSY`. */
 export const watchersMax = 20_000
-/** Leaves connections for probes and scrapers when the reader limit is reached. */
+/** Connections over HTTP. Some are left for probes and scrapers. Exceeded: the new one is closed. */
 export const httpConnectionsMax = watchersMax + 256
+/** Time for an upstream node or edge to answer. Exceeded: another one is asked. */
 export const answerMs = 5_000
-/** Idle nodes cosign a checkpoint every 90 s. If the view is older than this, the edge tries another upstream. */
+/** Age of the data. Idle nodes cosign a checkpoint every 90 s. Exceeded: another upstream is tried. */
 export const staleMs = 150_000
 
-/** A copy becomes unready after refusing all answers for this long, times the upstreams (at most three). */
+/** Time in which an edge refuses all that it is sent, for each upstream up to three. Exceeded: it is not ready. */
 export const refusedForMs = 5_000
-/** A refusal is forgotten after this long without another one. The upstream then counts as down. */
+/** Time since the last refusal. Exceeded: the upstreams count as down, and the edge is ready. */
 export const refusalKeptMs = 30_000
+/** Time to receive a request. Exceeded: HTTP 408. */
+export const requestTimeoutMs = 10_000
 
+/** Limits of the gRPC port. They allow for all watchers coming through one proxy. */
+export const edgeApiLimits = {
+  /** Connections of the gRPC port. Exceeded: the new one is closed. */
+  connectionsMax: 4096,
+  /** Calls and watches on one of them. Exceeded: the next one waits. */
+  streamsPerConnectionMax: 4096,
+  /** Calls in progress, in total. Exceeded: `BUSY`. */
+  callsInFlightMax: watchersMax,
+} as const
+
+// Users do not meet the rest.
 export interface Pace {
   readonly checkpointEveryMs: number
   /** The pause after a watch has ended or an answer was refused. */
@@ -25,12 +40,3 @@ export const defaultPace: Pace = { checkpointEveryMs: 5_000, followAgainMs: 1_00
 export const passingSizesMax = 256
 /** Alarms shown in the status. Older ones stay on disk. */
 export const alarmsShownMax = 16
-/** The time allowed for a whole request to arrive. */
-export const requestTimeoutMs = 10_000
-
-/** Limits of the gRPC port. They allow for all watchers coming through one proxy. */
-export const edgeApiLimits = {
-  connectionsMax: 4096,
-  streamsPerConnectionMax: 4096,
-  callsInFlightMax: watchersMax,
-} as const

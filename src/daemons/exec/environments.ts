@@ -6,7 +6,11 @@ import { openSealedJson } from '../../client/index.js'
 import { treeOf, variablesOf } from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
 import { canRunCode } from './code-names.js'
-import { environmentBytesMax, variableBytesMax } from './limits.js'
+
+/** One variable, with its name. Linux takes no more. Exceeded: the values are refused. See docs/limits.md#exec. */
+export const variableBytesMax = 128 * 1024
+/** All variables and arguments. macOS takes this much, and Linux usually twice as much. Exceeded: the same. */
+const environmentBytesMax = 1024 * 1024
 
 export type Environment = ReadonlyMap<string, string>
 type Values = readonly (readonly [path: string, value: Json])[]

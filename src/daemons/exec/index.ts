@@ -1,4 +1,3 @@
 /** Runs a program with the values under a prefix as its environment. */
-export { runProgram, type RunOptions } from './run-program.js'
-export { usualStopMs } from './limits.js'
+export { runProgram, usualStopMs, type RunOptions } from './run-program.js'
 export type { Ending } from './program.js'

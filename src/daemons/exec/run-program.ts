@@ -10,6 +10,9 @@ import {
 import { Program, type Ending } from './program.js'
 import { asksToEnd, onSignals } from './signals.js'
 
+/** Default time for a program to end at a restart. Exceeded: it is killed. See docs/limits.md#exec. */
+export const usualStopMs = 10_000
+
 export interface RunOptions extends EnvironmentOptions {
   readonly reading: Omit<ConfigOptions, 'prefix' | 'validate' | 'identity'>
   readonly workingDirectory: string

@@ -16,9 +16,11 @@ import {
   settingsFormats,
 } from '../../formats/index.js'
 import { parseTime } from '../../base/time-text.js'
-import { usualRolloutWaitMs } from './release/limits.js'
 import { parseTemplate, type Template } from './template.js'
 import { wholeFile, type WholeFile } from './whole-file.js'
+
+/** Default of `release.wait`. Exceeded: the unit is `failing`. See docs/limits.md#applying-releases. */
+const usualRolloutWaitMs = 600_000
 
 export interface Plan {
   readonly service: string

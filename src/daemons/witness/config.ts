@@ -9,7 +9,10 @@ import {
 } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { Fields, readDocument } from '../../formats/index.js'
-import { logsMax } from './limits.js'
+
+/** Logs in a configuration. Exceeded: `INPUT_INVALID`. See docs/limits.md#witness-port. */
+// The whole state is rewritten for each cosignature.
+const logsMax = 256
 
 export interface WitnessConfig {
   /** The name of the witness's cosigning key. */

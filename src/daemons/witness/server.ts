@@ -16,13 +16,17 @@ import { CountersignError } from '../../base/errors.js'
 import { renderNote, sha256OfText, toHex } from '../../signing/index.js'
 import type { WitnessState } from '../../storage/index.js'
 import { badInput } from '../../base/failures.js'
-import {
-  bodyBytesMax,
-  connectionsMax,
-  headerBytesMax,
-  keepAliveTimeoutMs,
-  requestTimeoutMs,
-} from './limits.js'
+
+/** Connections. Enough for many logs. Exceeded: the new one is closed. See docs/limits.md#witness-port. */
+const connectionsMax = 256
+/** Body of a request. It fits a note of 1 MiB, 63 hash lines and the line with the old size. Exceeded: HTTP 413. */
+const bodyBytesMax = 1024 * 1024 + 4096
+/** Headers of a request. Exceeded: HTTP 431. */
+const headerBytesMax = 8192
+/** Time to receive a request. Exceeded: HTTP 408. */
+const requestTimeoutMs = 10_000
+/** Idle time of a connection. Exceeded: the connection is closed. */
+const keepAliveTimeoutMs = 30_000
 
 interface WitnessServerOptions {
   readonly service: WitnessService

@@ -7,7 +7,7 @@ import {
   type UnitReport,
 } from '../../approval/index.js'
 import { knownOf, standing, type Entry, type Source, type StandsIn } from './entries.js'
-import * as limits from './registry-limits.js'
+import * as limits from './limits.js'
 import type { KnownUnit } from './types.js'
 
 /** The time without a report after which its sender counts as silent. */

@@ -1,4 +1,4 @@
-/** docs/limits.md explains each limit. */
+/** Limits of what detectors compute and send to the leader. Users do not meet these. */
 
 /** The most that log time lags when a command is applied. */
 export const logTimeBehindMaxMs = 10_000

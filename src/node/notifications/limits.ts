@@ -1,58 +1,49 @@
-/** Queued notices per webhook. Further ones are offered again when the queue is shorter. */
-export const noticesWaitingMax = 1000
+/** Limits and timeouts of notices. See docs/limits.md#webhooks. */
 
-/** A notice is retried until it is accepted, for at most this long after its event. */
+/** Time from the event until delivery. Exceeded: the notification is dropped. */
 export const noticeLifeMs = 60 * 60 * 1000
-
-/** The timeout that Standard Webhooks recommends: some receivers do their work before they answer. */
+/** Time for one response. Exceeded: it is retried. */
+// Standard Webhooks recommends it: some receivers work before they answer.
 export const deliveryTimeoutMs = 15_000
+/** Time after a change was blamed, with no action. Exceeded: `incident.open`. */
+export const patienceMs = 60_000
+/** Time that a change waits for approvals. Programs approve sooner, and need no notice. Exceeded: `approval.wanted`. */
+export const approvalPatienceMs = 5000
+/** Time that an approved change waits for a check. Exceeded: `check.overdue`. */
+export const checkPatienceMs = 5 * 60 * 1000
+/** Newest incidents, changes and open changes that are scanned for events. Exceeded: older ones send nothing. */
+export const scannedMax = 100
+/** Paths listed for one change. Exceeded: the rest is left out. */
+export const pathsListedMax = 20
+/** Warning time before a change expires; at most a quarter of its lifetime. Exceeded: `change.expiring`. */
+export const expiryNoticeMsMax = 24 * 60 * 60 * 1000
+/** Recently updated changes that are scanned, of any age. Exceeded: older ones send nothing. */
+export const touchedMax = 100
+/** Time that a stage waits for reports after its end. Exceeded: `rollout.overdue`. */
+export const reportsPatienceMs = 5 * 60 * 1000
+/** Characters of a title or a list of paths. Exceeded: it is cut. */
+export const usersTextLengthMax = 400
+/** Characters of a comment. Exceeded: it is cut. */
+export const quoteLengthMax = 300
+/** The window in which a person's comments are counted. Exceeded: the count starts again. */
+export const commentWindowMs = 10 * 60 * 1000
+/** One person's comments on one change in a window. Exceeded: no notice. */
+export const commentNoticesOfChangeMax = 5
+/** One person's comments for one webhook in a window. Exceeded: no notice. */
+export const commentNoticesMax = 10
 
+// Users do not meet the rest.
+export const noticesWaitingMax = 1000
 /** Delay between attempts for one notice. It doubles each time, with jitter. */
 export const retryMsMin = 1000
 export const retryMsMax = 5 * 60 * 1000
-
-/** An incident is announced as open if nothing has happened this long after the first detector report. */
-export const patienceMs = 60_000
-
-/** No approval notice is sent for a change that programs approve within this time. */
-export const approvalPatienceMs = 5000
-
-/** An approved change is announced as overdue when it has waited this long for the result of a check. */
-export const checkPatienceMs = 5 * 60 * 1000
-
-/** The number of newest incidents, and of newest changes, that are scanned for notices. */
-export const scannedMax = 100
-
-export const pathsListedMax = 20
-
-/** The expiry notice is sent this long before a change expires, or later if its lifetime is under four days. */
-export const expiryNoticeMsMax = 24 * 60 * 60 * 1000
-
-/** The number of recently updated changes that are scanned regardless of their age. */
-export const touchedMax = 100
-
-/** A stage is announced as overdue when it still waits for reports of units this long after its time. */
-export const reportsPatienceMs = 5 * 60 * 1000
-
 /** The failed units that the notice of a rollback names. */
 export const unitsNamedMax = 5
-
 /** The paths that a chat message shows, and the people that it names or mentions. */
 export const pathsShownMax = 3
 export const peopleNamedMax = 20
-
-/** Characters of a title or a list of paths, and of a comment. */
-export const usersTextLengthMax = 400
-export const quoteLengthMax = 300
-
-/** Within one window, a person's comments make this many notices on one change, and this many in all. */
-export const commentWindowMs = 10 * 60 * 1000
-export const commentNoticesOfChangeMax = 5
-export const commentNoticesMax = 10
-
 /** A new leader waits this long for the other nodes to say what was delivered. */
 export const handOverMsMax = 2000
-
 /** The delivered notices that a node tells another at once, and those that it accepts from others in all. */
 export const marksToldMax = 10_000
 export const marksKeptMax = 100_000

@@ -1,23 +1,31 @@
-/** These limits apply to each node. docs/limits.md explains them. */
+/** Limits of the signals on each node. See docs/limits.md#signals. */
 
-/** Far more than a cluster needs. With eight sources each, full buffers take 24 MB. */
+/** Signals. With eight sources each, full buffers take 24 MB. Exceeded: the last by name are not collected. */
 export const signalsMax = 256
-/** One hour at an interval of five seconds. */
+/** Samples kept per source. That is one hour at an interval of five seconds. Exceeded: the oldest are dropped. */
 export const samplesKeptMax = 720
-/** A source is missing after this many intervals without a sample. */
+/** Intervals without a sample. Exceeded: the source counts as missing. */
 export const missingIntervals = 3
-/** How far a sample may be ahead of the node's clock, and how far behind it in addition to those intervals. */
+/** How far a sample can be ahead of the node’s clock. Exceeded: it is refused. */
 export const sampleAheadMsMax = 10_000
+/** How far a sample can be behind it, on top of those intervals. Exceeded: it is refused. */
 export const sampleBehindMsMax = 60_000
-/** Prometheus returns a series for five minutes after its last scrape, or longer if so configured. */
+/** Age of the latest scrape of a target. Exceeded: each response counts as a sample. */
+// Prometheus returns a series for five minutes after it, or longer if so configured.
 export const scrapeAgeMsMax = 3_600_000
-/** Timeout of a Prometheus query, unless the signal's interval is shorter. */
+/** Time for a Prometheus query; at most one interval. Exceeded: the source shows a problem. */
 export const pullTimeoutMs = 10_000
+/** A Prometheus response. Exceeded: the source shows a problem. */
 export const pullAnswerBytesMax = 64 * 1024
-/** Size limit of an answer with a value for each unit. */
+/**
+ * A response with values per unit, or with scrape times. Exceeded: the source shows a problem; without scrape times,
+ * each response counts as a sample.
+ */
 export const pullUnitsBytesMax = 512 * 1024
-/** Units per source, and in all sources together. Full buffers then take 20 MB. */
+/** Units of one source. Exceeded: the newest are left out. */
 export const unitsOfSourceMax = 1000
+/** Units of all sources together. Full buffers then take 20 MB. Exceeded: the newest are left out. */
 export const unitsMax = 20_000
-/** Ten minutes at an interval of five seconds. A unit comparison keeps its own baseline. */
+/** Intervals kept per unit. Exceeded: the oldest are dropped. */
+// That is ten minutes at five seconds each. A unit comparison keeps its own baseline.
 export const roundsKeptMax = 120

@@ -35,7 +35,6 @@ import {
 } from '../../wire/index.js'
 import type { LeaderInfo } from '../ports/index.js'
 import { asBytes, openClient, refusalOf, refusalStatus } from './channel.js'
-import { fetchesMax, fetchesOfOneMax } from './limits.js'
 import {
   defaultTiming,
   type KnownPeer,
@@ -44,6 +43,11 @@ import {
   type TransportTiming,
 } from './options.js'
 import { certificateNames, ownHello, type MemberList } from './peer-identity.js'
+
+/** Concurrent fetches that this node serves. */
+export const fetchesMax = 4
+/** Concurrent fetches per peer. A peer can resume while its last call is ending, but cannot take all slots. */
+export const fetchesOfOneMax = 2
 
 type Answers = ClientReadableStream<Uint8Array>
 

@@ -5,9 +5,10 @@
  */
 import net from 'node:net'
 import { CountersignError } from '../../base/errors.js'
-import { strangersMax } from './limits.js'
 import { parseAddress } from '../../base/address.js'
 
+/** Connections without a valid Hello yet. Exceeded: the oldest is closed. See docs/limits.md#peer-port. */
+const strangersMax = 64
 /** The time for a refusal to reach the peer before its socket is destroyed. It must outlast a stall of either side. */
 const dismissAfterMs = 1000
 

@@ -14,14 +14,15 @@ import {
 } from '../../wire/index.js'
 import { asBytes, openClient, refusalOf } from './channel.js'
 import { certificateNames, ownHello, type MemberList } from './peer-identity.js'
-import {
-  queuedBytesMax,
-  queuedMessagesMax,
-  unflushedBytesMax,
-  unflushedFramesMax,
-} from './limits.js'
 import type { KnownPeer, PeersOptions, TransportTiming } from './options.js'
 import type { OwnPresence } from './one-identity.js'
+
+/** Frames and bytes that a stream may hold unflushed before messages queue. */
+const unflushedFramesMax = 16
+const unflushedBytesMax = 8 * 1024 * 1024
+/** One peer's window of appends (`raft.inflightMessagesMax`), with room for votes and replies. */
+const queuedMessagesMax = 512
+const queuedBytesMax = 16 * 1024 * 1024
 
 type Stream = ClientDuplexStream<Uint8Array, Uint8Array>
 

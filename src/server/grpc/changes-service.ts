@@ -1,5 +1,5 @@
 import type { ServerDuplexStream, UntypedServiceImplementation } from '@grpc/grpc-js'
-import { durationText, type Ms } from '../../approval/index.js'
+import { durationText, limits, type Ms } from '../../approval/index.js'
 import { toBuffer } from '../../base/bytes.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
@@ -28,13 +28,7 @@ import {
   unary,
   type ServiceContext,
 } from './handlers.js'
-import {
-  bodyBytesMax,
-  commandBytesMax,
-  detachedPartsMax,
-  keyIdLength,
-  payloadTypeBytesMax,
-} from './limits.js'
+import { detachedPartsMax, keyIdLength, payloadTypeBytesMax } from './limits.js'
 import { fitted, toRefusal } from './to-grpc-status.js'
 import { waitingList } from './waiting-list.js'
 
@@ -205,10 +199,10 @@ const allTypes: readonly PayloadWord[] = Object.values(typesOf).flat()
 function commandOf(message: SignedMessage, words: readonly PayloadWord[]): Command {
   const { envelope, detached } = message
   if (envelope.type.length > payloadTypeBytesMax) throw badType('an unknown type', words)
-  withinLimit('body', envelope.body.length, bodyBytesMax)
+  withinLimit('body', envelope.body.length, limits.bodyBytesMax)
   withinLimit('detached', detached.length, detachedPartsMax)
   const bytes = detached.reduce((sum, part) => sum + part.length, envelope.body.length)
-  withinLimit('command', bytes, commandBytesMax)
+  withinLimit('command', bytes, limits.commandBytesMax)
   if (envelope.keyId.length !== keyIdLength) {
     throw new CountersignError('BODY_INVALID', 'key_id is not 32 bytes in lower-case hex.', {
       details: { field: 'key_id' },

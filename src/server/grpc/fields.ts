@@ -1,10 +1,17 @@
 /** Validates the fields of requests. Each function throws INPUT_INVALID with the name of the field. */
 import { CountersignError } from '../../base/errors.js'
 import { isChangeState } from '../../wire/index.js'
-import { isId, isPath, type ChangeState, type Label, type Reader } from '../../approval/index.js'
+import {
+  isId,
+  isPath,
+  limits,
+  type ChangeState,
+  type Label,
+  type Reader,
+} from '../../approval/index.js'
 import type { Viewer } from '../../state-machine/index.js'
 import type { Consistency, ReceiptLevel } from '../../node/ports/index.js'
-import { listLimitMax, listStatesMax, readerLabelsMax, readerTextMax } from './limits.js'
+import { listLimitMax, listStatesMax } from './limits.js'
 
 const hex16 = /^[0-9a-f]{32}$/
 
@@ -42,8 +49,8 @@ export function reader(given: Reader | undefined, service?: string): Reader | un
   if (given === undefined) return service === undefined ? undefined : { unit: service }
   const { unit, labels = [] } = given
   if (!isWord(unit)) throw invalid('reader.unit', 'is not the name of a process or host')
-  if (labels.length > readerLabelsMax || !labels.every(isLabel)) {
-    throw invalid('reader.labels', `must be at most ${readerLabelsMax} short labels`)
+  if (labels.length > limits.readerLabelsMax || !labels.every(isLabel)) {
+    throw invalid('reader.labels', `must be at most ${limits.readerLabelsMax} short labels`)
   }
   return given
 }
@@ -57,7 +64,7 @@ function isLabel({ name, value }: Label): boolean {
 }
 
 function isWord(text: string): boolean {
-  return text !== '' && text.length <= readerTextMax && !/\p{C}/u.test(text)
+  return text !== '' && text.length <= limits.readerTextMax && !/\p{C}/u.test(text)
 }
 
 export function states(words: readonly string[]): readonly ChangeState[] {

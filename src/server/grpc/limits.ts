@@ -1,99 +1,74 @@
-import { limits } from '../../approval/index.js'
-import type { Allowance } from '../access/index.js'
+/** Limits of the client port. See docs/limits.md#client-port. */
 
-/** Limits of the client port. Tests may override any of them. */
-export interface ApiLimits {
-  /** Concurrent connections. Further clients are refused. */
-  readonly connectionsMax: number
-  /** A connection without a call is closed after this time. The oldest is closed earlier if the port is full. */
-  readonly firstCallMs: number
-  /** Partly received requests. Above this number, the connection with the oldest one is closed. */
-  readonly unfinishedRequestsMax: number
-  /** The time in which a request must arrive completely. */
-  readonly requestTimeoutMs: number
-  /** Concurrent calls with a stream of requests (ProposeStream, reflection). */
-  readonly requestStreamsMax: number
-  readonly requestStreamsPerConnectionMax: number
-  /** Concurrent calls on one connection, including watches. */
-  readonly streamsPerConnectionMax: number
-  /** Concurrent calls of any kind that wait for the node. Further calls get BUSY. */
-  readonly callsInFlightMax: number
-  /** Queued responses of one watch, and of all watches together. */
-  readonly watchQueueBytesMax: number
-  readonly watchQueuesBytesMax: number
-  readonly watchQueueBatchesMax: number
-  /** A watcher that has not read a pending message for this long is disconnected. */
-  readonly watchStallMs: number
-  /** The time that such a watcher gets to read its final status before its connection is closed. */
-  readonly watchFinalStatusMs: number
-  /** The interval at which an idle watch reports its revision. */
-  readonly watchProgressMs: number
-  /** The size of the receipt cache for watches. */
-  readonly watchReceiptsBytesMax: number
-  /** The longest pause between attempts to get a receipt that is not available yet. */
-  readonly watchReceiptRetryMs: number
-  /** Unanswered messages on one stream. At this number the node stops reading from it. */
-  readonly submitStreamWindow: number
-  /** Token buckets for messages without an authenticated sender. */
-  readonly noisePerConnection: Allowance
-  readonly noisePerAddress: Allowance
-  /** The token bucket for validly signed messages that were refused. */
-  readonly refusalsPerPerson: Allowance
-  /** Bytes of entries in one page, so that a response fits gRPC's default limit of 4 MiB. */
-  readonly pageBytesMax: number
-  /** The interval of keepalive pings to clients, and the timeout for the reply. */
-  readonly keepaliveMs: number
-  readonly keepaliveTimeoutMs: number
-  /** Connections are renewed at this age, so that load spreads over the nodes. */
-  readonly connectionAgeMs: number
-  readonly connectionAgeGraceMs: number
-  /** The time that running calls get to finish at shutdown. */
-  readonly stopGraceMs: number
-}
-
-export const defaultLimits: ApiLimits = {
+/** Tests may override any of these. */
+export const defaultLimits = {
+  /** Connections; the oldest one without a call is closed first. Exceeded: the new connection is closed. */
   connectionsMax: 2048,
+  /** Time until the first call on a connection. Exceeded: the connection is closed. */
   firstCallMs: 10_000,
+  /** Incomplete requests. Exceeded: the oldest such connection is closed. */
   unfinishedRequestsMax: 64,
+  /** Time to receive a request. Exceeded: the connection is closed. */
   requestTimeoutMs: 10_000,
+  /** Calls with a stream of requests; as many again of `Calls.Stream`. Exceeded: `BUSY`. */
   requestStreamsMax: 64,
+  /** Such calls on one connection. Exceeded: `BUSY`. */
   requestStreamsPerConnectionMax: 16,
+  /** Calls on one connection, including watches. Exceeded: the sender waits. */
   streamsPerConnectionMax: 512,
+  /** Calls in progress. Exceeded: `BUSY`. */
   callsInFlightMax: 4096,
+  /** Time for which a watcher does not read while its queue is full. Exceeded: `SLOW_WATCHER`. */
+  watchStallMs: 10_000,
+  /** Unanswered messages on one `ProposeStream` or `Calls.Stream`. Exceeded: the sender waits. */
+  submitStreamWindow: 256,
+  /** Messages without a valid signature on one connection. Exceeded: `RATE_LIMITED`. */
+  noisePerConnection: { burst: 100, perSecond: 10 },
+  /** Such messages from one address. Exceeded: `RATE_LIMITED`. */
+  noisePerAddress: { burst: 1000, perSecond: 50 },
+  /** Refused messages signed by one key. Exceeded: `RATE_LIMITED`. */
+  refusalsPerPerson: { burst: 200, perSecond: 5 },
+  /** Time to answer a ping. Exceeded: the connection is closed. */
+  keepaliveTimeoutMs: 10_000,
+  /** Age of a connection. Renewing them spreads the load over the nodes. Exceeded: the client is asked to reconnect. */
+  connectionAgeMs: 60 * 60 * 1000,
+  /** Time for its calls to finish after that. Exceeded: the connection is closed. */
+  connectionAgeGraceMs: 60_000,
+  /** Time for calls to finish when the node stops. Exceeded: `NODE_STOPPING`. */
+  stopGraceMs: 2_000,
+
+  // Users do not meet the rest.
+  /** Queued responses of one watch, and of all watches together. Above this, a watch pauses. */
   watchQueueBytesMax: 1024 * 1024,
   watchQueuesBytesMax: 64 * 1024 * 1024,
   watchQueueBatchesMax: 256,
-  watchStallMs: 10_000,
+  /** The time that a slow watcher gets to read its final status before its connection is closed. */
   watchFinalStatusMs: 5_000,
+  /** The interval at which an idle watch reports its revision. */
   watchProgressMs: 3_000,
+  /** The size of the receipt cache for watches. */
   watchReceiptsBytesMax: 16 * 1024 * 1024,
+  /** The longest pause between attempts to get a receipt that is not available yet. */
   watchReceiptRetryMs: 250,
-  submitStreamWindow: 256,
-  noisePerConnection: { burst: 100, perSecond: 10 },
-  noisePerAddress: { burst: 1000, perSecond: 50 },
-  refusalsPerPerson: { burst: 200, perSecond: 5 },
+  /** Bytes of entries in one page, so that a response fits gRPC's default limit of 4 MiB. */
   pageBytesMax: 2 * 1024 * 1024,
+  /** The interval of keepalive pings to clients. */
   keepaliveMs: 20_000,
-  keepaliveTimeoutMs: 10_000,
-  connectionAgeMs: 60 * 60 * 1000,
-  connectionAgeGraceMs: 60_000,
-  stopGraceMs: 2_000,
 }
 
-/** A larger gRPC message is refused before it is decoded. */
+export type ApiLimits = Readonly<typeof defaultLimits>
+
+/** One gRPC message, before it is decoded. Exceeded: gRPC `RESOURCE_EXHAUSTED`, `TOO_LARGE` in our client. */
 export const receiveBytesMax = 1.5 * 1024 * 1024
 
-/** The sizes of a signed body, and of a command with its detached parts. */
-export const { bodyBytesMax, commandBytesMax } = limits
-/** One part for each of 256 ops, one for the reason, and one for a proof from another cluster. */
+/** Detached parts of one message. Each op, the reason and a proof from another cluster fit. Exceeded: `TOO_LARGE`. */
 export const detachedPartsMax = 258
+
+/** `limit` of a list request. Exceeded: `INPUT_INVALID`. */
+export const listLimitMax = 1000
+
+// Users do not meet the rest.
 export const payloadTypeBytesMax = 128
 export const keyIdLength = 64
-
-/** Maximum labels of a reader, and maximum length of its unit (process or host), label names and values. */
-export const readerLabelsMax = 32
-export const readerTextMax = 128
-
-export const listLimitMax = 1000
 /** States in the filter of a list of changes. This is more than the number of states that exist. */
 export const listStatesMax = 16

@@ -4,7 +4,13 @@
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { configFor, type Callers } from '../access/index.js'
-import { isId, isPath, parseDuration, type Reader } from '../../approval/index.js'
+import {
+  isId,
+  isPath,
+  limits as signedLimits,
+  parseDuration,
+  type Reader,
+} from '../../approval/index.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
@@ -26,14 +32,7 @@ import {
   type ConfigRequest,
 } from './config-streams.js'
 import { treeAnswer } from './config-tree.js'
-import {
-  entriesListedMax,
-  listBytesMax,
-  longestWaitMs,
-  readerLabelsMax,
-  readerTextMax,
-  type ConfigHttpLimits,
-} from './limits.js'
+import { entriesListedMax, listBytesMax, longestWaitMs, type ConfigHttpLimits } from './limits.js'
 
 export interface ConfigRoutes {
   /** Returns the number of open streams and long polls. */
@@ -43,6 +42,7 @@ export interface ConfigRoutes {
 
 const routePrefix = '/config'
 
+const { readerLabelsMax, readerTextMax } = signedLimits
 const wordForm = `^[^\\p{C}]{1,${readerTextMax}}$`
 const labelForm = `^[^\\p{C}=]{1,${readerTextMax}}=[^\\p{C}]{0,${readerTextMax}}$`
 

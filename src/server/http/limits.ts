@@ -1,38 +1,35 @@
-/** docs/limits.md says what happens above each limit. */
-export interface ConfigHttpLimits {
-  /** Concurrent streams and long polls. */
-  readonly readersMax: number
-  /** A reader that reads nothing for this long is disconnected. */
-  readonly stuckAfterMs: number
-  /** The interval at which a stream sends its position as a keep-alive. */
-  readonly keepAliveMs: number
-  /** The delay after which browsers reconnect to a broken stream. */
-  readonly retryMs: number
-  /** The delay after which browsers reconnect to a stream that was refused. */
-  readonly refusedRetryMs: number
-}
+/** Limits of reading configuration over HTTP. See docs/limits.md#configuration-over-http. */
 
-/** `readersMax` is below the status port's connection limit, to leave room for probes and scrapers. */
-export const nodeConfigLimits: ConfigHttpLimits = {
+export const nodeConfigLimits = {
+  /** Streams and waiting requests of a node. Some connections are left for probes and scrapers. Exceeded: `BUSY`. */
   readersMax: 192,
+  /** Time without a read of a stream. Exceeded: the connection is closed. */
   stuckAfterMs: 30_000,
+
+  // Users do not meet the rest.
+  /** The interval at which a stream sends its position as a keep-alive. */
   keepAliveMs: 10_000,
+  /** The delay after which browsers reconnect to a broken stream. */
   retryMs: 1_000,
+  /** The delay after which browsers reconnect to a stream that was refused. */
   refusedRetryMs: 5_000,
 }
 
-/** Proxies close connections that are silent for longer. */
+export type ConfigHttpLimits = Readonly<typeof nodeConfigLimits>
+
+/** `wait`. Proxies close connections that are silent for longer. Exceeded: `INPUT_INVALID`. */
 export const longestWaitMs = 60_000
-/** Entries in one response. */
+/** Entries of a list. Exceeded: `INPUT_INVALID`; continue at `next`. */
 export const entriesListedMax = 1000
-/** The approximate size of the values in one response. The first entry is always included. */
+/** Values of a list, about. The first entry is always included. Exceeded: continue at `next`. */
 export const listBytesMax = 4 * 1024 * 1024
-/** The folders of a tree are made in one step, so it is smaller than a list. The bytes include the paths. */
+/** Values of a `?tree`. Exceeded: `INPUT_INVALID`; read the list. */
+// Its folders are made in one step, so it is smaller than a list.
 export const treeValuesMax = 5000
+/** Their size, with their paths. Exceeded: `INPUT_INVALID`; read the list. */
 export const treeBytesMax = 512 * 1024
+
+// Users do not meet the rest.
 /** The cache of encoded events, which readers of the same prefix share. */
 export const eventTextsMax = 64
 export const eventTextBytesMax = 16 * 1024 * 1024
-/** Maximum labels of a reader, and maximum length of its unit (process or host), label names and values. */
-export const readerLabelsMax = 32
-export const readerTextMax = 128

@@ -5,13 +5,17 @@ import type { Steps } from '../../base/steps.js'
 import { turns } from '../../base/turns.js'
 import type { Consistency } from '../../node/ports/index.js'
 import { LargeAnswers, type Caller } from './large-answers.js'
-import {
-  largeAnswersMax,
-  largeAnswersPerConnectionMax,
-  largeAnswersPerHostMax,
-  largeAnswerStallMs,
-  smallAnswerBytesMax,
-} from './limits.js'
+
+/** An answer that never waits for others. Exceeded: it is a large one. See docs/limits.md#large-answers. */
+const smallAnswerBytesMax = 256 * 1024
+/** Large answers that are being made or sent at one time. Exceeded: the next one waits. */
+export const largeAnswersMax = 32
+/** Of these, for one host. Many readers may sit behind one proxy. Exceeded: the next one waits. */
+const largeAnswersPerHostMax = 24
+/** Of these, for one connection. Exceeded: the next one waits. */
+const largeAnswersPerConnectionMax = 2
+/** Time to take a large answer while others wait. Exceeded: the connection is closed. */
+const largeAnswerStallMs = 10_000
 
 export type { Caller }
 

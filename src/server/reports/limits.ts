@@ -1,16 +1,24 @@
-/** docs/limits.md says what happens above each limit. */
+/** Limits of the reports that a node or an edge takes. See docs/limits.md#reports-of-units. */
 
-/** Reported units per second and signer. A report itself counts as `reportCostUnits` more. */
+/** Reported units per second and signer, at a node. Exceeded: `RATE_LIMITED`. */
 export const nodeUnitsPerSecond = 25_000
+/** The same at an edge. Exceeded: `RATE_LIMITED`. */
 export const edgeUnitsPerSecond = 200_000
+/** What a report itself counts as in these rates. Exceeded: it is always added. */
 export const reportCostUnits = 20
-/** How far a unit's revision may be ahead of the server's. A timestamp in its place would apply every future change. */
+/** How far a reported revision can be ahead of the server's. Exceeded: `BODY_INVALID`. */
+// A timestamp in its place would apply every future change.
 export const revisionsAheadMax = 1_000_000
-/** Units that one node or edge reports for. With its unreporting readers they fit the room of one signer. */
+/** Units of one person that a relay reports. Exceeded: `TOO_MANY_UNITS`. */
 export const relayedPerPersonMax = 20_000
+/** Units that a relay reports. Exceeded: `TOO_MANY_UNITS`. */
+// With its unreporting readers they fit the room of one signer.
 export const relayedMax = 40_000
+/** Named readers that a relay remembers. Exceeded: further ones are not shown. */
 export const unreportingMax = 10_000
+/** Changes and paths in one `Config.Adoption`. Exceeded: `INPUT_INVALID`. */
+export const adoptionsMax = 100
+
+// Users do not meet the rest.
 /** Reports that wait to be passed to one node, or to be verified. */
 export const waitingReportBytesMax = 2 * 1024 * 1024
-/** Changes and paths in one question about adoption. */
-export const adoptionsMax = 100

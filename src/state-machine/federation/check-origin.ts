@@ -295,5 +295,6 @@ function pathHere(path: Path, carry: FederatedCluster['carry']): Path | null {
   return found === undefined ? null : found.to + path.slice(found.from.length)
 }
 
-/** The nodes of an idle cluster cosign their last tree again every two minutes. */
+/** Age of a proof of origin. Exceeded: `ORIGIN_STALE`. See docs/limits.md#proofs-notes-and-trust-policies. */
+// The nodes of an idle cluster cosign their last tree again every two minutes.
 export const proofAgeMaxMs = 10 * 60 * 1000

@@ -2,7 +2,7 @@ import t from 'tap'
 import { generateIdentity, sealValue } from '../../../src/client/index.js'
 import { canRunCode } from '../../../src/daemons/exec/code-names.js'
 import { Environments, type EnvironmentOptions } from '../../../src/daemons/exec/environments.js'
-import { variableBytesMax } from '../../../src/daemons/exec/limits.js'
+import { variableBytesMax } from '../../../src/daemons/exec/environments.js'
 import type { Json } from '../../../src/signing/index.js'
 
 async function of(

@@ -2,7 +2,7 @@ import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import { logIndex, term } from '../../../src/raft/index.js'
 import type { FetchAnswer, SnapshotDescription, FetchQuery } from '../../../src/wire/index.js'
-import { fetchesMax, fetchesOfOneMax } from '../../../src/node/transport/limits.js'
+import { fetchesMax, fetchesOfOneMax } from '../../../src/node/transport/calls.js'
 import { createPeers } from '../../../src/node/transport/index.js'
 import { at, clusterId, eventually, group, patient, Recorder, startPeers } from './nodes.js'
 

@@ -5,10 +5,10 @@ import net from 'node:net'
 import { Client, credentials, status } from '@grpc/grpc-js'
 import type { Metadata, ServiceError } from '@grpc/grpc-js'
 import t, { type Test } from 'tap'
+import { limits } from '../../../src/approval/limits.js'
 import { startApi } from '../../../src/server/grpc/index.js'
-import { largeAnswersMax } from '../../../src/server/reading/limits.js'
+import { largeAnswersMax } from '../../../src/server/reading/read-in-turns.js'
 import {
-  bodyBytesMax,
   detachedPartsMax,
   listLimitMax,
   listStatesMax,
@@ -122,13 +122,13 @@ await t.test('hostile bytes get our code and harm nobody', async (t) => {
         envelope: { ...message.envelope, ...change },
       }),
     ).then(({ refused }) => refused?.code)
-  t.equal(await grown({ body: new Uint8Array(bodyBytesMax), keyId: 'x' }), 'BODY_INVALID')
-  t.equal(await grown({ body: new Uint8Array(bodyBytesMax + 1) }), 'TOO_LARGE')
+  t.equal(await grown({ body: new Uint8Array(limits.bodyBytesMax), keyId: 'x' }), 'BODY_INVALID')
+  t.equal(await grown({ body: new Uint8Array(limits.bodyBytesMax + 1) }), 'TOO_LARGE')
   t.equal(await grown({ signature: new Uint8Array(63) }), 'BAD_SIGNATURE')
   t.equal(await grown({ keyId: 'x' }), 'BODY_INVALID')
   t.equal(await grown({ type: 'x'.repeat(1000) }), 'BAD_TYPE')
   // Above its limit a type ends the look; at it the next fault is found.
-  const body = new Uint8Array(bodyBytesMax + 1)
+  const body = new Uint8Array(limits.bodyBytesMax + 1)
   t.equal(await grown({ type: 'x'.repeat(payloadTypeBytesMax), body }), 'TOO_LARGE')
   t.equal(await grown({ type: 'x'.repeat(payloadTypeBytesMax + 1), body }), 'BAD_TYPE')
   const withParts = (count: number): Promise<string | undefined> => {

@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
 import type { Steps } from '../../../src/base/steps.js'
 import { LargeAnswers } from '../../../src/server/reading/large-answers.js'
-import { largeAnswersMax } from '../../../src/server/reading/limits.js'
+import { largeAnswersMax } from '../../../src/server/reading/read-in-turns.js'
 import { readInTurns, type Caller } from '../../../src/server/reading/index.js'
 
 const mebibyte = 1024 * 1024

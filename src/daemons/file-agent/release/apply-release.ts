@@ -7,9 +7,14 @@ import type { Configuration, Memory } from '../memory.js'
 import type { ReleasePlan } from '../read-plan.js'
 import { Kubectl } from './kubectl.js'
 import { findLeftovers, mustBeKept } from './leftovers.js'
-import { refusalPatienceMs, releasesRememberedMax } from './limits.js'
 import { keyOf, objectsIn, referenceTo } from './objects.js'
 import { Rollout, type Obstacle } from './rollout.js'
+
+/** Time for which an apply is refused. Exceeded: the unit reports `refused`. See docs/limits.md#applying-releases. */
+// The webhook may hear of a release later than the agent, and a new kind takes a moment to be served.
+const refusalPatienceMs = 30_000
+/** Releases that the agent remembers to have rolled out. Exceeded: a return to an older one counts as a new release. */
+const releasesRememberedMax = 8
 
 export interface ApplyOptions {
   readonly plan: ReleasePlan

@@ -4,7 +4,9 @@ import { listOf, membersOf } from '../../../base/unknown-json.js'
 import type { JsonObject } from '../../../signing/index.js'
 import { killGroup } from '../check/run-command.js'
 import type { Reload } from '../read-plan.js'
-import { kubectlOutputBytesMax } from './limits.js'
+
+/** Output of one run of kubectl. Exceeded: the run counts as failed. See docs/limits.md#applying-releases. */
+const kubectlOutputBytesMax = 128 * 1024 * 1024
 
 /** An object as the Kubernetes API has it. */
 export type LiveObject = Readonly<Record<string, unknown>>

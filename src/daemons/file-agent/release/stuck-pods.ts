@@ -5,9 +5,11 @@
 import { listOf, textOf } from '../../../base/unknown-json.js'
 import type { JsonObject } from '../../../signing/index.js'
 import type { LiveObject } from './kubectl.js'
-import { statefulPodsMax } from './limits.js'
 import { at, kindOf, nameOf } from './objects.js'
 import { countAt, holds, isObserved, partitionOf, waitsForDeletion } from './rollout-state.js'
+
+/** Pods of a StatefulSet. Exceeded: a later one is not deleted if it is stuck. See docs/limits.md#applying-releases. */
+export const statefulPodsMax = 1_000
 
 /** Returns references to the pods that can hold up this workload. */
 export function podsToExamine(set: LiveObject): readonly JsonObject[] {

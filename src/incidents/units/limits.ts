@@ -1,0 +1,18 @@
+/** Limits of what a node or an edge remembers of units. See docs/limits.md#known-units. */
+
+/** Units of one signer. One with long names counts more, so this also bounds memory. Exceeded: `TOO_MANY_UNITS`. */
+export const unitsPerSignerMax = 50_000
+/** Units of all signers. Exceeded: `TOO_MANY_UNITS`. */
+export const unitsMax = 200_000
+/** Units for which every signer has room, even if others have used up the total. Exceeded: the total applies. */
+export const unitsReserved = 100
+/** Runs and relays through which one signer reports the same unit at once. Exceeded: further ones are ignored. */
+export const entriesPerUnitMax = 16
+/** Time for which a unit is silent, unknown or has left. Exceeded: it is forgotten. */
+export const unitForgottenAfterMs = 15 * 60 * 1000
+/** How far a report's `at` may be from the receiver's clock. Exceeded: `REPORT_UNTIMELY`. */
+export const reportClockSkewMsMax = 60 * 1000
+
+// Users do not meet the rest.
+/** A relay repeats each of its units within this time. */
+export const relayCycleMs = 10 * 1000
