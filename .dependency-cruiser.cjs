@@ -247,6 +247,13 @@ const rulesForAll = [
     to: { path: [inClientTools, '^src/formats/'], pathNot: settingsTree },
   },
   {
+    name: 'cli-installs-nothing',
+    comment:
+      'What a unit runs with is decided in client/config/ and daemons/. A command prints their events.',
+    from: { path: '^src/cli/' },
+    to: { path: '^src/client/unit/' },
+  },
+  {
     name: 'cluster-folders',
     comment: 'cluster/ drives real nodes as an operator does: by the client and by processes.',
     from: { path: '^cluster/' },

@@ -68,6 +68,11 @@ const builtinRules: Readonly<Record<string, string>> = {
 const rulesForAll: readonly Violation[] = [
   { rule: 'front-door', file: 'src/node/side.ts', content: value('../raft/inner.js') },
   {
+    rule: 'cli-installs-nothing',
+    file: 'src/cli/installer.ts',
+    content: value('../client/unit/index.js'),
+  },
+  {
     rule: 'inner-door',
     file: 'src/node/engine/deep.ts',
     content: value('../transport/stream.js'),
@@ -185,6 +190,7 @@ export const bystanders: Readonly<Record<string, string>> = {
   'src/wire/generated/code.ts': 'export type T = 1\n',
   'src/wire/hen.ts': value('./egg.js'),
   'src/client/gate/index.ts': 'export const used = 1\n',
+  'src/client/unit/index.ts': 'export const used = 1\n',
   'src/client/import/index.ts': 'export const used = 1\n',
   'src/daemons/edge/replica.ts': 'export const used = 1\n',
   'cluster/other.ts': 'export const used = 1\n',

@@ -3,10 +3,10 @@
  * client verifies each activation, and switches to another node or edge if that fails.
  */
 import type { Reader } from '../../approval/index.js'
-import type { CountersignClient, WatchEvent } from '../index.js'
+import type { CountersignClient } from '../index.js'
 import { CountersignError } from '../../base/errors.js'
 import { pause } from '../../base/backoff.js'
-import type { Uptake, Values } from '../unit/index.js'
+import { settle, type Uptake, type Values } from '../unit/index.js'
 import { followAgainMs } from './limits.js'
 
 export interface FollowerEvents {
@@ -86,11 +86,6 @@ export class Follower {
 
   async #watch(signal: AbortSignal): Promise<void> {
     const { client, prefix, service: consumer, reader, values, uptake } = this.#options
-    /** Several activations may share a revision, and are applied together. */
-    let written: Extract<WatchEvent, { readonly kind: 'batch' }>['written'] = []
-    let rolledBack = new Set<string>()
-    /** What was missed is taken in one step, because it may include a bad change and its rollback. */
-    let isCatchingUp = true
     const events = client.watch({
       prefix,
       signal,
@@ -98,25 +93,19 @@ export class Follower {
       ...(consumer !== undefined && { consumer }),
       ...(reader && { reader }),
     })
-    for await (const event of events) {
+    for await (const event of settle(events)) {
       switch (event.kind) {
         case 'started':
           this.#broken = 0
-          isCatchingUp = true
           break
-        case 'batch':
-          written = [...written, ...event.written]
-          if (event.isRollback) for (const { path } of event.written) rolledBack.add(path)
-          if (event.more) break
-          values.take(event.revision, written)
-          uptake.receive(values.revision, values.editsOf(written.map(({ path }) => path)), {
-            rolledBack,
-          })
-          written = []
-          rolledBack = new Set()
+        case 'batch': {
+          const { written, rolledBack } = event
+          const { revision } = values.take(event.revision, written)
+          uptake.receive(revision, values.editsOf(written.map(({ path }) => path)), { rolledBack })
           this.#confirmedAt = Date.now()
-          if (!isCatchingUp) await uptake.take()
+          if (event.isSettled) await uptake.take()
           break
+        }
         case 'snapshot': {
           const { revision, paths } = values.replace(event)
           uptake.receive(revision, values.editsOf(paths), { isListed: true })
@@ -125,12 +114,10 @@ export class Follower {
           break
         }
         case 'progress':
-          isCatchingUp = false
           await uptake.take()
           this.#confirm()
           break
         case 'resuming':
-          written = []
           this.#broken += 1
           if (event.error.code === 'UNPROVEN') this.#options.listener.problem(event.error)
           // The restart of one node among several is not an outage.

@@ -2,6 +2,7 @@
 export { revertAfterMsMin, timerMsMax } from './limits.js'
 export { OpenedSecrets, textsIn, withoutSecrets } from './reasons.js'
 export { Reporter } from './reporter.js'
+export { settle, type SettledEvent } from './settle.js'
 export { withinTime } from './time.js'
 export { Uptake, type KeptValues, type Service } from './uptake.js'
 export {

@@ -1,91 +1,132 @@
-import { isAtOrBelow, readSealedFor } from '../../approval/index.js'
+/** Runs the agent: reads the configuration, follows it, and hands it to the plan's installer. */
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import {
-  openSealedJson,
-  valueOf,
-  type CountersignClient,
-  type SealedContent,
-  type WatchEvent,
-} from '../../client/index.js'
+import { valueOf, type CountersignClient } from '../../client/index.js'
+import { settle, type SettledEvent } from '../../client/unit/index.js'
 import type { Json } from '../../signing/index.js'
-import type { Configuration } from './memory.js'
+import type { EntryView } from '../../state-machine/index.js'
+import { FileInstaller } from './file-installer.js'
+import type { Installer, InstallerOptions } from './installer.js'
+import { prefixWithLayout, rememberedPrefix } from './layouts-above.js'
+import { Memory, type Configuration } from './memory.js'
+import { putBack } from './put-in-place.js'
 import type { Plan } from './read-plan.js'
-import type { OpenedValues } from './render-files.js'
-import { sealedIn } from './template-scope.js'
-import type { WrittenPath } from '../../state-machine/index.js'
+import { ReleaseInstaller } from './release/release-installer.js'
 
-/** Reads from the cluster. During an outage, returns the saved configuration together with the error. */
-export async function readConfiguration(
-  reading: () => ReturnType<CountersignClient['list']>,
-  held: Configuration | null,
-): Promise<{ readonly configuration: Configuration; readonly outage: CountersignError | null }> {
+interface AgentOptions extends InstallerOptions {
+  /** It must verify what it reads. */
+  readonly client: CountersignClient
+}
+
+/** Also restores the files of an interrupted update. If that fails, it is retried before the next write. */
+export async function openMemory(
+  plan: Plan,
+  clusterId: string,
+  warn: AgentOptions['warn'],
+): Promise<Memory> {
+  const memory = await Memory.open(plan.memory, [clusterId, plan.prefix])
+  if (memory.loss !== null) warn(`${plan.memory} ${memory.loss}. Starting without it.`)
+  if (memory.former.length === 0) return memory
+  const why = 'The last run stopped in the middle of an update'
   try {
-    const { value, revision } = await reading()
-    return { configuration: { revision, values: valuesOf(value) }, outage: null }
+    await putBack(memory)
+    warn(`${why}. Restored the previous files.`)
   } catch (thrown) {
-    const outage = CountersignError.from(thrown)
-    const isPassing = errorTable[outage.code].retryable || outage.code === 'UNPROVEN'
-    if (held === null || !isPassing) throw thrown
-    return { configuration: held, outage }
+    const { code, message, details } = CountersignError.from(thrown)
+    warn(new CountersignError(code, `${why}. ${message}`, { details }))
   }
+  return memory
 }
 
-/**
- * Yields each configuration after `from`. A heartbeat of the watch yields the same object again, so that the caller can
- * retry after a failure.
- */
-export async function* follow(
-  events: AsyncIterable<WatchEvent>,
-  from: Configuration,
-  onEvent: (event: WatchEvent) => void,
-): AsyncGenerator<Configuration, void> {
-  let current = from
-  let values = new Map(from.values)
-  for await (const event of events) {
-    onEvent(event)
-    if (event.kind === 'batch') {
-      for (const { path, content } of event.written) {
-        const value = valueOf(content)
-        if (value === undefined) values.delete(path)
-        else values.set(path, value)
+/** Resolves after one update with `isOnce`, and otherwise after an interrupt. */
+export async function runAgent(options: AgentOptions): Promise<void> {
+  const { plan, client, reader, isOnce, onInterrupt, report } = options
+  const { prefix, configuration, isReached } = await readConfiguration(options)
+  const stop = new AbortController()
+  const { signal } = stop
+  const end = (): void => {
+    stop.abort()
+  }
+  const { release, service: consumer } = plan
+  const installer: Installer =
+    release === undefined
+      ? new FileInstaller(options)
+      : new ReleaseInstaller({ ...options, release, end })
+  if (isOnce) {
+    await installer.start(configuration, isReached).finally(() => installer.stop())
+    return
+  }
+
+  const done = onInterrupt(() => {
+    done()
+    end()
+  })
+  const afterRevision = configuration.revision
+  const events = client.watch({ prefix, consumer, signal, afterRevision, reader })
+  let current = configuration
+  let isInOutage = false
+  try {
+    await installer.start(configuration, isReached)
+    for await (const event of settle(events)) {
+      if (event.kind === 'started') isInOutage = false
+      // An outage is reported once, and not with each retry.
+      if (event.kind === 'resuming' && !isInOutage) {
+        isInOutage = true
+        report({ event: 'resuming', error: event.error })
       }
-      if (!event.more) current = { revision: event.revision, values: new Map(values) }
-    } else if (event.kind === 'snapshot') {
-      values = valuesOf(event.entries)
-      current = { revision: event.revision, values: new Map(values) }
+      current = applyEvent(current, event)
+      await installer.use(current, event)
     }
-    yield current
+  } catch (thrown) {
+    if (!signal.aborted) throw thrown
+  } finally {
+    await installer.stop().finally(done)
   }
 }
 
-function valuesOf(
-  entries: readonly { readonly path: string; readonly content: WrittenPath['content'] }[],
-): Map<string, Json> {
+interface Start {
+  readonly prefix: string
+  readonly configuration: Configuration
+  readonly isReached: boolean
+}
+
+/** During an outage, returns the remembered configuration. */
+async function readConfiguration({
+  plan,
+  memory,
+  client,
+  reader,
+  warn,
+}: AgentOptions): Promise<Start> {
+  try {
+    const prefix = await prefixWithLayout(plan, (path) => client.get(path, { reader }))
+    const { value, revision } = await client.list(prefix, { reader })
+    return { prefix, configuration: { revision, values: valuesOf(value) }, isReached: true }
+  } catch (thrown) {
+    const { code } = CountersignError.from(thrown)
+    const { configuration } = memory
+    const isPassing = errorTable[code].retryable || code === 'UNPROVEN'
+    if (configuration === null || !isPassing) throw thrown
+    const since = `index ${configuration.revision}`
+    const now = plan.release ? 'Applying nothing meanwhile' : `Using the last ones, from ${since}`
+    warn(`Cannot get verified values from the cluster. ${now}. (${code})`)
+    return { prefix: rememberedPrefix(plan, configuration.values), configuration, isReached: false }
+  }
+}
+
+function applyEvent(before: Configuration, event: SettledEvent): Configuration {
+  if (event.kind === 'snapshot')
+    return { revision: event.revision, values: valuesOf(event.entries) }
+  if (event.kind !== 'batch') return before
+  const values = new Map(before.values)
+  for (const { path, content } of event.written) {
+    const value = valueOf(content)
+    if (value === undefined) values.delete(path)
+    else values.set(path, value)
+  }
+  return { revision: event.revision, values }
+}
+
+function valuesOf(entries: readonly EntryView[]): Map<string, Json> {
   return new Map(entries.map(({ path, content }) => [path, valueOf(content) ?? null]))
-}
-
-/**
- * Decrypts the sealed values that the templates read and that are sealed for this service. The result is only for
- * rendering: the memory file keeps them sealed. Throws CANNOT_OPEN.
- */
-export async function openValues(
-  { identities, service, files }: Pick<Plan, 'identities' | 'service' | 'files'>,
-  configuration: Configuration,
-): Promise<Configuration & OpenedValues> {
-  if (identities === undefined) return configuration
-  const reads = files.flatMap(({ template }) => template.reads)
-  const values = new Map(configuration.values)
-  for (const [path, value] of configuration.values) {
-    const isRead = reads.some((from) => isAtOrBelow(path, from))
-    const sealed = isRead ? sealedIn(value) : null
-    if (sealed === null || !isFor(sealed, service)) continue
-    values.set(path, await openSealedJson(path, sealed, identities))
-  }
-  const opened = [...values.keys()].filter((at) => values.get(at) !== configuration.values.get(at))
-  return { ...configuration, values, opened }
-}
-
-function isFor({ keyReference }: SealedContent, name: string): boolean {
-  return readSealedFor(keyReference)?.some(({ service }) => service === name) === true
 }

@@ -3,10 +3,6 @@
  * target's release to Kubernetes.
  */
 export { Runner, type RunnerEvent } from './check/runner.js'
-export { follow, openValues, readConfiguration } from './follow.js'
-export { prefixWithLayout, rememberedPrefix } from './layouts-above.js'
-export { Memory, type Configuration } from './memory.js'
-export { putBack, putInPlace, runReload, type InstallOptions } from './put-in-place.js'
-export { readPlan, type Plan, type ReleasePlan } from './read-plan.js'
-export { applyRelease } from './release/apply-release.js'
-export type { Obstacle } from './release/rollout.js'
+export { openMemory, runAgent } from './follow.js'
+export type { AgentEvent } from './installer.js'
+export { readPlan, type Plan } from './read-plan.js'

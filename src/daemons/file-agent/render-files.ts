@@ -1,9 +1,11 @@
 /** Renders the files of a plan. The agent and its check share this, so that a check refuses what the agent would. */
-import { isAtOrBelow } from '../../approval/index.js'
+import { isAtOrBelow, readSealedFor } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
+import { openSealedJson, type SealedContent } from '../../client/index.js'
+import type { Configuration } from './memory.js'
 import type { Plan, PlannedFile } from './read-plan.js'
-import type { Values } from './template-scope.js'
+import { sealedIn, type Values } from './template-scope.js'
 
 export interface RenderedFile extends PlannedFile {
   readonly text: string
@@ -15,6 +17,31 @@ export interface OpenedValues {
   readonly values: Values
   /** The paths whose values were sealed. */
   readonly opened?: readonly string[]
+}
+
+/**
+ * Decrypts the sealed values that the templates read and that are sealed for this service. The result is only for
+ * rendering: the memory file keeps them sealed. Throws CANNOT_OPEN.
+ */
+export async function openValues(
+  { identities, service, files }: Pick<Plan, 'identities' | 'service' | 'files'>,
+  configuration: Configuration,
+): Promise<Configuration & OpenedValues> {
+  if (identities === undefined) return configuration
+  const reads = files.flatMap(({ template }) => template.reads)
+  const values = new Map(configuration.values)
+  for (const [path, value] of configuration.values) {
+    const isRead = reads.some((from) => isAtOrBelow(path, from))
+    const sealed = isRead ? sealedIn(value) : null
+    if (sealed === null || !isFor(sealed, service)) continue
+    values.set(path, await openSealedJson(path, sealed, identities))
+  }
+  const opened = [...values.keys()].filter((at) => values.get(at) !== configuration.values.get(at))
+  return { ...configuration, values, opened }
+}
+
+function isFor({ keyReference }: SealedContent, name: string): boolean {
+  return readSealedFor(keyReference)?.some(({ service }) => service === name) === true
 }
 
 export function renderFiles(

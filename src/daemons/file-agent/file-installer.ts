@@ -1,51 +1,27 @@
 /** Gives each configuration to the service of a file agent, retries after a failure, and reports the outcome. */
-import { limits, type Reader } from '../../approval/index.js'
+import { limits } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import type { CountersignClient, ReadAs, WatchEvent } from '../../client/index.js'
 import {
   reachOf,
-  Reporter,
-  Uptake,
   textsIn,
-  withoutSecrets,
+  Uptake,
+  type Reporter,
   type Service,
+  type SettledEvent,
   type ValuesView,
 } from '../../client/unit/index.js'
-import {
-  openValues,
-  putInPlace,
-  type Configuration,
-  type InstallOptions,
-  type Plan,
-} from '../../daemons/file-agent/index.js'
-import type { AsyncSigner } from '../../signing/index.js'
-import { failureJson } from '../output.js'
-import type { Session } from '../session.js'
-import { escapeLine } from '../terminal-text.js'
-import { failureText } from './failure-line.js'
-
-export interface InstallerOptions extends InstallOptions {
-  readonly session: Session
-  /** Not the client of the watch, because a report that times out closes its connection. `stop` closes it. */
-  readonly client: CountersignClient
-  readonly reader: Reader
-  /** Without a key the agent does not report. */
-  readonly key: ReadAs<AsyncSigner> | undefined
-  readonly isOnce: boolean
-}
+import { createReporter, type Installer, type InstallerOptions } from './installer.js'
+import type { Configuration } from './memory.js'
+import { putInPlace, runReload } from './put-in-place.js'
+import type { Plan, Reload } from './read-plan.js'
+import { openValues } from './render-files.js'
 
 /** After a failed install the previous files stay, and the install is retried with backoff. */
-export class Installer {
+export class FileInstaller implements Installer {
   readonly #options: InstallerOptions
   readonly #reporter: Reporter | undefined
   readonly #uptake: Uptake
-  /** The paths that the watch has written since the last configuration. Null if any may differ. */
-  #written: Set<string> | null = null
-  /** Those of them that a rollback has written. */
-  #rolledBack = new Set<string>()
   #last: Configuration | null = null
-  #isCatchingUp = false
-  #isReached = true
   #isDue = false
   #failure: CountersignError | null = null
   #secrets: readonly string[] = []
@@ -55,66 +31,51 @@ export class Installer {
   #retryAtMs = Infinity
 
   constructor(options: InstallerOptions) {
-    const { plan, memory, client, isOnce } = options
+    const { plan, memory, aside, isOnce } = options
     this.#options = options
-    this.#reporter = this.#newReporter()
+    this.#reporter = createReporter(options, { reads: readsOf(plan), secrets: () => this.#secrets })
     const afterMs = isOnce ? undefined : plan.revertAfterMs
     this.#uptake = new Uptake({
       kept: this.#isUnit() ? memory.accepted : null,
       service: this.#service(),
       reporter: this.#reporter,
-      revert: afterMs === undefined ? undefined : { afterMs, reach: reachOf(client) },
+      revert: afterMs === undefined ? undefined : { afterMs, reach: reachOf(aside) },
     })
   }
 
-  /** Installs the first configuration. With `isOnce`, a failure is thrown. */
   async start(configuration: Configuration, isReached: boolean): Promise<void> {
     if (!this.#options.isOnce) this.#reporter?.start()
     this.#receive(configuration)
     this.#isDue = false
     await this.#uptake.start({ isReached })
-    this.#settle()
+    this.#planRetry()
   }
 
-  /** Call it for each event of the watch, before `use`. */
-  heard(event: WatchEvent): void {
-    if (event.kind === 'snapshot') this.#written = null
-    for (const { path } of event.kind === 'batch' ? event.written : []) {
-      this.#written?.add(path)
-      if ('isRollback' in event) this.#rolledBack.add(path)
-    }
-    this.#isReached = event.kind !== 'resuming'
-    // What was missed is installed in one step, because it may include a bad change and its rollback.
-    if (event.kind === 'started') this.#isCatchingUp = true
-    else if (event.kind === 'progress' || event.kind === 'snapshot') this.#isCatchingUp = false
-  }
-
-  async use(configuration: Configuration): Promise<void> {
-    if (configuration !== this.#last) this.#receive(configuration)
-    if (this.#isCatchingUp) return
-    const again = this.#options.session.environment.wallMs() >= this.#retryAtMs
+  async use(configuration: Configuration, event: SettledEvent): Promise<void> {
+    if (configuration !== this.#last) this.#receive(configuration, event)
+    if (!event.isSettled) return
+    const again = this.#options.wallMs() >= this.#retryAtMs
     const isAttempt = again || this.#isDue
     this.#isDue = false
-    await this.#uptake.take({ again, isReached: this.#isReached })
-    if (isAttempt || this.#failure !== null) this.#settle()
+    await this.#uptake.take({ again, isReached: event.kind !== 'resuming' })
+    if (isAttempt || this.#failure !== null) this.#planRetry()
   }
 
-  /** A single update that has failed does not say that it has left, so that its refusal stays known. */
   async stop(): Promise<void> {
     await this.#uptake.stop()
     await this.#kept
     const hasLeft = !this.#options.isOnce || this.#uptake.problem === undefined
     await this.#reporter?.stop({ hasLeft })
-    this.#options.client.close()
   }
 
   #isUnit(): boolean {
     return this.#reporter !== undefined || this.#options.plan.revertAfterMs !== undefined
   }
 
-  #receive(configuration: Configuration): void {
+  #receive(configuration: Configuration, event?: SettledEvent): void {
     const { revision, values } = configuration
-    const paths = this.#written ?? [
+    const batch = event?.kind === 'batch' ? event : undefined
+    const paths = batch?.written.map(({ path }) => path) ?? [
       ...Array.from(this.#uptake.running, ([path]) => path),
       ...(this.#last?.values.keys() ?? []),
       ...values.keys(),
@@ -123,20 +84,15 @@ export class Installer {
       const value = values.get(path)
       return [path, value === undefined ? null : { value, revision }] as const
     })
-    this.#uptake.receive(revision, new Map(edits), {
-      isListed: this.#written === null,
-      rolledBack: this.#rolledBack,
-    })
-    this.#written = new Set()
-    this.#rolledBack = new Set()
+    this.#uptake.receive(revision, new Map(edits), batch ?? { isListed: true })
     this.#last = configuration
     this.#isDue = true
     this.#pauseMs = 0
   }
 
   /** Throws a failure that ends the agent, and otherwise plans the next attempt. */
-  #settle(): void {
-    const { memory, session, isOnce } = this.#options
+  #planRetry(): void {
+    const { memory, wallMs, isOnce } = this.#options
     const failure = this.#failure
     this.#failure = null
     if (failure !== null && (isOnce || failure.code === 'INTERNAL')) throw failure
@@ -145,33 +101,11 @@ export class Installer {
       return
     }
     this.#pauseMs = Math.min(Math.max(10_000, this.#pauseMs * 2), 600_000)
-    this.#retryAtMs = session.environment.wallMs() + this.#pauseMs
-  }
-
-  #newReporter(): Reporter | undefined {
-    const { plan, client, reader, key, run, session, isOnce } = this.#options
-    if (key === undefined) return undefined
-    const { health } = plan
-    return new Reporter({
-      ...{ client, reader, key, isOnce, reads: readsOf(plan) },
-      everyMs: isOnce ? limits.reportEveryMsMax : undefined,
-      health: health && {
-        // The command's own time limit ends it first.
-        withinMs: health.timeoutMs + 1_000,
-        async ask() {
-          const failure = await run(health)
-          if (failure !== null) throw new Error(`the health command ${failure}`)
-        },
-      },
-      hide: (why) => Promise.resolve(withoutSecrets(why, this.#secrets)),
-      refused: (error) => {
-        session.output.warn(failureText(error))
-      },
-    })
+    this.#retryAtMs = wallMs() + this.#pauseMs
   }
 
   #service(): Service {
-    const { output } = this.#options.session
+    const { isOnce, report } = this.#options
     return {
       isRepeatable: false,
       accept: (candidate) =>
@@ -182,10 +116,8 @@ export class Installer {
       use: () => (this.#kept = this.#keep()),
       keep: () => this.#keep(),
       problem: (error) => {
-        if (this.#options.isOnce || error.code === 'INTERNAL') return
-        output.warn(failureText(error))
-        const event = error.code === 'VALUES_REVERTED' ? 'reverted' : 'kept'
-        if (output.json) output.result({ event, error: failureJson(error) }, () => [])
+        if (isOnce || error.code === 'INTERNAL') return
+        report({ event: error.code === 'VALUES_REVERTED' ? 'reverted' : 'kept', error })
       },
     }
   }
@@ -196,17 +128,17 @@ export class Installer {
     const now = new Set<string>()
     this.#warnings = now
     return (text) => {
-      if (!before.has(text) && !now.has(text)) this.#options.session.output.warn(escapeLine(text))
+      if (!before.has(text) && !now.has(text)) this.#options.warn(text)
       now.add(text)
     }
   }
 
   async #keep(): Promise<void> {
-    const { memory, session } = this.#options
+    const { memory, warn } = this.#options
     const accepted = this.#isUnit() ? this.#uptake.kept() : null
     if (accepted === null) return
     await memory.keepAccepted(accepted).catch((thrown: unknown) => {
-      session.output.warn(failureText(CountersignError.from(thrown)))
+      warn(CountersignError.from(thrown))
     })
   }
 
@@ -215,13 +147,11 @@ export class Installer {
    * finishes the reload, or restores the previous files. A second signal ends it at once; the next start restores them.
    */
   async #install(configuration: Configuration): Promise<void> {
-    const { plan, memory, run, session } = this.#options
-    const { output, environment } = session
-    const done = environment.onInterrupt(() => {
+    const { plan, memory, variables, onInterrupt, report, warn } = this.#options
+    const run = (reload: Reload): Promise<string | null> => runReload(reload, variables)
+    const done = onInterrupt(() => {
       done()
-      output.warn(
-        `Stopping when ${escapeLine(plan.service)} has its files. Interrupt again to stop now.`,
-      )
+      warn(`Stopping when ${plan.service} has its files. Interrupt again to stop now.`)
     })
     memory.learn(configuration)
     try {
@@ -229,14 +159,9 @@ export class Installer {
       this.#secrets = secretsIn(opened, configuration)
       const files = await putInPlace({ plan, memory, run }, opened, this.#newWarner())
       await memory.keep().catch((thrown: unknown) => {
-        output.warn(failureText(CountersignError.from(thrown)))
+        warn(CountersignError.from(thrown))
       })
-      const { revision } = configuration
-      output.result({ event: 'placed', revision, files }, () =>
-        files.length === 0
-          ? [`up to date with index ${revision}`]
-          : files.map((file) => `wrote ${escapeLine(file)} (index ${revision})`),
-      )
+      report({ event: 'placed', revision: configuration.revision, files })
     } catch (thrown) {
       // Ignore a failure to save the state: the original error is more useful.
       await memory.keep().catch(() => undefined)

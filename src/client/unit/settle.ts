@@ -1,0 +1,39 @@
+/** Decides when a unit may take what its watch has delivered. */
+import type { WatchEvent } from '../index.js'
+
+type Batch = Extract<WatchEvent, { readonly kind: 'batch' }>
+
+/** The writes of all activations that share a revision. */
+interface WholeBatch extends Pick<Batch, 'kind' | 'revision' | 'written'> {
+  /** The paths that a rollback has written. */
+  readonly rolledBack: ReadonlySet<string>
+}
+
+export type SettledEvent = (Exclude<WatchEvent, Batch> | WholeBatch) & {
+  /** False while the watch catches up. What was missed is taken in one step: it may hold a bad change and its rollback. */
+  readonly isSettled: boolean
+}
+
+export async function* settle(
+  events: AsyncIterable<WatchEvent>,
+): AsyncGenerator<SettledEvent, void> {
+  let isSettled = true
+  /** They outlast a broken stream, because the watch does not deliver them again. */
+  let batches: Batch[] = []
+  for await (const event of events) {
+    if (event.kind === 'started') isSettled = false
+    if (event.kind === 'progress' || event.kind === 'snapshot') isSettled = true
+    if (event.kind === 'snapshot') batches = []
+    if (event.kind !== 'batch') {
+      yield { ...event, isSettled }
+      continue
+    }
+    batches.push(event)
+    if (event.more) continue
+    const written = batches.flatMap((batch) => batch.written)
+    const undone = batches.flatMap((batch) => (batch.isRollback ? batch.written : []))
+    const rolledBack = new Set(undone.map(({ path }) => path))
+    batches = []
+    yield { kind: 'batch', revision: event.revision, written, rolledBack, isSettled }
+  }
+}

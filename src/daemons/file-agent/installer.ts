@@ -1,0 +1,75 @@
+/** What the installers of files and of releases share. */
+import { limits, type Reader } from '../../approval/index.js'
+import type { CountersignError } from '../../base/errors.js'
+import type { CountersignClient, ReadAs } from '../../client/index.js'
+import { Reporter, withoutSecrets, type SettledEvent } from '../../client/unit/index.js'
+import type { AsyncSigner } from '../../signing/index.js'
+import type { Configuration, Memory } from './memory.js'
+import { runReload } from './put-in-place.js'
+import type { Plan } from './read-plan.js'
+
+/** With `--json`, the command prints these as they are. */
+export type AgentEvent =
+  | { readonly event: 'placed'; readonly revision: number; readonly files: readonly string[] }
+  | { readonly event: 'applying' | 'applied' | 'idle'; readonly revision: number }
+  | { readonly event: 'deleted'; readonly revision: number; readonly object: string }
+  | {
+      readonly event: 'refused' | 'failing'
+      readonly revision: number
+      readonly error: CountersignError
+    }
+  | { readonly event: 'kept' | 'reverted' | 'resuming'; readonly error: CountersignError }
+
+export interface InstallerOptions {
+  readonly plan: Plan
+  readonly memory: Memory
+  /** Not the client of the watch, because a report that times out closes its connection. */
+  readonly aside: CountersignClient
+  readonly reader: Reader
+  /** Without a key the agent does not report. */
+  readonly key: ReadAs<AsyncSigner> | undefined
+  readonly isOnce: boolean
+  readonly variables: Readonly<NodeJS.ProcessEnv>
+  readonly wallMs: () => number
+  /** Returns the function that removes the listener. */
+  readonly onInterrupt: (listener: () => void) => () => void
+  readonly report: (event: AgentEvent) => void
+  /** The text is not escaped. */
+  readonly warn: (problem: string | CountersignError) => void
+}
+
+export interface Installer {
+  /** Installs the first configuration. With `isOnce`, a failure is thrown. */
+  start(configuration: Configuration, isReached: boolean): Promise<void>
+  /** Called with each event of the watch, so that it can retry. The configuration is the same object until it changes. */
+  use(configuration: Configuration, event: SettledEvent): Promise<void> | void
+  /** A single run that has failed does not report that it has left, so that its problem stays known. */
+  stop(): Promise<void>
+}
+
+interface Reported {
+  readonly reads: readonly string[]
+  readonly secrets?: () => readonly string[]
+  /** The health command counts only while this holds. */
+  readonly isRunning?: () => boolean
+}
+
+export function createReporter(
+  { plan: { health }, aside, reader, key, isOnce, variables, warn }: InstallerOptions,
+  { reads, secrets = () => [], isRunning = () => true }: Reported,
+): Reporter | undefined {
+  if (key === undefined) return undefined
+  return new Reporter({
+    ...{ client: aside, reader, key, isOnce, reads, refused: warn },
+    everyMs: isOnce ? limits.reportEveryMsMax : undefined,
+    health: health && {
+      // The command's own time limit ends it first.
+      withinMs: health.timeoutMs + 1_000,
+      async ask() {
+        const failure = isRunning() ? await runReload(health, variables) : null
+        if (failure !== null && isRunning()) throw new Error(`the health command ${failure}`)
+      },
+    },
+    hide: (why) => Promise.resolve(withoutSecrets(why, secrets())),
+  })
+}
