@@ -29,16 +29,6 @@ export {
   type NotApproved,
 } from './verdict.js'
 export {
-  builtInKinds,
-  fieldsReadFor,
-  imagesIn,
-  isFieldPath,
-  kindName,
-  withImages,
-  type ImageFields,
-  type ImageUse,
-} from './images.js'
-export {
   checkRelease,
   imageFieldsOf,
   imagesOfObject,

@@ -2,7 +2,13 @@
 import { objectNameOf, readRelease, releasePath, type Release } from '../../approval/index.js'
 import { encodeCanonical, sha256Hex, type JsonObject } from '../../signing/index.js'
 import type { Deployment } from './document.js'
-import { builtInKinds, imagesIn, kindName, type ImageFields, type ImageUse } from './images.js'
+import {
+  builtInKinds,
+  imagesIn,
+  kindName,
+  type ImageFields,
+  type ImageUse,
+} from '../../base/pod-images.js'
 import { readReference, shortDigest, type DeploymentKey, type Digest } from './names.js'
 import type { Entry, EntryVerdict } from './verdict.js'
 

@@ -2,6 +2,7 @@
 import { storedObject, type Release } from '../../approval/index.js'
 import { messageOf } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
+import { withImages } from '../../base/pod-images.js'
 import {
   holdsSecretData,
   readManifest,
@@ -15,7 +16,6 @@ import {
   imagesOfObject,
   imagesOfRelease,
   readReference,
-  withImages,
 } from '../deployments/index.js'
 import { pinned, type Pins } from './pins.js'
 

@@ -2,15 +2,16 @@
  * Decides one Kubernetes admission review, synchronously, from the review and the local copy of the approvals. It never
  * waits for the network. A dry run gets the same answer, because deciding has no side effects.
  */
-import { membersOf } from '../../base/unknown-json.js'
-import { escapeLine, escapeSentence } from '../../client/review/index.js'
-import { checkImage, copyAge, nameReader, type Verdict } from './check-image.js'
 import {
   builtInKinds,
   imagesIn,
+  noImages,
   type ImageFields,
   type ImageUse,
-} from '../../client/deployments/index.js'
+} from '../../base/pod-images.js'
+import { membersOf } from '../../base/unknown-json.js'
+import { escapeLine, escapeSentence } from '../../client/review/index.js'
+import { checkImage, copyAge, nameReader, type Verdict } from './check-image.js'
 import { holdToRelease, type Passed } from './hold-to-release.js'
 import { policyIfStale, type AdmissionState, type PolicyState } from './state.js'
 import { admissionLimits } from './limits.js'
@@ -67,8 +68,6 @@ export function imageFieldsOf(kind: string, { state }: AdmissionState): ImageFie
   return builtInKinds.get(kind) ?? ofPolicy ?? (kind === 'ConfigMap' ? noImages : undefined)
 }
 
-const noImages: ImageFields = { podSpecs: [], images: [], optional: true }
-
 export function decide(review: Review, current: AdmissionState): Decision {
   const { operation, kind, object, namespace } = review
   if (operation === 'DELETE' || operation === 'CONNECT') return allow('no-images')
@@ -102,7 +101,8 @@ export function decide(review: Review, current: AdmissionState): Decision {
   if (!held.allowed) return { ...deny(held.reason, ''), message: escapeLine(held.why) }
   const fresh = held.isRevived === true ? uses : added
   if (uses.length === 0) {
-    if (fields.optional || before?.length === 0) return withRelease(allow('no-images'), held)
+    if (fields.optional === true || before?.length === 0)
+      return withRelease(allow('no-images'), held)
     const where = [...fields.podSpecs, ...fields.images].join(', ')
     const next = `Correct the object, or its entry of \`kinds\` in ${policyPath}.`
     return deny('invalid-object', `This ${kind} has no image at ${where}. ${next}`)

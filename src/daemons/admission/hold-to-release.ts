@@ -3,6 +3,7 @@
  * it trusts an ownerReference only from a controller, and checks each way in which somebody else can change an owner.
  */
 import { releasePath, type Release } from '../../approval/index.js'
+import { builtInKinds, type ImageFields } from '../../base/pod-images.js'
 import { listOf, textOf } from '../../base/unknown-json.js'
 import { copyAge, nameReader } from './check-image.js'
 import {
@@ -13,7 +14,6 @@ import {
   type Workload,
 } from './compare-objects.js'
 import { nameOf, own } from './first-difference.js'
-import { builtInKinds, type ImageFields } from '../../client/deployments/index.js'
 import { admissionLimits } from './limits.js'
 import { targetOf, type Policy } from './policy.js'
 import type { Releases } from './release-history.js'

@@ -4,17 +4,14 @@
  * fault (the schema has no patterns) invalidates only its entry, so a mistyped date does not stop a whole cluster.
  */
 import { validateAgainst } from '../../approval/index.js'
+import { builtInKinds, isFieldPath, kindName, type ImageFields } from '../../base/pod-images.js'
 import type { Json } from '../../signing/index.js'
 import {
-  builtInKinds,
   fullImage,
   fullPattern,
-  isFieldPath,
   isImagePattern,
-  matchesImage,
   isTarget,
-  kindName,
-  type ImageFields,
+  matchesImage,
 } from '../../client/deployments/index.js'
 import { policySchema, type FailMode, type PolicyDocument } from './policy-schema.js'
 import { isNamedIn, type ReleasePolicy } from './release-policy.js'

@@ -1,7 +1,7 @@
 /** Reads the parts of a review that only some decisions need, within the same bounds as its images. */
 import { isDeepStrictEqual } from 'node:util'
+import type { ImageFields } from '../../base/pod-images.js'
 import { membersOf, textOf } from '../../base/unknown-json.js'
-import type { ImageFields } from '../../client/deployments/index.js'
 import { admissionLimits } from './limits.js'
 import { parseBounded, selectionOf, type Selection } from './pick-json.js'
 import { pick, tooManyValues, type Review } from './review.js'

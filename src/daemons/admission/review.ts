@@ -1,7 +1,7 @@
 /** Reads and answers the AdmissionReview of Kubernetes (admission.k8s.io/v1). */
 import { CountersignError } from '../../base/errors.js'
+import { fieldsReadFor, kindName, type ImageFields } from '../../base/pod-images.js'
 import { membersOf, textOf } from '../../base/unknown-json.js'
-import { fieldsReadFor, kindName, type ImageFields } from '../../client/deployments/index.js'
 import { admissionLimits } from './limits.js'
 import { pickJson, selectionOf, TooManyValues, type Selection } from './pick-json.js'
 

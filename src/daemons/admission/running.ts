@@ -1,6 +1,6 @@
 /** Lists what runs in a Kubernetes cluster and would be denied if it were created again, as the webhook decides it. */
+import { builtInKinds, kindName } from '../../base/pod-images.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
-import { builtInKinds, kindName } from '../../client/deployments/index.js'
 import { decide, denyingReasons, imageFieldsOf, type Decision } from './decide.js'
 import type { KubernetesObject } from './listed-objects.js'
 import { exceptionFor, momentText, onlyWarns, targetOf, type Policy } from './policy.js'

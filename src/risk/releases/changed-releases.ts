@@ -6,6 +6,7 @@ import {
   releaseTargetAt,
   type Release,
 } from '../../approval/index.js'
+import { builtInKinds, imagesIn } from '../../base/pod-images.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
 import type { Json } from '../../signing/index.js'
 import type { Edit } from '../subject.js'
@@ -26,12 +27,7 @@ export interface Part {
 }
 
 /** Custom workloads, such as an Argo Rollout, use these places too. */
-const podPlaces = [
-  'spec.jobTemplate.spec.template.spec',
-  'spec.template.spec',
-  'template.spec',
-  'spec',
-]
+const podPlaces = [...new Set([...builtInKinds.values()].flatMap(({ podSpecs }) => podSpecs))]
 
 export function podsOf(object: unknown): readonly Part[] {
   return podPlaces.flatMap((at) => {
@@ -52,14 +48,10 @@ export function containersOf({ at, members }: Part): readonly (readonly [string,
 
 export function imagesOf(release: Release | undefined): readonly string[] {
   return Object.values(release?.objects ?? {})
-    .flatMap(podsOf)
-    .flatMap((pod) => [
-      ...containersOf(pod).map(([, { members }]) => members['image']),
-      ...listOf(pod.members['volumes']).map(
-        (one) => membersOf(membersOf(one)['image'])['reference'],
-      ),
-    ])
-    .filter((image) => typeof image === 'string')
+    .flatMap((object) =>
+      imagesIn(object, { podSpecs: podsOf(object).map(({ at }) => at), images: [] }),
+    )
+    .flatMap(({ image }) => image ?? [])
 }
 
 export function isApproval({ path, after }: Edit): boolean {

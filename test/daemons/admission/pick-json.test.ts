@@ -1,7 +1,7 @@
 /** The reader of reviews against `JSON.parse`. */
 import fc from 'fast-check'
 import t from 'tap'
-import { fieldsReadFor, imagesIn, type ImageFields } from '../../../src/client/deployments/index.js'
+import { fieldsReadFor, imagesIn, type ImageFields } from '../../../src/base/pod-images.js'
 import { pickJson, selectionOf, TooManyValues } from '../../../src/daemons/admission/pick-json.js'
 import '../../support/property-seed.js'
 

@@ -6,6 +6,7 @@ import {
   readRelease,
   type ObjectName,
 } from '../../../approval/index.js'
+import { kindName } from '../../../base/pod-images.js'
 import { membersOf } from '../../../base/unknown-json.js'
 import type { Json, JsonObject } from '../../../signing/index.js'
 import type { LiveObject } from './kubectl.js'
@@ -25,7 +26,7 @@ export function keyOf(object: LiveObject): string {
 
 /** For example `Deployment.apps`, or `Pod`. A custom resource can have the kind of a built-in one, but not its group. */
 export function kindOf(object: LiveObject): string {
-  return objectKeyOf({ ...nameOf(object), namespace: '', name: '' })
+  return kindName(nameOf(object))
 }
 
 /** Follows a path of members. */

@@ -1,12 +1,12 @@
-/** Finds the image references in Kubernetes objects of each kind. */
-import { membersOf } from '../../base/unknown-json.js'
+/** Where Kubernetes objects of each kind have their pods, and the image references in them. */
+import { membersOf } from './unknown-json.js'
 
 /** Fields are written as `spec.steps[].image`, where `[]` stands for each item of a list. */
 export interface ImageFields {
   readonly podSpecs: readonly string[]
   readonly images: readonly string[]
   /** If true, an object may have no image. Otherwise that is denied, since a mistyped field would check nothing. */
-  readonly optional: boolean
+  readonly optional?: boolean
 }
 
 export interface ImageUse {
@@ -19,35 +19,29 @@ export interface ImageUse {
 /**
  * Names a kind with its group, as kubectl does (`Deployment.apps`), so that a custom resource named Pod is not a pod.
  */
-export function kindName({
-  group,
-  kind,
-}: {
-  readonly group: string
-  readonly kind: string
-}): string {
+export function kindName({ group, kind }: Readonly<Record<'group' | 'kind', string>>): string {
   return group === '' ? kind : `${kind}.${group}`
 }
 
-const podAt = (field: string): ImageFields => ({ podSpecs: [field], images: [], optional: false })
+const podAt = (field: string): ImageFields => ({ podSpecs: [field], images: [] })
 const template = podAt('spec.template.spec')
-const none: ImageFields = { podSpecs: [], images: [], optional: true }
+export const noImages: ImageFields = { podSpecs: [], images: [], optional: true }
 
 export const builtInKinds: ReadonlyMap<string, ImageFields> = new Map([
-  // The subresources ephemeralcontainers, resize and status send a Pod too.
-  ['Pod', podAt('spec')],
-  ['PodTemplate', podAt('template.spec')],
+  ['CronJob.batch', podAt('spec.jobTemplate.spec.template.spec')],
   ['ReplicationController', template],
   ['Deployment.apps', template],
   ['ReplicaSet.apps', template],
   ['StatefulSet.apps', template],
   ['DaemonSet.apps', template],
   ['Job.batch', template],
-  ['CronJob.batch', podAt('spec.jobTemplate.spec.template.spec')],
+  ['PodTemplate', podAt('template.spec')],
+  // The subresources ephemeralcontainers, resize and status send a Pod too.
+  ['Pod', podAt('spec')],
   // Objects of other subresources, which a rule such as `pods/*` sends too.
-  ['Scale.autoscaling', none],
-  ['Binding', none],
-  ['Eviction.policy', none],
+  ['Scale.autoscaling', noImages],
+  ['Binding', noImages],
+  ['Eviction.policy', noImages],
 ])
 
 const inPodSpec = [
