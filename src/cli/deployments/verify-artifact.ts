@@ -3,14 +3,8 @@ import type { Command } from 'commander'
 import { receiptBytesMax, type ProvenLevel, type Trust } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { textBytes } from '../../base/text.js'
-import type { DeploymentApproval } from '../../client/deployments/index.js'
-import {
-  digestClaim,
-  releaseClaim,
-  verifyApproval,
-  whyTooOld,
-  type Claim,
-} from '../../client/gate/index.js'
+import type { DeploymentApproval, Claim } from '../../client/deployments/index.js'
+import { digestClaim, releaseClaim, verifyApproval, whyTooOld } from '../../client/gate/index.js'
 import { resolveTrust, type TrustFlags } from '../audit/trust.js'
 import type { OpenSession } from '../command-module.js'
 import { approvalJson, approvalLines, policyOption, provenLevelOption } from './approval.js'

@@ -4,7 +4,7 @@ import { CountersignError } from '../../base/errors.js'
 import { jsonOf, treeAt, treeOf } from '../../formats/settings/tree.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import { openSealed, type SealedContent } from '../index.js'
-import type { ConfigChange, ValuesView, VersionedValue } from '../unit/index.js'
+import type { ConfigChange, OpenedSecrets, ValuesView, VersionedValue } from '../unit/index.js'
 import type { FollowerEvents } from './follower.js'
 
 /** How current the values are. */
@@ -85,16 +85,10 @@ export interface Source {
   close(): Promise<void>
 }
 
-export interface Secrets {
-  readonly identity: string
-  /** Called for each sealed value that the service opens. */
-  opened(path: string, sealed: SealedContent): void
-}
-
 export class HeldConfig implements Config, FollowerEvents {
   readonly #prefix: string
   readonly #values: ValuesView
-  readonly #secrets: Secrets | undefined
+  readonly #secrets: OpenedSecrets | undefined
   readonly #listeners: Listeners = {
     change: new Set(),
     stale: new Set(),
@@ -107,7 +101,7 @@ export class HeldConfig implements Config, FollowerEvents {
   readonly #unheard = new Map<string, CountersignError>()
   #source: Source | null = null
 
-  constructor(prefix: string, values: ValuesView, secrets?: Secrets) {
+  constructor(prefix: string, values: ValuesView, secrets?: OpenedSecrets) {
     this.#prefix = prefix
     this.#values = values
     this.#secrets = secrets

@@ -21,11 +21,10 @@ export {
 } from './document.js'
 export {
   checkDeployment,
-  checkDeploymentReceipt,
   checkReceiptAt,
+  type Claim,
   type DeploymentApproval,
   type Entry,
-  type EntryVerdict,
   type NotApproved,
 } from './verdict.js'
 export {

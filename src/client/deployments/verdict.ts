@@ -4,7 +4,7 @@ import type { FileReport } from '../../audit/receipt/index.js'
 import { canonicalText } from '../../signing/index.js'
 import type { HistoryView } from '../../state-machine/index.js'
 import { readDeploymentValue, type Deployment } from './document.js'
-import { deploymentAt, deploymentPath, shortDigest, type DeploymentKey } from './names.js'
+import { deploymentAt, shortDigest, type DeploymentKey } from './names.js'
 
 export interface NotApproved {
   /**
@@ -97,32 +97,20 @@ export interface DeploymentApproval {
   } | null
 }
 
-export type ReceiptVerdict = DeploymentApproval | NotApproved
+/** What a receipt must show. It needs no cluster. */
+export interface Claim extends DeploymentKey {
+  readonly path: Path
+  readonly check: (entry: Entry | undefined) => EntryVerdict
+}
 
 /**
  * Checks a `report` from `checkReceiptFile`. A receipt covers a rollback that happened before it was issued. It covers
  * nothing later, and no other change that deleted the value.
  */
-export function checkDeploymentReceipt(
-  report: Pick<FileReport, 'verdict' | 'change'> & Partial<Pick<FileReport, 'stood'>>,
-  requested: DeploymentKey,
-): ReceiptVerdict {
-  const check = (entry: Entry | undefined): EntryVerdict => checkDeployment(entry, requested)
-  return checkReceiptAt(report, { ...requested, path: deploymentPath(requested), check })
-}
-
-/** As {@link checkDeploymentReceipt}, for whatever `check` accepts at `path`. */
 export function checkReceiptAt(
   report: Pick<FileReport, 'verdict' | 'change'> & Partial<Pick<FileReport, 'stood'>>,
-  {
-    path,
-    check,
-    ...requested
-  }: DeploymentKey & {
-    readonly path: Path
-    readonly check: (entry: Entry | undefined) => EntryVerdict
-  },
-): ReceiptVerdict {
+  { path, check, ...requested }: Claim,
+): DeploymentApproval | NotApproved {
   const { verdict, change, stood = [] } = report
   if (verdict !== 'valid' || (change === null && stood.length === 0)) {
     return { kind: 'unverified', why: 'The receipt is not verified.' }

@@ -1,5 +1,5 @@
 /** Talks to GitHub, GitLab and Gitea about the pull request that a pipeline runs for. */
-export type { Forge, PipelineEvent, PullRequest, Report } from './forge.js'
+export type { Forge, PullRequest, Report } from './forge.js'
 export { forgeLimits } from './limits.js'
 export { forgeOf } from './pipeline.js'
 export { codeBlock, shortened } from './markdown.js'

@@ -4,10 +4,11 @@
  */
 import { isOpen, type Hex32, type Path, type Revision } from '../../approval/index.js'
 import {
-  deploymentPath,
-  deploymentValue,
   approvedBy,
   checkDeployment,
+  deploymentPath,
+  deploymentValue,
+  type Claim,
   type Deployment,
   type Entry,
 } from '../deployments/index.js'
@@ -20,7 +21,7 @@ import {
   type Objection,
 } from '../review/index.js'
 import type { ChangeSummary, ChangeView, HistoryView } from '../../state-machine/index.js'
-import type { Approved, Claim, DeploymentStatus, GateIdentity, Unrequested } from './subject.js'
+import type { Approved, DeploymentStatus, GateIdentity, Unrequested } from './subject.js'
 
 /** Prefix of the reason of a change that the gate proposes after an objection. */
 export const askedAgain = 'Asked again.'

@@ -8,13 +8,14 @@ import {
   deploymentPath,
   deploymentsPrefix,
   shortDigest,
+  type Claim,
   type Deployment,
   type DeploymentKey,
 } from '../deployments/index.js'
 import type { CountersignClient } from '../index.js'
 import { revocationIn } from '../review/index.js'
 import { asksFor, readStatus } from './deployment-status.js'
-import type { Claim, Subject } from './subject.js'
+import type { Subject } from './subject.js'
 import { planTitle, titleFor } from './titles.js'
 
 export function digestClaim(requested: DeploymentKey & Pick<Deployment, 'plan'>): Claim {

@@ -16,6 +16,7 @@ import {
   imagesOfRelease,
   releaseDigest,
   shortDigest,
+  type Claim,
   type Deployment,
 } from '../deployments/index.js'
 import { openRevision, type CountersignClient } from '../index.js'
@@ -30,7 +31,7 @@ import {
   revisionOf,
   vetoAgainst,
 } from './deployment-status.js'
-import type { Claim, DeploymentStatus, GateIdentity, Obstacle, Subject } from './subject.js'
+import type { DeploymentStatus, GateIdentity, Obstacle, Subject } from './subject.js'
 import { titleFor } from './titles.js'
 
 export function releaseClaim(release: Release): Claim {

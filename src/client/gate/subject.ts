@@ -1,16 +1,10 @@
 /** What a gate is asked to have approved. The gate's flow is the same for each kind: a digest or a release. */
 import type { Hex16, Hex32, Id, Path, Revision } from '../../approval/index.js'
-import type { DeploymentKey, Entry, EntryVerdict } from '../deployments/index.js'
+import type { Claim } from '../deployments/index.js'
 import type { CountersignClient } from '../index.js'
 import type { Objection } from '../review/index.js'
 import type { Json } from '../../signing/index.js'
 import type { ChangeView, HistoryView } from '../../state-machine/index.js'
-
-/** What a receipt must show. It needs no cluster. */
-export interface Claim extends DeploymentKey {
-  readonly path: Path
-  readonly check: (entry: Entry | undefined) => EntryVerdict
-}
 
 export interface Subject extends Claim {
   /** The default title of its change. */

@@ -5,11 +5,5 @@ export { Reporter } from './reporter.js'
 export { settle, type SettledEvent } from './settle.js'
 export { withinTime } from './time.js'
 export { Uptake, type KeptValues, type Service } from './uptake.js'
-export {
-  Values,
-  type ConfigChange,
-  type Edits,
-  type ValuesView,
-  type VersionedValue,
-} from './values.js'
+export { Values, type ConfigChange, type ValuesView, type VersionedValue } from './values.js'
 export { reachOf } from './reverter.js'

@@ -3,14 +3,13 @@ import { certificatesIn, summaryOf, type LiveIdentity } from '../../base/certifi
 import type { CountersignError } from '../../base/errors.js'
 import { openCopy, type CopyOptions } from '../edge/index.js'
 import { listenOn } from '../../server/http/index.js'
-import { imageFieldsOf } from './decide.js'
+import { decideOrWarn, imageFieldsOf, type FinalDecision } from './decide.js'
 import { CopyReader, policyIfStale, type PolicyState } from './state.js'
 import { admissionLimits } from './limits.js'
 import { nextExceptionEndMs } from './policy.js'
 import { policiesPrefix } from './policy-schema.js'
 import { readReview, reviewAnswer, type Review } from './review.js'
 import { createAdmissionMetrics, createStatusServer, type AdmissionStatus } from './status.js'
-import { decideOrWarn, type FinalDecision } from './warn-only.js'
 import { createWebhookServer, webhookPath } from './webhook-server.js'
 
 export interface AdmissionOptions extends Omit<CopyOptions, 'completed'> {

@@ -1,7 +1,8 @@
 /** Compares a workload, a pod or a ConfigMap with its object in a release, without what the cluster adds to it. */
 import { isObject, listOf, membersOf, textOf } from '../../base/unknown-json.js'
 import { firstDifference, firstOf, imageIdOf, nameOf, own } from './first-difference.js'
-import { isNamedIn, type Injected } from './release-policy.js'
+import type { Injected } from './policy-schema.js'
+import { isNamedIn } from './policy.js'
 import { templateAround } from './review-parts.js'
 
 type Members = Readonly<Record<string, unknown>>

@@ -13,9 +13,9 @@ import { membersOf } from '../../base/unknown-json.js'
 import { escapeLine, escapeSentence } from '../../client/review/index.js'
 import { checkImage, copyAge, nameReader, type Verdict } from './check-image.js'
 import { holdToRelease, type Passed } from './hold-to-release.js'
+import { isNamedIn, onlyWarns } from './policy.js'
 import { policyIfStale, type AdmissionState, type PolicyState } from './state.js'
 import { admissionLimits } from './limits.js'
-import { isNamedIn } from './release-policy.js'
 import { editsTemplate } from './review-parts.js'
 import { tooManyValues, type Answer, type Review } from './review.js'
 
@@ -66,6 +66,28 @@ interface Replacement {
 export function imageFieldsOf(kind: string, { state }: AdmissionState): ImageFields | undefined {
   const ofPolicy = state.kind === 'active' ? state.policy.kinds.get(kind) : undefined
   return builtInKinds.get(kind) ?? ofPolicy ?? (kind === 'ConfigMap' ? noImages : undefined)
+}
+
+export interface FinalDecision extends Decision {
+  /** The reason of the denial that became a warning. */
+  readonly wouldDeny?: Decision['reason']
+}
+
+/** Turns a denial into warnings in the namespaces of `warnOnly`. Without a valid policy, the denial stands. */
+export function decideOrWarn(review: Review, current: AdmissionState): FinalDecision {
+  const decision = decide(review, current)
+  const { state, policyPath } = current
+  if (decision.allowed || state.kind !== 'active' || !onlyWarns(state.policy, review.namespace)) {
+    return decision
+  }
+  // Kubernetes drops a warning that has a line break.
+  const warnings = [
+    `This would be denied, but ${policyPath} only warns here.`,
+    ...decision.message.split('\n'),
+    ...decision.warnings,
+  ]
+  const wouldDeny = decision.reason
+  return { ...decision, allowed: true, reason: 'warn-only', wouldDeny, message: '', warnings }
 }
 
 export function decide(review: Review, current: AdmissionState): Decision {

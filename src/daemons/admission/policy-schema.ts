@@ -4,12 +4,26 @@
  */
 import type { SchemaDocument, ValueSchema } from '../../approval/index.js'
 import { admissionLimits } from './limits.js'
-import { releasePolicySchema, type ReleasePolicy } from './release-policy.js'
 
 export const policiesPrefix = '/admission/'
 
-export const failModes = ['static', 'closed', 'open'] as const
+const failModes = ['static', 'closed', 'open'] as const
 export type FailMode = (typeof failModes)[number]
+
+/** The names of what mutating webhooks add to pods. A name may end in `*`. */
+export interface Injected {
+  readonly containers?: readonly string[]
+  readonly volumes?: readonly string[]
+  readonly env?: readonly string[]
+}
+
+/** Where objects must match their target's release. */
+export interface ReleasePolicy {
+  readonly namespaces: readonly string[]
+  readonly injected?: Injected
+  /** The users, besides Kubernetes' own controllers, that may create workloads and pods which no release names. */
+  readonly controllers?: readonly string[]
+}
 
 /** A policy that has passed the schema. */
 export interface PolicyDocument {
@@ -70,6 +84,23 @@ const kind: ValueSchema = {
   ],
 }
 
+const names = listOf(text(253))
+
+const releases: ValueSchema = {
+  type: 'object',
+  required: ['namespaces'],
+  additionalProperties: false,
+  properties: {
+    namespaces: names,
+    injected: {
+      type: 'object',
+      additionalProperties: false,
+      properties: { containers: names, volumes: names, env: names },
+    },
+    controllers: names,
+  },
+}
+
 export const policySchema: SchemaDocument = {
   paths: [`${policiesPrefix}*`],
   schema: object(['format', 'namespaces'], {
@@ -84,6 +115,6 @@ export const policySchema: SchemaDocument = {
     }),
     exceptions: { type: 'array', items: exception, maxItems: exceptionsMax },
     kinds: { type: 'array', items: kind, maxItems: kindsMax },
-    releases: releasePolicySchema,
+    releases,
   }),
 }

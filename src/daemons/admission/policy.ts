@@ -13,8 +13,12 @@ import {
   isTarget,
   matchesImage,
 } from '../../client/deployments/index.js'
-import { policySchema, type FailMode, type PolicyDocument } from './policy-schema.js'
-import { isNamedIn, type ReleasePolicy } from './release-policy.js'
+import {
+  policySchema,
+  type FailMode,
+  type PolicyDocument,
+  type ReleasePolicy,
+} from './policy-schema.js'
 
 export interface Exception {
   readonly namespaces: readonly string[]
@@ -134,6 +138,12 @@ export function exceptionFor(policy: Policy, namespace: string, image: string): 
 /** Returns the time at which the next exception ends, or Infinity. */
 export function nextExceptionEndMs({ exceptions }: Policy, nowMs: number): number {
   return Math.min(...exceptions.map(({ untilMs }) => untilMs).filter((ms) => ms > nowMs))
+}
+
+export function isNamedIn(patterns: readonly string[] | undefined, name: string): boolean {
+  return (patterns ?? []).some((pattern) =>
+    pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : pattern === name,
+  )
 }
 
 export function onlyWarns({ warnOnly }: Policy, namespace: string): boolean {

@@ -100,7 +100,7 @@ export interface Copy {
  * the errors of {@link EdgeStore.open}.
  */
 export async function openCopy(options: CopyOptions, events: CopyEvents): Promise<Copy> {
-  const { join, wallMs, level, failed, completed, alarmed, restores = [] } = options
+  const { join, wallMs, level, failed, completed, alarmed, switched, restores = [] } = options
   const founding = decodeGenesis(options.genesis)
   if (founding.kind === 'refused') throw CountersignError.fromRefusal(founding.refusal)
   const { genesis, clusterId } = founding
@@ -126,16 +126,9 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
   }
   try {
     store = await EdgeStore.open(options.directory, clusterId)
-    const { activated = () => undefined, refreshed = () => undefined } = events
-    const replica = await Replica.read({
-      store,
-      genesis,
-      clusterId,
-      trust,
-      completed,
-      refreshed,
-      ...(options.switched && { switched: options.switched }),
-    })
+    const { activated = () => undefined, refreshed } = events
+    const listeners = { completed, refreshed, switched }
+    const replica = await Replica.read({ store, genesis, clusterId, trust, ...listeners })
     accepts = (restore) => replica.accepts(restore)
     const alarms = await Alarms.read(store)
     const follower = new Follower({

@@ -15,29 +15,25 @@ import type { ProvenLevel } from '../../audit/receipt/index.js'
 import { watchersMax } from './limits.js'
 import type { Replica } from './replica.js'
 
+interface EdgePortOptions {
+  readonly replica: Replica
+  /** The level of the receipts that the replica accepts. */
+  readonly level: ProvenLevel
+  readonly wallMs: () => number
+  readonly clusterId: string
+  readonly isReady: () => boolean
+}
+
 export class EdgePort implements ConfigPort {
+  readonly #options: EdgePortOptions
   readonly #replica: Replica
-  readonly #level: ProvenLevel
-  readonly #wallMs: () => number
-  readonly #clusterId: string
-  readonly #isReady: () => boolean
   readonly #hub: WatchHub
   readonly #reads: EntryReads
 
-  /** `level` is the level of the receipts that the replica accepts. */
-  constructor(options: {
-    readonly replica: Replica
-    readonly level: ProvenLevel
-    readonly wallMs: () => number
-    readonly clusterId: string
-    readonly isReady: () => boolean
-  }) {
-    this.#isReady = options.isReady
-    this.#clusterId = options.clusterId
+  constructor(options: EdgePortOptions) {
     const { replica } = options
+    this.#options = options
     this.#replica = replica
-    this.#level = options.level
-    this.#wallMs = options.wallMs
     this.#hub = new WatchHub({
       catchUp: (...args) => replica.view.catchUp(...args),
       appliedIndex: () => replica.view.revision,
@@ -62,7 +58,7 @@ export class EdgePort implements ConfigPort {
   }
 
   readonly present: ConfigPort['present'] = {
-    clusterId: () => this.#clusterId,
+    clusterId: () => this.#options.clusterId,
     revision: () => this.#replica.view.revision,
     get: (path, viewer) => this.#replica.view.get(path, viewer),
     list: (prefix, page, viewer) => this.#replica.view.list(prefix, page, viewer),
@@ -109,7 +105,7 @@ export class EdgePort implements ConfigPort {
         'An edge has no receipts of level "promised". Ask a node.',
       )
     }
-    if (level === 'witnessed' && this.#level !== 'witnessed') {
+    if (level === 'witnessed' && this.#options.level !== 'witnessed') {
       const message = 'This edge has no witnessed receipts, because it runs without --witnessed.'
       throw new CountersignError('UNWITNESSED', message)
     }
@@ -126,10 +122,10 @@ export class EdgePort implements ConfigPort {
     const { confirmed, view } = this.#replica
     const certified = confirmed && {
       size: Number(confirmed.certified.tree.size),
-      ageMs: this.#replica.ageMs(this.#wallMs()),
+      ageMs: this.#replica.ageMs(this.#options.wallMs()),
     }
     return {
-      ready: this.#isReady(),
+      ready: this.#options.isReady(),
       machine: { appliedIndex: view.revision },
       audit: { certified },
     }

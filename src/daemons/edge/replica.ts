@@ -89,22 +89,27 @@ export interface ReplicaOptions {
   /** Called when the replica first has the complete configuration. */
   readonly completed: () => void
   /** Called when the replica has caught up with a newer checkpoint. */
-  readonly refreshed?: () => void
+  readonly refreshed?: (() => void) | undefined
   /** Called when a complete replica switches to a restored cluster. */
-  readonly switched?: (to: RestoreSwitch) => void
+  readonly switched?: ((to: RestoreSwitch) => void) | undefined
+}
+
+interface StoredState {
+  readonly view: View
+  readonly restore: string | null
+  readonly log: KnownLog
+  readonly signers: TrustPolicy
+  readonly confirmed: Confirmed | null
 }
 
 export class Replica {
   readonly view: View
   readonly #trust: Trust
-  readonly #cluster: Pick<ReplicaOptions, 'genesis' | 'clusterId'>
+  readonly #options: ReplicaOptions
   /** The name of the restore that began the view's epoch, or null in the first epoch. */
   #restore: string | null
   readonly #store: EdgeStore
   #log: KnownLog
-  readonly #completed: () => void
-  readonly #refreshed: () => void
-  readonly #switched: ReplicaOptions['switched']
   /** The trusted signers of the next checkpoints. */
   #signers: TrustPolicy
   #confirmed: Confirmed | null
@@ -116,35 +121,20 @@ export class Replica {
   #unwritten: EdgeRecord[] = []
   #last: Promise<unknown> = Promise.resolve()
 
-  private constructor(parts: {
-    readonly view: View
-    readonly trust: Trust
-    readonly cluster: Pick<ReplicaOptions, 'genesis' | 'clusterId'>
-    readonly restore: string | null
-    readonly store: EdgeStore
-    readonly log: KnownLog
-    readonly signers: TrustPolicy
-    readonly confirmed: Confirmed | null
-    readonly completed: () => void
-    readonly refreshed: () => void
-    readonly switched: ReplicaOptions['switched']
-  }) {
-    this.view = parts.view
-    this.#trust = { ...parts.trust, accepts: (restore) => this.accepts(restore) }
-    this.#cluster = parts.cluster
-    this.#restore = parts.restore
-    this.#store = parts.store
-    this.#log = parts.log
-    this.#signers = parts.signers
-    this.#confirmed = parts.confirmed
-    this.#completed = parts.completed
-    this.#refreshed = parts.refreshed
-    this.#switched = parts.switched
+  private constructor(options: ReplicaOptions, stored: StoredState) {
+    this.#options = options
+    this.#store = options.store
+    this.#trust = { ...options.trust, accepts: (restore) => this.accepts(restore) }
+    this.view = stored.view
+    this.#restore = stored.restore
+    this.#log = stored.log
+    this.#signers = stored.signers
+    this.#confirmed = stored.confirmed
   }
 
   /** Throws STORE_DAMAGED. */
   static async read(options: ReplicaOptions): Promise<Replica> {
-    const { store, genesis, clusterId, trust, completed, refreshed = () => undefined } = options
+    const { store, genesis, clusterId, trust } = options
     const restore = await heldRestore(store, trust)
     const view = new View(genesisDocuments(genesis))
     const stored = await store.get(keys.restored)
@@ -160,15 +150,9 @@ export class Replica {
     const founders = policyOfNodes(originOf(genesis, clusterId), genesis.nodes)
     const known = trust.kind === 'policy' ? trust.policy : founders
     const held = { ...trust, restores: restore === null ? [] : [restore] }
-    return new Replica({
+    return new Replica(options, {
       view,
-      trust,
-      store,
-      completed,
-      refreshed,
       restore,
-      cluster: { genesis, clusterId },
-      switched: options.switched,
       log: new KnownLog(steps, tip && checkpointOf(readJson(tip) as StoredCheckpoint)),
       signers: (latest && signersOf(receiptIn(latest), held)) ?? known,
       confirmed: confirmed && readConfirmed(confirmed),
@@ -195,7 +179,7 @@ export class Replica {
     if (restore.name === this.#restore) return true
     if (this.#confirmed === null) return false
     if (isAbandoned(restore, seenAtMs(this.#confirmed.certified))) return false
-    return isSignedByCurrentKeys(this.view, this.#cluster, restore)
+    return isSignedByCurrentKeys(this.view, this.#options, restore)
   }
 
   /** Returns the time since the nodes signed the confirmed checkpoint, or Infinity if there is none. */
@@ -282,7 +266,7 @@ export class Replica {
       this.#sentUpTo = revision
       const news = this.view.restore(restored)
       notify([news])
-      if (this.#confirmed !== null) this.#switched?.(switchOf(restore, news))
+      if (this.#confirmed !== null) this.#options.switched?.(switchOf(restore, news))
     })
   }
 
@@ -331,8 +315,8 @@ export class Replica {
     const isFirst = this.#confirmed === null
     this.#confirmed = next
     this.#next = null
-    this.#refreshed()
-    if (isFirst) this.#completed()
+    this.#options.refreshed?.()
+    if (isFirst) this.#options.completed()
   }
 
   async #write(records: readonly EdgeRecord[]): Promise<void> {

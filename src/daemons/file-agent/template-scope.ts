@@ -133,7 +133,7 @@ function laidOut(
   return flat
 }
 
-/** Recognises a sealed value in the form that `follow` yields. */
+/** Recognises a sealed value in the form that the agent holds it. */
 export function sealedIn(value: Json): SealedContent | null {
   if (!isObject(value)) return null
   const { ciphertext, keyReference } = value

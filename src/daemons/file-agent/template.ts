@@ -4,10 +4,9 @@
  */
 import { isPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { Plain, quotedFor, quotedTreeFor, treeOf, writeSettings } from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
-import { isSet, looksOff } from './template-conditions.js'
-import { prefixIn, valueIn, type Escape } from './template-escapes.js'
 import { isMisread, openQuote, syntaxOf } from './template-misreading.js'
 import {
   isPrefix,
@@ -39,6 +38,8 @@ export interface Template {
 
 type Node = (scope: Scope) => string
 type Form = 'line' | 'text' | 'json'
+/** The tags of a format, such as `{{ yaml PATH }}`. `tree` is nested JSON. */
+type Escape = 'tree' | 'env' | 'shell' | 'yaml' | 'toml' | 'properties' | 'ini'
 
 /** `name` identifies the template in messages. `to` is the file that it is for. */
 export function parseTemplate(text: string, name: string, to = ''): Template {
@@ -322,4 +323,31 @@ function inForm(value: Json, form: Form): string | undefined {
     return form === 'text' || !/[\u0000-\u001f\u007f]/.test(value) ? value : undefined
   }
   return typeof value === 'object' ? undefined : String(value)
+}
+
+/** Returns one value on one line, unless the format quotes a line break as itself. */
+function valueIn(form: Escape, { value, tree }: Found): string {
+  const format = form === 'tree' ? 'json' : form
+  return tree === undefined ? quotedFor(format, value) : quotedTreeFor(format, tree)
+}
+
+/** Returns a whole file without its last line break, which the tag's own line has. */
+function prefixIn(form: Escape, prefix: string, values: Values): string {
+  const format = form === 'tree' ? 'json' : form === 'shell' ? 'env' : form
+  return writeSettings(treeOf(prefix, values), format).replace(/\n$/, '')
+}
+
+/**
+ * The rule of `{{ if PATH }}`. A layout marks `no` and `off` that were bare in an imported YAML file. Its authors meant
+ * false, and the readers of YAML 1.1 agree.
+ */
+function isSet(found: Found | undefined): boolean {
+  if (found === undefined || found.value === null || found.value === false) return false
+  return !(found.tree instanceof Plain && /^(?:no|off|false)$/i.test(found.tree.text))
+}
+
+/** What `{{ if on PATH }}` takes for false besides. */
+function looksOff(value: Json): boolean {
+  if (typeof value === 'object') return Object.keys(value ?? {}).length === 0
+  return /^(?:false|no?|off|none|null|disabled?|0+(?:\.0+)?|)$/i.test(String(value).trim())
 }

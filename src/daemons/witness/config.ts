@@ -1,14 +1,18 @@
 /** The configuration file of a witness: its name, its address, and the logs that it cosigns. */
 import path from 'node:path'
+import { decodeGenesis } from '../../approval/index.js'
 import { isOrigin, type WitnessedLog } from '../../audit/index.js'
 import {
   decodeVerifierKey,
+  encodeVerifierKey,
   noteKeyTypes,
+  verifierKey,
   type Json,
   type VerifierKey,
 } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
-import { Fields, readDocument } from '../../formats/index.js'
+import { Fields, readDocument, readJsonBytes } from '../../formats/index.js'
+import { createMachine } from '../../state-machine/index.js'
 
 /** Logs in a configuration. Exceeded: `INPUT_INVALID`. See docs/limits.md#witness-port. */
 // The whole state is rewritten for each cosignature.
@@ -59,6 +63,22 @@ function logsOf(list: readonly Json[]): ReadonlyMap<string, WitnessedLog> {
     logs.set(origin, { origin, keys })
   }
   return logs
+}
+
+/** Returns one verifier key per node, each named after the log's origin. Throws INPUT_INVALID. */
+export async function readLogKeys(genesisFile: string): Promise<readonly string[]> {
+  const decoded = decodeGenesis(await readJsonBytes(genesisFile))
+  if (decoded.kind === 'refused') throw badInput(`${genesisFile}: ${decoded.refusal.message}`)
+  const audit = createMachine(decoded.genesis, decoded.clusterId).audit()
+  if (audit === null) {
+    throw badInput(
+      `${genesisFile}: this cluster was founded without an audit log (before feature level 3).`,
+      'Give the log keys of its nodes with --log.',
+    )
+  }
+  return audit.keys.map(({ logKey }) =>
+    encodeVerifierKey(verifierKey(audit.origin, noteKeyTypes.ed25519, logKey)),
+  )
 }
 
 export function logKeyOf(text: string, where: string): VerifierKey {

@@ -10,10 +10,11 @@ import {
   deploymentValue,
   isTarget,
   checkDeployment,
-  checkDeploymentReceipt,
+  checkReceiptAt,
   readDeploymentValue,
   readReference,
 } from '../../../src/client/deployments/index.js'
+import { digestClaim } from '../../../src/client/gate/index.js'
 import type { Json } from '../../../src/signing/index.js'
 
 const hex = 'ab'.repeat(32)
@@ -126,14 +127,14 @@ await t.test('a receipt approves what its change, or the rollback of it, left', 
     written: [{ path, modRevision: 7, content: holding(value) }],
   }
   const judged = (edit: Partial<ProvenChange>, key = wanted) =>
-    checkDeploymentReceipt({ verdict: 'valid', change: { ...change, ...edit } }, key)
+    checkReceiptAt({ verdict: 'valid', change: { ...change, ...edit } }, digestClaim(key))
   const signed = { author: 'pipeline', approvers: ['bob', 'carol'], at: 1000 }
   const approval = { kind: 'approved', deployment, changeId: change.changeId }
   t.strictSame(judged({}), { ...approval, revision: 7, signed })
   t.equal(judged({}, { digest, target: 'prod' }).kind, 'absent')
-  t.equal(checkDeploymentReceipt({ verdict: 'undecided', change }, wanted).kind, 'unverified')
+  t.equal(checkReceiptAt({ verdict: 'undecided', change }, digestClaim(wanted)).kind, 'unverified')
   t.equal(
-    checkDeploymentReceipt({ verdict: 'valid', change: null }, wanted).kind,
+    checkReceiptAt({ verdict: 'valid', change: null }, digestClaim(wanted)).kind,
     'unverified',
     'a promise',
   )
@@ -151,7 +152,7 @@ await t.test('a receipt approves what its change, or the rollback of it, left', 
   })
 
   const stood = [{ path, changeId: change.changeId, modRevision: 7, content: holding(value) }]
-  t.strictSame(checkDeploymentReceipt({ verdict: 'valid', change: null, stood }, wanted), {
+  t.strictSame(checkReceiptAt({ verdict: 'valid', change: null, stood }, digestClaim(wanted)), {
     ...{ ...approval, revision: 7, signed: null },
   })
 })

@@ -1,10 +1,9 @@
 /** What eases the start in a full cluster: warnings in place of denials, shared targets, and exceptions. */
 import t from 'tap'
 import { approvalAnswer } from '../../../src/daemons/admission/approval-answer.js'
-import { imageFieldsOf } from '../../../src/daemons/admission/decide.js'
+import { decideOrWarn, imageFieldsOf } from '../../../src/daemons/admission/decide.js'
 import { readReview } from '../../../src/daemons/admission/review.js'
 import type { AdmissionState } from '../../../src/daemons/admission/state.js'
-import { decideOrWarn } from '../../../src/daemons/admission/warn-only.js'
 import { hour } from '../../support/state-machine/harness.js'
 import { copyWith, type Held } from './given-copy.js'
 import { digestOf, imageOf, pod, reviewBody } from './objects.js'

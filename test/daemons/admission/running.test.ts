@@ -8,9 +8,8 @@ import {
   listedObjects,
   type AdmissionState,
 } from '../../../src/daemons/admission/index.js'
-import { decideOrWarn } from '../../../src/daemons/admission/warn-only.js'
 import { readReview } from '../../../src/daemons/admission/review.js'
-import { imageFieldsOf } from '../../../src/daemons/admission/decide.js'
+import { decideOrWarn, imageFieldsOf } from '../../../src/daemons/admission/decide.js'
 import type { JsonObject } from '../../../src/signing/index.js'
 import { hour } from '../../support/state-machine/harness.js'
 import { copyWith } from './given-copy.js'

@@ -11,7 +11,7 @@ export function countAt(live: LiveObject, ...names: readonly string[]): number {
   return typeof count === 'number' ? count : 0
 }
 
-export function conditionOf(live: LiveObject, type: string): LiveObject {
+function conditionOf(live: LiveObject, type: string): LiveObject {
   return membersOf(listOf(at(live, 'status', 'conditions')).find((one) => at(one, 'type') === type))
 }
 
