@@ -17,27 +17,30 @@ const layers = {
     npm: ['sodium-native', '@noble/curves', '@noble/hashes', 'bcrypt-pbkdf'],
     node: ['crypto', 'fs', 'net', 'path', 'worker_threads'],
   },
-  approval: { pure: true, npm: ['ajv'] },
+  approval: { pure: true },
   audit: { pure: true },
+  'state-machine': { pure: true },
+  describe: { pure: true, types: ['state-machine'], npm: ['ajv'] },
   risk: {
     pure: true,
+    types: ['state-machine'],
     npm: ['yaml', 'parse-duration', 'semver', 'croner', 'ipaddr.js', '@eslint-community/regexpp'],
   },
-  incidents: { pure: true },
-  'state-machine': { pure: true },
-  wire: { types: ['raft', 'approval', 'audit', 'state-machine'], npm: ['protobufjs'] },
+  incidents: { pure: true, types: ['state-machine'] },
+  queries: { pure: true },
+  wire: { types: ['raft', 'approval', 'audit', 'state-machine', 'queries'], npm: ['protobufjs'] },
   storage: {
-    types: ['raft', 'state-machine'],
+    types: ['raft', 'state-machine', 'queries'],
     npm: ['level', 'crc-32'],
     node: ['fs', 'os', 'path'],
   },
   formats: {
-    types: ['wire', 'storage', 'state-machine'],
+    types: ['wire', 'storage', 'state-machine', 'queries'],
     npm: ['yaml', '@humanwhocodes/momoa', 'dot-properties', 'smol-toml', 'csv-parse'],
     node: ['fs', 'path'],
   },
   client: {
-    types: ['raft', 'state-machine', 'storage'],
+    types: ['raft', 'state-machine', 'queries', 'storage'],
     npm: ['@grpc/grpc-js', '@noble/curves', 'age-encryption', 'diff', '@openfeature/server-sdk'],
     node: 'any',
   },
@@ -66,6 +69,14 @@ const layers = {
   },
   cli: { npm: ['commander', 'yaml', 'string-width', 'uqr'], node: 'any' },
 }
+
+/** What must be right (docs/core.md). These files import each other by name, so that they load nothing else. */
+const core = [
+  '^src/(signing|approval|audit|state-machine)/',
+  '^src/client/(proofs|proven-cursor|signed-content)\\.ts$',
+]
+/** The folders of the core, and the two that explain and read its data. */
+const coreAndViews = '^src/(signing|approval|audit|state-machine|describe|queries)/'
 
 /** The parts of client/ for operators' tools. They may run the state machine and read files of any format. */
 const clientTools = [
@@ -194,13 +205,25 @@ const rulesForAll = [
   {
     name: 'front-door',
     comment: 'A folder is entered by its index.ts (or a named side door). Export it there.',
-    from: { path: '^src/([^/]+)/' },
+    from: { path: '^src/([^/]+)/', pathNot: [...core, coreAndViews] },
     to: { path: '^src/[^/]+/', pathNot: ['^src/$1/', ...doors] },
+  },
+  {
+    name: 'front-door-outside-the-core',
+    comment: 'The core and its views may import single files of the core, and of no other folder.',
+    from: { path: coreAndViews },
+    to: { path: '^src/[^/]+/', pathNot: ['^src/$1/', ...core, ...doors] },
+  },
+  {
+    name: 'core-names-its-files',
+    comment: 'An index.ts loads its whole folder. Import the file that has what you need.',
+    from: { path: core },
+    to: { path: '/index\\.ts$', pathNot: 'node_modules/', dependencyTypesNot: ['type-only'] },
   },
   {
     name: 'inner-door',
     comment: 'This folder has an index.ts of its own. Export it there.',
-    from: { path: '^src/([^/]+/[^/]+)' },
+    from: { path: '^src/([^/]+/[^/]+)', pathNot: core },
     to: { path: `^src/(${inner.join('|')})/`, pathNot: ['^src/$1/', ...innerDoors] },
   },
   {
@@ -289,13 +312,6 @@ const rulesForAll = [
     to: { path: '^src/wire/generated/' },
   },
   {
-    name: 'one-user-of-ajv',
-    comment:
-      'In approval/ only documents/policy-schema.ts knows the validator: apply must not depend on its defaults.',
-    from: { path: '^src/approval/', pathNot: '^src/approval/documents/policy-schema\\.ts$' },
-    to: { path: 'node_modules/ajv(/|$)' },
-  },
-  {
     name: 'pure-stays-pure',
     comment:
       'A pure folder reaches the world through this. Hand the thing in as data or as a port.',
@@ -305,7 +321,7 @@ const rulesForAll = [
   {
     name: 'apply-runs-no-model',
     comment: 'Floating point differs between builds: results of models are replicated as data.',
-    from: { path: '^src/state-machine/' },
+    from: { path: '^src/(state-machine|queries)/' },
     to: { path: '^src/(risk|incidents)/models/', reachable: true },
   },
   {

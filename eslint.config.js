@@ -3,7 +3,7 @@ import tseslint from 'typescript-eslint'
 
 /** Folders whose code must be deterministic: the same input gives the same output on every node and version. */
 const pureFolders = [
-  ...['raft', 'approval', 'audit', 'risk', 'incidents', 'state-machine'],
+  ...['raft', 'approval', 'audit', 'state-machine', 'describe', 'risk', 'incidents', 'queries'],
   ...['client/deployments', 'client/review'],
 ]
 const pureFiles = [
@@ -135,7 +135,7 @@ export default defineConfig(
     },
   },
   {
-    files: ['state-machine', 'approval', 'audit', 'signing'].map(
+    files: ['state-machine', 'approval', 'audit', 'signing', 'describe', 'queries'].map(
       (folder) => `src/${folder}/**/*.ts`,
     ),
     ignores: signingWithIo,

@@ -4,14 +4,10 @@
  */
 import { refusal, type Refusal } from '../base/errors.js'
 import { approvalText } from '../base/refusals/approval-texts.js'
-import {
-  compareCodeUnits,
-  decodeCanonical,
-  decodePublicKey,
-  messageDigest,
-  payloadType,
-  type Json,
-} from '../signing/index.js'
+import { decodeCanonical } from '../signing/canonical-json.js'
+import { messageDigest, payloadType } from '../signing/envelope.js'
+import { compareCodeUnits, type Json } from '../signing/json.js'
+import { decodePublicKey } from '../signing/verify.js'
 import { featureLevelMax, featureLevelPath, features, hasFeature } from './bodies/features.js'
 import { group } from './documents/group.js'
 import { checkUses, key } from './documents/key.js'

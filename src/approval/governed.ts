@@ -4,7 +4,7 @@
  *
  * The documents are immutable, so derived data can be cached by object identity.
  */
-import { compareCodeUnits } from '../signing/index.js'
+import { compareCodeUnits } from '../signing/json.js'
 import type {
   Genesis,
   GenesisNode,

@@ -8,7 +8,6 @@ export { isOpen, openStates } from './change-state.js'
 export { defaultChangeLimits, limits } from './limits.js'
 
 // Signed bodies.
-export { keepsRunningText } from './descriptions/keeps-running.js'
 export { deploymentsPrefix, digestSegmentStart, isDeploymentPath } from './deployment-path.js'
 export { removedBy, whoLosesRights } from './rules/lost-rights.js'
 export { isAccount } from './forms/account.js'
@@ -43,14 +42,11 @@ export { checkSuccession, isWeakening, overlay } from './documents/transition.js
 
 // Governed documents.
 export { decodePolicy } from './documents/policy.js'
-export { laterFieldsOf } from './documents/later-fields.js'
 export { service } from './documents/service.js'
 export { federationPath } from './documents/federation.js'
 export { schemaDocument, schemaFaultsOf } from './schemas/check-schema.js'
 export { validateAgainst } from './schemas/check-value.js'
 export { missingNeighboursOf } from './schemas/outline.js'
-export { shorterForms } from './schemas/shorten.js'
-export { uncheckedIn, type Unchecked } from './schemas/unchecked.js'
 export type { Work } from './schemas/work.js'
 export { validateEntry, schemasOver, tooMuchWork, workOfEntry } from './schemas/check-entry.js'
 export { isAddress, nodeKeyFields, nodesDigest } from './documents/node.js'
@@ -102,7 +98,6 @@ export {
 export { nextOpening, windowEnd } from './rules/windows.js'
 export { offsetAt, zoneText } from './forms/zone.js'
 export type { Zone } from './documents/types.js'
-export { channelsOf } from './rules/channels.js'
 export { ticketRefusal } from './rules/tickets.js'
 export { canSignChecks, requiredChecks } from './rules/checks.js'
 export {
@@ -117,11 +112,7 @@ export { promotionsOf, type Promotion } from './rules/promotion.js'
 export { checkAuthor, authorSetOf } from './rules/author.js'
 
 // Changes of documents, in sentences for people.
-export { describeDocuments, type DocumentEdit } from './descriptions/describe.js'
-export { describeLostPowers, describeNarrowedRollbacks } from './descriptions/lost-powers.js'
-export { planText } from './descriptions/rollouts.js'
-export { keyKindText } from './descriptions/identities.js'
-export type { DescriptionContext, Sentence, Weakening } from './descriptions/sentence.js'
+export { planText } from './plan-text.js'
 
 // Values that only named services can read.
 export {
@@ -166,7 +157,6 @@ export { parseMetricSelector, type MetricSelector } from './documents/signal.js'
 export { clusterIdOf, decodeGenesis, genesisDocuments } from './genesis.js'
 export { mayBindTogether } from './rules/inspection.js'
 export { checkAfterState } from './rules/satisfiable.js'
-export { findApprovalGaps, type ApprovalGap, type WaitingApprover } from './rules/approval-gaps.js'
 
 // Deadlines, windows, and whether a decision counts.
 export {
@@ -189,7 +179,6 @@ export {
 } from './rules/approvals.js'
 
 // The JSON Schema is for editors and the CLI. The state machine uses `decodePolicy`.
-export { policySchema, schemaFaults } from './documents/policy-schema.js'
 
 // A restored cluster.
 export {
@@ -239,5 +228,5 @@ export {
   type Layout,
   type Quote,
 } from './layouts/layout.js'
-export { describeLayout } from './descriptions/layout.js'
 export { nameOfSegment, pathOfName, segmentsOfName } from './layouts/names.js'
+export { votersOf } from './documents/node.js'

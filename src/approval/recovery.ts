@@ -1,14 +1,9 @@
 /** A signed `recover` document restores a cluster. It starts a new epoch (log) from a given state, with new nodes. */
 import { refusal, type Refusal } from '../base/errors.js'
-import {
-  decodeCanonical,
-  decodePersonKey,
-  messageDigest,
-  pae,
-  payloadType,
-  type JointEnvelope,
-  type Verify,
-} from '../signing/index.js'
+import { decodeCanonical } from '../signing/canonical-json.js'
+import { messageDigest, pae, payloadType, type JointEnvelope } from '../signing/envelope.js'
+import { decodePersonKey } from '../signing/person-key.js'
+import type { Verify } from '../signing/verify.js'
 import { laterSignature } from './bodies/features.js'
 import { node } from './documents/node.js'
 import { durationMs } from './forms/duration.js'

@@ -1,6 +1,7 @@
 /** A target's release: the Kubernetes objects that should run there, as one value (docs/releases.md). */
 import { isObject, membersOf } from '../base/unknown-json.js'
-import { valueDepthMax, type Json, type JsonObject } from '../signing/index.js'
+import { valueDepthMax } from '../signing/canonical-json.js'
+import type { Json, JsonObject } from '../signing/json.js'
 import { deploymentsPrefix } from './deployment-path.js'
 import type { Path } from './types.js'
 

@@ -5,7 +5,8 @@
  */
 import { refusal, type Refusal } from '../base/errors.js'
 import { approvalText } from '../base/refusals/approval-texts.js'
-import { compareCodeUnits, fromBase64 } from '../signing/index.js'
+import { fromBase64 } from '../signing/base64.js'
+import { compareCodeUnits } from '../signing/json.js'
 import { invalid, isId, type Check } from './forms/shape.js'
 import type { Service } from './documents/types.js'
 import type { Id, Op, Path } from './types.js'

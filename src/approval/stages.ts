@@ -1,7 +1,7 @@
 /** Decides which readers a staged rollout has reached. The result is deterministic. */
 import type { Refusal } from '../base/errors.js'
 import { fieldText } from '../base/refusals/approval-texts.js'
-import { sha256 } from '../signing/index.js'
+import { sha256 } from '../signing/hash.js'
 import { invalid } from './forms/shape.js'
 import { limits } from './limits.js'
 import type { Hex16, Label, ProposeBody, Reader, Ms, Revision, Selection, Stage } from './types.js'

@@ -4,7 +4,7 @@
  *
  * `Ms` is log time (the cluster's agreed clock) in milliseconds since the Unix epoch. `Revision` is a log index.
  */
-import type { Json } from '../signing/index.js'
+import type { Json } from '../signing/json.js'
 
 export type Ms = number
 export type Revision = number

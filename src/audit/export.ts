@@ -1,5 +1,8 @@
 import { isObject } from '../base/unknown-json.js'
-import { encodeCanonical, fromHex, sha256, toHex, type Json } from '../signing/index.js'
+import { fromHex, toHex } from '../signing/base64.js'
+import { encodeCanonical } from '../signing/canonical-json.js'
+import { sha256 } from '../signing/hash.js'
+import type { Json } from '../signing/json.js'
 import { decodeLeaf, type LeafFields, type LeafType } from './leaf.js'
 import { hashBytes, leafHash } from './merkle/hash.js'
 

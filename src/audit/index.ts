@@ -151,3 +151,5 @@ export {
   type LeafFields,
   type LeafType,
 } from './leaf.js'
+export { hashOfLeaf } from './frozen/activation-leaf.js'
+export { policyOfNodes } from './frozen/nodes-policy.js'

@@ -3,20 +3,12 @@
  * event, and every node produces the same bytes.
  */
 import { isObject } from '../base/unknown-json.js'
-import {
-  decodeCanonical,
-  encodeCanonical,
-  fromBase64,
-  fromHex,
-  isSignatureLength,
-  malformed,
-  parsed,
-  sha256Hex,
-  type Json,
-  type JsonObject,
-  type Parsed,
-  type SignatureForms,
-} from '../signing/index.js'
+import { fromBase64, fromHex } from '../signing/base64.js'
+import { decodeCanonical, encodeCanonical } from '../signing/canonical-json.js'
+import { isSignatureLength, type SignatureForms } from '../signing/envelope.js'
+import { sha256Hex } from '../signing/hash.js'
+import type { Json, JsonObject } from '../signing/json.js'
+import { malformed, parsed, type Parsed } from '../signing/parsed.js'
 import { leafBytesMax } from './limits.js'
 import { hashBytes } from './merkle/hash.js'
 

@@ -4,7 +4,7 @@
  * no page is needed twice.
  */
 import type { Steps } from '../base/steps.js'
-import { sha256Latin1 } from '../signing/index.js'
+import { sha256Latin1 } from '../signing/hash.js'
 import { hashBytes } from './merkle/hash.js'
 import { copyOf, headOf } from './state-map.js'
 import { mapLeafBytes, MapTree, type MapWrite } from './state-map-tree.js'

@@ -3,15 +3,10 @@
  * record keys, with sixteen children per node (docs/audit-formats.md#state-map).
  */
 import { isSameBytes } from '../base/bytes.js'
-import {
-  encodeCanonical,
-  fromHex,
-  sha256,
-  sha256Hex,
-  sha256Into,
-  toHex,
-  type JsonObject,
-} from '../signing/index.js'
+import { fromHex, toHex } from '../signing/base64.js'
+import { encodeCanonical } from '../signing/canonical-json.js'
+import { sha256, sha256Hex, sha256Into } from '../signing/hash.js'
+import type { JsonObject } from '../signing/json.js'
 import { hashBytes, isHash } from './merkle/hash.js'
 
 /** One inner node on the path from the root to a key. */

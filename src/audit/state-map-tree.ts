@@ -6,7 +6,8 @@
  * sliced and compared natively.
  */
 import { CountersignError } from '../base/errors.js'
-import { sha256Latin1, toLatin1 } from '../signing/index.js'
+import { toLatin1 } from '../signing/base64.js'
+import { sha256Latin1 } from '../signing/hash.js'
 import { hashBytes } from './merkle/hash.js'
 import { fanOut, innerPrefix, leafPrefix } from './state-map-proof.js'
 

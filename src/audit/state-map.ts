@@ -14,7 +14,8 @@
  * A mark identifies a state. A stored map is used only with the state whose mark it carries.
  */
 import { CountersignError } from '../base/errors.js'
-import { sha256Latin1, toLatin1 } from '../signing/index.js'
+import { toLatin1 } from '../signing/base64.js'
+import { sha256Latin1 } from '../signing/hash.js'
 import { hashBytes } from './merkle/hash.js'
 import type { MapLevel, MapProof } from './state-map-proof.js'
 import {

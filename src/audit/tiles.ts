@@ -3,7 +3,7 @@
  * each, so level 0 holds leaf hashes. Entries are stored in bundles that match the tiles of level 0. Only full tiles
  * are hashed into the next level.
  */
-import { malformed, parsed, type Parsed } from '../signing/index.js'
+import { malformed, parsed, type Parsed } from '../signing/parsed.js'
 import { entryBytesMax } from './limits.js'
 import {
   concatenated,

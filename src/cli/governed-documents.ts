@@ -15,7 +15,7 @@ import {
 } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
 import type { CountersignClient } from '../client/index.js'
-import type { ChangeSummary, EntryView, KeyStanding } from '../state-machine/index.js'
+import type { ChangeSummary, EntryView, KeyStanding } from '../queries/index.js'
 
 export interface Governance {
   readonly people: readonly Person[]

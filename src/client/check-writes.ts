@@ -1,5 +1,5 @@
 import type { Path } from '../approval/index.js'
-import type { EntryView } from '../state-machine/index.js'
+import type { EntryView } from '../queries/index.js'
 import type { ClaimedWrite } from './old-values.js'
 import { Proofs } from './proofs.js'
 import type { TrustOptions } from './types.js'

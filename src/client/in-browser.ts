@@ -29,5 +29,5 @@ export {
   openComment,
   openRevision,
   readCurrent,
-  type OpenedRevision,
 } from './raw.js'
+export type { OpenedRevision } from './signed-content.js'

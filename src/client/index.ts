@@ -7,7 +7,6 @@ export {
   type ClusterNode,
 } from './cluster-directory.js'
 export {
-  diffOps,
   diffWayBack,
   kindOfPaths,
   nextRevisionOf,
@@ -20,11 +19,10 @@ export {
   readCurrent,
   readLevel,
   valueOf,
-  type CurrentEntries,
   type OpenedCheckResult,
-  type OpenedRevision,
   type OpenedRisk,
 } from './raw.js'
+export { diffOps, type CurrentEntries, type OpenedRevision } from './signed-content.js'
 export {
   composeAck,
   composeAction,

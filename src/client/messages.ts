@@ -40,7 +40,7 @@ import type {
 } from '../approval/index.js'
 import { definedFields } from '../base/defined-fields.js'
 import { CountersignError } from '../base/errors.js'
-import type { ChangeView } from '../state-machine/index.js'
+import type { ChangeView } from '../queries/index.js'
 import {
   compareCodeUnits,
   detachedDigest,
@@ -55,7 +55,8 @@ import {
   type Json,
   type Signer,
 } from '../signing/index.js'
-import { kindOfPaths, openRevision, openRisk, type OpenedRevision } from './raw.js'
+import { kindOfPaths, openRevision, openRisk } from './raw.js'
+import type { OpenedRevision } from './signed-content.js'
 import { messageLifeMs } from './signing-time.js'
 import type { SignedMessage } from './types.js'
 

@@ -1,30 +1,23 @@
 /** Verifies configuration from a node against receipts and the service's trust options. It makes no network calls. */
-import {
-  decodeGenesis,
-  genesisDocuments,
-  isRestoreName,
-  restoreNameForm,
-  type Path,
-} from '../approval/index.js'
-import { parseTrustPolicy } from '../audit/index.js'
+import { decodeGenesis, genesisDocuments } from '../approval/genesis.js'
+import { isRestoreName, restoreNameForm } from '../approval/recovery.js'
+import type { Path } from '../approval/types.js'
+import { parseTrustPolicy } from '../audit/checkpoint/trust-policy.js'
 import { jsonBytes } from '../base/text.js'
 import { CountersignError } from '../base/errors.js'
-import type { EntryView, WrittenPath } from '../state-machine/index.js'
-import {
-  asksForLineage,
-  decodeReceiptFile,
-  checkReceipt,
-  checkReceiptFile,
-  type ProvenLevel,
-  type Receipt,
-  type ReceiptFile,
-  type ProvenRollback,
-  type RestoreTrust,
-  type Trust,
-} from '../audit/receipt/index.js'
-import { canonicalText, type Json } from '../signing/index.js'
+import type { EntryView } from '../queries/views.js'
+import type { WrittenPath } from '../state-machine/events.js'
+import type { Trust } from '../audit/receipt/check-cluster.js'
+import type { ProvenRollback } from '../audit/receipt/check-content.js'
+import { asksForLineage } from '../audit/receipt/check-lineage.js'
+import { checkReceipt, checkReceiptFile, type ProvenLevel } from '../audit/receipt/check-receipt.js'
+import { decodeReceiptFile, type ReceiptFile } from '../audit/receipt/decode-receipt.js'
+import type { Receipt } from '../audit/receipt/receipt.js'
+import type { RestoreTrust } from '../audit/receipt/restores.js'
+import { canonicalText } from '../signing/canonical-json.js'
+import type { Json } from '../signing/json.js'
 import type { WatchResponse } from '../wire/index.js'
-import { diffOps, openContent } from './raw.js'
+import { diffOps, openContent } from './signed-content.js'
 import type { TrustOptions } from './types.js'
 
 type Batch = Extract<WatchResponse, { kind: 'batch' }>

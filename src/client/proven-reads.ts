@@ -6,8 +6,8 @@ import { beginningOf, epochPath, restoreId, restoreProofId } from '../approval/i
 import { errorTable, type ErrorCode } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
 import { groupedBy } from '../base/grouped-by.js'
-import type { EntryView } from '../state-machine/index.js'
 import type { ReceiptLevel } from '../audit/receipt/index.js'
+import type { EntryView } from '../queries/index.js'
 import { isBelow, unproven, type Proofs, type ProvenWrites } from './proofs.js'
 import type { ConfigReadOptions, ProvenRead, Read, Snapshot } from './types.js'
 

@@ -2,9 +2,7 @@
  * Decodes a change from its signed bytes. Everything shown to a person comes from here, not from a server's summary.
  */
 import {
-  decodeBody,
   epochPath,
-  featureLevelMax,
   featureLevelPath,
   kindOfPath,
   validateCheckReport,
@@ -13,55 +11,33 @@ import {
   type CheckReport,
   type Hex16,
   type Hex32,
-  type Op,
   type Path,
   type PathRevision,
-  type ProposeBody,
   type RiskBody,
-  type SignedBody,
 } from '../approval/index.js'
-import { definedFields } from '../base/defined-fields.js'
 import { CountersignError } from '../base/errors.js'
-import {
-  decodeDetached,
-  detachedDigest,
-  messageDigest,
-  type Envelope,
-  type Json,
-} from '../signing/index.js'
+import { messageDigest, type Json } from '../signing/index.js'
 import type {
   ActionView,
   ChangeView,
-  CheckResultView,
   CommentView,
   DecisionView,
   DetectionView,
-  EntryContent,
   EntryView,
   RiskReportView,
-  WrittenPath,
-} from '../state-machine/index.js'
+} from '../queries/index.js'
+import type { CheckResultView, WrittenPath } from '../state-machine/index.js'
 import type { ShownDiff } from './shown-diff.js'
 import type { CountersignClient, ReadOptions } from './types.js'
-
-/** A revision whose signed bytes match everything that the server claimed about it. */
-export interface OpenedRevision {
-  readonly body: ProposeBody
-  /** Computed from the envelope. */
-  readonly contentDigest: Hex32
-  /** The detached values of the ops, by digest. */
-  readonly values: ReadonlyMap<Hex32, Json>
-  /** The full reason, if it is still stored. */
-  readonly rationale?: string
-  /** Digests of values that the ops name and the server did not send. */
-  readonly missing: readonly Hex32[]
-}
-
-/** The current entries at some paths, and their revisions, which a change to them signs as its base. */
-export interface CurrentEntries {
-  readonly entries: ReadonlyMap<Path, EntryView>
-  readonly base: readonly PathRevision[]
-}
+import {
+  openContent,
+  diffOps,
+  signedIn,
+  openParts,
+  mismatch,
+  type OpenedRevision,
+  type CurrentEntries,
+} from './signed-content.js'
 
 /**
  * Decodes the envelope of a revision (default: the latest) and compares it with the server's view. Throws
@@ -114,18 +90,6 @@ function signedDigestOf(change: ChangeView, revision: number): Hex32 | undefined
     digest = openContent(envelope, []).body.previousDigest
   }
   return revision < change.revision ? digest : undefined
-}
-
-/**
- * Decodes a signed revision and its detached parts, without checking the signature. Throws NON_CANONICAL or BAD_TYPE.
- */
-export function openContent(
-  revision: Envelope,
-  detached: readonly Uint8Array[],
-): Omit<OpenedRevision, 'contentDigest'> {
-  const signed = signedIn(revision)
-  if (signed.word !== 'propose') throw mismatch('The revision is not a proposal.', {})
-  return { body: signed.body, ...partsOf(signed.body, detached) }
 }
 
 /**
@@ -236,24 +200,6 @@ export function openComment(view: DecisionView | ActionView | CommentView): stri
   return typeof value === 'string' ? value : undefined
 }
 
-/** An op whose value was not sent has no `after`, and its digest in `missing`. */
-export function diffOps(
-  opened: Pick<OpenedRevision, 'values'> & { readonly ops: readonly Op[] },
-  current: Pick<CurrentEntries, 'entries'>,
-): readonly ShownDiff[] {
-  return opened.ops.map((op) => {
-    const entry = current.entries.get(op.path)
-    const after = contentOf(op, opened.values)
-    return {
-      path: op.path,
-      modRevision: entry?.modRevision ?? 0,
-      ...(entry !== undefined && { before: entry.content }),
-      ...definedFields({ after }),
-      ...(after === undefined && 'detached' in op && { missing: op.detached.digest }),
-    }
-  })
-}
-
 /** Returns the writes of the change's explicit rollback plan, without old values. */
 export function diffWayBack({
   body,
@@ -328,49 +274,6 @@ async function entryAt(
   }
 }
 
-function contentOf(op: Op, values: ReadonlyMap<Hex32, Json>): EntryContent | undefined {
-  if (op.action === 'delete') return undefined
-  if ('value' in op) return { kind: 'value', value: op.value }
-  if ('sealed' in op) return { kind: 'sealed', ...op.sealed }
-  const value = values.get(op.detached.digest)
-  return value === undefined ? undefined : { kind: 'detached', ...op.detached, value }
-}
-
-/** Decodes and validates the body of an envelope. Checking the signature is left to the nodes. */
-function signedIn(envelope: Envelope): SignedBody {
-  const decoded = decodeBody(envelope, featureLevelMax)
-  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
-  return decoded.signed
-}
-
-function partsOf(
-  body: ProposeBody,
-  detached: readonly Uint8Array[],
-): Pick<OpenedRevision, 'values' | 'rationale' | 'missing'> {
-  const parts = openParts(detached)
-  const values = new Map<Hex32, Json>()
-  const missing: Hex32[] = []
-  // The values of the rollback plan are signed too.
-  for (const op of [...body.ops, ...(body.rollback?.ops ?? [])]) {
-    if (op.action === 'delete' || !('detached' in op)) continue
-    const value = parts.get(op.detached.digest)
-    if (value === undefined) missing.push(op.detached.digest)
-    else values.set(op.detached.digest, value)
-  }
-  const rationale = body.rationaleDigest === undefined ? undefined : parts.get(body.rationaleDigest)
-  return { values, missing, ...(typeof rationale === 'string' && { rationale }) }
-}
-
-/** Indexes parts by a digest computed from their bytes, so a part that the body does not name is never used. */
-function openParts(detached: readonly Uint8Array[]): ReadonlyMap<Hex32, Json> {
-  const parts = new Map<Hex32, Json>()
-  for (const bytes of detached) {
-    const decoded = decodeDetached(bytes)
-    if (decoded.kind === 'ok') parts.set(detachedDigest(bytes), decoded.value)
-  }
-  return parts
-}
-
 function assertMatches(field: string, claimed: unknown, signed: unknown): void {
   if (claimed === signed) return
   throw mismatch(`The server's ${field} does not match the signed message. Nothing was signed.`, {
@@ -378,10 +281,6 @@ function assertMatches(field: string, claimed: unknown, signed: unknown): void {
     claimed,
     signed,
   })
-}
-
-function mismatch(message: string, details: Record<string, unknown>): CountersignError {
-  return new CountersignError('CONTENT_MISMATCH', message, { details })
 }
 
 /** Returns undefined for a deletion, and the ciphertext and key reference for a sealed value. */

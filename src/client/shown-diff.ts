@@ -1,7 +1,7 @@
 /** One path of a change as it is shown to people, including what is not known about it. */
 import type { Hex32, Path, PathRevision } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
-import type { DiffView } from '../state-machine/index.js'
+import type { DiffView } from '../queries/index.js'
 
 export interface ShownDiff extends DiffView {
   /**

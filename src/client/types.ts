@@ -20,9 +20,9 @@ import type {
   IncidentView,
   PreviewView,
   Viewer,
-  WrittenPath,
   WaitingFor,
-} from '../state-machine/index.js'
+} from '../queries/index.js'
+import type { WrittenPath } from '../state-machine/index.js'
 import type { ReadAs } from './read-token.js'
 import type { ReceiptLevel } from '../audit/receipt/index.js'
 import type { Envelope, Json } from '../signing/index.js'

@@ -3,19 +3,19 @@
  * another node, so that every activation is delivered once.
  */
 import type { ClientReadableStream, ServiceError } from '@grpc/grpc-js'
-import { beginningOf, type Path } from '../approval/index.js'
+import { beginningOf } from '../approval/index.js'
 import { pause, type Backoff } from '../base/backoff.js'
 import { toBuffer } from '../base/bytes.js'
 import { definedFields } from '../base/defined-fields.js'
 import { errorTable } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
-import type { WrittenPath } from '../state-machine/index.js'
 import { configMethods, type WatchResponse } from '../wire/index.js'
 import { asIs, failureOf } from './attempt.js'
 import { backoffOf, cancelled, retryElsewhere, retryLater, type Attempts } from './calls.js'
-import { unproven, type Proofs, type ProvenBatch } from './proofs.js'
+import { unproven, type Proofs } from './proofs.js'
 import { isClockSkew } from './read-token.js'
 import type { Snapshot, WatchEvent, WatchOptions } from './types.js'
+import { ProvenCursor, type Cursor } from './proven-cursor.js'
 
 const method = configMethods.watch
 
@@ -210,18 +210,6 @@ async function* withSilence(
   }
 }
 
-/** The position of a watch: what was delivered, and where to resume. */
-interface Cursor {
-  /** The revision to resume after. Undefined means from now on. */
-  readonly complete: number | undefined
-  /** True if the latest batch is proven to be a rollback. */
-  readonly isRollback: boolean
-  /** Returns true for a new message, false for a duplicate, and an error if it fails verification. */
-  takes(message: WatchResponse): boolean | CountersignError
-  /** Records that a snapshot has covered everything up to this revision. */
-  completeAt(revision: number): void
-}
-
 class PlainCursor implements Cursor {
   complete: number | undefined
   readonly isRollback = false
@@ -249,101 +237,5 @@ class PlainCursor implements Cursor {
   completeAt(revision: number): void {
     this.complete = revision
     this.#ofNext.clear()
-  }
-}
-
-type Batch = Extract<WatchResponse, { kind: 'batch' }>
-
-/**
- * The cursor of a verified watch. Only verified activations and stages move it, because progress messages carry no
- * proof. Each write names the revision that it replaced, which exposes a withheld earlier write. The cursor then moves
- * back, to fetch that write from another node.
- */
-export class ProvenCursor implements Cursor {
-  complete: number | undefined
-  isRollback = false
-  readonly #prefix: string
-  readonly #proofs: Pick<Proofs, 'checkBatch'>
-  /** The revision after which the watch began, or 0 until that is known. */
-  #start: number
-  /** The latest delivered revision of each path. */
-  readonly #delivered = new Map<Path, number>()
-  /** The latest delivered batch of each path. Null unless the watch gets a write again with each stage. */
-  readonly #deliveredWith: Map<Path, number> | null
-
-  constructor(
-    afterRevision: number | undefined,
-    prefix: string,
-    proofs: Pick<Proofs, 'checkBatch'>,
-    everyStage = false,
-  ) {
-    this.#deliveredWith = everyStage ? new Map() : null
-    this.complete = afterRevision
-    this.#start = afterRevision ?? 0
-    this.#prefix = prefix
-    this.#proofs = proofs
-  }
-
-  takes(message: WatchResponse): boolean | CountersignError {
-    if (message.kind !== 'batch') return true
-    const { written, revision, more } = message
-    let proven: ProvenBatch
-    try {
-      proven = this.#proofs.checkBatch(message, this.#prefix)
-    } catch (thrown) {
-      return CountersignError.from(thrown)
-    }
-    this.isRollback = proven.isRollback
-    const before = this.complete ?? 0
-    if (!more) this.complete = revision
-    if (written.every((one) => this.#knows(one, revision))) return false
-    // Even a verified batch would undo later writes if it were replayed out of order.
-    const undoes = written.some((one) => (this.#delivered.get(one.path) ?? 0) > one.modRevision)
-    if (revision <= before || undoes) {
-      this.complete = before
-      return unproven(`it sent index ${revision} after ${before}`)
-    }
-    const gap = this.#gapBefore(message, proven)
-    if (gap !== undefined) {
-      this.complete = this.#latest(gap.path)
-      return unproven(`it left out index ${gap.revision} of ${gap.path}`)
-    }
-    for (const { path, modRevision } of written) {
-      this.#delivered.set(path, modRevision)
-      this.#deliveredWith?.set(path, revision)
-    }
-    return true
-  }
-
-  completeAt(revision: number): void {
-    this.complete = revision
-    this.#start = revision
-    this.#delivered.clear()
-    this.#deliveredWith?.clear()
-  }
-
-  #knows({ path, modRevision }: WrittenPath, revision: number): boolean {
-    const latest = this.#delivered.get(path)
-    if (latest === undefined) return revision <= this.#start
-    const isNextStep = revision > (this.#deliveredWith?.get(path) ?? Infinity)
-    return latest === modRevision ? !isNextStep : latest > modRevision
-  }
-
-  /** Returns a write that the reader should have received before or with this batch. */
-  #gapBefore(
-    { written }: Batch,
-    { left, mayOverwriteRollout }: ProvenBatch,
-  ): { readonly path: Path; readonly revision: number } | undefined {
-    const revision = written[0]?.modRevision ?? 0
-    const cut = left.find((path) => this.#latest(path) <= revision)
-    if (cut !== undefined) return { path: cut, revision }
-    // An emergency or a rollback may replace a write that never reached this reader.
-    if (mayOverwriteRollout) return undefined
-    const late = written.find((one) => one.previousModRevision > this.#latest(one.path))
-    return late && { path: late.path, revision: late.previousModRevision }
-  }
-
-  #latest(path: Path): number {
-    return this.#delivered.get(path) ?? this.#start
   }
 }

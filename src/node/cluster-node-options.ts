@@ -1,7 +1,7 @@
 /** The dependencies of a node. All I/O and time come in through here, so that a simulator can replace them. */
 import type { Logger } from 'pino'
 import type { Turns } from '../base/turns.js'
-import type { Machine } from '../state-machine/index.js'
+import type { Machine } from '../queries/index.js'
 import type { ConfigurationInForce, NodeId, Raft } from '../raft/index.js'
 import type { RiskReport, Subject } from '../risk/index.js'
 import type { Signer, Verify } from '../signing/index.js'

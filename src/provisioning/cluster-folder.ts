@@ -15,13 +15,8 @@ import { randomBytes } from 'node:crypto'
 import { mkdir, rename, rm } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import path from 'node:path'
-import {
-  decodeGenesis,
-  laterFieldsOf,
-  type Genesis,
-  type GenesisNode,
-  type PersonKey,
-} from '../approval/index.js'
+import { decodeGenesis, type Genesis, type GenesisNode, type PersonKey } from '../approval/index.js'
+import { laterFieldsOf } from '../describe/index.js'
 import { isLoopback } from '../base/address.js'
 import { CountersignError, type Refusal } from '../base/errors.js'
 import { textIn } from '../base/text.js'

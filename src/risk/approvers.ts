@@ -1,5 +1,6 @@
 /** Reports how a change to people, keys or policies would hinder the approval of later changes. */
-import type { ApprovalGap, Line, WaitingApprover } from '../approval/index.js'
+import type { Line } from '../approval/index.js'
+import type { ApprovalGap, WaitingApprover } from '../describe/index.js'
 import { groupedBy } from '../base/grouped-by.js'
 import { counted } from '../base/wording.js'
 import type { Finding, Subject } from './subject.js'

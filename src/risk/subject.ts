@@ -2,9 +2,10 @@
  * The input of an analysis: a change that is not active yet, the current configuration, the other open changes, and
  * past changes. It is plain data from the caller, so the same subject always gives the same findings.
  */
-import type { ApprovalGap, Genesis, Sentence } from '../approval/index.js'
+import type { Genesis } from '../approval/index.js'
 import { partitionPoint } from '../base/binary-search.js'
 import { canonicalText, compareCodeUnits, type Json } from '../signing/index.js'
+import type { ApprovalGap, Sentence } from '../describe/index.js'
 
 export interface Edit {
   readonly path: string

@@ -1,5 +1,5 @@
 /** Reports each weakening of a document under `/sys/`, in the sentences that its signers read. */
-import { describeDocuments, type Sentence, type Weakening } from '../approval/index.js'
+import { describeDocuments, type Sentence, type Weakening } from '../describe/index.js'
 import { listOf, membersOf } from '../base/unknown-json.js'
 import { servicesPrefix } from './impact/services.js'
 import type { ConfigurationView, Finding, Severity, Subject } from './subject.js'

@@ -96,3 +96,5 @@ export {
   type SealedKey,
 } from './sealed-container.js'
 export { fromBase64, fromHex, toBase64, toHex, toLatin1, utf8Of } from './base64.js'
+export { p256SignatureOf } from './p256.js'
+export { publicKeyBytes } from './verify.js'

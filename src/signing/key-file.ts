@@ -19,13 +19,8 @@ import { whyExposed } from './key-file-access.js'
 import { keyIdOf } from './verify.js'
 import { sealedLabel, type ScryptCost } from './sealed-container.js'
 import { openKey, sealKey } from './sealed-key.js'
-import {
-  openOpenSshKey,
-  openSshHeader,
-  readOpenSshKey,
-  readPublicKeyLine,
-  spkiOfSshKey,
-} from './ssh/index.js'
+import { openOpenSshKey, openSshHeader, readOpenSshKey } from './ssh/private-key.js'
+import { readPublicKeyLine, spkiOfSshKey } from './ssh/public-key.js'
 
 /** An encrypted PKCS#8 Ed25519 key has about 400 bytes, so a much larger file is not a key. */
 export const keyFileBytesMax = 16 * 1024

@@ -2,28 +2,17 @@
  * Activates a change and applies the consequences at the same index: overlapping changes become STALE, all open changes
  * are evaluated again after a policy or identity change, and dependent changes are activated in turn.
  */
-import {
-  featureLevelPath,
-  hasFeature,
-  isOpen,
-  kindWritten,
-  later,
-  nodeKeyFields,
-  ratifyWithinMs,
-  requireKnownLevel,
-  rulesText,
-  type ChangeKind,
-  type EffectiveRule,
-  type GenesisNode,
-  type Hex16,
-  type Hex32,
-  type Id,
-  type Op,
-  type PersonKey,
-  type Revision,
-} from '../approval/index.js'
+import { featureLevelPath, hasFeature, requireKnownLevel } from '../approval/bodies/features.js'
+import { isOpen } from '../approval/change-state.js'
+import { nodeKeyFields } from '../approval/documents/node.js'
+import { kindWritten } from '../approval/documents/registry.js'
+import type { EffectiveRule, GenesisNode, PersonKey } from '../approval/documents/types.js'
+import { later } from '../approval/forms/duration.js'
+import { rulesText } from '../approval/rules/effective.js'
+import { ratifyWithinMs } from '../approval/rules/quorum.js'
+import type { ChangeKind, Hex16, Hex32, Id, Op, Revision } from '../approval/types.js'
 import { invariant } from '../base/invariant.js'
-import { compareCodeUnits } from '../signing/index.js'
+import { compareCodeUnits } from '../signing/json.js'
 import { isWeakening, setsClock } from './after-state.js'
 import type { ApplyContext } from './apply-context.js'
 import { closeKeys, openKeys } from './audit/log-keys.js'

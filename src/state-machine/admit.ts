@@ -3,28 +3,18 @@
  * "noise": it is counted and changes nothing else. Noise in the log means that the leader appended a message that it
  * should have refused.
  */
-import {
-  decodeBody,
-  laterSignature,
-  limits,
-  type Hex32,
-  type Op,
-  type Person,
-  type PersonKey,
-  type SignedBody,
-} from '../approval/index.js'
+import { decodeBody, type SignedBody } from '../approval/bodies/decode-body.js'
+import { laterSignature } from '../approval/bodies/features.js'
+import type { Person, PersonKey } from '../approval/documents/types.js'
+import { limits } from '../approval/limits.js'
+import type { Hex32, Op } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
-import {
-  detachedDigest,
-  pae,
-  sha256Hex,
-  whyAssertionMisfits,
-  type Envelope,
-  type Json,
-  type PublicKey,
-  type Verify,
-} from '../signing/index.js'
+import { whyAssertionMisfits } from '../signing/assertion.js'
+import { detachedDigest, pae, type Envelope } from '../signing/envelope.js'
+import { sha256Hex } from '../signing/hash.js'
+import type { Json } from '../signing/json.js'
+import type { PublicKey, Verify } from '../signing/verify.js'
 import type { ClusterConstants } from './apply-context.js'
 import type { Command } from './commands.js'
 import { decodePart } from './decode-part.js'

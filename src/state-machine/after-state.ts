@@ -2,30 +2,28 @@
  * Checks 14 and 15 (docs/approval-model.md): the documents under /sys/, whether they may replace the current
  * ones, and the state that would result. They run when a change is proposed and again before it is activated.
  */
+import { clockPath, hasFeature } from '../approval/bodies/features.js'
+import { checkIsolated } from '../approval/documents/autopilot.js'
+import { checkMembership } from '../approval/documents/membership.js'
 import {
-  checkAfterState as checkReachable,
-  checkIsolated,
-  checkMembership,
-  checkSuccession,
-  clockPath,
   decodeDocuments,
-  globMatchesSegments,
-  hasFeature,
-  isWeakening as documentsWeaken,
   kindWritten,
-  limits,
-  namesOf,
-  overlay,
-  parsedGlobs,
-  removedBy,
   type GovernedDocument,
-  type Op,
-  type Path,
-  type ProposeBody,
-} from '../approval/index.js'
+} from '../approval/documents/registry.js'
+import {
+  checkSuccession,
+  isWeakening as documentsWeaken,
+  overlay,
+} from '../approval/documents/transition.js'
+import { globMatchesSegments, namesOf, parsedGlobs } from '../approval/forms/path.js'
+import { limits } from '../approval/limits.js'
+import { removedBy } from '../approval/rules/lost-rights.js'
+import { checkAfterState as checkReachable } from '../approval/rules/satisfiable.js'
+import type { Op, Path, ProposeBody } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
-import { compareCodeUnits, type Verify } from '../signing/index.js'
+import { compareCodeUnits } from '../signing/json.js'
+import type { Verify } from '../signing/verify.js'
 import type { ReadContext } from './apply-context.js'
 import { checkAuditFrom } from './audit/retention.js'
 import { changesGovernance } from './state/config-tree.js'

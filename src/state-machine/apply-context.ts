@@ -1,33 +1,25 @@
+import { decodeBody } from '../approval/bodies/decode-body.js'
+import { featureLevelMax } from '../approval/bodies/features.js'
+import { isOpen } from '../approval/change-state.js'
+import type { EffectiveRule, Genesis } from '../approval/documents/types.js'
+import { durationMs } from '../approval/forms/duration.js'
+import { limits } from '../approval/limits.js'
 import {
   boundBy,
-  decodeBody,
-  durationMs,
-  featureLevelMax,
-  isOpen,
-  limits,
   matchPolicies,
   matchPolicy,
-  requiredGroups,
   rulesDigest,
   rulesThatBind,
-  termsOf,
   type ChangeScope,
-  type EffectiveRule,
-  type Genesis,
-  type Hex16,
-  type Hex32,
-  type Id,
   type MatchedPolicies,
-  type Ms,
-  type Path,
-  type ProposeBody,
-  type Revision,
-  type Terms,
-  type Tier,
-} from '../approval/index.js'
+} from '../approval/rules/effective.js'
+import { requiredGroups } from '../approval/rules/quorum.js'
+import { termsOf, type Terms } from '../approval/rules/terms.js'
+import type { Hex16, Hex32, Id, Ms, Path, ProposeBody, Revision, Tier } from '../approval/types.js'
 import type { Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
-import { compareCodeUnits, type Json, type Verify } from '../signing/index.js'
+import { compareCodeUnits, type Json } from '../signing/json.js'
+import type { Verify } from '../signing/verify.js'
 import { decodePart } from './decode-part.js'
 import { isRollingOut } from './state/change-index.js'
 import type { Parts } from './state/config-tree.js'

@@ -3,10 +3,13 @@
  * from feature level 11 on, a passkey's approval must name the revision's challenge: a hash that exists only once the
  * revision is in the log. A modified page thus cannot collect approvals for a change that is not visible yet.
  */
-import { hasFeature, type Seen } from '../approval/index.js'
+import { hasFeature } from '../approval/bodies/features.js'
+import type { Seen } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
-import { isWebAuthn, sha256Hex, sha256OfText, toHex } from '../signing/index.js'
+import { isWebAuthn } from '../signing/assertion.js'
+import { toHex } from '../signing/base64.js'
+import { sha256Hex, sha256OfText } from '../signing/hash.js'
 import type { Admitted } from './admit.js'
 import type { ApplyContext } from './apply-context.js'
 import { rootIn } from './audit/leaves.js'

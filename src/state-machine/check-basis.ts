@@ -5,7 +5,7 @@
  * Ticks and checkpoints depend on the voters and on the cluster's settings. A message depends only on its key: keys and
  * people are never deleted, and a higher feature level reads every message that a lower one reads.
  */
-import { kindOfPath, kindWritten } from '../approval/index.js'
+import { kindOfPath, kindWritten } from '../approval/documents/registry.js'
 import type { Message } from './admit.js'
 import type { Command } from './commands.js'
 import type { State } from './state/state.js'

@@ -2,24 +2,19 @@
  * Check 14 for values (docs/approval-model.md): every value passes all schemas that cover its path. So a value
  * is validated before it is written, and existing values are validated before a schema takes effect.
  */
-import {
-  checkSealed,
-  hasFeature,
-  isLayoutPath,
-  limits,
-  tooMuchWork,
-  validateEntry,
-  workOfEntry,
-  type Glob,
-  type Op,
-  type Path,
-  type ProposeBody,
-  type SchemaDocument,
-  type Work,
-} from '../approval/index.js'
+import { hasFeature } from '../approval/bodies/features.js'
+import type { SchemaDocument } from '../approval/documents/types.js'
+import { isLayoutPath } from '../approval/layout-path.js'
+import { limits } from '../approval/limits.js'
+import { tooMuchWork, validateEntry, workOfEntry } from '../approval/schemas/check-entry.js'
+import type { Work } from '../approval/schemas/work.js'
+import { checkSealed } from '../approval/sealing.js'
+import type { Glob, Op, Path, ProposeBody } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
-import { encodeCanonical, sha256Hex, type Json } from '../signing/index.js'
+import { encodeCanonical } from '../signing/canonical-json.js'
+import { sha256Hex } from '../signing/hash.js'
+import type { Json } from '../signing/json.js'
 import { contentAfter, type Parts } from './state/config-tree.js'
 import type { EntryContent } from './events.js'
 import type { EntryRow } from './state/records.js'

@@ -2,7 +2,7 @@
  * The content of a `command` entry in the Raft log. `wire/` decodes the stored bytes into these types, and the state
  * machine checks them. The formats are in proto/countersign/v1/log.proto.
  */
-import type { Envelope } from '../signing/index.js'
+import type { Envelope } from '../signing/envelope.js'
 
 export type Command =
   /** One signed message, with the detached parts that it names. Each part is the canonical JSON of `{salt, value}`. */

@@ -2,7 +2,8 @@
  * Applies a comment (docs/approval-model.md#comments). Comments have their own table, sequence numbers and limits, and leave
  * `updatedIndex` alone, so nothing that counts approvals or objections can see them.
  */
-import { limits, type CommentBody } from '../approval/index.js'
+import { limits } from '../approval/limits.js'
+import type { CommentBody } from '../approval/types.js'
 import { definedFields } from '../base/defined-fields.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'

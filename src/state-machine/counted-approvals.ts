@@ -2,32 +2,25 @@
  * Determines which decisions count and whether they reach the quorum. People, keys, groups and rules are looked up at
  * the current index. The matching itself is in approval/rules/quorum.ts.
  */
+import { hasFeature } from '../approval/bodies/features.js'
+import { later } from '../approval/forms/duration.js'
+import { isActiveHuman, isMember, membersOf } from '../approval/governed.js'
+import { limits } from '../approval/limits.js'
 import {
-  checkAuthor as checkAuthorByRules,
-  approvalsMinOf,
-  hasFeature,
-  isActiveHuman,
   isKeyAdmitted,
-  isMember,
-  later,
-  limits,
-  membersOf,
-  removedBy,
   whyNotCounted,
   whyRejectNotCounted,
   type ApproverKey,
-  type DecisionBody,
-  type Hex32,
-  type Id,
-  type ProposeBody,
-  type Quorum,
-  type Tier,
-} from '../approval/index.js'
+} from '../approval/rules/approvals.js'
+import { checkAuthor as checkAuthorByRules } from '../approval/rules/author.js'
+import { removedBy } from '../approval/rules/lost-rights.js'
+import { approvalsMinOf, type Quorum } from '../approval/rules/quorum.js'
+import type { DecisionBody, Hex32, Id, ProposeBody, Tier } from '../approval/types.js'
 import { definedFields } from '../base/defined-fields.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { machineText } from '../base/refusals/machine-texts.js'
-import { compareCodeUnits } from '../signing/index.js'
+import { compareCodeUnits } from '../signing/json.js'
 import { atTopTier, type BindingRules, type ReadContext } from './apply-context.js'
 import type { CountedApproval } from './events.js'
 import { knownQuorum } from './quorum-cache.js'

@@ -2,9 +2,9 @@
  * Caches decoded parts. A megabyte of JSON takes 50 ms to decode, and a change needs it for its preview, its risk
  * report and its activation.
  */
-import type { Hex32 } from '../approval/index.js'
+import type { Hex32 } from '../approval/types.js'
 import { spend } from '../base/pacing.js'
-import { decodeDetached, detachedDigest } from '../signing/index.js'
+import { decodeDetached, detachedDigest } from '../signing/envelope.js'
 
 interface DecodedPart {
   readonly digest: Hex32

@@ -2,20 +2,18 @@
  * Records a ratification: an approval of an emergency change after it took effect. Once the quorum is reached the
  * review is closed for good, even if it was overdue.
  */
+import { isOpen } from '../approval/change-state.js'
 import {
   evaluateQuorum,
-  isOpen,
   ratifiersMinOf,
   ratifyingRules,
   requiredGroups,
-  type DecisionBody,
-  type Id,
-  type Ms,
-} from '../approval/index.js'
+} from '../approval/rules/quorum.js'
+import type { DecisionBody, Id, Ms } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { machineText } from '../base/refusals/machine-texts.js'
-import { compareCodeUnits } from '../signing/index.js'
+import { compareCodeUnits } from '../signing/json.js'
 import { oneWayAmong } from './after-state.js'
 import type { ApplyContext, BindingRules, ReadContext } from './apply-context.js'
 import { isUnderReview } from './state/change-index.js'

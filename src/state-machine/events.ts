@@ -1,12 +1,13 @@
 /** The events of an entry, including refusals. Every node produces the same events in the same order. */
 import type { ErrorCode } from '../base/error-table.js'
 import type { Refusal } from '../base/errors.js'
+import type { RuleCheck } from '../approval/documents/types.js'
+import type { GrantTerms, ReportTerms } from '../approval/rules/terms.js'
+import type { Delivery } from '../approval/stages.js'
 import type {
   ChangeState,
   CheckOutcome,
   DecisionWord,
-  Delivery,
-  GrantTerms,
   Hex16,
   Hex32,
   Id,
@@ -14,16 +15,14 @@ import type {
   NodeAction,
   Outcome,
   Path,
-  ReportTerms,
   Revision,
-  RuleCheck,
   Selection,
   Stage,
   TallyBody,
   Tier,
   UnitCounts,
-} from '../approval/index.js'
-import type { Json } from '../signing/index.js'
+} from '../approval/types.js'
+import type { Json } from '../signing/json.js'
 
 /** One path of an activation, as watchers receive it. */
 export interface WrittenPath {

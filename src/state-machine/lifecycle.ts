@@ -5,8 +5,9 @@ import { definedFields } from '../base/defined-fields.js'
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
-import type { ChangeState } from '../approval/index.js'
-import { isOpen, later } from '../approval/index.js'
+import type { ChangeState } from '../approval/types.js'
+import { isOpen } from '../approval/change-state.js'
+import { later } from '../approval/forms/duration.js'
 import { deadlineOf, earliestActivation } from './guard.js'
 import {
   checkAuthor,

@@ -3,29 +3,22 @@
  * exactly a majority of the voters. The smallest wins, so f dishonest nodes of 2f+1 cannot push time past an honest
  * clock. A stamp names the log index at which it was made, so it cannot be saved for later.
  */
-import {
-  decodeBody,
-  isOpen,
-  later,
-  type GenesisNode,
-  type Ms,
-  type StampBody,
-} from '../approval/index.js'
+import { decodeBody } from '../approval/bodies/decode-body.js'
+import { isOpen } from '../approval/change-state.js'
+import type { GenesisNode } from '../approval/documents/types.js'
+import { later } from '../approval/forms/duration.js'
+import type { Ms, StampBody } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
-import {
-  compareCodeUnits,
-  decodePublicKey,
-  verifyEnvelope,
-  type Envelope,
-  type Verify,
-} from '../signing/index.js'
+import { verifyEnvelope, type Envelope } from '../signing/envelope.js'
+import { compareCodeUnits } from '../signing/json.js'
+import { decodePublicKey, type Verify } from '../signing/verify.js'
 import { activateReady } from './activation.js'
 import { notAfterAheadMs, type ApplyContext, type ClusterConstants } from './apply-context.js'
 import { isRollingOut } from './state/change-index.js'
 import { endReviews } from './emergency.js'
 import { deadlineOf } from './guard.js'
-import { votersOf } from './membership.js'
+import { votersOf } from '../approval/documents/node.js'
 import { startUse, transition, withOpenDeadline } from './lifecycle.js'
 import type { ChangeRow } from './state/records.js'
 import { beginDueStages, startStageTime } from './stages/next-stage.js'

@@ -3,66 +3,34 @@
  * journal transaction that is committed at its end. Previews and the leader's check run the same code and drop the
  * transaction.
  */
-import { refusal } from '../base/errors.js'
-import type { Refusal } from '../base/errors.js'
-import {
-  features,
-  type Genesis,
-  type Hex32,
-  type Ms,
-  type Path,
-  type RecoverBody,
-  type Revision,
-} from '../approval/index.js'
-import type { LeafDraft, MapProof } from '../audit/index.js'
+import { refusal, type Refusal } from '../base/errors.js'
+import { features } from '../approval/bodies/features.js'
+import type { Hex32, Ms, Revision } from '../approval/types.js'
+import type { LeafDraft } from '../audit/leaf.js'
 import { invariant } from '../base/invariant.js'
 import { unpaced } from '../base/pacing.js'
-import type { Json, Verify } from '../signing/index.js'
-import {
-  auditFacts,
-  certify,
-  checkCheckpointEntry,
-  type AuditFacts,
-  type CheckpointVerdict,
-} from './audit/certify.js'
-import { retentionOf, type Retention } from './audit/retention.js'
+import type { Verify } from '../signing/verify.js'
+import { certify, checkCheckpointEntry, type CheckpointVerdict } from './audit/certify.js'
 import { beginLog, commitWithLeaves, draftLeaves, type Leaf } from './audit/leaves.js'
 import { logOriginOf } from './audit/log-keys.js'
-import {
-  ChangeReader,
-  constantsOf,
-  type ApplyContext,
-  type ClusterConstants,
-} from './apply-context.js'
+import { ChangeReader, type ApplyContext, type ClusterConstants } from './apply-context.js'
 import { isBasisOpen, mayChangeNodes } from './check-basis.js'
 import type { Command, CommittedCommand } from './commands.js'
 import { MultisetDigest, recordHash } from './state/digest.js'
 import type { RecordSource, StateWrite, Unsaved } from './state/record-reader.js'
-import {
-  checkLaterEpoch,
-  logSigners,
-  restoreOf,
-  type LogSigners,
-  type Restore,
-} from './epoch/epoch-document.js'
 import type { CommandResult, MachineEvent } from './events.js'
 import { refuse } from './refused.js'
 import { genesisState } from './state/genesis-state.js'
-import { timedPendingOf } from './deadlines.js'
 import { advance, checkStamps } from './log-time.js'
 import { admit, ParseCache, type Message } from './admit.js'
-import { checkBuilds, MembershipView, type MemberBuild } from './membership.js'
+import { checkBuilds, type MemberBuild } from './check-builds.js'
 import { checkMessageLimits } from './message-limits.js'
 import { countNoise } from './noise-alarm.js'
-import { createReads, type MachineReads } from './reads/reads.js'
 import { firstResultOf, repeatedResult } from './replay-protection.js'
 import { checkTally } from './stages/take-tally.js'
 import { checkState, stateFrom, stateIn } from './state/restore.js'
 import type { State } from './state/state.js'
 import { checkActive, submit } from './submit.js'
-import type { MachineStatus, Membership, TimedPending } from './reads/views.js'
-import { catchUp, type CatchUpStep } from './reads/catch-up.js'
-import type { Audience, WrittenBatch } from './reads/watch.js'
 
 export interface Applied {
   /** Null for a no-op, and for an entry that has no caller to answer. */
@@ -85,122 +53,17 @@ export type Check =
   | { readonly kind: 'known'; readonly result: CommandResult }
   | { readonly kind: 'append' }
 
-export interface Machine {
-  readonly logTime: Ms
-  readonly featureLevel: number
-  /** 0 before the first Tick. */
-  readonly lastTickIndex: Revision
-  readonly reads: MachineReads
-  /** Throws VERSION_UNKNOWN if the entry raises the feature level above this build's. */
-  apply(committed: CommittedCommand, verify: Verify): Applied
-  /** Applies a Raft no-op or configuration entry, which only advances the applied index. */
-  skip(index: Revision, term: number): Applied
-  /**
-   * Skips to `index` and advances log time to `ms`. A replay of the audit log needs this, because entries without an
-   * effect have no leaves.
-   */
-  elapse(index: Revision, ms: Ms): Applied
-  /**
-   * The leader's check before it appends a command. It has no effect. `builds` covers every member of the Raft
-   * configuration, including the leader.
-   */
-  check(command: Command, verify: Verify, builds?: readonly MemberBuild[]): Check
-  /** Reports whether an open change could alter the result of {@link check} for this command (check-basis.ts). */
-  isBasisOpen(command: Command): boolean
-  /** Reports whether this command could, with no open change, alter how a Tick or a checkpoint is checked. */
-  mayChangeNodes(command: Command): boolean
-  /** Returns the refusal that the command would get as the next entry. It has no effect. */
-  dryRun(command: Command, verify: Verify): Refusal | null
-  /**
-   * Returns the writes under `prefix` after `revision`, in log order: the same batches that a live watch got from the
-   * events. Without `viewer`, the reader is anonymous.
-   */
-  writtenSince(revision: Revision, prefix: Path, viewer?: Audience): Iterable<WrittenBatch>
-  /** Like {@link writtenSince}, in small steps between which entries may be applied. */
-  catchUp(revision: Revision, prefix: Path, viewer?: Audience): IterableIterator<CatchUpStep>
-  timedPending(): TimedPending
-  status(): MachineStatus
-  /** Returns the same object until a change under `/sys/nodes/` is activated. */
-  membership(): Membership
-  /**
-   * Replaces the state with that of a snapshot. The machine and its `reads` stay the same objects. `records` are in any
-   * order, or a store as for {@link openMachine}. Throws STORE_DAMAGED, and then nothing has changed.
-   */
-  replaceState(
-    records: Iterable<readonly [key: string, value: Uint8Array]> | RecordSource,
-    applied: { readonly index: Revision; readonly digest: Hex32 },
-  ): void
-  /**
-   * Returns the derived data to store in one batch with the writes of all entries since the last call. Empty for a
-   * machine without a store.
-   */
-  unsaved(): Unsaved
-  /** Verifies the whole store, one record a step. Entries may be applied in between. Throws STORE_DAMAGED. */
-  verifyStored(): Iterable<void>
-  /** Returns every record of the state as it is stored, in no defined order. */
-  records(): Iterable<readonly [key: string, value: Uint8Array]>
-  /** Returns the records of a new state store. */
-  genesisWrites(): readonly StateWrite[]
-  genesisLeaves(): readonly Leaf[]
-  /** Returns null below feature level 3. */
-  audit(): AuditFacts | null
-  /** Returns the signers of the audit log whose epoch begins with this restore. Pass null for the first epoch. */
-  logSigners(signed: Json): LogSigners | null
-  /** Returns the restore with which this epoch began, or null in the first epoch. */
-  restore(): Restore | null
-  /** Returns the body of a later epoch's restore if enough people known here signed it, or else null. */
-  laterEpoch(signed: Json): RecoverBody | null
-  retention(): Retention
-  /** Returns a record's Merkle proof against the state root (`post`) in the last leaf. Null without an audit log. */
-  proveRecord(key: string): MapProof | null
-  /** Recomputes the digest from all records. It must equal the incremental one. */
-  recomputeDigest(): Hex32
-}
-
-export function createMachine(genesis: Genesis, clusterId: Hex32): Machine {
-  const constants = constantsOf(genesis, clusterId)
-  return new ReplicatedMachine(constants, genesisState(constants).state)
-}
-
-/** Builds a machine in memory from the records of a state, in any order. Throws STORE_DAMAGED. */
-export function restoreMachine(
-  genesis: Genesis,
-  clusterId: Hex32,
-  records: Iterable<readonly [key: string, value: Uint8Array]>,
-): Machine {
-  return new ReplicatedMachine(constantsOf(genesis, clusterId), stateFrom(records))
-}
-
-/**
- * Opens a machine on a store that holds the state with this digest, and reads records on demand. Returns null if the
- * store's derived data belongs to another state; a `StateIndexer` rebuilds it. `cacheShare` scales the cache sizes.
- * Throws STORE_DAMAGED.
- */
-export function openMachine(
-  genesis: Genesis,
-  clusterId: Hex32,
-  stored: { readonly source: RecordSource; readonly digest: Hex32; readonly cacheShare?: number },
-): Machine | null {
-  const state = stateIn(stored.source, stored.digest, stored.cacheShare)
-  return state && new ReplicatedMachine(constantsOf(genesis, clusterId), state)
-}
-
-class ReplicatedMachine implements Machine {
-  readonly reads: MachineReads
-  private readonly constants: ClusterConstants
-  private state: State
-  private reader: ChangeReader
-  private nodes = new MembershipView()
+/** Everything that writes the state. queries/machine.ts adds what only reads it. */
+export class StateMachine {
+  protected readonly constants: ClusterConstants
+  protected state: State
+  protected reader: ChangeReader
   private readonly parseCache = new ParseCache()
 
   constructor(constants: ClusterConstants, state: State) {
     this.constants = constants
     this.state = state
     this.reader = new ChangeReader(state, constants)
-    this.reads = createReads(
-      () => ({ constants, state: this.state, reader: this.reader }),
-      (command, verify, look) => this.attempt(command, verify, look),
-    )
   }
 
   get logTime(): Ms {
@@ -211,10 +74,12 @@ class ReplicatedMachine implements Machine {
     return this.state.governance.featureLevel
   }
 
+  /** 0 before the first Tick. */
   get lastTickIndex(): Revision {
     return this.state.stored.lastTickIndex
   }
 
+  /** Throws VERSION_UNKNOWN if the entry raises the feature level above this build's. */
   apply({ index, term, command }: CommittedCommand, verify: Verify): Applied {
     return this.commit(
       { index, term, command, run: (context) => this.run(context, command) },
@@ -222,10 +87,15 @@ class ReplicatedMachine implements Machine {
     )
   }
 
+  /** Applies a Raft no-op or configuration entry, which only advances the applied index. */
   skip(index: Revision, term: number): Applied {
     return this.commit({ index, term, command: null, run: () => null }, neverVerify)
   }
 
+  /**
+   * Skips to `index` and advances log time to `ms`. A replay of the audit log needs this, because entries without an
+   * effect have no leaves.
+   */
   elapse(index: Revision, ms: Ms): Applied {
     const { state } = this
     state.journal.begin()
@@ -238,6 +108,10 @@ class ReplicatedMachine implements Machine {
     return this.commit({ index, term: 0, command: null, run }, neverVerify)
   }
 
+  /**
+   * The leader's check before it appends a command. It has no effect. `builds` covers every member of the Raft
+   * configuration, including the leader.
+   */
   check(command: Command, verify: Verify, builds: readonly MemberBuild[] = []): Check {
     switch (command.kind) {
       case 'undecodable':
@@ -274,42 +148,29 @@ class ReplicatedMachine implements Machine {
     }
   }
 
+  /** Reports whether an open change could alter the result of {@link check} for this command (check-basis.ts). */
   isBasisOpen(command: Command): boolean {
     return isBasisOpen(this.state, command)
   }
 
+  /** Reports whether this command could, with no open change, alter how a Tick or a checkpoint is checked. */
   mayChangeNodes(command: Command): boolean {
     if (command.kind !== 'submit') return false
     const read = this.parseCache.take(command, this.state.governance.featureLevel)
     return read.kind === 'ok' && mayChangeNodes(read.parsed.message)
   }
 
+  /** Returns the refusal that the command would get as the next entry. It has no effect. */
   dryRun(command: Command, verify: Verify): Refusal | null {
     return this.attempt(command, verify, (_context, result) =>
       result?.kind === 'refused' ? result.refusal : null,
     )
   }
 
-  *writtenSince(revision: Revision, prefix: Path, viewer?: Audience): Iterable<WrittenBatch> {
-    for (const step of this.catchUp(revision, prefix, viewer)) yield* step
-  }
-
-  catchUp(revision: Revision, prefix: Path, viewer?: Audience): IterableIterator<CatchUpStep> {
-    return catchUp({ current: () => this.state, prefix, viewer }, revision)
-  }
-
-  timedPending(): TimedPending {
-    return timedPendingOf({ constants: this.constants, state: this.state, reader: this.reader })
-  }
-
-  status(): MachineStatus {
-    return this.reads.status()
-  }
-
-  membership(): Membership {
-    return this.nodes.of(this.state)
-  }
-
+  /**
+   * Replaces the state with that of a snapshot. The machine stays the same object. `records` are in any order,
+   * or a store that is read on demand. Throws STORE_DAMAGED, and then nothing has changed.
+   */
   replaceState(
     records: Iterable<readonly [key: string, value: Uint8Array]> | RecordSource,
     applied: { readonly index: Revision; readonly digest: Hex32 },
@@ -320,14 +181,18 @@ class ReplicatedMachine implements Machine {
     this.state.recordReader.close()
     this.state = state
     this.reader = new ChangeReader(state, this.constants)
-    this.nodes = new MembershipView()
   }
 
+  /**
+   * Returns the derived data to store in one batch with the writes of all entries since the last call. Empty for a
+   * machine without a store.
+   */
   unsaved(): Unsaved {
     return this.state.unsaved()
   }
 
-  *verifyStored(): Generator<void> {
+  /** Verifies the whole store, one record a step. Entries may be applied in between. Throws STORE_DAMAGED. */
+  *verifyStored(): Iterable<void> {
     const { state } = this
     for (const step of state.verify()) {
       yield step
@@ -335,10 +200,12 @@ class ReplicatedMachine implements Machine {
     }
   }
 
-  *records(): Generator<readonly [key: string, value: Uint8Array]> {
+  /** Returns every record of the state as it is stored, in no defined order. */
+  *records(): Iterable<readonly [key: string, value: Uint8Array]> {
     for (const table of this.state.tables()) yield* table.records()
   }
 
+  /** Returns the records of a new state store. */
   genesisWrites(): readonly StateWrite[] {
     return genesisState(this.constants).writes
   }
@@ -347,35 +214,7 @@ class ReplicatedMachine implements Machine {
     return genesisState(this.constants).leaves
   }
 
-  audit(): AuditFacts | null {
-    return this.state.isAudited
-      ? auditFacts(this.state, logOriginOf(this.constants, this.state))
-      : null
-  }
-
-  logSigners(signed: Json): LogSigners | null {
-    const { constants, state } = this
-    return logSigners({ constants, state }, signed)
-  }
-
-  restore(): Restore | null {
-    return restoreOf(this.state)
-  }
-
-  laterEpoch(signed: Json): RecoverBody | null {
-    const { constants, state } = this
-    const recovery = checkLaterEpoch({ constants, state }, signed)
-    return recovery?.kind === 'ok' ? recovery.body : null
-  }
-
-  retention(): Retention {
-    return retentionOf(this.state)
-  }
-
-  proveRecord(key: string): MapProof | null {
-    return this.state.isAudited ? this.state.map.prove(key) : null
-  }
-
+  /** Recomputes the digest from all records. It must equal the incremental one. */
   recomputeDigest(): Hex32 {
     const digest = new MultisetDigest()
     for (const [key, value] of this.records()) digest.add(recordHash(key, value))
@@ -430,7 +269,7 @@ class ReplicatedMachine implements Machine {
   }
 
   /** Runs a command in a transaction, passes the outcome to `look`, and drops the transaction. */
-  private attempt<Seen>(
+  protected attempt<Seen>(
     command: Command,
     verify: Verify,
     look: (context: ApplyContext, result: CommandResult | null) => Seen,

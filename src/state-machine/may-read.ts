@@ -1,11 +1,6 @@
-import {
-  globMatches,
-  isMember,
-  isSystemPath,
-  parsedGlobs,
-  type Id,
-  type Path,
-} from '../approval/index.js'
+import { globMatches, isSystemPath, parsedGlobs } from '../approval/forms/path.js'
+import { isMember } from '../approval/governed.js'
+import type { Id, Path } from '../approval/types.js'
 import type { State } from './state/state.js'
 
 /** Applies `/sys/readers/` to the signer of a message (docs/read-access.md). */

@@ -2,7 +2,9 @@
  * Checks the limits that keep one person's messages from harming all readers of a change. The leader checks them before
  * the log at every level. From feature level 11 on, every node checks them at apply.
  */
-import { limits, restoreId, validateCheckReport } from '../approval/index.js'
+import { validateCheckReport } from '../approval/bodies/check.js'
+import { limits } from '../approval/limits.js'
+import { restoreId } from '../approval/recovery.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import type { Admitted, Message } from './admit.js'
 import { checkSameEpoch } from './epoch/earlier-changes.js'

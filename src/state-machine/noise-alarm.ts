@@ -2,14 +2,11 @@
  * Noise (an unauthenticated command in the Raft log) raises an alarm until an approved change acknowledges it. That
  * change names a log index, not a count: noise is not in the audit log, so a replay or a restore cannot count it.
  */
-import {
-  hasFeature,
-  noiseAcknowledgedPath,
-  type GovernedDocument,
-  type Revision,
-} from '../approval/index.js'
+import { hasFeature } from '../approval/bodies/features.js'
+import { noiseAcknowledgedPath } from '../approval/documents/cluster-settings.js'
+import type { GovernedDocument } from '../approval/documents/registry.js'
+import type { Revision } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
-import type { MachineStatus } from './reads/views.js'
 import type { State } from './state/state.js'
 
 /** Call it inside a journal transaction. */
@@ -27,13 +24,4 @@ export function checkAcknowledgement(
   if (proposed === undefined || proposed <= state.stored.appliedIndex) return null
   const message = `The log has no entry ${proposed} yet. Acknowledge the index that \`countersign status\` names.`
   return refusal('BODY_INVALID', message, { field: noiseAcknowledgedPath, proposed })
-}
-
-export function noiseAlarmOf(
-  state: State,
-): Pick<MachineStatus, 'lastNoiseIndex' | 'noiseAcknowledged'> {
-  // Noise from before level 11 has no index, and is older than any acknowledgement.
-  const { noise, lastNoiseIndex = Math.min(noise, 1) } = state.stored
-  const upTo = Number(state.valueAt(noiseAcknowledgedPath) ?? 0)
-  return { lastNoiseIndex, noiseAcknowledged: noise > 0 && lastNoiseIndex <= upTo }
 }

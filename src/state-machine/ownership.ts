@@ -1,7 +1,11 @@
 /**
  * Decides who may revise or withdraw a change. Both void its approvals, so the right to do either amounts to a veto.
  */
-import { checkAuthor, hasFeature, whoLosesRights, type Id, type Person } from '../approval/index.js'
+import { hasFeature } from '../approval/bodies/features.js'
+import type { Person } from '../approval/documents/types.js'
+import { checkAuthor } from '../approval/rules/author.js'
+import { whoLosesRights } from '../approval/rules/lost-rights.js'
+import type { Id } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import type { ReadContext } from './apply-context.js'

@@ -1,4 +1,4 @@
-import type { Path } from '../approval/index.js'
+import type { Path } from '../approval/types.js'
 import { bodyOf, type ReadContext } from './apply-context.js'
 import type { ChangeRow } from './state/records.js'
 

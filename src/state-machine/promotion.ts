@@ -1,15 +1,9 @@
 /** Holds a change until its values have stood elsewhere (docs/rollouts.md#promote-from-another-environment). */
-import {
-  clockPath,
-  durationMs,
-  isOpen,
-  later,
-  promotionsOf,
-  type Ms,
-  type Path,
-  type Promotion,
-  type ProposeBody,
-} from '../approval/index.js'
+import { clockPath } from '../approval/bodies/features.js'
+import { isOpen } from '../approval/change-state.js'
+import { durationMs, later } from '../approval/forms/duration.js'
+import { promotionsOf, type Promotion } from '../approval/rules/promotion.js'
+import type { Ms, Path, ProposeBody } from '../approval/types.js'
 import { definedFields } from '../base/defined-fields.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import type { BindingRules, ReadContext } from './apply-context.js'

@@ -6,19 +6,15 @@ import { definedFields } from '../base/defined-fields.js'
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
-import type { ProposeBody } from '../approval/index.js'
-import {
-  epochPath,
-  hasFeature,
-  isActiveHuman,
-  isLayoutPath,
-  isOpen,
-  later,
-  layoutRefusal,
-  ownersOf,
-  ruleAroundLayout,
-  ticketRefusal,
-} from '../approval/index.js'
+import type { ProposeBody } from '../approval/types.js'
+import { hasFeature } from '../approval/bodies/features.js'
+import { isOpen } from '../approval/change-state.js'
+import { later } from '../approval/forms/duration.js'
+import { isActiveHuman, ownersOf } from '../approval/governed.js'
+import { isLayoutPath } from '../approval/layout-path.js'
+import { epochPath } from '../approval/recovery.js'
+import { layoutRefusal, ruleAroundLayout } from '../approval/rules/layouts.js'
+import { ticketRefusal } from '../approval/rules/tickets.js'
 import { checkAfterState, checkDeletions, isRemoval } from './after-state.js'
 import { newChallenge } from './challenge.js'
 import { checkReviser } from './ownership.js'

@@ -2,13 +2,10 @@
  * Caches quorum evaluations: the same few people approve under the same few rules, and one activation evaluates them
  * three times. Which approvals count is not cached; the caller determines that at every index.
  */
-import {
-  evaluateQuorum,
-  type Governed,
-  type Group,
-  type Id,
-  type Quorum,
-} from '../approval/index.js'
+import type { Group } from '../approval/documents/types.js'
+import type { Governed } from '../approval/governed.js'
+import { evaluateQuorum, type Quorum } from '../approval/rules/quorum.js'
+import type { Id } from '../approval/types.js'
 import type { BindingRules } from './apply-context.js'
 
 interface CachedQuorum {

@@ -7,7 +7,9 @@
  * latest refused messages are kept longer. Accepted messages are safe through their change, and an `ack` through the
  * state of its key.
  */
-import { clockPath, hasFeature, limits, type Hex16, type Id } from '../approval/index.js'
+import { clockPath, hasFeature } from '../approval/bodies/features.js'
+import { limits } from '../approval/limits.js'
+import type { Hex16, Id } from '../approval/types.js'
 import { notAfterAheadMs } from './apply-context.js'
 import type { CommandResult } from './events.js'
 import type { Admitted, Message } from './admit.js'

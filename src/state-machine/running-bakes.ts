@@ -2,7 +2,8 @@
  * Finds the running bakes (observation periods after an activation) on a change's paths. The result is cached, because
  * it is needed for each open change after each batch of entries.
  */
-import { isOpen, type Hex16, type Ms, type Path } from '../approval/index.js'
+import { isOpen } from '../approval/change-state.js'
+import type { Hex16, Ms, Path } from '../approval/types.js'
 import { isUnfinished } from './state/change-index.js'
 import { lastWriter } from './state/config-tree.js'
 import type { ChangeRow } from './state/records.js'

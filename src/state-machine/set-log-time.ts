@@ -3,8 +3,10 @@
  * later time is treated as recorded now, so no wait is longer than the policies require. Closed changes stay closed.
  * Historical records keep their times, as the audit log has them.
  */
-import { durationMs, isOpen, later, type Ms } from '../approval/index.js'
-import { compareCodeUnits } from '../signing/index.js'
+import { isOpen } from '../approval/change-state.js'
+import { durationMs, later } from '../approval/forms/duration.js'
+import type { Ms } from '../approval/types.js'
+import { compareCodeUnits } from '../signing/json.js'
 import type { ApplyContext } from './apply-context.js'
 import { isRollingOut, stageOf } from './state/change-index.js'
 import { reevaluate, withOpenDeadline } from './lifecycle.js'

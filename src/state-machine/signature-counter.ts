@@ -3,10 +3,11 @@
  * A counter that does not rise means either a cloned key or a message that a later one overtook. Nodes cannot tell
  * these apart and refuse both; the owner of the real key signs again.
  */
-import type { PersonKey } from '../approval/index.js'
+import type { PersonKey } from '../approval/documents/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
-import { counterOf, envelopeFromJson } from '../signing/index.js'
+import { counterOf } from '../signing/assertion.js'
+import { envelopeFromJson } from '../signing/envelope.js'
 import type { Admitted } from './admit.js'
 import type { State } from './state/state.js'
 

@@ -1,7 +1,10 @@
 /** Decides when rejections close a change. */
-import { hasFeature, isDeploymentPath, isVetoed, type Id, type Path } from '../approval/index.js'
+import { hasFeature } from '../approval/bodies/features.js'
+import { isDeploymentPath } from '../approval/deployment-path.js'
+import { isVetoed } from '../approval/rules/quorum.js'
+import type { Id, Path } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
-import { compareCodeUnits } from '../signing/index.js'
+import { compareCodeUnits } from '../signing/json.js'
 import type { ReadContext } from './apply-context.js'
 import { whyRejectFails } from './counted-approvals.js'
 import type { ChangeRow } from './state/records.js'

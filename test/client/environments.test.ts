@@ -1,6 +1,6 @@
 import t from 'tap'
 import { compareEnvironments } from '../../src/client/changes/index.js'
-import type { EntryView } from '../../src/state-machine/index.js'
+import type { EntryView } from '../../src/queries/views.js'
 
 const sealed = (ciphertext: string) => ({ kind: 'sealed', ciphertext, keyReference: 'k' }) as const
 const plain = { kind: 'value', value: { a: 1 } } as const

@@ -15,7 +15,7 @@ import {
   openRevision,
   sign,
 } from '../../src/client/index.js'
-import type { ChangeView } from '../../src/state-machine/index.js'
+import type { ChangeView } from '../../src/queries/views.js'
 import { encodeDetached, messageDigest, sha256Hex, verifyStrict } from '../../src/signing/index.js'
 import { decodePublicKey, toBase64, verifyEnvelope } from '../../src/signing/index.js'
 import { signerOf, StateMachineHarness } from '../support/state-machine/harness.js'

@@ -1,6 +1,6 @@
 /** What a watch makes of the order in which proven activations come. */
 import t from 'tap'
-import { ProvenCursor } from '../../src/client/watch.js'
+import { ProvenCursor } from '../../src/client/proven-cursor.js'
 import type { ProvenBatch } from '../../src/client/proofs.js'
 import type { WatchResponse } from '../../src/wire/index.js'
 

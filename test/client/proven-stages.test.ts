@@ -2,7 +2,7 @@
 import t from 'tap'
 import type { Reader, Rule, Stage } from '../../src/approval/index.js'
 import { Proofs } from '../../src/client/proofs.js'
-import { ProvenCursor } from '../../src/client/watch.js'
+import { ProvenCursor } from '../../src/client/proven-cursor.js'
 import { encodeCanonical, type Json } from '../../src/signing/index.js'
 import type { WatchResponse } from '../../src/wire/index.js'
 import { activeEmergency, withEmergencies } from '../support/state-machine/emergencies.js'

@@ -13,13 +13,16 @@ const type = (target: string) => `import type { T } from '${target}'\nexport typ
 
 /** `import type` of the folder that comes next from the ground up. */
 const layers = [
-  ...['base', 'raft', 'signing', 'approval', 'audit', 'risk', 'incidents', 'state-machine'],
-  ...['wire', 'storage', 'formats', 'client', 'node', 'server', 'provisioning', 'daemons'],
-  ...['web', 'cli'],
+  ...['base', 'raft', 'signing', 'approval', 'audit', 'state-machine', 'describe', 'risk'],
+  ...['incidents', 'queries', 'wire', 'storage', 'formats', 'client', 'node', 'server'],
+  ...['provisioning', 'daemons', 'web', 'cli'],
 ]
 
 /** A value import of a folder whose types are allowed. */
 const typeRules: Readonly<Record<string, string>> = {
+  describe: 'state-machine',
+  risk: 'state-machine',
+  incidents: 'state-machine',
   wire: 'raft',
   storage: 'raft',
   formats: 'storage',
@@ -32,11 +35,13 @@ const packageRules: Readonly<Record<string, string>> = {
   base: 'pino',
   raft: 'pino',
   signing: 'level',
-  approval: 'yaml',
+  approval: 'ajv',
   audit: 'level',
   risk: 'pino',
   incidents: 'ajv',
   'state-machine': 'ajv',
+  describe: 'yaml',
+  queries: 'ajv',
   wire: '@grpc/grpc-js',
   storage: 'protobufjs',
   formats: 'commander',
@@ -59,6 +64,8 @@ const builtinRules: Readonly<Record<string, string>> = {
   risk: 'node:os',
   incidents: 'node:timers',
   'state-machine': 'node:crypto',
+  describe: 'node:fs',
+  queries: 'node:timers',
   wire: 'node:fs',
   storage: 'node:net',
   formats: 'node:net',
@@ -137,12 +144,17 @@ const rulesForAll: readonly Violation[] = [
     file: 'src/client/raw.ts',
     content: type('../wire/generated/code.js'),
   },
-  { rule: 'one-user-of-ajv', file: 'src/approval/quick.ts', content: value('ajv') },
+  { rule: 'core-names-its-files', file: 'src/audit/all.ts', content: value('../signing/index.js') },
+  {
+    rule: 'front-door-outside-the-core',
+    file: 'src/queries/deep.ts',
+    content: value('../raft/inner.js'),
+  },
   // risk -> signing's side door -> fs: each step is one import, the reach is what counts.
   { rule: 'pure-stays-pure', file: 'src/risk/reach.ts', content: value('../signing/key-file.js') },
   {
     rule: 'apply-runs-no-model',
-    file: 'src/state-machine/models.ts',
+    file: 'src/queries/models.ts',
     content: value('../risk/through.js'),
   },
   { rule: 'dead-file', file: 'src/storage/forgotten.ts', content: 'export const used = 1\n' },

@@ -1,6 +1,6 @@
 /** How layouts are rated and described. */
 import t from 'tap'
-import { describeLayout } from '../../src/approval/index.js'
+import { describeLayout } from '../../src/describe/layout.js'
 import { assess, configurationOf, type Edit } from '../../src/risk/index.js'
 import type { Json } from '../../src/signing/index.js'
 

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { SoftAuthenticator } from '../../cluster/soft-authenticator.js'
 import { atOnce } from '../../src/base/steps.js'
-import type { ApprovalGap } from '../../src/approval/index.js'
+import type { ApprovalGap } from '../../src/describe/approval-gaps.js'
 import { findApprovalGaps } from '../../src/risk/index.js'
 import type { Json } from '../../src/signing/index.js'
 import { register, vaultPolicy } from '../support/state-machine/authenticators.js'

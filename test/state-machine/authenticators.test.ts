@@ -14,12 +14,9 @@ import {
   verifyStrict,
   type Signer,
 } from '../../src/signing/index.js'
-import {
-  beginEpoch,
-  LogReplay,
-  restoreMachine,
-  type Applied,
-} from '../../src/state-machine/index.js'
+import { LogReplay } from '../../src/queries/audit/log-replay.js'
+import { restoreMachine } from '../../src/queries/machine.js'
+import { beginEpoch, type Applied } from '../../src/state-machine/index.js'
 import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'
 import { AuditHarness, quorum } from '../support/state-machine/audit-harness.js'
 import {

@@ -1,6 +1,7 @@
 /** Break glass: fewer people, at once; and then others stand behind it, or it is undone. */
 import t from 'tap'
-import { LogReplay, restoreMachine } from '../../src/state-machine/index.js'
+import { LogReplay } from '../../src/queries/audit/log-replay.js'
+import { restoreMachine } from '../../src/queries/machine.js'
 import { detachedDigest, verifyStrict, type Json } from '../../src/signing/index.js'
 import {
   breakGlass,

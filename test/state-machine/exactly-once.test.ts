@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check'
 import t from 'tap'
-import { createMachine } from '../../src/state-machine/index.js'
+import { createMachine } from '../../src/queries/machine.js'
 import type { Applied, Command, CommandResult, StateWrite } from '../../src/state-machine/index.js'
 import { messageDigest } from '../../src/signing/index.js'
 import { play, scripts } from './script.js'

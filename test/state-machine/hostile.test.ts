@@ -1,7 +1,7 @@
 /** Attempts to stop, stall, split or outvote the machine with messages that are signed properly. */
 import t from 'tap'
 import type { Rule } from '../../src/approval/index.js'
-import { restoreMachine } from '../../src/state-machine/index.js'
+import { restoreMachine } from '../../src/queries/machine.js'
 import type { StateWrite } from '../../src/state-machine/index.js'
 import { encodeDetached, envelopeFromJson, verifyStrict } from '../../src/signing/index.js'
 import type { Json } from '../../src/signing/index.js'

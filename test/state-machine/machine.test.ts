@@ -1,5 +1,6 @@
 import t from 'tap'
-import { createMachine, featureLevelMax } from '../../src/state-machine/index.js'
+import { featureLevelMax } from '../../src/approval/index.js'
+import { createMachine } from '../../src/queries/machine.js'
 import { payloadType, signBody, verifyStrict } from '../../src/signing/index.js'
 import type { Json, JsonObject } from '../../src/signing/index.js'
 import {

@@ -1,6 +1,6 @@
 /** Governed membership (feature level 2): what may become of nodes, and what the runtime is told. */
 import t from 'tap'
-import { createMachine, restoreMachine } from '../../src/state-machine/index.js'
+import { createMachine, restoreMachine } from '../../src/queries/machine.js'
 import type { Json } from '../../src/signing/index.js'
 import { toBase64 } from '../../src/signing/index.js'
 import {

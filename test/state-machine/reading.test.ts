@@ -1,5 +1,5 @@
 import t from 'tap'
-import { createMachine } from '../../src/state-machine/index.js'
+import { createMachine } from '../../src/queries/machine.js'
 import type { Command } from '../../src/state-machine/index.js'
 import { verifyStrict, type Verify } from '../../src/signing/index.js'
 import { StateMachineHarness } from '../support/state-machine/harness.js'

@@ -1,7 +1,6 @@
 import t from 'tap'
 import { decodeGenesis } from '../../src/approval/index.js'
-import { createMachine } from '../../src/state-machine/index.js'
-import type { Machine } from '../../src/state-machine/index.js'
+import { createMachine, type Machine } from '../../src/queries/machine.js'
 import { fromBase64, verifyStrict } from '../../src/signing/index.js'
 import { decodeCommand } from '../../src/wire/index.js'
 import { readRepositoryFile } from '../support/repository.js'

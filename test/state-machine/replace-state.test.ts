@@ -1,8 +1,8 @@
 /** A snapshot takes the place of the state under the same machine and the same readers. */
 import fc from 'fast-check'
 import t from 'tap'
-import { createMachine } from '../../src/state-machine/index.js'
-import type { Machine, StateWrite } from '../../src/state-machine/index.js'
+import { createMachine, type Machine } from '../../src/queries/machine.js'
+import type { StateWrite } from '../../src/state-machine/index.js'
 import { verifyStrict } from '../../src/signing/index.js'
 import { play, scripts } from './script.js'
 import { StateMachineHarness } from '../support/state-machine/harness.js'

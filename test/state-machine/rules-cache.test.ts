@@ -2,7 +2,7 @@
 /** What a machine remembers of rules shows nowhere: one that remembers nothing writes the same. */
 import fc from 'fast-check'
 import t from 'tap'
-import { createMachine, restoreMachine } from '../../src/state-machine/index.js'
+import { createMachine, restoreMachine } from '../../src/queries/machine.js'
 import type { StateWrite } from '../../src/state-machine/index.js'
 import { verifyStrict } from '../../src/signing/index.js'
 import { play, scripts } from './script.js'

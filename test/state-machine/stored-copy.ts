@@ -1,7 +1,7 @@
 /** A state machine as it is just after a start: its state is in a store, and every record that it reads is counted. */
 import type { Steps } from '../../src/base/steps.js'
 import { replaceStore, sourceIn } from '../../src/node/recovery/fill-store.js'
-import { openMachine, type Machine } from '../../src/state-machine/index.js'
+import { openMachine, type Machine } from '../../src/queries/machine.js'
 import { MemoryStateDisk } from '../support/memory-stores.js'
 import type { StateMachineHarness } from '../support/state-machine/harness.js'
 

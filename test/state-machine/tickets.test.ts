@@ -1,7 +1,8 @@
 /** Tickets of changes, and the rule fields `ticket` and `notify` (feature level 14). */
 import t from 'tap'
-import { channelsOf, decodePolicy, isTicket, limits, type Rule } from '../../src/approval/index.js'
-import { schemaFaults } from '../../src/approval/documents/policy-schema.js'
+import { decodePolicy, isTicket, limits, type Rule } from '../../src/approval/index.js'
+import { channelsOf } from '../../src/queries/changes/change-view.js'
+import { schemaFaults } from '../../src/describe/policy-schema.js'
 import { openRevision, requestOf } from '../../src/client/index.js'
 import { AuditHarness, quorum } from '../support/state-machine/audit-harness.js'
 import { comment, shopRules, ticket, tracker } from '../support/state-machine/comments.js'

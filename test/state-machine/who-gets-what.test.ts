@@ -6,15 +6,10 @@
 import fc from 'fast-check'
 import t from 'tap'
 import type { Reader } from '../../src/approval/index.js'
-import {
-  batchesOf,
-  isFor,
-  LogReplay,
-  restoreMachine,
-  type EntryContent,
-  type Machine,
-  type WrittenBatch,
-} from '../../src/state-machine/index.js'
+import { LogReplay } from '../../src/queries/audit/log-replay.js'
+import { batchesOf, isFor, type WrittenBatch } from '../../src/queries/values/watch.js'
+import { restoreMachine, type Machine } from '../../src/queries/machine.js'
+import type { EntryContent } from '../../src/state-machine/index.js'
 import { detachedDigest, verifyStrict } from '../../src/signing/index.js'
 import { casesOf } from '../support/property-seed.js'
 import { play, scripts, viewers } from '../support/state-machine/rollout-stories.js'

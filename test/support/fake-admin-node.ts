@@ -1,12 +1,8 @@
 import { CountersignError } from '../../src/base/errors.js'
 import type { ChangeState } from '../../src/approval/index.js'
-import type {
-  ChangeSummary,
-  ChangeView,
-  IncidentSummary,
-  MachineEvent,
-  SeatView,
-} from '../../src/state-machine/index.js'
+import type { IncidentSummary } from '../../src/queries/incidents/incident-view.js'
+import type { ChangeSummary, ChangeView, SeatView } from '../../src/queries/views.js'
+import type { MachineEvent } from '../../src/state-machine/index.js'
 import type {
   AppliedListener,
   AuditLogFacts,
@@ -19,7 +15,7 @@ import type {
   NodeStatus,
   WitnessFacts,
 } from '../../src/node/ports/index.js'
-import { Touches } from '../../src/state-machine/index.js'
+import { Touches } from '../../src/queries/values/touches.js'
 import { logIndex, term, type PeerStatus, type RaftStatus } from '../../src/raft/index.js'
 
 const noChanges: Record<ChangeState, number> = {

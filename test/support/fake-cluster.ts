@@ -2,7 +2,8 @@
  * Nodes without consensus: several NodePorts over one real state machine. The test names the leader, and can script
  * what a node does with its next commands.
  */
-import type { Audience, Command, CommandResult } from '../../src/state-machine/index.js'
+import type { Audience } from '../../src/queries/values/watch.js'
+import type { Command, CommandResult } from '../../src/state-machine/index.js'
 import { CountersignError } from '../../src/base/errors.js'
 import { logIndex, term } from '../../src/raft/index.js'
 import { verifyStrict, type Json } from '../../src/signing/index.js'

@@ -26,7 +26,7 @@ import { ClusterNode } from '../../src/node/cluster-node.js'
 import type { AuditKeys } from '../../src/node/membership/identity.js'
 import type { Clock } from '../../src/node/ports/index.js'
 import { recoverNode } from '../../src/node/recovery/recover-node.js'
-import type { Machine } from '../../src/state-machine/index.js'
+import type { Machine } from '../../src/queries/machine.js'
 import { membersOf, Raft } from '../../src/raft/index.js'
 import {
   encodeCanonical,

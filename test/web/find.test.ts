@@ -2,7 +2,7 @@
 import type { Page } from 'playwright-core'
 import t from 'tap'
 import { changesSearchedMax } from '../../src/server/admin/limits.js'
-import type { ChangeSearch, FoundChanges } from '../../src/state-machine/index.js'
+import type { ChangeSearch, FoundChanges } from '../../src/queries/changes/search.js'
 import { json, signerOf, StateMachineHarness } from '../support/state-machine/harness.js'
 import { busyHarness } from './many-changes.js'
 import { looksRight, shows } from './lists.js'

@@ -3,7 +3,6 @@ import fc from 'fast-check'
 import t from 'tap'
 import { errorCodes } from '../../src/base/error-table.js'
 import { CountersignError, refusal } from '../../src/base/errors.js'
-import type { ChangeView } from '../../src/state-machine/index.js'
 import {
   changesMethods,
   auditMethods,
@@ -20,6 +19,7 @@ import {
   harnessOf as harnessWithEmergencies,
 } from '../support/state-machine/emergencies.js'
 import { StateMachineHarness } from '../support/state-machine/harness.js'
+import type { ChangeView } from '../../src/queries/views.js'
 import { hostileBytes, record } from './arbitraries.js'
 import '../support/property-seed.js'
 

@@ -1,6 +1,6 @@
 /** The shape of a check's result, and of the text and link that come with it as a detached part. */
 import type { Refusal } from '../../base/errors.js'
-import type { Json } from '../../signing/index.js'
+import type { Json } from '../../signing/json.js'
 import { path } from '../forms/path.js'
 import {
   hex16,

@@ -2,13 +2,9 @@
 import { refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
-import {
-  decodeCanonical,
-  payloadWord,
-  type Envelope,
-  type JsonObject,
-  type PayloadWord,
-} from '../../signing/index.js'
+import { decodeCanonical } from '../../signing/canonical-json.js'
+import { payloadWord, type Envelope, type PayloadWord } from '../../signing/envelope.js'
+import type { JsonObject } from '../../signing/json.js'
 import {
   hex16,
   hex32,

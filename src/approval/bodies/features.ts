@@ -6,14 +6,10 @@
 import { CountersignError, refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import { approvalText } from '../../base/refusals/approval-texts.js'
-import {
-  hasOtherClientData,
-  type Json,
-  type JsonObject,
-  type PayloadWord,
-  type PublicKey,
-  type SignatureForms,
-} from '../../signing/index.js'
+import { hasOtherClientData } from '../../signing/assertion.js'
+import type { PayloadWord, SignatureForms } from '../../signing/envelope.js'
+import type { Json, JsonObject } from '../../signing/json.js'
+import type { PublicKey } from '../../signing/verify.js'
 import type { ChangeKind } from '../types.js'
 
 export const featureLevelPath = '/sys/cluster/featureLevel'

@@ -1,6 +1,7 @@
 import { refusal, type Refusal } from '../../base/errors.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
-import { compareCodeUnits, depthOf, valueDepthMax, type Json } from '../../signing/index.js'
+import { depthOf, valueDepthMax } from '../../signing/canonical-json.js'
+import { compareCodeUnits, type Json } from '../../signing/json.js'
 import { account } from '../forms/account.js'
 import { duration } from '../forms/duration.js'
 import { path } from '../forms/path.js'

@@ -1,6 +1,6 @@
 /** The forms of what units say of themselves, signed and plain (docs/unit-reports.md). */
 import type { Refusal } from '../../base/errors.js'
-import type { Json } from '../../signing/index.js'
+import type { Json } from '../../signing/json.js'
 import { isPath } from '../forms/path.js'
 import {
   every,

@@ -1,6 +1,7 @@
 /** Signed messages that never go through the log: read tokens, samples of signals, and reports of units. */
 import { refusal, type Refusal } from '../../base/errors.js'
-import { decodeCanonical, payloadType, type Envelope } from '../../signing/index.js'
+import { decodeCanonical } from '../../signing/canonical-json.js'
+import { payloadType, type Envelope } from '../../signing/envelope.js'
 import {
   hex32,
   id,

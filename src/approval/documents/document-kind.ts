@@ -1,6 +1,7 @@
 /** The interface that each kind of document under `/sys/` implements. registry.ts lists the kinds. */
 import type { Refusal } from '../../base/errors.js'
-import type { Envelope, Verify } from '../../signing/index.js'
+import type { Envelope } from '../../signing/envelope.js'
+import type { Verify } from '../../signing/verify.js'
 import type { Check } from '../forms/shape.js'
 import type { Governed } from '../governed.js'
 import type { Readers, Service, Signal } from './types.js'

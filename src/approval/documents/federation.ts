@@ -4,12 +4,10 @@
  * proof is worth.
  */
 import type { Refusal } from '../../base/errors.js'
-import {
-  compareCodeUnits,
-  decodePersonKey,
-  decodePublicKey,
-  type KeyDescription,
-} from '../../signing/index.js'
+import type { KeyDescription } from '../../signing/assertion.js'
+import { compareCodeUnits } from '../../signing/json.js'
+import { decodePersonKey } from '../../signing/person-key.js'
+import { decodePublicKey } from '../../signing/verify.js'
 import { features, hasFeature } from '../bodies/features.js'
 import { duration } from '../forms/duration.js'
 import { isPath, isSystemPath } from '../forms/path.js'

@@ -1,13 +1,9 @@
 /** The keys of people, at `/sys/keys/<keyId>` and in genesis. A key is revoked, never deleted. */
 import type { Refusal } from '../../base/errors.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
-import {
-  canonicalText,
-  decodePersonKey,
-  envelopeFromJson,
-  payloadType,
-  verifyEnvelope,
-} from '../../signing/index.js'
+import { canonicalText } from '../../signing/canonical-json.js'
+import { envelopeFromJson, payloadType, verifyEnvelope } from '../../signing/envelope.js'
+import { decodePersonKey } from '../../signing/person-key.js'
 import { features, hasFeature, laterSignature, signatureFormsAt } from '../bodies/features.js'
 import {
   anyJson,

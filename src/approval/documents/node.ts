@@ -1,13 +1,10 @@
 /** The cluster's nodes, at `/sys/nodes/<id>` and in genesis. membership.ts checks changes to them. */
 import { features } from '../bodies/features.js'
 import type { Refusal } from '../../base/errors.js'
-import {
-  compareCodeUnits,
-  decodePublicKey,
-  encodeCanonical,
-  sha256Hex,
-  type Json,
-} from '../../signing/index.js'
+import { encodeCanonical } from '../../signing/canonical-json.js'
+import { sha256Hex } from '../../signing/hash.js'
+import { compareCodeUnits, type Json } from '../../signing/json.js'
+import { decodePublicKey } from '../../signing/verify.js'
 import {
   base64,
   every,
@@ -24,7 +21,7 @@ import {
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { GenesisNode } from './types.js'
-import type { Hex32 } from '../types.js'
+import type { Hex32, Id } from '../types.js'
 import { followsAny, neverWeakens, type DocumentKind } from './document-kind.js'
 
 /** A DNS name, an IPv4 address or a bracketed IPv6 address, and a port from 1 to 65535. */
@@ -122,4 +119,9 @@ export function holdsKey(nodes: Iterable<GenesisNode>, publicKey: string): boole
 export function nodesDigest(nodes: Iterable<GenesisNode>): Hex32 {
   const documents = [...nodes].sort((a, b) => compareCodeUnits(a.id, b.id))
   return sha256Hex(encodeCanonical(documents as unknown as Json))
+}
+
+/** The order is not defined. */
+export function votersOf(nodes: Iterable<Pick<GenesisNode, 'id' | 'role'>>): readonly Id[] {
+  return [...nodes].filter(({ role }) => role === 'voter').map(({ id }) => id)
 }

@@ -5,7 +5,8 @@
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
-import { depthOf, valueDepthMax, type Json } from '../../signing/index.js'
+import { depthOf, valueDepthMax } from '../../signing/canonical-json.js'
+import type { Json } from '../../signing/json.js'
 import { features, hasFeature } from '../bodies/features.js'
 import { stage } from '../bodies/propose.js'
 import { duration, durationMs } from '../forms/duration.js'

@@ -4,7 +4,8 @@
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { approvalText, fieldText } from '../../base/refusals/approval-texts.js'
-import { depthOf, valueDepthMax, type Json } from '../../signing/index.js'
+import { depthOf, valueDepthMax } from '../../signing/canonical-json.js'
+import type { Json } from '../../signing/json.js'
 import { above, laterKind } from '../bodies/features.js'
 import { isSystemPath } from '../forms/path.js'
 import { invalid, isId } from '../forms/shape.js'

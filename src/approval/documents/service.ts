@@ -1,5 +1,6 @@
 /** A service, at `/sys/services/<name>`. It restricts nothing, and is input to the risk analysis (docs/risk.md). */
-import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
+import { canonicalText } from '../../signing/canonical-json.js'
+import { compareCodeUnits, type Json } from '../../signing/json.js'
 import { features, hasFeature } from '../bodies/features.js'
 import { glob, isPath } from '../forms/path.js'
 import {

@@ -4,7 +4,8 @@
  */
 import type { Refusal } from '../../base/errors.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
-import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
+import { canonicalText } from '../../signing/canonical-json.js'
+import { compareCodeUnits, type Json } from '../../signing/json.js'
 import { features, hasFeature } from '../bodies/features.js'
 import { duration, durationMs } from '../forms/duration.js'
 import {

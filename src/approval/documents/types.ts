@@ -1,5 +1,6 @@
 /** Types of genesis and of the documents under `/sys/` that approval depends on. */
-import type { Authenticator, Json, KeyAlgorithm } from '../../signing/index.js'
+import type { Authenticator, KeyAlgorithm } from '../../signing/assertion.js'
+import type { Json } from '../../signing/json.js'
 import type { Duration, Glob, Hex16, Hex32, Id, Ms, Path, Stage } from '../types.js'
 
 export type PersonKind = 'human' | 'agent' | 'service'

@@ -4,13 +4,8 @@
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
-import {
-  compareCodeUnits,
-  fromBase64,
-  isWellFormed,
-  type Json,
-  type JsonObject,
-} from '../../signing/index.js'
+import { fromBase64 } from '../../signing/base64.js'
+import { compareCodeUnits, isWellFormed, type Json, type JsonObject } from '../../signing/json.js'
 import { limits } from '../limits.js'
 
 export type Check = (value: Json, at: string) => Refusal | null

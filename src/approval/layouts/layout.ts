@@ -4,7 +4,7 @@
  * A place with `*` for each index stands for all items of its lists.
  */
 import { isObject } from '../../base/unknown-json.js'
-import { compareCodeUnits, type Json } from '../../signing/index.js'
+import { compareCodeUnits, type Json } from '../../signing/json.js'
 
 const allQuotes = ['"', "'", '"""'] as const
 

@@ -1,6 +1,6 @@
 /** The checks that a change must pass: results that services sign for one revision (docs/policies.md#checks). */
 import type { Refusal } from '../../base/errors.js'
-import { compareCodeUnits } from '../../signing/index.js'
+import { compareCodeUnits } from '../../signing/json.js'
 import { isDeploymentPath } from '../deployment-path.js'
 import type { EffectiveRule, RuleCheck } from '../documents/types.js'
 import { sortedIds, type Governed } from '../governed.js'

@@ -2,7 +2,9 @@
  * Finds the rules that apply to a change: all rules of the matching kind with a glob that matches one of its paths. All
  * of them must pass, so a narrow rule can only add to a broad one.
  */
-import { canonicalText, compareCodeUnits, messageDigest, payloadType } from '../../signing/index.js'
+import { canonicalText } from '../../signing/canonical-json.js'
+import { messageDigest, payloadType } from '../../signing/envelope.js'
+import { compareCodeUnits } from '../../signing/json.js'
 import { durationMs } from '../forms/duration.js'
 import { globMatchesSegments, namesOf, parsedGlobs, type ParsedGlob } from '../forms/path.js'
 import type { NamedPolicy } from '../governed.js'

@@ -1,7 +1,6 @@
 /** Shared input and caches for the satisfiability checks of one state (satisfiable.ts). */
 import type { ErrorCode } from '../../base/error-table.js'
 import { refusal, type ErrorDetails, type Refusal } from '../../base/errors.js'
-import { compareCodeUnits } from '../../signing/index.js'
 import { hasFeature } from '../bodies/features.js'
 import { globsOverlap, parseGlob } from '../forms/path.js'
 import {
@@ -14,6 +13,7 @@ import {
 } from '../governed.js'
 import type { EffectiveRule, Rule } from '../documents/types.js'
 import type { Id } from '../types.js'
+import { compareCodeUnits } from '../../signing/json.js'
 import { globsOf, ruleKindOf } from './effective.js'
 import type { Floor, RequiredApproval } from './quorum.js'
 

@@ -1,5 +1,6 @@
 /** Finds the people whose rights a change removes. They must not be able to block it or undo it alone. */
-import { canonicalText, type Json } from '../../signing/index.js'
+import { canonicalText } from '../../signing/canonical-json.js'
+import type { Json } from '../../signing/json.js'
 import { decodeDocument } from '../documents/registry.js'
 import type { Group, Person, PersonKey } from '../documents/types.js'
 import type { Governed } from '../governed.js'

@@ -1,5 +1,6 @@
 /** A policy that is not provably as strict as the previous one weakens it, and the old `weakeningDelay` applies. */
-import { canonicalText, type Json } from '../../signing/index.js'
+import { canonicalText } from '../../signing/canonical-json.js'
+import type { Json } from '../../signing/json.js'
 import type { Deadlines } from '../documents/document-kind.js'
 import { durationMs } from '../forms/duration.js'
 import type { Line, PolicyDocument, Rule, Window } from '../documents/types.js'

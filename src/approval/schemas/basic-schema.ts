@@ -2,7 +2,7 @@
 import { refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
-import type { Json, JsonObject } from '../../signing/index.js'
+import type { Json, JsonObject } from '../../signing/json.js'
 import { invalid, within, type Check } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { ValueSchema } from '../documents/types.js'

@@ -1,7 +1,7 @@
 /** Validates configuration values against the schemas that apply to their paths. */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { approvalText } from '../../base/refusals/approval-texts.js'
-import { compareCodeUnits, type Json } from '../../signing/index.js'
+import { compareCodeUnits, type Json } from '../../signing/json.js'
 import { globMatchesSegments, isSystemPath, namesOf, parsedGlobs } from '../forms/path.js'
 import { limits } from '../limits.js'
 import type { SchemaDocument } from '../documents/types.js'

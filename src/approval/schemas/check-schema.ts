@@ -1,7 +1,8 @@
 /** Checks the document at `/sys/schemas/<name>`. */
 import type { Refusal } from '../../base/errors.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
-import { depthOf, valueDepthMax, type Json } from '../../signing/index.js'
+import { depthOf, valueDepthMax } from '../../signing/canonical-json.js'
+import type { Json } from '../../signing/json.js'
 import { featureLevelMax, hasFeature } from '../bodies/features.js'
 import { glob, parsedGlobs } from '../forms/path.js'
 import { invalid, itself, object, required, uniqueListOf, type Check } from '../forms/shape.js'

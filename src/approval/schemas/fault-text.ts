@@ -1,7 +1,7 @@
 /** Validation errors are kept short, because refusals go into an audit log record of limited size. */
 import { isObject } from '../../base/unknown-json.js'
 import { isList } from '../forms/shape.js'
-import type { Json } from '../../signing/index.js'
+import type { Json } from '../../signing/json.js'
 
 /** A location in a value, linked to its parent. */
 export interface ValueLocation {

@@ -1,6 +1,6 @@
 /** The keywords of JSON Schema that nodes know, and the form of each one's value. */
 import { isObject } from '../../base/unknown-json.js'
-import { isWellFormed, type Json, type JsonObject } from '../../signing/index.js'
+import { isWellFormed, type Json, type JsonObject } from '../../signing/json.js'
 import {
   anyJson,
   integer,

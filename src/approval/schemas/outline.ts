@@ -3,7 +3,7 @@
  * in the size of the schema. Nothing outside the document is ever read.
  */
 import { isObject } from '../../base/unknown-json.js'
-import type { Json, JsonObject } from '../../signing/index.js'
+import type { Json, JsonObject } from '../../signing/json.js'
 import { limits } from '../limits.js'
 import type { ValueSchema } from '../documents/types.js'
 import { cut } from './fault-text.js'

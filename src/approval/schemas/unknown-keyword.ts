@@ -1,5 +1,5 @@
 /** JSON Schema ignores a keyword that it does not know. That is refused where the author clearly meant a rule. */
-import type { Json } from '../../signing/index.js'
+import type { Json } from '../../signing/json.js'
 import { formOfKeyword } from './keywords.js'
 
 /** Rules of draft 3, which are not read. */

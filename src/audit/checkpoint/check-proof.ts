@@ -9,21 +9,18 @@
  * plain-reason.ts rewords them for display.
  */
 import { definedFields } from '../../base/defined-fields.js'
+import { fromBase64, toBase64 } from '../../signing/base64.js'
 import {
   ed25519NoteVerifier,
-  fromBase64,
-  malformed,
   noteKeyTypes,
-  parsed,
   parseNote,
   renderNote,
-  toBase64,
   verifyNote,
   type Note,
   type NoteSignature,
-  type Parsed,
   type VerifierKey,
-} from '../../signing/index.js'
+} from '../../signing/note.js'
+import { malformed, parsed, type Parsed } from '../../signing/parsed.js'
 import { inclusionPathMax } from '../limits.js'
 import { isIncluded } from '../merkle/verify.js'
 import {

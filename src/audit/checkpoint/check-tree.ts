@@ -3,15 +3,9 @@
  * tree's root and its own root, and a node with the log proves both against the latest checkpoint.
  */
 import { isSameBytes } from '../../base/bytes.js'
-import {
-  malformed,
-  parseNote,
-  toHex,
-  verifyNote,
-  type Note,
-  type NoteVerifier,
-  type Parsed,
-} from '../../signing/index.js'
+import { toHex } from '../../signing/base64.js'
+import { parseNote, verifyNote, type Note, type NoteVerifier } from '../../signing/note.js'
+import { malformed, type Parsed } from '../../signing/parsed.js'
 import { decodeLeaf, type LeafFields } from '../leaf.js'
 import { leafHash, type HashReader } from '../merkle/hash.js'
 import type { SizedTree } from '../merkle/tree-by-proofs.js'

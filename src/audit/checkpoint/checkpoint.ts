@@ -1,19 +1,16 @@
 /** A C2SP tlog-checkpoint: origin, size and root hash, one line each. It is the text of a signed note. */
+import { fromBase64, toBase64 } from '../../signing/base64.js'
+import type { Signer } from '../../signing/envelope.js'
 import {
-  fromBase64,
-  malformed,
   noteKeyOf,
   noteKeyTypes,
-  parsed,
-  signatureBytes,
-  toBase64,
-  verifyText,
   type NoteSignature,
   type NoteVerifier,
-  type Parsed,
-  type Signer,
   type VerifierKey,
-} from '../../signing/index.js'
+} from '../../signing/note.js'
+import { malformed, parsed, type Parsed } from '../../signing/parsed.js'
+import { verifyText } from '../../signing/recent-signatures.js'
+import { signatureBytes } from '../../signing/verify.js'
 import { isHash, isUint64, uint64Max } from '../merkle/hash.js'
 
 export interface Checkpoint {

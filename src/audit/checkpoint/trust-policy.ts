@@ -5,21 +5,17 @@
  * The format is defined on bytes: names and comments may contain bytes above 0x7F in no particular encoding. The file
  * is therefore read as Latin-1, one character per byte.
  */
-import { isRestoreName, restoreNameForm } from '../../approval/index.js'
+import { isRestoreName, restoreNameForm } from '../../approval/recovery.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { textBytes } from '../../base/text.js'
+import { toHex, utf8Of } from '../../signing/base64.js'
 import {
   decodeVerifierKey,
   encodeVerifierKey,
-  malformed,
   noteKeyTypes,
-  parsed,
-  toHex,
-  utf8Of,
-  type Malformed,
-  type Parsed,
   type VerifierKey,
-} from '../../signing/index.js'
+} from '../../signing/note.js'
+import { malformed, parsed, type Malformed, type Parsed } from '../../signing/parsed.js'
 import { policyBytesMax } from '../limits.js'
 
 interface TrustedLog {

@@ -4,20 +4,18 @@
  * the response.
  */
 import { isSameBytes } from '../../base/bytes.js'
+import { toBase64 } from '../../signing/base64.js'
 import {
   ed25519NoteVerifier,
-  malformed,
-  parsed,
   parseNote,
   parseSignatureLines,
   renderSignatureLine,
-  toBase64,
   verifyNote,
   type Note,
   type NoteSignature,
-  type Parsed,
   type VerifierKey,
-} from '../../signing/index.js'
+} from '../../signing/note.js'
+import { malformed, parsed, type Parsed } from '../../signing/parsed.js'
 import { consistencyPathMax } from '../limits.js'
 import { emptyRoot } from '../merkle/hash.js'
 import { isConsistent } from '../merkle/verify.js'

@@ -1,5 +1,5 @@
 /** Merkle tree hashes of RFC 9162, 2.1.1. The prefixes stop an interior node from passing for a leaf. */
-import { sha256 } from '../../signing/index.js'
+import { sha256 } from '../../signing/hash.js'
 
 export const hashBytes = 32
 

@@ -1,31 +1,20 @@
 /** Checks, by the genesis in a file, that the file is from the expected cluster, and finds its first nodes. */
+import type { Genesis, GenesisNode } from '../../approval/documents/types.js'
+import { decodeGenesis } from '../../approval/genesis.js'
 import {
-  decodeGenesis,
   checkRecoveryByGenesis,
   isDrill,
   originOf,
-  type Genesis,
-  type GenesisNode,
-  type Hex32,
   type RecoverBody,
-} from '../../approval/index.js'
-import {
-  decodePublicKey,
-  encodeCanonical,
-  noteKeyTypes,
-  verifierKey,
-  verifyStrict,
-  type JsonObject,
-  type NoteKeyType,
-  type Parsed,
-} from '../../signing/index.js'
-import {
-  cosignerName,
-  isQuorum,
-  shortOrigin,
-  type SeenCosignature,
-  type TrustPolicy,
-} from '../index.js'
+} from '../../approval/recovery.js'
+import type { Hex32 } from '../../approval/types.js'
+import { encodeCanonical } from '../../signing/canonical-json.js'
+import type { JsonObject } from '../../signing/json.js'
+import type { Parsed } from '../../signing/parsed.js'
+import { verifyStrict } from '../../signing/verify.js'
+import type { SeenCosignature } from '../checkpoint/check-proof.js'
+import { cosignerName, shortOrigin } from '../checkpoint/checkpoint.js'
+import { isQuorum, type TrustPolicy } from '../checkpoint/trust-policy.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { LastCheck } from './last-check.js'
 import {
@@ -152,28 +141,6 @@ export type Trust = RestoreTrust &
     | { readonly kind: 'genesis'; readonly clusterId: string }
   )
 
-const nodesGroup = 'nodes'
-
-type SigningNode = Pick<GenesisNode, 'id' | 'role' | 'logKey' | 'cosignerKey'>
-
-/** Returns a policy in which any node may sign as the log, and a majority of the voters must cosign. */
-export function policyOfNodes(origin: string, nodes: readonly SigningNode[]): TrustPolicy {
-  const voters = nodes.filter(({ role }) => role === 'voter')
-  const members = voters.map(({ id }) => id)
-  return {
-    logs: nodes.flatMap(({ logKey }) => keyOf(origin, noteKeyTypes.ed25519, logKey)),
-    witnesses: new Map(
-      voters.flatMap(({ id, cosignerKey }) =>
-        keyOf(cosignerName(origin, id), noteKeyTypes.cosignature, cosignerKey).map(
-          (trusted) => [id, trusted] as const,
-        ),
-      ),
-    ),
-    groups: new Map([[nodesGroup, { threshold: Math.floor(members.length / 2) + 1, members }]]),
-    quorum: nodesGroup,
-  }
-}
-
 /** Reports whether the quorum needs a witness outside the cluster, even if all nodes cosign. */
 export function asksForWitnesses(policy: TrustPolicy, origin: string): boolean {
   return !isQuorum(policy, new Set(namesOf(policy, (name) => isNode(name, origin))))
@@ -195,9 +162,4 @@ function namesOf(policy: TrustPolicy, isMeant: (keyName: string) => boolean): re
 
 function isNode(keyName: string, origin: string): boolean {
   return keyName.startsWith(cosignerName(origin, ''))
-}
-
-function keyOf(name: string, type: NoteKeyType, spki: string) {
-  const decoded = decodePublicKey(spki)
-  return decoded.kind === 'ok' ? [{ key: verifierKey(name, type, decoded.publicKey) }] : []
 }

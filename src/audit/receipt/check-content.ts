@@ -1,34 +1,18 @@
 /** Checks what a change wrote: that the signed revision is the one in the leaf, and whether it was rolled back. */
-import {
-  decodeBody,
-  featureLevelMax,
-  grantTermsOf,
-  type EffectiveRule,
-  type Hex16,
-  type Hex32,
-  type Id,
-  type Op,
-  type Path,
-  type ProposeBody,
-  type Tier,
-} from '../../approval/index.js'
+import { decodeBody } from '../../approval/bodies/decode-body.js'
+import { featureLevelMax } from '../../approval/bodies/features.js'
+import type { EffectiveRule } from '../../approval/documents/types.js'
+import { grantTermsOf } from '../../approval/rules/terms.js'
+import type { Hex32, Op, Path, ProposeBody } from '../../approval/types.js'
 import { shortId } from '../../base/short-id.js'
-import {
-  canonicalText,
-  decodeDetached,
-  detachedDigest,
-  encodeCanonical,
-  malformed,
-  messageDigest,
-  parsed,
-  type Json,
-  type JsonObject,
-  type Parsed,
-  type SignatureForms,
-} from '../../signing/index.js'
-import { decodeLeaf, isIncluded, leafHash } from '../index.js'
+import { canonicalText, encodeCanonical } from '../../signing/canonical-json.js'
+import { decodeDetached, detachedDigest, messageDigest } from '../../signing/envelope.js'
+import type { Json, JsonObject } from '../../signing/json.js'
+import { decodeLeaf } from '../leaf.js'
+import { isIncluded } from '../merkle/verify.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import type { IncludedLeaf, ProvenActivation, Receipt } from './receipt.js'
+import { hashOfLeaf, activationIn, type ActivationFacts } from '../frozen/activation-leaf.js'
 
 export type WrittenContent =
   | { readonly kind: 'value'; readonly value: Json }
@@ -115,67 +99,6 @@ function contentOf(op: Op, values: ReadonlyMap<Hex32, Json>): WrittenContent | n
 
 function without(finding: ReceiptFinding): ContentCheck {
   return { finding, content: null }
-}
-
-export interface CountedApproval {
-  readonly person: Id
-  readonly keyId: Hex32
-  readonly messageDigest: Hex32
-}
-
-/** The fields of an `activated` leaf, with their types checked. */
-export interface ActivationFacts {
-  readonly origin: string
-  readonly changeId: Hex16
-  readonly revision: number
-  readonly contentDigest: Hex32
-  readonly rulesDigest: Hex32
-  readonly riskDigest: Hex32 | 'none'
-  /** `none` if no rule depends on the risk. */
-  readonly tier: Tier | 'none'
-  /** Log index and log time (the cluster's clock, in ms) of the activation. */
-  readonly index: number
-  readonly at: number
-  readonly counted: readonly CountedApproval[]
-  readonly written: readonly { readonly path: Path; readonly modRevision: number }[]
-  /** Digest of the cluster's membership after the change, if the change altered it. */
-  readonly nodes?: Hex32
-}
-
-export function hashOfLeaf(leaf: JsonObject): Uint8Array {
-  return leafHash(encodeCanonical(leaf))
-}
-
-/** Federation records these messages in the audit log, so they must not be reworded. */
-export function activationIn(leaf: JsonObject, forms?: SignatureForms): Parsed<ActivationFacts> {
-  const decoded = decodeLeaf(encodeCanonical(leaf), forms)
-  if (decoded.kind === 'refused') return malformed(`it is no leaf: ${decoded.why}`)
-  const { type, body, origin, rulesDigest } = decoded.value
-  if (type !== 'activated') return malformed(`it says that something else happened: ${type}`)
-  if (Object.hasOwn(body, 'digest')) return malformed('it had no room for what it would say')
-  const { changeId, revision, contentDigest, riskDigest, tier, index, at, counted, written } = body
-  const isWhole =
-    [changeId, contentDigest, riskDigest, tier].every((each) => typeof each === 'string') &&
-    [revision, index, at].every((each) => typeof each === 'number') &&
-    isListOf(counted, { person: 'string', keyId: 'string', messageDigest: 'string' }) &&
-    isListOf(written, { path: 'string', modRevision: 'number' })
-  if (!isWhole) return malformed('its body has not the form of an activation')
-  return parsed({ ...(body as unknown as ActivationFacts), origin, rulesDigest })
-}
-
-function isListOf(
-  json: Json | undefined,
-  fields: Readonly<Record<string, 'string' | 'number'>>,
-): boolean {
-  return (
-    Array.isArray(json) &&
-    (json as readonly Json[]).every(
-      (each) =>
-        typeof each === 'object' &&
-        each !== null &&
-        Object.entries(fields).every(([name, type]) => typeof (each as JsonObject)[name] === type),
-    )
-  )
 }
 
 /** A restored value in the state machine's stored form. */

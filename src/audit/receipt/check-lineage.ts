@@ -3,23 +3,15 @@
  * the receipt's people, keys, groups and rules (docs/receipts.md#lineage). Nodes can omit steps, so this cannot prove that
  * a key was not revoked.
  */
-import {
-  decodeBody,
-  epochPath,
-  featureLevelMax,
-  grantTermsOf,
-  hasFeature,
-  isInDrill,
-  type Genesis,
-  type Id,
-  type Op,
-} from '../../approval/index.js'
-import {
-  encodeCanonical,
-  detachedDigest,
-  messageDigest,
-  sha256OfText,
-} from '../../signing/index.js'
+import { decodeBody } from '../../approval/bodies/decode-body.js'
+import { featureLevelMax, hasFeature } from '../../approval/bodies/features.js'
+import type { Genesis } from '../../approval/documents/types.js'
+import { epochPath, isInDrill } from '../../approval/recovery.js'
+import { grantTermsOf } from '../../approval/rules/terms.js'
+import type { Id, Op } from '../../approval/types.js'
+import { encodeCanonical } from '../../signing/canonical-json.js'
+import { detachedDigest, messageDigest } from '../../signing/envelope.js'
+import { sha256OfText } from '../../signing/hash.js'
 import type { Cluster, Trust } from './check-cluster.js'
 import type { ProvenContent, ProvenRollback } from './check-content.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'

@@ -2,39 +2,27 @@
  * Checks that the author and the approvers signed exactly this revision with their own keys, and that the approvals
  * satisfy the rules. It uses the same functions as the state machine.
  */
+import { decodeBody } from '../../approval/bodies/decode-body.js'
+import { featureLevelMax } from '../../approval/bodies/features.js'
+import { decodePolicy } from '../../approval/documents/policy.js'
+import type { EffectiveRule, Genesis, PersonKey } from '../../approval/documents/types.js'
+import { durationMs } from '../../approval/forms/duration.js'
+import { whyNotCounted } from '../../approval/rules/approvals.js'
+import { approvalsMinOf, evaluateQuorum, requiredGroups } from '../../approval/rules/quorum.js'
+import { termsOf } from '../../approval/rules/terms.js'
+import type { DecisionBody, Id, ProposeBody, Tier } from '../../approval/types.js'
+import { canonicalText } from '../../signing/canonical-json.js'
 import {
-  decodeBody,
-  decodePolicy,
-  durationMs,
-  featureLevelMax,
-  approvalsMinOf,
-  evaluateQuorum,
-  requiredGroups,
-  termsOf,
-  whyNotCounted,
-  type DecisionBody,
-  type EffectiveRule,
-  type Genesis,
-  type Id,
-  type PersonKey,
-  type ProposeBody,
-  type Tier,
-} from '../../approval/index.js'
-import {
-  canonicalText,
-  decodePersonKey,
-  malformed,
   messageDigest,
-  parsed,
   payloadType,
   verifyEnvelope,
   type Envelope,
-  type Json,
-  type JsonObject,
-  type Parsed,
-  type PublicKey,
-} from '../../signing/index.js'
-import type { ActivationFacts, CountedApproval } from './check-content.js'
+} from '../../signing/envelope.js'
+import type { Json, JsonObject } from '../../signing/json.js'
+import { malformed, parsed, type Parsed } from '../../signing/parsed.js'
+import { decodePersonKey } from '../../signing/person-key.js'
+import type { PublicKey } from '../../signing/verify.js'
+import type { ActivationFacts, CountedApproval } from '../frozen/activation-leaf.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import type { PastState } from './past-state.js'
 import type { Receipt } from './receipt.js'

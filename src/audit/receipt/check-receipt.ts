@@ -3,40 +3,35 @@
  * receipt contradicts itself or a trusted key. `undecided` means that something is missing, and must never be treated
  * as valid.
  */
-import {
-  decodeDocument,
-  nodesDigest,
-  type GenesisNode,
-  type Hex16,
-  type Id,
-  type Op,
-  type ProposeBody,
-} from '../../approval/index.js'
+import { nodesDigest } from '../../approval/documents/node.js'
+import { decodeDocument } from '../../approval/documents/registry.js'
+import type { GenesisNode } from '../../approval/documents/types.js'
+import type { Hex16, Id, Op, ProposeBody } from '../../approval/types.js'
 import { shortId } from '../../base/short-id.js'
-import { fromHex } from '../../signing/index.js'
+import { fromHex } from '../../signing/base64.js'
 import {
-  isIncluded,
   checkProof,
-  MapExtract,
   worstOf,
   type SeenCosignature,
-  type TrustPolicy,
   type Verdict,
-} from '../index.js'
+} from '../checkpoint/check-proof.js'
+import type { TrustPolicy } from '../checkpoint/trust-policy.js'
+import { isIncluded } from '../merkle/verify.js'
+import { MapExtract } from '../state-map-proof.js'
+import { hashOfLeaf } from '../frozen/activation-leaf.js'
 import {
   checkContent,
   checkRollback,
-  hashOfLeaf,
   type ProvenContent,
   type ProvenRollback,
   type RollbackCheck,
   type WrittenValue,
 } from './check-content.js'
+import { policyOfNodes } from '../frozen/nodes-policy.js'
 import {
   asksForWitnesses,
   checkCluster,
   lacksOnlyWitnesses,
-  policyOfNodes,
   type Cluster,
   type Trust,
 } from './check-cluster.js'

@@ -1,25 +1,10 @@
-/**
- * Decodes receipt files strictly: exactly the expected fields, each in its canonical encoding.
- *
- * Federation decodes excerpts with the same helpers and records their messages in the audit log, so they must not be
- * reworded. plain-reason.ts rewords them for display.
- */
-import type { Path, ProposeBody } from '../../approval/index.js'
-import { isObject } from '../../base/unknown-json.js'
-import {
-  decodeCanonical,
-  envelopeFromJson,
-  fromBase64,
-  malformed,
-  parsed,
-  utf8Of,
-  type Envelope,
-  type Json,
-  type JsonObject,
-  type Parsed,
-  type SignatureForms,
-} from '../../signing/index.js'
-import { inclusionPathMax, parseProofFile } from '../index.js'
+/** Decodes receipt files strictly: exactly the expected fields, each in its canonical encoding. */
+import type { Path, ProposeBody } from '../../approval/types.js'
+import { utf8Of } from '../../signing/base64.js'
+import { decodeCanonical } from '../../signing/canonical-json.js'
+import type { Envelope } from '../../signing/envelope.js'
+import type { Json, JsonObject } from '../../signing/json.js'
+import { malformed, parsed, type Parsed } from '../../signing/parsed.js'
 import { receiptBytesMax, receiptDepthMax } from './limits.js'
 import type { Lineage, LineageStep } from './lineage.js'
 import { promiseFormat, type NodePromise } from './promise.js'
@@ -29,9 +14,19 @@ import {
   type IncludedLeaf,
   type ProvenActivation,
   type Receipt,
-  type StateExtract,
 } from './receipt.js'
 import { restoredStateFormat, type RestoredStateProof } from './restored-state.js'
+import {
+  MalformedField,
+  signedLeafIn,
+  stateIn,
+  placeIn,
+  objectIn,
+  plainIn,
+  listIn,
+  bytesIn,
+  envelopeIn,
+} from '../frozen/fields.js'
 
 export type ReceiptFile =
   | { readonly kind: 'receipt'; readonly receipt: Receipt }
@@ -166,47 +161,9 @@ function activationIn(of: (name: string) => Json, at: string): ProvenActivation 
   return { ...signedLeafIn(of, at), parts: bytesIn(of('parts'), `${at}parts`) }
 }
 
-export function signedLeafIn(
-  of: (name: string) => Json,
-  at: string,
-  forms?: SignatureForms,
-): Omit<ProvenActivation, 'parts'> {
-  const proof = of('proof')
-  const file = typeof proof === 'string' ? parseProofFile(new TextEncoder().encode(proof)) : null
-  if (file?.kind !== 'ok') throw new MalformedField(`${at}proof: ${file?.why ?? 'it is no text'}`)
-  return {
-    leaf: plainIn(of('leaf'), `${at}leaf`),
-    proof: file.value,
-    revision: envelopeIn(of('revision'), `${at}revision`, forms),
-  }
-}
-
-export function stateIn(json: Json): StateExtract {
-  const of = objectIn(json, 'state', ['leaf', 'index', 'path', 'records', 'nodes'])
-  return {
-    ...placeIn(of, 'state'),
-    records: plainIn(of('records'), 'state.records'),
-    nodes: bytesIn(of('nodes'), 'state.nodes'),
-  }
-}
-
 function placedIn(json: Json): IncludedLeaf {
   return placeIn(objectIn(json, 'takenBack', ['leaf', 'index', 'path']), 'takenBack')
 }
-
-function placeIn(of: (name: string) => Json, at: string): IncludedLeaf {
-  const index = of('index')
-  if (typeof index !== 'number' || !Number.isSafeInteger(index) || index < 0) {
-    throw new MalformedField(`${at}.index is no index of a leaf`)
-  }
-  const path = bytesIn(of('path'), `${at}.path`, inclusionPathMax)
-  if (path.some((hash) => hash.length !== 32))
-    throw new MalformedField(`${at}.path holds no hashes`)
-  return { leaf: plainIn(of('leaf'), `${at}.leaf`), index, path }
-}
-
-/** Thrown for the first malformed field. Its message becomes the result of decoding. */
-export class MalformedField extends Error {}
 
 const encoder = new TextEncoder()
 
@@ -223,39 +180,4 @@ function decodeFile<Read>(bytes: Uint8Array, read: (json: Json) => Read): Parsed
     if (!(thrown instanceof MalformedField)) throw thrown
     return malformed(thrown.message)
   }
-}
-
-/** Checks that an object has exactly these members, and returns a getter for them. */
-export function objectIn(json: Json, at: string, names: readonly string[]): (name: string) => Json {
-  const object = plainIn(json, at)
-  const found = Object.keys(object)
-  const other = found.find((name) => !names.includes(name))
-  if (other !== undefined) throw new MalformedField(`${at} has a field ${other}`)
-  const missing = names.find((name) => !found.includes(name))
-  if (missing !== undefined) throw new MalformedField(`${at} lacks the field ${missing}`)
-  return (name) => object[name] ?? null
-}
-
-function plainIn(json: Json, at: string): JsonObject {
-  if (isObject(json)) return json
-  throw new MalformedField(`${at} is no object`)
-}
-
-export function listIn(json: Json, at: string, most = Infinity): readonly Json[] {
-  if (Array.isArray(json) && json.length <= most) return json as readonly Json[]
-  throw new MalformedField(`${at} is no list, or too long`)
-}
-
-function bytesIn(json: Json, at: string, most = Infinity): readonly Uint8Array[] {
-  return listIn(json, at, most).map((each) => {
-    const bytes = typeof each === 'string' ? fromBase64(each) : null
-    if (bytes === null) throw new MalformedField(`${at} holds something that is not base64`)
-    return bytes
-  })
-}
-
-export function envelopeIn(json: Json, at: string, forms?: SignatureForms): Envelope {
-  const decoded = envelopeFromJson(json, forms)
-  if (decoded.kind === 'ok') return decoded.envelope
-  throw new MalformedField(`${at}: ${decoded.refusal.message}`)
 }

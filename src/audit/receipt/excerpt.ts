@@ -3,40 +3,13 @@
  * and certified, and its current state. That cluster already knows the nodes and people, so genesis, the rules and
  * people's records are omitted. An excerpt is about a third of a receipt's size.
  */
-import { MapExtract, recordHashHex } from '../index.js'
-import {
-  encodeCanonical,
-  envelopeToJson,
-  fromHex,
-  malformed,
-  parsed,
-  type Envelope,
-  type Json,
-  type Parsed,
-  type SignatureForms,
-} from '../../signing/index.js'
-import {
-  envelopeIn,
-  listIn,
-  MalformedField,
-  objectIn,
-  signedLeafIn,
-  stateIn,
-} from './decode-receipt.js'
-import {
-  signedLeafJson,
-  stateJson,
-  type ProvenActivation,
-  type Receipt,
-  type StateExtract,
-} from './receipt.js'
-import { excerptApprovalsMax } from './limits.js'
-
-export interface ReceiptExcerpt extends Omit<ProvenActivation, 'parts'> {
-  readonly approvals: readonly Envelope[]
-  /** Contains only the change's record. */
-  readonly state: StateExtract
-}
+import { MapExtract, recordHashHex } from '../state-map-proof.js'
+import { fromHex } from '../../signing/base64.js'
+import { encodeCanonical } from '../../signing/canonical-json.js'
+import { envelopeToJson, type Envelope } from '../../signing/envelope.js'
+import type { Json } from '../../signing/json.js'
+import { signedLeafJson, stateJson, type Receipt } from './receipt.js'
+import type { ReceiptExcerpt } from '../frozen/fields.js'
 
 /** `keep` selects the approvals to include. */
 export function excerptOf(
@@ -69,20 +42,5 @@ export function renderExcerpt(excerpt: ReceiptExcerpt): Json {
     ...signedLeafJson(excerpt),
     approvals: approvals.map(envelopeToJson),
     state: stateJson(state),
-  }
-}
-
-export function decodeExcerpt(json: Json, forms?: SignatureForms): Parsed<ReceiptExcerpt> {
-  try {
-    const of = objectIn(json, 'the proof', ['leaf', 'proof', 'revision', 'approvals', 'state'])
-    const approvals = listIn(of('approvals'), 'approvals', excerptApprovalsMax)
-    return parsed({
-      ...signedLeafIn(of, '', forms),
-      approvals: approvals.map((each) => envelopeIn(each, 'approvals', forms)),
-      state: stateIn(of('state')),
-    })
-  } catch (thrown) {
-    if (!(thrown instanceof MalformedField)) throw thrown
-    return malformed(thrown.message)
   }
 }

@@ -1,4 +1,4 @@
-import type { Finding } from '../index.js'
+import type { Finding } from '../checkpoint/check-proof.js'
 
 /** The verification steps, in the order in which they are checked and shown. */
 type ReceiptStep =

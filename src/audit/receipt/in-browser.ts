@@ -1,5 +1,5 @@
 /** Receipt verification for the web page, with plain data in and out. `npm run build` bundles it. */
-import { decodeGenesis } from '../../approval/index.js'
+import { decodeGenesis } from '../../approval/genesis.js'
 import { jsonBytes, textBytes } from '../../base/text.js'
 import { decodeReceiptFile } from './decode-receipt.js'
 import type { ReceiptFinding } from './finding.js'

@@ -1,12 +1,9 @@
 /** Encodes and verifies receipts, which prove offline that a change took effect. This folder does no I/O. */
 export { dense, renderReceipt, type ProvenActivation, type Receipt } from './receipt.js'
-export { decodeExcerpt, excerptOf, renderExcerpt, type ReceiptExcerpt } from './excerpt.js'
-export {
-  activationIn,
-  hashOfLeaf,
-  type ActivationFacts,
-  type ProvenRollback,
-} from './check-content.js'
+export { decodeExcerpt, type ReceiptExcerpt } from '../frozen/fields.js'
+export { excerptOf, renderExcerpt } from './excerpt.js'
+export { activationIn, hashOfLeaf, type ActivationFacts } from '../frozen/activation-leaf.js'
+export type { ProvenRollback } from './check-content.js'
 export {
   decodeReceiptFile,
   looksLikeReceipt,
@@ -14,7 +11,8 @@ export {
   type ReceiptFile,
 } from './decode-receipt.js'
 export { renderPromise, signPromise, type PromisedPosition } from './promise.js'
-export { checkCluster, policyOfNodes, type Trust } from './check-cluster.js'
+export { policyOfNodes } from '../frozen/nodes-policy.js'
+export { checkCluster, type Trust } from './check-cluster.js'
 export {
   checkReceipt,
   checkReceiptFile,

@@ -2,31 +2,23 @@
  * Checks a change's author and quorum against the documents that a lineage has proven. It uses the same functions as
  * the state machine, but skips the checks that depend on time, because time comes from the nodes.
  */
+import { decodeBody } from '../../approval/bodies/decode-body.js'
+import { featureLevelMax } from '../../approval/bodies/features.js'
+import type { EffectiveRule, Genesis } from '../../approval/documents/types.js'
+import { isSystemPath } from '../../approval/forms/path.js'
+import { isMember, type Governed } from '../../approval/governed.js'
+import { whyNotCounted } from '../../approval/rules/approvals.js'
+import { checkAuthor } from '../../approval/rules/author.js'
+import { boundBy, effectiveRules, rulesDigest } from '../../approval/rules/effective.js'
 import {
-  boundBy,
-  checkAuthor,
-  decodeBody,
-  effectiveRules,
   evaluateQuorum,
-  featureLevelMax,
   approvalsMinOf,
-  isMember,
-  isSystemPath,
   ratifiersMinOf,
   ratifyingRules,
-  rulesDigest,
   requiredGroups,
-  whyNotCounted,
-  type DecisionBody,
-  type EffectiveRule,
-  type Genesis,
-  type Governed,
-  type Hex32,
-  type Id,
-  type ProposeBody,
-  type Tier,
-} from '../../approval/index.js'
-import { messageDigest, type Envelope } from '../../signing/index.js'
+} from '../../approval/rules/quorum.js'
+import type { DecisionBody, Hex32, Id, ProposeBody, Tier } from '../../approval/types.js'
+import { messageDigest, type Envelope } from '../../signing/envelope.js'
 import { isSignedWith } from './check-people.js'
 import { Unproven } from './lineage-state.js'
 import { isGoverning, type ChangeStep } from './lineage.js'

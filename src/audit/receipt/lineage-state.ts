@@ -1,18 +1,12 @@
 /** The people, keys, groups and policies ("governing documents") after replaying approved changes on genesis. */
-import {
-  decodeDocument,
-  genesisDocuments,
-  governedBy,
-  overlay,
-  type Genesis,
-  type Governed,
-  type GovernedDocument,
-  type Hex16,
-  type Op,
-  type Path,
-  type ProposeBody,
-} from '../../approval/index.js'
-import { canonicalText, type Json } from '../../signing/index.js'
+import { decodeDocument, type GovernedDocument } from '../../approval/documents/registry.js'
+import { overlay } from '../../approval/documents/transition.js'
+import type { Genesis } from '../../approval/documents/types.js'
+import { genesisDocuments } from '../../approval/genesis.js'
+import { governedBy, type Governed } from '../../approval/governed.js'
+import type { Hex16, Op, Path, ProposeBody } from '../../approval/types.js'
+import { canonicalText } from '../../signing/canonical-json.js'
+import type { Json } from '../../signing/json.js'
 import { isGoverning, type RollbackStep } from './lineage.js'
 
 /** Thrown when a lineage fails. The message becomes the finding. */

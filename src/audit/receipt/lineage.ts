@@ -2,8 +2,9 @@
  * The approved changes since genesis that introduced a receipt's people, keys, groups and rules
  * (docs/receipts.md#lineage). A lineage contains only what people have signed.
  */
-import type { Hex16, Hex32, Path } from '../../approval/index.js'
-import { envelopeToJson, type Envelope, type JsonObject } from '../../signing/index.js'
+import type { Hex16, Hex32, Path } from '../../approval/types.js'
+import { envelopeToJson, type Envelope } from '../../signing/envelope.js'
+import type { JsonObject } from '../../signing/json.js'
 
 export interface ChangeStep {
   readonly revision: Envelope

@@ -1,14 +1,9 @@
 /** Reconstructs the state before a log entry from later records, each of which names its path's previous write. */
-import {
-  decodeDocument,
-  type GovernedDocument,
-  type Group,
-  type Id,
-  type Person,
-  type PersonKey,
-} from '../../approval/index.js'
+import { decodeDocument, type GovernedDocument } from '../../approval/documents/registry.js'
+import type { Group, Person, PersonKey } from '../../approval/documents/types.js'
+import type { Id } from '../../approval/types.js'
 import { isObject } from '../../base/unknown-json.js'
-import type { Json, JsonObject } from '../../signing/index.js'
+import type { Json, JsonObject } from '../../signing/json.js'
 
 /** The times that the cluster records for a key, in ms of log time (the cluster's clock). */
 interface KeyTimes {

@@ -3,19 +3,19 @@
  * not prove the change. But if the log gets a different leaf at that index, the promise is evidence against the node,
  * and genesis is enough to verify it.
  */
+import { toHex } from '../../signing/base64.js'
+import { decodeCanonical } from '../../signing/canonical-json.js'
 import {
-  decodeCanonical,
-  decodePublicKey,
   envelopeToJson,
   payloadType,
   signBody,
-  toHex,
   verifyEnvelope,
   type Envelope,
-  type JsonObject,
   type Signer,
-} from '../../signing/index.js'
-import { hashOfLeaf } from './check-content.js'
+} from '../../signing/envelope.js'
+import type { JsonObject } from '../../signing/json.js'
+import { decodePublicKey } from '../../signing/verify.js'
+import { hashOfLeaf } from '../frozen/activation-leaf.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { checkCluster, type ClusterDocuments, type Trust } from './check-cluster.js'
 import { spaced } from './receipt.js'

@@ -2,15 +2,10 @@
  * A receipt is one file that proves to an outsider that a change took effect, who approved it, and under which rules.
  * It contains everything except the root of trust (docs/receipts.md).
  */
-import {
-  compareCodeUnits,
-  envelopeToJson,
-  toBase64,
-  type Envelope,
-  type Json,
-  type JsonObject,
-} from '../../signing/index.js'
-import { renderProofFile, type ProofFile } from '../index.js'
+import { toBase64 } from '../../signing/base64.js'
+import { envelopeToJson, type Envelope } from '../../signing/envelope.js'
+import { compareCodeUnits, type Json, type JsonObject } from '../../signing/json.js'
+import { renderProofFile, type ProofFile } from '../checkpoint/check-proof.js'
 import type { ClusterDocuments } from './check-cluster.js'
 import { lineageJson, type Lineage } from './lineage.js'
 

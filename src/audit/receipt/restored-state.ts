@@ -2,9 +2,10 @@
  * Proves values that were written before a restore, or by the restore itself. Their leaves are in a log that has ended,
  * so the proof uses the state root that people signed in the restore document.
  */
-import type { Hex16, Path } from '../../approval/index.js'
-import { MapExtract } from '../index.js'
-import { fromHex, toBase64, type JsonObject } from '../../signing/index.js'
+import type { Hex16, Path } from '../../approval/types.js'
+import { MapExtract } from '../state-map-proof.js'
+import { fromHex, toBase64 } from '../../signing/base64.js'
+import type { JsonObject } from '../../signing/json.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { checkCluster, type ClusterDocuments, type Trust } from './check-cluster.js'
 import type { WrittenContent } from './check-content.js'

@@ -2,15 +2,15 @@
  * Decides which restores a verifier trusts (docs/audit.md#after-a-restore). Signatures by genesis keys are not enough,
  * because those keys may have been revoked since.
  */
-import { decodeRecovery, isDrillName, restoreName, type RecoverBody } from '../../approval/index.js'
 import {
-  jointFromJson,
-  malformed,
-  parsed,
-  type JointEnvelope,
-  type Json,
-  type Parsed,
-} from '../../signing/index.js'
+  decodeRecovery,
+  isDrillName,
+  restoreName,
+  type RecoverBody,
+} from '../../approval/recovery.js'
+import { jointFromJson, type JointEnvelope } from '../../signing/envelope.js'
+import type { Json } from '../../signing/json.js'
+import { malformed, parsed, type Parsed } from '../../signing/parsed.js'
 
 export interface RestoreDocument {
   readonly signed: JointEnvelope

@@ -1,20 +1,9 @@
 /**
- * Texts with two wordings. The recorded one is hashed into the state and the audit log, so it can
- * never change. People see the other one: client/review/plain-words.ts recognises a recorded text,
- * also from an old log, and rewords it. A text that is plain as recorded needs no entry.
+ * Recorded texts that people see in other words. A recorded text is hashed into the state and the audit log, so it can
+ * never change. client/review/shown-texts.ts has the other wording. A text that is plain as recorded needs no entry.
  *
  * The tables are in base/ so that clients can read them without loading the state machine.
  */
-
-/**
- * A name in braces is a placeholder. Its name decides what it matches in a recorded text:
- *
- * - `id`, `ourId`, `ids`: hashes, shown with eight digits
- * - `list`, `at`, `text`, `rest`: any text
- * - `why`: another recorded text, which is reworded too
- * - any other name: one word
- */
-export type Wordings = readonly [recorded: string, shown: string]
 
 export const placeholder = /\{(\w+)\}/g
 
@@ -28,21 +17,18 @@ type Recorded<Text> = [NamesIn<Text>] extends [never]
   ? string
   : (values: Values<NamesIn<Text>>) => string
 
-type Texts<Table extends Record<string, Wordings>> = {
-  readonly [Name in keyof Table]: Recorded<Table[Name][0]>
-} & { readonly wordings: readonly Wordings[] }
+type Texts<Table extends Record<string, string>> = {
+  readonly [Name in keyof Table]: Recorded<Table[Name]>
+} & { readonly templates: Table }
 
-/**
- * Returns each recorded text by name: as a string, or as a function if it has placeholders.
- * `wordings` lists the entries in order. The first one that matches a text rewords it.
- */
-export function defineTexts<const Table extends Record<string, Wordings>>(
-  table: Table,
+/** Returns each text by name: as a string, or as a function if it has placeholders, which are names in braces. */
+export function defineTexts<const Table extends Record<string, string>>(
+  templates: Table,
 ): Texts<Table> {
-  const texts = Object.entries(table).map(([name, [recorded]]) => {
+  const texts = Object.entries(templates).map(([name, template]) => {
     const fill = (values: Values): string =>
-      recorded.replace(placeholder, (_, key: string) => String(values[key]))
-    return [name, recorded.includes('{') ? fill : recorded]
+      template.replace(placeholder, (_, key: string) => String(values[key]))
+    return [name, template.includes('{') ? fill : template]
   })
-  return { ...Object.fromEntries(texts), wordings: Object.values(table) } as Texts<Table>
+  return { ...Object.fromEntries(texts), templates } as Texts<Table>
 }

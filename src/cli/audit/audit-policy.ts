@@ -6,8 +6,13 @@ import {
   originOf,
   type Genesis,
 } from '../../approval/index.js'
-import { parseTrustPolicy, renderTrustPolicy, type TrustPolicy } from '../../audit/index.js'
-import { policyOfNodes, type RestoreDocument } from '../../audit/receipt/index.js'
+import {
+  parseTrustPolicy,
+  renderTrustPolicy,
+  policyOfNodes,
+  type TrustPolicy,
+} from '../../audit/index.js'
+import type { RestoreDocument } from '../../audit/receipt/index.js'
 import { decodeVerifierKey, verifyStrict, type VerifierKey } from '../../signing/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { resolveGenesis } from './trust.js'

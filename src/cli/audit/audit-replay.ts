@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { shortOrigin } from '../../audit/index.js'
 import { whyNotTrusted } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
-import type { LogReplay } from '../../state-machine/index.js'
+import type { LogReplay } from '../../queries/index.js'
 import { toHex } from '../../signing/index.js'
 import { resolveGenesis, newestLogUrl } from './trust.js'
 import {

@@ -3,7 +3,7 @@
  * signed. If a change is modified while the user reads it, the user is asked again about the new content.
  */
 import type { Command } from 'commander'
-import { isOfDrill, keepsRunningText } from '../../approval/index.js'
+import { isOfDrill } from '../../approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
@@ -27,9 +27,7 @@ import {
   type ShownDiff,
 } from '../../client/review/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
 import { withRevokedImages } from '../../client/gate/revoked-images.js'
-import { checkCodes, codeOption } from './short-codes.js'
 import {
   findChangeIds,
   isDrillFolder,
@@ -51,6 +49,12 @@ import {
 } from '../present/review.js'
 import { gistOf } from '../present/risk.js'
 import { rollbackRequirementLines } from '../present/rollout.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
+import { timeText } from '../../base/time-text.js'
+import { keepsRunningText } from '../../describe/index.js'
+import type { ChangeView } from '../../queries/index.js'
+import { checkCodes, codeOption } from './short-codes.js'
 import {
   explainClosed,
   explainRefused,
@@ -60,9 +64,6 @@ import {
   type Outcome,
 } from './outcome.js'
 import { thenWait, waitOption, type Awaited, type WaitOptions } from './wait.js'
-import type { Session } from '../session.js'
-import { escapeLine } from '../terminal-text.js'
-import { timeText } from '../../base/time-text.js'
 
 export interface DecideOptions extends WaitOptions {
   readonly comment?: string

@@ -10,7 +10,7 @@ import {
   standingSince,
 } from '../../client/changes/index.js'
 import type { CountersignClient, ProposedOp } from '../../client/index.js'
-import type { EntryView } from '../../state-machine/index.js'
+import type { EntryView } from '../../queries/index.js'
 import { table } from '../columns.js'
 import { namesOf } from '../present/diff.js'
 import type { Session } from '../session.js'

@@ -10,12 +10,12 @@ import { adoptionIfKnown } from '../../client/changes/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import { plainWords, recoveredText, waitsFor, waitsForText } from '../../client/review/index.js'
 import type { Adoption } from '../../incidents/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
 import { explain } from '../failure-text.js'
 import { createOutput, type Output } from '../output.js'
 import { adoptionSentence } from '../present/adoption.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
+import type { ChangeView } from '../../queries/index.js'
 
 export interface WaitOptions {
   /** In milliseconds. */

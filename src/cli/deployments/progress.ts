@@ -2,12 +2,12 @@
 import { isOpen } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { commentLine, waitsFor } from '../../client/review/index.js'
-import type { ChangeView, DecisionView } from '../../state-machine/index.js'
 import { explain } from '../failure-text.js'
 import type { Output } from '../output.js'
 import { explanationLines } from '../present/state.js'
 import { escapeLine } from '../terminal-text.js'
 import { lengthText, timeText } from '../../base/time-text.js'
+import type { ChangeView, DecisionView } from '../../queries/index.js'
 
 /** How long the gate may print nothing. Some CI systems kill a job that is silent for ten minutes. */
 const quietMs = { first: 60_000, most: 300_000 }

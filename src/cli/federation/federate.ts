@@ -4,7 +4,7 @@ import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { plainWords } from '../../client/review/index.js'
-import type { ChangeSummary } from '../../state-machine/index.js'
+import type { ChangeSummary } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import {

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import type { ChangeSummary } from '../../state-machine/index.js'
+import type { ChangeSummary } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'

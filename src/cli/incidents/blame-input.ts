@@ -1,7 +1,7 @@
 import type { CountersignClient } from '../../client/index.js'
 import type { Direction, Series } from '../../incidents/index.js'
 import type { Json } from '../../signing/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import {
   Fields,
   looksLikeTime,

@@ -15,11 +15,7 @@ import {
   type EvidenceSource,
   type Straggler,
 } from '../../incidents/index.js'
-import {
-  describeTimeline,
-  type DetectionView,
-  type IncidentView,
-} from '../../state-machine/index.js'
+import { describeTimeline, type DetectionView, type IncidentView } from '../../queries/index.js'
 import { incidentStateText, relativeText } from './incident-state.js'
 import { fact } from '../present/review.js'
 import { stragglerLines } from '../present/stragglers.js'

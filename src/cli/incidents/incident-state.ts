@@ -1,4 +1,4 @@
-import type { IncidentState } from '../../state-machine/index.js'
+import type { IncidentState } from '../../queries/index.js'
 import { measuredText } from '../../client/review/index.js'
 import type { Style } from '../terminal-text.js'
 import { lengthText } from '../../base/time-text.js'

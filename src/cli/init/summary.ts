@@ -6,7 +6,7 @@ import {
   loopbackNodes,
   requestLine,
 } from '../../provisioning/index.js'
-import { keyKindText } from '../../approval/index.js'
+import { keyKindText } from '../../describe/index.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import {
   approvalsMin,

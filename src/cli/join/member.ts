@@ -13,7 +13,7 @@ import {
 import { signRequest, type MemberInvitation, type Terms } from '../../client/invitations/index.js'
 import { makeKeyRequest, readAccounts } from '../../provisioning/index.js'
 import { shortCode, type AsyncSigner } from '../../signing/index.js'
-import type { EntryView } from '../../state-machine/index.js'
+import type { EntryView } from '../../queries/index.js'
 import { agentPrefix } from '../people/ssh-keys.js'
 import { signatoryLines } from '../present/review.js'
 import type { Session } from '../session.js'

@@ -7,7 +7,7 @@ import { ignoring } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { CountersignClient } from '../../client/index.js'
 import { openRequest, type HandedIn, type SignedRequest } from '../../client/invitations/index.js'
-import type { EntryView } from '../../state-machine/index.js'
+import type { EntryView } from '../../queries/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 

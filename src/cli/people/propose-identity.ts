@@ -8,7 +8,6 @@ import {
   durationMs,
   effectiveRules,
   featureLevelMax,
-  findApprovalGaps,
   isWeakening,
   openStates,
   overlay,
@@ -20,6 +19,7 @@ import {
   type Person,
   type PersonKey,
 } from '../../approval/index.js'
+import { findApprovalGaps } from '../../describe/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, ProposedOp } from '../../client/index.js'
 import { evaluateOpenChange, plainWords } from '../../client/review/index.js'

@@ -12,7 +12,7 @@ import {
   type PersonKey,
 } from '../../approval/index.js'
 import { timeText } from '../../base/time-text.js'
-import type { KeyStanding } from '../../state-machine/index.js'
+import type { KeyStanding } from '../../queries/index.js'
 
 export const acts = ['propose', 'approve', 'veto', 'rollback', 'emergency', 'ratify'] as const
 export type Act = (typeof acts)[number]

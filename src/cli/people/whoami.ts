@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
-import { keyKindText, type Person } from '../../approval/index.js'
+import type { Person } from '../../approval/index.js'
+import { keyKindText } from '../../describe/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { table } from '../columns.js'

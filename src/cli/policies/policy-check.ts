@@ -5,13 +5,13 @@ import {
   featureLevelMax,
   governedBy,
   checkAfterState,
-  laterFieldsOf,
   overlay,
   type Genesis,
   type Governed,
   type PolicyDocument,
   type Signal,
 } from '../../approval/index.js'
+import { laterFieldsOf } from '../../describe/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { counted } from '../../base/wording.js'
 import { readLevel, type CountersignClient } from '../../client/index.js'

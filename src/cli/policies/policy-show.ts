@@ -3,7 +3,7 @@ import { stringify } from 'yaml'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, escapeLines } from '../terminal-text.js'
 import { CountersignError } from '../../base/errors.js'
-import type { EntryView } from '../../state-machine/index.js'
+import type { EntryView } from '../../queries/index.js'
 import type { Json } from '../../signing/index.js'
 import { plainJson } from '../present/plain-json.js'
 

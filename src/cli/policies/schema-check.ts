@@ -15,7 +15,7 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import { counted } from '../../base/wording.js'
 import type { Json } from '../../signing/index.js'
-import type { EntryView } from '../../state-machine/index.js'
+import type { EntryView } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { readDocument, readSchemaFile, readValues, valueAt } from '../../formats/index.js'
 import type { Session } from '../session.js'

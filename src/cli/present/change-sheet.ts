@@ -1,4 +1,5 @@
-import { isOpen, restoreId, keepsRunningText } from '../../approval/index.js'
+import { isOpen, restoreId } from '../../approval/index.js'
+import { keepsRunningText } from '../../describe/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
   rulesText,
@@ -6,7 +7,7 @@ import {
   waitsForText,
   whyNotCounted,
 } from '../../client/review/index.js'
-import type { ActionView, ChangeView, DecisionView } from '../../state-machine/index.js'
+import type { ActionView, ChangeView, DecisionView } from '../../queries/index.js'
 import type { OpenChange, UnitsOfChange } from '../../client/changes/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'

@@ -6,7 +6,7 @@ import {
   type ShownCheck,
   type ShownResult,
 } from '../../client/review/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 
 interface Options {

@@ -1,11 +1,6 @@
 /** Renders the diff of a change. It is computed locally from the values, never fetched from a node. */
-import {
-  isOpen,
-  type ChangeKind,
-  type ChangeState,
-  type Genesis,
-  type Sentence,
-} from '../../approval/index.js'
+import { isOpen, type ChangeKind, type ChangeState, type Genesis } from '../../approval/index.js'
+import type { Sentence } from '../../describe/index.js'
 import { timeText } from '../../base/time-text.js'
 import { firstFew } from '../../base/wording.js'
 import {

@@ -14,7 +14,7 @@ import {
 } from '../../client/review/index.js'
 import type { Reason } from '../../risk/models/index.js'
 import { shortCode } from '../../signing/index.js'
-import type { DiffView } from '../../state-machine/index.js'
+import type { DiffView } from '../../queries/index.js'
 import type { Deployment, Reviewed } from '../../client/changes/index.js'
 import { momentText } from '../../formats/index.js'
 import { escapeLine, escapeLines, type Style } from '../terminal-text.js'

@@ -10,7 +10,7 @@ import {
   unevaluatedTexts,
   verdictText,
 } from '../../client/review/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { readReport, type Finding, type Rating, type RiskReport } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'

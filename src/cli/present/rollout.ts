@@ -15,7 +15,7 @@ import type {
   RollbackView,
   RolloutSummary,
   RolloutView,
-} from '../../state-machine/index.js'
+} from '../../queries/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { distanceText, lengthText, timeText } from '../../base/time-text.js'
 

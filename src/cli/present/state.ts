@@ -11,7 +11,7 @@ import {
   shownChecks,
 } from '../../client/review/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
-import type { ChangeView, Explanation, ReviewSummary } from '../../state-machine/index.js'
+import type { ChangeView, Explanation, ReviewSummary } from '../../queries/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { checkLines } from './checks.js'

@@ -11,7 +11,7 @@ import {
 } from '../../client/import/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import { withoutPlainSecrets, type PlainWrite } from '../../risk/index.js'
-import type { DiffView } from '../../state-machine/index.js'
+import type { DiffView } from '../../queries/index.js'
 import type { Session } from '../session.js'
 import { quotaUsedUp, readQuota, type Quota } from './import-quota.js'
 import { refuseRolledBack } from './import-retry.js'

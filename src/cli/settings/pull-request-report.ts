@@ -16,7 +16,7 @@ import {
 } from '../../client/review/index.js'
 import { readReport } from '../../risk/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { changeLines } from '../present/diff.js'
 import { explanationLines } from '../present/state.js'
 import { escapeLine, plainStyle } from '../terminal-text.js'

@@ -1,7 +1,7 @@
 /** Keeps the status and the comment of a pull request. They only inform, so a forge that fails stops nothing. */
 import { CountersignError } from '../../base/errors.js'
 import { readChange } from '../../client/changes/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { explain } from '../failure-text.js'
 import type { Forge, PullRequest, Report } from '../../client/forge/index.js'
 import { createOutput, type Output } from '../output.js'

@@ -21,7 +21,7 @@ import {
   titleOf,
 } from '../../client/index.js'
 import { spellAccount } from '../../provisioning/index.js'
-import type { ChangeView, DiffView } from '../../state-machine/index.js'
+import type { ChangeView, DiffView } from '../../queries/index.js'
 import { ciRunOf } from '../deployments/ci-run.js'
 import type { PullRequest } from '../../client/forge/index.js'
 import { namesOf } from '../present/diff.js'

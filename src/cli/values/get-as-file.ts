@@ -12,7 +12,7 @@ import {
   type SettingsFormat,
 } from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
-import type { EntryView } from '../../state-machine/index.js'
+import type { EntryView } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { pendingRolloutText } from '../present/rollout.js'
 import { readIdentities } from '../sealing/identities.js'

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { beginningOf } from '../../approval/index.js'
 import { differenceLine } from '../../client/review/index.js'
-import type { HistoryView } from '../../state-machine/index.js'
+import type { HistoryView } from '../../queries/index.js'
 import { contentLine, writerText, type Content } from '../present/content.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'

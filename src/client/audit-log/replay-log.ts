@@ -10,7 +10,7 @@ import {
   type Difference,
   type EntryView,
   type StateProof,
-} from '../../state-machine/index.js'
+} from '../../queries/index.js'
 import { plainReason } from '../review/index.js'
 import { documentBytesMax } from '../../formats/index.js'
 import { badInput } from '../../base/failures.js'

@@ -26,7 +26,7 @@ import {
   parseStateProof,
   stateProofFormat,
   type StateProof,
-} from '../../state-machine/index.js'
+} from '../../queries/index.js'
 import { escapeJson, escapeLine, plainReason } from '../review/index.js'
 
 interface StateCheck {

@@ -9,7 +9,7 @@ import {
   type Rule,
 } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
-import type { DiffView, EntryView } from '../../state-machine/index.js'
+import type { DiffView, EntryView } from '../../queries/index.js'
 import type { CountersignClient } from '../index.js'
 import type { readPolicies } from '../proposals/policies.js'
 import { isSameWritten } from '../review/index.js'

@@ -20,7 +20,7 @@ import {
   type Objection,
   type RollbackWrites,
 } from '../review/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { unasked, verifiedDiff, type Reviewed } from './verified-diff.js'
 import { usage } from '../../base/failures.js'
 import type { ClusterAccess } from './cluster-access.js'

@@ -1,6 +1,6 @@
 import { definedFields } from '../../base/defined-fields.js'
 import type { Adoption } from '../../incidents/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import type { CountersignClient } from '../index.js'
 import { isWorthShowing, recoveredText } from '../review/index.js'
 import { adoptionIfKnown } from './adoption-if-known.js'

@@ -9,7 +9,7 @@ import {
 import { withoutProof, type ClaimedDiff, type ShownDiff } from '../review/index.js'
 import { canonicalText, sha256Hex } from '../../signing/index.js'
 import type { Genesis, ProposeBody } from '../../approval/index.js'
-import type { DiffView } from '../../state-machine/index.js'
+import type { DiffView } from '../../queries/index.js'
 import type { Deployment } from './change-request.js'
 import type { ClusterAccess } from './cluster-access.js'
 

@@ -7,7 +7,7 @@ import {
   type Ms,
   type Revision,
 } from '../../approval/index.js'
-import type { HistoryView } from '../../state-machine/index.js'
+import type { HistoryView } from '../../queries/index.js'
 import type { DeploymentSource } from './document.js'
 import type { Digest } from './names.js'
 import { releaseDigest } from './releases.js'

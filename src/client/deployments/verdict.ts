@@ -2,7 +2,7 @@
 import type { Hex16, Id, Ms, Path } from '../../approval/index.js'
 import type { FileReport } from '../../audit/receipt/index.js'
 import { canonicalText } from '../../signing/index.js'
-import type { HistoryView } from '../../state-machine/index.js'
+import type { HistoryView } from '../../queries/index.js'
 import { readDeploymentValue, type Deployment } from './document.js'
 import { deploymentAt, shortDigest, type DeploymentKey } from './names.js'
 

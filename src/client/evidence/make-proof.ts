@@ -7,10 +7,11 @@ import {
   hashBytes,
   leafHash,
   tileWidthMax,
+  policyOfNodes,
   type Frontier,
   type LeafFields,
 } from '../../audit/index.js'
-import { dense, policyOfNodes, restoredStateFormat } from '../../audit/receipt/index.js'
+import { dense, restoredStateFormat } from '../../audit/receipt/index.js'
 import { badInput } from '../../base/failures.js'
 import { timeText } from '../../base/time-text.js'
 import { isObject } from '../../base/unknown-json.js'

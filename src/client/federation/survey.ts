@@ -10,7 +10,7 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import { readCurrent, type CountersignClient } from '../index.js'
 import { sha256OfText } from '../../signing/index.js'
-import type { ChangeSummary } from '../../state-machine/index.js'
+import type { ChangeSummary } from '../../queries/index.js'
 import { badInput } from '../../base/failures.js'
 
 export interface Surveyed {

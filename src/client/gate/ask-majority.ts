@@ -6,9 +6,9 @@
 import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, ClusterDirectory } from '../index.js'
-import type { HistoryView } from '../../state-machine/index.js'
 import { decodeReceiptFile, signersOf, type Trust } from '../../audit/receipt/index.js'
 import { trustInFolder } from '../audit-log/index.js'
+import type { HistoryView } from '../../queries/index.js'
 import type { Standing } from './subject.js'
 
 export interface MajorityQuery {

@@ -20,7 +20,7 @@ import {
   setsPath,
   type Objection,
 } from '../review/index.js'
-import type { ChangeSummary, ChangeView, HistoryView } from '../../state-machine/index.js'
+import type { ChangeSummary, ChangeView, HistoryView } from '../../queries/index.js'
 import type { Approved, DeploymentStatus, GateIdentity, Unrequested } from './subject.js'
 
 /** Prefix of the reason of a change that the gate proposes after an objection. */

@@ -22,7 +22,7 @@ import {
 import { openRevision, type CountersignClient } from '../index.js'
 import { isClosedAsTwin, revocationIn } from '../review/index.js'
 import type { Json } from '../../signing/index.js'
-import type { ChangeSummary, ChangeView, HistoryView } from '../../state-machine/index.js'
+import type { ChangeSummary, ChangeView, HistoryView } from '../../queries/index.js'
 import {
   entryIn,
   objectionFor,

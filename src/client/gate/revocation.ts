@@ -1,7 +1,7 @@
 /** Finds the approval to revoke, and whether a rollback can do that. */
 import { CountersignError } from '../../base/errors.js'
 import { usage } from '../../base/failures.js'
-import type { ChangeView, EntryView } from '../../state-machine/index.js'
+import type { ChangeView, EntryView } from '../../queries/index.js'
 import {
   approvedBy,
   deploymentAt,

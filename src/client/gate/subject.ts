@@ -4,7 +4,7 @@ import type { Claim } from '../deployments/index.js'
 import type { CountersignClient } from '../index.js'
 import type { Objection } from '../review/index.js'
 import type { Json } from '../../signing/index.js'
-import type { ChangeView, HistoryView } from '../../state-machine/index.js'
+import type { ChangeView, HistoryView } from '../../queries/index.js'
 
 export interface Subject extends Claim {
   /** The default title of its change. */

@@ -11,7 +11,7 @@ import { ignoring } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { diffOps, openRevision, type CountersignClient, type OpenedRevision } from '../index.js'
 import { canonicalText, sha256OfText } from '../../signing/index.js'
-import type { ChangeView, DiffView } from '../../state-machine/index.js'
+import type { ChangeView, DiffView } from '../../queries/index.js'
 import { contentLine } from '../review/index.js'
 
 /** Identifies an import: the same prefix and source mean the same import. */

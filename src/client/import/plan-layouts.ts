@@ -23,7 +23,7 @@ import {
   type RawMap,
 } from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
-import type { DiffView, EntryView } from '../../state-machine/index.js'
+import type { DiffView, EntryView } from '../../queries/index.js'
 import { plainOf, type Setting } from './read-settings.js'
 
 export interface OrderChoice {

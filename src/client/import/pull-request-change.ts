@@ -5,7 +5,7 @@
 import { CountersignError } from '../../base/errors.js'
 import { ignoring } from '../../base/failures.js'
 import { canonicalText, sha256OfText } from '../../signing/index.js'
-import type { DiffView } from '../../state-machine/index.js'
+import type { DiffView } from '../../queries/index.js'
 import type { CountersignClient } from '../index.js'
 import {
   isSealed,

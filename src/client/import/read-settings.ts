@@ -6,7 +6,8 @@ import { stat } from 'node:fs/promises'
 import path from 'node:path'
 import { isLayoutPath, isPath, limits, pathOfName } from '../../approval/index.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
-import type { DiffView, EntryContent, EntryView } from '../../state-machine/index.js'
+import type { DiffView, EntryView } from '../../queries/index.js'
+import type { EntryContent } from '../../state-machine/index.js'
 import { badInput, readFailure } from '../../base/failures.js'
 import {
   formatOf,

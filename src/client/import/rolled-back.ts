@@ -1,6 +1,6 @@
 /** A rollback changes the cluster and not the files, so the next import would propose the harmful values again. */
 import { isLayoutPath } from '../../approval/index.js'
-import type { ChangeSummary, DiffView } from '../../state-machine/index.js'
+import type { ChangeSummary, DiffView } from '../../queries/index.js'
 import type { CountersignClient } from '../index.js'
 import { contentLine } from '../review/index.js'
 import { writtenBy } from './earlier-imports.js'

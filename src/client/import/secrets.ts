@@ -6,7 +6,7 @@ import { isLayoutPath, parseLayout } from '../../approval/index.js'
 import { plainSecretsIn, readReport, type PlainWrite } from '../../risk/index.js'
 import { findSecurityFaults } from '../../risk/rules.js'
 import type { Json, JsonObject } from '../../signing/index.js'
-import type { DiffView } from '../../state-machine/index.js'
+import type { DiffView } from '../../queries/index.js'
 
 /**
  * Returns the paths whose new value contains a secret. `reports` are the nodes' risk reports, which know more formats.

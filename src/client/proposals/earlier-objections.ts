@@ -1,7 +1,7 @@
 import { isOpen, type Hex16, type Path, type ProposeBody } from '../../approval/index.js'
 import { ignoring } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { approvedBy, deploymentAt, shortDigest } from '../deployments/index.js'
 import { objectionIn, revocationIn, setsPath, type Objection } from '../review/index.js'
 import type { ChangesQuery, CountersignClient, ReadOptions } from '../types.js'

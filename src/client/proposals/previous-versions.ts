@@ -8,7 +8,7 @@ import {
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { timeText } from '../../base/time-text.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import {
   approvedBy,
   deploymentAt,

@@ -10,9 +10,9 @@ import {
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Json } from '../../signing/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import type { ProposedOp } from '../messages.js'
-import type { OpenedRevision } from '../raw.js'
+import type { OpenedRevision } from '../signed-content.js'
 
 export interface ProposalRequest {
   readonly ops: readonly ProposedOp[]

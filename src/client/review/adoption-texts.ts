@@ -1,7 +1,7 @@
 /** Answers "is it live?" in words, the same for the terminal, the page and MCP. All results are escaped. */
 import { groupedBy } from '../../base/grouped-by.js'
 import type { Adoption, Straggler } from '../../incidents/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 import { quotedText, wordText } from './rollout-texts.js'
 import type { TimeText } from './signed-terms.js'

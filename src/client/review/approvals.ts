@@ -8,7 +8,7 @@ import {
   type Tier,
 } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
-import type { SeatView } from '../../state-machine/index.js'
+import type { SeatView } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 
 export interface ApprovalGroup {

@@ -3,12 +3,8 @@ import { isOpen, type Id, type Ms } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import type {
-  ChangeView,
-  CheckSummary,
-  CheckResultView,
-  CheckView,
-} from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
+import type { CheckSummary, CheckResultView, CheckView } from '../../state-machine/index.js'
 import { openCheckResult } from '../raw.js'
 import { escapeLine } from './escape.js'
 import { plainWords } from './plain-words.js'

@@ -1,7 +1,8 @@
 /** Compares two revisions of a change, for people who have read or signed the earlier one. */
 import type { Path, ProposeBody } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
-import type { ChangeView, DecisionView } from '../../state-machine/index.js'
+import type { ShownDiff } from '../shown-diff.js'
+import type { ChangeView, DecisionView } from '../../queries/index.js'
 import {
   contentLine,
   holdsFields,
@@ -11,7 +12,6 @@ import {
   type WrittenContent,
 } from './content.js'
 import { escapeLine } from './escape.js'
-import type { ShownDiff } from '../shown-diff.js'
 import { comparedTexts, type TimeText } from './signed-terms.js'
 
 export interface RevisionDifference {

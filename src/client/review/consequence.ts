@@ -11,13 +11,13 @@ import {
   lengthInWords,
   ratifyingRules,
   ratifyWithinMs,
-  keepsRunningText,
   type EffectiveRule,
   type Group,
   type Id,
   type Line,
   type Quorum,
 } from '../../approval/index.js'
+import { keepsRunningText } from '../../describe/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { counted } from '../../base/wording.js'
 import { lackingText } from './approvals.js'

@@ -1,7 +1,7 @@
 /** The cause and the times of an incident in words, the same for the terminal, the page and MCP. */
 import { unitReportsTrigger } from '../../approval/index.js'
 import { lengthText } from '../../base/time-text.js'
-import type { IncidentSummary } from '../../state-machine/index.js'
+import type { IncidentSummary } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 
 export function triggerText(trigger: string): string {

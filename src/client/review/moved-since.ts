@@ -1,6 +1,6 @@
 /** Detects what happened to a change between showing it and signing, because people must sign what they read. */
 import { isOpen, type Hex32 } from '../../approval/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { compareRevisions, differenceText, isSameContent } from './compare-revisions.js'
 import type { SignedRevision } from './content.js'
 import { escapeLine } from './escape.js'

@@ -1,12 +1,7 @@
 /** Rejections, withdrawals and revocations of a deployment. `countersign gate` stops when it finds one. */
 import type { Hex16, Hex32, Path } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import type {
-  ActionView,
-  ChangeView,
-  DecisionView,
-  HistoryView,
-} from '../../state-machine/index.js'
+import type { ActionView, ChangeView, DecisionView, HistoryView } from '../../queries/index.js'
 import { openComment, openRevision } from '../raw.js'
 
 export interface Objection {

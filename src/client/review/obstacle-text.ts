@@ -2,7 +2,7 @@
 import type { Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 import { plainWords } from './plain-words.js'
 

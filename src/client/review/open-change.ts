@@ -4,15 +4,9 @@
  */
 import { isOpen, type Hex16, type Hex32, type Path } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import type { ChangeView, EntryView } from '../../state-machine/index.js'
-import {
-  diffOps,
-  openReport,
-  openRevision,
-  openRisk,
-  type OpenedRevision,
-  type OpenedRisk,
-} from '../raw.js'
+import type { ChangeView, EntryView } from '../../queries/index.js'
+import { openReport, openRevision, openRisk, type OpenedRisk } from '../raw.js'
+import { diffOps, type OpenedRevision } from '../signed-content.js'
 import type { ClaimedDiff } from '../shown-diff.js'
 import { shownChecks } from './checks.js'
 import { shownReport } from './shown-report.js'

@@ -1,22 +1,23 @@
-/** Rewords the frozen texts of the state machine for people, by the tables in base/refusals/. */
-import { approvalText, fieldText, ruleText } from '../../base/refusals/approval-texts.js'
-import { placeholder, type Wordings } from '../../base/refusals/define-texts.js'
-import { machineText, originText } from '../../base/refusals/machine-texts.js'
+/** Rewords the frozen texts of the state machine for people, by the tables of shown-texts.ts. */
+import { placeholder } from '../../base/refusals/define-texts.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
 import { missingApprovals } from './approvals.js'
+import {
+  approvalWordings,
+  fieldWordings,
+  machineWordings,
+  originWordings,
+  ruleWordings,
+  type Wordings,
+} from './shown-texts.js'
 
 /** The wordings of whole messages. The first row that matches counts, so the most general come last. */
 export const rewordings: readonly Wordings[] = [
-  ...originText.wordings.map(([text, shown]): Wordings => [
-    machineText.originInvalid({ text }),
-    shown,
-  ]),
-  ...machineText.wordings,
-  ...approvalText.wordings,
-  ...ruleText.wordings.map(([text, shown]): Wordings => [
-    `rule {rule} ${text}`,
-    `Rule {rule} ${shown}`,
-  ]),
-  ...fieldText.wordings.map(([text, shown]): Wordings => [`{at} ${text}`, `{at} ${shown}`]),
+  ...originWordings.map(([text, shown]): Wordings => [machineText.originInvalid({ text }), shown]),
+  ...machineWordings,
+  ...approvalWordings,
+  ...ruleWordings.map(([text, shown]): Wordings => [`rule {rule} ${text}`, `Rule {rule} ${shown}`]),
+  ...fieldWordings.map(([text, shown]): Wordings => [`{at} ${text}`, `{at} ${shown}`]),
 ]
 
 /** These limits bound the work that a message from a server can cause. */

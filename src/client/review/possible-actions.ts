@@ -2,7 +2,7 @@
 import { isOpen, type Id, type ProposeBody } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { listOf } from '../../base/unknown-json.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import type { questions } from './moved-since.js'
 
 export type ChangeAction = keyof typeof questions

@@ -12,7 +12,7 @@ import {
   type Severity,
   type Unevaluated,
 } from '../../risk/index.js'
-import type { RiskReportView } from '../../state-machine/index.js'
+import type { RiskReportView } from '../../queries/index.js'
 import { openReport } from '../raw.js'
 import { escapeLine } from './escape.js'
 

@@ -1,6 +1,6 @@
 /** The writes of a rollback, for its signer. They need not be the inverse of the change's own diff. */
 import type { ProposeBody } from '../../approval/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import type { ShownDiff } from '../shown-diff.js'
 
 export interface RollbackWrites {

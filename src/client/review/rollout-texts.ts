@@ -1,5 +1,5 @@
 import { unitReportsTrigger, type ProposeBody, type Stage } from '../../approval/index.js'
-import type { RollbackView, RolloutView } from '../../state-machine/index.js'
+import type { RollbackView, RolloutView } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 
 export function stageText(stage: Stage): string {

@@ -1,13 +1,12 @@
 /** The sentences about a change to documents under `/sys/` and to layouts, computed from values that the signer has verified. */
+import { isLayoutPath, type Path } from '../../approval/index.js'
 import {
   describeDocuments,
   describeLayout,
-  isLayoutPath,
   type DescriptionContext,
   type DocumentEdit,
-  type Path,
   type Sentence,
-} from '../../approval/index.js'
+} from '../../describe/index.js'
 import type { ShownDiff } from '../shown-diff.js'
 import type { WrittenContent } from './content.js'
 

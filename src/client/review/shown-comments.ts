@@ -1,5 +1,5 @@
 import { definedFields } from '../../base/defined-fields.js'
-import type { ChangeView, CommentView } from '../../state-machine/index.js'
+import type { ChangeView, CommentView } from '../../queries/index.js'
 import { verifiedComment } from './objections.js'
 
 export interface ShownComment extends Pick<

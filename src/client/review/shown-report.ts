@@ -1,7 +1,7 @@
 /** Selects the risk report to show. An approval names it by digest, so a node must not be able to choose another. */
 import { decodeBody, featureLevelMax } from '../../approval/index.js'
 import { messageDigest } from '../../signing/index.js'
-import type { ChangeView, RiskReportView } from '../../state-machine/index.js'
+import type { ChangeView, RiskReportView } from '../../queries/index.js'
 
 /**
  * Returns the report that an approval would name, or else the latest, which came too late to count. Tier and signer are

@@ -5,7 +5,7 @@ import {
   type ReadTokenBody,
 } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { needText } from './approvals.js'
 import { escapeLine } from './escape.js'
 import type { TimeText } from './signed-terms.js'

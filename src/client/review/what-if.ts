@@ -22,7 +22,7 @@ import {
 } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { refusal, type Refusal } from '../../base/errors.js'
-import type { ChangeView, KeyStanding } from '../../state-machine/index.js'
+import type { ChangeView, KeyStanding } from '../../queries/index.js'
 
 /** The people, keys and policies at one point in time. */
 export interface GovernanceSnapshot {

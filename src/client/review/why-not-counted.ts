@@ -1,4 +1,4 @@
-import type { DecisionView } from '../../state-machine/index.js'
+import type { DecisionView } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 import { plainWords } from './plain-words.js'
 

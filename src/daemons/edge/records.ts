@@ -8,7 +8,7 @@ import {
 } from '../../audit/receipt/index.js'
 import { invariant } from '../../base/invariant.js'
 import { fromBase64, toBase64 } from '../../signing/index.js'
-import type { EntryView } from '../../state-machine/index.js'
+import type { EntryView } from '../../queries/index.js'
 import type { EdgeRecord, EdgeStore } from '../../storage/index.js'
 import type { Certified } from './known-log.js'
 import type { HeldBatch } from './rollouts.js'

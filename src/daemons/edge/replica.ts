@@ -11,16 +11,15 @@ import {
   restoreProofId,
   type Genesis,
 } from '../../approval/index.js'
-import type { TrustPolicy } from '../../audit/index.js'
+import { policyOfNodes, type TrustPolicy } from '../../audit/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import { turns } from '../../base/turns.js'
-import type { EntryView } from '../../state-machine/index.js'
+import type { EntryView } from '../../queries/index.js'
 import type { WatchBatch } from '../../node/ports/index.js'
 import {
   checkCluster,
   deliveryIn,
-  policyOfNodes,
   signersOf,
   type RestoreDocument,
   type Trust,

@@ -7,15 +7,14 @@ import { deliveredAt, restoreId, type Delivery, type Path } from '../../approval
 import { partitionPoint } from '../../base/binary-search.js'
 import {
   isFor,
-  progressOf,
-  SortedList,
   Touches,
+  progressOf,
   type Audience,
   type EntryRollout,
   type EntryView,
   type Viewer,
-  type WrittenPath,
-} from '../../state-machine/index.js'
+} from '../../queries/index.js'
+import { SortedList, type WrittenPath } from '../../state-machine/index.js'
 import type { WatchBatch } from '../../node/ports/index.js'
 import { covers, prefixesOf } from '../../node/engine/watch-hub.js'
 import { canonicalText, type Json } from '../../signing/index.js'

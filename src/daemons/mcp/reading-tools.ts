@@ -4,7 +4,7 @@ import { CountersignError } from '../../base/errors.js'
 import { openEvidence, type CountersignClient } from '../../client/index.js'
 import { changeStates, plainWords, recoveredText } from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
-import { describeTimeline } from '../../state-machine/index.js'
+import { describeTimeline } from '../../queries/index.js'
 import {
   adoptionIfKnown,
   findChangeId,

@@ -2,13 +2,8 @@
  * Shapes data for a model: few fields, whole sentences, readable times. Digests and diffs are computed locally from the
  * signed bytes, as they are for people.
  */
-import {
-  isOpen,
-  keepsRunningText,
-  type PathRevision,
-  type ProposeBody,
-  type Sentence,
-} from '../../approval/index.js'
+import { isOpen, type PathRevision, type ProposeBody } from '../../approval/index.js'
+import { keepsRunningText, type Sentence } from '../../describe/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
@@ -43,8 +38,8 @@ import type {
   DiffView,
   Explanation,
   RiskReportView,
-  WrittenPath,
-} from '../../state-machine/index.js'
+} from '../../queries/index.js'
+import type { WrittenPath } from '../../state-machine/index.js'
 import type { OpenChange, Reviewed, UnitsOfChange } from '../../client/changes/index.js'
 import { timeText } from '../../base/time-text.js'
 import { previousView, releaseView } from './release-view.js'

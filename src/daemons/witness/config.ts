@@ -12,7 +12,7 @@ import {
 } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { Fields, readDocument, readJsonBytes } from '../../formats/index.js'
-import { createMachine } from '../../state-machine/index.js'
+import { createMachine } from '../../queries/index.js'
 
 /** Logs in a configuration. Exceeded: `INPUT_INVALID`. See docs/limits.md#witness-port. */
 // The whole state is rewritten for each cosignature.

@@ -6,12 +6,10 @@ import {
   missingNeighboursOf,
   schemaDocument,
   schemaFaultsOf,
-  shorterForms,
-  uncheckedIn,
   type SchemaDocument,
-  type Unchecked,
   type ValueSchema,
 } from '../../approval/index.js'
+import { shorterForms, uncheckedIn, type Unchecked } from '../../describe/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import { encodeCanonical, type Json, type JsonObject } from '../../signing/index.js'

@@ -1,7 +1,8 @@
 /** Serves the audit log (a Merkle tree): its checkpoint signed by a quorum, its files, and this copy's status. */
 import { cosignedAt } from '../../audit/index.js'
 import { parseNote, renderNote, type Note, type NoteSignature } from '../../signing/index.js'
-import type { AuditFacts, CertifiedCheckpoint, Machine } from '../../state-machine/index.js'
+import type { Machine } from '../../queries/index.js'
+import type { AuditFacts, CertifiedCheckpoint } from '../../state-machine/index.js'
 import type { AuditLogStore, SnapshotStore } from '../../storage/index.js'
 import type { AuditLogFacts, AuditPort, Clock, DifferingNode } from '../ports/index.js'
 import type { CheckpointWait } from './checkpoint-wait.js'

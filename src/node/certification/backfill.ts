@@ -22,7 +22,7 @@ import {
 import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
-import type { Machine } from '../../state-machine/index.js'
+import type { Machine } from '../../queries/index.js'
 import type { NodeId } from '../../raft/index.js'
 import { detachedDigest } from '../../signing/index.js'
 import type { AuditLogStore, TreePoint } from '../../storage/index.js'

@@ -1,5 +1,5 @@
 /** Makes readers of the audit log wait for a checkpoint that covers everything this node has applied. */
-import type { Machine } from '../../state-machine/index.js'
+import type { Machine } from '../../queries/index.js'
 import { checkpointWaitMs } from '../limits.js'
 import type { Clock } from '../ports/index.js'
 

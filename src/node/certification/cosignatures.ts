@@ -21,7 +21,8 @@ import {
   type NoteSignature,
   type VerifierKey,
 } from '../../signing/index.js'
-import type { AuditFacts, Machine, NodeLogKeys } from '../../state-machine/index.js'
+import type { Machine } from '../../queries/index.js'
+import type { AuditFacts, NodeLogKeys } from '../../state-machine/index.js'
 import type { AuditLogStore, SignedTreeStore } from '../../storage/index.js'
 import { isKeyOf, type AuditKeys } from '../membership/identity.js'
 import type { Clock, SignedRoot } from '../ports/index.js'

@@ -10,12 +10,8 @@ import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import type { NodeId } from '../../raft/index.js'
 import { fromHex, renderNote, toBase64 } from '../../signing/index.js'
-import type {
-  AuditFacts,
-  Machine,
-  MachineEvent,
-  CertifiedCheckpoint,
-} from '../../state-machine/index.js'
+import type { Machine } from '../../queries/index.js'
+import type { AuditFacts, MachineEvent, CertifiedCheckpoint } from '../../state-machine/index.js'
 import type { AuditLogStore, SignedTree } from '../../storage/index.js'
 import type { Clock, DifferingNode, Peers, SignedRoot } from '../ports/index.js'
 import { keysOf, ownRootAt, voterKeys } from './cosignatures.js'

@@ -1,6 +1,7 @@
 import { decodeLeaf } from '../../audit/index.js'
 import type { NodeId } from '../../raft/index.js'
-import type { AuditFacts, Machine } from '../../state-machine/index.js'
+import type { Machine } from '../../queries/index.js'
+import type { AuditFacts } from '../../state-machine/index.js'
 import type { AuditLogStore } from '../../storage/index.js'
 
 /** The revision of everything that genesis writes. */

@@ -22,13 +22,13 @@ import {
   type JsonObject,
   type Signer,
 } from '../../signing/index.js'
-import {
-  RestoredState,
-  type ActivationEvidence,
-  type Machine,
-  type ReceiptEvidence,
-  type RestoredStateEvidence,
-} from '../../state-machine/index.js'
+import type {
+  ActivationEvidence,
+  ReceiptEvidence,
+  RestoredStateEvidence,
+  Machine,
+} from '../../queries/index.js'
+import { RestoredState } from '../../state-machine/index.js'
 import type { AuditLogStore, SignedCheckpoint } from '../../storage/index.js'
 import { promiseMs, receiptPollMs, receiptWaitMs } from '../limits.js'
 import type { Clock, NodePort, ReceiptLevel, Subscription } from '../ports/index.js'

@@ -1,12 +1,8 @@
 /** Reports applied entries at once, in log order, to waiting callers, configuration watchers and live views. */
 import type { Logger } from 'pino'
 import type { Entry, SnapshotMeta } from '../../raft/index.js'
-import {
-  batchesOf,
-  type Applied,
-  type Command,
-  type MachineEvent,
-} from '../../state-machine/index.js'
+import { batchesOf } from '../../queries/index.js'
+import type { Applied, Command, MachineEvent } from '../../state-machine/index.js'
 import { requestIdOf } from '../../wire/index.js'
 import type { AppliedListener, Subscription } from '../ports/index.js'
 import type { Latencies } from './latencies.js'

@@ -19,7 +19,8 @@ import {
   type SnapshotMeta,
 } from '../../raft/index.js'
 import type { Verify } from '../../signing/index.js'
-import type { Applied, Command, Machine } from '../../state-machine/index.js'
+import type { Machine } from '../../queries/index.js'
+import type { Applied, Command } from '../../state-machine/index.js'
 import type {
   AppliedPoint,
   AuditLeaf,

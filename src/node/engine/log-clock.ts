@@ -7,12 +7,8 @@
  */
 import { attemptBytesMax, paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
-import {
-  mayTickMatter,
-  type Command,
-  type MachineEvent,
-  type TimedPending,
-} from '../../state-machine/index.js'
+import { mayTickMatter, type TimedPending } from '../../queries/index.js'
+import type { Command, MachineEvent } from '../../state-machine/index.js'
 import type { Leadership, NodeId } from '../../raft/index.js'
 import { payloadType, signBody, type Envelope, type Signer } from '../../signing/index.js'
 import type { Clock } from '../ports/index.js'

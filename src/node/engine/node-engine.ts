@@ -10,7 +10,8 @@ import {
   type Output,
   type SnapshotMeta,
 } from '../../raft/index.js'
-import { batchesOf, type Applied, type Command, type Machine } from '../../state-machine/index.js'
+import { batchesOf, type Machine } from '../../queries/index.js'
+import type { Applied, Command } from '../../state-machine/index.js'
 import type { ServedAuditLog } from '../recovery/peer-answers.js'
 import { Backfill } from '../certification/backfill.js'
 import { NodeAudit } from '../certification/node-audit.js'

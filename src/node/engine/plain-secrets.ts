@@ -3,7 +3,8 @@ import { decodeBody, type NamedPolicy, type PolicyDocument } from '../../approva
 import type { Refusal } from '../../base/errors.js'
 import { checkSecrets, plainWritesOf } from '../../risk/index.js'
 import { payloadWord, type Verify } from '../../signing/index.js'
-import type { Command, Machine } from '../../state-machine/index.js'
+import type { Machine } from '../../queries/index.js'
+import type { Command } from '../../state-machine/index.js'
 
 const policiesPrefix = '/sys/policies/'
 

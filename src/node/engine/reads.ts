@@ -1,6 +1,6 @@
 import { CountersignError } from '../../base/errors.js'
 import type { Event, ReadOutcome } from '../../raft/index.js'
-import type { MachineReads } from '../../state-machine/index.js'
+import type { MachineReads } from '../../queries/index.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
 import type {
   ConfigReads,

@@ -1,8 +1,7 @@
-import { decodeBody, type StampBody } from '../../approval/index.js'
+import { decodeBody, featureLevelMax, type StampBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { logIndex, type Raft } from '../../raft/index.js'
 import { verifyEnvelope, type Envelope } from '../../signing/index.js'
-import { featureLevelMax } from '../../state-machine/index.js'
 import { decodeCommand } from '../../wire/index.js'
 
 interface StampRules {

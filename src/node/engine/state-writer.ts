@@ -4,7 +4,7 @@
  */
 import type { Turns } from '../../base/turns.js'
 import type { ConfigurationInForce } from '../../raft/index.js'
-import type { Machine } from '../../state-machine/index.js'
+import type { Machine } from '../../queries/index.js'
 import type { AppliedPoint, StateStore, StateWrite } from '../../storage/index.js'
 import type { Clock } from '../ports/index.js'
 import type { FaultPoint } from './rare-sites.js'

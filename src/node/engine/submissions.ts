@@ -7,16 +7,11 @@
  * An entry that fails the pre-check when applied ("noise") is evidence against the leader. So the leader appends
  * nothing whose check an unapplied entry could overturn.
  */
-import { hasFeature } from '../../approval/index.js'
+import { hasFeature, featureLevelMax } from '../../approval/index.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
 import { membersOf, type Event, type ProposalOutcome } from '../../raft/index.js'
-import {
-  featureLevelMax,
-  type Command,
-  type CommandResult,
-  type MemberBuild,
-} from '../../state-machine/index.js'
+import type { Command, CommandResult, MemberBuild } from '../../state-machine/index.js'
 import { decodeCommand, encodeCommand } from '../../wire/index.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
 import type { ProposalsRefused } from '../ports/index.js'

@@ -8,7 +8,7 @@
  */
 import { CountersignError } from '../../base/errors.js'
 import type { Turns } from '../../base/turns.js'
-import { isFor, type Audience, type WrittenBatch } from '../../state-machine/index.js'
+import { isFor, type Audience, type WrittenBatch } from '../../queries/index.js'
 import type { Consumer, WatchBatch, WatchRequest, WatchSubscription } from '../ports/index.js'
 
 /**

@@ -20,7 +20,7 @@ import {
   type Detached,
   type JsonObject,
 } from '../../signing/index.js'
-import type { LiveChange, MachineReads } from '../../state-machine/index.js'
+import type { LiveChange, MachineReads } from '../../queries/index.js'
 import { evidenceChangesMax, evidenceSamplesMax } from './limits.js'
 import type { BadSignal } from './signal-watches.js'
 

@@ -12,13 +12,8 @@ import {
 } from '../../approval/index.js'
 import type { NodeHealth } from '../../incidents/index.js'
 import { encodeDetached, type Json, type Signer } from '../../signing/index.js'
-import {
-  isMajorityHealthy,
-  type HealingView,
-  type IsolatedNodeView,
-  type Machine,
-  type MachineEvent,
-} from '../../state-machine/index.js'
+import type { HealingView, IsolatedNodeView, Machine } from '../../queries/index.js'
+import { isMajorityHealthy, type MachineEvent } from '../../state-machine/index.js'
 import { inRounds } from '../clock.js'
 import { logTimeBehindMaxMs } from './limits.js'
 import { OwnService, PendingStatements } from './own-service.js'

@@ -14,7 +14,8 @@ import {
   type PayloadWord,
   type Signer,
 } from '../../signing/index.js'
-import type { Command, CommandResult, Machine } from '../../state-machine/index.js'
+import type { Machine } from '../../queries/index.js'
+import type { Command, CommandResult } from '../../state-machine/index.js'
 import type { NodeConfig } from '../config/index.js'
 import type { LeadershipTracker } from '../engine/leadership.js'
 import { readKey } from '../membership/identity.js'

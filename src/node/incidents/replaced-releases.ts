@@ -3,7 +3,7 @@
  * then be a second suspect for its whole bake time, although it cannot be rolled back, and neither would be blamed.
  */
 import { isDeploymentPath, releaseTargetAt } from '../../approval/index.js'
-import type { LiveChange } from '../../state-machine/index.js'
+import type { LiveChange } from '../../queries/index.js'
 
 type Suspect = Pick<LiveChange, 'paths' | 'rollout'>
 

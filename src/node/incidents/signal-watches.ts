@@ -13,7 +13,7 @@ import {
   type HealthProblem,
   type SignalAlert,
 } from '../../incidents/index.js'
-import type { LiveChange, StageMove } from '../../state-machine/index.js'
+import type { LiveChange, StageMove } from '../../queries/index.js'
 import type { SignalFacts, SignalsPort, TakenSample } from '../ports/index.js'
 import { logTimeBehindMaxMs, valuesBegunMax } from './limits.js'
 import type { ComparisonFacts } from '../ports/status.js'

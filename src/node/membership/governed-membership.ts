@@ -12,7 +12,7 @@ import type {
   MembershipOutcome,
   NodeId,
 } from '../../raft/index.js'
-import type { Membership } from '../../state-machine/index.js'
+import type { Membership } from '../../queries/index.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
 import type { FaultPoint } from '../engine/rare-sites.js'
 import type { MemberFacts, MisplacedNode, PeerMember } from '../ports/index.js'

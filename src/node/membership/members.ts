@@ -10,7 +10,7 @@
  */
 import type { Logger } from 'pino'
 import { membersOf, type Configuration, type NodeId } from '../../raft/index.js'
-import type { Membership } from '../../state-machine/index.js'
+import type { Membership } from '../../queries/index.js'
 import { introducedMax } from '../limits.js'
 import type {
   Clock,

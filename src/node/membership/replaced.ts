@@ -5,7 +5,7 @@
 import type { Logger } from 'pino'
 import { readOldCluster, type RecoverBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import type { Machine } from '../../state-machine/index.js'
+import type { Machine } from '../../queries/index.js'
 import type { RestoreOutcome, RestoreNotice } from '../../wire/index.js'
 import type { Clock } from '../ports/index.js'
 

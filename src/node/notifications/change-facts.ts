@@ -1,8 +1,13 @@
 /** What every notice says about its change: the difference, the risk, and who is still needed. */
-import { channelsOf, type Id } from '../../approval/index.js'
+import type { Id } from '../../approval/index.js'
+import {
+  channelsOf,
+  type ChangeSummary,
+  type ChangeView,
+  type WaitingChange,
+} from '../../queries/index.js'
 import { ratingOf, readReport, type Rating } from '../../risk/index.js'
 import { decodeDetached, type Json } from '../../signing/index.js'
-import type { ChangeSummary, ChangeView, WaitingChange } from '../../state-machine/index.js'
 import type { ConfigReads } from '../ports/index.js'
 import { pathsListedMax } from './limits.js'
 

@@ -1,6 +1,6 @@
 /** Derives notices from the applied state, so that every leader sends the same ones. */
 import { openStates } from '../../approval/index.js'
-import type { ChangeSummary } from '../../state-machine/index.js'
+import type { ChangeSummary } from '../../queries/index.js'
 import { ofChange } from './events/changes.js'
 import { ofConversation, type Conversations } from './events/conversation.js'
 import { ofIncident } from './events/incidents.js'

@@ -2,7 +2,6 @@ import type { ChangeState, Reader } from '../../approval/index.js'
 import type { NodeId } from '../../raft/index.js'
 import type {
   ChangeSummary,
-  Command,
   EntryView,
   HealingView,
   HistoryView,
@@ -14,8 +13,8 @@ import type {
   Milestones,
   PreviewView,
   Viewer,
-  WrittenPath,
-} from '../../state-machine/index.js'
+} from '../../queries/index.js'
+import type { Command, WrittenPath } from '../../state-machine/index.js'
 
 export interface WatchBatch {
   /** Log index of the activation, or of the rollout stage that reached the reader. Resume after it. */

@@ -9,7 +9,7 @@ import type {
 } from '../../incidents/index.js'
 import type { NodeId, RaftStatus } from '../../raft/index.js'
 import type { Envelope } from '../../signing/index.js'
-import type { MachineStatus } from '../../state-machine/index.js'
+import type { MachineStatus } from '../../queries/index.js'
 import type { NodeCopy, OwnClockFacts, PeerLink } from './peers.js'
 import type { AuditLogFacts, WitnessFacts } from './reading.js'
 

@@ -1,5 +1,5 @@
 /** Recovers log, snapshot and state, and completes what a crash left unfinished before Raft sees any of it. */
-import { featureLevelMax, type Genesis } from '../../approval/index.js'
+import { featureLevelMax, requireKnownLevel, type Genesis } from '../../approval/index.js'
 import {
   decodeConfiguration,
   initialSnapshot,
@@ -12,12 +12,8 @@ import {
 } from '../../raft/index.js'
 import { partsInLeaf } from '../../audit/index.js'
 import { verifyStrict } from '../../signing/index.js'
-import {
-  requireKnownLevel,
-  restoreMachine,
-  type BegunEpoch,
-  type Machine,
-} from '../../state-machine/index.js'
+import { restoreMachine, type Machine } from '../../queries/index.js'
+import type { BegunEpoch } from '../../state-machine/index.js'
 import type {
   AuditLeaf,
   AuditLogStore,

@@ -9,7 +9,7 @@
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
 import { logIndex, type LogIndex } from '../../raft/index.js'
-import type { Machine } from '../../state-machine/index.js'
+import type { Machine } from '../../queries/index.js'
 import type {
   AuditLogStore,
   SnapshotStore,

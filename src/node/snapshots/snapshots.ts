@@ -2,7 +2,7 @@ import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
 import type { Turns } from '../../base/turns.js'
 import { logIndex, type Event, type NodeId, type SnapshotMeta } from '../../raft/index.js'
-import type { Machine } from '../../state-machine/index.js'
+import type { Machine } from '../../queries/index.js'
 import type {
   AuditLogStore,
   LeafRange,

@@ -19,7 +19,7 @@ import {
   type KnownUnit,
   type Reporters,
 } from '../../incidents/index.js'
-import type { MachineReads } from '../../state-machine/index.js'
+import type { MachineReads } from '../../queries/index.js'
 import type { RecentChange } from './recent-changes.js'
 
 export type Tally = Pick<TallyBody, 'verdict' | 'selection' | 'counts' | 'since' | 'harmedAt'>

@@ -3,7 +3,8 @@ import type { Hex16 } from '../../approval/index.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import { Reach, type History } from '../../incidents/index.js'
-import type { DeliveredChange, MachineEvent, MachineReads } from '../../state-machine/index.js'
+import type { DeliveredChange, MachineReads } from '../../queries/index.js'
+import type { MachineEvent } from '../../state-machine/index.js'
 
 export interface RecentChange extends DeliveredChange {
   readonly reach: Reach

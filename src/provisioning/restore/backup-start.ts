@@ -24,7 +24,7 @@ import { CountersignError } from '../../base/errors.js'
 import { ignoring } from '../../base/failures.js'
 import type { ClusterDirectory, CountersignClient } from '../../client/index.js'
 import { toHex } from '../../signing/index.js'
-import { restoreMachine, type LogReplay, type Machine } from '../../state-machine/index.js'
+import { restoreMachine, type LogReplay, type Machine } from '../../queries/index.js'
 import { openSnapshotStore, systemDisk, type SnapshotInfo } from '../../storage/index.js'
 import {
   reasonOf,

@@ -6,13 +6,8 @@ import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import { textIn } from '../../base/text.js'
 import type { Survivor, SurvivorOptions } from '../../server/index.js'
-import {
-  restoreMachine,
-  type BegunEpoch,
-  type EndedState,
-  type LogReplay,
-  type Machine,
-} from '../../state-machine/index.js'
+import { restoreMachine, type LogReplay, type Machine } from '../../queries/index.js'
+import type { BegunEpoch, EndedState } from '../../state-machine/index.js'
 import { checkTiles, initialiseDataDirectory, type SignedCheckpoint } from '../../storage/index.js'
 import { mirroredLog, openMirror, replayLog, type Resume } from '../../client/audit-log/index.js'
 import {

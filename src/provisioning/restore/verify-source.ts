@@ -4,7 +4,7 @@ import { CountersignError } from '../../base/errors.js'
 import type { ClusterDirectory } from '../../client/index.js'
 import type { Survivor } from '../../server/index.js'
 import { detachedDigest, toHex, verifyStrict } from '../../signing/index.js'
-import { LogReplay } from '../../state-machine/index.js'
+import { LogReplay } from '../../queries/index.js'
 
 /** A restored log can start from any state, so its restore must be a trusted one. Throws REPLAY_UNDECIDED. */
 export function refuseUnnamed(

@@ -31,7 +31,8 @@ import type {
   WatchSubscription,
 } from '../../node/ports/index.js'
 import { pathsInLineage } from '../../audit/receipt/index.js'
-import type { ChangeView, Command } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
+import type { Command } from '../../state-machine/index.js'
 import { readWhenDue } from '../reading/index.js'
 import { refusedBecause, type Documents, type NotCounted, type ReaderIdentity } from './callers.js'
 

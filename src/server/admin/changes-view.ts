@@ -6,10 +6,10 @@ import type {
   ChangeSearch,
   ChangeSummary,
   ChangeView,
-  CheckSummary,
   FoundChanges,
   RolloutSummary,
-} from '../../state-machine/index.js'
+} from '../../queries/index.js'
+import type { CheckSummary } from '../../state-machine/index.js'
 import type { ChangeFilter, ConfigReads } from '../../node/ports/index.js'
 import { ratingOf, readReport, type Rating } from '../../risk/index.js'
 import { decodeDetached, shortCode } from '../../signing/index.js'

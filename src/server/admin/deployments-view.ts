@@ -14,7 +14,7 @@ import {
   type TargetReleases,
 } from '../../client/deployments/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
-import type { ChangeSearch, HistoryView } from '../../state-machine/index.js'
+import type { ChangeSearch, HistoryView } from '../../queries/index.js'
 import { cursorOf } from './change-filters.js'
 import { searchInSteps } from './changes-view.js'
 import { releasesListedMax, targetsSearchedMax } from './limits.js'

@@ -1,10 +1,11 @@
 /** An incident (a change that was blamed or rolled back) without its signed messages, which the audit log has. */
-import { havingOf, keepsRunningText } from '../../approval/index.js'
+import { havingOf } from '../../approval/index.js'
+import { keepsRunningText } from '../../describe/index.js'
 import type { Steps } from '../../base/steps.js'
 import { medianOf } from '../../incidents/index.js'
 import type { ConfigReads, SignalFacts, SignalsPort } from '../../node/ports/index.js'
 import { decodeDetached, type Json } from '../../signing/index.js'
-import type { ChangeView, DetectionView, IncidentView } from '../../state-machine/index.js'
+import type { ChangeView, DetectionView, IncidentView } from '../../queries/index.js'
 import { changesPage, rowsOf } from '../reading/index.js'
 import {
   candidatesShownMax,

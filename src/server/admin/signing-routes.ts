@@ -29,13 +29,8 @@ import {
   type PayloadWord,
   type Verify,
 } from '../../signing/index.js'
-import type {
-  ChangeView,
-  CheckResultView,
-  CheckView,
-  CommentView,
-  EntryView,
-} from '../../state-machine/index.js'
+import type { ChangeView, CommentView, EntryView } from '../../queries/index.js'
+import type { CheckResultView, CheckView } from '../../state-machine/index.js'
 import { isNoise, type NodeReads } from '../access/index.js'
 import { admit, Encoded, fromThrown, readFor, sendJson } from '../http/index.js'
 import { changesPage, readInTurns } from '../reading/index.js'

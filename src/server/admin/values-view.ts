@@ -3,7 +3,7 @@ import type { Steps } from '../../base/steps.js'
 import { contentLine, escapeJson } from '../../client/review/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
-import type { EntryView, HistoryView } from '../../state-machine/index.js'
+import type { EntryView, HistoryView } from '../../queries/index.js'
 import { rowsOf } from '../reading/index.js'
 import {
   folderCountMax,

@@ -1,7 +1,7 @@
 /** The top of the overview page: all waiting changes, split into those that need the given person and the rest. */
 import type { Steps } from '../../base/steps.js'
 import type { ConfigReads } from '../../node/ports/index.js'
-import type { Due, WaitingListed } from '../../state-machine/index.js'
+import type { Due, WaitingListed } from '../../queries/index.js'
 import { rankWaiting, readInTurns, type Caller, type Ranked } from '../reading/index.js'
 import { changeRows, type ChangeRow } from './changes-view.js'
 import type { PageReader } from './page-reader.js'

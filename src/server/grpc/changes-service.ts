@@ -5,7 +5,8 @@ import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
 import type { ChangeFilter, ConfigReads, NodePort } from '../../node/ports/index.js'
 import { isSignatureLength, payloadWord, type PayloadWord } from '../../signing/index.js'
-import type { Command, CommandResult, PreviewView } from '../../state-machine/index.js'
+import type { PreviewView } from '../../queries/index.js'
+import type { Command, CommandResult } from '../../state-machine/index.js'
 import {
   changesMethods,
   traceparentHeader,

@@ -9,8 +9,8 @@ import {
   type Label,
   type Reader,
 } from '../../approval/index.js'
-import type { Viewer } from '../../state-machine/index.js'
 import type { Consistency, ReceiptLevel } from '../../node/ports/index.js'
+import type { Viewer } from '../../queries/index.js'
 import { listLimitMax, listStatesMax } from './limits.js'
 
 const hex16 = /^[0-9a-f]{32}$/

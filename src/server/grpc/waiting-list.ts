@@ -1,6 +1,6 @@
 /** Answers `Changes.ListWaiting`. */
 import type { ConfigReads, Consistency } from '../../node/ports/index.js'
-import type { WaitingFor, WaitingListed } from '../../state-machine/index.js'
+import type { WaitingFor, WaitingListed } from '../../queries/index.js'
 import {
   differenceOf,
   rankWaiting,

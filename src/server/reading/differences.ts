@@ -1,7 +1,7 @@
 /** The line of difference in a row of a list. It is cached, because lists are read again after every event. */
 import { differenceLine } from '../../client/review/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
-import type { ChangeSummary } from '../../state-machine/index.js'
+import type { ChangeSummary } from '../../queries/index.js'
 
 const cachedMax = 20_000
 const cached = new Map<string, string>()

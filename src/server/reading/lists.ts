@@ -1,12 +1,7 @@
 import { isAtOrBelow } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import type { ChangeFilter, ConfigReads, EntryReads } from '../../node/ports/index.js'
-import type {
-  ChangeSummary,
-  EntryView,
-  IncidentSummary,
-  Viewer,
-} from '../../state-machine/index.js'
+import type { ChangeSummary, EntryView, IncidentSummary, Viewer } from '../../queries/index.js'
 import { pageOf, type Finished } from './page.js'
 
 const pathsInStep = 256

@@ -1,4 +1,4 @@
-import type { Due, WaitingChange, WaitingListed } from '../../state-machine/index.js'
+import type { Due, WaitingChange, WaitingListed } from '../../queries/index.js'
 
 /** A waiting change as one person sees it: its authors are asked for an answer. */
 type Waiting = Omit<WaitingChange, 'needs'> & Pick<WaitingListed, 'needs'>

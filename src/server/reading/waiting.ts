@@ -1,7 +1,7 @@
 /** What waits for a person and what waits for others, the most urgent first. The page and the API both list this. */
 import { setTimeout } from 'node:timers/promises'
 import type { ConfigReads, NodePort } from '../../node/ports/index.js'
-import type { WaitingChange, WaitingPage } from '../../state-machine/index.js'
+import type { WaitingChange, WaitingPage } from '../../queries/index.js'
 import { readForAll, readInTurns } from './read-in-turns.js'
 import { byUrgency, type Ranked } from './urgency.js'
 

@@ -10,7 +10,7 @@ import {
   type KnownUnit,
 } from '../../incidents/index.js'
 import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
-import type { DeliveredChange } from '../../state-machine/index.js'
+import type { DeliveredChange } from '../../queries/index.js'
 import { adoptionsMax } from './limits.js'
 
 export interface AdoptionQuery {

@@ -11,7 +11,7 @@ import type {
   UnitsPort,
 } from '../../node/ports/index.js'
 import type { Envelope, Signer } from '../../signing/index.js'
-import type { DeliveredChange } from '../../state-machine/index.js'
+import type { DeliveredChange } from '../../queries/index.js'
 import { activeOwnerOf } from '../access/index.js'
 import { countStragglers } from './adoptions.js'
 import { ReportIntake } from './intake.js'

@@ -21,7 +21,7 @@ import type { NodeConfig } from '../../node/config/index.js'
 import type { Tracing } from '../../node/ports/index.js'
 import { Raft } from '../../raft/index.js'
 import { verifyStrict, whyVerifierIsSlow } from '../../signing/index.js'
-import type { Machine } from '../../state-machine/index.js'
+import type { Machine } from '../../queries/index.js'
 import {
   bootId,
   endDataDirectory,

@@ -1,7 +1,7 @@
 import { escapeLine } from '../../client/review/index.js'
 import type { NoticeSources } from '../../node/index.js'
 import { isSuspect } from '../../risk/index.js'
-import type { FirstWrites } from '../../state-machine/index.js'
+import type { FirstWrites } from '../../queries/index.js'
 import { pathsOpenTo } from '../access/index.js'
 import { differenceOf } from '../reading/index.js'
 

@@ -6,7 +6,8 @@ import {
   systemClock,
   type RepairStorage,
 } from '../../node/index.js'
-import { createMachine, requireKnownLevel } from '../../state-machine/index.js'
+import { requireKnownLevel } from '../../approval/index.js'
+import { createMachine } from '../../queries/index.js'
 import {
   examineStores,
   holdingWithDamage,

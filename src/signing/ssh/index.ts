@@ -8,3 +8,6 @@ export {
   type SshKey,
 } from './public-key.js'
 export { openOpenSshKey, openSshHeader, readOpenSshKey } from './private-key.js'
+export { SshReader, decodeSsh, sshString, uint32 } from './encoding.js'
+export { ed25519Type, sshKeyOf } from './public-key.js'
+export { assertionOf, isSecurityKey, securityKeyOf } from './security-key.js'

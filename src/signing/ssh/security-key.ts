@@ -2,15 +2,15 @@
 import {
   encodeAssertion,
   isEs256,
+  toBase64,
+  sha256,
+  p256SignatureOf,
+  p256SpkiOf,
+  spkiOf,
   type AuthenticatorAlgorithm,
   type KeyDescription,
-} from '../assertion.js'
-import { toBase64 } from '../base64.js'
-import { sha256 } from '../hash.js'
-import { p256SignatureOf, p256SpkiOf } from '../p256.js'
-import { spkiOf } from '../verify.js'
-import { decodeSsh } from './encoding.js'
-import type { SshKey } from './public-key.js'
+} from '../index.js'
+import { decodeSsh, type SshKey } from './index.js'
 
 const algorithms = new Map<string, AuthenticatorAlgorithm>([
   ['sk-ssh-ed25519@openssh.com', 'sk-ssh-ed25519'],

@@ -7,19 +7,18 @@ import {
   cosignerName,
   parseCheckpoint,
   type ParsedCheckpoint,
-} from '../../audit/index.js'
+} from '../../audit/checkpoint/checkpoint.js'
 import { refusal } from '../../base/errors.js'
+import { fromHex, toHex } from '../../signing/base64.js'
 import {
   ed25519NoteVerifier,
-  fromHex,
   noteKeyTypes,
   parseNote,
-  toHex,
   verifierKey,
   verifyNote,
   type Note,
   type NoteVerifier,
-} from '../../signing/index.js'
+} from '../../signing/note.js'
 import type { ApplyContext } from '../apply-context.js'
 import type { CommandResult } from '../events.js'
 import { refuse, type Refused } from '../refused.js'

@@ -2,32 +2,22 @@
  * Turns the events of an entry into leaves of the audit log's Merkle tree, one per event, in order. The first leaf
  * carries the signed command, so that the audit log alone is enough to replay the entry.
  */
-import { hasFeature, nodesDigest } from '../../approval/index.js'
-import {
-  appendLeaf,
-  encodeLeaf,
-  frontierOf,
-  leafHash,
-  rootOf,
-  type Frontier,
-  type LeafDraft,
-} from '../../audit/index.js'
+import { hasFeature } from '../../approval/bodies/features.js'
+import { nodesDigest } from '../../approval/documents/node.js'
+import { encodeLeaf, type LeafDraft } from '../../audit/leaf.js'
+import { leafHash } from '../../audit/merkle/hash.js'
+import { appendLeaf, frontierOf, rootOf, type Frontier } from '../../audit/merkle/tree.js'
 import { invariant } from '../../base/invariant.js'
-import {
-  detachedDigest,
-  envelopeToJson,
-  fromHex,
-  toBase64,
-  toHex,
-  type JsonObject,
-} from '../../signing/index.js'
+import { fromHex, toBase64, toHex } from '../../signing/base64.js'
+import { detachedDigest, envelopeToJson } from '../../signing/envelope.js'
+import type { JsonObject } from '../../signing/json.js'
 import type { ApplyContext, ClusterConstants } from '../apply-context.js'
 import type { Command } from '../commands.js'
 import type { Activation, MachineEvent } from '../events.js'
 import type { SubjectRow, TreeRow } from '../state/records.js'
 import { isProven, type State } from '../state/state.js'
 import { logOriginOf, openKeys } from './log-keys.js'
-import type { StateWrite } from '../state/table.js'
+import type { StateWrite } from '../state/record-reader.js'
 import { statePartsOf } from './state-parts.js'
 
 const wholeCluster = 'cluster'

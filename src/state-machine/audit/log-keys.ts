@@ -2,11 +2,14 @@
  * The nodes' keys for the audit log. Each is valid for a range of tree sizes, from the leaf after the node's admission
  * to the one before its removal, so a key that is stolen later cannot sign a valid checkpoint.
  */
-import { originOf, type GenesisNode, type Id } from '../../approval/index.js'
+import type { GenesisNode } from '../../approval/documents/types.js'
+import { originOf } from '../../approval/recovery.js'
+import type { Id } from '../../approval/types.js'
 import { invariant } from '../../base/invariant.js'
-import { decodePublicKey, fromBase64, rawPublicKey } from '../../signing/index.js'
+import { fromBase64 } from '../../signing/base64.js'
+import { decodePublicKey, rawPublicKey } from '../../signing/verify.js'
 import type { ClusterConstants } from '../apply-context.js'
-import { votersOf } from '../membership.js'
+import { votersOf } from '../../approval/documents/node.js'
 import type { LogKeyRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 

@@ -2,14 +2,11 @@
  * Encodes the state's records as attachments (detached parts) for the first leaves of an audit log. The format is lines
  * of `["<key>",<record>]` in key order, cut into parts of equal length, even in the middle of a line.
  */
-import { recordHashHex, StateMap } from '../../audit/index.js'
-import {
-  compareCodeUnits,
-  encodeCanonical,
-  fromHex,
-  type Json,
-  type JsonObject,
-} from '../../signing/index.js'
+import { recordHashHex } from '../../audit/state-map-proof.js'
+import { StateMap } from '../../audit/state-map.js'
+import { fromHex } from '../../signing/base64.js'
+import { encodeCanonical } from '../../signing/canonical-json.js'
+import { compareCodeUnits, type Json, type JsonObject } from '../../signing/json.js'
 import type { EntryRow } from '../state/records.js'
 import { isProven, type State } from '../state/state.js'
 

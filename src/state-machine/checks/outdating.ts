@@ -5,15 +5,10 @@
  * So does the activation of a change that it depends on. The check may have seen a revision of that change which wrote
  * other paths than the one that takes effect.
  */
-import {
-  isSystemPath,
-  limits,
-  type CheckBody,
-  type Hex16,
-  type Path,
-  type Revision,
-} from '../../approval/index.js'
-import { compareCodeUnits } from '../../signing/index.js'
+import { isSystemPath } from '../../approval/forms/path.js'
+import { limits } from '../../approval/limits.js'
+import type { CheckBody, Hex16, Path, Revision } from '../../approval/types.js'
+import { compareCodeUnits } from '../../signing/json.js'
 import type { ApplyContext } from '../apply-context.js'
 import { activationRowId, checkRowsOf, type ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'

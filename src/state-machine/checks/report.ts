@@ -1,5 +1,6 @@
 /** Applies a service's signed result of a check. A result can block a change, and never counts as an approval. */
-import { limits, type CheckBody } from '../../approval/index.js'
+import { limits } from '../../approval/limits.js'
+import type { CheckBody } from '../../approval/types.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { activateReady } from '../activation.js'

@@ -1,11 +1,13 @@
 /** Determines which results of checks count at the current index, and whether they block a change. */
-import { requiredChecks, type RuleCheck } from '../../approval/index.js'
+import type { RuleCheck } from '../../approval/documents/types.js'
+import { requiredChecks } from '../../approval/rules/checks.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import type { ReadContext } from '../apply-context.js'
 import type { PassedCheck } from '../events.js'
-import type { CheckResultView, CheckState, CheckView } from '../reads/views.js'
 import { checkRowId, type ChangeRow, type CheckRow } from '../state/records.js'
+import type { Id, CheckOutcome, Revision, Path, Ms, Hex32 } from '../../approval/types.js'
+import type { Envelope } from '../../signing/envelope.js'
 
 export function checksRequiredOf({ reader }: ReadContext, change: ChangeRow): readonly RuleCheck[] {
   return requiredChecks(reader.binding(change).rules, reader.body(change))
@@ -96,4 +98,44 @@ export function resultView(row: CheckRow, counts: boolean): CheckResultView {
     reads: row.reads,
     ...definedFields({ outdatedIndex: row.outdatedIndex }),
   }
+}
+
+/**
+ * `outdated`: it had passed, and then a value that it read was written. `skipped`: an ordinary change would need it,
+ * and this is an emergency that is open or not yet ratified. Summaries leave those out.
+ */
+export type CheckState = 'passed' | 'failed' | 'outdated' | 'missing' | 'skipped'
+
+export interface CheckSummary {
+  readonly name: Id
+  readonly state: CheckState
+}
+
+/** A check that the rules require. A name appears twice if two rules accept different services for it. */
+export interface CheckView extends CheckSummary {
+  /** The services that may sign it. */
+  readonly by: readonly Id[]
+  /** The latest result of each of these services for the current revision. */
+  readonly results: readonly CheckResultView[]
+}
+
+export interface CheckResultView {
+  readonly person: Id
+  readonly outcome: CheckOutcome
+  readonly attempt: number
+  /** The log index of the state that the check saw. */
+  readonly basedOn: Revision
+  /** The paths that it read, each with all below it. */
+  readonly reads: readonly Path[]
+  readonly index: Revision
+  readonly at: Ms
+  readonly messageDigest: Hex32
+  readonly envelope: Envelope
+  /** The text and link as received. Empty for a reader who may not read all of `reads`. */
+  readonly detached: readonly Uint8Array[]
+  readonly counts: boolean
+  /** The index at which it was outdated. From then on a pass does not count, and a fail still does. */
+  readonly outdatedIndex?: Revision
+  /** Set if the result does not count because of its service or key. */
+  readonly whyNot?: Refusal
 }

@@ -3,35 +3,32 @@
  * restored cluster. No log entry does this, so no node or message can trigger it.
  */
 import {
-  beginningFor,
-  checkRecovery,
   clockPath,
-  epochPath,
   featureLevelPath,
   features,
   hasFeature,
+} from '../../approval/bodies/features.js'
+import type { Genesis, GenesisNode } from '../../approval/documents/types.js'
+import {
+  beginningFor,
+  checkRecovery,
+  epochPath,
   restoreId,
-  type Genesis,
-  type GenesisNode,
-  type Hex32,
-  type Ms,
-  type Op,
   type RecoverBody,
-} from '../../approval/index.js'
-import type { LeafDraft } from '../../audit/index.js'
+} from '../../approval/recovery.js'
+import type { Hex32, Ms, Op } from '../../approval/types.js'
+import type { LeafDraft } from '../../audit/leaf.js'
 import { CountersignError, refusal } from '../../base/errors.js'
 import { approvalText } from '../../base/refusals/approval-texts.js'
+import { toBase64, toHex } from '../../signing/base64.js'
 import {
-  compareCodeUnits,
   detachedDigest,
   jointToJson,
   messageDigest,
-  toBase64,
-  toHex,
   type JointEnvelope,
-  type Json,
-  type Verify,
-} from '../../signing/index.js'
+} from '../../signing/envelope.js'
+import { compareCodeUnits, type Json } from '../../signing/json.js'
+import type { Verify } from '../../signing/verify.js'
 import { applyGovernanceOps } from '../activation.js'
 import {
   ChangeReader,

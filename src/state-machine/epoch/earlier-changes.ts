@@ -2,7 +2,9 @@
  * Handles changes that were activated before the latest restore. They are in an earlier audit log, so no receipt could
  * prove a later write on their behalf (such as a rollback), and every verifying reader would stop at that write.
  */
-import { epochPath, hasFeature, type Revision } from '../../approval/index.js'
+import { hasFeature } from '../../approval/bodies/features.js'
+import { epochPath } from '../../approval/recovery.js'
+import type { Revision } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeRow } from '../state/records.js'

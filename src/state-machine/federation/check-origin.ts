@@ -3,54 +3,43 @@
  * activation and current state, and its approvers have signed with keys that are known here. So neither those nodes nor
  * the proposer can forge it (docs/federation.md).
  *
- * This runs at apply, so its result for given bytes is part of feature level 8 and never changes. It therefore reads
- * fixed formats and does not use the receipt verifier, which evolves.
+ * This runs at apply, so its result for given bytes is part of feature level 8 and never changes. It therefore uses
+ * audit/frozen/, and not the receipt verifier, which evolves.
  */
-import {
-  decodeBody,
-  durationMs,
-  originOf,
-  laterSignature,
-  signatureFormsAt,
-  type FederatedCluster,
-  type Hex32,
-  type Id,
-  type Ms,
-  type Op,
-  type Origin,
-  type Path,
-  type ProposeBody,
-  type Revision,
-} from '../../approval/index.js'
-import {
-  isIncluded,
-  checkProof,
-  MapExtract,
-  recordHashHex,
-  type SeenCosignature,
-} from '../../audit/index.js'
+import { decodeBody } from '../../approval/bodies/decode-body.js'
+import { laterSignature, signatureFormsAt } from '../../approval/bodies/features.js'
+import type { FederatedCluster } from '../../approval/documents/federation.js'
+import { durationMs } from '../../approval/forms/duration.js'
+import { originOf } from '../../approval/recovery.js'
+import type {
+  Hex32,
+  Id,
+  Ms,
+  Op,
+  Origin,
+  Path,
+  ProposeBody,
+  Revision,
+} from '../../approval/types.js'
+import { checkProof, type SeenCosignature } from '../../audit/checkpoint/check-proof.js'
+import { isIncluded } from '../../audit/merkle/verify.js'
+import { MapExtract, recordHashHex } from '../../audit/state-map-proof.js'
+import { policyOfNodes } from '../../audit/frozen/nodes-policy.js'
 import {
   activationIn,
   hashOfLeaf,
-  policyOfNodes,
   type ActivationFacts,
-  type ReceiptExcerpt,
-} from '../../audit/receipt/index.js'
+} from '../../audit/frozen/activation-leaf.js'
+import type { ReceiptExcerpt } from '../../audit/frozen/fields.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import { machineText, originText } from '../../base/refusals/machine-texts.js'
-import {
-  compareCodeUnits,
-  decodePersonKey,
-  encodeCanonical,
-  fromHex,
-  messageDigest,
-  verifyEnvelope,
-  type Envelope,
-  type Json,
-  type JsonObject,
-  type PublicKey,
-} from '../../signing/index.js'
+import { fromHex } from '../../signing/base64.js'
+import { encodeCanonical } from '../../signing/canonical-json.js'
+import { messageDigest, verifyEnvelope, type Envelope } from '../../signing/envelope.js'
+import { compareCodeUnits, type Json, type JsonObject } from '../../signing/json.js'
+import { decodePersonKey } from '../../signing/person-key.js'
+import type { PublicKey } from '../../signing/verify.js'
 
 export interface OriginClaim {
   readonly cluster: FederatedCluster

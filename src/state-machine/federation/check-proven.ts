@@ -2,20 +2,15 @@
  * Checks a proposal that comes with proof from another cluster: the proof against that cluster's document, the ops
  * against those activated there, and both against the changes already imported from there.
  */
-import {
-  federationPath,
-  signatureFormsAt,
-  type Hex32,
-  type Id,
-  type Op,
-  type Origin,
-  type ProposeBody,
-} from '../../approval/index.js'
+import { signatureFormsAt } from '../../approval/bodies/features.js'
+import { federationPath } from '../../approval/documents/federation.js'
+import type { Hex32, Id, Op, Origin, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
-import { carriedOps, checkOrigin, type ProvenOrigin } from './index.js'
-import { decodeExcerpt } from '../../audit/receipt/index.js'
-import { canonicalText, compareCodeUnits } from '../../signing/index.js'
+import { carriedOps, checkOrigin, type ProvenOrigin } from './check-origin.js'
+import { decodeExcerpt } from '../../audit/frozen/fields.js'
+import { canonicalText } from '../../signing/canonical-json.js'
+import { compareCodeUnits } from '../../signing/json.js'
 import type { Parts } from '../state/config-tree.js'
 import { takenRowId, type ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'

@@ -2,15 +2,10 @@
  * The actions taken when enough detectors agree about a node. Each is written on behalf of the change that set the
  * autopilot, so it appears in the history, in watches and in the audit log.
  */
-import {
-  isolatedPath,
-  type Id,
-  type IsolatedNode,
-  type NodeDetectBody,
-  type Op,
-} from '../../approval/index.js'
+import { isolatedPath, type IsolatedNode } from '../../approval/documents/autopilot.js'
+import type { Id, NodeDetectBody, Op } from '../../approval/types.js'
 import { invariant } from '../../base/invariant.js'
-import { compareCodeUnits, type Json } from '../../signing/index.js'
+import { compareCodeUnits, type Json } from '../../signing/json.js'
 import { emitLaterWrites, writeFor } from '../activation.js'
 import { checkAfterState } from '../after-state.js'
 import type { ApplyContext } from '../apply-context.js'

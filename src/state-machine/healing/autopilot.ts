@@ -1,19 +1,13 @@
 /** Reads the autopilot's documents (what detectors may do about unhealthy nodes), and tracks which actions worked. */
 import {
   autopilotPath,
-  durationMs,
   isolatedPath,
-  later,
   type Autopilot,
-  type Hex16,
-  type Hex32,
-  type Id,
   type IsolatedNode,
   type LearnedAction,
-  type Op,
-  type Outcome,
-  type Revision,
-} from '../../approval/index.js'
+} from '../../approval/documents/autopilot.js'
+import { durationMs, later } from '../../approval/forms/duration.js'
+import type { Hex16, Hex32, Id, Op, Outcome, Revision } from '../../approval/types.js'
 import type { ApplyContext } from '../apply-context.js'
 import {
   writeRowId,

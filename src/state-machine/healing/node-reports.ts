@@ -2,21 +2,17 @@
  * Applies a detector's report about a node. Once enough nodes agree, the action that the autopilot allows is taken at
  * the same index: the node is isolated, released, or replaced by a standby.
  */
-import {
-  durationMs,
-  later,
-  type Id,
-  type LearnedAction,
-  type NodeDetectBody,
-} from '../../approval/index.js'
+import type { LearnedAction } from '../../approval/documents/autopilot.js'
+import { durationMs, later } from '../../approval/forms/duration.js'
+import type { Id, NodeDetectBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import type { Admitted } from '../admit.js'
 import { checkAfterState } from '../after-state.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import type { CountedApproval } from '../events.js'
-import { checkDetector, isAutomationOn } from '../incidents/detect.js'
-import { votersOf } from '../membership.js'
+import { checkDetector, isAutomationOn } from '../rollback/detect.js'
+import { votersOf } from '../../approval/documents/node.js'
 import { refuse, type Refused } from '../refused.js'
 import { filledBy } from '../rollback/roll-back.js'
 import type { Accepted, NodeReportRow } from '../state/records.js'

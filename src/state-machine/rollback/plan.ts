@@ -2,22 +2,17 @@
  * The grant of a change: a rollback that its approvers signed together with it. The values to restore are not stored
  * twice. The history has the previous values, and the signed revision has those of the change's own plan.
  */
-import {
-  decodeDocuments,
-  grantTermsOf,
-  hasFeature,
-  isDeploymentPath,
-  isSystemPath,
-  kindWritten,
-  whoLosesRights,
-  type Op,
-  type Path,
-  type ProposeBody,
-  type WhyNoGrant,
-} from '../../approval/index.js'
+import { hasFeature } from '../../approval/bodies/features.js'
+import { isDeploymentPath } from '../../approval/deployment-path.js'
+import { decodeDocuments, kindWritten } from '../../approval/documents/registry.js'
+import { isSystemPath } from '../../approval/forms/path.js'
+import { whoLosesRights } from '../../approval/rules/lost-rights.js'
+import { grantTermsOf, type WhyNoGrant } from '../../approval/rules/terms.js'
+import type { Op, Path, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
-import { canonicalText, type Json } from '../../signing/index.js'
+import { canonicalText } from '../../signing/canonical-json.js'
+import type { Json } from '../../signing/json.js'
 import { oneWayAmong, weakens } from '../after-state.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'
 import { checkSealedOps, checkValues } from '../check-values.js'

@@ -1,19 +1,11 @@
-import {
-  hasFeature,
-  isActiveHuman,
-  isMember,
-  later,
-  whoLosesRights,
-  type ActionBody,
-  type Hex16,
-  type Id,
-  type Ms,
-  type Path,
-  type Revision,
-} from '../../approval/index.js'
+import { hasFeature } from '../../approval/bodies/features.js'
+import { later } from '../../approval/forms/duration.js'
+import { isActiveHuman, isMember } from '../../approval/governed.js'
+import { whoLosesRights } from '../../approval/rules/lost-rights.js'
+import type { ActionBody, Hex16, Id, Ms, Path, Revision } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
-import { compareCodeUnits } from '../../signing/index.js'
+import { compareCodeUnits } from '../../signing/json.js'
 import { activateReady, emitLaterWrites, waitingFor, writeFor } from '../activation.js'
 import { checkAfterState } from '../after-state.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'

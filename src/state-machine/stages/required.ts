@@ -1,20 +1,16 @@
 /** Holds a change to the stages that its rules require, when it is proposed and again before it is activated. */
+import type { EffectiveRule } from '../../approval/documents/types.js'
+import { durationMs, durationText } from '../../approval/forms/duration.js'
+import { limits } from '../../approval/limits.js'
+import { planText } from '../../approval/plan-text.js'
 import {
   asksForStages,
-  durationMs,
-  durationText,
   isAsCareful,
   isPlanAllowed,
-  limits,
-  planText,
   requiredPlan,
   stagingRules,
-  type EffectiveRule,
-  type Ms,
-  type ProposeBody,
-  type Stage,
-  type Tier,
-} from '../../approval/index.js'
+} from '../../approval/rules/required-plan.js'
+import type { Ms, ProposeBody, Stage, Tier } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { oneWayAmong } from '../after-state.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'

@@ -1,16 +1,10 @@
-import {
-  durationMs,
-  later,
-  type Delivery,
-  type Ms,
-  type Revision,
-  type Stage,
-} from '../../approval/index.js'
+import { durationMs, later } from '../../approval/forms/duration.js'
+import type { Delivery } from '../../approval/stages.js'
+import type { Ms, Revision, Stage } from '../../approval/types.js'
 import { invariant } from '../../base/invariant.js'
-import { compareCodeUnits } from '../../signing/index.js'
+import { compareCodeUnits } from '../../signing/json.js'
 import type { ApplyContext } from '../apply-context.js'
 import type { Activation, WrittenPath } from '../events.js'
-import type { RolloutProgress } from '../reads/views.js'
 import { isRollingOut } from '../state/change-index.js'
 import { writeRowId, type ChangeRow, type Rollout, type Staged } from '../state/records.js'
 import type { State } from '../state/state.js'
@@ -51,11 +45,6 @@ export function isSelecting(stages: readonly Stage[], stage: number): boolean {
 
 export function bakeOf(stages: readonly Stage[], stage: number): Ms {
   return durationMs(stages[stage]?.bake ?? '0s')
-}
-
-export function progressOf(stages: readonly Stage[], stage: number): RolloutProgress {
-  const shares = stages.slice(0, stage + 1).map((one) => ('share' in one ? one.share : 0))
-  return { stage, stages: stages.length, share: Math.max(...shares) }
 }
 
 /** Returns the rollout of a change that is being activated, which begins its first stage. */

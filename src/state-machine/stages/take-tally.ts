@@ -3,21 +3,17 @@
  * of a stage, lets the next stage begin, or confirms the recovery from a rollback. Tallies count even when
  * `/sys/cluster/automation` is off, because they only carry out the stages that people signed.
  */
-import {
-  durationMs,
-  later,
-  limits,
-  type Id,
-  type Stage,
-  type TallyBody,
-} from '../../approval/index.js'
+import { durationMs, later } from '../../approval/forms/duration.js'
+import { limits } from '../../approval/limits.js'
+import type { Id, Stage, TallyBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
-import { canonicalText, compareCodeUnits } from '../../signing/index.js'
+import { canonicalText } from '../../signing/canonical-json.js'
+import { compareCodeUnits } from '../../signing/json.js'
 import type { Admitted } from '../admit.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import { checkContent, findChange, touch } from '../decide.js'
 import { checkSameEpoch } from '../epoch/earlier-changes.js'
-import { checkDetector } from '../incidents/detect.js'
+import { checkDetector } from '../rollback/detect.js'
 import { refuse, type Refused } from '../refused.js'
 import { isRollingOut, stageOf } from '../state/change-index.js'
 import {

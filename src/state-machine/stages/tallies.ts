@@ -1,18 +1,12 @@
 /** Decides which tallies (the nodes' summaries of unit reports) count, and what a majority of the voters says. */
-import {
-  durationMs,
-  later,
-  limits,
-  type Id,
-  type Ms,
-  type Selection,
-} from '../../approval/index.js'
+import { durationMs, later } from '../../approval/forms/duration.js'
+import { limits } from '../../approval/limits.js'
+import type { Id, Ms, Selection } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
-import { compareCodeUnits } from '../../signing/index.js'
+import { compareCodeUnits } from '../../signing/json.js'
 import type { ReadContext } from '../apply-context.js'
-import { votersOf } from '../membership.js'
-import type { TallyView } from '../reads/views.js'
-import { isRollingOut, stageOf } from '../state/change-index.js'
+import { votersOf } from '../../approval/documents/node.js'
+import { stageOf } from '../state/change-index.js'
 import {
   tallyRowId,
   type ChangeRow,
@@ -49,18 +43,6 @@ export function countingTallies(
     const isVoter = governance.node(row.node)?.role === 'voter'
     return isActive && isVoter && governance.key(row.keyId)?.status === 'active'
   })
-}
-
-/** Returns the tallies that count now, by verdict and then by node. */
-export function tallyViews(context: ReadContext, change: ChangeRow): readonly TallyView[] {
-  const verdicts: readonly TallyRow['verdict'][] =
-    change.state === 'ROLLED_BACK' ? ['recovered'] : isRollingOut(change) ? ['select', 'pass'] : []
-  return verdicts
-    .flatMap((verdict) => countingTallies(context, change, verdict))
-    .map(({ node, person, stage, verdict, selection, counts, since, index, at }) => ({
-      ...{ node, person, stage, verdict, counts, since, index, at },
-      ...(selection && { selection }),
-    }))
 }
 
 /** Returns the node's `select` tallies about the current stage, unless the window of the first of them is over. */

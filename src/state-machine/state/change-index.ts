@@ -1,12 +1,6 @@
 /** Indexes over the rows about changes. Unfinished changes are indexed in memory, all others in the record index. */
-import {
-  isOpen,
-  type Hex16,
-  type Id,
-  type Ms,
-  type Path,
-  type Revision,
-} from '../../approval/index.js'
+import { isOpen } from '../../approval/change-state.js'
+import type { Hex16, Id, Ms, Path, Revision } from '../../approval/types.js'
 import type { RecordIndex } from './record-index.js'
 import {
   changeOfRowId,

@@ -2,15 +2,8 @@
  * Lists all changes in the record index, in order of opening and in order of decision. Each entry has the fields that
  * lists filter by, so a search reads only the rows that may match.
  */
-import {
-  isOpen,
-  type ChangeState,
-  type Hex16,
-  type Id,
-  type Ms,
-  type Path,
-  type Revision,
-} from '../../approval/index.js'
+import { isOpen } from '../../approval/change-state.js'
+import type { ChangeState, Hex16, Id, Ms, Path, Revision } from '../../approval/types.js'
 import { commonLength, type RecordIndex } from './record-index.js'
 import { isRollingOut, isUnderReview, waits } from './change-index.js'
 import { padded, type ChangeRow } from './records.js'

@@ -1,6 +1,6 @@
-import type { ChangeKind, Hex16, Hex32, Op } from '../../approval/index.js'
+import type { ChangeKind, Hex16, Hex32, Op } from '../../approval/types.js'
 import { invariant } from '../../base/invariant.js'
-import type { Json } from '../../signing/index.js'
+import type { Json } from '../../signing/json.js'
 import type { EntryContent, WrittenPath } from '../events.js'
 import { encodeAhead } from './content-rows.js'
 import { writeRowId } from './records.js'

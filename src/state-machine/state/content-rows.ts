@@ -3,7 +3,7 @@
  * ends.
  */
 import { spend } from '../../base/pacing.js'
-import { encodeCanonical } from '../../signing/index.js'
+import { encodeCanonical } from '../../signing/canonical-json.js'
 import type { WrittenPath } from '../events.js'
 
 type Content = WrittenPath['content']

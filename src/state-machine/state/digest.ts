@@ -1,5 +1,5 @@
-import type { Hex32 } from '../../approval/index.js'
-import { recordHashHex } from '../../audit/index.js'
+import type { Hex32 } from '../../approval/types.js'
+import { recordHashHex } from '../../audit/state-map-proof.js'
 
 const digestBits = 256
 

@@ -1,11 +1,12 @@
 /** The state at index 0. Genesis is written into the config tree, so that all of it is governed from then on. */
-import { genesisDocuments, type Genesis } from '../../approval/index.js'
+import type { Genesis } from '../../approval/documents/types.js'
+import { genesisDocuments } from '../../approval/genesis.js'
 import { admitNodes } from '../activation.js'
 import { writeOp } from './config-tree.js'
 import type { ClusterConstants } from '../apply-context.js'
 import { beginLog, commitWithLeaves, type Leaf } from '../audit/leaves.js'
 import { State } from './state.js'
-import type { StateWrite } from './table.js'
+import type { StateWrite } from './record-reader.js'
 
 /** Index 1 is always the cluster's first no-op, never an activation. Revision 0 means "does not exist". */
 const genesisRevision = 1

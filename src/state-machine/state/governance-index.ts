@@ -1,20 +1,17 @@
-import {
-  placeOf,
-  type DocumentName,
-  type GenesisNode,
-  type Governed,
-  type Group,
-  type HeldBy,
-  type Hex32,
-  type Id,
-  type NamedPolicy,
-  type Path,
-  type Person,
-  type PersonKey,
-  type PolicyDocument,
-} from '../../approval/index.js'
+import { placeOf, type DocumentName, type HeldBy } from '../../approval/documents/registry.js'
+import type {
+  GenesisNode,
+  Group,
+  Person,
+  PersonKey,
+  PolicyDocument,
+} from '../../approval/documents/types.js'
+import type { Governed, NamedPolicy } from '../../approval/governed.js'
+import type { Hex32, Id, Path } from '../../approval/types.js'
 import { invariant } from '../../base/invariant.js'
-import { decodePersonKey, type Json, type PublicKey } from '../../signing/index.js'
+import type { Json } from '../../signing/json.js'
+import { decodePersonKey } from '../../signing/person-key.js'
+import type { PublicKey } from '../../signing/verify.js'
 import type { EntryRow, KeyRow } from './records.js'
 import type { Table } from './table.js'
 

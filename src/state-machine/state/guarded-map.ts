@@ -1,6 +1,8 @@
 /** Wraps the state map (the Merkle tree over the state's records), so its damaged pages count as store damage. */
-import type { Hex32 } from '../../approval/index.js'
-import { StateMap, type MapProof, type MapWrite } from '../../audit/index.js'
+import type { Hex32 } from '../../approval/types.js'
+import type { MapProof } from '../../audit/state-map-proof.js'
+import type { MapWrite } from '../../audit/state-map-tree.js'
+import { StateMap } from '../../audit/state-map.js'
 import { derivedKeys, type RecordReader, type StateWrite, type Unsaved } from './record-reader.js'
 
 export class GuardedMap {

@@ -2,7 +2,7 @@
  * The record that is read first at startup. It names the state to which the store's derived data belongs, and the top
  * of the record index. Its field names are stored.
  */
-import type { Hex32 } from '../../approval/index.js'
+import type { Hex32 } from '../../approval/types.js'
 import { checksumOf, type RecordIndexTop } from './record-index.js'
 import { checksumDigits, derivedKeys, type StateWrite } from './record-reader.js'
 

@@ -3,7 +3,7 @@
  * `commit` turns the journal into state writes and updates the digest; `drop` restores the rows. So preview, the
  * leader's check and apply run the same code, and an exception in a command leaves no trace.
  */
-import type { Hex32 } from '../../approval/index.js'
+import type { Hex32 } from '../../approval/types.js'
 import { invariant } from '../../base/invariant.js'
 import { MultisetDigest } from './digest.js'
 import type { RecordReader, StateWrite } from './record-reader.js'

@@ -3,7 +3,8 @@
  * values under it when it is proposed, shown and activated. With this cache, only the ranges written in between are
  * read again. It is never stored.
  */
-import type { Path, Work } from '../../approval/index.js'
+import type { Work } from '../../approval/schemas/work.js'
+import type { Path } from '../../approval/types.js'
 import type { Refusal } from '../../base/errors.js'
 import { spend, unpaced } from '../../base/pacing.js'
 import type { EntryRow } from './records.js'

@@ -6,7 +6,7 @@
  * Pages are split when full and removed when empty. They are not merged, because deletions are rare and come in runs.
  */
 import { atOnce, type Steps } from '../../base/steps.js'
-import { sha256Hex } from '../../signing/index.js'
+import { sha256Hex } from '../../signing/hash.js'
 import { Cache } from './cache.js'
 import {
   checksumDigits,

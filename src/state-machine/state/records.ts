@@ -2,6 +2,8 @@
  * The rows of the replicated state. Each is stored as canonical JSON under `table/id`, without its absent fields, so no
  * field may be renamed. Times are log time in milliseconds, which Tick entries advance. Indexes are log indexes.
  */
+import type { LearnedAction } from '../../approval/documents/autopilot.js'
+import type { UsedNode } from '../../approval/documents/membership.js'
 import type {
   ChangeKind,
   ChangeState,
@@ -10,7 +12,6 @@ import type {
   Hex16,
   Hex32,
   Id,
-  LearnedAction,
   Ms,
   NodeDetectBody,
   Outcome,
@@ -21,17 +22,12 @@ import type {
   TallyBody,
   Tier,
   UnitCounts,
-  UsedNode,
-} from '../../approval/index.js'
+} from '../../approval/types.js'
 import type { Refusal } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
-import {
-  fromBase64,
-  toBase64,
-  type Envelope,
-  type Json,
-  type JsonObject,
-} from '../../signing/index.js'
+import { fromBase64, toBase64 } from '../../signing/base64.js'
+import type { Envelope } from '../../signing/envelope.js'
+import type { Json, JsonObject } from '../../signing/json.js'
 import type { CountedApproval, EntryContent } from '../events.js'
 import type { Refused } from '../refused.js'
 

@@ -1,15 +1,14 @@
 /** Builds a state from stored records: those of the state store at startup, or of a snapshot. */
-import type { Hex32, Revision } from '../../approval/index.js'
-import {
-  frontierOf,
-  MapBuilder,
-  recordHashHex,
-  rootOf,
-  type StatedTree,
-} from '../../audit/index.js'
+import type { Hex32, Revision } from '../../approval/types.js'
+import type { StatedTree } from '../../audit/checkpoint/check-tree.js'
+import { frontierOf, rootOf } from '../../audit/merkle/tree.js'
+import { MapBuilder } from '../../audit/state-map-builder.js'
+import { recordHashHex } from '../../audit/state-map-proof.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Steps } from '../../base/steps.js'
-import { decodeCanonical, fromHex, type Json } from '../../signing/index.js'
+import { fromHex } from '../../signing/base64.js'
+import { decodeCanonical } from '../../signing/canonical-json.js'
+import type { Json } from '../../signing/json.js'
 import { MultisetDigest, numberOf } from './digest.js'
 import { bytesOf, writeOfMap } from './guarded-map.js'
 import { decodeHead, encodeHead } from './head.js'

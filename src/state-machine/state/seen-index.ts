@@ -2,7 +2,7 @@
  * Finds the rows of the replay set to delete. Rows are ordered by `notAfter`. Those that outlive it are also listed by
  * their log index, which is unique.
  */
-import type { Ms } from '../../approval/index.js'
+import type { Ms } from '../../approval/types.js'
 import type { RecordIndex } from './record-index.js'
 import { padded, seenRowId, type SeenRow } from './records.js'
 import type { Table } from './table.js'

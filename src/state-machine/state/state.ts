@@ -2,11 +2,13 @@
  * The replicated state: typed tables, and the indexes derived from them. Every read and write of a command goes through
  * it. On a node, most of it is in the state store (docs/decisions/075-history-lies-on-the-disk.md).
  */
-import { epochPath, isOpen, type Hex32, type Path } from '../../approval/index.js'
-import { recordHashHex } from '../../audit/index.js'
+import { isOpen } from '../../approval/change-state.js'
+import { epochPath } from '../../approval/recovery.js'
+import type { Hex32, Path } from '../../approval/types.js'
+import { recordHashHex } from '../../audit/state-map-proof.js'
 import { invariant } from '../../base/invariant.js'
 import { spend } from '../../base/pacing.js'
-import type { Json } from '../../signing/index.js'
+import type { Json } from '../../signing/json.js'
 import { RecordIndex } from './record-index.js'
 import {
   ChangeIndex,

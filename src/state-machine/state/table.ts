@@ -5,11 +5,12 @@
  * Rows are immutable: an update stores a new row. A row that is read again may be another object. Nothing may depend on
  * the order of a scan.
  */
-import type { Hex32 } from '../../approval/index.js'
-import { recordHashHex } from '../../audit/index.js'
+import type { Hex32 } from '../../approval/types.js'
+import { recordHashHex } from '../../audit/state-map-proof.js'
 import { CountersignError } from '../../base/errors.js'
 import { keptResult, spend } from '../../base/pacing.js'
-import { encodeCanonical, type Json } from '../../signing/index.js'
+import { encodeCanonical } from '../../signing/canonical-json.js'
+import type { Json } from '../../signing/json.js'
 import { Cache } from './cache.js'
 import type { RecordIndex, IndexItem } from './record-index.js'
 import { numberOf } from './digest.js'

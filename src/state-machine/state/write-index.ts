@@ -1,5 +1,5 @@
 /** Ordered lookups in the record index: paths, the writes of each path, and activations. */
-import type { Path, Revision } from '../../approval/index.js'
+import type { Path, Revision } from '../../approval/types.js'
 import type { Activation } from '../events.js'
 import { writeOfRowId, writeRowId, type EntryRow, type WriteRow } from './records.js'
 import type { Table } from './table.js'

@@ -1,8 +1,7 @@
 /** Verifies the log in a worker, so that the cryptography does not block the page. */
 import { decodeGenesis, originOf } from '../../approval/index.js'
 import { jsonBytes } from '../../base/text.js'
-import { parseTrustPolicy, type TrustPolicy } from '../../audit/index.js'
-import { policyOfNodes } from '../../audit/receipt/index.js'
+import { parseTrustPolicy, policyOfNodes, type TrustPolicy } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { malformed, parsed, type Parsed } from '../../signing/index.js'
 import type { Calls, WorkerRequest, Reply } from './call-worker.js'

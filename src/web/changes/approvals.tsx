@@ -12,7 +12,7 @@ import {
   plainWords,
   rejectersOf,
 } from '../../client/review/index.js'
-import type { ChangeView, Explanation } from '../../state-machine/index.js'
+import type { ChangeView, Explanation } from '../../queries/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'
 import { Age, Time, useNow } from '../parts/time.js'

@@ -9,7 +9,7 @@ import {
   type ShownCheck,
   type ShownResult,
 } from '../../client/review/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { Badge, type Tone } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'
 import { Age, Time } from '../parts/time.js'

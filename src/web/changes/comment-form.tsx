@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { features, hasFeature, limits } from '../../approval/index.js'
 import { escapeLine } from '../../client/review/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import type { Failure } from '../http.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Signer } from '../keys/signer.js'

@@ -14,7 +14,7 @@ import {
   type Term,
   type TermContext,
 } from '../../client/review/index.js'
-import type { RollbackView } from '../../state-machine/index.js'
+import type { RollbackView } from '../../queries/index.js'
 import { Id } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'

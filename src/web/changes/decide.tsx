@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import { isOpen } from '../../approval/index.js'
 import { consequenceOf, possibleActions, type ChangeAction } from '../../client/review/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { CannotSign, useKeyObstacle, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Submitted } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'

@@ -11,7 +11,7 @@ import {
   whyNotCounted,
   signedRating,
 } from '../../client/review/index.js'
-import type { ChangeView, CommentView, DecisionView } from '../../state-machine/index.js'
+import type { ChangeView, CommentView, DecisionView } from '../../queries/index.js'
 import { Panel } from '../parts/layout.js'
 import { Age } from '../parts/time.js'
 import { UserProse } from '../parts/user-text.js'

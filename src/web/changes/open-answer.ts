@@ -12,7 +12,7 @@ import {
   type RevisionDifference,
   type ShownDiff,
 } from '../../client/review/index.js'
-import type { ChangeView, EntryView } from '../../state-machine/index.js'
+import type { ChangeView, EntryView } from '../../queries/index.js'
 import { readReport, type RiskReport } from '../../risk/index.js'
 import { envelopeFromJson, fromBase64, type Envelope, type Json } from '../../signing/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'

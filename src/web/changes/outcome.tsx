@@ -1,8 +1,9 @@
 /** Shows how a change ended or when it took effect, with the verified receipt. */
-import { restoreId, keepsRunningText } from '../../approval/index.js'
+import { restoreId } from '../../approval/index.js'
+import { keepsRunningText } from '../../describe/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import { escapeLine, plainWords, selectionText, stageText } from '../../client/review/index.js'
-import type { ChangeView, RolloutView } from '../../state-machine/index.js'
+import type { ChangeView, RolloutView } from '../../queries/index.js'
 import { Age } from '../parts/time.js'
 import { ReceiptButton } from '../values/receipt-button.js'
 import { Obstacles } from './approvals.js'

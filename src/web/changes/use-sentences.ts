@@ -1,6 +1,7 @@
 /** Computes the sentences about a diff in the browser, as the command line does. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import { clusterIdOf, type Genesis, type Path, type Sentence } from '../../approval/index.js'
+import { clusterIdOf, type Genesis, type Path } from '../../approval/index.js'
+import type { Sentence } from '../../describe/index.js'
 import { sentencesOf, type WrittenDiff } from '../../client/review/index.js'
 import { encodeCanonical, type Json } from '../../signing/index.js'
 import { fetchJson } from '../http.js'

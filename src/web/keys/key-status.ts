@@ -2,7 +2,7 @@
 import { useEffect } from 'preact/hooks'
 import type { Person, PersonKey } from '../../approval/index.js'
 import type { ChangeRow, CurrentAnswer } from '../../server/admin/index.js'
-import type { KeyStanding } from '../../state-machine/index.js'
+import type { KeyStanding } from '../../queries/index.js'
 import { fetchJson, type Failure } from '../http.js'
 import { createState } from '../state.js'
 import { useLive } from '../store.js'

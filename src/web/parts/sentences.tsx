@@ -1,5 +1,5 @@
 /** The sentences about a change to a document under `/sys/`. Users' text is shown under them, as a value. */
-import type { Sentence } from '../../approval/index.js'
+import type { Sentence } from '../../describe/index.js'
 import { compareValues, escapeLine } from '../../client/review/index.js'
 import type { Finding } from '../../risk/index.js'
 import { Line, Unbroken } from './diff-line.js'

@@ -10,7 +10,7 @@ import {
   type Liveness,
 } from '../../client/review/index.js'
 import type { Adoption, Straggler } from '../../incidents/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { useAnswer } from '../http.js'
 import { useLive } from '../store.js'
 import { Badge, type Tone } from './badge.js'

@@ -1,7 +1,7 @@
 /** The diff of one path: exact, in canonical order, and with each risk finding beside its line. */
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import type { Sentence } from '../../approval/index.js'
+import type { Sentence } from '../../describe/index.js'
 import { deploymentAt } from '../../client/deployments/index.js'
 import {
   approvedImages,

@@ -5,7 +5,7 @@
 import type { ComponentChildren } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import type { TimelineAnswer } from '../../server/admin/index.js'
-import type { Period } from '../../state-machine/index.js'
+import type { Period } from '../../queries/index.js'
 import { dayText, secondsText } from '../parts/moments.js'
 import { stackedInsetsPx } from '../parts/plot.js'
 import { figure } from '../parts/signal-series.js'

@@ -2,7 +2,7 @@
 import { useMemo } from 'preact/hooks'
 import { escapeLine } from '../../client/review/index.js'
 import type { TimelineAnswer, TimelineSeries } from '../../server/admin/index.js'
-import type { Period } from '../../state-machine/index.js'
+import type { Period } from '../../queries/index.js'
 import { Plot, type Plotted } from '../parts/plot.js'
 import { figure } from '../parts/signal-series.js'
 import { Time } from '../parts/time.js'

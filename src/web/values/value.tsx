@@ -2,7 +2,7 @@
 import { restoreId } from '../../approval/index.js'
 import { escapeLine, sealedReaders, valueLines } from '../../client/review/index.js'
 import type { ChangesView, HistoryAnswer } from '../../server/admin/index.js'
-import type { HistoryView } from '../../state-machine/index.js'
+import type { HistoryView } from '../../queries/index.js'
 import { Pages } from '../find/pages.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
 import { useAnswer } from '../http.js'

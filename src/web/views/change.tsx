@@ -11,7 +11,7 @@ import {
 } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { shortCode } from '../../signing/index.js'
-import type { ChangeView } from '../../state-machine/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { Approvals, Deadline } from '../changes/approvals.js'
 import { Checks } from '../changes/checks.js'
 import { useMayComment } from '../changes/comment-form.js'

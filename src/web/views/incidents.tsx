@@ -1,5 +1,5 @@
 import { triggerText } from '../../client/review/index.js'
-import type { IncidentSummary } from '../../state-machine/index.js'
+import type { IncidentSummary } from '../../queries/index.js'
 import { walk } from '../changes/change-table.js'
 import { Pages } from '../find/pages.js'
 import { useAnswer } from '../http.js'

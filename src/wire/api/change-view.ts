@@ -1,11 +1,8 @@
 import type {
   ActionView,
-  Activation,
   ChangeListed,
   ChangeSummary,
   ChangeView,
-  CheckSummary,
-  CheckView,
   CommentView,
   DecisionView,
   Explanation,
@@ -16,7 +13,8 @@ import type {
   RollbackView,
   SeatView,
   WaitingReview,
-} from '../../state-machine/index.js'
+} from '../../queries/index.js'
+import type { CheckSummary, CheckView, Activation } from '../../state-machine/index.js'
 import { countersign } from '../protobuf.js'
 import {
   as,

@@ -1,12 +1,8 @@
 import { isErrorCode } from '../../base/error-table.js'
 import type { Refusal } from '../../base/errors.js'
 import { decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
-import type {
-  DiffView,
-  MachineEvent,
-  PreviewView,
-  WaitingListed,
-} from '../../state-machine/index.js'
+import type { DiffView, PreviewView, WaitingListed } from '../../queries/index.js'
+import type { MachineEvent } from '../../state-machine/index.js'
 import { countersign, malformed } from '../protobuf.js'
 import { change, changeSummary, explanation, rollback } from './change-view.js'
 import {

@@ -1,5 +1,5 @@
 import { decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
-import type { HealingView } from '../../state-machine/index.js'
+import type { HealingView } from '../../queries/index.js'
 import { countersign, malformed } from '../protobuf.js'
 import { waitingReview } from './change-view.js'
 import {

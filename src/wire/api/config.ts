@@ -1,4 +1,5 @@
-import type { EntryView, HistoryView, Viewer, WrittenPath } from '../../state-machine/index.js'
+import type { EntryView, HistoryView, Viewer } from '../../queries/index.js'
+import type { WrittenPath } from '../../state-machine/index.js'
 import { countersign, malformed } from '../protobuf.js'
 import {
   answer,

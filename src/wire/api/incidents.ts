@@ -3,7 +3,7 @@ import type {
   IncidentStep,
   IncidentSummary,
   IncidentView,
-} from '../../state-machine/index.js'
+} from '../../queries/index.js'
 import { countersign } from '../protobuf.js'
 import {
   answer,

@@ -4,7 +4,7 @@ import type {
   RolloutSummary,
   RolloutView,
   RunningRollout,
-} from '../../state-machine/index.js'
+} from '../../queries/index.js'
 import { countersign } from '../protobuf.js'
 import {
   custom,

@@ -2,7 +2,7 @@
  * API types that are not views of the state machine. The package exports them, so they are written out here,
  * independent of generated code. The compiler checks the message declarations against them.
  */
-import type { RunningRollout, WaitingReview } from '../../state-machine/index.js'
+import type { RunningRollout, WaitingReview } from '../../queries/index.js'
 import type { ChangeState } from '../../approval/index.js'
 import type { Envelope } from '../../signing/index.js'
 

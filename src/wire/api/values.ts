@@ -1,6 +1,6 @@
 import type { ChangeState } from '../../approval/index.js'
 import { decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
-import type { ChangeView, EntryView, HistoryView } from '../../state-machine/index.js'
+import type { ChangeView, EntryView, HistoryView } from '../../queries/index.js'
 import {
   countersign,
   envelopeFromWire,

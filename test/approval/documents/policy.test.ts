@@ -1,5 +1,6 @@
 import t from 'tap'
-import { decodePolicy, policySchema, schemaFaults, type Rule } from '../../../src/approval/index.js'
+import { decodePolicy, type Rule } from '../../../src/approval/index.js'
+import { policySchema, schemaFaults } from '../../../src/describe/policy-schema.js'
 import { parseYaml } from '../../../src/formats/documents/read-document.js'
 import type { Json } from '../../../src/signing/index.js'
 import { readRepositoryFile } from '../../support/repository.js'

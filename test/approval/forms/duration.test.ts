@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { durationMs, parseDuration } from '../../../src/approval/index.js'
-import { policySchema } from '../../../src/approval/index.js'
+import { policySchema } from '../../../src/describe/policy-schema.js'
 import '../../support/property-seed.js'
 
 await t.test('good and bad durations', (t) => {

@@ -13,7 +13,7 @@ import { tightensPolicy } from '../../../src/approval/rules/weakening.js'
 import { checkShares } from '../../../src/approval/stages.js'
 import { policyAsSigned } from '../../../src/formats/index.js'
 import '../../support/property-seed.js'
-import { describe, lines } from '../descriptions/examples.js'
+import { describe, lines } from '../../describe/examples.js'
 
 /** `a+b:5` is a stage of two labels for 5 minutes, and `10:5` one of a share. */
 const plan = (text: string): readonly Stage[] =>

@@ -4,11 +4,11 @@ import {
   decodeGenesis,
   limits,
   schemaFaultsOf,
-  uncheckedIn,
   validateAgainst,
   workOfEntry,
   type ValueSchema,
 } from '../../../src/approval/index.js'
+import { uncheckedIn } from '../../../src/describe/unchecked-keywords.js'
 import { resolveAddress } from '../../../src/approval/schemas/uri-reference.js'
 import type { Json } from '../../../src/signing/index.js'
 import { bytesOf, genesisOf } from '../example.js'

@@ -10,10 +10,10 @@ import {
   validateEntry,
   limits,
   schemaFaultsOf,
-  shorterForms,
   workOfEntry,
   type ValueSchema,
 } from '../../../src/approval/index.js'
+import { shorterForms } from '../../../src/describe/shorten-schema.js'
 import { canonicalText, type Json } from '../../../src/signing/index.js'
 import '../../support/property-seed.js'
 import { bytesOf, genesisOf } from '../example.js'

@@ -14,7 +14,7 @@ import {
   type Json,
   type JsonObject,
 } from '../../../src/signing/index.js'
-import { createMachine } from '../../../src/state-machine/index.js'
+import { createMachine } from '../../../src/queries/machine.js'
 import { breakGlass, emergency } from '../../support/state-machine/emergencies.js'
 import {
   day,

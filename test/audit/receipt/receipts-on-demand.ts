@@ -5,7 +5,8 @@ import { CountersignError } from '../../../src/base/errors.js'
 import { Receipts } from '../../../src/node/certification/receipts.js'
 import { systemClock } from '../../../src/node/clock.js'
 import { renderNote, signNote, type Signer } from '../../../src/signing/index.js'
-import type { Leaf, Machine } from '../../../src/state-machine/index.js'
+import type { Machine } from '../../../src/queries/machine.js'
+import type { Leaf } from '../../../src/state-machine/index.js'
 import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
 
 export async function receiptOnDemand(

@@ -2,10 +2,10 @@
 import t from 'tap'
 import { stateOldCluster, type OldCluster } from '../../../src/approval/index.js'
 import { parseTrustPolicy, renderTrustPolicy } from '../../../src/audit/index.js'
+import { policyOfNodes } from '../../../src/audit/frozen/nodes-policy.js'
 import {
   checkReceiptFile,
   decodeReceiptFile,
-  policyOfNodes,
   readRestore,
   type Trust,
 } from '../../../src/audit/receipt/index.js'

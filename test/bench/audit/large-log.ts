@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { turns } from '../../../src/base/turns.js'
 import { renderProofFile } from '../../../src/audit/index.js'
-import { LogReplay } from '../../../src/state-machine/index.js'
+import { LogReplay } from '../../../src/queries/audit/log-replay.js'
 import { Receipts } from '../../../src/node/certification/receipts.js'
 import {
   decodeReceiptFile,

@@ -4,7 +4,7 @@ import t, { type Test } from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { CountersignClient } from '../../../src/client/index.js'
 import { messageDigest } from '../../../src/signing/index.js'
-import type { EntryView } from '../../../src/state-machine/index.js'
+import type { EntryView } from '../../../src/queries/views.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 

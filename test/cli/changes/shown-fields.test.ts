@@ -16,7 +16,7 @@ import { timeText } from '../../../src/base/time-text.js'
 import { openRevision, readClusterDirectory } from '../../../src/client/index.js'
 import { compareRevisions, stageText } from '../../../src/client/review/index.js'
 import { envelopeFromJson, type Json } from '../../../src/signing/index.js'
-import type { ChangeView } from '../../../src/state-machine/index.js'
+import type { ChangeView } from '../../../src/queries/views.js'
 import { fieldEdits, unseen } from '../../support/field-edits.js'
 import { decisionHarness, notShown, withRollbacks } from '../../client/review/decision-harness.js'
 import {

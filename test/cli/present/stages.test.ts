@@ -11,7 +11,7 @@ import {
 import { stageText } from '../../../src/client/review/index.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { refusal, type Refusal } from '../../../src/base/errors.js'
-import type { ChangeView, RolloutView } from '../../../src/state-machine/index.js'
+import type { ChangeView, RolloutView } from '../../../src/queries/views.js'
 import { rolloutHarness } from '../../support/state-machine/required-rollouts.js'
 
 const eu = { name: 'region', value: 'eu' }

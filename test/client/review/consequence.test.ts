@@ -11,7 +11,7 @@ import {
   type ChangeContext,
   type ChangeAction,
 } from '../../../src/client/review/index.js'
-import type { ChangeView } from '../../../src/state-machine/index.js'
+import type { ChangeView } from '../../../src/queries/views.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { activeEmergency, emergency, harnessOf } from '../../support/state-machine/emergencies.js'
 import { startRollout, plan, stagedHarness } from '../../support/state-machine/staged-changes.js'

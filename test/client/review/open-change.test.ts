@@ -1,7 +1,7 @@
 /** The checks that the terminal, the page and MCP all make before they show a change. */
 import t from 'tap'
 import { compareWithCurrent, openChange } from '../../../src/client/review/index.js'
-import type { ChangeView, EntryView } from '../../../src/state-machine/index.js'
+import type { ChangeView, EntryView } from '../../../src/queries/views.js'
 import { decisionHarness } from './decision-harness.js'
 
 const { harness } = decisionHarness()

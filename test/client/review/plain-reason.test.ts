@@ -1,7 +1,7 @@
 /** Messages that the state machine may record keep their wording, and the command line shows them in plain words. */
 import t from 'tap'
 import { decodeLeaf, parseCheckpoint } from '../../../src/audit/index.js'
-import { decodeExcerpt } from '../../../src/audit/receipt/index.js'
+import { decodeExcerpt } from '../../../src/audit/frozen/fields.js'
 import { findingLine } from '../../../src/client/audit-log/checkpoint.js'
 import { plainReason } from '../../../src/client/review/index.js'
 import { utf8 } from '../../support/example-log.js'

@@ -203,7 +203,7 @@ await t.test('no released recorded text has changed', (t) => {
   t.end()
 })
 
-await t.test('the source uses every entry, except special wordings of another one', (t) => {
+await t.test('the source uses every recorded text, and each has its plain words', (t) => {
   const source = repositoryFiles()
     .filter((file) => /^src\/(state-machine|approval)\//.test(file))
     .map((file) => readRepositoryFile(file))
@@ -211,16 +211,16 @@ await t.test('the source uses every entry, except special wordings of another on
   const used = new Set(source.match(/\w+Text\.\w+/g))
   const tables = { approvalText, fieldText, machineText, originText, ruleText }
   const entries = Object.entries(tables).flatMap(([table, texts]) =>
-    Object.keys(texts).flatMap((name) => (name === 'wordings' ? [] : `${table}.${name}`)),
+    Object.keys(texts.templates).map((name) => `${table}.${name}`),
   )
   t.same(
     entries.filter((entry) => !used.has(entry)),
-    [
-      'approvalText.notInOneGroup',
-      'approvalText.tooFewAtLowTier',
-      'fieldText.duplicateAndMore',
-      'machineText.notInOneGroup',
-    ],
+    [],
+  )
+  const templates = Object.values(tables).flatMap((texts) => Object.values<string>(texts.templates))
+  t.same(
+    templates.filter((text) => !rewordings.some(([recorded]) => recorded.includes(text))),
+    [],
   )
   t.end()
 })

@@ -9,7 +9,7 @@ import {
   shortCode,
   type Json,
 } from '../../../src/signing/index.js'
-import type { ChangeView } from '../../../src/state-machine/index.js'
+import type { ChangeView } from '../../../src/queries/views.js'
 import { fieldEdits, replaced, type FieldEdit } from '../../support/field-edits.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { minute, monday, type ProposeFields } from '../../support/state-machine/harness.js'

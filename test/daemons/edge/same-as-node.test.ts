@@ -7,13 +7,10 @@ import { withDelivery } from '../../../src/daemons/edge/rollouts.js'
 import { View } from '../../../src/daemons/edge/view.js'
 import type { WatchBatch } from '../../../src/node/ports/index.js'
 import type { JsonObject } from '../../../src/signing/index.js'
-import {
-  batchesOf,
-  isFor,
-  type Applied,
-  type Machine,
-  type Viewer,
-} from '../../../src/state-machine/index.js'
+import { batchesOf, isFor } from '../../../src/queries/values/watch.js'
+import type { Viewer } from '../../../src/queries/views.js'
+import type { Machine } from '../../../src/queries/machine.js'
+import type { Applied } from '../../../src/state-machine/index.js'
 import { casesOf } from '../../support/property-seed.js'
 import { play, scripts, viewers } from '../../support/state-machine/rollout-stories.js'
 import { stagedHarness, units } from '../../support/state-machine/staged-changes.js'

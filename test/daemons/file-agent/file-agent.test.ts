@@ -11,7 +11,7 @@ import { putBack, putInPlace } from '../../../src/daemons/file-agent/put-in-plac
 import { commonPrefix, readPlan } from '../../../src/daemons/file-agent/read-plan.js'
 import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import type { EntryView } from '../../../src/state-machine/index.js'
+import type { EntryView } from '../../../src/queries/views.js'
 import type { Json } from '../../../src/signing/index.js'
 import { loneMachine } from '../../cli/lone-machine.js'
 import { run } from '../../cli/terminal.js'

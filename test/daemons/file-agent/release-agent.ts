@@ -10,7 +10,7 @@ import {
 } from '../../../src/approval/index.js'
 import type { CountersignClient, WatchEvent } from '../../../src/client/index.js'
 import type { Json, JsonObject } from '../../../src/signing/index.js'
-import type { EntryView } from '../../../src/state-machine/index.js'
+import type { EntryView } from '../../../src/queries/views.js'
 import { loneMachine } from '../../cli/lone-machine.js'
 import { run } from '../../cli/terminal.js'
 

@@ -6,6 +6,7 @@ import {
   decodeDocument,
   decodeGenesis,
   genesisDocuments,
+  featureLevelMax,
 } from '../../../src/approval/index.js'
 import {
   checkProof,
@@ -35,7 +36,6 @@ import {
   type Json,
   type JsonObject,
 } from '../../../src/signing/index.js'
-import { featureLevelMax } from '../../../src/state-machine/index.js'
 import { exampleCosigner, ExampleLog, vkeyOf } from '../../support/example-log.js'
 import { NaiveTree } from '../../support/naive-tree.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'

@@ -181,7 +181,7 @@ export const surroundingMutants: readonly Mutant[] = [
     name: 'feature level of an unready member',
     breaks: 'a member stops at a command that its build does not know',
     source: 'L capabilities',
-    file: 'src/state-machine/membership.ts',
+    file: 'src/state-machine/check-builds.ts',
     level: 'cluster',
     find: 'level > (build.featureLevelMax ?? inForce)',
     replace: 'level > (build.featureLevelMax ?? level)',

@@ -12,7 +12,7 @@ import {
   type RawValue,
 } from '../../../src/formats/settings/raw-value.js'
 import { compareSettings } from '../../../src/client/import/read-settings.js'
-import type { EntryView } from '../../../src/state-machine/index.js'
+import type { EntryView } from '../../../src/queries/views.js'
 import type { Json } from '../../../src/signing/index.js'
 import '../../support/property-seed.js'
 

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { encodeLeaf, type LeafDraft } from '../../../src/audit/index.js'
-import type { Machine } from '../../../src/state-machine/index.js'
+import type { Machine } from '../../../src/queries/machine.js'
 import { PreviousVoters } from '../../../src/node/certification/previous-voters.js'
 import { origin } from './facts.js'
 

@@ -1,6 +1,6 @@
 /** A raise of the feature level that waits for its start is asked about again when the start has come. */
 import t from 'tap'
-import { featureLevelMax } from '../../../src/state-machine/index.js'
+import { featureLevelMax } from '../../../src/approval/index.js'
 import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { steadyClock } from '../../support/steady-clock.js'
 

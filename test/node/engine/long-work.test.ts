@@ -5,7 +5,8 @@ import { Turns } from '../../../src/base/turns.js'
 import { ApplyLoop } from '../../../src/node/engine/apply-loop.js'
 import { replaceStore } from '../../../src/node/recovery/fill-store.js'
 import { initialSnapshot, logIndex, term, type Entry } from '../../../src/raft/index.js'
-import { createMachine, MultisetDigest, recordHash } from '../../../src/state-machine/index.js'
+import { createMachine } from '../../../src/queries/machine.js'
+import { MultisetDigest, recordHash } from '../../../src/state-machine/index.js'
 import {
   MemoryAuditLogDisk,
   MemorySnapshotDisk,

@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
 import type { Reader, Stage } from '../../../src/approval/index.js'
 import { Turns } from '../../../src/base/turns.js'
-import { isFor, type WrittenBatch } from '../../../src/state-machine/index.js'
+import { isFor, type WrittenBatch } from '../../../src/queries/values/watch.js'
 import { WatchHub } from '../../../src/node/engine/watch-hub.js'
 
 function batchAt(revision: number, path: string): WrittenBatch {

@@ -1,7 +1,8 @@
 /** What a node concludes from its own samples while a change goes out, of fleets and changes that are made up. */
 import t from 'tap'
 import { havingOf, isReached, type Reader, type Stage } from '../../../src/approval/index.js'
-import type { LiveChange, SelectionView, StageMove } from '../../../src/state-machine/index.js'
+import type { LiveChange } from '../../../src/queries/incidents/suspects.js'
+import type { SelectionView, StageMove } from '../../../src/queries/views.js'
 import type { SignalFacts } from '../../../src/node/ports/index.js'
 import { CanaryWatch } from '../../../src/node/incidents/signal-watches.js'
 import type { Round } from '../../../src/incidents/index.js'

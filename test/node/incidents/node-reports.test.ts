@@ -1,6 +1,6 @@
 /** What one detector says about nodes, from what it finds and what the state has. */
 import t from 'tap'
-import type { HealingView } from '../../../src/state-machine/index.js'
+import type { HealingView } from '../../../src/queries/incidents/healing-view.js'
 import {
   reportsOnNodes,
   type Finding,

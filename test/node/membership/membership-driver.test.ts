@@ -1,5 +1,5 @@
 import t from 'tap'
-import type { Membership } from '../../../src/state-machine/index.js'
+import type { Membership } from '../../../src/queries/membership.js'
 import { MembershipDriver } from '../../../src/node/membership/governed-membership.js'
 import {
   configurationOf,

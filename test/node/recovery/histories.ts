@@ -1,7 +1,8 @@
 /** Recorded logs for the tests of the state store. Their signatures are not checked. */
 import assert from 'node:assert/strict'
 import { decodeGenesis, type Genesis } from '../../../src/approval/index.js'
-import type { Applied, Command, Machine } from '../../../src/state-machine/index.js'
+import type { Machine } from '../../../src/queries/machine.js'
+import type { Applied, Command } from '../../../src/state-machine/index.js'
 import { decodeCommand } from '../../../src/wire/index.js'
 import { readRepositoryFile } from '../../support/repository.js'
 

@@ -7,14 +7,8 @@ import t from 'tap'
 import { attemptBytesMax, paced, spend } from '../../../src/base/pacing.js'
 import { atOnce } from '../../../src/base/steps.js'
 import { indexStore, replaceStore, sourceIn } from '../../../src/node/recovery/fill-store.js'
-import {
-  createMachine,
-  openMachine,
-  type Applied,
-  type Command,
-  type Machine,
-  type StateWrite,
-} from '../../../src/state-machine/index.js'
+import { createMachine, openMachine, type Machine } from '../../../src/queries/machine.js'
+import type { Applied, Command, StateWrite } from '../../../src/state-machine/index.js'
 import type { AppliedPoint } from '../../../src/storage/index.js'
 import { MemoryStateDisk } from '../../support/memory-stores.js'
 import { casesOf } from '../../support/property-seed.js'

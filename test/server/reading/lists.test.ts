@@ -5,7 +5,8 @@ import t from 'tap'
 import { atOnce, type Steps } from '../../../src/base/steps.js'
 import type { ChangeFilter, ConfigReads } from '../../../src/node/ports/index.js'
 import { changesPage, entriesPage } from '../../../src/server/reading/index.js'
-import { restoreMachine, type EntryView, type Viewer } from '../../../src/state-machine/index.js'
+import type { EntryView, Viewer } from '../../../src/queries/views.js'
+import { restoreMachine } from '../../../src/queries/machine.js'
 import { casesOf } from '../../support/property-seed.js'
 import {
   approvers,

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { byUrgency } from '../../../src/server/reading/urgency.js'
-import type { WaitingChange } from '../../../src/state-machine/index.js'
+import type { WaitingChange } from '../../../src/queries/changes/waiting.js'
 import { day, hour, minute, monday as now } from '../../support/state-machine/harness.js'
 
 const ratify = { needs: 'ratification', isEmergency: true } as const

@@ -9,8 +9,9 @@ import {
   verifyPresence,
   type LeafFields,
 } from '../../../src/audit/index.js'
-import { EntryReplay, type Replayed } from '../../../src/state-machine/audit/entry-replay.js'
-import { createMachine, recordHash, restoreMachine } from '../../../src/state-machine/index.js'
+import { EntryReplay, type Replayed } from '../../../src/queries/audit/entry-replay.js'
+import { createMachine, restoreMachine } from '../../../src/queries/machine.js'
+import { recordHash } from '../../../src/state-machine/index.js'
 import {
   encodeCanonical,
   encodeDetached,

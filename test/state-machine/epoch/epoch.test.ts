@@ -1,6 +1,7 @@
 /** A restored cluster: what its state keeps, who may begin it, and what of the time before still counts. */
 import t from 'tap'
-import { beginEpoch, LogReplay, planEpoch } from '../../../src/state-machine/index.js'
+import { LogReplay } from '../../../src/queries/audit/log-replay.js'
+import { beginEpoch, planEpoch } from '../../../src/state-machine/index.js'
 import {
   detachedDigest,
   encodeCanonical,

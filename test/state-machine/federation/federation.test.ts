@@ -1,7 +1,8 @@
 /** What one cluster accepts from another and what it refuses, regardless of who submits it. */
 import t from 'tap'
 import type { Rule } from '../../../src/approval/index.js'
-import { excerptOf, renderExcerpt, type ReceiptExcerpt } from '../../../src/audit/receipt/index.js'
+import type { ReceiptExcerpt } from '../../../src/audit/frozen/fields.js'
+import { excerptOf, renderExcerpt } from '../../../src/audit/receipt/index.js'
 import type { JsonObject } from '../../../src/signing/index.js'
 import { certifiedLie } from '../../audit/receipt/lying-nodes.js'
 import { mutations } from '../../audit/receipt/mutations.js'

@@ -1,6 +1,6 @@
 /** Detectors trigger the rollback of a change: how many must agree, and what none can do alone. */
 import t from 'tap'
-import { LogReplay } from '../../../src/state-machine/index.js'
+import { LogReplay } from '../../../src/queries/audit/log-replay.js'
 import { detachedDigest, verifyStrict } from '../../../src/signing/index.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import {

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'
 import type { Tier } from '../../../src/approval/index.js'
-import { LogReplay } from '../../../src/state-machine/index.js'
+import { LogReplay } from '../../../src/queries/audit/log-replay.js'
 import { detachedDigest, verifyStrict } from '../../../src/signing/index.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import {

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import type { Op, Rule } from '../../../src/approval/index.js'
-import { LogReplay } from '../../../src/state-machine/index.js'
+import { LogReplay } from '../../../src/queries/audit/log-replay.js'
 import { encodeDetached, verifyStrict, type Json } from '../../../src/signing/index.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import {

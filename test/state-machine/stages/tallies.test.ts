@@ -9,15 +9,12 @@ import {
 } from '../../../src/approval/index.js'
 import { Proofs } from '../../../src/client/proofs.js'
 import { recoveredText } from '../../../src/client/review/index.js'
-import { ProvenCursor } from '../../../src/client/watch.js'
+import { ProvenCursor } from '../../../src/client/proven-cursor.js'
 import { encodeCanonical, verifyStrict, type JsonObject } from '../../../src/signing/index.js'
-import {
-  batchesOf,
-  isFor,
-  LogReplay,
-  mayTickMatter,
-  restoreMachine,
-} from '../../../src/state-machine/index.js'
+import { LogReplay } from '../../../src/queries/audit/log-replay.js'
+import { mayTickMatter } from '../../../src/queries/deadlines.js'
+import { batchesOf, isFor } from '../../../src/queries/values/watch.js'
+import { restoreMachine } from '../../../src/queries/machine.js'
 import { setBack, year } from '../../support/state-machine/clock-jumps.js'
 import { day, hour, json, minute, outcome, second } from '../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'

@@ -1,7 +1,8 @@
 /** Two federated clusters in memory. A change that is active in `eu` may be proposed in `us` with its proof. */
 import type { FederatedCluster, Origin, ProposeBody, Rule } from '../../../src/approval/index.js'
-import { carriedOps } from '../../../src/state-machine/federation/index.js'
-import { excerptOf, renderExcerpt, type ReceiptExcerpt } from '../../../src/audit/receipt/index.js'
+import { carriedOps } from '../../../src/state-machine/federation/check-origin.js'
+import type { ReceiptExcerpt } from '../../../src/audit/frozen/fields.js'
+import { excerptOf, renderExcerpt } from '../../../src/audit/receipt/index.js'
 import { encodeDetached, toBase64, type Json } from '../../../src/signing/index.js'
 import { ReceiptHarness } from './receipt-harness.js'
 import {

@@ -18,9 +18,9 @@ import type {
   Tier,
 } from '../../../src/approval/index.js'
 import { cosign, renderCheckpoint, renderTrustPolicy } from '../../../src/audit/index.js'
-import { createMachine } from '../../../src/state-machine/index.js'
-import type { Applied, Command, Machine } from '../../../src/state-machine/index.js'
-import { policyOfNodes } from '../../../src/audit/receipt/index.js'
+import { createMachine, type Machine } from '../../../src/queries/machine.js'
+import type { Applied, Command } from '../../../src/state-machine/index.js'
+import { policyOfNodes } from '../../../src/audit/frozen/nodes-policy.js'
 import {
   encodeCanonical,
   encodeDetached,

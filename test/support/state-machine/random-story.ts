@@ -6,7 +6,8 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { genesisDocuments } from '../../../src/approval/index.js'
 import type { Genesis, Op, ProposeBody } from '../../../src/approval/index.js'
-import { type Applied, type Machine } from '../../../src/state-machine/index.js'
+import type { Machine } from '../../../src/queries/machine.js'
+import type { Applied } from '../../../src/state-machine/index.js'
 import {
   canonicalText,
   detachedDigest,

@@ -1,11 +1,7 @@
 /** Restoring a cluster: people sign the end of its log and continue on new nodes. */
 import { epochPath, type RecoverBody } from '../../../src/approval/index.js'
-import {
-  beginEpoch,
-  planEpoch,
-  restoreMachine,
-  type BegunEpoch,
-} from '../../../src/state-machine/index.js'
+import { restoreMachine } from '../../../src/queries/machine.js'
+import { beginEpoch, planEpoch, type BegunEpoch } from '../../../src/state-machine/index.js'
 import {
   encodeCanonical,
   payloadType,

@@ -2,12 +2,8 @@
 import type { ChangeState, Id } from '../../../approval/index.js'
 import { shortId } from '../../../base/short-id.js'
 import type { Json } from '../../../signing/index.js'
-import type {
-  ChangeSummary,
-  ChangeView,
-  CheckState,
-  Milestones,
-} from '../../../state-machine/index.js'
+import type { ChangeSummary, ChangeView, Milestones } from '../../../queries/index.js'
+import type { CheckState } from '../../../state-machine/index.js'
 import { detachedIn, type Subject } from '../change-facts.js'
 import { checkPatienceMs, expiryNoticeMsMax } from '../limits.js'
 import {

@@ -1,7 +1,7 @@
 /** What people say to each other on a change: a request for approval, a revision, an objection, a comment. */
 import { isOpen, type Id } from '../../../approval/index.js'
 import { shortId } from '../../../base/short-id.js'
-import type { ChangeSummary, ChangeView } from '../../../state-machine/index.js'
+import type { ChangeSummary, ChangeView } from '../../../queries/index.js'
 import type { ConfigReads } from '../../ports/index.js'
 import { approvalPatienceMs, commentNoticesOfChangeMax, commentWindowMs } from '../limits.js'
 import { changeNotice, type Notice, type NoticeScan, type Word } from '../notice.js'

@@ -1,4 +1,4 @@
-import type { HealingView } from '../../../state-machine/index.js'
+import type { HealingView } from '../../../queries/index.js'
 import { nodeNotice, type Notice, type NoticeScan, type NoticeType } from '../notice.js'
 
 /** Reports only the autopilot's actions, not those of operators. */

@@ -1,5 +1,5 @@
 import { shortId } from '../../../base/short-id.js'
-import type { LiveChange, RunningRollout } from '../../../state-machine/index.js'
+import type { LiveChange, RunningRollout } from '../../../queries/index.js'
 import { noticeLifeMs, reportsPatienceMs } from '../limits.js'
 import { changeNotice, type Notice, type NoticeScan } from '../notice.js'
 import { say } from '../phrase.js'

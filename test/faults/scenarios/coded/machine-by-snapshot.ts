@@ -1,5 +1,5 @@
 /** Builds a state machine from only what a snapshot would hold. */
-import { createMachine, type Machine } from '../../../../src/state-machine/index.js'
+import { createMachine, type Machine } from '../../../../src/queries/machine.js'
 import { verifyStrict } from '../../../../src/signing/index.js'
 import type { StateMachineHarness } from '../../../support/state-machine/harness.js'
 

@@ -5,7 +5,8 @@
  */
 import { clockPath } from '../../../../src/approval/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
-import type { Applied, Command, Machine } from '../../../../src/state-machine/index.js'
+import type { Machine } from '../../../../src/queries/machine.js'
+import type { Applied, Command } from '../../../../src/state-machine/index.js'
 import type { PeerLink } from '../../../../src/node/ports/index.js'
 import type { NodeId } from '../../../../src/raft/index.js'
 import { OracleViolation } from '../oracles.js'

@@ -12,7 +12,7 @@ import {
   type SignedMessage,
 } from '../../../../src/client/index.js'
 import { clockPath, type PathRevision } from '../../../../src/approval/index.js'
-import type { ChangeView } from '../../../../src/state-machine/index.js'
+import type { ChangeView } from '../../../../src/queries/views.js'
 import type { CommandResult } from '../../../../src/state-machine/index.js'
 import { messageDigest } from '../../../../src/signing/index.js'
 import { OracleViolation } from '../oracles.js'

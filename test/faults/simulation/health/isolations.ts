@@ -2,7 +2,7 @@
  * Records which nodes the real detectors would isolate, and when, under an autopilot that allows it. No node is
  * actually isolated.
  */
-import type { HealingView } from '../../../../src/state-machine/index.js'
+import type { HealingView } from '../../../../src/queries/incidents/healing-view.js'
 import { reportsOnNodes } from '../../../../src/node/incidents/healer.js'
 import type { NodeId } from '../../../../src/raft/index.js'
 import type { Schedule } from '../schedule.js'

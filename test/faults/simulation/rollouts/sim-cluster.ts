@@ -9,7 +9,8 @@ import type { AppliedListener, Statement } from '../../../../src/node/ports/inde
 import { UnitResponder } from '../../../../src/node/units/unit-responder.js'
 import { standsInBy } from '../../../../src/server/reports/stands-in.js'
 import { verifyStrict } from '../../../../src/signing/index.js'
-import { mayTickMatter, type Applied, type Command } from '../../../../src/state-machine/index.js'
+import { mayTickMatter } from '../../../../src/queries/deadlines.js'
+import type { Applied, Command } from '../../../../src/state-machine/index.js'
 import { ManualClock, startMs } from '../../../support/manual-clock.js'
 import type { SeededRandom } from '../../../support/random.js'
 import {

@@ -2,7 +2,7 @@
 import { durationMs, positionOf, type Stage } from '../../../../src/approval/index.js'
 import { Reach } from '../../../../src/incidents/index.js'
 import { silenceMsOf, type HeardReport } from '../../../../src/incidents/units/registry.js'
-import type { DeliveredChange } from '../../../../src/state-machine/index.js'
+import type { DeliveredChange } from '../../../../src/queries/changes/deliveries.js'
 import { SeededRandom } from '../../../support/random.js'
 import { SimCluster, stepMs } from './sim-cluster.js'
 import { SimEdge } from './sim-edge.js'

@@ -18,7 +18,8 @@ import {
   type JsonObject,
   type PayloadWord,
 } from '../../../../../src/signing/index.js'
-import type { ChangeView, CommandResult } from '../../../../../src/state-machine/index.js'
+import type { ChangeView } from '../../../../../src/queries/views.js'
+import type { CommandResult } from '../../../../../src/state-machine/index.js'
 import type { SeededRandom } from '../../../../support/random.js'
 import { epochMs, realSigner } from '../people.js'
 import type { ClientContext } from '../sim-client.js'

@@ -4,7 +4,7 @@
  */
 import { featureLevelPath, type ProposeBody } from '../../../../../src/approval/index.js'
 import { sha256Hex, type Json, type JsonObject } from '../../../../../src/signing/index.js'
-import type { ChangeView } from '../../../../../src/state-machine/index.js'
+import type { ChangeView } from '../../../../../src/queries/views.js'
 import { approvers } from '../people.js'
 import { genesisHead, type Actor, type Draft, type Values } from './actor.js'
 import { agent, changeLimits, member } from './genesis.js'

@@ -1,0 +1,107 @@
+/** Decodes what a signed revision writes. The verifier of reads and the review of a change both rest on it. */
+import type { ProposeBody, Hex32, Path, PathRevision, Op } from '../approval/types.js'
+import type { Json } from '../signing/json.js'
+import type { EntryView } from '../queries/views.js'
+import { decodeDetached, detachedDigest, type Envelope } from '../signing/envelope.js'
+import type { ShownDiff } from './shown-diff.js'
+import { definedFields } from '../base/defined-fields.js'
+import type { EntryContent } from '../state-machine/events.js'
+import { decodeBody, type SignedBody } from '../approval/bodies/decode-body.js'
+import { featureLevelMax } from '../approval/bodies/features.js'
+import { CountersignError } from '../base/errors.js'
+
+/** A revision whose signed bytes match everything that the server claimed about it. */
+export interface OpenedRevision {
+  readonly body: ProposeBody
+  /** Computed from the envelope. */
+  readonly contentDigest: Hex32
+  /** The detached values of the ops, by digest. */
+  readonly values: ReadonlyMap<Hex32, Json>
+  /** The full reason, if it is still stored. */
+  readonly rationale?: string
+  /** Digests of values that the ops name and the server did not send. */
+  readonly missing: readonly Hex32[]
+}
+
+/** The current entries at some paths, and their revisions, which a change to them signs as its base. */
+export interface CurrentEntries {
+  readonly entries: ReadonlyMap<Path, EntryView>
+  readonly base: readonly PathRevision[]
+}
+
+/**
+ * Decodes a signed revision and its detached parts, without checking the signature. Throws NON_CANONICAL or BAD_TYPE.
+ */
+export function openContent(
+  revision: Envelope,
+  detached: readonly Uint8Array[],
+): Omit<OpenedRevision, 'contentDigest'> {
+  const signed = signedIn(revision)
+  if (signed.word !== 'propose') throw mismatch('The revision is not a proposal.', {})
+  return { body: signed.body, ...partsOf(signed.body, detached) }
+}
+
+/** An op whose value was not sent has no `after`, and its digest in `missing`. */
+export function diffOps(
+  opened: Pick<OpenedRevision, 'values'> & { readonly ops: readonly Op[] },
+  current: Pick<CurrentEntries, 'entries'>,
+): readonly ShownDiff[] {
+  return opened.ops.map((op) => {
+    const entry = current.entries.get(op.path)
+    const after = contentOf(op, opened.values)
+    return {
+      path: op.path,
+      modRevision: entry?.modRevision ?? 0,
+      ...(entry !== undefined && { before: entry.content }),
+      ...definedFields({ after }),
+      ...(after === undefined && 'detached' in op && { missing: op.detached.digest }),
+    }
+  })
+}
+
+function contentOf(op: Op, values: ReadonlyMap<Hex32, Json>): EntryContent | undefined {
+  if (op.action === 'delete') return undefined
+  if ('value' in op) return { kind: 'value', value: op.value }
+  if ('sealed' in op) return { kind: 'sealed', ...op.sealed }
+  const value = values.get(op.detached.digest)
+  return value === undefined ? undefined : { kind: 'detached', ...op.detached, value }
+}
+
+/** Decodes and validates the body of an envelope. Checking the signature is left to the nodes. */
+export function signedIn(envelope: Envelope): SignedBody {
+  const decoded = decodeBody(envelope, featureLevelMax)
+  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
+  return decoded.signed
+}
+
+function partsOf(
+  body: ProposeBody,
+  detached: readonly Uint8Array[],
+): Pick<OpenedRevision, 'values' | 'rationale' | 'missing'> {
+  const parts = openParts(detached)
+  const values = new Map<Hex32, Json>()
+  const missing: Hex32[] = []
+  // The values of the rollback plan are signed too.
+  for (const op of [...body.ops, ...(body.rollback?.ops ?? [])]) {
+    if (op.action === 'delete' || !('detached' in op)) continue
+    const value = parts.get(op.detached.digest)
+    if (value === undefined) missing.push(op.detached.digest)
+    else values.set(op.detached.digest, value)
+  }
+  const rationale = body.rationaleDigest === undefined ? undefined : parts.get(body.rationaleDigest)
+  return { values, missing, ...(typeof rationale === 'string' && { rationale }) }
+}
+
+/** Indexes parts by a digest computed from their bytes, so a part that the body does not name is never used. */
+export function openParts(detached: readonly Uint8Array[]): ReadonlyMap<Hex32, Json> {
+  const parts = new Map<Hex32, Json>()
+  for (const bytes of detached) {
+    const decoded = decodeDetached(bytes)
+    if (decoded.kind === 'ok') parts.set(detachedDigest(bytes), decoded.value)
+  }
+  return parts
+}
+
+export function mismatch(message: string, details: Record<string, unknown>): CountersignError {
+  return new CountersignError('CONTENT_MISMATCH', message, { details })
+}

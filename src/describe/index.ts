@@ -1,0 +1,12 @@
+/** Explains governed documents and their changes to people. Nothing here is replicated, so all may be reworded. */
+export { findApprovalGaps, type ApprovalGap, type WaitingApprover } from './approval-gaps.js'
+export { describeDocuments, type DocumentEdit } from './describe.js'
+export { keyKindText } from './identities.js'
+export { keepsRunningText } from './keeps-running.js'
+export { laterFieldsOf } from './later-fields.js'
+export { describeLayout } from './layout.js'
+export { describeLostPowers, describeNarrowedRollbacks } from './lost-powers.js'
+export { schemaFaults } from './policy-schema.js'
+export type { DescriptionContext, Sentence, Weakening } from './sentence.js'
+export { shorterForms } from './shorten-schema.js'
+export { uncheckedIn, type Unchecked } from './unchecked-keywords.js'

@@ -1,0 +1,249 @@
+/**
+ * Selects the approved changes that a verifier needs to get from genesis to one activation (docs/receipts.md#lineage).
+ *
+ * For each document it takes the oldest version that has been sufficient ever since: for example the change that added
+ * the approvers to a group, and none of the group's later edits. Any later version that another step writes is
+ * sufficient too, so the needs of each step can be collected independently.
+ */
+import {
+  matchPolicy,
+  rulesThatBind,
+  boundBy,
+  ratifyingRules,
+  requiredGroups,
+  type EffectiveRule,
+  type Hex32,
+  type Id,
+  type Path,
+  type ProposeBody,
+  type Revision,
+} from '../../approval/index.js'
+import { isGoverning, type Lineage, type LineageStep } from '../../audit/receipt/index.js'
+import { invariant } from '../../base/invariant.js'
+import { compareCodeUnits, decodeDetached, detachedDigest } from '../../signing/index.js'
+import { bodyOf } from '../../state-machine/apply-context.js'
+import type { Activation, CountedApproval } from '../../state-machine/events.js'
+import {
+  activationRowId,
+  revisionRowId,
+  writeRowId,
+  type ChangeRow,
+  type RevisionRow,
+} from '../../state-machine/state/records.js'
+import type { State } from '../../state-machine/state/state.js'
+import { GovernanceHistory, hasEnded, positionOf, type Position } from './governance-history.js'
+import { riskOf, signedBy } from './signed-messages.js'
+
+interface Link {
+  readonly step: LineageStep
+  /** The steps that a verifier must apply before this one. */
+  readonly needs: readonly Position[]
+}
+
+/** The size of the cache that receipts share. One lineage has a few dozen links at most. */
+const linksKeptMax = 1024
+
+const finders = new WeakMap<State, LineageFinder>()
+
+/** Returns the lineage of an activated change, or null if genesis is enough. */
+export function lineageOf(state: State, change: ChangeRow): Lineage | null {
+  const finder = finders.get(state) ?? new LineageFinder(state)
+  finders.set(state, finder)
+  return finder.find(change)
+}
+
+class LineageFinder {
+  readonly #state: State
+  readonly #history: GovernanceHistory
+  readonly #links = new Map<Position, Link>()
+
+  constructor(state: State) {
+    this.#state = state
+    this.#history = new GovernanceHistory(state)
+  }
+
+  find(change: ChangeRow): Lineage | null {
+    const own = change.activation ?? ''
+    const restored = this.#restored(change)
+    const { ratified } = change.review ?? {}
+    const needs = new Set([
+      ...this.#changeNeeds(own),
+      ...restored.map(({ position }) => position),
+      ...(ratified
+        ? this.#quorumNeeds(change, ratified.by, activationRowId(ratified.index, 0))
+        : []),
+    ])
+    const steps: (readonly [Position, LineageStep])[] = []
+    // Iterating a Set also visits the items added during the loop.
+    for (const position of needs) {
+      if (position === '' || position === own) continue
+      const link = this.#linkAt(position)
+      steps.push([position, link.step])
+      for (const need of link.needs) needs.add(need)
+    }
+    steps.sort(([a], [b]) => compareCodeUnits(a, b))
+    const salts = restored.flatMap(({ position, digest }) => this.#saltOf(position, digest))
+    if (steps.length === 0 && salts.length === 0 && ratified === undefined) return null
+    return {
+      before: steps.flatMap(([position, step]) => (position < own ? [step] : [])),
+      after: steps.flatMap(([position, step]) => (position > own ? [step] : [])),
+      ratifications: signedBy(this.#state, change.changeId, ratified?.by ?? []),
+      salts: Object.fromEntries(salts),
+    }
+  }
+
+  #linkAt(position: Position): Link {
+    let link = this.#links.get(position)
+    if (link === undefined) {
+      const activation = this.#activationAt(position)
+      link =
+        activation.mode === 'rollback'
+          ? this.#rollbackLink(activation)
+          : { step: this.#changeStep(activation), needs: this.#changeNeeds(position) }
+      if (this.#links.size >= linksKeptMax) this.#links.clear()
+      this.#links.set(position, link)
+    }
+    return link
+  }
+
+  #changeStep(activation: Activation): LineageStep {
+    return {
+      revision: this.#revisionOf(activation).envelope,
+      approvals: signedBy(this.#state, activation.changeId, activation.counted),
+      risk: riskOf(this.#state, activation),
+    }
+  }
+
+  /** A verifier rolls back to the version that it had before the change, so it needs exactly that version. */
+  #rollbackLink({ changeId, written }: Activation): Link {
+    const position = this.#state.changes.get(changeId)?.activation ?? ''
+    const paths = written.map(({ path }) => path).filter(isGoverning)
+    const needs = [position, ...paths.map((path) => this.#history.latest(path, position))]
+    return { step: { rollback: changeId, paths }, needs }
+  }
+
+  #changeNeeds(position: Position): readonly Position[] {
+    const activation = this.#activationAt(position)
+    const body = bodyOf(this.#revisionOf(activation))
+    const governing = body.base.filter(({ path }) => isGoverning(path))
+    const target = this.#state.activationOf(
+      body.target && this.#state.changes.get(body.target.changeId),
+    )
+    return [
+      ...this.#quorumNeeds(activation, activation.counted, position, body),
+      // A path that is created again needs the step that deleted it.
+      ...governing.flatMap(({ path, modRevision }) =>
+        modRevision === 0 ? [this.#history.latest(path, position)] : [],
+      ),
+      ...(target ? governing.map(({ path }) => this.#signerBefore(path, target.index)) : []),
+    ]
+  }
+
+  /** Returns the steps that introduced the author, the approvers, their keys, the rules and the rules' groups. */
+  #quorumNeeds(
+    change: Pick<Activation, 'changeId' | 'revision'>,
+    counted: readonly CountedApproval[],
+    at: Position,
+    body: ProposeBody = bodyOf(this.#revisionOf(change)),
+  ): readonly Position[] {
+    const authors = body.sponsor === undefined ? [body.person] : [body.person, body.sponsor]
+    const approvers = counted.map(({ person }) => person)
+    const keys = [body.keyId, ...counted.map(({ keyId }) => keyId)]
+    const { rules, needs } = this.#rulesAt(body, at)
+    const approving = requiredGroups([...rules, ...ratifyingRules(rules)], 'high')
+    const proposing = new Set(rules.flatMap(({ rule }) => rule.propose?.groups ?? []))
+    return [
+      ...needs,
+      ...keys.map((keyId) => this.#history.latest(`/sys/keys/${keyId}`, at)),
+      ...[...authors, ...approvers].map((person) =>
+        this.#history.latest(`/sys/people/${person}`, at),
+      ),
+      ...approving.map((group) => this.#joined(group, approvers, at)),
+      ...[...proposing].map((group) => this.#joined(group, authors, at)),
+    ]
+  }
+
+  /** Policies that no longer match are included too, because an older version of one might match. */
+  #rulesAt(
+    { kind, ops, origin }: ProposeBody,
+    at: Position,
+  ): { readonly rules: readonly EffectiveRule[]; readonly needs: readonly Position[] } {
+    const scope = { kind, paths: ops.map(({ path }) => path) }
+    const matched = new Map<Id, readonly EffectiveRule[]>()
+    const needs = this.#history.policyNames().map((name) => {
+      const spans = this.#history.rules(name, at)
+      const document = { format: 1, rules: spans.flatMap(({ rule }) => rule ?? []) } as const
+      const everMatched = new Set(matchPolicy({ name, document }, scope).map(({ rule }) => rule))
+      const matching = spans.filter(({ rule }) => rule !== null && everMatched.has(rule))
+      const inForce = matching.flatMap((span) => (hasEnded(span, at) ? [] : (span.rule ?? [])))
+      matched.set(
+        name,
+        inForce.map((rule) => ({ policy: name, rule })),
+      )
+      return lastOf(matching.map((span) => (hasEnded(span, at) ? span.to : span.from)))
+    })
+    return { rules: rulesThatBind(kind, matched).map((rule) => boundBy(rule, origin)), needs }
+  }
+
+  /** Returns the position since which the group has contained those of `people` who are members at `at`. */
+  #joined(group: Id, people: readonly Id[], at: Position): Position {
+    return lastOf(people.map((person) => this.#history.joined(group, person, at)))
+  }
+
+  /** Returns, for each value that the change's rollback wrote, the change in which that value was approved. */
+  #restored({
+    changeId,
+    takenBack = '',
+  }: ChangeRow): readonly { readonly position: Position; readonly digest: Hex32 | null }[] {
+    const back = this.#state.activations.get(takenBack)
+    if (back?.mode !== 'rollback' || back.changeId !== changeId) return []
+    return back.written.flatMap(({ path, modRevision }) => {
+      const content = this.#state.writes.get(writeRowId(path, modRevision))?.content
+      if (content === undefined) return []
+      const position = this.#signerBefore(path, modRevision + 1)
+      return [{ position, digest: content.kind === 'detached' ? content.digest : null }]
+    })
+  }
+
+  /** Returns the position of the change that approved the value which the path had before this revision. */
+  #signerBefore(path: Path, revision: Revision): Position {
+    const { writes, writeIndex, changes } = this.#state
+    for (let before = revision; ;) {
+      const [written] = writeIndex.revisionsBefore(path, before)
+      const row = written === undefined ? undefined : writes.get(writeRowId(path, written))
+      const position = row === undefined ? '' : positionOf(this.#state, row)
+      const change = row && changes.get(row.changeId)
+      if (position === '' || position === change?.activation) return position
+      // A rollback wrote the value, either from the change's own plan or from before the change.
+      const { grant, index } = this.#activationAt(change?.activation ?? '')
+      if (grant?.plan === 'ops') return change?.activation ?? ''
+      before = index
+    }
+  }
+
+  #saltOf(position: Position, digest: Hex32 | null): readonly (readonly [Hex32, string])[] {
+    if (position === '' || digest === null) return []
+    const { detached } = this.#revisionOf(this.#activationAt(position))
+    const part = detached.find((each) => detachedDigest(each) === digest)
+    const decoded = part && decodeDetached(part)
+    return decoded?.kind === 'ok' ? [[digest, decoded.salt]] : []
+  }
+
+  #activationAt(position: Position): Activation {
+    const activation = this.#state.activations.get(position)
+    invariant(activation !== undefined, 'A write names an activation that is not kept.', {
+      position,
+    })
+    return activation
+  }
+
+  #revisionOf({ changeId, revision }: Pick<Activation, 'changeId' | 'revision'>): RevisionRow {
+    const row = this.#state.revisions.get(revisionRowId(changeId, revision))
+    invariant(row !== undefined, 'An activation names a revision that is not kept.', { changeId })
+    return row
+  }
+}
+
+function lastOf(positions: readonly Position[]): Position {
+  return positions.reduce((last, position) => (position > last ? position : last), '')
+}

@@ -1,0 +1,286 @@
+import { isOpen, limits, type Id, type EffectiveRule } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import type { ReadContext } from '../../state-machine/apply-context.js'
+import { checkMilestones, checkViews, skippedChecks } from './checks-view.js'
+import {
+  evaluateRatifications,
+  mayRatify,
+  ratifyingBinding,
+  whyNoRatification,
+} from '../../state-machine/emergency.js'
+import type { Activation } from '../../state-machine/events.js'
+import { commentViews } from './conversation.js'
+import { explain, seatViews } from './explain.js'
+import { deadlineOf } from '../../state-machine/guard.js'
+import {
+  evaluateApprovals,
+  whyDecisionFails,
+  type Approvals,
+} from '../../state-machine/counted-approvals.js'
+import { lastSeqOf } from '../../state-machine/replay-protection.js'
+import { rollbackView } from './rollback-view.js'
+import { rolloutSummary, rolloutView } from './rollout-view.js'
+import { isUnderReview } from '../../state-machine/state/change-index.js'
+import { isAction, type ChangeRow, type DecisionRow } from '../../state-machine/state/records.js'
+import type { State } from '../../state-machine/state/state.js'
+import type {
+  ActionView,
+  ChangeSummary,
+  ChangeView,
+  DecisionView,
+  Milestones,
+  ReviewSummary,
+  ReviewView,
+  RevisionView,
+  RiskReportView,
+  WaitingReview,
+} from '../views.js'
+import { compareCodeUnits } from '../../signing/index.js'
+
+export function summaryOf(context: ReadContext, change: ChangeRow): ChangeSummary {
+  const activation = context.state.activationOf(change)
+  const review = reviewSummary(change)
+  const rollout = rolloutSummary(context, change)
+  const checks = checkViews(context, change).map(({ name, state }) => ({ name, state }))
+  return {
+    changeId: change.changeId,
+    kind: change.kind,
+    state: change.state,
+    title: change.title,
+    author: change.author,
+    ...definedFields({ sponsor: change.sponsor }),
+    revision: change.revision,
+    contentDigest: change.contentDigest,
+    paths: change.paths,
+    openedAt: change.openedAt,
+    openedIndex: change.openedIndex,
+    updatedIndex: change.updatedIndex,
+    ...definedFields({ commentedIndex: change.commentedIndex }),
+    approvals: isOpen(change)
+      ? evaluateApprovals(context, change).floor.have
+      : (activation?.counted.length ?? 0),
+    ...(activation !== undefined && { activatedIndex: activation.index }),
+    ...definedFields({ review, rollout }),
+    ...(checks.length > 0 && { checks }),
+  }
+}
+
+/** Cheap enough to call for many changes. */
+export function milestonesOf(context: ReadContext, change: ChangeRow): Milestones {
+  const { approvedAt, closed } = change
+  const activation = context.state.activationOf(change)
+  const expiresAt = isOpen(change) ? deadlineOf(change) : undefined
+  return {
+    ...(approvedAt !== undefined && { approvedAt }),
+    ...(activation && { activatedAt: activation.at }),
+    ...(closed && { closedAt: closed.at }),
+    ...(expiresAt !== undefined && { expiresAt }),
+    ...checkMilestones(context, change),
+  }
+}
+
+/** `requester` is the person for whom `nextSeq` is computed. */
+export function changeView(
+  context: ReadContext,
+  change: ChangeRow,
+  requester: Id | undefined,
+  revisions: 'all' | 'latest' = 'all',
+): ChangeView {
+  const { rules, digest, terms, tier } = context.reader.binding(change)
+  const activation = context.state.activationOf(change)
+  const { openDeadline, useDeadline, approvedAt, closed, changeId } = change
+  const { lifeDeadline } = change
+  const wayBack = rollbackView(context, change)
+  const review = reviewView(context, change)
+  const rollout = rolloutView(context, change)
+  const lastSeq =
+    requester === undefined ? undefined : lastSeqOf(context.state, changeId, requester)
+  const comments = commentViews(context, change)
+  const checks = [...checkViews(context, change), ...skippedChecks(context, change)]
+  const {
+    review: _review,
+    rollout: _rollout,
+    checks: _checks,
+    ...summary
+  } = summaryOf(context, change)
+  return withinBudget({
+    ...summary,
+    rulesDigest: digest,
+    rules,
+    riskDigest: change.risk?.digest ?? 'none',
+    tier: activation?.tier ?? (terms.asksRisk ? tier : 'none'),
+    reports: reportViews(context, change),
+    revisions: revisionViews(context, change, revisions === 'all' ? 1 : change.revision),
+    decisions: context.state.decisionIndex
+      .of(changeId)
+      .flatMap((row) => decisionView(context, change, row)),
+    actions: context.state.decisionIndex.of(changeId).flatMap(actionView),
+    ...(comments.length > 0 && { comments }),
+    ...(openDeadline !== undefined && {
+      openDeadline: Math.min(openDeadline, lifeDeadline ?? openDeadline),
+    }),
+    ...(useDeadline !== undefined && {
+      useDeadline: Math.min(useDeadline, lifeDeadline ?? useDeadline),
+    }),
+    ...definedFields({ approvedAt, closed }),
+    ...(activation !== undefined && { activation: shownActivation(activation) }),
+    explanation: explain(context, change),
+    ...definedFields({ wayBack, review, rollout }),
+    ...(checks.length > 0 && { checks }),
+    nextSeq: (lastSeq ?? 0) + 1,
+    ...(change.challenge && { challenge: change.challenge }),
+  })
+}
+
+/**
+ * Drops the detached parts of old comments, reports and revisions when they are too large together, so that flooding
+ * cannot make a change unreadable. What an approver signs is always complete, and so is every signed body.
+ */
+function withinBudget(view: ChangeView): ChangeView {
+  let left: number = limits.changeHistoryBytesMax
+  const fit = <Row extends Pick<RevisionView, 'detached'>>(
+    rows: readonly Row[],
+    isNeeded: (row: Row) => boolean = () => false,
+  ): Row[] =>
+    rows
+      .toReversed()
+      .map((row) => {
+        if (isNeeded(row)) return row
+        const bytes = row.detached.reduce((sum, part) => sum + part.length, 0)
+        if (bytes > left) return { ...row, detached: [] }
+        left -= bytes
+        return row
+      })
+      .reverse()
+  return {
+    ...view,
+    decisions: fit(view.decisions),
+    actions: fit(view.actions),
+    ...(view.comments && { comments: fit(view.comments) }),
+    ...(view.checks && {
+      checks: view.checks.map((check) => ({ ...check, results: fit(check.results) })),
+    }),
+    revisions: fit(view.revisions, ({ superseded }) => !superseded),
+    reports: fit(view.reports, ({ counts }) => counts),
+  }
+}
+
+/** The grant and the checks have views of their own, and the rules say whose reports count. */
+function shownActivation({
+  grant: _grant,
+  checks: _checks,
+  reports: _reports,
+  ...activation
+}: Activation): Activation {
+  return activation
+}
+
+function revisionViews(
+  context: ReadContext,
+  change: ChangeRow,
+  from: number,
+): readonly RevisionView[] {
+  const views: RevisionView[] = []
+  for (let revision = from; revision <= change.revision; revision++) {
+    const row = context.reader.revision(change.changeId, revision)
+    const { contentDigest, author, index, at, envelope, detached } = row
+    const superseded = revision < change.revision
+    views.push({ revision, contentDigest, author, index, at, superseded, envelope, detached })
+  }
+  return views
+}
+
+function reportViews({ state }: ReadContext, change: ChangeRow): readonly RiskReportView[] {
+  return state.riskIndex.of(change.changeId).map((row) => {
+    const { person, revision, tier, index, at, messageDigest, envelope, detached } = row
+    const counts = messageDigest === change.risk?.digest
+    return { person, revision, tier, index, at, messageDigest, envelope, detached, counts }
+  })
+}
+
+function actionView(row: DecisionRow): readonly ActionView[] {
+  const { word: action, person, index, at, envelope, detached } = row
+  return isAction(action) ? [{ person, action, index, at, envelope, detached }] : []
+}
+
+/** Returns nothing for an action, which is not a decision about the content. */
+function decisionView(
+  context: ReadContext,
+  change: ChangeRow,
+  row: DecisionRow,
+): readonly DecisionView[] {
+  const { word, person, revision, seq, index, at, messageDigest, envelope, detached } = row
+  if (isAction(word)) return []
+  const isLive = isOpen(change) || (word === 'ratify' && isUnderReview(change))
+  const whyNotCounted = word === 'ratify' ? whyNoRatification : whyDecisionFails
+  const whyNot = isLive ? whyNotCounted(context, change, row) : null
+  const counted = [context.state.activationOf(change)?.counted, change.review?.ratified?.by]
+  const counts = isLive
+    ? whyNot === null
+    : counted.some((by) => by?.some((one) => one.messageDigest === messageDigest) === true)
+  return [
+    {
+      person,
+      decision: word,
+      revision,
+      seq,
+      index,
+      at,
+      messageDigest,
+      envelope,
+      detached,
+      counts,
+      ...(whyNot !== null && { whyNot }),
+    },
+  ]
+}
+
+/** Returns undefined except for an activated emergency change that was not rolled back before its ratification. */
+function reviewSummary(change: ChangeRow): ReviewSummary | undefined {
+  const { review } = change
+  if (review === undefined) return undefined
+  const until = review.until === undefined ? {} : { until: review.until }
+  if (review.ratified !== undefined) return { state: 'ratified', ...until }
+  if (!isUnderReview(change)) return undefined
+  return { state: review.overdue === undefined ? 'open' : 'overdue', ...until }
+}
+
+function reviewView(context: ReadContext, change: ChangeRow): ReviewView | undefined {
+  const summary = reviewSummary(change)
+  if (summary === undefined) return undefined
+  const { ratified, overdue } = change.review ?? {}
+  if (ratified !== undefined) {
+    const by = ratified.by.map(({ person }) => person)
+    const floor = { need: by.length, have: by.length, by }
+    return { ...summary, why: '', seats: [], floor }
+  }
+  const found: Approvals = evaluateRatifications(context, change)
+  const candidates = mayRatify(context, change, found)
+  return {
+    ...summary,
+    why: overdue?.message ?? '',
+    seats: seatViews(context, ratifyingBinding(context, change), found, candidates),
+    floor: found.floor,
+  }
+}
+
+/** A node's status lists at most this many. `countersign changes` lists all. */
+const shownMax = 100
+
+/** Returns the pending reviews by deadline, so overdue ones come first. */
+export function waitingReviews({ changeIndex, changes }: State): readonly WaitingReview[] {
+  const waiting = [...changeIndex.underReview].flatMap((changeId): readonly WaitingReview[] => {
+    const change = changes.get(changeId)
+    const review = change && reviewSummary(change)
+    return review === undefined ? [] : [{ changeId, title: change?.title ?? '', ...review }]
+  })
+  const end = ({ until = Infinity }: WaitingReview): number => until
+  return waiting
+    .sort((a, b) => end(a) - end(b) || (a.changeId < b.changeId ? -1 : 1))
+    .slice(0, shownMax)
+}
+
+/** Returns the channels that the rules of a change name in `notify`, sorted. */
+export function channelsOf(rules: readonly EffectiveRule[]): readonly Id[] {
+  return [...new Set(rules.flatMap(({ rule }) => rule.notify ?? []))].sort(compareCodeUnits)
+}

@@ -1,0 +1,72 @@
+/** What readers, notices and metrics learn about the checks of a change. */
+import { effectiveRules, isOpen, requiredChecks } from '../../approval/index.js'
+import type { ReadContext } from '../../state-machine/apply-context.js'
+import {
+  isPending,
+  latestResults,
+  resultView,
+  standing,
+  type CheckView,
+} from '../../state-machine/checks/standing.js'
+import type { BlockedByChecks, Milestones } from '../views.js'
+import { isUnderReview } from '../../state-machine/state/change-index.js'
+import { activationRowId, type ChangeRow } from '../../state-machine/state/records.js'
+
+/** Returns the checks that an open change needs, or that an activated one passed. */
+export function checkViews(context: ReadContext, change: ChangeRow): readonly CheckView[] {
+  if (isOpen(change)) return standing(context, change)
+  const passed = context.state.activationOf(change)?.checks ?? []
+  return passed.map(({ name, by, counted }) => ({
+    name,
+    by,
+    state: 'passed',
+    results: latestResults(context, change, { name, by }).map((row) =>
+      resultView(row, counted.includes(row.messageDigest)),
+    ),
+  }))
+}
+
+/** Tells those who approve or ratify an emergency which checks it does not wait for. */
+export function skippedChecks(
+  { state, reader }: ReadContext,
+  change: ChangeRow,
+): readonly CheckView[] {
+  if (change.kind !== 'emergency' || !(isOpen(change) || isUnderReview(change))) return []
+  const rules = effectiveRules(state.governance, { kind: 'config', paths: change.paths })
+  const checks = requiredChecks(rules, { kind: 'config', ops: reader.body(change).ops })
+  return checks.map((check) => ({ ...check, state: 'skipped', results: [] }))
+}
+
+export function checkMilestones(
+  context: ReadContext,
+  change: ChangeRow,
+): Pick<Milestones, 'checkFailedAt' | 'waitsForCheckSince'> {
+  const checks = isOpen(change) ? standing(context, change) : []
+  const fails = checks
+    .flatMap(({ results }) => results)
+    .filter(({ counts, outcome }) => counts && outcome === 'fail')
+  if (fails.length > 0) return { checkFailedAt: Math.max(...fails.map(({ at }) => at)) }
+  const { approvedAt } = change
+  const pending = checks.filter(isPending)
+  if (approvedAt === undefined || pending.length === 0) return {}
+  const outdated = pending
+    .flatMap(({ results }) => results)
+    .map(({ at, outdatedIndex }) => {
+      if (outdatedIndex === undefined) return at
+      return Math.max(at, context.state.activations.get(activationRowId(outdatedIndex, 0))?.at ?? 0)
+    })
+  return { waitsForCheckSince: Math.max(approvedAt, ...outdated) }
+}
+
+/** Counts the approved changes that a check blocks. A change with a failed check counts only as `failed`. */
+export function blockedByChecks(context: ReadContext): BlockedByChecks {
+  const { changeIndex, changes } = context.state
+  const counts = { failed: 0, pending: 0 }
+  for (const changeId of changeIndex.approved) {
+    const change = changes.get(changeId)
+    const checks = change === undefined ? [] : standing(context, change)
+    if (checks.some(({ state }) => state === 'failed')) counts.failed++
+    else if (checks.some(isPending)) counts.pending++
+  }
+  return counts
+}

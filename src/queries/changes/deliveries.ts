@@ -1,0 +1,148 @@
+/** What a node needs to compare the reports of units with a change: who has it, and what the nodes have said so far. */
+import {
+  hasFeature,
+  unitReportsTrigger,
+  type Delivery,
+  type Hex16,
+  type Hex32,
+  type Id,
+  type Ms,
+  type Path,
+  type ReportTerms,
+  type Revision,
+} from '../../approval/index.js'
+import type { ReadContext } from '../../state-machine/apply-context.js'
+import type { Activation } from '../../state-machine/events.js'
+import { grantInForce, grantUntil } from '../../state-machine/rollback/roll-back.js'
+import { holdsOnDelivery } from '../../state-machine/stages/next-stage.js'
+import { deliveryOf } from '../../state-machine/stages/rollout.js'
+import { awaitedReports, selectsUnits } from '../../state-machine/stages/tallies.js'
+import { tallyViews } from './rollout-view.js'
+import { isRollingOut } from '../../state-machine/state/change-index.js'
+import type { ChangeRow, TallyRow } from '../../state-machine/state/records.js'
+import type { TallyView } from '../views.js'
+
+/** A change that is active, or was until its rollback. */
+export interface DeliveredChange {
+  readonly changeId: Hex16
+  readonly contentDigest: Hex32
+  readonly title: string
+  readonly paths: readonly Path[]
+  /** The log time of the activation. */
+  readonly at: Ms
+  readonly delivery: Delivery
+  /** Whose reports count, as the rules said at the activation. Absent if the rules do not ask for reports. */
+  readonly reports?: ReportTerms
+  /** The triggers for which detectors may roll it back now. */
+  readonly triggers: readonly Id[]
+  /** When that rollback expires in log time. Absent until the bake after the last stage has begun. */
+  readonly until?: Ms
+  /** True if its rules let detectors freeze their paths when it cannot be rolled back. */
+  readonly mayFreeze: boolean
+  /** The signals that must be good for a stage to pass. Empty unless it is rolling out. */
+  readonly watch: readonly Id[]
+  /** The verdicts that would have an effect now. A pause, blame, a freeze or a closed window leaves none. */
+  readonly wants: readonly TallyRow['verdict'][]
+  /** The tallies that count now. A node that has one here need not sign it again. */
+  readonly tallies: readonly TallyView[]
+  /** The paths that an emergency has overwritten during the rollout, with its revision. Later stages leave them out. */
+  readonly overwritten?: Readonly<Record<Path, Revision>>
+  /** The write that restored the old values of `paths`. It reaches all readers at once. */
+  readonly rollback?: { readonly index: Revision; readonly at: Ms; readonly paths: readonly Path[] }
+}
+
+/** Returns undefined for a change that was never activated. */
+export function deliveredChange(
+  context: ReadContext,
+  changeId: Hex16,
+): DeliveredChange | undefined {
+  const { state, reader } = context
+  const change = state.changes.get(changeId)
+  const activation = state.activationOf(change)
+  if (change === undefined || activation === undefined) return undefined
+  const { contentDigest, title, paths, takenBack } = change
+  const { at, reports } = activation
+  const back = takenBack === undefined ? undefined : state.activations.get(takenBack)
+  const found = grantInForce(context, change)
+  const grant = found.kind === 'granted' ? found.grant : undefined
+  const until = grant && grantUntil(change, grant)
+  const watched = isRollingOut(change) ? (grant?.triggers ?? reader.terms(change).watch) : []
+  return {
+    ...{ changeId, contentDigest, title, paths, at },
+    delivery: deliveryOf(activation, change),
+    ...(reports && { reports }),
+    ...overwrittenOf(context, change, activation),
+    triggers: grant?.triggers ?? [],
+    ...(until !== undefined && { until }),
+    mayFreeze: grant !== undefined && reader.terms(change).freezeMs !== null,
+    watch: watched.filter((name) => name !== unitReportsTrigger),
+    wants: wantedVerdicts(context, change, activation),
+    tallies: tallyViews(context, change),
+    ...(back && {
+      rollback: { index: back.index, at: back.at, paths: back.written.map(({ path }) => path) },
+    }),
+  }
+}
+
+function overwrittenOf(
+  { state }: ReadContext,
+  { rollout }: ChangeRow,
+  { index, written }: Activation,
+): Pick<DeliveredChange, 'overwritten'> {
+  // An emergency pauses the rollout, so the history of the others need not be read.
+  if (rollout === undefined || rollout.wordsFrom === index) return {}
+  const later = written.flatMap(({ path, modRevision }) => {
+    const next = state.writeIndex.revisionAfter(path, modRevision)
+    return next === undefined ? [] : [[path, next] as const]
+  })
+  return later.length === 0 ? {} : { overwritten: Object.fromEntries(later) }
+}
+
+const latestMax = 100
+
+/** Returns every running rollout, and the changes with the latest activations and rollbacks, in order of activation. */
+export function deliveredChanges(context: ReadContext): readonly DeliveredChange[] {
+  const { writeIndex, activations, stageIndex } = context.state
+  const latest = writeIndex.latestActivations(latestMax).map((id) => activations.get(id)?.changeId)
+  const ids = new Set([...stageIndex.rollingOut, ...latest, ...latestRolledBack(context)])
+  const activatedAt = ({ delivery }: DeliveredChange): Revision => delivery.moves[0]?.index ?? 0
+  return [...ids]
+    .flatMap((changeId) =>
+      changeId === undefined ? [] : (deliveredChange(context, changeId) ?? []),
+    )
+    .sort((a, b) => activatedAt(a) - activatedAt(b))
+}
+
+const rolledBackMax = 10
+
+/** A rollback through a separate change has that change's id in its activation. */
+function* latestRolledBack({ state }: ReadContext): Generator<Hex16> {
+  let taken = 0
+  for (const [, { changeId }] of state.changeList.inOrder('rolledBack')) {
+    if (++taken > rolledBackMax) return
+    yield changeId
+  }
+}
+
+/** Units that begin to report long after a rollback say nothing about when they recovered from it. */
+const unaskedRecoveryMsMax = 60 * 60 * 1000
+
+function wantedVerdicts(
+  context: ReadContext,
+  change: ChangeRow,
+  { reports }: Activation,
+): DeliveredChange['wants'] {
+  const { state } = context
+  if (change.state === 'ROLLED_BACK') {
+    const isRecent = state.logTime - (change.closed?.at ?? 0) <= unaskedRecoveryMsMax
+    const isWatched =
+      reports !== undefined || (isRecent && hasFeature(state.governance, 'unitReports'))
+    return isWatched && change.recovery === undefined ? ['recovered'] : []
+  }
+  if (!isRollingOut(change) || reports === undefined) return []
+  if (holdsOnDelivery(context, change).length > 0) return []
+  return [
+    ...(selectsUnits(context, change) ? (['select'] as const) : []),
+    ...(awaitedReports(context, change) === null ? [] : (['pass'] as const)),
+  ]
+}

@@ -1,0 +1,401 @@
+/** Explains what blocks a change and who can unblock it, as `countersign show` prints it. */
+import {
+  asksForDeviceBound,
+  checkAuthor,
+  decodeBody,
+  globMatches,
+  isActiveHuman,
+  isKeyAdmitted,
+  isMember,
+  isOpen,
+  ownersOf,
+  isSystemPath,
+  later,
+  linesAt,
+  matchRules,
+  membersOf,
+  parsedGlobs,
+  requiredApprovalsOf,
+  type Id,
+  type Ms,
+  type ProposeBody,
+  type Quorum,
+} from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import type { Refusal } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
+import { utcText } from '../../risk/index.js'
+import { compareCodeUnits } from '../../signing/index.js'
+import {
+  atTopTier,
+  authorSetOf,
+  type BindingRules,
+  type ReadContext,
+} from '../../state-machine/apply-context.js'
+import { standing } from '../../state-machine/checks/standing.js'
+import type { Command } from '../../state-machine/commands.js'
+import type { Activation } from '../../state-machine/events.js'
+import { allObstacles, bakesUnder, deadlineOf, freezesOver } from '../../state-machine/guard.js'
+import { mayActivateAt } from '../deadlines.js'
+import {
+  eligible,
+  evaluateApprovals,
+  personWithoutVeto,
+} from '../../state-machine/counted-approvals.js'
+import { checkWithdrawer } from '../../state-machine/ownership.js'
+import { holdsOn, nextStageAt } from '../../state-machine/stages/next-stage.js'
+import { stagesObstacle } from '../../state-machine/stages/required.js'
+import { isRollingOut } from '../../state-machine/state/change-index.js'
+import type { ChangeRow } from '../../state-machine/state/records.js'
+import { withNeededLevel } from './needed-level.js'
+import type { Explanation, SeatView } from '../views.js'
+
+export function explain(context: ReadContext, change: ChangeRow): Explanation {
+  return isOpen(change) ? explainOpen(context, change) : explainClosed(context, change)
+}
+
+function explainOpen(context: ReadContext, change: ChangeRow): Explanation {
+  const approvals = evaluateApprovals(context, change)
+  const { candidates, cannotRead } = approversLeft(context, change, approvals)
+  const left = { candidates, ...(cannotRead.length > 0 && { cannotRead }) }
+  const next = nextOf(context, change)
+  const hasNoVeto = personWithoutVeto(context, change)
+  return {
+    blocked: allObstacles(context, change).map((obstacle) =>
+      obstacle.code === 'NOT_APPROVED' && !approvals.reached
+        ? { ...obstacle, details: { ...obstacle.details, ...left } }
+        : withBlockers(context, change, obstacle),
+    ),
+    seats: seatViews(context, context.reader.binding(change), approvals, candidates),
+    floor: approvals.floor,
+    mayWithdraw: withdrawers(context, change),
+    ...(hasNoVeto !== undefined && { hasNoVeto }),
+    ...definedFields({ next }),
+  }
+}
+
+/**
+ * Adds which freeze or bake blocks the change, and how to end it. guard.ts cannot say this, because the texts of its
+ * refusals are recorded and must never change.
+ */
+function withBlockers(context: ReadContext, change: ChangeRow, obstacle: Refusal): Refusal {
+  if (obstacle.code === 'FROZEN') {
+    const freezes = freezesOver(context, change)
+    const which = freezes.map(({ freeze, path }) => `${path} is frozen by /sys/freezes/${freeze}`)
+    const lift = freezes.map(({ freeze }) => `countersign freeze lift ${freeze}`).join('; ')
+    return {
+      ...obstacle,
+      message: `${which.join(', ')}. Wait until the freeze ends, or propose to lift it: ${lift}`,
+      details: { ...obstacle.details, freezes },
+    }
+  }
+  if (obstacle.code === 'OVERLAPS_BAKE') {
+    const bakes = bakesUnder(context, change)
+    const which = bakes.map((bake) => `change ${shortId(bake.change)} wrote ${bake.path}`)
+    return {
+      ...obstacle,
+      message: `An earlier change is still in its bake time: ${which.join(', ')}. Wait until that is over, or roll it back (countersign rollback). Changes to other paths do not have to wait.`,
+      details: { ...obstacle.details, bakes },
+    }
+  }
+  return obstacle
+}
+
+/**
+ * A closed change is blocked by the reason that closed it. An active one shows its approvers, and what holds up its
+ * next stage.
+ */
+function explainClosed(context: ReadContext, change: ChangeRow): Explanation {
+  const activation = context.state.activationOf(change)
+  const by = activation?.counted.map(({ person }) => person) ?? []
+  const nextStage = isRollingOut(change) ? nextStageAt(context, change) : undefined
+  return {
+    blocked: isRollingOut(change)
+      ? holdsOn(context, change).map((hold) => withBlockers(context, change, hold))
+      : change.closed?.reason === undefined
+        ? []
+        : [change.closed.reason],
+    seats: activation === undefined ? [] : activatedSeats(context, change, activation),
+    floor: { need: by.length, have: by.length, by },
+    mayWithdraw: [],
+    ...(nextStage !== undefined && { next: { at: nextStage, what: 'advances' } }),
+  }
+}
+
+/** Returns the people who could approve now and have not. Their keys are ready, and they may read the change. */
+export function candidatesOf(
+  context: ReadContext,
+  change: ChangeRow,
+  quorum: Quorum,
+): readonly Id[] {
+  return approversLeft(context, change, quorum).candidates
+}
+
+function approversLeft(
+  context: ReadContext,
+  change: ChangeRow,
+  quorum: Quorum,
+): { readonly candidates: readonly Id[]; readonly cannotRead: readonly Id[] } {
+  const { governance, keys } = context.state
+  const binding = context.reader.binding(change)
+  const hasReadyKey = (person: Id): boolean =>
+    [...governance.keysOf(person)].some((keyId) => {
+      const key = governance.key(keyId)
+      if (key?.uses.includes('approve') !== true) return false
+      return isKeyAdmitted(key, binding.rules) && keys.get(keyId)?.acknowledgedAt !== undefined
+    })
+  const ready = eligible(context, change, binding).filter(
+    (person) => !quorum.floor.by.includes(person) && hasReadyKey(person),
+  )
+  const restrictions = [...governance.readers.values()].filter(({ paths }) =>
+    parsedGlobs(paths).some((glob) =>
+      context.reader
+        .body(change)
+        .ops.some(({ path }) => !isSystemPath(path) && globMatches(glob, path)),
+    ),
+  )
+  const mayRead = (person: Id): boolean =>
+    restrictions.every(
+      ({ people, groups }) =>
+        people.includes(person) || groups.some((group) => isMember(governance, group, person)),
+    )
+  return { candidates: ready.filter(mayRead), cannotRead: ready.filter((one) => !mayRead(one)) }
+}
+
+export function seatViews(
+  context: ReadContext,
+  binding: BindingRules,
+  quorum: Quorum,
+  candidates: readonly Id[],
+): readonly SeatView[] {
+  const { governance } = context.state
+  const holdsEmptySeat = (person: Id, policy: Id, rule: Id): boolean =>
+    quorum.seats.some(
+      (required) =>
+        required.policy === policy &&
+        required.rule === rule &&
+        required.filledBy === undefined &&
+        isMember(governance, required.group, person),
+    )
+  return quorum.seats.map(({ policy, rule, line, group, filledBy }) => {
+    const required = { policy, rule, line, group }
+    if (filledBy !== undefined) return { ...required, filledBy, candidates: [] }
+    const able = candidates.filter(
+      (person) =>
+        isMember(governance, group, person) ||
+        (!holdsEmptySeat(person, policy, rule) &&
+          helpsIndirectly(context, binding, quorum, { person, policy, rule })),
+    )
+    return { ...required, candidates: able }
+  })
+}
+
+/**
+ * Reports whether this person's approval would help indirectly. A member of another group of the rule may free an
+ * earlier approver, who is in both groups, to count for this one.
+ */
+function helpsIndirectly(
+  { state }: ReadContext,
+  { rules, tier }: BindingRules,
+  quorum: Quorum,
+  one: { readonly person: Id; readonly policy: Id; readonly rule: Id },
+): boolean {
+  const filled = (requiredApprovals: Quorum['seats']): number =>
+    requiredApprovals.filter(
+      (required) =>
+        required.policy === one.policy &&
+        required.rule === one.rule &&
+        required.filledBy !== undefined,
+    ).length
+  const persons = [...quorum.floor.by, one.person].sort(compareCodeUnits)
+  const withPerson = matchRules(rules, tier, persons, (person, group) =>
+    isMember(state.governance, group, person),
+  )
+  return filled(withPerson) > filled(quorum.seats)
+}
+
+function activatedSeats(
+  context: ReadContext,
+  change: ChangeRow,
+  activation: Activation,
+): readonly SeatView[] {
+  const binding = context.reader.binding(change)
+  // If the rules have changed since the activation, only the approvers' names can be shown.
+  if (binding.digest !== activation.rulesDigest) return []
+  const filled = activation.counted.flatMap(({ person, seats }) =>
+    seats.map((required) => ({ ...required, person })),
+  )
+  return seatsAt(binding).map((required) => {
+    const at = filled.findIndex(
+      (one) =>
+        one.policy === required.policy && one.rule === required.rule && one.line === required.line,
+    )
+    const [one] = at < 0 ? [] : filled.splice(at, 1)
+    return one === undefined
+      ? { ...required, candidates: [] }
+      : { ...required, filledBy: one.person, candidates: [] }
+  })
+}
+
+function seatsAt({ rules, tier }: BindingRules): readonly Omit<SeatView, 'candidates'>[] {
+  return rules.flatMap((rule) => requiredApprovalsOf(rule, tier))
+}
+
+function withdrawers(context: ReadContext, change: ChangeRow): readonly Id[] {
+  const may: Id[] = []
+  for (const person of context.state.governance.people()) {
+    if (person.status !== 'active') continue
+    if (checkWithdrawer(context, change, person.id) === null) may.push(person.id)
+  }
+  return may.sort(compareCodeUnits)
+}
+
+/** Returns what will happen next through log time alone. */
+function nextOf(context: ReadContext, change: ChangeRow): Explanation['next'] {
+  const deadline = deadlineOf(change)
+  const at = change.state === 'APPROVED' ? mayActivateAt(context, change) : undefined
+  if (at !== undefined && at > context.state.logTime && at < (deadline ?? Infinity)) {
+    const isManual = context.reader.body(change).activate === 'manual'
+    const isChecked = standing(context, change).every(({ state }) => state === 'passed')
+    const isReady = isChecked && stagesObstacle(context, change) === null
+    return { at, what: isManual || !isReady ? 'opens' : 'activates' }
+  }
+  // Until the first Tick after a revision, only the much later `lifeMax` deadline is known.
+  const own = change.state === 'APPROVED' ? change.useDeadline : change.openDeadline
+  return own === undefined || deadline === undefined ? undefined : { at: deadline, what: 'expires' }
+}
+
+/**
+ * Adds help to a refusal for the caller, such as who could approve and from when. It is looked up when answering; the
+ * text in the log stays as apply wrote it.
+ */
+export function explainRefusal(context: ReadContext, command: Command, refusal: Refusal): Refusal {
+  const tooEarly = withNeededLevel(context.state.governance.featureLevel, command, refusal)
+  if (tooEarly !== null) return tooEarly
+  const isUncovered =
+    refusal.code === 'AUTHOR_NOT_ALLOWED' && refusal.message.startsWith('no rule lets anybody')
+  // Only check 12 gives `floor` in its details. The same code also refuses unsatisfiable policies.
+  const isUnreachable =
+    refusal.code === 'POLICY_UNSATISFIABLE' && refusal.details?.['floor'] !== undefined
+  if (!(isUncovered || isUnreachable) || command.kind !== 'submit') return refusal
+  const decoded = decodeBody(command.envelope, context.state.governance.featureLevel)
+  if (decoded.kind === 'refused' || decoded.signed.word !== 'propose') return refusal
+  const { body } = decoded.signed
+  if (isUncovered) return body.kind === 'emergency' ? withoutEmergencyRule(refusal) : refusal
+  const binding = atTopTier(context.reader.bindingOf(body))
+  const { able, waiting } = approversOf(context, body, binding)
+  const need = Math.max(minimumIn(refusal), ...binding.rules.map(approvalsAtTopTier))
+  // Enough keys have passed their cool-off since the refusal, but a retry still gets the first answer.
+  if (able.length >= need) return refusal
+  const who = able.length === 0 ? 'Nobody' : `Only ${listed(able)}`
+  const { coolOff } = context.constants.genesis
+  const soon = context.constants.coolOffMs === 0 ? 'in a moment' : `in ${coolOff}`
+  const ages = waiting.map(({ person, from }) => {
+    const when = from === undefined ? soon : `from ${utcText(from)}`
+    return ` The new key of ${person} counts ${when}.`
+  })
+  const bound = binding.rules.some(asksForDeviceBound) ? ' Only device-bound keys count here.' : ''
+  const [other] = waiting
+    .map(({ person }) => person)
+    .filter((person) => couldPass(context, body, { person, binding, need }))
+  const next =
+    other !== undefined
+      ? `Propose it after that, or let ${other} propose it now.`
+      : waiting.length === 0
+        ? 'Add another person to the group first: `countersign person groups <person> --join <group>`.'
+        : 'Propose it after that. A new key can approve only changes that are proposed after its cool-off.'
+  return {
+    ...refusal,
+    message: `${who} can approve this now, and ${need} ${need === 1 ? 'is' : 'are'} needed.${bound}${ages.join('')}`,
+    details: { ...refusal.details, canApprove: able, keysCountFrom: waiting, next },
+  }
+}
+
+/** Only emergency rules apply to an emergency change, so an ordinary rule may still cover the path. */
+function withoutEmergencyRule(refusal: Refusal): Refusal {
+  const next =
+    'Propose it without --emergency, or get an emergency rule approved first: see docs/policies.md#break-glass. `countersign policy show` lists the rules.'
+  return {
+    ...refusal,
+    message: `No emergency rule covers ${String(refusal.details?.['path'])}.`,
+    details: { ...refusal.details, next },
+  }
+}
+
+/**
+ * Reports whether the change could pass if this person proposed it. A new key can propose, and the others then approve.
+ */
+function couldPass(
+  context: ReadContext,
+  body: ProposeBody,
+  { person: id, binding, need }: { person: Id; binding: BindingRules; need: number },
+): boolean {
+  const { governance, logTime } = context.state
+  const author = governance.person(id)
+  if (author === undefined || body.revision > 1) return false
+  const refused = checkAuthor({
+    rules: binding.rules,
+    paths: body.ops.map(({ path }) => path),
+    author,
+    governed: governance,
+  })
+  if (refused !== null) return false
+  return eligible(context, { openedAt: logTime, authorSet: [id] }, binding).length >= need
+}
+
+interface WaitingApprover {
+  readonly person: Id
+  readonly from?: Ms
+}
+
+function approversOf(
+  context: ReadContext,
+  body: ProposeBody,
+  binding: BindingRules,
+): { readonly able: readonly Id[]; readonly waiting: readonly WaitingApprover[] } {
+  const { constants, state } = context
+  const before = state.changes.get(body.changeId)
+  const openedAt = before?.openedAt ?? state.logTime
+  const requesters = ownersOf(state.governance, body.requestedBy ?? [])
+  const earlier = [...(before?.authorSet ?? []), ...requesters]
+  const authorSet = authorSetOf(state, earlier, body.person, body.sponsor)
+  const able = eligible(context, { openedAt, authorSet }, binding)
+  const { governance } = state
+  const members = new Set(binding.groups.flatMap((group) => [...membersOf(governance, group)]))
+  const waiting = [...members].sort(compareCodeUnits).flatMap((person): WaitingApprover[] => {
+    if (able.includes(person) || authorSet.includes(person)) return []
+    if (!isActiveHuman(governance.person(person))) return []
+    const keys = [...governance.keysOf(person)].filter((keyId) => {
+      const key = governance.key(keyId)
+      return (
+        key?.status === 'active' &&
+        key.uses.includes('approve') &&
+        isKeyAdmitted(key, binding.rules)
+      )
+    })
+    if (keys.length === 0) return []
+    const since = keys.flatMap((keyId) => state.keys.get(keyId)?.registeredAt ?? [])
+    return [
+      since.length === 0
+        ? { person }
+        : { person, from: later(Math.min(...since), constants.coolOffMs) },
+    ]
+  })
+  return { able, waiting }
+}
+
+function approvalsAtTopTier({ rule }: BindingRules['rules'][number]): number {
+  return linesAt(rule, 'high').reduce((sum, { count }) => sum + count, 0)
+}
+
+function minimumIn({ details }: Refusal): number {
+  const minimum = details?.['floor']
+  const need =
+    typeof minimum === 'object' && minimum !== null && 'need' in minimum ? minimum.need : 0
+  return typeof need === 'number' ? need : 0
+}
+
+function listed(people: readonly Id[]): string {
+  const last = people.at(-1) ?? ''
+  return people.length < 2 ? last : `${people.slice(0, -1).join(', ')} and ${last}`
+}

@@ -1,0 +1,61 @@
+/** The first writes of a change, each with the value that it replaces. A line about the change is made from them. */
+import { releaseTargetAt } from '../../approval/index.js'
+import type { Hex32, Op, Path, Revision } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import type { ReadContext } from '../../state-machine/apply-context.js'
+import type { EntryContent } from '../../state-machine/events.js'
+import { contentAfter, type Parts } from '../../state-machine/state/config-tree.js'
+import { writeRowId, type ChangeRow } from '../../state-machine/state/records.js'
+import type { State } from '../../state-machine/state/state.js'
+
+export interface FirstWrites {
+  readonly writes: readonly FirstWrite[]
+  /** The number of all paths that the change writes. */
+  readonly count: number
+}
+
+export interface FirstWrite {
+  readonly path: Path
+  /** Absent if the path had no value. */
+  readonly before?: EntryContent | Unread
+  /** Absent for a deletion. */
+  readonly after?: EntryContent | Unread
+}
+
+/** A value that was left out because of its size, or that is not kept. */
+interface Unread {
+  readonly kind: 'missing'
+  readonly digest: Hex32
+}
+
+const writesMax = 3
+/** Decoding a larger value would hold up a list. A release is read anyway, because its line names the images. */
+const valueBytesMax = 64 * 1024
+
+export function firstWrites({ state, reader }: ReadContext, change: ChangeRow): FirstWrites {
+  const { ops, base } = reader.body(change)
+  const written = state.activationOf(change)?.written
+  let parts: Parts | undefined
+  const writeOf = (op: Op): FirstWrite => {
+    const { path } = op
+    const replaced =
+      written?.find((one) => one.path === path)?.previousModRevision ??
+      base.find((one) => one.path === path)?.modRevision ??
+      0
+    if ('detached' in op && op.detached.size > valueBytesMax && releaseTargetAt(path) === null) {
+      const after = { kind: 'missing', digest: op.detached.digest } as const
+      return { path, after, ...(replaced !== 0 && { before: unknown }) }
+    }
+    const after = contentAfter(op, 'detached' in op ? (parts ??= reader.parts(change)) : new Map())
+    return { path, ...definedFields({ before: contentAt(state, path, replaced), after }) }
+  }
+  return { writes: ops.slice(0, writesMax).map(writeOf), count: ops.length }
+}
+
+const unknown: Unread = { kind: 'missing', digest: '' }
+
+function contentAt(state: State, path: Path, modRevision: Revision): FirstWrite['before'] {
+  if (modRevision === 0) return undefined
+  const content = state.writes.get(writeRowId(path, modRevision))?.content ?? unknown
+  return content.kind === 'deleted' ? undefined : content
+}

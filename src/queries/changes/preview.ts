@@ -1,0 +1,116 @@
+import { decodeBody, type Op, type SignedBody } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { verifyPreview, type Verify } from '../../signing/index.js'
+import {
+  partsOf,
+  type ApplyContext,
+  type BindingRules,
+  type ReadContext,
+} from '../../state-machine/apply-context.js'
+import type { Command } from '../../state-machine/commands.js'
+import type { CommandResult, EntryContent } from '../../state-machine/events.js'
+import { safeguardsOf, type Proposal } from '../risk/subject.js'
+import { rollbackView } from './rollback-view.js'
+import { contentAfter, type Parts } from '../../state-machine/state/config-tree.js'
+import type { ChangeRow } from '../../state-machine/state/records.js'
+import { explain, explainRefusal } from './explain.js'
+import type { DiffView, PreviewView } from '../views.js'
+
+export type Attempt = <Seen>(
+  command: Command,
+  verify: Verify,
+  look: (context: ApplyContext, result: CommandResult | null) => Seen,
+) => Seen
+
+interface Subject {
+  readonly ops: readonly Op[]
+  readonly parts: Parts
+  readonly binding?: BindingRules
+}
+
+/** Returns what the command would do now. It runs the same checks as apply and writes nothing. */
+export function previewOf(context: ReadContext, command: Command, attempt: Attempt): PreviewView {
+  const signed = signedBodyOf(context, command)
+  const subject = subjectOf(context, command, signed)
+  const diff = subject.ops.map((op) => diffOf(context, op, subject.parts))
+  return attempt(command, verifyPreview, (step, result) => {
+    const change = changeOf(step, signed)
+    const wayBack = change && rollbackView(step, change)
+    // A refused revision leaves the previous one in the state, whose rules may be other ones.
+    const binding = subject.binding ?? (change && step.reader.binding(change))
+    return {
+      result:
+        result?.kind === 'refused'
+          ? { kind: 'refused', refusal: explainRefusal(context, command, result.refusal) }
+          : { kind: 'accepted' },
+      diff,
+      rules: binding?.rules ?? [],
+      rulesDigest: binding?.digest ?? '',
+      ...(change !== undefined && { explanation: explain(step, change) }),
+      ...definedFields({ wayBack }),
+      events: step.events,
+    }
+  })
+}
+
+/** Returns undefined if the command is not a proposal, or if a detached value is missing. */
+export function proposalIn(context: ReadContext, command: Command): Proposal | undefined {
+  const signed = signedBodyOf(context, command)
+  if (signed?.word !== 'propose' || command.kind !== 'submit') return undefined
+  const { changeId, title, person: author, ops, rollback, dependsOn = [] } = signed.body
+  const planOps = rollback?.ops ?? []
+  const parts = partsOf(command.detached)
+  const isWhole = [...ops, ...planOps].every(
+    (op) => !('detached' in op) || parts.has(op.detached.digest),
+  )
+  if (!isWhole) return undefined
+  const safeguards = safeguardsOf(context.state, signed.body, context.reader.bindingOf(signed.body))
+  return { changeId, title, author, ops, planOps, dependsOn, parts, safeguards }
+}
+
+/** Returns undefined for a Tick or an undecodable message. The checks report the reason. */
+function signedBodyOf({ state }: ReadContext, command: Command): SignedBody | undefined {
+  if (command.kind !== 'submit') return undefined
+  const decoded = decodeBody(command.envelope, state.governance.featureLevel)
+  return decoded.kind === 'ok' ? decoded.signed : undefined
+}
+
+/** Returns the ops of the proposal, or else those of the change that the message names. */
+function subjectOf(
+  context: ReadContext,
+  command: Command,
+  signed: SignedBody | undefined,
+): Subject {
+  if (signed?.word === 'propose' && command.kind === 'submit') {
+    const { body } = signed
+    const parts = partsOf(command.detached)
+    return { ops: body.ops, parts, binding: context.reader.bindingOf(body) }
+  }
+  const change = changeOf(context, signed)
+  if (change === undefined) return { ops: [], parts: new Map() }
+  return { ops: context.reader.body(change).ops, parts: context.reader.parts(change) }
+}
+
+function changeOf(
+  { state }: Pick<ReadContext, 'state'>,
+  signed?: SignedBody,
+): ChangeRow | undefined {
+  if (signed === undefined || !('changeId' in signed.body)) return undefined
+  return state.changes.get(signed.body.changeId)
+}
+
+function diffOf({ state }: ReadContext, op: Op, parts: Parts): DiffView {
+  const row = state.entries.get(op.path)
+  const after = contentIfKnown(op, parts)
+  return {
+    path: op.path,
+    modRevision: row?.modRevision ?? 0,
+    ...(row !== undefined && { before: row.content }),
+    ...definedFields({ after }),
+  }
+}
+
+/** The diff leaves out a value whose detached part is missing. The checks refuse it. */
+function contentIfKnown(op: Op, parts: Parts): EntryContent | undefined {
+  return 'detached' in op && !parts.has(op.detached.digest) ? undefined : contentAfter(op, parts)
+}

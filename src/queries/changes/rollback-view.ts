@@ -1,0 +1,164 @@
+import type { Hex16, Id, Ms, Path } from '../../approval/index.js'
+import { isMember, isOpen, possibleApprovers } from '../../approval/index.js'
+import { compareCodeUnits } from '../../signing/index.js'
+import type { Grant } from '../../state-machine/events.js'
+import { indexOfActivationRowId, type ChangeRow } from '../../state-machine/state/records.js'
+import type { State } from '../../state-machine/state/state.js'
+import type { ReadContext } from '../../state-machine/apply-context.js'
+import { checkSameEpoch } from '../../state-machine/epoch/earlier-changes.js'
+import { refuse } from '../../state-machine/refused.js'
+import { grantOf, overwrittenPaths } from '../../state-machine/rollback/plan.js'
+import type { RollbackStep, RollbackView } from '../views.js'
+import {
+  requestersOf,
+  grantUntil,
+  groupsOf,
+  findRollback,
+} from '../../state-machine/rollback/roll-back.js'
+
+/** Returns undefined for a change that was closed before activation. */
+export function rollbackView(context: ReadContext, change: ChangeRow): RollbackView | undefined {
+  if (isOpen(change)) {
+    const found = grantOf(context, change)
+    if (found.kind === 'none') return { ...nothing, state: 'none', why: found.why }
+    const { grant } = found
+    return { ...shown(context, change, grant), state: 'planned', why: '' }
+  }
+  const activation = context.state.activationOf(change)
+  if (activation === undefined) return undefined
+  const over = overwrittenPaths(context.state, change)
+  const first = change.state === 'ACTIVE' && over.length === 0 ? buildingOn(context, change) : []
+  const ended = activation.grant && checkSameEpoch(context.state, change)
+  const found = ended ? refuse(ended) : findRollback(context, change)
+  const why = found.kind === 'refused' ? found.refusal.message : ''
+  const state = found.kind === 'open' ? 'open' : 'closed'
+  const { grant } = activation
+  if (grant === undefined) return { ...nothing, state, why, first }
+  const until = grantUntil(change, grant)
+  return {
+    ...shown(context, change, { ...grant, stays: [...grant.stays, ...over] }),
+    state,
+    why,
+    first,
+    asked: [...requestersOf(context, change.changeId).keys()].sort(compareCodeUnits),
+    ...(until !== undefined && { until }),
+  }
+}
+
+const nothing = {
+  steps: [],
+  stays: [],
+  by: [],
+  people: [],
+  asked: [],
+  triggers: [],
+  first: [],
+  forMs: 0,
+} as const
+
+function shown(
+  context: ReadContext,
+  change: ChangeRow,
+  grant: Grant,
+): Omit<RollbackView, 'state' | 'why'> {
+  const { stays, by, triggers, forMs } = grant
+  const expectedMs = change.state === 'ROLLED_BACK' ? undefined : expected(context)
+  return {
+    stays,
+    by,
+    triggers,
+    forMs,
+    asked: [],
+    first: [],
+    steps: stepsOf(context, change, grant),
+    people: possibleRequesters(context, grant),
+    ...(expectedMs !== undefined && { expectedMs }),
+  }
+}
+
+function stepsOf(
+  { reader }: ReadContext,
+  change: ChangeRow,
+  { plan, stays }: Grant,
+): readonly RollbackStep[] {
+  const { base, rollback } = reader.body(change)
+  if (plan === 'ops') {
+    const { ops = [] } = rollback ?? {}
+    return ops
+      .filter(({ path }) => !stays.includes(path))
+      .map(({ path, action }) => ({ path, does: action === 'put' ? 'writes' : 'deletes' }))
+  }
+  return base
+    .filter(({ path }) => !stays.includes(path))
+    .map(({ path, modRevision }) => ({ path, does: modRevision === 0 ? 'deletes' : 'restores' }))
+}
+
+function possibleRequesters({ state }: ReadContext, grant: Grant): readonly Id[] {
+  const { governance } = state
+  const groups = groupsOf(grant)
+  return [...possibleApprovers(governance)]
+    .filter((person) => groups.some((group) => isMember(governance, group, person)))
+    .sort(compareCodeUnits)
+}
+
+/** Bounds the rows read, because the leader has other work meanwhile. */
+const laterMax = 200
+
+/**
+ * Returns the active changes that later wrote its paths, or the paths of such a change in turn, newest first. Rolling
+ * them back in this order clears the way.
+ */
+function buildingOn(
+  { state }: ReadContext,
+  { changeId, activation = '' }: ChangeRow,
+): readonly Hex16[] {
+  const { index = 0, written = [] } = state.activations.get(activation) ?? {}
+  const isLast = (path: Path): boolean => state.writeIndex.lastRevision(path) === index
+  if (written.every(({ path }) => isLast(path))) return []
+  const paths = new Set(written.map(({ path }) => path))
+  const found = new Set<Hex16>()
+  let looked = 0
+  for (const id of state.writeIndex.activationsFrom(activation)) {
+    if (id === activation) continue
+    if (++looked > laterMax) break
+    const later = state.activations.get(id)
+    if (later?.written.some(({ path }) => paths.has(path)) !== true) continue
+    for (const { path } of later.written) paths.add(path)
+    const isActive = state.changes.get(later.changeId)?.state === 'ACTIVE'
+    if (isActive && later.changeId !== changeId) found.add(later.changeId)
+  }
+  return [...found].reverse()
+}
+
+/** Returns the 90th percentile of the latest rollbacks' durations, from the first request to the effect. */
+function expected({ state }: ReadContext): Ms | undefined {
+  const [oldest = ''] = state.writeIndex.latestActivations(laterMax)
+  const tookMs: Ms[] = []
+  // Reads only the rollbacks among those activations, because the row of a bulk import is large.
+  for (const [[index = 0], listed] of state.changeList.inOrder('rolledBack')) {
+    if (index < indexOfActivationRowId(oldest)) break
+    const took = timeOfRollback(state, listed.changeId)
+    if (took !== undefined) tookMs.push(took)
+  }
+  return tookMs.sort((a, b) => a - b)[Math.ceil(0.9 * tookMs.length) - 1]
+}
+
+/** A cache. A change is rolled back only once. */
+const knownTimes = new WeakMap<State, Map<Hex16, Ms | undefined>>()
+
+function timeOfRollback(state: State, changeId: Hex16): Ms | undefined {
+  const known = knownTimes.get(state) ?? new Map<Hex16, Ms | undefined>()
+  knownTimes.set(state, known)
+  if (known.has(changeId)) return known.get(changeId)
+  const activation = state.activations.get(state.changes.get(changeId)?.takenBack ?? '')
+  if (activation === undefined) return undefined
+  const askedAt =
+    activation.mode === 'rollback'
+      ? state.decisionIndex.of(changeId).find(({ word }) => word === 'rollback')?.at
+      : state.changes.get(activation.changeId)?.openedAt
+  const took = askedAt === undefined ? undefined : activation.at - askedAt
+  if (known.size > 2 * laterMax) known.clear()
+  // A later index belongs to a preview's transaction, which will be dropped.
+  if (activation.index <= state.stored.appliedIndex) known.set(changeId, took)
+  return took
+}

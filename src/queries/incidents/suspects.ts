@@ -1,0 +1,183 @@
+/** Recently activated changes that are still active: the suspects when a signal goes bad. */
+import {
+  clockPath,
+  hasFeature,
+  type Hex16,
+  type Hex32,
+  type Id,
+  type Ms,
+  type Path,
+  type Revision,
+  type Stage,
+} from '../../approval/index.js'
+import type { Json } from '../../signing/index.js'
+import type { ReadContext } from '../../state-machine/apply-context.js'
+import { checkSameEpoch } from '../../state-machine/epoch/earlier-changes.js'
+import type { SelectionView, StageMove } from '../views.js'
+import { grantInForce, grantUntil } from '../../state-machine/rollback/roll-back.js'
+import { isRollingOut } from '../../state-machine/state/change-index.js'
+import { lastWriter } from '../../state-machine/state/config-tree.js'
+import {
+  indexOfActivationRowId,
+  writeRowId,
+  type ChangeRow,
+  type WriteRow,
+} from '../../state-machine/state/records.js'
+import type { State } from '../../state-machine/state/state.js'
+import type { BlameRecord } from '../../incidents/index.js'
+
+export interface LiveChange {
+  readonly changeId: Hex16
+  readonly contentDigest: Hex32
+  readonly title: string
+  readonly paths: readonly Path[]
+  /** Log time, which may lag by some seconds. */
+  readonly at: Ms
+  /** The signals for which detectors may roll the change back now. Empty if they may not. */
+  readonly triggers: readonly Id[]
+  /**
+   * When the pre-approved rollback expires. Absent until log time first advances in the bake. Log time advances only
+   * while something waits for it.
+   */
+  readonly until?: Ms
+  /** True if its rules let detectors freeze their paths when it cannot be rolled back. */
+  readonly mayFreeze: boolean
+  /** From feature level 13: the change that has since written all its paths, and has reached all units. */
+  readonly replacedBy?: Hex16
+  /** For a staged change: its stages, and when each began. */
+  readonly rollout?: {
+    readonly stages: readonly Stage[]
+    readonly moves: readonly StageMove[]
+    readonly selections?: readonly SelectionView[]
+  }
+}
+
+/** The list is capped, because it is read whenever a signal goes bad and more suspects could not be told apart. */
+const latestMax = 100
+
+/** Returns the suspects in order of activation. */
+export function liveChanges(context: ReadContext): readonly LiveChange[] {
+  const { state, reader } = context
+  return state.writeIndex.latestActivations(latestMax).flatMap((id) => {
+    const activation = state.activations.get(id)
+    const change = activation && state.changes.get(activation.changeId)
+    // A rollback or a freeze has an activation row with the same change id.
+    if (activation === undefined || change?.state !== 'ACTIVE' || change.activation !== id)
+      return []
+    const { changeId, contentDigest, title, paths } = change
+    const found = grantInForce(context, change)
+    const mayAct = found.kind === 'granted' && checkSameEpoch(state, change) === null
+    const triggers = mayAct ? found.grant.triggers : []
+    const until = found.kind === 'granted' ? grantUntil(change, found.grant) : undefined
+    const mayFreeze = triggers.length > 0 && reader.terms(change).freezeMs !== null
+    const rollout = change.rollout &&
+      activation.stages && {
+        stages: activation.stages,
+        moves: change.rollout.moves.map((move, stage) => ({
+          stage,
+          index: move.index,
+          at: recordedTime(state, move),
+        })),
+        ...(change.rollout.selections && {
+          selections: change.rollout.selections.map((one) => ({
+            ...one,
+            at: recordedTime(state, one),
+          })),
+        }),
+      }
+    const at = recordedTime(state, activation)
+    const replacedBy = triggers.length > 0 ? replacementOf(state, change) : undefined
+    return [
+      {
+        changeId,
+        contentDigest,
+        title,
+        paths,
+        at,
+        triggers,
+        mayFreeze,
+        ...(until !== undefined && { until }),
+        ...(replacedBy !== undefined && { replacedBy }),
+        ...(rollout && { rollout }),
+      },
+    ]
+  })
+}
+
+function replacementOf(state: State, { changeId, paths }: ChangeRow): Hex16 | undefined {
+  if (!hasFeature(state.governance, 'unitReports')) return undefined
+  const writer = lastWriter(state, paths[0] ?? '')
+  if (writer === undefined || writer === changeId) return undefined
+  const later = state.changes.get(writer)
+  if (later?.state !== 'ACTIVE' || isRollingOut(later)) return undefined
+  return paths.every((path) => lastWriter(state, path) === writer) ? writer : undefined
+}
+
+/** Caps a record's time at the time to which log time was later set back, since records keep their times. */
+function recordedTime(
+  state: State,
+  { index, at }: { readonly index: Revision; readonly at: Ms },
+): Ms {
+  const setBackTo = state.valueAt(clockPath)
+  if (setBackTo === undefined || index > state.modRevision(clockPath)) return at
+  return Math.min(at, Number(setBackTo))
+}
+
+const servicesPrefix = '/sys/services/'
+
+/**
+ * Returns the service descriptions that blame may rely on, by path in code-unit order. An attacker could make a bad
+ * change look innocent by describing a service that does not exist, which does not count as weakening. So a description
+ * is used only once it is as old as the weakening delay. Until then the previous one counts, if there is one.
+ */
+export function settledServices(context: ReadContext): readonly (readonly [Path, Json])[] {
+  const found: (readonly [Path, Json])[] = []
+  for (const path of context.state.writeIndex.paths(servicesPrefix)) {
+    const content = settledWrite(context, path)?.content
+    if (content?.kind === 'value') found.push([path, content.value])
+  }
+  return found
+}
+
+function settledWrite(context: ReadContext, path: Path): WriteRow | undefined {
+  const { writeIndex, writes } = context.state
+  for (const revision of writeIndex.revisionsBefore(path)) {
+    const row = writes.get(writeRowId(path, revision))
+    if (row !== undefined && isSettled(context, row)) return row
+  }
+  return undefined
+}
+
+/** A write from genesis is always settled. */
+function isSettled({ state, reader }: ReadContext, { changeId, at }: WriteRow): boolean {
+  const change = changeId === '' ? undefined : state.changes.get(changeId)
+  return change === undefined || at + reader.terms(change).weakeningDelayMs <= state.logTime
+}
+
+const countedMax = 1000
+
+/**
+ * Counts how often people agreed with the detectors. A rollback by detectors alone proves nothing. Blame counts as
+ * wrong if the change was still active when its bake ended.
+ */
+export function blameRecord(context: ReadContext): BlameRecord {
+  const { state } = context
+  const record = { right: 0, wrong: 0 }
+  const [oldest = ''] = state.writeIndex.latestActivations(countedMax)
+  // Reads only changes with an incident, which always begins after the activation.
+  for (const { changeId, index } of state.incidentIndex.begun(Number.MAX_SAFE_INTEGER)) {
+    if (index < indexOfActivationRowId(oldest)) break
+    const change = state.changes.get(changeId)
+    if (change?.activation === undefined || change.activation < oldest) continue
+    // A score of 0 names one of several suspects, and is not blame.
+    const words = state.detectionIndex.of(change.changeId).filter(({ scorePpm }) => scorePpm > 0)
+    const detectors = new Set(words.map(({ person }) => person))
+    if (detectors.size === 0) continue
+    const { counted = [] } = state.activations.get(change.takenBack ?? '') ?? {}
+    if (counted.some(({ person }) => !detectors.has(person))) record.right += 1
+    if (change.state === 'ACTIVE' && grantInForce(context, change).kind === 'refused') {
+      record.wrong += 1
+    }
+  }
+  return record
+}

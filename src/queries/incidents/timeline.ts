@@ -1,0 +1,235 @@
+/**
+ * Lists what took effect in a period. Activations and stages are stored in log order, and log time rises with it, so a
+ * binary search finds the end of the period and the work does not grow with the length of the history.
+ */
+import { isDeploymentPath } from '../../approval/index.js'
+import type { ChangeState, Freeze, Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
+import type { Steps } from '../../base/steps.js'
+import type { ReadContext } from '../../state-machine/apply-context.js'
+import type { Activation, HealingMode } from '../../state-machine/events.js'
+import {
+  activationRowId,
+  indexOfActivationRowId,
+  writeOfRowId,
+  writeRowId,
+  type ChangeRow,
+} from '../../state-machine/state/records.js'
+import { pathsOfAll } from '../../state-machine/paths-of-all.js'
+import type { Restricted } from '../views.js'
+
+/** Both ends are inclusive. */
+export interface Period {
+  readonly from: Ms
+  readonly to: Ms
+}
+
+export interface TimelineQuery extends Period, Restricted {
+  readonly limit: number
+  /** The most activations, and the most stages, that are examined. Restricted ones count. */
+  readonly examinedMax: number
+}
+
+export interface TimelineEvent {
+  readonly kind: 'activation' | 'deployment' | 'stage' | 'rollback' | HealingMode
+  readonly at: Ms
+  readonly index: Revision
+  readonly changeId: Hex16
+  readonly title: string
+  /** The state of the change now. */
+  readonly state: ChangeState
+  readonly isEmergency: boolean
+  /** The author, or for a rollback those who asked for it. */
+  readonly by: readonly Id[]
+  /** The first of its paths. */
+  readonly path: Path
+  readonly pathCount: number
+  /** Set for a staged change. `number` counts from 1. */
+  readonly stage?: { readonly number: number; readonly of: number }
+  /** The node that the autopilot acted on. */
+  readonly node?: Id
+}
+
+export interface TimelineEvents {
+  /** Newest first. */
+  readonly events: readonly TimelineEvent[]
+  /** False if a limit was reached, so that events older than the last one may be missing. */
+  readonly isComplete: boolean
+}
+
+/** The context is valid for one step only. */
+type Current = () => ReadContext
+
+/** An event's size in a response, without its title and path. */
+const eventBytes = 240
+
+export function* timelineOf(current: Current, query: TimelineQuery): Steps<TimelineEvents> {
+  const end = yield* firstIndexAfter(current, query.to)
+  const parts = [
+    yield* collect(query, activationsBefore(current, end, query)),
+    yield* collect(query, stagesBefore(current, end, query)),
+  ]
+  const cut = Math.max(...parts.map(({ stoppedAt }) => stoppedAt))
+  const events = parts
+    .flatMap((part) => part.events)
+    .filter(({ index }) => index >= cut)
+    .sort((a, b) => b.index - a.index)
+  const isComplete = cut === 0 && events.length <= query.limit
+  return { events: events.slice(0, query.limit), isComplete }
+}
+
+/** Returns an index such that exactly the activations below it took place by `time`. */
+function* firstIndexAfter(current: Current, time: Ms): Steps<Revision> {
+  let [low, high] = [0, current().state.stored.appliedIndex + 1]
+  // Most periods end now, so the first probe is the latest activation.
+  for (let probe = high; low < high; probe = Math.ceil((low + high) / 2)) {
+    const { activations } = current().state
+    const [id = ''] = activations.idsBelow('', activationRowId(probe, 0))
+    if ((activations.get(id)?.at ?? 0) <= time) low = probe
+    else high = indexOfActivationRowId(id)
+    yield 0
+  }
+  return low
+}
+
+interface Examined {
+  readonly at: Ms
+  readonly index: Revision
+  /** Undefined if it is restricted or not worth showing. */
+  readonly event: () => TimelineEvent | undefined
+}
+
+/** `stoppedAt` is the index at which a limit ended the search, or 0. */
+function* collect(
+  { from, to, limit, examinedMax }: TimelineQuery,
+  newestFirst: Iterable<Examined>,
+): Steps<{ readonly events: readonly TimelineEvent[]; readonly stoppedAt: Revision }> {
+  const events: TimelineEvent[] = []
+  let examined = 0
+  for (const one of newestFirst) {
+    if (one.at < from) break
+    const event = one.at > to ? undefined : one.event()
+    if (event !== undefined) events.push(event)
+    if (events.length > limit || ++examined >= examinedMax) return { events, stoppedAt: one.index }
+    yield event === undefined ? 0 : eventBytes + event.title.length + event.path.length
+  }
+  return { events, stoppedAt: 0 }
+}
+
+/** Looks each row up afresh, because entries are applied between steps. */
+function* activationsBefore(current: Current, end: Revision, { sees }: Restricted) {
+  for (let below = activationRowId(end, 0); ;) {
+    const { activations } = current().state
+    const [id] = activations.idsBelow('', below)
+    const activation = id === undefined ? undefined : activations.get(id)
+    if (id === undefined || activation === undefined) return
+    below = id
+    const event = (): TimelineEvent | undefined => {
+      const change = visibleChange(current(), activation.changeId, sees)
+      return change && activationEvent(activation, change)
+    }
+    yield { at: activation.at, index: activation.index, event }
+  }
+}
+
+function* stagesBefore(current: Current, end: Revision, { sees }: Restricted) {
+  let start = current().state.stageIndex.startBefore(end)
+  for (; start !== undefined; start = current().state.stageIndex.startBefore(start)) {
+    const { changeId, stage, index, at } = start
+    const event = (): TimelineEvent | undefined => {
+      const change = visibleChange(current(), changeId, sees)
+      // The index also has each selection of more units within a stage.
+      if (change?.rollout?.moves[stage]?.index !== index) return undefined
+      const position = { number: stage + 1, of: change.rollout.stages }
+      return { ...factsOf(change), kind: 'stage', at, index, stage: position }
+    }
+    yield { at, index, event }
+  }
+}
+
+function visibleChange(
+  context: ReadContext,
+  changeId: Hex16,
+  sees: Restricted['sees'],
+): ChangeRow | undefined {
+  const change = context.state.changes.get(changeId)
+  return change && (sees === undefined || pathsOfAll(context, change).every(sees))
+    ? change
+    : undefined
+}
+
+function activationEvent(activation: Activation, change: ChangeRow): TimelineEvent | undefined {
+  const { mode, at, index, node, counted } = activation
+  const facts = { ...factsOf(change), at, index }
+  switch (mode) {
+    case 'freeze':
+      // `freezesIn` lists it with its period.
+      return undefined
+    case 'rollback':
+      return { ...facts, kind: mode, by: counted.map(({ person }) => person) }
+    case 'isolated':
+    case 'released':
+    case 'replaced':
+      return { ...facts, kind: mode, by: [], ...(node !== undefined && { node }) }
+    case 'auto':
+    case 'manual':
+    case 'tick':
+      return {
+        ...facts,
+        kind: change.paths.some(isDeploymentPath) ? 'deployment' : 'activation',
+        ...(change.rollout && { stage: { number: 1, of: change.rollout.stages } }),
+      }
+  }
+}
+
+function factsOf({ changeId, title, state, kind, author, paths }: ChangeRow) {
+  const where = { path: paths[0] ?? '', pathCount: paths.length }
+  return { changeId, title, state, isEmergency: kind === 'emergency', by: [author], ...where }
+}
+
+/** One version of a freeze. `from` and `until` are cut to the time in which that version was the current one. */
+export interface FreezeSpan extends Freeze {
+  readonly id: Id
+  readonly changeId: Hex16 | ''
+}
+
+export interface FreezeQuery extends Period {
+  /** The most writes that are searched for freezes that were lifted or edited. Current ones are always found. */
+  readonly examinedMax: number
+}
+
+const freezes = '/sys/freezes/'
+
+/** Returns the freezes that hold at some time in the period, the earliest first. */
+export function* freezesIn(current: Current, query: FreezeQuery): Steps<readonly FreezeSpan[]> {
+  const overlaps = ({ from, until }: Freeze): boolean =>
+    from < until && from <= query.to && until > query.from
+  const { governance, writeIndex, writes } = current().state
+  const rowIds = new Set(query.examinedMax === 0 ? [] : writes.lastIds(freezes, query.examinedMax))
+  for (const [id, freeze] of governance.freezes) {
+    const revision = overlaps(freeze) ? writeIndex.lastRevision(freezes + id) : undefined
+    if (revision !== undefined) rowIds.add(writeRowId(freezes + id, revision))
+  }
+  const spans: FreezeSpan[] = []
+  for (const rowId of rowIds) {
+    const span = spanOf(current(), rowId)
+    if (span !== undefined && overlaps(span)) spans.push(span)
+    yield 0
+  }
+  return spans.sort((a, b) => a.from - b.from)
+}
+
+function spanOf({ state }: ReadContext, rowId: string): FreezeSpan | undefined {
+  const row = state.writes.get(rowId)
+  if (row?.content.kind !== 'value') return undefined
+  const { path, modRevision } = writeOfRowId(rowId)
+  const freeze = row.content.value as unknown as Freeze
+  const next = state.writeIndex.revisionAfter(path, modRevision)
+  const replacedAt = next === undefined ? undefined : state.writes.get(writeRowId(path, next))?.at
+  return {
+    ...freeze,
+    id: path.slice(freezes.length),
+    changeId: row.changeId,
+    from: Math.max(freeze.from, row.at),
+    until: Math.min(freeze.until, replacedAt ?? Infinity),
+  }
+}

@@ -1,0 +1,42 @@
+/** Reads the replicated state: views for readers, the input of risk reports, evidence, and replays of the audit log. */
+export type * from './views.js'
+export type * from './incidents/incident-view.js'
+export type { Difference } from './audit/entry-replay.js'
+export type {
+  ActivationEvidence,
+  ReceiptEvidence,
+  RestoredStateEvidence,
+} from './audit/evidence.js'
+export { LogReplay } from './audit/log-replay.js'
+export {
+  checkStateProof,
+  entryKey,
+  parseStateProof,
+  renderStateProof,
+  stateProofFormat,
+  type StateProof,
+} from './audit/state-proof.js'
+export type { DeliveredChange } from './changes/deliveries.js'
+export type { FirstWrites } from './changes/first-writes.js'
+export type { ChangeSearch, FoundChanges } from './changes/search.js'
+export type { WaitingChange, WaitingPage } from './changes/waiting.js'
+export { mayTickMatter, type TimedPending } from './deadlines.js'
+export type { HealingView, IsolatedNodeView } from './incidents/healing-view.js'
+export {
+  describeTimeline,
+  type DetectionView,
+  type IncidentState,
+  type IncidentStep,
+  type IncidentSummary,
+  type IncidentView,
+} from './incidents/incident-view.js'
+export type { RolledBack } from './incidents/rollbacks.js'
+export type { LiveChange } from './incidents/suspects.js'
+export type { FreezeSpan, Period, TimelineEvent, TimelineEvents } from './incidents/timeline.js'
+export type { MachineReads } from './reads.js'
+export { Touches } from './values/touches.js'
+export { batchesOf, isFor, type Audience, type WrittenBatch } from './values/watch.js'
+export type { Membership } from './membership.js'
+export { channelsOf } from './changes/change-view.js'
+export { progressOf } from './changes/rollout-view.js'
+export { createMachine, openMachine, restoreMachine, type Machine } from './machine.js'

@@ -1,0 +1,189 @@
+/**
+ * Gathers the input of a risk analysis: plain data, read from the state in steps. Entries may be applied between steps.
+ * That is harmless, because reports are never replayed, and a write to one of the change's paths closes the change.
+ */
+import {
+  decodeDocuments,
+  grantTermsOf,
+  hasFeature,
+  kindOfPath,
+  overlay,
+  requiredChecks,
+  unitReportsTrigger,
+  type Hex16,
+  type Id,
+  type Op,
+  type ProposeBody,
+} from '../../approval/index.js'
+import {
+  describeLostPowers,
+  describeNarrowedRollbacks,
+  findApprovalGaps,
+} from '../../describe/index.js'
+import { paced } from '../../base/pacing.js'
+import type { Steps } from '../../base/steps.js'
+import { configurationOf, type Edit, type Plan, type Subject } from '../../risk/index.js'
+import type { BindingRules, ReadContext } from '../../state-machine/apply-context.js'
+import {
+  changesGovernance,
+  contentAfter,
+  valueIn,
+  type Parts,
+} from '../../state-machine/state/config-tree.js'
+import type { ChangeRow } from '../../state-machine/state/records.js'
+import type { State } from '../../state-machine/state/state.js'
+import { overlappingBaking, Footprint, overlappingOpen } from './other-changes.js'
+import { hasOlderChanges, pastChanges } from './past-changes.js'
+import { surroundingsOf } from './surroundings.js'
+
+/** A change that was proposed, or is about to be. */
+export interface Proposal {
+  readonly changeId: Hex16
+  readonly title: string
+  readonly author: Id
+  readonly ops: readonly Op[]
+  /** The ops of its own rollback plan. */
+  readonly planOps: readonly Op[]
+  readonly dependsOn: readonly Hex16[]
+  readonly parts: Parts
+  readonly safeguards: Safeguards
+}
+
+type Safeguards = Pick<Subject, 'signals' | 'checks' | 'stages' | 'unitReports'>
+
+/** Detectors act only on the triggers of a rollback grant, and only on signals that are defined. */
+export function safeguardsOf(
+  state: State,
+  body: ProposeBody,
+  { rules, terms }: BindingRules,
+): Safeguards {
+  const grant = grantTermsOf(rules, body, terms)
+  const triggers = grant.kind === 'granted' ? grant.terms.triggers : []
+  // Reports at lower levels keep the fields that they have always had.
+  const stages = hasFeature(state.governance, 'unitReports') ? (body.stages?.length ?? 0) : 0
+  return {
+    signals: triggers.filter((name) => state.governance.signals.has(name)),
+    checks: requiredChecks(rules, body).map(({ name }) => name),
+    ...(stages > 1 && { stages }),
+    // An author may name this trigger too, but only a rule makes the detectors act on it.
+    ...(terms.reports && triggers.includes(unitReportsTrigger) && { unitReports: true }),
+  }
+}
+
+export function proposalOf({ state, reader }: ReadContext, change: ChangeRow): Proposal {
+  const body = reader.body(change)
+  const { ops, rollback, dependsOn = [] } = body
+  const safeguards = safeguardsOf(state, body, reader.binding(change))
+  const { changeId, title, author } = change
+  const planOps = rollback?.ops ?? []
+  return {
+    changeId,
+    title,
+    author,
+    ops,
+    planOps,
+    dependsOn,
+    parts: reader.parts(change),
+    safeguards,
+  }
+}
+
+/** Gives up if a snapshot replaces the state, because the old state's store is then closed. */
+export function* gatherSubject(
+  current: () => ReadContext,
+  find: (context: ReadContext) => Proposal | undefined,
+): Steps<Subject | undefined> {
+  const [context, proposal] = yield* paced(() => [current(), find(current())] as const)
+  if (proposal === undefined) return undefined
+  const steps = subjectOf(context, proposal)
+  while (current().state === context.state) {
+    const step = steps.next()
+    if (step.done === true) return step.value
+    yield step.value
+  }
+  return undefined
+}
+
+/**
+ * Returns undefined if every value is sealed: there is nothing to analyse, and without a report the top tier applies.
+ * If only some are sealed, the others are still analysed.
+ */
+function* subjectOf(context: ReadContext, proposal: Proposal): Steps<Subject | undefined> {
+  const { state } = context
+  const { changeId, title, author, ops, planOps, dependsOn } = proposal
+  if ([...ops, ...planOps].every((op) => 'sealed' in op)) return undefined
+  const approvals = approvalsAfter(context, ops)
+  const own = { changeId, title, dependsOn, edits: yield* editsOf(state, ops, proposal.parts) }
+  const plan = planOps.length > 0 ? yield* planOf(context, proposal) : undefined
+  const footprint = new Footprint(ops.map(({ path }) => path))
+  const open = yield* overlappingOpen(context, own, footprint)
+  const baking = yield* overlappingBaking(state, footprint)
+  const history = yield* pastChanges(state, footprint.paths)
+  const written = [...(plan?.edits ?? []), ...own.edits]
+  const { values, limits } = yield* surroundingsOf(state, written, history)
+  return {
+    ...own,
+    ...sealedAmong(ops),
+    ...(plan && { plan }),
+    ...approvals,
+    ...proposal.safeguards,
+    limits: [...(hasOlderChanges(state) ? ['history' as const] : []), ...limits],
+    author,
+    now: state.logTime,
+    configuration: configurationOf(values),
+    open,
+    baking,
+    history,
+  }
+}
+
+function sealedAmong(ops: readonly Op[]): Pick<Subject, 'sealed'> {
+  const sealed = ops.filter((op) => 'sealed' in op).map(({ path }) => path)
+  return sealed.length === 0 ? {} : { sealed }
+}
+
+function* planOf(context: ReadContext, { ops, planOps, parts }: Proposal): Steps<Plan> {
+  // A path that the plan does not name keeps the change's value.
+  const left = new Map([...ops, ...planOps].map((op) => [op.path, op]))
+  return {
+    edits: yield* editsOf(context.state, planOps, parts),
+    ...sealedAmong(planOps),
+    ...approvalsAfter(context, [...left.values()]),
+  }
+}
+
+function* editsOf(state: State, ops: readonly Op[], parts: Parts): Steps<readonly Edit[]> {
+  const edits: Edit[] = []
+  for (const op of ops) {
+    // A sealed value cannot be analysed.
+    if ('sealed' in op) continue
+    const before = valueIn(state.entries.get(op.path)?.content)
+    edits.push({ path: op.path, before, after: valueIn(contentAfter(op, parts)) })
+    yield 0
+  }
+  return edits
+}
+
+/** Returns how these ops affect the approval of later changes. Empty for a change that cannot affect it. */
+function approvalsAfter(
+  { constants, state }: Pick<ReadContext, 'constants' | 'state'>,
+  ops: readonly Op[],
+): Pick<Subject, 'approvals'> {
+  const kind = kindOfPath(ops[0]?.path ?? '')
+  if (kind === null || !changesGovernance(kind)) return {}
+  const { governance } = state
+  const decoded = decodeDocuments(ops, governance.featureLevel)
+  if (decoded.kind === 'refused') return {}
+  const after = overlay(governance, decoded.documents)
+  const gaps = findApprovalGaps({
+    before: governance,
+    after,
+    registeredAt: (keyId) => state.keys.get(keyId)?.registeredAt,
+    coolOffMs: constants.coolOffMs,
+    now: state.logTime,
+  })
+  const { coolOff, defaults } = constants.genesis
+  const describe = kind === 'identity' ? describeLostPowers : describeNarrowedRollbacks
+  const lostPowers = describe(governance, after)
+  return { approvals: { gaps, coolOff, defaults, lostPowers } }
+}

@@ -1,0 +1,456 @@
+/**
+ * The views that readers get: plain data derived from the state. server/ and cli/ show them. The client does not trust
+ * their digests, and computes its own from the envelopes.
+ */
+import type {
+  ChangeKind,
+  ChangeState,
+  DecisionWord,
+  EffectiveRule,
+  GrantRule,
+  Hex16,
+  Hex32,
+  Id,
+  Ms,
+  Path,
+  Reader,
+  Revision,
+  Seen,
+  Selection,
+  Stage,
+  TallyBody,
+  Tier,
+} from '../approval/index.js'
+import type { Refusal } from '../base/errors.js'
+import type { Envelope } from '../signing/index.js'
+import type { Activation, EntryContent, MachineEvent } from '../state-machine/events.js'
+import type { CheckSummary, CheckView } from '../state-machine/checks/standing.js'
+
+export interface EntryView {
+  readonly path: Path
+  readonly content: EntryContent
+  readonly createRevision: Revision
+  readonly modRevision: Revision
+  /** Empty for a value from genesis. */
+  readonly changeId: Hex16 | ''
+  /** Set for a path `/sys/keys/<keyId>`. */
+  readonly key?: KeyStanding
+  /** Set while a new value for the path is being rolled out. */
+  readonly rollout?: EntryRollout
+}
+
+/** The reader of the configuration. `tree` gets the latest write, even if it is not fully rolled out. */
+export type Viewer = Reader | 'tree'
+
+/** The access filter for a read that limits how much it scans, and so must apply the filter itself. */
+export interface Restricted {
+  /** Absent if every path is readable. A change is left out if any of its revisions has a path that is not. */
+  readonly sees?: (path: Path) => boolean
+}
+
+/** A value in a staged rollout. A reader whom it has reached sees this `modRevision` as the entry's. */
+export interface EntryRollout extends RolloutProgress {
+  readonly changeId: Hex16
+  /** The base revision for a new proposal. */
+  readonly modRevision: Revision
+}
+
+export interface RolloutProgress {
+  /** The current stage, counted from 0. */
+  readonly stage: number
+  /** The number of stages. The last one reaches all readers. */
+  readonly stages: number
+  /** The percentage of identified readers that it reaches, in addition to those selected by a stage's labels. */
+  readonly share: number
+}
+
+/**
+ * `planned`: the change is not active yet. `held`: the stage's time is over, and something blocks the next.
+ * `everywhere`: it is fully rolled out. `ended`: it was rolled back before that.
+ */
+export type RolloutState = 'planned' | 'running' | 'held' | 'paused' | 'everywhere' | 'ended'
+
+export interface RolloutSummary extends RolloutProgress {
+  readonly state: RolloutState
+}
+
+export interface RolloutView extends RolloutSummary {
+  /** The stages as they were signed. */
+  readonly plan: readonly Stage[]
+  /** When each stage began. Empty until the change is active. */
+  readonly moves: readonly StageMove[]
+  /** The end of the stage's bake. Absent until the first Tick after the stage began. */
+  readonly until?: Ms
+  /** Set in the state `paused`. */
+  readonly paused?: {
+    readonly at: Ms
+    readonly by: readonly Id[]
+    /** The emergency change that overwrote one of its paths. */
+    readonly emergency?: Hex16
+  }
+  /** The people who have requested a pause (while paused, a resume), and are not enough yet. */
+  readonly asked: readonly Id[]
+  /** The units that the nodes have selected, if the stages wait for reports. Absent before the first selection. */
+  readonly selections?: readonly SelectionView[]
+  /** The nodes' tallies about the current stage that count now. Absent if there are none. */
+  readonly tallies?: readonly TallyView[]
+}
+
+export interface SelectionView extends Selection {
+  readonly index: Revision
+  readonly at: Ms
+}
+
+/** A change that is not fully rolled out. */
+export interface RunningRollout extends RolloutSummary {
+  readonly changeId: Hex16
+  readonly title: string
+  readonly until?: Ms
+}
+
+/** A node's summary of the units' reports about a change. */
+export interface TallyView extends Pick<
+  TallyBody,
+  'person' | 'stage' | 'verdict' | 'selection' | 'counts' | 'since'
+> {
+  readonly node: Id
+  readonly index: Revision
+  readonly at: Ms
+}
+
+export interface StageMove {
+  readonly stage: number
+  readonly index: Revision
+  readonly at: Ms
+}
+
+/** The state of a key, beyond its document. Times are log time. */
+export interface KeyStanding {
+  /** `pending`: the key has not acknowledged the log. `waiting`: its cool-off is not over. */
+  readonly state: 'pending' | 'waiting' | 'active' | 'revoked'
+  /** Absent for a key from genesis, and until the first Tick after the registration. */
+  readonly registeredAt?: Ms
+  readonly acknowledgedAt?: Ms
+  /** The key can approve changes opened from this time on. Absent when `registeredAt` is. */
+  readonly countsFrom?: Ms
+}
+
+export interface HistoryView {
+  readonly path: Path
+  readonly modRevision: Revision
+  readonly previousModRevision: Revision
+  readonly at: Ms
+  readonly changeId: Hex16 | ''
+  readonly title: string
+  /** Empty for genesis and for a rollback. For a rollback, `approvers` lists the people who requested it, if any. */
+  readonly author: Id | ''
+  readonly approvers: readonly Id[]
+  readonly content: EntryContent | { readonly kind: 'deleted' }
+  /** Set while the write is not fully rolled out. */
+  readonly rollout?: EntryRollout
+}
+
+export interface RevisionView {
+  readonly revision: number
+  readonly contentDigest: Hex32
+  readonly author: Id
+  readonly index: Revision
+  readonly at: Ms
+  readonly superseded: boolean
+  readonly envelope: Envelope
+  /** The detached parts as received, each the canonical JSON of `{salt, value}`. */
+  readonly detached: readonly Uint8Array[]
+}
+
+export interface DecisionView {
+  readonly person: Id
+  readonly decision: DecisionWord
+  readonly revision: number
+  readonly seq: number
+  readonly index: Revision
+  readonly at: Ms
+  readonly messageDigest: Hex32
+  readonly envelope: Envelope
+  readonly detached: readonly Uint8Array[]
+  /** True if this is the person's latest decision and it counts now. */
+  readonly counts: boolean
+  readonly whyNot?: Refusal
+}
+
+/** A person's action on a change that is not a decision about its content. */
+export interface ActionView {
+  readonly person: Id
+  readonly action: 'withdraw' | 'activate' | 'rollback' | 'pause' | 'resume'
+  readonly index: Revision
+  readonly at: Ms
+  readonly envelope: Envelope
+  readonly detached: readonly Uint8Array[]
+}
+
+/** A comment that is no part of a decision. `openComment` of the client returns its verified text. */
+export interface CommentView {
+  readonly person: Id
+  readonly revision: number
+  /** Absent for a comment on the whole change. */
+  readonly path?: Path
+  readonly seq: number
+  readonly index: Revision
+  readonly at: Ms
+  readonly envelope: Envelope
+  readonly detached: readonly Uint8Array[]
+  /** It is a question on an open change. Since then no author has commented or revised, nor has its writer approved. */
+  readonly unanswered: boolean
+}
+
+/** An analyser's report, with the bytes that it signed. */
+export interface RiskReportView {
+  readonly person: Id
+  readonly revision: number
+  readonly tier: Tier
+  readonly index: Revision
+  readonly at: Ms
+  readonly messageDigest: Hex32
+  readonly envelope: Envelope
+  /** The report as received: the canonical JSON of `{salt, value}`. */
+  readonly detached: readonly Uint8Array[]
+  /** True for the report that sets the change's tier, which approvals must name. */
+  readonly counts: boolean
+}
+
+/** Numbers of approved changes. */
+export interface BlockedByChecks {
+  readonly failed: number
+  readonly pending: number
+}
+
+export interface SeatView {
+  readonly policy: Id
+  readonly rule: Id
+  readonly line: number
+  readonly group: Id
+  readonly filledBy?: Id
+  /** The people who could give this approval now. Empty once it is given. */
+  readonly candidates: readonly Id[]
+}
+
+/** Why a change is in its state, and who can advance it. */
+export interface Explanation {
+  /** The obstacles to activation, in the order in which guard.ts lists them. */
+  readonly blocked: readonly Refusal[]
+  readonly seats: readonly SeatView[]
+  readonly floor: { readonly need: number; readonly have: number; readonly by: readonly Id[] }
+  /** The people who may withdraw the change. */
+  readonly mayWithdraw: readonly Id[]
+  /** The person whose rejection does not count, because the change only takes away their rights. */
+  readonly hasNoVeto?: Id
+  readonly next?: { readonly at: Ms; readonly what: 'opens' | 'expires' | 'activates' | 'advances' }
+}
+
+/** The state of an emergency change's ratification (docs/approval-features.md). */
+export interface ReviewSummary {
+  /** `overdue`: it was not ratified in time, and could not be rolled back. */
+  readonly state: 'open' | 'overdue' | 'ratified'
+  /** The deadline in log time. Absent until the first Tick after the activation. */
+  readonly until?: Ms
+}
+
+export interface ReviewView extends ReviewSummary {
+  /** What blocked the rollback of an `overdue` change. Otherwise empty. */
+  readonly why: string
+  /** The ratifications required. Empty once the change is ratified. */
+  readonly seats: readonly SeatView[]
+  readonly floor: Explanation['floor']
+}
+
+export interface WaitingReview extends ReviewSummary {
+  readonly changeId: Hex16
+  readonly title: string
+}
+
+export interface ChangeSummary {
+  readonly changeId: Hex16
+  readonly kind: ChangeKind
+  readonly state: ChangeState
+  readonly title: string
+  readonly author: Id
+  readonly sponsor?: Id
+  readonly revision: number
+  readonly contentDigest: Hex32
+  readonly paths: readonly Path[]
+  readonly openedAt: Ms
+  /** The log index of revision 1. The list is ordered and paged by it. */
+  readonly openedIndex: Revision
+  /** The log index of the last entry that touched the change, other than a comment. */
+  readonly updatedIndex: Revision
+  /** The log index of its latest comment. */
+  readonly commentedIndex?: Revision
+  readonly approvals: number
+  readonly activatedIndex?: Revision
+  /** Set for an emergency change that was activated. */
+  readonly review?: ReviewSummary
+  /** Set for a staged change that was activated. */
+  readonly rollout?: RolloutSummary
+  /** The checks that an open change needs, or that an activated one passed. Absent if there are none. */
+  readonly checks?: readonly CheckSummary[]
+}
+
+/** A row of the API's list of changes. */
+export interface ChangeListed extends ChangeSummary {
+  /** What the change does, in one line of the node's words. It is not signed. Set only if the query asks for it. */
+  readonly difference?: string
+}
+
+export interface Due {
+  /**
+   * `reverts`: an emergency change is rolled back unless it is ratified. `opens` and `closes`: its activation window.
+   */
+  readonly what: 'expires' | 'reverts' | 'opens' | 'closes'
+  readonly atMs: number
+}
+
+/** A change that waits for one person. */
+export interface WaitingListed extends ChangeListed {
+  /** `answer`: the person is an author, and somebody has rejected the change or asked about it. */
+  readonly needs: 'approval' | 'activation' | 'ratification' | 'answer' | 'check' | 'time'
+  readonly due?: Due
+  /** True for an emergency change that is not active yet, and for any change due within an hour. */
+  readonly isUrgent: boolean
+  /** The people who reject the current revision. */
+  readonly rejectedBy: readonly Id[]
+  /** The people whose comments no author has answered. */
+  readonly askedBy: readonly Id[]
+}
+
+export interface WaitingFor {
+  /** The most urgent first. */
+  readonly changes: readonly WaitingListed[]
+  /** The number of all changes that wait for the person. */
+  readonly count: number
+  /** The number of changes that wait only for others, or for a time. */
+  readonly others: number
+  /** The ids of the person's keys that have not acknowledged the log. */
+  readonly pendingKeys: readonly Hex32[]
+}
+
+/** The times at which a change reached the states that its author waits for. */
+export interface Milestones {
+  /** When it had enough approvals. */
+  readonly approvedAt?: Ms
+  readonly activatedAt?: Ms
+  readonly closedAt?: Ms
+  /** Set for an open change. */
+  readonly expiresAt?: Ms
+  /** Set while a failed check blocks it: the time of the latest such result. */
+  readonly checkFailedAt?: Ms
+  /** Set while it is approved, no check has failed, and one has no current result. */
+  readonly waitsForCheckSince?: Ms
+}
+
+export interface RollbackStep {
+  readonly path: Path
+  /**
+   * `restores` the previous value, `deletes` a path that did not exist before, or `writes` a value from the change's
+   * own plan.
+   */
+  readonly does: 'restores' | 'deletes' | 'writes'
+}
+
+/** How a change can be rolled back without new approvals (docs/approval-features.md). */
+export interface RollbackView {
+  /** `planned`: available once the change is active. `open`: available now. `closed`: no longer available. */
+  readonly state: 'none' | 'planned' | 'open' | 'closed'
+  /** The reason: a keyword if `state` is `none`, a sentence if it is `closed`, and otherwise empty. */
+  readonly why: string
+  readonly steps: readonly RollbackStep[]
+  /** The paths that the rollback leaves alone. */
+  readonly stays: readonly Path[]
+  /** The requests needed: for each rule, one of its `{ count, group }` lines must be satisfied. */
+  readonly by: readonly GrantRule[]
+  /** The people who may request it, by the current groups. */
+  readonly people: readonly Id[]
+  /** Those of `people` who have requested it. */
+  readonly asked: readonly Id[]
+  readonly triggers: readonly Id[]
+  /** How long it is available, from the start of the bake. */
+  readonly forMs: Ms
+  readonly until?: Ms
+  /** Later changes that build on this one and must be rolled back first, newest first. */
+  readonly first: readonly Hex16[]
+  /** The 90th percentile of earlier rollbacks' durations. Absent if there were none. */
+  readonly expectedMs?: Ms
+}
+
+export interface ChangeView extends ChangeSummary {
+  readonly rulesDigest: Hex32
+  readonly rules: readonly EffectiveRule[]
+  /** The digest of the report that counts. */
+  readonly riskDigest: Hex32 | 'none'
+  /** The tier at which the rules are applied. `none` if no rule depends on risk. */
+  readonly tier: Tier | 'none'
+  /** The reports on all revisions, in log order. */
+  readonly reports: readonly RiskReportView[]
+  readonly revisions: readonly RevisionView[]
+  readonly decisions: readonly DecisionView[]
+  /** In log order, like `decisions`. */
+  readonly actions: readonly ActionView[]
+  /** In log order. Absent if there are none. */
+  readonly comments?: readonly CommentView[]
+  readonly openDeadline?: Ms
+  readonly useDeadline?: Ms
+  readonly approvedAt?: Ms
+  readonly closed?: { readonly at: Ms; readonly index: Revision; readonly reason?: Refusal }
+  readonly activation?: Activation
+  readonly explanation: Explanation
+  /** The pre-approved rollback. Absent if the change was closed before activation. */
+  readonly wayBack?: RollbackView
+  readonly review?: ReviewView
+  /** Set for a staged change, unless it was closed before activation. */
+  readonly rollout?: RolloutView
+  readonly checks?: readonly CheckView[]
+  /** The next `seq` that the person named in the query may use on this change. */
+  readonly nextSeq: number
+  /** The value of `seen` for a decision on the current revision, from feature level 11 on. */
+  readonly challenge?: Seen
+}
+
+export interface DiffView {
+  readonly path: Path
+  readonly modRevision: Revision
+  readonly before?: EntryContent
+  readonly after?: EntryContent
+}
+
+/** The result of gRPC Preview, which runs the checks without writing. */
+export interface PreviewView {
+  readonly result:
+    { readonly kind: 'accepted' } | { readonly kind: 'refused'; readonly refusal: Refusal }
+  readonly diff: readonly DiffView[]
+  readonly rules: readonly EffectiveRule[]
+  readonly rulesDigest: Hex32
+  readonly explanation?: Explanation
+  readonly wayBack?: RollbackView
+  readonly events: readonly MachineEvent[]
+}
+
+export interface MachineStatus {
+  readonly clusterId: Hex32
+  readonly clusterName: string
+  readonly featureLevel: number
+  readonly logTime: Ms
+  readonly appliedIndex: Revision
+  /** 32 bytes in hex. All nodes have the same digest at the same index. */
+  readonly stateDigest: Hex32
+  readonly changesByState: Readonly<Record<ChangeState, number>>
+  readonly refusals: number
+  readonly noise: number
+  /**
+   * The index that acknowledges all unauthenticated entries. 0 if there are none, 1 if all predate feature level 11.
+   */
+  readonly lastNoiseIndex: number
+  /** True if the log has unauthenticated entries (noise) and people have acknowledged all of them. */
+  readonly noiseAcknowledged: boolean
+  /** Emergency changes that must be ratified, most urgent first. */
+  readonly unratified: readonly WaitingReview[]
+  /** In order of activation. */
+  readonly rollouts: readonly RunningRollout[]
+}

@@ -1,0 +1,255 @@
+/**
+ * Applies a detector's report that blames a change for a bad signal. Once enough nodes agree, the change's pre-approved
+ * rollback runs. If it cannot, the rules may let detectors freeze the rules' paths until people intervene.
+ */
+import { hasFeature } from '../../approval/bodies/features.js'
+import type { Person } from '../../approval/documents/types.js'
+import { durationMs, later } from '../../approval/forms/duration.js'
+import { limits } from '../../approval/limits.js'
+import { unitReportsTrigger } from '../../approval/stages.js'
+import type { DetectBody, Hex16, Id, Ms, Path } from '../../approval/types.js'
+import { refusal, type Refusal } from '../../base/errors.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
+import { compareCodeUnits } from '../../signing/json.js'
+import { emitLaterWrites, writeFor } from '../activation.js'
+import type { ApplyContext, ReadContext } from '../apply-context.js'
+import { checkContent, findChange, touch } from '../decide.js'
+import type { CountedApproval, Grant } from '../events.js'
+import type { Admitted } from '../admit.js'
+import {
+  requestersOf,
+  filledBy,
+  grantInForce,
+  rollBack,
+  findRollback,
+  type FoundGrant,
+} from './roll-back.js'
+import { refuse, type Refused } from '../refused.js'
+import {
+  entryOfChangeRowId,
+  type Accepted,
+  type ChangeRow,
+  type DetectionRow,
+} from '../state/records.js'
+
+type Granted = Extract<FoundGrant, { readonly kind: 'granted' }>
+
+export function detect(
+  context: ApplyContext,
+  admitted: Admitted,
+  body: DetectBody,
+): Accepted | Refused {
+  const { state, index } = context
+  const known = findChange(context, body.changeId)
+  if (known.kind === 'refused') return known
+  const { change } = known
+  const mismatch = checkContent(change, body)
+  if (mismatch !== null) return refuse(mismatch)
+  const found = grantInForce(context, change)
+  if (found.kind === 'refused') return found
+  const fault = checkDetection(context, admitted, body, found) ?? checkNotRepeated(context, body)
+  if (fault !== null) return refuse(fault)
+  const effect =
+    body.action === 'rollback' ? rollbackOf(context, change) : freezeOf(context, change, found)
+  if (effect.kind === 'refused') return effect
+  const row = record(context, admitted, body)
+  const { changeId, trigger, action, person, node } = row
+  context.events.push({ kind: 'detected', changeId, trigger, action, person, node })
+  const touched = touch(context, change)
+  const by = agreedBy(context, changeId, { grant: found.grant, report: row })
+  if (by !== null) effect.run(touched, by)
+  const now = state.changes.get(changeId)
+  const result: Accepted = { ...row.result, ...(now && { state: now.state }) }
+  state.detections.put(entryOfChangeRowId(changeId, index), { ...row, result })
+  return result
+}
+
+type Effect =
+  | {
+      readonly kind: 'possible'
+      readonly run: (change: ChangeRow, by: readonly CountedApproval[]) => void
+    }
+  | Refused
+
+function rollbackOf(context: ApplyContext, change: ChangeRow): Effect {
+  const found = findRollback(context, change)
+  if (found.kind === 'refused') return found
+  return {
+    kind: 'possible',
+    run: (touched, by) => {
+      rollBack(context, touched, found.rollback, by)
+    },
+  }
+}
+
+/**
+ * Detectors may freeze the paths of the change's rules that have `freeze`, if it cannot be rolled back. They can do so
+ * once for each change, and the freeze expires. People lift or replace it by a change.
+ */
+function freezeOf(context: ApplyContext, change: ChangeRow, { activation }: Granted): Effect {
+  const { state, reader } = context
+  const { changeId } = change
+  const { rules, terms } = reader.binding(change)
+  if (terms.freezeMs === null) {
+    const message = 'No rule of this change lets detectors freeze anything.'
+    return refuse(refusal('NO_GRANT', message, { changeId }))
+  }
+  const path = freezePathOf(changeId)
+  if (state.writeIndex.revisions(path).length > 0) {
+    const message = machineText.frozenAlready({ id: changeId })
+    return refuse(refusal('GRANT_USED', message, { path }))
+  }
+  const globs = rules.flatMap(({ rule }) =>
+    rule.rollback?.plan === 'inverse' && rule.rollback.freeze !== undefined ? rule.paths : [],
+  )
+  const value = {
+    paths: [...new Set(globs)].sort(compareCodeUnits).slice(0, limits.freezeGlobsMax),
+    from: state.logTime,
+    until: later(state.logTime, terms.freezeMs),
+    reason: machineText.freezeReason({ id: changeId }),
+  }
+  const write = { op: { action: 'put', path, value }, content: { kind: 'value', value } } as const
+  return {
+    kind: 'possible',
+    run: (_touched, counted) => {
+      const what = { mode: 'freeze', counted } as const
+      emitLaterWrites(context, 'freeze', writeFor(context, activation, what, [write]))
+    },
+  }
+}
+
+function checkDetection(
+  context: ReadContext,
+  { person }: Admitted,
+  { trigger }: DetectBody,
+  { grant }: Granted,
+): Refusal | null {
+  if (!grant.triggers.includes(trigger)) {
+    const message = machineText.wrongTrigger({ signal: trigger })
+    return refusal('BODY_INVALID', message, { field: 'trigger', triggers: grant.triggers })
+  }
+  return checkDetector(context, person)
+}
+
+/** Checks that the detector is assigned to a voter, for which its report counts. */
+export function checkDetector({ state }: ReadContext, person: Person): Refusal | null {
+  if (person.node !== undefined && state.governance.node(person.node)?.role === 'voter') return null
+  const message = machineText.detectorWithoutVoter({ person: person.id })
+  return refusal('BODY_INVALID', message, { field: 'person', node: person.node ?? 'none' })
+}
+
+/** Refuses a repeated report. The first one counts for the whole agreement window, and repeats would fill the log. */
+function checkNotRepeated(context: ApplyContext, body: DetectBody): Refusal | null {
+  const before = agreeing(context, body.changeId, body).get(body.person)
+  if (before === undefined) return null
+  const next = later(before.at, durationMs(context.constants.genesis.agreementWindow))
+  return refusal('REPLAYED', machineText.reportStillCounts({ person: body.person }), { next })
+}
+
+function record(
+  { state, index }: ApplyContext,
+  admitted: Admitted,
+  body: DetectBody,
+): DetectionRow {
+  const { changeId, contentDigest, person, keyId, trigger, action, sources } = body
+  const { from, to, scorePpm, leadPpm } = body
+  const { messageDigest, envelope, detached } = admitted
+  const row = {
+    changeId,
+    contentDigest,
+    person,
+    keyId,
+    trigger,
+    action,
+    sources,
+    from,
+    to,
+    scorePpm,
+    leadPpm,
+    node: admitted.person.node ?? '',
+    index,
+    at: state.logTime,
+    messageDigest,
+    envelope,
+    detached,
+    result: { kind: 'accepted', changeId, index },
+  } satisfies DetectionRow
+  state.detections.put(entryOfChangeRowId(changeId, index), row)
+  return row
+}
+
+type Report = Pick<DetectionRow, 'trigger' | 'action'>
+
+/**
+ * Returns each node's latest matching report within the agreement window, by person. A node counts once, so no single
+ * node can trigger a rollback or prevent one.
+ */
+function agreeing(
+  context: ReadContext,
+  changeId: Hex16,
+  report: Report,
+): ReadonlyMap<Id, DetectionRow> {
+  const byNode = new Map<Id, DetectionRow>()
+  for (const row of counting(context, changeId)) {
+    if (row.trigger === report.trigger && row.action === report.action) byNode.set(row.node, row)
+  }
+  return new Map([...byNode.values()].map((row) => [row.person, row]))
+}
+
+/** Returns when the last report against the change stops counting, or undefined if none counts now. */
+export function blamedUntil(context: ReadContext, changeId: Hex16): Ms | undefined {
+  if (!isAutomationOn(context)) return undefined
+  const latest = counting(context, changeId).at(-1)
+  return latest && later(latest.at, durationMs(context.constants.genesis.agreementWindow) + 1)
+}
+
+/** Returns the reports within the agreement window, in log order, of active detectors that are assigned to a voter. */
+function counting({ constants, state }: ReadContext, changeId: Hex16): readonly DetectionRow[] {
+  const { governance, logTime } = state
+  const since = logTime - durationMs(constants.genesis.agreementWindow)
+  return state.detectionIndex.of(changeId).filter(({ at, person, node, keyId }) => {
+    if (at < since) return false
+    const isActive = governance.person(person)?.status === 'active'
+    const isVoter = governance.node(node)?.role === 'voter'
+    return isActive && isVoter && governance.key(keyId)?.status === 'active'
+  })
+}
+
+/**
+ * Returns the detectors, and the people who requested the rollback, who together satisfy each rule of the grant.
+ * Returns null if they are too few, or if they rely on a single source of a signal that has several.
+ */
+function agreedBy(
+  context: ReadContext,
+  changeId: Hex16,
+  { grant, report }: { readonly grant: Grant; readonly report: Report },
+): readonly CountedApproval[] | null {
+  if (!isAutomationOn(context)) return null
+  const detectors = agreeing(context, changeId, report)
+  const people = report.action === 'rollback' ? requestersOf(context, changeId) : []
+  const messages = new Map<Id, Pick<DetectionRow, 'keyId' | 'messageDigest'>>([
+    ...people,
+    ...detectors,
+  ])
+  const by = filledBy(context, grant, messages)
+  if (by === null) return null
+  const counted = by.flatMap(({ person }) => detectors.get(person) ?? [])
+  if (counted.length === 0) return by
+  const known = sourcesOf(context, report.trigger)
+  // Only sources that the signal declares count.
+  const named = known.filter((id) => counted.some(({ sources }) => sources.includes(id)))
+  return named.length < Math.min(2, known.length) ? null : by
+}
+
+/** Reads the switch `/sys/cluster/automation`. When it is off, detectors report and no action follows. */
+export function isAutomationOn({ state }: Pick<ReadContext, 'state'>): boolean {
+  return state.valueAt('/sys/cluster/automation') !== 'off'
+}
+
+function sourcesOf({ state }: ReadContext, signal: Id): readonly Id[] {
+  // A signal of the same name must not keep failed units from rolling a change back.
+  if (signal === unitReportsTrigger && hasFeature(state.governance, 'unitReports')) return []
+  return state.governance.signals.get(signal)?.sources.map(({ id }) => id) ?? []
+}
+
+export const freezePathOf = (changeId: Hex16): Path => `/sys/freezes/detected-${changeId}`
