@@ -51,6 +51,8 @@ export class DirectClients {
     const { ca } = chaos.cluster.file
     const random = this.#options.random.fork()
     let client: CountersignClient | undefined
+    // Asking for the status redirects nobody. A TLS handshake for each such question would starve the nodes.
+    let mayBeRedirected = false
     try {
       while (!this.#stop.signal.aborted) {
         client ??= connect({ addresses: [address], ca, deadlineMs })
@@ -58,11 +60,16 @@ export class DirectClients {
         const context = { name, client, people, recorder, random }
         if (role !== 'leader' && role !== undefined) {
           // A refusal may have redirected this client to the leader. Only a new client talks to this node again.
-          client.close()
-          client = undefined
+          if (mayBeRedirected) {
+            client.close()
+            client = undefined
+          }
+          mayBeRedirected = false
         } else if (kind === 'readers') {
+          mayBeRedirected = true
           await readPath(context, this.#freshKey(random))
         } else if (role === 'leader') {
+          mayBeRedirected = true
           await makeChange(context, this.#freshKey(random), recorder.newValue())
         }
         await delay(restMs[kind])

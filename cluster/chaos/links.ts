@@ -2,8 +2,9 @@
  * The links between nodes. Node i connects to node j through the proxy `i>j`, which carries both directions of that
  * connection.
  */
-import { FaultProxy, type DirectionFault, type LinkFault } from '../harness/fault-proxy.js'
+import type { DirectionFault, LinkFault } from '../harness/fault-proxy.js'
 import type { AddressPool } from './address-pool.js'
+import { ProxyThread } from './proxy-thread.js'
 
 export interface PeerAddress {
   readonly id: string
@@ -15,7 +16,9 @@ const linkOf = (from: string, to: string) => `${from}>${to}`
 
 export class Links {
   readonly #addressPool: AddressPool
-  readonly #proxies = new Map<string, FaultProxy>()
+  readonly #proxies = new ProxyThread()
+  /** The addresses of the proxies, by `from>to`. */
+  readonly #addresses = new Map<string, string>()
   readonly #ids: string[] = []
   readonly #dead = new Set<string>()
   /** Faults by `from>to`. Each applies to all packets in that direction, on either node's connection. */
@@ -27,7 +30,12 @@ export class Links {
 
   static async open(nodes: readonly PeerAddress[], addressPool: AddressPool): Promise<Links> {
     const links = new Links(addressPool)
-    for (const node of nodes) await links.#add(node, nodes)
+    try {
+      for (const node of nodes) await links.#add(node, nodes)
+    } catch (error) {
+      await links.close()
+      throw error
+    }
     return links
   }
 
@@ -35,8 +43,8 @@ export class Links {
   peersOf(from: string): Record<string, string> {
     return Object.fromEntries(
       this.#ids.flatMap((id) => {
-        const proxy = this.#proxies.get(linkOf(from, id))
-        return proxy === undefined ? [] : [[id, proxy.address]]
+        const address = this.#addresses.get(linkOf(from, id))
+        return address === undefined ? [] : [[id, address]]
       }),
     )
   }
@@ -71,7 +79,7 @@ export class Links {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#proxies.values()].map((proxy) => proxy.close()))
+    await this.#proxies.close()
   }
 
   /** Opens the proxies from this node to all others. */
@@ -79,8 +87,9 @@ export class Links {
     this.#ids.push(node.id)
     for (const { id, host, port } of nodes) {
       if (id === node.id) continue
-      const proxy = await FaultProxy.open({ ...this.#addressPool.proxy(), target: { host, port } })
-      this.#proxies.set(linkOf(node.id, id), proxy)
+      const link = linkOf(node.id, id)
+      const endpoints = { ...this.#addressPool.proxy(), target: { host, port } }
+      this.#addresses.set(link, await this.#proxies.open(link, endpoints))
     }
   }
 
@@ -95,7 +104,7 @@ export class Links {
           // A refusal is a packet too, so it cannot cross a silent link.
           ...(this.#dead.has(to) && !forward?.silent && !backward?.silent && { refuse: true }),
         }
-        await this.#proxies.get(linkOf(from, to))?.set(fault)
+        if (from !== to) await this.#proxies.set(linkOf(from, to), fault)
       }),
     )
     await Promise.all(settling)
