@@ -4,8 +4,8 @@
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import os from 'node:os'
 import path from 'node:path'
+import { availableCores } from './scheduler.js'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
 
@@ -53,7 +53,7 @@ const waiting = chosen.values()
 async function work() {
   for (const name of waiting) await run(name)
 }
-await Promise.all(Array.from({ length: os.availableParallelism() }, work))
+await Promise.all(Array.from({ length: Math.ceil(availableCores) }, work))
 
 if (failed.length > 0) {
   console.error(`Failed: ${failed.join(', ')}.`)

@@ -1,4 +1,4 @@
-/** Decides which test files run, which of them share a process, and in which order the processes start. */
+/** Decides which test files run, which of them share a process, and what each process costs. */
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 
@@ -23,73 +23,83 @@ const checkFolder = 'repo'
  */
 const slowMarker = '// @slow\n'
 
-export const isSlow = (file) => readFileSync(path.join(root, file), 'utf8').startsWith(slowMarker)
+const isSlow = (file) => readFileSync(path.join(root, file), 'utf8').startsWith(slowMarker)
 
 const isIn = (folder, file) => file.startsWith(`test/${folder}/`)
 
-/** Returns the files to run. A word selects every file with that word in its path, slow files included. */
-export function selectFiles(files, { words, all }) {
+/**
+ * Returns the files to run. A word selects every file with that word in its path, slow files included. `onlySlow` leaves
+ * out the quick set.
+ */
+export function selectFiles(files, { words, all, onlySlow = false }) {
   const runnable = files.filter((file) =>
     needTools.every(
       (folder) => !isIn(folder, file) || words.some((word) => word.startsWith(`test/${folder}`)),
     ),
   )
-  if (words.length > 0) return runnable.filter((file) => words.some((word) => file.includes(word)))
-  return runnable.filter((file) => !isIn(checkFolder, file) && (all || !isSlow(file)))
+  const isNamed = (file) =>
+    words.length > 0 ? words.some((word) => file.includes(word)) : !isIn(checkFolder, file)
+  const named = runnable.filter(isNamed)
+  if (onlySlow) return named.filter(isSlow)
+  return all || words.length > 0 ? named : named.filter((file) => !isSlow(file))
 }
 
-// Loading tap and the product costs more than most files do, so many files share a process. A row's files are
-// dealt out to `parts` processes. The longest rows come first, so that no core is idle at the end.
+/** These tests use virtual time or none, so they may run at a low priority. */
+const computing = { cores: 1, isBackground: true }
 
-/** These tests mostly wait for timers and for other processes. */
-const waiting = [
-  { folders: ['cli'], parts: 2 },
-  { folders: ['node'], parts: 2 },
-  { folders: ['system/process'], parts: 6 },
-  { folders: ['client', 'daemons', 'provisioning', 'formats'] },
-  { folders: ['server', 'wire', 'base'] },
-  { folders: ['storage'] },
-  { folders: ['system/cluster'] },
-  { folders: ['faults/formal'] },
-  { folders: ['system/install'], parts: Infinity },
-  { folders: ['web'], parts: 4 },
+/**
+ * Loading tap and the product costs more than most files do, so many files share a process. A row's files are dealt out
+ * to `parts` processes. Each keeps `cores` busy: less than one if its tests wait for timers and for other processes.
+ * `fileSeconds` is the processor time of a usual file, if that is far from the default.
+ */
+const rows = [
+  { folders: ['cli'], parts: 2, cores: 0.7 },
+  { folders: ['node'], parts: 2, cores: 0.5 },
+  { folders: ['system/process'], parts: 6, cores: 0.6, fileSeconds: 15 },
+  { folders: ['client', 'daemons', 'provisioning', 'formats'], cores: 0.5 },
+  { folders: ['server', 'wire', 'base'], cores: 0.6 },
+  { folders: ['storage'], cores: 0.6 },
+  { folders: ['system/cluster'], cores: 0.6 },
+  { folders: ['faults/formal'], cores: 1 },
+  { folders: ['system/install'], parts: Infinity, cores: 1 },
+  { folders: ['web'], parts: 3, cores: 0.65, fileSeconds: 6 },
+  { folders: ['faults/simulation', 'faults/scenarios'], ...computing, fileSeconds: 10 },
+  { folders: ['state-machine', 'queries'], ...computing },
+  { folders: ['audit', 'signing', 'faults/fuzz', 'system/clients'], ...computing },
+  {
+    folders: ['raft', 'approval', 'describe', 'incidents', 'risk', 'bench', 'faults/mutants'],
+    ...computing,
+  },
 ]
 
 /** These files change the time zone, which the browser tests must share with their browser. */
 const ownProcess = ['test/web/parse-search.test.ts', 'test/web/sentences.test.ts']
 
-/** These tests use virtual time or none, so they may run at a low priority. */
-const computing = [
-  { folders: ['faults/simulation', 'faults/scenarios'] },
-  { folders: ['state-machine'] },
-  { folders: ['audit', 'signing', 'faults/fuzz', 'system/clients'] },
-  { folders: ['raft', 'approval', 'incidents', 'risk', 'bench', 'faults/mutants'] },
-]
-
 const folderOf = (file) => /^test\/((?:system\/|faults\/)?[^/]+)/.exec(file)[1]
 
-function groupsOf(files, { folders, parts = 1 }) {
-  const own = files.filter((file) => folders.includes(folderOf(file)) && !ownProcess.includes(file))
-  const count = Math.min(parts, own.length)
-  return Array.from({ length: count }, (_, part) => ({
-    name: `${folders[0]}-${part + 1}`,
-    files: own.filter((_, at) => at % count === part),
-  }))
+function toGroup(name, files, { cores = 0.6, isBackground = false, fileSeconds } = {}) {
+  const seconds = files.reduce((sum, file) => sum + (fileSeconds ?? (isSlow(file) ? 5 : 0.5)), 0)
+  return { name, files, cores, isBackground, seconds }
 }
 
-/** Returns the processes to start. A folder that no row names gets a process of its own. */
-export function planOf(files) {
-  const named = new Set([...waiting, ...computing].flatMap(({ folders }) => folders))
+function dealOut(files, row) {
+  const { folders, parts = 1 } = row
+  const own = files.filter((file) => folders.includes(folderOf(file)) && !ownProcess.includes(file))
+  const count = Math.min(parts, own.length)
+  return Array.from({ length: count }, (_, part) => {
+    const share = own.filter((_, at) => at % count === part)
+    return toGroup(`${folders[0]}-${part + 1}`, share, row)
+  })
+}
+
+/** Returns the processes to start, as jobs of scheduler.js. A folder that no row names gets a process of its own. */
+export function groupFiles(files) {
+  const named = new Set(rows.flatMap(({ folders }) => folders))
   const others = [...new Set(files.map(folderOf))]
     .filter((folder) => !named.has(folder))
     .map((folder) => ({ folders: [folder] }))
-  return {
-    waiting: [
-      ...[...waiting, ...others].flatMap((row) => groupsOf(files, row)),
-      ...files
-        .filter((file) => ownProcess.includes(file))
-        .map((file) => ({ name: file, files: [file] })),
-    ],
-    computing: computing.flatMap((row) => groupsOf(files, row)),
-  }
+  return [
+    ...[...rows, ...others].flatMap((row) => dealOut(files, row)),
+    ...files.filter((file) => ownProcess.includes(file)).map((file) => toGroup(file, [file])),
+  ]
 }

@@ -4,6 +4,7 @@
  *   npm test                   the quick set
  *   npm test -- raft client    the files with one of these words in their path
  *   npm test -- --all          also the slow files and cases (test/support/thorough.ts); the same as TEST_ALL=1
+ *   npm test -- --slow         only the slow files
  *   npm test -- --times        also lists what each file took
  *
  * docs/decisions/021-test-runner.md says why this is not tap's own runner.
@@ -14,14 +15,15 @@ import { readdirSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
-import { planOf, selectFiles } from './test-plan.js'
+import { availableCores, backgroundPriority, runJobs } from './scheduler.js'
+import { groupFiles, selectFiles } from './test-plan.js'
 
 const root = path.resolve(import.meta.dirname, '../..')
 
-/** tap fails a test file that runs longer. */
-const fileSecondsMax = 600
+/** tap fails a test file that runs longer. At a low priority, a file on a busy machine mostly waits for a processor. */
+const fileSecondsMax = (priority) => (priority >= backgroundPriority ? 3600 : 600)
 /** A process that prints nothing for this long is killed. */
-const silenceMsMax = (fileSecondsMax + 60) * 1000
+const silenceMsMax = (priority) => (fileSecondsMax(priority) + 60) * 1000
 /** The pause between two lines of progress. A terminal has one line, which is overwritten. */
 const progressMs = process.stdout.isTTY ? 1000 : 15_000
 
@@ -37,13 +39,14 @@ const nodeOptions = [
 ]
 
 const given = process.argv.slice(2)
-const words = given.filter((word) => word !== '--all' && word !== '--times')
+const words = given.filter((word) => !['--all', '--slow', '--times'].includes(word))
 const all = given.includes('--all') || process.env['TEST_ALL'] === '1'
+const onlySlow = given.includes('--slow')
 const existing = readdirSync(path.join(root, 'test'), { recursive: true })
   .map((name) => `test/${name.split(path.sep).join('/')}`)
   .filter((file) => file.endsWith('.test.ts'))
   .sort()
-const files = selectFiles(existing, { words, all })
+const files = selectFiles(existing, { words, all, onlySlow })
 
 const startedMs = performance.now()
 const running = new Set()
@@ -66,7 +69,7 @@ function noteFailure(file, lines) {
   console.log(`${clearLine}Failed: ${file}`)
 }
 
-function start({ name, files }) {
+function start({ name, files }, priority) {
   return spawn(process.execPath, [...nodeOptions, 'scripts/test/test-group.js', name], {
     cwd: root,
     env: {
@@ -80,7 +83,7 @@ function start({ name, files }) {
       ...(/^system\/(python|go)/.test(name) ? {} : { XDG_CONFIG_HOME: import.meta.filename }),
       COUNTERSIGN_CLUSTER: undefined,
       COUNTERSIGN_CEILING: root,
-      TAP_TIMEOUT: String(fileSecondsMax),
+      TAP_TIMEOUT: String(fileSecondsMax(priority)),
       TEST_FILES: JSON.stringify(files),
     },
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -88,11 +91,12 @@ function start({ name, files }) {
 }
 
 /** Runs the files of a group in one process, and keeps the output of those that fail. */
-async function run(group, priority) {
-  const child = start(group)
+async function run(group) {
+  const priority = Math.max(os.getPriority(), group.isBackground ? backgroundPriority : -Infinity)
+  const child = start(group, priority)
   if (priority > os.getPriority()) os.setPriority(child.pid, priority)
   running.add(child)
-  const silence = setTimeout(() => child.kill('SIGKILL'), silenceMsMax)
+  const silence = setTimeout(() => child.kill('SIGKILL'), silenceMsMax(priority))
   const left = [...group.files]
   // The output of the current file, without the tests and assertions that passed.
   let lines = []
@@ -144,13 +148,13 @@ function showResult() {
     }
   }
   const shown = Object.entries(total).filter(([name, count]) => count > 0 || name === 'total')
-  // .ci/run reads this line.
+  // scripts/ci/report.js reads this line.
   console.log(`# { ${shown.map(([name, count]) => `${name}: ${count}`).join(', ')} }`)
   const used = times.reduce((sum, { processor }) => sum + processor, 0)
   console.log(
     `# ${files.length} files in ${elapsed()}, with ${used.toFixed(0)} s of processor time`,
   )
-  const slow = selectFiles(existing, { words, all: true }).length - files.length
+  const slow = selectFiles(existing, { words, all: true, onlySlow }).length - files.length
   if (slow > 0) console.log(`# \`npm run test:all\` also runs ${slow} slow files.`)
   if (files.length === 0) console.log('No test file has one of these words in its path.')
   if (failures.length > 0) console.log(`Failed: ${failures.map(({ file }) => file).join(', ')}`)
@@ -163,21 +167,8 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
   })
 }
 
-async function work(queues, priority = os.getPriority()) {
-  for (const queue of queues) for (const group of queue) await run(group, priority)
-}
-
-const cores = os.availableParallelism()
-const plan = planOf(files)
-const [waiting, computing] = [plan.waiting.values(), plan.computing.values()]
 const progress = setInterval(showProgress, progressMs)
-// Each core takes two groups that wait. The groups that compute get the processor time that is left.
-await Promise.all([
-  ...Array.from({ length: 2 * cores }, () => work([waiting, computing])),
-  ...Array.from({ length: cores }, () =>
-    work([computing], os.constants.priority.PRIORITY_BELOW_NORMAL),
-  ),
-])
+await runJobs(groupFiles(files), availableCores, run)
 clearInterval(progress)
 showResult()
 if (failures.length > 0 || files.length === 0) process.exitCode = 1

@@ -1,23 +1,8 @@
 /** `npm test` leaves slow files out. These tests keep their markers in working order, and every folder in the quick set. */
 import path from 'node:path'
-import { pathToFileURL } from 'node:url'
 import t from 'tap'
-import { readRepositoryFile, repositoryFiles, repositoryRoot } from '../support/repository.js'
-
-interface Group {
-  readonly files: readonly string[]
-}
-
-interface TestPlan {
-  readonly selectFiles: (
-    files: readonly string[],
-    wanted: { readonly words: readonly string[]; readonly all: boolean },
-  ) => readonly string[]
-  readonly planOf: (files: readonly string[]) => Record<'waiting' | 'computing', readonly Group[]>
-}
-
-const planUrl = pathToFileURL(path.join(repositoryRoot, 'scripts/test/test-plan.js'))
-const { selectFiles, planOf } = (await import(planUrl.href)) as TestPlan
+import { readRepositoryFile, repositoryFiles } from '../support/repository.js'
+import { groupFiles, selectFiles } from './runner-scripts.js'
 
 const files = repositoryFiles().filter((file) => /^test\/.*\.test\.ts$/.test(file))
 // A marker in any line counts here, so that a misplaced one fails the first test.
@@ -31,6 +16,7 @@ await t.test('each slow file runs in test:all and by name, but not in the quick 
     slowFiles.toSorted(),
   )
   t.same(selectFiles(files, { words: slowFiles, all: false }), slowFiles.toSorted())
+  t.same(selectFiles(files, { words: [], all: false, onlySlow: true }), slowFiles.toSorted())
 })
 
 await t.test('the quick set has a file of every folder', async (t) => {
@@ -42,14 +28,16 @@ await t.test('the quick set has a file of every folder', async (t) => {
 })
 
 await t.test('each file is in exactly one process', async (t) => {
-  const { waiting, computing } = planOf(files)
-  t.same([...waiting, ...computing].flatMap((group) => group.files).sort(), files)
+  t.same(
+    groupFiles(files)
+      .flatMap((group) => group.files)
+      .sort(),
+    files,
+  )
 })
 
 await t.test('a page test that sets the time zone has a process of its own', async (t) => {
-  const shared = planOf(files).waiting.flatMap((group) =>
-    group.files.length > 1 ? group.files : [],
-  )
+  const shared = groupFiles(files).flatMap((group) => (group.files.length > 1 ? group.files : []))
   t.same(
     shared.filter(
       (file) => file.startsWith('test/web/') && readRepositoryFile(file).includes("['TZ']"),

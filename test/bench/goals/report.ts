@@ -60,7 +60,7 @@ export async function runGoals(flags: BenchFlags): Promise<number> {
       `${cores} cores, Node ${process.version}${etcd === null ? '' : `, etcd ${etcd}`}; three nodes; medians\n`,
       ...tableOf(rows),
       `\n${met} of ${rows.length} goals met.`,
-      '`npm test` (goal: 3 minutes) and `.ci/run` (15) print their own times.',
+      '`npm test` (goal: 3 minutes) and `.ci/run` (20) print their own times.',
       ...(flags.entries === undefined
         ? ['The last two goals are for a million entries: add --entries 1000000.']
         : []),

@@ -1,0 +1,157 @@
+/**
+ * The steps of `.ci/run`. Each is an npm script that a developer can also run.
+ *
+ * - `npm`: its arguments, divided by spaces.
+ * - `seconds`, `cores`, `isBackground`: its processor time, and how it is scheduled (../test/scheduler.js). The end of a
+ *   run shows the measured time beside this one.
+ * - `tools`: what must be installed first (tools.js).
+ * - `always`, or else `paths`: it runs if the name of a touched file begins with one of them. With neither, it runs
+ *   only in `--all`.
+ * - `partOf`: `--all` leaves it out, because that step does the same and more.
+ */
+
+/** The processor time that two cores have in 20 minutes, less the installation and some idle time. */
+export const budgetSeconds = 1800
+
+const under = (folder, names) => names.split(' ').map((name) => `${folder}/${name}`)
+
+const rules = under('src', 'signing/ approval/ audit/ state-machine/')
+const raft = ['src/raft/', 'src/node/engine/']
+const node = under('src', 'raft/ storage/ wire/ node/ server/')
+const gate = under('src', 'cli/deployments/ client/deployments/ client/gate/')
+const rollouts = under('src', 'incidents/ node/incidents/ node/signals/ node/units/')
+
+/** After a change here, `--all` is due. */
+export const corePaths = [...rules, 'src/base/', ...node]
+
+/** `npm test` shares out the cores among its own processes. */
+const wholeMachine = { cores: Infinity }
+/** These steps need a stable leader. On two cores only background steps fit beside them. */
+const stableLeader = { cores: 1.5 }
+const background = { cores: 1, isBackground: true }
+
+/** The slow test files whose names begin with one of `tests`. Touching one of those also selects the step. */
+function slowTests(subject, seconds, tests, { paths, ...more }) {
+  const name = `slow tests of ${subject}`
+  const npm = `test -- --slow ${tests.join(' ')}`
+  return { name, npm, seconds, cores: 1, paths: [...tests, ...paths], partOf: 'all tests', ...more }
+}
+
+const processes = (names) => under('test/system/process', names)
+
+/** Exit code 2 means that this machine cannot inject the fault. That is neither a pass nor a failure. */
+function nemesis(name, more) {
+  const npm = `run chaos -- --seconds 10 --nemesis ${name}`
+  return { name: `chaos ${name}`, npm, seconds: 35, cores: 1, notExercisedCode: 2, ...more }
+}
+
+const nemeses = (names) => under('cluster/chaos/nemeses', names)
+
+/** Each seed is a run of 60 virtual seconds. */
+function simulation(level, seeds, twice, more) {
+  const npm = `run simulate -- --level ${level} --seeds ${seeds} --twice ${twice} --threads 1 --set {"faultyMs":58000}`
+  return { name: `${seeds} ${level} seeds`, npm, ...background, ...more }
+}
+
+// prettier-ignore
+export const steps = [
+  { name: 'check', npm: 'run check', seconds: 330, ...background, always: true },
+  { name: 'docs', npm: 'run docs', seconds: 40, ...background,
+    paths: ['docs/', 'README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'scripts/docs/', 'src/client/'] },
+  { name: 'alerts', npm: 'run check:alerts', seconds: 2, ...background, tools: ['prometheus'],
+    paths: ['cluster/monitoring/'] },
+
+  // The quick tests include the recorded logs.
+  { name: 'quick tests', npm: 'test', seconds: 330, ...wholeMachine, tools: ['ssh', 'prometheus', 'tofu'],
+    always: true, partOf: 'all tests' },
+  { name: 'all tests', npm: 'run test:all', seconds: 1400, ...wholeMachine,
+    tools: ['ssh', 'prometheus', 'tofu', 'yaml', 'java', 'strace', 'systemd'] },
+  slowTests('rules and proofs', 50, under('test', 'signing/ audit/'), { ...background,
+    paths: under('src', 'signing/ audit/') }),
+  slowTests('the state machine', 80, ['test/state-machine/'], { ...background, paths: rules }),
+  slowTests('Raft and the simulator', 120, under('test', 'raft/ faults/simulation/'), { ...background,
+    paths: [...raft, 'src/state-machine/', ...rollouts] }),
+  slowTests('the formal model', 30, ['test/faults/formal/'], { paths: ['src/raft/'] }),
+  slowTests('parsers', 30, under('test', 'formats/ faults/fuzz/'), { tools: ['yaml', 'java'],
+    paths: under('src', 'formats/ wire/ signing/') }),
+  slowTests('incidents', 60, ['test/incidents/', ...processes('response signals')], { paths: rollouts }),
+  slowTests('storage', 70, ['test/storage/'], { paths: ['src/storage/'] }),
+  slowTests('the node', 70, ['test/node/'], { paths: under('src', 'node/ risk/') }),
+  slowTests('the server', 50, ['test/server/', ...processes('tracing')], { paths: under('src', 'server/ wire/') }),
+  slowTests('the client', 20, ['test/client/'], { paths: ['src/client/'] }),
+  slowTests('the command line', 80, ['test/cli/'], { paths: under('src', 'cli/ client/ provisioning/') }),
+  slowTests('daemons', 110, ['test/daemons/', ...processes('edge exec witness deployments')], {
+    paths: [...gate, ...under('src', 'daemons/ cli/daemons/ client/config/')] }),
+  slowTests('founding', 110, processes('founding certificates identity own-node-keys federation'), {
+    paths: under('src', 'provisioning/ cli/init/ cli/join/ cli/certificates/ cli/federation/ client/federation/') }),
+  slowTests('backups', 100, processes('backup restore pruned-log downgrade'), {
+    paths: under('src', 'cli/backup/ provisioning/restore/ state-machine/epoch/ node/snapshots/ storage/') }),
+  slowTests('failing nodes', 90, processes('clock disk-full kill-loop'), { paths: node }),
+  slowTests('deployment files', 60, processes('compose manifests systemd native-modules'), {
+    tools: ['strace', 'systemd'],
+    paths: ['docker-compose.yml', 'scripts/build/', ...under('cluster', 'Dockerfile kubernetes/ systemd/')] }),
+  slowTests('chaos and attacks', 40, ['test/system/cluster/', ...processes('attack chaos')], {
+    paths: under('cluster', 'chaos/ attack/ harness/') }),
+
+  { name: 'page', npm: 'run test:page', seconds: 240, ...wholeMachine, tools: ['chromium', 'nginx'], always: true },
+  { name: 'Python client', npm: 'run test:python', seconds: 50, cores: 1, tools: ['python', 'protoc', 'ssh'],
+    always: true },
+  { name: 'Go client', npm: 'run test:go', seconds: 90, cores: 1, tools: ['go', 'protoc'], always: true },
+  { name: 'Kubernetes', npm: 'run test:kubernetes', seconds: 120, cores: 1, tools: ['kubernetes'],
+    paths: ['src/daemons/admission/', 'src/daemons/file-agent/', 'src/client/deployments/', 'cluster/kubernetes/',
+      'cluster/harness/kubernetes-api.ts', 'cluster/harness/admission-webhook.ts', 'test/system/kubernetes/'] },
+  { name: 'Gitea', npm: 'run test:gitea', seconds: 70, cores: 1, tools: ['gitea'],
+    paths: ['src/client/forge/', 'src/client/import/', 'src/cli/settings/pull-request', 'cluster/pipelines/',
+      'cluster/harness/gitea.ts', 'test/system/gitea/'] },
+  { name: 'package', npm: 'run test:install', seconds: 160, cores: 1, usesRegistry: true,
+    paths: ['package.json', 'package-lock.json', 'scripts/build/', 'scripts/run.js', 'test/system/install/'] },
+
+  { name: 'demo', npm: 'run demo', seconds: 25, ...stableLeader, always: true },
+  { name: 'incident demo', npm: 'run incident-demo', seconds: 40, cores: 1, tools: ['prometheus'],
+    paths: [...rollouts, 'cluster/demos/incident/'] },
+  { name: 'deploy demo', npm: 'run deploy-demo', seconds: 80, ...stableLeader,
+    tools: ['kubernetes', 'ssh', 'prometheus'],
+    paths: [...gate, 'src/daemons/file-agent/', 'cluster/demos/deploy/'] },
+  { name: 'outages', seconds: 90, ...stableLeader,
+    npm: 'run outages -- --only blank-field,health-check,removed-minimum --harmless 2 --staged-only --heartbeat-ms 6000',
+    paths: [...rollouts, 'src/state-machine/stages/', 'src/client/unit/', 'cluster/outages/'] },
+  { name: 'attacks', npm: 'run attack', seconds: 180, ...stableLeader,
+    paths: [...rules, 'src/client/proofs.ts', 'src/daemons/witness/', 'cluster/attack/'] },
+
+  // test/system/process/chaos.test.ts makes the same run, and also checks its report.
+  nemesis('kill', { always: true, partOf: 'all tests' }),
+  nemesis('power-cut', { always: true }),
+  nemesis('partition', { always: true }),
+  ...['kill-all', 'pause', 'rolling-restart'].map((name) => nemesis(name, { paths: nemeses('processes.ts') })),
+  ...['one-way', 'bridge', 'slow-link'].map((name) =>
+    nemesis(name, { paths: ['src/node/transport/', ...nemeses('network.ts')] })),
+  nemesis('byte-flip', { paths: ['src/storage/', 'src/node/recovery/', ...nemeses('damage.ts')] }),
+  nemesis('disk-full', { paths: ['src/storage/', ...nemeses('disks.ts small-disk.ts')] }),
+  nemesis('log-disk-full', { paths: ['src/server/log-output.ts', ...nemeses('outputs.ts small-disk.ts')] }),
+  nemesis('clock-jump', { paths: ['src/state-machine/log-time.ts', ...nemeses('clocks.ts')] }),
+  nemesis('membership', { paths: ['src/raft/membership/', 'src/node/membership/', ...nemeses('membership.ts')] }),
+  nemesis('expired-certificate', { paths: ['src/node/transport/', ...nemeses('certificates.ts')] }),
+  nemesis('mixed-version', { seconds: 80, ...stableLeader,
+    paths: ['src/wire/', 'src/approval/bodies/features.ts', 'cluster/chaos/builds.ts', ...nemeses('versions.ts')] }),
+
+  // Most seeds simulate only the Raft core, which is faster.
+  simulation('core', 95, 15, { seconds: 50, always: true, partOf: '570 core seeds' }),
+  simulation('cluster', 5, 1, { seconds: 35, always: true, partOf: '30 cluster seeds' }),
+  simulation('core', 570, 90, { seconds: 290 }),
+  simulation('cluster', 30, 5, { seconds: 190 }),
+
+  // The quick tests run every scenario, so this step tests only the program.
+  { name: 'one scenario', npm: 'run scenario -- 18', seconds: 3, ...background, paths: ['test/faults/scenarios/'] },
+  { name: 'state search', seconds: 90, ...background,
+    npm: 'run search -- --exhaust --beginning rest,figure-3.7,vote-on-its-way --terms 1 --entries 1 --crashes 1 --messages 1',
+    paths: ['src/raft/', 'test/faults/formal/'] },
+  { name: 'crash points', npm: 'run crash-points', seconds: 90, ...background,
+    paths: ['src/storage/', 'test/storage/crash-'] },
+  { name: 'corruption sweep', npm: 'run corruption-sweep', seconds: 40, ...background,
+    paths: ['src/storage/', 'test/storage/corruption'] },
+  // These two give their own processes time limits, so they cannot wait in the background.
+  { name: 'formal model', npm: 'run formal -- --traces 200 --steps 40', seconds: 120, cores: 1,
+    paths: ['src/raft/', 'test/faults/formal/'] },
+  { name: 'mutants', npm: 'run mutants -- --ten --seeds 0 --jobs 1', seconds: 70, cores: 1,
+    paths: [...raft, 'test/faults/mutants/', 'test/faults/scenarios/'] },
+]

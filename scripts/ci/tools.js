@@ -1,0 +1,79 @@
+/** The programs besides Node that steps use, and the jobs that install the missing ones. */
+import { spawnSync } from 'node:child_process'
+import path from 'node:path'
+
+/**
+ * `probe` is a shell command that succeeds if the tool is there. What Debian does not package comes from conda-forge,
+ * into a folder that is removed when the run ends. `variable` tells the tests where that is.
+ */
+export const tools = {
+  prometheus: { probe: 'command -v promtool', debian: 'prometheus' },
+  strace: { probe: 'command -v strace', debian: 'strace' },
+  systemd: { probe: 'command -v systemd-analyze', debian: 'systemd' },
+  ssh: { probe: 'command -v ssh-agent', debian: 'openssh-client' },
+  nginx: { probe: 'command -v nginx /usr/sbin/nginx', debian: 'nginx-light' },
+  java: { probe: 'command -v javac', debian: 'default-jdk-headless' },
+  yaml: { probe: '/usr/bin/python3 -c "import yaml"', debian: 'python3-yaml' },
+  protoc: { probe: 'command -v protoc', debian: 'protobuf-compiler' },
+  chromium: { probe: 'command -v chromium chromium-browser google-chrome', debian: 'chromium' },
+  python: {
+    probe:
+      '/usr/bin/python3 -c "import bcrypt, cryptography, google.protobuf, grpc, setuptools, wheel, pip"',
+    debian:
+      'python3-bcrypt python3-cryptography python3-grpcio python3-protobuf python3-pip python3-setuptools python3-wheel',
+  },
+  go: {
+    probe:
+      'command -v go && command -v protoc-gen-go && test -d /usr/share/gocode/src/google.golang.org/grpc',
+    debian: 'golang-go golang-google-grpc-dev golang-google-protobuf-dev protoc-gen-go',
+  },
+  kubernetes: {
+    probe: 'test -n "$KUBERNETES_BIN" || { command -v kube-apiserver && command -v kubectl; }',
+    conda: 'kubernetes-server kubernetes-client etcd',
+    variable: 'KUBERNETES_BIN',
+  },
+  tofu: {
+    probe: 'command -v tofu || test -x "$KUBERNETES_BIN/tofu"',
+    conda: 'opentofu',
+    variable: 'PATH',
+  },
+  gitea: {
+    probe: 'test -n "$GITEA_BIN" || command -v gitea',
+    conda: 'gitea',
+    variable: 'GITEA_BIN',
+  },
+}
+
+export const isInstalled = (name) => spawnSync('bash', ['-c', tools[name].probe]).status === 0
+
+export const installerName = (name) => `install ${name}`
+
+/**
+ * Returns `{ jobs, variables }`: a job for each of the tools, and the environment in which the steps find them. One
+ * tool that cannot be installed does not keep the others from it.
+ */
+export function planInstallation(names, folder) {
+  const fromDebian = names.filter((name) => 'debian' in tools[name])
+  const fromConda = names.filter((name) => 'conda' in tools[name])
+  const asRoot = process.getuid() === 0 ? [] : ['sudo', '-n']
+  const apt = [...asRoot, 'env', 'DEBIAN_FRONTEND=noninteractive', 'apt-get', '-qq']
+  const debianJobs = fromDebian.map((name) => ({
+    name: installerName(name),
+    command: [...apt, 'install', '-y', '--no-install-recommends', ...tools[name].debian.split(' ')],
+  }))
+  if (fromDebian.length > 0) debianJobs.unshift({ name: 'apt update', command: [...apt, 'update'] })
+
+  const variables = {}
+  const condaJobs = fromConda.map((name) => {
+    const { conda, variable } = tools[name]
+    const prefix = path.join(folder, name)
+    const before = variable === 'PATH' ? [process.env['PATH']] : []
+    variables[variable] = [...before, path.join(prefix, 'bin')].join(path.delimiter)
+    const create = ['micromamba', 'create', '-q', '-y', '-p', prefix, '-c', 'conda-forge']
+    return { name: installerName(name), command: [...create, ...conda.split(' ')] }
+  })
+  return { jobs: [...inTurn(debianJobs), ...inTurn(condaJobs)], variables }
+}
+
+/** A package manager locks its files, so its jobs run one after the other. */
+const inTurn = (jobs) => jobs.map((job, at) => ({ ...job, after: at ? [jobs[at - 1].name] : [] }))
