@@ -288,6 +288,8 @@ const rulesForAll = [
         '^src/signing/key-file\\.ts$',
         // Who runs a node that is in the way.
         '^src/storage/lock-holder\\.ts$',
+        // What the simulated power-cut disk wraps.
+        '^src/storage/(disk|files|state-store)\\.ts$',
         '^src/base/',
         '^src/provisioning/(launcher/)?index\\.ts$',
       ],

@@ -1,6 +1,7 @@
 import type { Level } from 'level'
 import { CountersignError } from '../base/errors.js'
 import { systemFiles, type Files } from './files.js'
+import type { StateStore } from './state-store.js'
 
 /** On Node, `Level` is classic-level, whose additional methods are missing from the declarations. */
 export type BinaryLevel = Level<Buffer, Buffer> & {
@@ -24,6 +25,12 @@ export interface Disk {
     path: string,
     options: { readonly createIfMissing: boolean } & Partial<typeof fewMappedTables>,
   ): Promise<BinaryLevel>
+}
+
+/** What a test harness puts between a node and its storage. */
+export interface StorageWrappers {
+  readonly disk: (below: Disk) => Disk
+  readonly stateStore: (below: StateStore) => StateStore
 }
 
 let levelModule: ReturnType<typeof loadLevel> | undefined

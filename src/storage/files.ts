@@ -1,6 +1,6 @@
 /**
  * The interface to the file system, and its real implementation. All I/O of the stores except LevelDB's goes through
- * it, so that tests can simulate a crash or power cut between any two operations (power-cut-disk.ts).
+ * it, so that tests can simulate a crash or power cut between any two operations.
  *
  * A write is durable after `sync` of its file. A created, renamed or removed name is durable after `syncDirectory` of
  * its folder. Errors are those of node:fs, with their `code`.

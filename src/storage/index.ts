@@ -58,8 +58,7 @@ export {
 } from './damage.js'
 export { repairStores, type RepairOutcome } from './repair.js'
 export { keepEvidence, setDivergedAside } from './diverged-state.js'
-export { systemDisk, type Disk } from './disk.js'
-export { powerCutDisk, powerCutStateStore } from './power-cut-disk.js'
+export { systemDisk, type Disk, type StorageWrappers } from './disk.js'
 export { notedFeatureLevel, noteFeatureLevel } from './feature-level-file.js'
 export { openSnapshotStore } from './snapshots/file-snapshot-store.js'
 export {

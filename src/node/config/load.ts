@@ -122,7 +122,7 @@ function sectionPrefix(key: string): string {
 }
 
 /**
- * Test options ship in the real build, so that tests run what ships. They also need this variable, so that one line of
+ * The real build knows the test options, so that tests run what ships. They also need this variable, so that one line of
  * configuration cannot enable them in production. No test option may change how an entry is applied.
  */
 const testSwitch = 'COUNTERSIGN_TEST_OPTIONS'

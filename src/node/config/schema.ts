@@ -426,7 +426,7 @@ export const settings = {
     type: 'boolean',
     default: false,
     description:
-      'For tests: unsynced writes stay in memory, so SIGKILL acts as a power cut. Nothing acknowledged is lost. Needs `COUNTERSIGN_TEST_OPTIONS=1`.',
+      'For the [chaos tests](fault-testing.md#chaos), which load a simulated disk into the node, so that SIGKILL acts as a power cut. The package does not contain that disk: without it, the key only logs a warning. Needs `COUNTERSIGN_TEST_OPTIONS=1`.',
   },
 } as const satisfies Record<string, Setting>
 

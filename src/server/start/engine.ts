@@ -29,7 +29,6 @@ import {
   keepPeerDisks,
   keepSetBack,
   noteFeatureLevel,
-  powerCutStateStore,
   readClockAnchor,
   readPeerDisks,
   readSetBack,
@@ -54,9 +53,9 @@ export async function startEngine(
   opened: OpenedStores,
   stopOrder: StopOrder,
 ): Promise<Engine> {
-  const { config, log, auditKeys, certificates } = parts
-  const stores = config.test.powerCut
-    ? { ...opened, stateStore: powerCutStateStore(opened.stateStore) }
+  const { config, log, auditKeys, certificates, powerCut } = parts
+  const stores = powerCut
+    ? { ...opened, stateStore: powerCut.stateStore(opened.stateStore) }
     : opened
   const { logStore, stateStore, auditLog, signedTrees, snapshots: snapshotStore } = stores
   const all = [snapshotStore, signedTrees, auditLog, stateStore, logStore]

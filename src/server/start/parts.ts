@@ -23,7 +23,7 @@ import {
 } from '../../node/index.js'
 import type { PeerMember, Peers } from '../../node/ports/index.js'
 import type { Signer } from '../../signing/index.js'
-import { powerCutDisk, systemDisk, type Disk } from '../../storage/index.js'
+import { systemDisk, type Disk, type StorageWrappers } from '../../storage/index.js'
 import { defaultLimits, fittingShare, openFilesMax } from '../grpc/index.js'
 
 export interface StartOptions {
@@ -49,6 +49,7 @@ export interface NodeParts extends Omit<StartOptions, 'stop'> {
   readonly webhooks: readonly ConfiguredWebhook[]
   readonly connections: ConnectionsMax
   readonly disk: Disk
+  readonly powerCut: StorageWrappers | undefined
 }
 
 export async function readParts(options: StartOptions): Promise<NodeParts> {
@@ -56,6 +57,7 @@ export async function readParts(options: StartOptions): Promise<NodeParts> {
   const connections = connectionsThatFit(log)
   const { genesis, clusterId } = await readGenesis(config.genesisFile)
   const self = findSelf(genesis, config)
+  const powerCut = config.test.powerCut ? findPreloadedPowerCut(log) : undefined
   return {
     config,
     log,
@@ -77,8 +79,18 @@ export async function readParts(options: StartOptions): Promise<NodeParts> {
     witnesses: configuredWitnesses(config),
     sources: await configuredSources(config),
     webhooks: await configuredWebhooks(config),
-    disk: config.test.powerCut ? powerCutDisk() : systemDisk,
+    disk: powerCut?.disk(systemDisk) ?? systemDisk,
+    powerCut,
   }
+}
+
+/** The simulated disk does not ship. The tests that need it preload cluster/harness/power-cut-preload.ts. */
+function findPreloadedPowerCut(log: Logger): StorageWrappers | undefined {
+  const preloaded: unknown = Reflect.get(globalThis, Symbol.for('countersign.powerCut'))
+  if (preloaded === undefined) {
+    log.warn('test.powerCut has no effect: the simulated disk is not part of this program')
+  } else log.info('test.powerCut is on: unsynced writes stay in memory')
+  return preloaded as StorageWrappers | undefined
 }
 
 export function identityOf({ clusterId, self }: Pick<NodeParts, 'clusterId' | 'self'>) {

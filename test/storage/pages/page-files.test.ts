@@ -3,12 +3,8 @@ import assert from 'node:assert/strict'
 import { cp, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
-import {
-  powerCutDisk,
-  systemDisk,
-  type StateStore,
-  type StateWrite,
-} from '../../../src/storage/index.js'
+import { powerCutDisk } from '../../../cluster/harness/power-cut-disk.js'
+import { systemDisk, type StateStore, type StateWrite } from '../../../src/storage/index.js'
 import { derivedKey, headKey, pageIdOf } from '../../../src/storage/keys.js'
 import { openLevelStateStore } from '../../../src/storage/level-state-store.js'
 import { PageIndex } from '../../../src/storage/pages/page-index.js'

@@ -5,10 +5,15 @@
  * {@link PowerCutLevel} buffers its unsynced batches instead.
  */
 import { dirname } from 'node:path'
-import { definedFields } from '../base/defined-fields.js'
-import { systemDisk, type BatchOperation, type BinaryLevel, type Disk } from './disk.js'
-import type { Files, OpenFile } from './files.js'
-import type { AppliedPoint, StateStore, StateWrite } from './state-store.js'
+import { definedFields } from '../../src/base/defined-fields.js'
+import {
+  systemDisk,
+  type BatchOperation,
+  type BinaryLevel,
+  type Disk,
+} from '../../src/storage/disk.js'
+import type { Files, OpenFile } from '../../src/storage/files.js'
+import type { AppliedPoint, StateStore, StateWrite } from '../../src/storage/state-store.js'
 
 type BufferedOperation =
   | {
