@@ -19,6 +19,27 @@ export interface Schema {
   readonly additionalProperties?: false | Schema
 }
 
+/** The type of the values that a schema accepts. */
+export type ValueOf<S> = S extends { readonly enum: readonly (infer Choice)[] }
+  ? Choice
+  : S extends { readonly items: infer Item }
+    ? readonly ValueOf<Item>[]
+    : S extends { readonly properties: infer All; readonly required: readonly (infer Required)[] }
+      ? Pick<Members<All>, Required & keyof All> & Partial<Members<All>>
+      : S extends { readonly additionalProperties: infer Member }
+        ? Readonly<Record<string, ValueOf<Member>>>
+        : S extends { readonly type: infer Type extends keyof Scalars }
+          ? Scalars[Type]
+          : never
+
+type Members<Properties> = { readonly [Key in keyof Properties]: ValueOf<Properties[Key]> }
+
+interface Scalars {
+  readonly string: string
+  readonly integer: number
+  readonly boolean: boolean
+}
+
 export interface Fault {
   /** Keys and indexes that lead to the value. */
   readonly at: readonly string[]

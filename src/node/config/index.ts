@@ -1,4 +1,4 @@
-export type { ConfigCallers, NodeConfig, WebhookEvent, WebhookFormat } from './types.js'
+export type { ConfigCallers, NodeConfig, WebhookEvent, WebhookFormat } from './schema.js'
 export { loadNodeConfig } from './load.js'
 export { renderConfigurationDocs } from './render-docs.js'
 export { pageUrlOf } from './page-url.js'

@@ -15,10 +15,10 @@ import {
   patternWords,
   settingKeys,
   settingOf,
+  type NodeConfig,
   type Setting,
   type SettingKey,
 } from './schema.js'
-import type { NodeConfig } from './types.js'
 
 interface ConfigSources {
   /** The JSON file. Relative paths in it are resolved against its folder. */
@@ -142,12 +142,9 @@ function parse(key: SettingKey, text: string, source: string): unknown {
     case 'boolean':
       if (text === 'true' || text === 'false') return text === 'true'
       throw invalid(key, `must be true or false, not ${JSON.stringify(text)} (${source})`)
-    case 'members':
-    case 'witnesses':
-    case 'sources':
-    case 'webhooks':
+    case 'array':
       return parseList(key, text, source)
-    case 'addresses':
+    case 'object':
       return Object.fromEntries(
         listIn(text).map((pair) => {
           const [id, address] = pair.split('=')
@@ -195,7 +192,7 @@ function finish(
 function withPaths(setting: Setting, value: unknown, base: string): unknown {
   // An empty path would become the folder itself. It is left for the schema to refuse.
   if (setting.isPath && typeof value === 'string' && value !== '') return resolve(base, value)
-  if (!withSecrets.has(setting.type) || !Array.isArray(value)) return value
+  if (setting.items?.properties?.['secretFile'] === undefined || !Array.isArray(value)) return value
   return value.map((one: unknown) => {
     if (typeof one !== 'object' || one === null || !('secretFile' in one)) return one
     const { secretFile } = one
@@ -203,16 +200,10 @@ function withPaths(setting: Setting, value: unknown, base: string): unknown {
   })
 }
 
-const withSecrets: ReadonlySet<Setting['type']> = new Set(['sources', 'webhooks'] as const)
-const lists: ReadonlySet<Setting['type']> = new Set([
-  ...(['members', 'witnesses', 'sources'] as const),
-  'webhooks',
-])
-
 function valueOf(key: SettingKey, setting: Setting, given: Values): unknown {
   if (given.has(key)) return given.get(key)
-  if (setting.type === 'addresses') return {}
-  if (lists.has(setting.type)) return []
+  if (setting.type === 'object') return {}
+  if (setting.type === 'array') return []
   if (setting.defaultsTo !== undefined) {
     const source = knownKey(setting.defaultsTo)
     return valueOf(source, settingOf(source), given)

@@ -1,5 +1,5 @@
 import { parseAddress } from '../../base/address.js'
-import type { NodeConfig } from './types.js'
+import type { NodeConfig } from './schema.js'
 
 /** Returns the URL of the node's web page; undefined if the node picks any free port. */
 export function pageUrlOf({

@@ -30,13 +30,9 @@ export function renderConfigurationDocs(): string {
 }
 
 function typeText(setting: Setting): string {
-  if (setting.choices !== undefined) return setting.choices.map((each) => `\`${each}\``).join(' ')
+  if (setting.enum !== undefined) return setting.enum.map((each) => `\`${each}\``).join(' ')
   if (setting.isPath === true) return 'path'
-  if (setting.type === 'addresses') return 'node id to host:port'
-  if (setting.type === 'members') return 'list of nodes'
-  if (setting.type === 'witnesses') return 'list of witnesses'
-  if (setting.type === 'sources') return 'list of sources'
-  if (setting.type === 'webhooks') return 'list of webhooks'
+  if (setting.typeText !== undefined) return setting.typeText
   if (setting.minimum !== undefined && setting.maximum !== undefined) {
     return `integer, ${setting.minimum} to ${setting.maximum}`
   }
@@ -46,9 +42,7 @@ function typeText(setting: Setting): string {
 
 function defaultText(setting: Setting): string {
   if (setting.defaultsTo !== undefined) return `same as \`${setting.defaultsTo}\``
-  const mayBeAbsent = ['addresses', 'members', 'witnesses', 'sources', 'webhooks'].includes(
-    setting.type,
-  )
+  const mayBeAbsent = setting.type === 'array' || setting.type === 'object'
   if (mayBeAbsent || setting.isOptional === true) return 'none'
   return setting.default === undefined ? 'required' : `\`${setting.default}\``
 }

@@ -1,26 +1,15 @@
 /** Every configuration key. A key without a default is required unless it is marked optional. */
 import { definedFields } from '../../base/defined-fields.js'
 import { keyBytesPerDayDefault } from '../limits.js'
-import type { Schema } from './first-fault.js'
-import { configCallers, logLevels, responseModes, webhookEvents, webhookFormats } from './types.js'
+import type { Schema, ValueOf } from './first-fault.js'
 
-export interface Setting {
-  readonly type:
-    | 'string'
-    | 'integer'
-    | 'boolean'
-    | 'addresses'
-    | 'members'
-    | 'witnesses'
-    | 'sources'
-    | 'webhooks'
+export interface Setting extends Schema {
+  readonly type: NonNullable<Schema['type']>
+  /** How the manual names the type of an array or object. Both are empty by default. */
+  readonly typeText?: string
   readonly default?: string | number | boolean
   /** The key whose value is the default. */
   readonly defaultsTo?: string
-  readonly minimum?: number
-  readonly maximum?: number
-  readonly pattern?: string
-  readonly choices?: readonly string[]
   readonly isOptional?: true
   /** A relative path is resolved against the configuration file's folder. */
   readonly isPath?: true
@@ -32,6 +21,7 @@ const nodeName = '^[a-z0-9][a-z0-9-]{0,62}$'
 const incarnation = '^[0-9a-f]{32}$'
 const audience = '^[!-~]{1,100}$'
 const pageUrl = '^https?://[^\\s?#@]{1,200}$'
+const baseUrl = '^https?://[^\\s?#@]*[^\\s?#@/]$'
 const mebibyte = 1024 * 1024
 
 /** Describes each pattern for error messages, to follow "must be". */
@@ -43,7 +33,100 @@ export const patternWords: ReadonlyMap<unknown, string> = new Map([
   [audience, '1 to 100 printable characters without spaces'],
 ])
 
-export const settings = {
+export const webhookEvents = [
+  'incident.rolled-back',
+  'incident.frozen',
+  'incident.open',
+  'approval.wanted',
+  'change.approved',
+  'change.active',
+  'change.rejected',
+  'change.expiring',
+  'change.closed',
+  'check.failed',
+  'check.overdue',
+  'node.isolated',
+  'node.released',
+  'node.replaced',
+  'rollout.moved',
+  'rollout.paused',
+  'rollout.overdue',
+  'incident.recovered',
+  'change.objected',
+  'change.commented',
+  'ratification.wanted',
+  'ratification.expiring',
+] as const
+export type WebhookEvent = (typeof webhookEvents)[number]
+
+const webhookFormats = ['json', 'slack', 'mattermost', 'teams'] as const
+export type WebhookFormat = (typeof webhookFormats)[number]
+
+/** The callers that an HTTP route admits, for `http.config` and `http.messages`. */
+const configCallers = ['loopback', 'open', 'off'] as const
+export type ConfigCallers = (typeof configCallers)[number]
+
+const memberSchema = {
+  type: 'object',
+  additionalProperties: false,
+  required: ['id', 'address', 'incarnation', 'nodeKey'],
+  properties: {
+    id: { type: 'string', pattern: nodeName },
+    /** Of the peer protocol. */
+    address: { type: 'string', pattern: address },
+    incarnation: { type: 'string', pattern: incarnation },
+    /** SPKI DER in base64. */
+    nodeKey: { type: 'string', minLength: 1 },
+  },
+} as const satisfies Schema
+
+const witnessSchema = {
+  type: 'object',
+  additionalProperties: false,
+  required: ['key', 'url'],
+  properties: {
+    /** Verifier key of a signed note. */
+    key: { type: 'string', minLength: 1 },
+    url: { type: 'string', pattern: baseUrl },
+  },
+} as const satisfies Schema
+
+/** How this node reaches a signal source. The cluster's documents hold only the source's id. */
+const sourceSchema = {
+  type: 'object',
+  additionalProperties: false,
+  required: ['source'],
+  properties: {
+    source: { type: 'string', pattern: nodeName },
+    /** Of a Prometheus. If absent, exporters push to this node. */
+    url: { type: 'string', pattern: baseUrl },
+    user: { type: 'string', pattern: '^[^:]+$' },
+    secretFile: { type: 'string', minLength: 1 },
+  },
+} as const satisfies Schema
+
+const webhookSchema = {
+  type: 'object',
+  additionalProperties: false,
+  required: ['url'],
+  properties: {
+    url: { type: 'string', pattern: '^https?://[^\\s#@]+$' },
+    /** The file holds `whsec_` and the secret in base64. Only `json` needs one. */
+    secretFile: { type: 'string', minLength: 1 },
+    /** Default: all events. */
+    events: { type: 'array', minItems: 1, items: { enum: webhookEvents } },
+    /** Default: `json`. */
+    format: { enum: webhookFormats },
+    /** Limits the webhook to changes whose rules name this channel in `notify`. */
+    channel: { type: 'string' },
+    /** The chat handle of each person. */
+    mentions: { type: 'object', additionalProperties: { type: 'string' } },
+    /** Whether notices show values and comments. Default: only in a chat format. */
+    values: { type: 'boolean' },
+  },
+} as const satisfies Schema
+
+const settings = {
   nodeId: {
     type: 'string',
     pattern: nodeName,
@@ -143,7 +226,9 @@ export const settings = {
       'URL at which people open the [web page](web.md#behind-a-reverse-proxy) of this node. Notices and the pages of the other nodes link to it. Without it: the address of `listen.status`, with the host of `advertise.client` in place of `0.0.0.0`.',
   },
   peers: {
-    type: 'addresses',
+    type: 'object',
+    additionalProperties: { type: 'string', pattern: address },
+    typeText: 'node id to host:port',
     description:
       'Overrides the peer addresses of other nodes. As a variable: `node-2=host:port,node-3=host:port`.',
   },
@@ -161,42 +246,53 @@ export const settings = {
       'Ties this node id to its data directory: 16 bytes in hex, as registered in the cluster. Only with `join`; founding nodes have it in the genesis file.',
   },
   members: {
-    type: 'members',
+    type: 'array',
+    items: memberSchema,
+    typeText: 'list of nodes',
     description:
       'Members that are not in the genesis file, so that a joining node can connect to them: a list of `{id, address, incarnation, nodeKey}`.',
   },
   witnesses: {
-    type: 'witnesses',
+    type: 'array',
+    items: witnessSchema,
+    maxItems: 16,
+    typeText: 'list of witnesses',
     description:
       'External [witnesses](witnesses.md) of the audit log: a list of `{key, url}`, the same on every node. `key` is the verifier key that `countersign witness init` prints. `url` is the address without `/add-checkpoint`.',
   },
   signals: {
-    type: 'sources',
+    type: 'array',
+    items: sourceSchema,
+    maxItems: 256,
+    typeText: 'list of sources',
     description:
       'Sources of [signals](signals.md): a list of `{source, url, user, secretFile}`. With `url`, the node queries that Prometheus; the first line of `secretFile` is the bearer token, or the password of `user`. Without `url`, OpenTelemetry exporters push to the node, and that line is their token.',
   },
   webhooks: {
-    type: 'webhooks',
+    type: 'array',
+    items: webhookSchema,
+    maxItems: 16,
+    typeText: 'list of webhooks',
     description:
       '[Webhooks](notices.md) that the leader notifies about changes, incidents and nodes: a list of `{url, format, secretFile, events, channel, mentions, values}`, the same on every node.',
   },
   'response.mode': {
     type: 'string',
-    choices: responseModes,
+    enum: ['act', 'watch'],
     default: 'act',
     description:
       'What this node’s [detector](rollback.md) does about a bad signal or an unhealthy node. `act`: it signs a statement that names the change or the node. `watch`: it only logs what it would sign.',
   },
   'http.config': {
     type: 'string',
-    choices: configCallers,
+    enum: configCallers,
     default: 'loopback',
     description:
       'Who can read the configuration [over HTTP](reading-configuration.md#http) at `listen.status`. `loopback`: programs on this machine, not through a proxy. `open`: everybody who reaches the port. `off`: nobody.',
   },
   'http.messages': {
     type: 'string',
-    choices: configCallers,
+    enum: configCallers,
     default: 'loopback',
     description:
       'Who can submit signed messages over HTTP at `listen.status`, as the [web page](web.md) does. Same values as `http.config`.',
@@ -405,7 +501,7 @@ export const settings = {
   },
   'log.level': {
     type: 'string',
-    choices: logLevels,
+    enum: ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'],
     default: 'info',
     description:
       '`fatal`: the node exits. `error`: something is lost or wrong. `warn`: needs attention, not urgently. `info`: main events. `debug`: every connection and election. `trace`: every Raft transition.',
@@ -430,7 +526,28 @@ export const settings = {
   },
 } as const satisfies Record<string, Setting>
 
-export type SettingKey = keyof typeof settings
+type Settings = typeof settings
+export type SettingKey = keyof Settings
+
+/** A node's effective configuration: defaults filled in, paths absolute, frozen. */
+export type NodeConfig = Section<''> & { readonly [Name in SectionName]: Section<`${Name}.`> }
+
+type SectionName<Key = SettingKey> = Key extends `${infer Name}.${string}` ? Name : never
+
+type OptionalKey = {
+  [Key in SettingKey]: Settings[Key] extends { readonly isOptional: true } ? Key : never
+}[SettingKey]
+
+/** The rest of a key that lies directly under the prefix. */
+type NameUnder<Prefix extends string, Key> = Key extends `${Prefix}${infer Name}`
+  ? Exclude<Name, `${string}.${string}`>
+  : never
+
+type Section<Prefix extends string> = {
+  readonly [Key in Exclude<SettingKey, OptionalKey> as NameUnder<Prefix, Key>]: ValueOf<
+    Settings[Key]
+  >
+} & { readonly [Key in OptionalKey as NameUnder<Prefix, Key>]?: ValueOf<Settings[Key]> }
 
 export const settingKeys = Object.keys(settings) as readonly SettingKey[]
 
@@ -474,70 +591,11 @@ function objectSchema(): ObjectSchema {
 }
 
 function schemaOf(setting: Setting): Schema {
-  if (setting.type === 'addresses') {
-    return { type: 'object', additionalProperties: { type: 'string', pattern: address } }
-  }
-  if (setting.type === 'members') return { type: 'array', items: memberSchema }
-  if (setting.type === 'witnesses') return { type: 'array', maxItems: 16, items: witnessSchema }
-  if (setting.type === 'sources') return { type: 'array', maxItems: 256, items: sourceSchema }
-  if (setting.type === 'webhooks') return { type: 'array', maxItems: 16, items: webhookSchema }
+  const { type, pattern, minimum, maximum, maxItems, items, additionalProperties } = setting
   return {
-    type: setting.type,
-    ...(setting.type === 'string' && { minLength: 1 }),
-    ...definedFields({
-      pattern: setting.pattern,
-      enum: setting.choices,
-      minimum: setting.minimum,
-      maximum: setting.maximum,
-    }),
+    type,
+    ...(type === 'string' && { minLength: 1 }),
+    ...definedFields({ enum: setting.enum, pattern, minimum, maximum }),
+    ...definedFields({ maxItems, items, additionalProperties }),
   }
-}
-
-const memberSchema: Schema = {
-  type: 'object',
-  additionalProperties: false,
-  required: ['id', 'address', 'incarnation', 'nodeKey'],
-  properties: {
-    id: { type: 'string', pattern: nodeName },
-    address: { type: 'string', pattern: address },
-    incarnation: { type: 'string', pattern: incarnation },
-    nodeKey: { type: 'string', minLength: 1 },
-  },
-}
-
-const witnessSchema: Schema = {
-  type: 'object',
-  additionalProperties: false,
-  required: ['key', 'url'],
-  properties: {
-    key: { type: 'string', minLength: 1 },
-    url: { type: 'string', pattern: '^https?://[^\\s?#@]*[^\\s?#@/]$' },
-  },
-}
-
-const webhookSchema: Schema = {
-  type: 'object',
-  additionalProperties: false,
-  required: ['url'],
-  properties: {
-    url: { type: 'string', pattern: '^https?://[^\\s#@]+$' },
-    secretFile: { type: 'string', minLength: 1 },
-    events: { type: 'array', minItems: 1, items: { enum: webhookEvents } },
-    format: { enum: webhookFormats },
-    channel: { type: 'string' },
-    mentions: { type: 'object', additionalProperties: { type: 'string' } },
-    values: { type: 'boolean' },
-  },
-}
-
-const sourceSchema: Schema = {
-  type: 'object',
-  additionalProperties: false,
-  required: ['source'],
-  properties: {
-    source: { type: 'string', pattern: nodeName },
-    url: { type: 'string', pattern: '^https?://[^\\s?#@]*[^\\s?#@/]$' },
-    user: { type: 'string', pattern: '^[^:]+$' },
-    secretFile: { type: 'string', minLength: 1 },
-  },
 }
