@@ -42,8 +42,8 @@ export function errorsPage({ errorTable, exitCodes }, runbook) {
 
 /** docs/metrics.md from the catalogue of src/server/admin. */
 export function metricsPage(catalogue) {
-  const rows = Object.values(catalogue).map(
-    ({ name, type, labels, help }) =>
+  const rows = Object.entries(catalogue).map(
+    ([name, { type, labels, help }]) =>
       `| \`${name}\` | ${type} | ${labels.map((label) => `\`${label}\``).join(' ')} | ${help} |`,
   )
   return [

@@ -49,9 +49,8 @@ await t.test('every setting is read', (t) => {
 })
 
 await t.test('every metric gets its value', (t) => {
-  const words = wordsBeside('src/server/admin/metric-catalogue.ts')
   t.same(
-    Object.keys(metricCatalogue).filter((name) => !words.has(name)),
+    Object.values(metricCatalogue).filter(({ read, count, stage }) => !(read ?? count ?? stage)),
     [],
   )
   t.end()
@@ -61,7 +60,10 @@ await t.test('pages name metrics, variables and options that exist', (t) => {
   const program = textOf(source)
   /** Of an edge, only the end of the name stands in the program. */
   const beside = /^countersign_edge_|_(bucket|sum|count)$/g
-  const isMetric = (name: string) => program.includes(`'${name.replaceAll(beside, '')}'`)
+  const isMetric = (name: string) => {
+    const stem = name.replaceAll(beside, '')
+    return stem in metricCatalogue || program.includes(`'${stem}'`)
+  }
   t.same(unknownIn(/\bcountersign_[a-z\d_]+/g, isMetric), [])
 
   const variables = new Set(settingKeys.map(environmentName))

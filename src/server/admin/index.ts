@@ -1,6 +1,5 @@
 export { startStatus, type StatusOptions, type StatusServer } from './server.js'
 export { collectProcessMetrics } from './process-metrics.js'
-export { metricCatalogue } from './metric-catalogue.js'
 export type {
   ChangeAnswer,
   ChangeCandidate,

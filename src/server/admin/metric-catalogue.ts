@@ -1,409 +1,548 @@
-/** All of Countersign's own metrics. docs/metrics.md is generated from this list. */
-export interface MetricRow {
-  readonly name: string
-  readonly type: 'gauge' | 'counter' | 'histogram'
-  readonly help: string
-  readonly labels: readonly string[]
+/** All of Countersign's own metrics, and how each gets its value. docs/metrics.md is generated from this list. */
+import { performance } from 'node:perf_hooks'
+import { commit } from '../../base/version.js'
+import type {
+  LatencyListener,
+  NodeStatus,
+  ResponseFacts,
+  SignalFacts,
+  WebhookFacts,
+} from '../../node/ports/index.js'
+import type { MachineEvent } from '../../state-machine/index.js'
+import type { Callers } from '../access/index.js'
+import type { NodeReports } from '../reports/index.js'
+
+/** What is gathered once for each scrape. */
+export interface Scrape extends NodeStatus {
+  readonly tickMs: number
+  readonly longestTurnMs: number
+  readonly logLinesLost: number
+  readonly signals: readonly SignalFacts[]
+  readonly response: ResponseFacts | undefined
+  readonly webhooks: readonly WebhookFacts[]
+  readonly limited: Callers['refused'] | undefined
+  readonly units: NodeReports | undefined
+  /** These two are null if the node cannot read its state. */
+  readonly blocked: { readonly failed: number; readonly pending: number } | null
+  readonly stragglers: number | null
 }
 
-type RowOf<Type extends MetricRow['type']> = MetricRow & { readonly type: Type }
+/** True counts as 1. Null and undefined leave the sample out. */
+type Value = number | boolean | null | undefined
+export type Sample = readonly [Value, ...labelValues: string[]]
 
-const gauge = (name: string, help: string, labels: readonly string[] = []): RowOf<'gauge'> => ({
-  name,
-  type: 'gauge',
-  help,
-  labels,
-})
+/** Where the values of a metric come from. */
+interface Source {
+  readonly labels: readonly string[]
+  /** Returns the current values. For a counter they are totals that are kept elsewhere. */
+  readonly read?: (scrape: Scrape) => readonly Sample[]
+  /** Returns what one applied entry adds to a counter. */
+  readonly count?: (events: readonly MachineEvent[]) => readonly Sample[]
+  /** The latency that a histogram observes. */
+  readonly stage?: Parameters<LatencyListener>[0]
+}
 
-const counter = (name: string, help: string, labels: readonly string[] = []): RowOf<'counter'> => ({
-  name,
-  type: 'counter',
-  help,
-  labels,
-})
+export interface MetricRow extends Source {
+  readonly type: 'gauge' | 'counter' | 'histogram'
+  readonly help: string
+}
 
-const histogram = (name: string, help: string): RowOf<'histogram'> => ({
-  name,
+const rowOfType =
+  (type: MetricRow['type']) =>
+  (help: string, source: Source | ((scrape: Scrape) => Value)): MetricRow => ({
+    type,
+    help,
+    ...(typeof source === 'function' ? by([], (scrape) => [[source(scrape)]]) : source),
+  })
+const gauge = rowOfType('gauge')
+const counter = rowOfType('counter')
+const histogram = (help: string, stage: NonNullable<Source['stage']>): MetricRow => ({
   type: 'histogram',
   help,
   labels: [],
+  stage,
 })
 
-/** The upper bounds of all latency buckets, in seconds. */
-export const latencyBuckets = [
-  0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5,
-] as const
+const by = (labels: readonly string[], read: NonNullable<Source['read']>): Source => ({
+  labels,
+  read,
+})
+
+type Reader<Item> = (item: Item, scrape: Scrape) => Value
+
+const perPeer = (read: Reader<Scrape['raft']['peers'][number]>): Source =>
+  by(['peer'], (scrape) => scrape.raft.peers.map((peer) => [read(peer, scrape), peer.id]))
+
+const perWitness = (read: Reader<Scrape['witnesses'][number]>): Source =>
+  by(['witness'], (scrape) => scrape.witnesses.map((each) => [read(each, scrape), each.name]))
+
+const perWebhook = (read: Reader<WebhookFacts>): Source =>
+  by(['webhook'], (scrape) => scrape.webhooks.map((each) => [read(each, scrape), each.name]))
+
+const perSource = (read: Reader<SignalFacts['sources'][number]>): Source =>
+  by(['signal', 'source'], (scrape) =>
+    scrape.signals.flatMap(({ name, sources }) =>
+      sources.map((each) => [read(each, scrape), name, each.id]),
+    ),
+  )
+
+type EventOf<Kind> = MachineEvent & { readonly kind: Kind }
+
+/** Counts the applied events of one kind. `labels` says how to read each label from an event. */
+function events<Kind extends MachineEvent['kind']>(
+  kind: Kind,
+  labels: Readonly<Record<string, (event: EventOf<Kind>) => string>> = {},
+): Source {
+  const readers = Object.values(labels)
+  return {
+    labels: Object.keys(labels),
+    count: (applied) =>
+      applied
+        .filter((event): event is EventOf<Kind> => event.kind === kind)
+        .map((event) => [1, ...readers.map((read) => read(event))]),
+  }
+}
+
+/** Counts the items in each state, also in those that no item has. */
+function tally<Item>(
+  states: readonly string[],
+  items: Iterable<Item>,
+  stateOf: (item: Item) => string,
+): Sample[] {
+  const counts = new Map(states.map((state) => [state, 0]))
+  for (const item of items) counts.set(stateOf(item), (counts.get(stateOf(item)) ?? 0) + 1)
+  return states.map((state) => [counts.get(state), state])
+}
+
+const seconds = (ms: number | null | undefined): Value => (ms == null ? null : ms / 1000)
+
+/** The total since the process started, so that scrapers do not affect each other. */
+export const loopBusySeconds = (): number => performance.eventLoopUtilization().active / 1000
+
+function readCertificateEnds({ certificates }: Scrape): Sample[] {
+  // While two CAs are trusted, only the later expiry matters.
+  const ends = new Map<string, number>()
+  for (const { name, endsAtMs } of certificates) {
+    ends.set(name, Math.max(endsAtMs, ends.get(name) ?? 0))
+  }
+  return [...ends].map(([name, endsAtMs]) => [seconds(endsAtMs), name])
+}
+
+const callKinds = ['messages', 'reads'] as const
+const checkStates = ['failed', 'pending'] as const
+const peerStates = ['probe', 'replicate', 'snapshot']
+const refusalReasons = ['notLeader', 'bytesWaiting', 'commandsWaiting'] as const
+const roles = ['follower', 'preCandidate', 'candidate', 'leader']
+const unitStates = 'well refused failing reverted silent died unknown unreporting'.split(' ')
 
 export const metricCatalogue = {
-  buildInfo: gauge(
-    'countersign_build_info',
+  countersign_build_info: gauge(
     'Always 1. The labels identify the build and the node.',
-    ['version', 'node', 'cluster', 'commit'],
+    by(['version', 'node', 'cluster', 'commit'], ({ version, nodeId, machine }) => [
+      [1, version, nodeId, machine.clusterName, commit()],
+    ]),
   ),
-  ready: gauge('countersign_ready', '1 when the node knows a leader and has caught up.'),
-  loopBusy: counter(
-    'countersign_loop_busy_seconds_total',
+  countersign_ready: gauge(
+    '1 when the node knows a leader and has caught up.',
+    ({ ready }) => ready,
+  ),
+  countersign_loop_busy_seconds_total: counter(
     'Time the event loop was busy. A rate of 1 means that it is saturated.',
+    loopBusySeconds,
   ),
-  longestTurn: gauge(
-    'countersign_loop_longest_turn_seconds',
+  countersign_loop_longest_turn_seconds: gauge(
     'Longest turn of the event loop in the last one to two minutes. For so long the node answered nobody. From 0.3 on, a leader can be deposed.',
+    ({ longestTurnMs }) => seconds(longestTurnMs),
   ),
-  repairing: gauge(
-    'countersign_repairing',
+  countersign_repairing: gauge(
     '1 while the node repairs its log from its peers. It then reports only the repair, `ready` and the load of the event loop.',
+    () => 0,
   ),
-  repairRounds: counter(
-    'countersign_repair_rounds_total',
+  countersign_repair_rounds_total: counter(
     'Rounds in which peers were asked for damaged data.',
+    () => 0,
   ),
-  repairMissing: gauge(
-    'countersign_repair_missing_entries',
+  countersign_repair_missing_entries: gauge(
     'Entries that no peer could supply in the last repair round. Absent until a round has ended.',
+    () => null,
   ),
-  logLinesLost: counter(
-    'countersign_log_lines_lost_total',
+  countersign_log_lines_lost_total: counter(
     'Log lines that could not be written: the disk is full, or nothing reads the output.',
+    ({ logLinesLost }) => logLinesLost,
   ),
-  watchers: gauge('countersign_watchers', 'Clients that watch the configuration on this node.'),
+  countersign_watchers: gauge(
+    'Clients that watch the configuration on this node.',
+    ({ watchers }) => watchers,
+  ),
 
-  role: gauge('countersign_raft_role', '1 for the current role of the node, 0 for the others.', [
-    'role',
-  ]),
-  leaderKnown: gauge('countersign_raft_leader_known', '1 when a leader of this term is known.'),
-  term: gauge('countersign_raft_term', 'Current term.'),
-  lastIndex: gauge('countersign_raft_last_index', 'Last index of the log.'),
-  firstIndex: gauge('countersign_raft_first_index', 'First index still in the log.'),
-  logEntries: gauge('countersign_raft_log_entries', 'Entries still in the log.'),
-  logBytes: gauge('countersign_raft_log_bytes', 'Payload bytes in the log.'),
-  oldestLogAge: gauge(
-    'countersign_raft_oldest_log_age_seconds',
+  countersign_raft_role: gauge(
+    '1 for the current role of the node, 0 for the others.',
+    by(['role'], ({ raft }) => roles.map((role) => [raft.role === role, role])),
+  ),
+  countersign_raft_leader_known: gauge(
+    '1 when a leader of this term is known.',
+    ({ raft }) => raft.leader !== null,
+  ),
+  countersign_raft_term: gauge('Current term.', ({ raft }) => raft.term),
+  countersign_raft_last_index: gauge('Last index of the log.', ({ raft }) => raft.lastIndex),
+  countersign_raft_first_index: gauge(
+    'First index still in the log.',
+    ({ raft }) => raft.firstIndex,
+  ),
+  countersign_raft_log_entries: gauge('Entries still in the log.', ({ log }) => log.entries),
+  countersign_raft_log_bytes: gauge('Payload bytes in the log.', ({ log }) => log.bytes),
+  countersign_raft_oldest_log_age_seconds: gauge(
     'Minimum age of the log, from the first time entry (Tick) near its start. Absent without one.',
+    ({ log }) => seconds(log.oldestAgeMs),
   ),
-  auditSize: gauge(
-    'countersign_audit_size',
+  countersign_audit_size: gauge(
     'Leaves in the audit log, up to the applied index. Absent at feature levels without an audit log.',
+    ({ audit }) => audit?.size,
   ),
-  auditFlushed: gauge(
-    'countersign_audit_flushed',
+  countersign_audit_flushed: gauge(
     'Audit log leaves that are durable on this disk.',
+    ({ audit }) => audit?.flushed,
   ),
-  auditMissing: gauge(
-    'countersign_audit_missing',
+  countersign_audit_missing: gauge(
     'Audit log leaves that this node still has to fetch from its peers.',
+    ({ audit }) => audit && (audit.missing === null ? 0 : audit.missing.to - audit.missing.from),
   ),
-  auditDiffering: gauge(
-    'countersign_audit_differing_nodes',
+  countersign_audit_differing_nodes: gauge(
     'Nodes that have signed a different audit log from that of this node.',
+    ({ audit }) => audit?.differing.length,
   ),
-  auditCertified: gauge(
-    'countersign_audit_certified_size',
+  countersign_audit_certified_size: gauge(
     'Leaves in the latest checkpoint that enough nodes have cosigned. Absent before the first.',
+    ({ audit }) => audit?.certified?.size,
   ),
-  auditCertifiedAge: gauge(
-    'countersign_audit_certified_age_seconds',
+  countersign_audit_certified_age_seconds: gauge(
     'Time since the newest cosignature of that checkpoint. Absent before the first.',
+    ({ audit }) => seconds(audit?.certified?.ageMs),
   ),
-  witnessedSize: gauge(
-    'countersign_witnessed_size',
+  countersign_witnessed_size: gauge(
     'Leaves in the last checkpoint that the witness cosigned for this node. Absent before the first.',
-    ['witness'],
+    perWitness(({ cosigned }) => cosigned?.size),
   ),
-  witnessedAge: gauge(
-    'countersign_witnessed_age_seconds',
+  countersign_witnessed_age_seconds: gauge(
     'Time since that cosignature, by the timestamp of the witness.',
-    ['witness'],
+    perWitness(({ cosigned }) => seconds(cosigned?.ageMs)),
   ),
-  witnessAlarm: gauge(
-    'countersign_witness_alarm',
+  countersign_witness_alarm: gauge(
     '1 when the external witness has cosigned a history that this cluster does not have.',
-    ['witness'],
+    perWitness(({ alarm }) => alarm !== null),
   ),
-  certificateEnds: gauge(
-    'countersign_certificate_expires_seconds',
+  countersign_certificate_expires_seconds: gauge(
     'Expiry as Unix time, for `ca`, this node, and each peer as last seen.',
-    ['certificate'],
+    by(['certificate'], readCertificateEnds),
   ),
-  diskStalled: gauge(
-    'countersign_disk_stalled',
+  countersign_disk_stalled: gauge(
     '1 while a log write has been pending for longer than an election timeout.',
+    ({ diskStalled }) => diskStalled,
   ),
-  persist: histogram(
-    'countersign_raft_persist_seconds',
+  countersign_raft_persist_seconds: histogram(
     'Time until a log write is durable on this disk.',
+    'persist',
   ),
-  commit: histogram(
-    'countersign_raft_commit_seconds',
+  countersign_raft_commit_seconds: histogram(
     'Time from appending an entry on this leader until it is committed and durable here.',
+    'commit',
   ),
-  apply: histogram(
-    'countersign_raft_apply_seconds',
+  countersign_raft_apply_seconds: histogram(
     'Time from committing an entry until it is applied.',
+    'apply',
   ),
-  snapshotIndex: gauge('countersign_snapshot_index', 'Index of the newest snapshot, or 0.'),
-  snapshotBytes: gauge('countersign_snapshot_bytes', 'Size of the newest snapshot.'),
-  snapshotFetched: gauge(
-    'countersign_snapshot_fetched_bytes',
+  countersign_snapshot_index: gauge(
+    'Index of the newest snapshot, or 0.',
+    ({ snapshot }) => snapshot.index,
+  ),
+  countersign_snapshot_bytes: gauge(
+    'Size of the newest snapshot.',
+    ({ snapshot }) => snapshot.bytes,
+  ),
+  countersign_snapshot_fetched_bytes: gauge(
     'Bytes received so far of the snapshot that is being fetched, or 0.',
+    ({ snapshot }) => snapshot.fetching?.storedBytes ?? 0,
   ),
-  snapshotSent: counter('countersign_snapshot_sent_bytes_total', 'Snapshot bytes sent to peers.'),
-  lastRestore: gauge(
-    'countersign_last_restore_seconds',
+  countersign_snapshot_sent_bytes_total: counter(
+    'Snapshot bytes sent to peers.',
+    ({ snapshot }) => snapshot.sentBytes,
+  ),
+  countersign_last_restore_seconds: gauge(
     'Duration of the last restore from a snapshot. 0 before the first.',
+    ({ snapshot }) => seconds(snapshot.lastRestoreMs ?? 0),
   ),
-  members: gauge('countersign_raft_members', 'Members in the active Raft configuration.', ['role']),
-  removed: gauge('countersign_removed', '1 when this node has been removed from the cluster.'),
-  durableIndex: gauge('countersign_raft_durable_index', 'Last index that is durable on this disk.'),
-  commitIndex: gauge('countersign_raft_commit_index', 'Last index known to be committed.'),
-  appliedIndex: gauge(
-    'countersign_raft_applied_index',
+  countersign_raft_members: gauge(
+    'Members in the active Raft configuration.',
+    by(['role'], ({ members }) =>
+      tally(['voter', 'outgoing', 'learner'], members, ({ role }) => role),
+    ),
+  ),
+  countersign_removed: gauge(
+    '1 when this node has been removed from the cluster.',
+    ({ removed }) => removed,
+  ),
+  countersign_raft_durable_index: gauge(
+    'Last index that is durable on this disk.',
+    ({ raft }) => raft.durableIndex,
+  ),
+  countersign_raft_commit_index: gauge(
+    'Last index known to be committed.',
+    ({ raft }) => raft.commitIndex,
+  ),
+  countersign_raft_applied_index: gauge(
     'Last index that the state machine has applied.',
+    ({ raft }) => raft.appliedIndex,
   ),
-  uncommittedBytes: gauge(
-    'countersign_raft_uncommitted_bytes',
+  countersign_raft_uncommitted_bytes: gauge(
     'Payload bytes that are not committed yet.',
+    ({ raft }) => raft.uncommittedBytes,
   ),
-  pendingReads: gauge(
-    'countersign_raft_pending_reads',
+  countersign_raft_pending_reads: gauge(
     'Linearizable reads that wait for a majority.',
+    ({ raft }) => raft.pendingReads,
   ),
-  electionsStarted: counter(
-    'countersign_raft_elections_started_total',
+  countersign_raft_elections_started_total: counter(
     'Elections that this node started.',
+    ({ raft }) => raft.counters.electionsStarted,
   ),
-  electionsWon: counter('countersign_raft_elections_won_total', 'Elections that this node won.'),
-  electionsLost: counter(
-    'countersign_raft_elections_lost_total',
+  countersign_raft_elections_won_total: counter(
+    'Elections that this node won.',
+    ({ raft }) => raft.counters.electionsWon,
+  ),
+  countersign_raft_elections_lost_total: counter(
     'Elections that this node started and did not win.',
+    ({ raft }) => raft.counters.electionsLost,
   ),
-  preVotesRefused: counter(
-    'countersign_raft_pre_votes_refused_total',
+  countersign_raft_pre_votes_refused_total: counter(
     'Pre-votes that this node refused.',
+    ({ raft }) => raft.counters.preVotesRefused,
   ),
-  proposalsRefused: counter(
-    'countersign_raft_proposals_refused_total',
+  countersign_raft_proposals_refused_total: counter(
     'Commands not appended because this node was not the leader, or too many bytes or commands were waiting.',
-    ['reason'],
+    by(['reason'], ({ proposalsRefused }) =>
+      refusalReasons.map((reason) => [proposalsRefused[reason], reason]),
+    ),
   ),
 
-  electionTimeout: gauge(
-    'countersign_raft_election_timeout_seconds',
+  countersign_raft_election_timeout_seconds: gauge(
     'Current shortest election timeout. It adapts to what the node measures.',
+    ({ raft, tickMs }) => seconds(raft.timing.electionTicksMin * tickMs),
   ),
-  nodeSymptom: gauge(
-    'countersign_node_symptom',
+  countersign_node_symptom: gauge(
     '1 for each symptom that this node sees in a member: flapping, paused, silent, slow-disk, slow-link.',
-    ['peer', 'symptom'],
+    by(['peer', 'symptom'], ({ health }) =>
+      health.flatMap(({ node, symptoms }) => symptoms.map((each) => [1, node, each])),
+    ),
   ),
-  nodeIsolated: gauge(
-    'countersign_node_isolated',
+  countersign_node_isolated: gauge(
     '1 for each isolated member. It still votes and stores, but serves no clients.',
-    ['peer'],
+    by(['peer'], ({ isolated }) => isolated.map((node) => [1, node])),
   ),
-  clockOffset: gauge(
-    'countersign_peer_clock_offset_seconds',
+  countersign_peer_clock_offset_seconds: gauge(
     'How far the clock of each node, including this one, is ahead of the majority. Relative to this node while no majority agrees.',
-    ['peer'],
+    by(['peer'], ({ clocks }) =>
+      clocks.clocks.map(({ node, aheadMs }) => [seconds(aheadMs), node]),
+    ),
   ),
-  memberSetBack: gauge(
-    'countersign_member_set_back',
+  countersign_member_set_back: gauge(
     '1 for each member that runs on an older copy of its disk, until it is replaced.',
-    ['peer'],
+    by(['peer'], ({ setBack }) => setBack.map(({ node }) => [1, node])),
   ),
-  nodeCopied: gauge(
-    'countersign_node_copied',
+  countersign_node_copied: gauge(
     '1 for each node that runs twice because its folder or machine was copied.',
-    ['peer'],
+    by(['peer'], ({ copies }) => copies.map(({ node }) => [1, node])),
   ),
-  handovers: counter(
-    'countersign_handovers_total',
+  countersign_handovers_total: counter(
     'Times this node, as an unhealthy or isolated leader, asked another node to take over.',
+    ({ handovers }) => handovers,
   ),
 
-  peerConnected: gauge(
-    'countersign_peer_connected',
+  countersign_peer_connected: gauge(
     '1 while this node is connected to the peer.',
-    ['peer'],
+    by(['peer'], ({ links }) => links.map(({ id, connected }) => [connected, id])),
   ),
-  peerLag: gauge(
-    'countersign_peer_lag_entries',
+  countersign_peer_lag_entries: gauge(
     'Entries that the peer has not acknowledged. Leader only.',
-    ['peer'],
+    perPeer(({ matchIndex }, { raft }) => Math.max(0, raft.lastIndex - matchIndex)),
   ),
-  peerSilence: gauge(
-    'countersign_peer_silent_seconds',
+  countersign_peer_silent_seconds: gauge(
     'Time since the last message from the peer. Leader only.',
-    ['peer'],
+    perPeer(({ silentTicks }, { tickMs }) => seconds(silentTicks * tickMs)),
   ),
-  peerState: gauge(
-    'countersign_peer_state',
+  countersign_peer_state: gauge(
     '1 for the replication mode of the peer: probe, replicate or snapshot. Leader only.',
-    ['peer', 'state'],
+    by(['peer', 'state'], ({ raft }) =>
+      raft.peers.flatMap(({ id, state }) => peerStates.map((each) => [state === each, id, each])),
+    ),
   ),
-  peerMatch: gauge(
-    'countersign_peer_match_index',
+  countersign_peer_match_index: gauge(
     'Last index that the peer has acknowledged. Leader only.',
-    ['peer'],
+    perPeer(({ matchIndex }) => matchIndex),
   ),
-  peerNext: gauge('countersign_peer_next_index', 'Next index to send to the peer. Leader only.', [
-    'peer',
-  ]),
-  peerCatchUpRounds: gauge(
-    'countersign_peer_catch_up_rounds',
+  countersign_peer_next_index: gauge(
+    'Next index to send to the peer. Leader only.',
+    perPeer(({ nextIndex }) => nextIndex),
+  ),
+  countersign_peer_catch_up_rounds: gauge(
     'Catch-up rounds of a learner that waits for promotion. Leader only.',
-    ['peer'],
+    perPeer(({ catchUp }) => catchUp?.rounds),
   ),
-  peerInflightMessages: gauge(
-    'countersign_peer_inflight_messages',
+  countersign_peer_inflight_messages: gauge(
     'Append messages that the peer has not acknowledged. Leader only.',
-    ['peer'],
+    perPeer(({ inflightMessages }) => inflightMessages),
   ),
-  peerInflightBytes: gauge(
-    'countersign_peer_inflight_bytes',
+  countersign_peer_inflight_bytes: gauge(
     'Bytes sent to the peer and not acknowledged. Leader only.',
-    ['peer'],
+    perPeer(({ inflightBytes }) => inflightBytes),
   ),
 
-  signalValue: gauge('countersign_signal_value', 'Latest sample of a signal on this node.', [
-    'signal',
-    'source',
-  ]),
-  signalAge: gauge('countersign_signal_age_seconds', 'Age of that sample.', ['signal', 'source']),
-  signalFresh: gauge(
-    'countersign_signal_fresh',
+  countersign_signal_value: gauge(
+    'Latest sample of a signal on this node.',
+    perSource(({ last }) => last?.value),
+  ),
+  countersign_signal_age_seconds: gauge(
+    'Age of that sample.',
+    perSource(({ ageMs }) => seconds(ageMs)),
+  ),
+  countersign_signal_fresh: gauge(
     '1 while the source delivers samples, 0 after three intervals without one.',
-    ['signal', 'source'],
+    perSource(({ state }) => state === 'fresh'),
   ),
-  signalFailing: gauge(
-    'countersign_signal_failing',
+  countersign_signal_failing: gauge(
     '1 while no source of a critical signal delivers samples to this node. Treat it as a failure.',
-    ['signal'],
+    by(['signal'], ({ signals }) => signals.map(({ name, failing }) => [failing, name])),
   ),
 
-  signalBad: gauge(
-    'countersign_signal_bad',
+  countersign_signal_bad: gauge(
     '1 while the detector of this node sees a bad signal that can trigger a rollback.',
-    ['signal', 'blamed'],
+    by(
+      ['signal', 'blamed'],
+      ({ response }) =>
+        response?.bad.map(({ signal, changeId }) => [1, signal, changeId ?? 'nobody']) ?? [],
+    ),
   ),
-  statementsSigned: counter(
-    'countersign_detector_statements_total',
+  countersign_detector_statements_total: counter(
     'Statements signed by the detector of this node that blame a change.',
+    ({ response }) => response?.signed,
   ),
-  noticesWaiting: gauge(
-    'countersign_notices_waiting',
+  countersign_notices_waiting: gauge(
     'Notifications not yet delivered to the webhook. Leader only.',
-    ['webhook'],
+    perWebhook(({ waiting }, { raft }) => (raft.role === 'leader' ? waiting : null)),
   ),
-  noticesTaken: counter(
-    'countersign_notices_taken_total',
+  countersign_notices_taken_total: counter(
     'Notifications delivered to the webhook.',
-    ['webhook'],
+    perWebhook(({ taken }) => taken),
   ),
-  noticesFailed: counter('countersign_notices_failed_total', 'Failed delivery attempts.', [
-    'webhook',
-  ]),
-  noticesGivenUp: counter(
-    'countersign_notices_given_up_total',
+  countersign_notices_failed_total: counter(
+    'Failed delivery attempts.',
+    perWebhook(({ failed }) => failed),
+  ),
+  countersign_notices_given_up_total: counter(
     'Notifications dropped because they could not be delivered within an hour.',
-    ['webhook'],
+    perWebhook(({ givenUp }) => givenUp),
   ),
 
-  webhookGone: gauge(
-    'countersign_webhook_gone',
+  countersign_webhook_gone: gauge(
     '1 when the webhook has answered HTTP 410. It gets nothing more until this node restarts.',
-    ['webhook'],
+    perWebhook(({ isGone }) => isGone),
   ),
 
-  changes: gauge('countersign_changes', 'Changes by state.', ['state']),
-  unratified: gauge(
-    'countersign_unratified_emergencies',
+  countersign_changes: gauge(
+    'Changes by state.',
+    by(['state'], ({ machine }) =>
+      Object.entries(machine.changesByState).map(([state, count]) => [count, state]),
+    ),
+  ),
+  countersign_unratified_emergencies: gauge(
     'Emergency changes that need ratification. `overdue`: the deadline has passed, and they could not be rolled back.',
-    ['state'],
+    by(['state'], ({ machine }) =>
+      tally(['open', 'overdue'], machine.unratified, ({ state }) => state),
+    ),
   ),
-  blockedByChecks: gauge(
-    'countersign_changes_blocked_by_checks',
+  countersign_changes_blocked_by_checks: gauge(
     'Approved changes that a check blocks. `pending`: it has no current result. If that lasts, its service may be away.',
-    ['state'],
+    by(['state'], ({ blocked }) => checkStates.map((state) => [blocked?.[state], state])),
   ),
-  units: gauge(
-    'countersign_units',
+  countersign_units: gauge(
     'Units that this node knows. `state` is one of well, refused, failing, reverted, silent, died, unknown or unreporting.',
-    ['state'],
+    by(['state'], ({ units }) =>
+      tally(unitStates, units?.units() ?? [], ({ presence, problem }) =>
+        presence === 'reporting' ? (problem?.kind ?? 'well') : presence,
+      ),
+    ),
   ),
-  unitStragglers: gauge(
-    'countersign_unit_stragglers',
+  countersign_unit_stragglers: gauge(
     'Reporting units that lack one of the latest 100 changes, or its rollback, although it has reached them.',
+    ({ stragglers }) => stragglers,
   ),
-  reportsRefused: counter(
-    'countersign_unit_reports_refused_total',
+  countersign_unit_reports_refused_total: counter(
     'Reports of units that this node has refused, by error code.',
-    ['code'],
+    by(['code'], ({ units }) =>
+      [...(units?.intake.refused ?? [])].map(([code, count]) => [count, code]),
+    ),
   ),
-  rollouts: gauge(
-    'countersign_rollouts',
+  countersign_rollouts: gauge(
     'Staged rollouts in progress. `held`: the next stage is due, but something blocks it.',
-    ['state'],
+    by(['state'], ({ machine }) =>
+      tally(['running', 'held', 'paused'], machine.rollouts, ({ state }) => state),
+    ),
   ),
-  featureLevel: gauge('countersign_feature_level', 'Feature level that the cluster has committed.'),
-  logTime: gauge(
-    'countersign_log_time_seconds',
+  countersign_feature_level: gauge(
+    'Feature level that the cluster has committed.',
+    ({ machine }) => machine.featureLevel,
+  ),
+  countersign_log_time_seconds: gauge(
     'Log time, the clock that the nodes agree on, as Unix time.',
+    ({ machine }) => seconds(machine.logTime),
   ),
-  clockHeldBack: gauge(
-    'countersign_clock_held_back_seconds',
+  countersign_clock_held_back_seconds: gauge(
     'Size of a forward jump of the system clock that the node ignores for now, or 0.',
+    ({ clock }) => seconds(clock.wallAheadMs),
   ),
-  refusals: counter(
-    'countersign_refusals_total',
+  countersign_refusals_total: counter(
     'Authenticated attempts that were refused and recorded.',
+    ({ machine }) => machine.refusals,
   ),
-  noise: counter(
-    'countersign_noise_total',
+  countersign_noise_total: counter(
     'Forged entries: log entries that fail a check which their leader had to make. Includes acknowledged ones.',
+    ({ machine }) => machine.noise,
   ),
-  noiseUnacknowledged: gauge(
-    'countersign_noise_unacknowledged',
+  countersign_noise_unacknowledged: gauge(
     '1 while the log has a forged entry that people have not acknowledged. A leader may have been tampered with.',
+    ({ machine }) => machine.noise > 0 && !machine.noiseAcknowledged,
   ),
-  personLimited: counter(
-    'countersign_person_limited_total',
+  countersign_person_limited_total: counter(
     'Calls refused by the rate limit per person. `kind` is messages or reads.',
-    ['kind'],
+    by(['kind'], ({ limited }) => callKinds.map((kind) => [limited?.[kind] ?? 0, kind])),
   ),
-  appliedEntries: counter(
-    'countersign_applied_entries_total',
-    'Entries applied since the process started.',
-  ),
-  proposed: counter(
-    'countersign_revisions_proposed_total',
+  countersign_applied_entries_total: counter('Entries applied since the process started.', {
+    labels: [],
+    count: () => [[1]],
+  }),
+  countersign_revisions_proposed_total: counter(
     'Revisions proposed since the process started.',
+    events('proposed'),
   ),
-  decided: counter('countersign_decisions_total', 'Decisions since the process started.', [
-    'decision',
-  ]),
-  checked: counter(
-    'countersign_check_results_total',
+  countersign_decisions_total: counter(
+    'Decisions since the process started.',
+    events('decided', { decision: ({ decision }) => decision }),
+  ),
+  countersign_check_results_total: counter(
     'Results of checks since the process started.',
-    ['outcome'],
+    events('checked', { outcome: ({ outcome }) => outcome }),
   ),
-  activated: counter(
-    'countersign_activations_total',
+  countersign_activations_total: counter(
     'Changes activated since the process started.',
+    events('activated'),
   ),
-  staged: counter(
-    'countersign_stages_begun_total',
+  countersign_stages_begun_total: counter(
     'Rollout stages started, not counting the first of each change.',
+    events('staged'),
   ),
-  enteredState: counter(
-    'countersign_changes_entered_total',
+  countersign_changes_entered_total: counter(
     'Changes that entered a state since the process started.',
-    ['state'],
+    events('stateChanged', { state: ({ to }) => to }),
   ),
-} as const satisfies Readonly<Record<string, MetricRow>>
+}
 
-export type MetricKey = keyof typeof metricCatalogue
-
-/** The keys of the metrics of one type. Setting a metric of another type would silently do nothing. */
-export type KeyOf<Type extends MetricRow['type']> = {
-  [Key in MetricKey]: (typeof metricCatalogue)[Key]['type'] extends Type ? Key : never
-}[MetricKey]
+export type MetricName = keyof typeof metricCatalogue

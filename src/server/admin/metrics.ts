@@ -1,22 +1,18 @@
-/**
- * The Prometheus registry of a node. Most metrics are read at each scrape; events are counted as entries are applied.
- */
+/** The Prometheus registries of a running node, and of one that repairs its log. */
 import { performance } from 'node:perf_hooks'
-import { Counter, Gauge, Histogram, Registry } from 'prom-client'
-import { commit } from '../../base/version.js'
+import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { afterEachTurn } from '../../base/turns.js'
-import type {
-  ConfigReads,
-  NodePort,
-  NodeStatus,
-  ResponseFacts,
-  SignalFacts,
-  WebhookFacts,
-} from '../../node/ports/index.js'
-import type { MachineEvent } from '../../state-machine/index.js'
+import type { ConfigReads, NodePort, RepairFacts, WebhookFacts } from '../../node/ports/index.js'
 import type { Callers } from '../access/index.js'
 import { LongestTurn } from './longest-turn.js'
-import { latencyBuckets, metricCatalogue, type KeyOf, type MetricKey } from './metric-catalogue.js'
+import {
+  loopBusySeconds,
+  metricCatalogue,
+  type MetricName,
+  type MetricRow,
+  type Sample,
+  type Scrape,
+} from './metric-catalogue.js'
 import type { Watching } from './status-view.js'
 import { readForAll, readPaced } from '../reading/index.js'
 import type { NodeReports } from '../reports/index.js'
@@ -28,12 +24,8 @@ export interface Metrics {
   close(): void
 }
 
-const memberRoles = ['voter', 'outgoing', 'learner']
-const refusalReasons = ['notLeader', 'bytesWaiting', 'commandsWaiting'] as const
-const peerStates = ['probe', 'replicate', 'snapshot']
-const rolloutStates = ['running', 'held', 'paused'] as const
-const unitStates = 'well refused failing reverted silent died unknown unreporting'.split(' ')
-const roles = ['follower', 'preCandidate', 'candidate', 'leader']
+/** The upper bounds of all latency buckets, in seconds. */
+const latencyBuckets = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5]
 
 /** The registry also includes prom-client's `process_*` and `nodejs_*` metrics. */
 export function createMetrics(
@@ -48,13 +40,16 @@ export function createMetrics(
 ): Metrics {
   const registry = new Registry()
   collectProcessMetrics(registry)
-  const rows = new RowSet(registry, Object.keys(metricCatalogue) as MetricKey[])
+  const metrics = Object.keys(metricCatalogue).map(
+    (name) => new Metric(name as MetricName, registry),
+  )
+  const counted = metrics.filter(({ row }) => row.count !== undefined)
+  const timed = new Map(metrics.map((metric) => [metric.row.stage, metric]))
   const subscription = node.onApplied(({ events }) => {
-    rows.increment('appliedEntries')
-    for (const event of events) countEvent(rows, event)
+    for (const metric of counted) metric.add(metric.row.count?.(events) ?? [])
   })
   const latencies = node.onLatency((stage, ms) => {
-    rows.observe(stage, ms / 1000)
+    timed.get(stage)?.observe(ms / 1000)
   })
   const longestTurn = new LongestTurn()
   const stopTiming = afterEachTurn((ms) => {
@@ -67,21 +62,21 @@ export function createMetrics(
       const blocked = await readPaced(node, readForAll, (reads: ConfigReads) =>
         reads.blockedByChecks(),
       ).catch(() => null)
-      const stragglers = await options.units?.stragglers().catch(() => null)
-      fill(rows, node.status(), options.tickMs)
-      if (stragglers !== null) rows.set('unitStragglers', stragglers ?? 0)
-      fillUnits(rows, options.units)
-      for (const state of ['failed', 'pending'] as const) {
-        if (blocked !== null) rows.set('blockedByChecks', blocked.value[state], { state })
+      const stragglers = options.units ? await options.units.stragglers().catch(() => null) : 0
+      const scrape: Scrape = {
+        ...node.status(),
+        tickMs: options.tickMs,
+        longestTurnMs: longestTurn.ms(performance.now()),
+        logLinesLost: options.logLinesLost?.() ?? 0,
+        signals: options.signals?.list() ?? [],
+        response: options.response?.facts(),
+        webhooks: options.webhooks?.() ?? [],
+        limited: options.callers?.refused,
+        units: options.units,
+        blocked: blocked?.value ?? null,
+        stragglers,
       }
-      fillSignals(rows, options.signals?.list() ?? [])
-      fillResponse(rows, options.response?.facts())
-      fillWebhooks(rows, options.webhooks?.() ?? [], node.status().raft.role === 'leader')
-      const { messages, reads } = options.callers?.refused ?? { messages: 0, reads: 0 }
-      rows.total('personLimited', messages, { kind: 'messages' })
-      rows.total('personLimited', reads, { kind: 'reads' })
-      rows.total('logLinesLost', options.logLinesLost?.() ?? 0)
-      rows.set('longestTurn', longestTurn.ms(performance.now()) / 1000)
+      for (const metric of metrics) if (metric.row.read) metric.set(metric.row.read(scrape))
       return registry.metrics()
     },
     close: () => {
@@ -93,281 +88,67 @@ export function createMetrics(
   }
 }
 
-function fill(rows: RowSet, status: NodeStatus, tickMs: number): void {
-  const { raft, machine, clock } = status
-  rows.clear()
-  rows.set('buildInfo', 1, {
-    version: status.version,
-    node: status.nodeId,
-    cluster: machine.clusterName,
-    commit: commit(),
-  })
-  rows.set('ready', status.ready ? 1 : 0)
-  rows.set('removed', status.removed ? 1 : 0)
-  rows.set('repairing', 0)
-  fillLoop(rows)
-  fillSnapshot(rows, status)
-  fillLog(rows, status)
-  fillAudit(rows, status)
-  fillWitnesses(rows, status)
-  fillCertificates(rows, status)
-  for (const role of memberRoles) {
-    rows.set('members', status.members.filter((member) => member.role === role).length, { role })
-  }
-  rows.set('watchers', status.watchers)
-  for (const role of roles) rows.set('role', raft.role === role ? 1 : 0, { role })
-  rows.set('leaderKnown', raft.leader === null ? 0 : 1)
-  rows.set('term', raft.term)
-  rows.set('lastIndex', raft.lastIndex)
-  rows.set('durableIndex', raft.durableIndex)
-  rows.set('firstIndex', raft.firstIndex)
-  rows.set('commitIndex', raft.commitIndex)
-  rows.set('appliedIndex', raft.appliedIndex)
-  rows.set('uncommittedBytes', raft.uncommittedBytes)
-  rows.set('pendingReads', raft.pendingReads)
-  rows.total('electionsStarted', raft.counters.electionsStarted)
-  rows.total('electionsWon', raft.counters.electionsWon)
-  rows.total('electionsLost', raft.counters.electionsLost)
-  rows.total('preVotesRefused', raft.counters.preVotesRefused)
-  for (const reason of refusalReasons) {
-    rows.total('proposalsRefused', status.proposalsRefused[reason], { reason })
-  }
-  fillHealth(rows, status, tickMs)
-  for (const { id, connected } of status.links) {
-    rows.set('peerConnected', connected ? 1 : 0, { peer: id })
-  }
-  for (const peer of raft.peers) {
-    rows.set('peerLag', Math.max(0, raft.lastIndex - peer.matchIndex), { peer: peer.id })
-    rows.set('peerSilence', (peer.silentTicks * tickMs) / 1000, { peer: peer.id })
-    rows.set('peerInflightMessages', peer.inflightMessages, { peer: peer.id })
-    rows.set('peerInflightBytes', peer.inflightBytes, { peer: peer.id })
-    rows.set('peerNext', peer.nextIndex, { peer: peer.id })
-    rows.set('peerMatch', peer.matchIndex, { peer: peer.id })
-    for (const state of peerStates) {
-      rows.set('peerState', peer.state === state ? 1 : 0, { peer: peer.id, state })
-    }
-    if (peer.catchUp !== null) {
-      rows.set('peerCatchUpRounds', peer.catchUp.rounds, { peer: peer.id })
-    }
-  }
-  for (const [state, count] of Object.entries(machine.changesByState)) {
-    rows.set('changes', count, { state })
-  }
-  for (const state of ['open', 'overdue']) {
-    const these = machine.unratified.filter((each) => each.state === state)
-    rows.set('unratified', these.length, { state })
-  }
-  for (const state of rolloutStates) {
-    const these = machine.rollouts.filter((each) => each.state === state)
-    rows.set('rollouts', these.length, { state })
-  }
-  rows.set('featureLevel', machine.featureLevel)
-  rows.set('logTime', machine.logTime / 1000)
-  rows.set('clockHeldBack', clock.wallAheadMs / 1000)
-  rows.total('refusals', machine.refusals)
-  rows.total('noise', machine.noise)
-  rows.set('noiseUnacknowledged', machine.noise > 0 && !machine.noiseAcknowledged ? 1 : 0)
-}
-
-function fillUnits(rows: RowSet, reports: NodeReports | undefined): void {
-  const counts = new Map(unitStates.map((state) => [state, 0]))
-  for (const { presence, problem } of reports?.units() ?? []) {
-    const state = presence === 'reporting' ? (problem?.kind ?? 'well') : presence
-    counts.set(state, (counts.get(state) ?? 0) + 1)
-  }
-  for (const [state, count] of counts) rows.set('units', count, { state })
-  for (const [code, count] of reports?.intake.refused ?? []) {
-    rows.total('reportsRefused', count, { code })
+/** Reports only a few metrics. Zeros for the others would look like a node that has lost all its data. */
+export function createRepairMetrics(facts: () => RepairFacts): Metrics {
+  const registry = new Registry()
+  collectDefaultMetrics({ register: registry })
+  const readers: readonly (readonly [MetricName, (facts: RepairFacts) => number | null])[] = [
+    ['countersign_ready', () => 0],
+    ['countersign_loop_busy_seconds_total', loopBusySeconds],
+    ['countersign_repairing', () => 1],
+    ['countersign_repair_rounds_total', ({ rounds }) => rounds],
+    [
+      'countersign_repair_missing_entries',
+      ({ missing }) => missing && missing.to - missing.from + 1,
+    ],
+  ]
+  const metrics = readers.map(([name, read]) => ({ metric: new Metric(name, registry), read }))
+  return {
+    contentType: registry.contentType,
+    text: () => {
+      const now = facts()
+      for (const { metric, read } of metrics) metric.set([[read(now)]])
+      return registry.metrics()
+    },
+    close: () => {
+      registry.clear()
+    },
   }
 }
 
-function fillHealth(rows: RowSet, status: NodeStatus, tickMs: number): void {
-  const { raft, health, isolated, setBack, copies, handovers, clocks } = status
-  rows.set('electionTimeout', (raft.timing.electionTicksMin * tickMs) / 1000)
-  rows.total('handovers', handovers)
-  for (const { node, symptoms } of health) {
-    for (const symptom of symptoms) rows.set('nodeSymptom', 1, { peer: node, symptom })
+/** One row of the catalogue in a registry. */
+class Metric {
+  readonly row: MetricRow
+  readonly #metric: Gauge | Counter | Histogram
+
+  constructor(name: MetricName, registry: Registry) {
+    this.row = metricCatalogue[name]
+    const { type, help, labels } = this.row
+    const settings = { name, help, labelNames: labels, registers: [registry] }
+    if (type === 'gauge') this.#metric = new Gauge(settings)
+    else if (type === 'counter') this.#metric = new Counter(settings)
+    else this.#metric = new Histogram({ ...settings, buckets: [...latencyBuckets] })
   }
-  for (const { node, aheadMs } of clocks.clocks) {
-    rows.set('clockOffset', aheadMs / 1000, { peer: node })
+
+  /** Replaces all values, because a peer may have left or this node may have lost leadership. */
+  set(samples: readonly Sample[]): void {
+    const metric = this.#metric
+    metric.reset()
+    // prom-client would report a gauge without labels as 0, which looks like a measurement.
+    if (metric instanceof Gauge && this.row.labels.length === 0) metric.remove()
+    this.add(samples)
   }
-  for (const peer of isolated) rows.set('nodeIsolated', 1, { peer })
-  for (const { node: peer } of setBack) rows.set('memberSetBack', 1, { peer })
-  for (const { node: peer } of copies) rows.set('nodeCopied', 1, { peer })
-}
 
-function fillSnapshot(rows: RowSet, { snapshot }: NodeStatus): void {
-  rows.set('snapshotIndex', snapshot.index)
-  rows.set('snapshotBytes', snapshot.bytes)
-  rows.set('snapshotFetched', snapshot.fetching?.storedBytes ?? 0)
-  rows.total('snapshotSent', snapshot.sentBytes)
-  rows.set('lastRestore', (snapshot.lastRestoreMs ?? 0) / 1000)
-}
-
-function fillLog(rows: RowSet, { log, diskStalled }: NodeStatus): void {
-  rows.set('logEntries', log.entries)
-  rows.set('logBytes', log.bytes)
-  if (log.oldestAgeMs !== null) rows.set('oldestLogAge', log.oldestAgeMs / 1000)
-  rows.set('diskStalled', diskStalled ? 1 : 0)
-}
-
-function fillAudit(rows: RowSet, { audit }: NodeStatus): void {
-  if (audit === null) return
-  rows.set('auditSize', audit.size)
-  rows.set('auditFlushed', audit.flushed)
-  rows.set('auditMissing', audit.missing === null ? 0 : audit.missing.to - audit.missing.from)
-  rows.set('auditDiffering', audit.differing.length)
-  if (audit.certified === null) return
-  rows.set('auditCertified', audit.certified.size)
-  const { ageMs } = audit.certified
-  if (ageMs !== null) rows.set('auditCertifiedAge', ageMs / 1000)
-}
-
-function fillCertificates(rows: RowSet, { certificates }: NodeStatus): void {
-  // While two CAs are trusted, only the later expiry matters.
-  const ends = new Map<string, number>()
-  for (const { name, endsAtMs } of certificates) {
-    ends.set(name, Math.max(endsAtMs, ends.get(name) ?? 0))
-  }
-  for (const [certificate, endsAtMs] of ends) {
-    rows.set('certificateEnds', endsAtMs / 1000, { certificate })
-  }
-}
-
-function fillWitnesses(rows: RowSet, { witnesses }: NodeStatus): void {
-  for (const { name, cosigned, alarm } of witnesses) {
-    const labels = { witness: name }
-    rows.set('witnessAlarm', alarm === null ? 0 : 1, labels)
-    if (cosigned === null) continue
-    rows.set('witnessedSize', cosigned.size, labels)
-    rows.set('witnessedAge', cosigned.ageMs / 1000, labels)
-  }
-}
-
-function fillSignals(rows: RowSet, signals: readonly SignalFacts[]): void {
-  for (const { name, failing, sources } of signals) {
-    rows.set('signalFailing', failing ? 1 : 0, { signal: name })
-    for (const { id, state, last, ageMs } of sources) {
-      const labels = { signal: name, source: id }
-      rows.set('signalFresh', state === 'fresh' ? 1 : 0, labels)
-      if (last !== null) rows.set('signalValue', last.value, labels)
-      if (ageMs !== null) rows.set('signalAge', ageMs / 1000, labels)
-    }
-  }
-}
-
-function fillResponse(rows: RowSet, facts: ResponseFacts | undefined): void {
-  if (facts === undefined) return
-  rows.total('statementsSigned', facts.signed)
-  for (const { signal, changeId } of facts.bad) {
-    rows.set('signalBad', 1, { signal, blamed: changeId ?? 'nobody' })
-  }
-}
-
-function fillWebhooks(rows: RowSet, webhooks: readonly WebhookFacts[], isLeader: boolean): void {
-  for (const { name, waiting, taken, failed, givenUp, isGone } of webhooks) {
-    if (isLeader) rows.set('noticesWaiting', waiting, { webhook: name })
-    rows.set('webhookGone', isGone ? 1 : 0, { webhook: name })
-    rows.total('noticesTaken', taken, { webhook: name })
-    rows.total('noticesFailed', failed, { webhook: name })
-    rows.total('noticesGivenUp', givenUp, { webhook: name })
-  }
-}
-
-function countEvent(rows: RowSet, event: MachineEvent): void {
-  switch (event.kind) {
-    case 'proposed':
-      rows.increment('proposed')
-      break
-    case 'decided':
-      rows.increment('decided', { decision: event.decision })
-      break
-    case 'activated':
-      rows.increment('activated')
-      break
-    case 'stateChanged':
-      rows.increment('enteredState', { state: event.to })
-      break
-    case 'checked':
-      rows.increment('checked', { outcome: event.outcome })
-      break
-    case 'staged':
-      rows.increment('staged')
-      break
-    case 'revisionSuperseded':
-    case 'commented':
-    case 'riskReported':
-    case 'checksOutdated':
-    case 'paused':
-    case 'resumed':
-    case 'detected':
-    case 'tallied':
-    case 'selected':
-    case 'recovered':
-    case 'nodeJudged':
-    case 'ratified':
-    case 'unratified':
-    case 'acknowledged':
-    case 'timeAdvanced':
-    case 'certified':
-    case 'refused':
-    case 'noise':
-      break
-  }
-}
-
-type Labels = Readonly<Record<string, string>>
-
-export class RowSet {
-  readonly #gauges = new Map<MetricKey, Gauge>()
-  readonly #counters = new Map<MetricKey, Counter>()
-  readonly #histograms = new Map<MetricKey, Histogram>()
-
-  constructor(registry: Registry, keys: readonly MetricKey[]) {
-    for (const key of keys) {
-      const { name, type, help, labels } = metricCatalogue[key]
-      const settings = { name, help, labelNames: [...labels], registers: [registry] }
-      if (type === 'gauge') this.#gauges.set(key, new Gauge(settings))
-      else if (type === 'counter') this.#counters.set(key, new Counter(settings))
-      else {
-        const buckets = [...latencyBuckets]
-        this.#histograms.set(key, new Histogram({ ...settings, buckets }))
-      }
+  add(samples: readonly Sample[]): void {
+    const metric = this.#metric
+    for (const [value, ...labelValues] of samples) {
+      if (value == null) continue
+      if (metric instanceof Gauge) metric.labels(...labelValues).set(Number(value))
+      else if (metric instanceof Counter) metric.labels(...labelValues).inc(Number(value))
     }
   }
 
-  /**
-   * Removes all gauge values, because a peer may have left or this node may have lost leadership. Gauges without labels
-   * are removed explicitly: prom-client would report them as 0, which looks like a measurement.
-   */
-  clear(): void {
-    for (const [key, gauge] of this.#gauges) {
-      gauge.reset()
-      if (metricCatalogue[key].labels.length === 0) gauge.remove()
-    }
+  observe(seconds: number): void {
+    if (this.#metric instanceof Histogram) this.#metric.observe(seconds)
   }
-
-  set(key: KeyOf<'gauge'>, value: number, labels: Labels = {}): void {
-    this.#gauges.get(key)?.set(labels, value)
-  }
-
-  /** Sets a counter to a total that is maintained elsewhere. */
-  total(key: KeyOf<'counter'>, value: number, labels: Labels = {}): void {
-    const counter = this.#counters.get(key)
-    counter?.remove(labels)
-    counter?.inc(labels, value)
-  }
-
-  observe(key: KeyOf<'histogram'>, seconds: number): void {
-    this.#histograms.get(key)?.observe(seconds)
-  }
-
-  increment(key: KeyOf<'counter'>, labels: Labels = {}): void {
-    this.#counters.get(key)?.inc(labels)
-  }
-}
-
-/** Reports the total since the process started, so that scrapers do not affect each other. */
-export function fillLoop(rows: RowSet): void {
-  rows.total('loopBusy', performance.eventLoopUtilization().active / 1000)
 }

@@ -1,11 +1,10 @@
 /** The status endpoint while a node repairs its log. It serves only the repair's progress and its metrics. */
 import Fastify from 'fastify'
-import { collectDefaultMetrics, Registry } from 'prom-client'
 import { CountersignError } from '../../base/errors.js'
 import type { RepairFacts } from '../../node/ports/index.js'
 import { answerError, listenOn, securityHeaders } from '../http/index.js'
 import { bodyBytesMax, connectionsMax, requestTimeoutMs } from './limits.js'
-import { fillLoop, RowSet, type Metrics } from './metrics.js'
+import { createRepairMetrics } from './metrics.js'
 import type { StatusServer } from './server.js'
 
 interface RepairStatusOptions {
@@ -50,31 +49,4 @@ export async function startRepairStatus(options: RepairStatusOptions): Promise<S
   })
   const url = await listenOn(server, listen, 'status')
   return { url, close: () => server.close() }
-}
-
-/**
- * The only metrics reported during a repair. Zeros for the others would look like a node that has lost all its data.
- */
-const repairMetrics = ['ready', 'loopBusy', 'repairing', 'repairRounds', 'repairMissing'] as const
-
-function createRepairMetrics(facts: () => RepairFacts): Metrics {
-  const registry = new Registry()
-  collectDefaultMetrics({ register: registry })
-  const rows = new RowSet(registry, repairMetrics)
-  return {
-    contentType: registry.contentType,
-    text: () => {
-      const { rounds, missing } = facts()
-      rows.clear()
-      fillLoop(rows)
-      rows.set('ready', 0)
-      rows.set('repairing', 1)
-      rows.total('repairRounds', rounds)
-      if (missing !== null) rows.set('repairMissing', missing.to - missing.from + 1)
-      return registry.metrics()
-    },
-    close: () => {
-      registry.clear()
-    },
-  }
 }

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { commit } from '../../../src/base/version.js'
 import type { AuditLogFacts } from '../../../src/node/ports/index.js'
-import { metricCatalogue } from '../../../src/server/admin/index.js'
+import { metricCatalogue } from '../../../src/server/admin/metric-catalogue.js'
 import { createMetrics } from '../../../src/server/admin/metrics.js'
 import { FakeNode, openedAt } from '../../support/fake-admin-node.js'
 
@@ -25,17 +25,12 @@ await t.test(
     })
     const text = await metrics.text()
     t.match(metrics.contentType, /^text\/plain/)
-    for (const { name, type, help } of Object.values(metricCatalogue)) {
+    for (const [name, { type, help }] of Object.entries(metricCatalogue)) {
       t.ok(text.includes(`# HELP ${name} ${help}\n# TYPE ${name} ${type}\n`), name)
       t.equal(name.endsWith('_total'), type === 'counter', `${name}: only counters end in _total`)
     }
     const ours = [...text.matchAll(/^# TYPE (countersign_\w+)/gmu)].map((match) => match[1])
-    t.strictSame(
-      ours.toSorted(),
-      Object.values(metricCatalogue)
-        .map((row) => row.name)
-        .toSorted(),
-    )
+    t.strictSame(ours.toSorted(), Object.keys(metricCatalogue).toSorted())
     t.ok(text.includes('process_cpu_seconds_total'))
     t.ok(text.includes('nodejs_eventloop_lag_seconds'))
   },
@@ -122,12 +117,12 @@ await t.test('what is not known is absent, never 0', async (t) => {
   t.teardown(() => {
     metrics.close()
   })
-  const maybe = Object.values(metricCatalogue).filter(
-    ({ help, labels }) => help.includes('Absent') && labels.length === 0,
+  const maybe = Object.entries(metricCatalogue).filter(
+    ([, { help, labels }]) => help.includes('Absent') && labels.length === 0,
   )
   const seen = async (): Promise<readonly string[]> => {
     const names = [...samples(await metrics.text()).keys()]
-    return maybe.flatMap(({ name }) => (names.includes(name) ? [name] : []))
+    return maybe.flatMap(([name]) => (names.includes(name) ? [name] : []))
   }
   t.same(await seen(), [
     'countersign_raft_oldest_log_age_seconds',

@@ -10,7 +10,7 @@ const noStatus = () => {
   throw new Error('only the names are asked for')
 }
 const rows = new Map<string, Pick<MetricRow, 'type' | 'labels'>>([
-  ...Object.values(metricCatalogue).map((row) => [row.name, row] as const),
+  ...Object.entries(metricCatalogue),
   ...[createEdgeMetrics(noStatus), createAdmissionMetrics(noStatus).registry]
     .flatMap((registry) => registry.getMetricsAsArray())
     .map(({ name }) => [name, { type: 'gauge', labels: [] }] as const),
