@@ -3,12 +3,11 @@ export {
   decodeFrame,
   encodeFrame,
   type Frame,
-  type Hello,
-  type Run,
   type SetBackReport,
   type DiskReport,
   type VitalsReport,
 } from './frame-codec.js'
+export type { Hello, Run } from './peer-fields.js'
 export {
   fetchedPartBytesMax,
   frameBytesTarget,

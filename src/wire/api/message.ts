@@ -243,12 +243,18 @@ interface Field {
 
 type Plain = Record<string, unknown>
 
+/** With `errorPrefix`, errors name a field as `errorPrefix.declaredKey`. */
 export function message<Wire extends object, F extends object>(
   type: () => MessageType<Wire>,
   declaration: F & FieldsOf<F, Wire>,
+  errorPrefix?: string,
 ): Message<Merged<Members<F>>, Wire> {
   const fields = Object.entries<object>(declaration as Readonly<Record<string, object>>).map(
-    ([name, kind]) => fieldOf(name, kind),
+    ([name, kind]) =>
+      fieldOf(
+        name,
+        errorPrefix === undefined ? kind : { errorName: `${errorPrefix}.${name}`, ...kind },
+      ),
   )
   let known: boolean | undefined
   const isSame = (): boolean => (known ??= hasFormOfWire(type(), fields))
@@ -310,6 +316,49 @@ function fieldOf(name: string, kind: object): Field {
 
 const snakeCase = (name: string): string =>
   name.replaceAll(/[A-Z]/g, (capital) => `_${capital.toLowerCase()}`)
+
+type Cases<F> = {
+  [Key in keyof F]: Merged<{ readonly kind: NameOf<F[Key], Key> } & Read<F[Key]>>
+}[keyof F]
+
+/**
+ * The `oneof` with this name, as a union. A value has the members of its case, and the case's name as `kind`. `what`
+ * names the message in errors.
+ */
+export function oneOf<Wire extends object, F extends object>(
+  type: () => MessageType<Wire>,
+  name: keyof Wire & string,
+  what: string,
+  declaration: F & FieldsOf<F, Wire>,
+): Message<Cases<F>, Wire> {
+  const cases = Object.entries<object>(declaration as Readonly<Record<string, object>>).map(
+    ([wireName, kind]) => ({ ...fieldOf(wireName, kind), wireName }),
+  )
+  const byKind = new Map<unknown, (typeof cases)[number]>(
+    cases.map((each) => [each.valueName, each]),
+  )
+  const byWireName = new Map<unknown, (typeof cases)[number]>(
+    cases.map((each) => [each.wireName, each]),
+  )
+  const known = <Case>(found: Case | undefined): Case => {
+    if (found === undefined) throw malformed(`${what} is of no known kind`)
+    return found
+  }
+  return {
+    type,
+    toWire: (value) => {
+      const { wireName, toWire } = known(byKind.get((value as Plain)['kind']))
+      const wire: Plain = {}
+      wire[wireName] = toWire(value)
+      return wire as Wire
+    },
+    fromWire: (wire) => {
+      const { wireName, valueName, errorName, fromWire } = known(byWireName.get(wire?.[name]))
+      const members = fromWire((wire as Plain)[wireName], errorName) as Plain
+      return { kind: valueName, ...members } as Cases<F>
+    },
+  }
+}
 
 /** With `satisfies`, checks that a declaration both encodes and decodes this type. */
 export interface Converts<Value> {
