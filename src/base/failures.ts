@@ -1,6 +1,6 @@
 /** Errors about what the user typed or supplied. `next` is the line that tells the user what to do. */
 import { errorTable, type ErrorCode } from './error-table.js'
-import { CountersignError, messageOf, systemCodeOf } from './errors.js'
+import { CountersignError, messageOf, systemCodeOf, type Refusal } from './errors.js'
 
 export function usage(message: string, next?: string): CountersignError {
   return new CountersignError('USAGE', message, withNext(next))
@@ -34,4 +34,24 @@ export function ignoring(code: ErrorCode | 'ENOENT'): (thrown: unknown) => undef
   return (thrown) => {
     if (systemCodeOf(thrown) !== code) throw thrown
   }
+}
+
+/** Returns a result that is not a refusal, and throws a refusal as an error with its code. */
+export function unlessRefused<Accepted extends { readonly kind: 'ok' }>(
+  result: Accepted | { readonly kind: 'refused'; readonly refusal: Refusal },
+): Accepted {
+  if (result.kind === 'refused') throw CountersignError.fromRefusal(result.refusal)
+  return result
+}
+
+/** Returns the same failure with other advice, from a caller that knows better what to do. */
+export function withAdvice(
+  error: CountersignError,
+  next: string,
+  message = error.message,
+): CountersignError {
+  return new CountersignError(error.code, message, {
+    cause: error,
+    details: { ...error.details, next },
+  })
 }

@@ -13,7 +13,7 @@ import {
   type Person,
   type PersonKey,
 } from '../approval/index.js'
-import { CountersignError } from '../base/errors.js'
+import { unlessRefused } from '../base/failures.js'
 import type { CountersignClient } from '../client/index.js'
 import type { ChangeSummary, EntryView, KeyStanding } from '../queries/index.js'
 
@@ -39,8 +39,7 @@ export async function readGovernance(
     ),
   )
   const entries = [...(people?.value ?? []), ...others.flatMap(({ value }) => value)]
-  const decoded = decodeDocuments(entries.flatMap(putOf))
-  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
+  const decoded = unlessRefused(decodeDocuments(entries.flatMap(putOf)))
   // Take only the minimum approvals and the nodes from genesis. Its other documents may have been replaced since.
   const empty = governedBy({ ...genesis, people: [], keys: [], groups: [], policies: [] })
   const governed = overlay(empty, decoded.documents)
@@ -70,8 +69,7 @@ export async function readNodes(
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<readonly GenesisNode[]> {
   const { value: entries } = await client.list('/sys/nodes/', options)
-  const decoded = decodeDocuments(entries.flatMap(putOf))
-  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
+  const decoded = unlessRefused(decodeDocuments(entries.flatMap(putOf)))
   return decoded.documents.flatMap((document) =>
     document.kind === 'node' && document.value !== 'deleted' ? [document.value] : [],
   )

@@ -10,10 +10,10 @@ import {
   type Genesis,
 } from '../approval/index.js'
 import { certificatesIn } from '../base/certificates.js'
-import { CountersignError, systemCodeOf } from '../base/errors.js'
+import { systemCodeOf } from '../base/errors.js'
 import { tryParseJson } from '../base/parse-json.js'
 import { jsonBytes, textIn } from '../base/text.js'
-import { badInput, readFailure } from '../base/failures.js'
+import { badInput, readFailure, unlessRefused } from '../base/failures.js'
 
 export interface ClusterNode {
   readonly id: string
@@ -75,7 +75,7 @@ export async function readClusterDirectory(directory: string): Promise<ClusterDi
   const { clusterId, name, nodes, restores = [] } = cluster
   if (clusterIdOf(bytes) !== clusterId) {
     // If the genesis itself is invalid, that error is more useful.
-    openGenesis(bytes)
+    unlessRefused(decodeGenesis(bytes))
     throw badInput(
       `${file} and ${genesisFile} belong to different clusters.`,
       'Take both files from the same `countersign init`.',
@@ -92,16 +92,10 @@ export async function readClusterDirectory(directory: string): Promise<ClusterDi
     caNow: currentCa(path.resolve(directory, cluster.ca), ca),
     /** Decoded on first use, because validating its keys and rules takes longer than reading a value. */
     get genesis() {
-      return (genesis ??= openGenesis(bytes))
+      return (genesis ??= unlessRefused(decodeGenesis(bytes)).genesis)
     },
     genesisBytes: bytes,
   }
-}
-
-function openGenesis(bytes: Uint8Array): Genesis {
-  const decoded = decodeGenesis(bytes)
-  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
-  return decoded.genesis
 }
 
 function decodeClusterFile(text: string, file: string): ClusterFile {

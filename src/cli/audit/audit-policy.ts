@@ -14,10 +14,9 @@ import {
 } from '../../audit/index.js'
 import type { RestoreDocument } from '../../audit/receipt/index.js'
 import { decodeVerifierKey, verifyStrict, type VerifierKey } from '../../signing/index.js'
-import { CountersignError } from '../../base/errors.js'
 import { resolveGenesis } from './trust.js'
 import type { OpenSession } from '../command-module.js'
-import { badInput } from '../../base/failures.js'
+import { badInput, unlessRefused } from '../../base/failures.js'
 import { readRestoreFile } from '../../provisioning/index.js'
 import { gather } from '../shared-options.js'
 
@@ -88,8 +87,7 @@ async function readTrustedRestore(
       'To practise, point --dir to that folder and leave out --genesis.',
     )
   }
-  const recovery = checkRecoveryByGenesis(restore.signed, cluster, verifyStrict)
-  if (recovery.kind === 'refused') throw CountersignError.fromRefusal(recovery.refusal)
+  unlessRefused(checkRecoveryByGenesis(restore.signed, cluster, verifyStrict))
   return restore
 }
 

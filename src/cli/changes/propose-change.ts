@@ -6,6 +6,7 @@ import type { PathRevision, ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
+import { withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import {
   signAsync,
@@ -167,10 +168,7 @@ async function throwConflict(
     .catch(() => [])
   if (lines.length === 0) throw error
   const next = 'Nothing was proposed. Run the command again to start from the current values.'
-  throw new CountersignError(error.code, lines.join('\n'), {
-    cause: error,
-    details: { ...error.details, next },
-  })
+  throw withAdvice(error, next, lines.join('\n'))
 }
 
 /** Describes the writes to the change's paths since it was shown. Returns no lines if it can be signed as is. */

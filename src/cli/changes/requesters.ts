@@ -8,7 +8,7 @@ import { readLevel, type CountersignClient } from '../../client/index.js'
 import { plainWords } from '../../client/review/index.js'
 import { ciRunOf } from '../deployments/ci-run.js'
 import { readGovernance } from '../governed-documents.js'
-import { usage } from '../../base/failures.js'
+import { usage, withAdvice } from '../../base/failures.js'
 import { readAccounts, spellAccount } from '../../provisioning/index.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
@@ -71,8 +71,5 @@ export function explainUnsatisfiable(thrown: unknown, { people }: Requesters): C
   const message = `${people.join(', ')} asked for this change, and so cannot approve it. Nor can its author and sponsor. ${plainWords(error.message)}`
   const next =
     'Have the sponsor, or somebody who is no approver, start the job. Or add an approver: `countersign person add`.'
-  return new CountersignError(error.code, message, {
-    cause: error,
-    details: { ...error.details, next },
-  })
+  return withAdvice(error, next, message)
 }

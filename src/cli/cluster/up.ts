@@ -3,7 +3,7 @@ import path from 'node:path'
 import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
 import { CountersignError } from '../../base/errors.js'
-import { usage } from '../../base/failures.js'
+import { badInput, usage } from '../../base/failures.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
@@ -27,9 +27,10 @@ export function define(command: Command, open: OpenSession): void {
         existsSync(path.join(directory, 'nodes', id, 'node.json')),
       )
       if (here.length === 0) {
-        throw new CountersignError('INPUT_INVALID', `No node of this cluster is in ${directory}.`, {
-          details: { next: 'On each machine, run `countersign node` in the folder of its node.' },
-        })
+        throw badInput(
+          `No node of this cluster is in ${directory}.`,
+          'On each machine, run `countersign node` in the folder of its node.',
+        )
       }
       // Keep running if the terminal closes, so that the nodes are still stopped cleanly.
       environment.outliveOutput()

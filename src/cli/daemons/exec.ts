@@ -2,7 +2,7 @@ import { constants } from 'node:os'
 import type { Command } from 'commander'
 import { isId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { usage } from '../../base/failures.js'
+import { usage, withAdvice } from '../../base/failures.js'
 import { parseTime } from '../../base/time-text.js'
 import { runProgram, usualStopMs, type Ending, type RunOptions } from '../../daemons/exec/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -78,10 +78,7 @@ See docs/file-agent.md#environment-variables`
 function throwWithNextStep(thrown: unknown): never {
   if (!(thrown instanceof CountersignError) || thrown.code !== 'VALUES_REFUSED') throw thrown
   const next = 'The program was not started. Correct the options or the values, and run this again.'
-  throw new CountersignError(thrown.code, thrown.message, {
-    cause: thrown,
-    details: { ...thrown.details, next },
-  })
+  throw withAdvice(thrown, next)
 }
 
 function actionOf(text: string): RunOptions['onChange'] {

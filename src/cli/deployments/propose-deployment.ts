@@ -1,6 +1,6 @@
 /** Shows the gate's proposal, and has the person or agent who runs it sign. */
 import { definedFields } from '../../base/defined-fields.js'
-import { CountersignError } from '../../base/errors.js'
+import { withAdvice } from '../../base/failures.js'
 import { verifiedSheet } from '../../client/changes/index.js'
 import {
   composeDeployment,
@@ -61,10 +61,7 @@ export async function proposeDeployment(
     const error = explainUnsatisfiable(thrown, asked)
     if (error.code !== 'AUTHOR_NOT_ALLOWED') throw error
     const next = `Check --for, and that a rule lets ${author.person} propose on ${subject.path.replace(/[^/]+$/, '')}. See docs/deployments.md#set-it-up.`
-    throw new CountersignError(error.code, plainWords(error.message), {
-      cause: error,
-      details: { ...error.details, next },
-    })
+    throw withAdvice(error, next, plainWords(error.message))
   }
 }
 

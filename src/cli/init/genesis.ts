@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { decodeGenesis } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
+import { unlessRefused } from '../../base/failures.js'
 import { shortCode } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
 import { genesisLines } from '../present/genesis-sheet.js'
@@ -14,9 +14,7 @@ export function define(command: Command, open: OpenSession): void {
       const { output, cluster, resolve } = open()
       const bytes =
         file === undefined ? (await cluster()).genesisBytes : await readJsonBytes(resolve(file))
-      const decoded = decodeGenesis(bytes)
-      if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
-      const { genesis, clusterId } = decoded
+      const { genesis, clusterId } = unlessRefused(decodeGenesis(bytes))
       const code = shortCode(clusterId)
       output.result({ shortCode: code, clusterId, genesis }, () => [
         `short code  ${output.style.bold(code)}`,

@@ -3,8 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { decodeGenesis } from '../../approval/index.js'
 import { exists } from '../../base/durable-files.js'
-import { CountersignError } from '../../base/errors.js'
-import { badInput } from '../../base/failures.js'
+import { badInput, unlessRefused } from '../../base/failures.js'
 import {
   fetchPublicFiles,
   readClusterDirectory,
@@ -37,8 +36,7 @@ export async function clusterOf(
   let isNew = false
   if (!hasCluster(folder)) {
     const files = await fetchPublicFiles(invitation, session.timeoutMs(), session.options.address)
-    const decoded = decodeGenesis(Buffer.from(files.genesis))
-    if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
+    const decoded = unlessRefused(decodeGenesis(Buffer.from(files.genesis)))
     folder = folderFor(decoded.genesis.name)
     const { nodes, restores } = invitation
     isNew = !hasCluster(folder)

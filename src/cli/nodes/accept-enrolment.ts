@@ -9,7 +9,7 @@ import { nodeCode } from '../../client/review/index.js'
 import { shortCode } from '../../signing/index.js'
 import { readKeyFile } from '../../signing/key-file.js'
 import { initialiseDataDirectory } from '../../storage/index.js'
-import { badInput } from '../../base/failures.js'
+import { badInput, unlessRefused } from '../../base/failures.js'
 import {
   detectorOf,
   joiningNodeFile,
@@ -82,9 +82,7 @@ export async function installEnrolment(
   const { id } = enrolment.place
   const inFolder = (name: string): string => path.join(folder, name)
   const request = await waitingRequest(folder, id)
-  const decoded = decodeGenesis(Buffer.from(enrolment.genesis))
-  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
-  const { genesis, clusterId } = decoded
+  const { genesis, clusterId } = unlessRefused(decodeGenesis(Buffer.from(enrolment.genesis)))
 
   const self = nodeDocument(request.place, request.keys, { owner: '', role: 'voter' })
   const isFounder = genesis.nodes.some((node) => node.id === id)

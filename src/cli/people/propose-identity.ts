@@ -28,7 +28,7 @@ import { findApprovalGaps as findingsOfGaps, type Finding } from '../../risk/ind
 import type { Json } from '../../signing/index.js'
 import { proposeOps } from '../changes/propose-change.js'
 import { readGovernance, type Governance } from '../governed-documents.js'
-import { badInput } from '../../base/failures.js'
+import { badInput, unlessRefused } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'
 import {
@@ -138,8 +138,9 @@ export function delayOf(
 }
 
 export function documentsOf(ops: readonly ProposedOp[]): readonly GovernedDocument[] {
-  const decoded = decodeDocuments(ops as Parameters<typeof decodeDocuments>[0], featureLevelMax)
-  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
+  const decoded = unlessRefused(
+    decodeDocuments(ops as Parameters<typeof decodeDocuments>[0], featureLevelMax),
+  )
   return decoded.documents
 }
 

@@ -21,7 +21,7 @@ import { readGovernance } from '../governed-documents.js'
 import { readDocument } from '../../formats/index.js'
 import { policyName, policyNameOf, readPolicy } from './read-policy.js'
 import { rolloutRemarks, type PolicyRemark } from './rollout-remarks.js'
-import { usage } from '../../base/failures.js'
+import { unlessRefused, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 
@@ -114,9 +114,7 @@ async function fromCluster(session: Session): Promise<Basis> {
 }
 
 async function fromGenesis(file: string): Promise<Basis> {
-  const decoded = decodeGenesis(encodeCanonical(await readDocument(file)))
-  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
-  const { genesis } = decoded
+  const { genesis } = unlessRefused(decodeGenesis(encodeCanonical(await readDocument(file))))
   return { genesis, governed: governedBy(genesis), level: genesis.featureLevel }
 }
 

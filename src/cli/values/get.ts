@@ -9,7 +9,7 @@ import type { EntryView } from '../../queries/index.js'
 import { adoptionLine } from '../present/adoption.js'
 import { revealingJson, valueLines } from '../../client/review/index.js'
 import { canonicalText } from '../../signing/index.js'
-import { badInput, usage } from '../../base/failures.js'
+import { badInput, usage, withAdvice } from '../../base/failures.js'
 import { settingsFormats, type SettingsFormat } from '../../formats/settings/formats.js'
 import { contentLine, contentLines, writerText } from '../present/content.js'
 import type { OpenSession } from '../command-module.js'
@@ -121,10 +121,7 @@ async function throwWithNextStep(
   if (path.endsWith('/') && ['INPUT_INVALID', 'UNKNOWN_PATH'].includes(error.code)) {
     const prefix = shellWord(path)
     const next = `For the values under it, run \`countersign list ${prefix}\`, or add --format yaml.`
-    throw new CountersignError(error.code, error.message, {
-      cause: error,
-      details: { ...error.details, next },
-    })
+    throw withAdvice(error, next)
   }
   if (error.code !== 'UNKNOWN_PATH') throw error
   const parent = path.slice(0, path.lastIndexOf('/')) || '/'
@@ -137,8 +134,5 @@ async function throwWithNextStep(
     rollout === undefined
       ? `See what is there: countersign list ${shellWord(parent)}`
       : `Its first value is being rolled out (${stageNumberText(rollout)}): countersign show ${shortId(rollout.changeId)}`
-  throw new CountersignError(error.code, error.message, {
-    cause: error,
-    details: { ...error.details, next },
-  })
+  throw withAdvice(error, next)
 }

@@ -16,6 +16,7 @@ import {
   type ReceiptLevel,
   type Trust,
 } from '../../audit/receipt/index.js'
+import { unlessRefused } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { toHex } from '../../signing/index.js'
 import { cosignatureJson, cosignatureLine, findingLine, reasonOf } from './checkpoint.js'
@@ -41,8 +42,7 @@ export function trustInPolicy(name: string, bytes: Uint8Array): Trust {
 
 /** Throws GENESIS_INVALID, VERSION_UNKNOWN. */
 export function trustInGenesis(bytes: Uint8Array): Trust {
-  const decoded = decodeGenesis(bytes)
-  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
+  const decoded = unlessRefused(decodeGenesis(bytes))
   return { kind: 'genesis', clusterId: decoded.clusterId }
 }
 

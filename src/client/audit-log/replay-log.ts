@@ -13,7 +13,7 @@ import {
 } from '../../queries/index.js'
 import { plainReason } from '../review/index.js'
 import { documentBytesMax } from '../../formats/index.js'
-import { badInput } from '../../base/failures.js'
+import { badInput, unlessRefused } from '../../base/failures.js'
 import type { LogSource } from './log-source.js'
 import { inclusionIn, type Mirror } from './mirror.js'
 
@@ -51,9 +51,7 @@ async function replayUpTo(
     readonly resume?: Resume
   },
 ): Promise<LogReplay> {
-  const decoded = decodeGenesis(genesisBytes)
-  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
-  const { genesis, clusterId } = decoded
+  const { genesis, clusterId } = unlessRefused(decodeGenesis(genesisBytes))
   let parts: ReadonlyMap<string, Uint8Array> = new Map()
   const part = (digest: string): Uint8Array | undefined => parts.get(digest)
   const replay = new LogReplay({

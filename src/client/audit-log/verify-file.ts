@@ -13,6 +13,7 @@ import {
 } from '../../audit/index.js'
 import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
+import { unlessRefused } from '../../base/failures.js'
 import {
   decodePublicKey,
   noteKeyTypes,
@@ -75,9 +76,7 @@ export function looksLikeDivergence(bytes: Uint8Array): boolean {
 
 /** Throws PROOF_MALFORMED, GENESIS_INVALID, VERSION_UNKNOWN. */
 export function checkDivergence(bytes: Uint8Array, genesisBytes: Uint8Array): DivergenceReport {
-  const decoded = decodeGenesis(genesisBytes)
-  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
-  const { genesis, clusterId } = decoded
+  const { genesis, clusterId } = unlessRefused(decodeGenesis(genesisBytes))
   const { node, cluster, own } = read(bytes)
   const origin = `${genesis.name}/${clusterId}`
   const verifiers = cosignersOf(genesis, origin)

@@ -1,7 +1,7 @@
 /** The options of `openConfig` that make a service a reporting unit, and the key that they name. */
 import path from 'node:path'
 import { clusterIdOf, decodeGenesis, isId, limits, type Reader } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
+import { badInput } from '../../base/failures.js'
 import { jsonBytes } from '../../base/text.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import type { ReadAs, TrustOptions } from '../index.js'
@@ -37,18 +37,18 @@ export function checkUnitOptions({ reader, report = false, revertAfterMs }: Unit
   checkRange('revertAfterMs', revertAfterMs, revertAfterMsMin, timerMsMax)
   if (report === false) return
   if (reader === undefined) {
-    throw invalid("`report` needs the name of the unit. Add `reader: { unit: 'payments-7' }`.")
+    throw badInput("`report` needs the name of the unit. Add `reader: { unit: 'payments-7' }`.")
   }
   if (report === true) return
   checkRange('report.everyMs', report.everyMs, limits.reportEveryMsMin, limits.reportEveryMsMax)
   if (report.key !== undefined && report.keyFile !== undefined) {
-    throw invalid('`report` takes `keyFile` or `key`, not both.')
+    throw badInput('`report` takes `keyFile` or `key`, not both.')
   }
 }
 
 function checkRange(name: string, ms: number | undefined, min: number, max: number): void {
   if (ms === undefined || (Number.isInteger(ms) && ms >= min && ms <= max)) return
-  throw invalid(`\`${name}\` must be a whole number from ${min} to ${max}.`)
+  throw badInput(`\`${name}\` must be a whole number from ${min} to ${max}.`)
 }
 
 /** Asks no node, so that a service can start while the cluster is down. Throws KEY_FILE or INPUT_INVALID. */
@@ -62,13 +62,13 @@ export async function reportKeyOf(
   const genesis = trust?.genesis === undefined ? null : jsonBytes(Buffer.from(trust.genesis))
   const { clusterId = genesis && clusterIdOf(genesis), audience, keyFile = '' } = report
   if (clusterId === null) {
-    throw invalid("A key needs the cluster's id. Add `trust.genesis` or `report.clusterId`.")
+    throw badInput("A key needs the cluster's id. Add `trust.genesis` or `report.clusterId`.")
   }
   const [named = ''] = path.basename(keyFile).split('.')
   const person =
     report.person ?? ownerIn(genesis, signer) ?? (keyFile.endsWith('.key.pem') ? named : service)
   if (person === undefined || !isId(person)) {
-    throw invalid('`report.person` must be the id of the person or service that owns the key.')
+    throw badInput('`report.person` must be the id of the person or service that owns the key.')
   }
   return { clusterId, person, signer, ...(audience !== undefined && { audience }) }
 }
@@ -89,8 +89,4 @@ function ownerIn(genesis: Uint8Array | null, { keyId }: AsyncSigner): string | u
   const decoded = genesis && decodeGenesis(genesis)
   if (decoded === null || decoded.kind === 'refused') return undefined
   return decoded.genesis.keys.find((key) => key.keyId === keyId)?.person
-}
-
-function invalid(message: string): CountersignError {
-  return new CountersignError('INPUT_INVALID', message)
 }

@@ -5,6 +5,7 @@
 import { ed25519 } from '@noble/curves/ed25519.js'
 import { decodeBody, featureLevelMax, isId, isRecipient } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { unlessRefused } from '../../base/failures.js'
 import { isObject, listOf, membersOf, textOf } from '../../base/unknown-json.js'
 import {
   decodePersonKey,
@@ -162,12 +163,9 @@ function keyIn(content: Readonly<Record<string, unknown>>, terms: SignedTerms): 
     throw invalid('has an account or an authenticator, which only a human can have')
   }
   const description = { ...key, publicKey: textOf(key['publicKey']) } as KeyDescription
-  const decoded = decodePersonKey(description)
-  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
+  const decoded = unlessRefused(decodePersonKey(description))
   if (decoded.keyId !== key['keyId']) throw invalid('has a keyId that does not match its key')
-  const opened = envelopeFromJson((proof ?? null) as Json)
-  if (opened.kind === 'refused') throw CountersignError.fromRefusal(opened.refusal)
-  const { envelope } = opened
+  const { envelope } = unlessRefused(envelopeFromJson((proof ?? null) as Json))
   const ack = decodeBody(envelope, featureLevelMax)
   const isProven =
     ack.kind !== 'refused' &&

@@ -8,7 +8,7 @@ import {
   type Tier,
 } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
-import { CountersignError } from '../../base/errors.js'
+import { badInput } from '../../base/failures.js'
 import type { Json } from '../../signing/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import type { ProposedOp } from '../messages.js'
@@ -107,12 +107,9 @@ function opsOfRevision(body: ProposeBody, values: ReadonlyMap<string, Json>): Pr
     if ('value' in op) return { action: 'put', path: op.path, value: op.value }
     const value = values.get(op.detached.digest)
     if (value === undefined) {
-      throw new CountersignError(
-        'INPUT_INVALID',
+      throw badInput(
         `The large value of ${op.path} is no longer stored.`,
-        {
-          details: { next: 'Set it again with --set-file.' },
-        },
+        'Set it again with --set-file.',
       )
     }
     return { action: 'put', path: op.path, value, detach: true }

@@ -4,8 +4,7 @@ import path from 'node:path'
 import { decodeGenesis, isAddress, type Genesis } from '../../approval/index.js'
 import { parseAddress } from '../../base/address.js'
 import { certificatesIn } from '../../base/certificates.js'
-import { CountersignError } from '../../base/errors.js'
-import { badInput } from '../../base/failures.js'
+import { badInput, unlessRefused } from '../../base/failures.js'
 import { replaceFile } from '../../base/replace-file.js'
 import type { ClusterFile, ClusterNode } from '../../client/index.js'
 import { Fields } from '../../formats/index.js'
@@ -36,9 +35,7 @@ export function publicFilesIn(document: Json | undefined): PublicFiles {
 
 /** Throws INPUT_INVALID unless genesis has the joiner exactly as requested, and the addresses are those of its nodes. */
 export function checkPublicFiles(files: PublicFiles, self: Arrival): Founded {
-  const decoded = decodeGenesis(Buffer.from(files.genesis))
-  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
-  const { genesis, clusterId } = decoded
+  const { genesis, clusterId } = unlessRefused(decodeGenesis(Buffer.from(files.genesis)))
   const problem = problemWith(genesis, self) ?? problemWithNodes(genesis, files)
   if (problem === null) return { genesis, clusterId }
   throw badInput(

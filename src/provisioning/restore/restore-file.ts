@@ -10,7 +10,6 @@ import {
   type RecoverBody,
 } from '../../approval/index.js'
 import type { RestoreDocument } from '../../audit/receipt/index.js'
-import { CountersignError } from '../../base/errors.js'
 import { escapeLine, nodeCode } from '../../client/review/index.js'
 import {
   encodeCanonical,
@@ -23,7 +22,7 @@ import {
   type Json,
 } from '../../signing/index.js'
 import { readDocument } from '../../formats/index.js'
-import { badInput } from '../../base/failures.js'
+import { badInput, unlessRefused } from '../../base/failures.js'
 import { jsonText } from '../cluster-folder.js'
 import { replaceFile } from '../../base/replace-file.js'
 import { lengthText, timeText } from '../../base/time-text.js'
@@ -52,9 +51,7 @@ export async function readRestoreFile(file: string): Promise<RestoreFile> {
       'Use the file that `countersign restore prepare` wrote.',
     )
   }
-  const decoded = decodeRecovery(signed.value)
-  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
-  const { body } = decoded
+  const { body } = unlessRefused(decodeRecovery(signed.value))
   return { file, signed: signed.value, body, name: restoreName(signed.value, body) }
 }
 
