@@ -18,17 +18,22 @@ export function distanceText(ms: number, nowMs: number): string {
   return ms > nowMs ? `in ${text}` : `${text} ago`
 }
 
-/** Formats whole seconds in at most two units. */
+/** Formats whole seconds in at most two units. Seconds are shown only below a minute. */
 export function lengthText(seconds: number): string {
+  const [first = '', second] = splitIntoUnits(seconds)
+  return second === undefined || second.endsWith('s') ? first : `${first} ${second}`
+}
+
+/** `['1h', '5s']` for 3605 seconds. */
+function splitIntoUnits(seconds: number): readonly string[] {
   const parts: string[] = []
   let rest = seconds
   for (const [unit, size] of shownUnits) {
     const count = Math.floor(rest / size)
     rest -= count * size
     if (count > 0) parts.push(`${count}${unit}`)
-    if (parts.length === 2 || (parts.length === 1 && unit === 'm')) break
   }
-  return parts.join(' ')
+  return parts
 }
 
 const shownUnits = [
@@ -63,23 +68,10 @@ const partForm = /(\d{1,6})\s*([a-z]+)(?:\s+and\s+|,\s*|\s+(?=\d)|(?=\d)|$)/g
  */
 export function parseDurationText(text: string): string {
   if (/^(\d{1,5}d)?(\d{1,5}h)?(\d{1,5}m)?(\d{1,5}s)?$/.test(text) && text !== '') return text
-  let rest = parseTime(text)
-  const parts: string[] = []
-  for (const [unit, size] of signedUnits) {
-    const count = Math.floor(rest / size)
-    rest -= count * size
-    if (count > 0) parts.push(`${count}${unit}`)
-  }
-  if (rest > 0) throw usage(`"${text}" must be a whole number of seconds.`)
-  return parts.length === 0 ? '0s' : parts.join('')
+  const ms = parseTime(text)
+  if (ms % 1000 > 0) throw usage(`"${text}" must be a whole number of seconds.`)
+  return splitIntoUnits(ms / 1000).join('') || '0s'
 }
-
-const signedUnits = [
-  ['d', 86_400_000],
-  ['h', 3_600_000],
-  ['m', 60_000],
-  ['s', 1_000],
-] as const
 
 function msOf(unit: string): number {
   const found = units.find(({ names }) => names.includes(unit))
