@@ -2,6 +2,7 @@
 import { createReadStream } from 'node:fs'
 import type { Command } from 'commander'
 import { badInput, readFailure, usage } from '../../base/failures.js'
+import { readBounded } from '../../base/read-bounded.js'
 import { decodeText } from '../../base/text.js'
 import { deploymentLimits } from '../../client/deployments/index.js'
 import {
@@ -63,27 +64,22 @@ async function readText({ environment, resolve }: Session, name: string): Promis
   const file = name === '-' ? 'The input' : name
   const stream: AsyncIterable<Uint8Array> =
     name === '-' ? environment.stdin : createReadStream(resolve(name))
-  const chunks: Uint8Array[] = []
-  let left: number = deploymentLimits.manifestBytesMax
-  try {
-    for await (const chunk of stream) {
-      chunks.push(chunk)
-      if ((left -= chunk.length) < 0) break
-    }
-  } catch (thrown) {
-    if ((thrown as { code?: unknown }).code !== 'EISDIR') throw readFailure(file, thrown)
-    throw badInput(
-      `${file} is a folder.`,
-      'Give one file, such as the output of `helm template` or `kustomize build`.',
-    )
-  }
-  if (left < 0) {
+  const bytes = await readBounded(stream, deploymentLimits.manifestBytesMax).catch(
+    (thrown: unknown) => {
+      if ((thrown as { code?: unknown }).code !== 'EISDIR') throw readFailure(file, thrown)
+      throw badInput(
+        `${file} is a folder.`,
+        'Give one file, such as the output of `helm template` or `kustomize build`.',
+      )
+    },
+  )
+  if (bytes === null) {
     throw badInput(
       `${file} is larger than ${deploymentLimits.manifestBytesMax} bytes.`,
       splitAdvice,
     )
   }
-  const decoded = decodeText(Buffer.concat(chunks))
+  const decoded = decodeText(bytes)
   if (decoded.kind === 'refused') throw badInput(`${file} ${decoded.why}.`)
   return { file, text: decoded.text }
 }

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { Option } from 'commander'
 import { planActions } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
+import { tryParseJson } from '../../base/parse-json.js'
 import { deploymentLimits, type Deployment } from '../../client/deployments/index.js'
 import { summarizePlan } from '../../formats/index.js'
 import type { Session } from '../session.js'
@@ -29,7 +30,7 @@ export async function readArtifactOrPlan(
     )
   }
   const artifact = await readArtifact(session, text)
-  const plan = summarizePlan(parsed(await show(session, program, text)), text)
+  const plan = summarizePlan(tryParseJson(await show(session, program, text)), text)
   if ((await readArtifact(session, text)).digest !== artifact.digest) {
     throw badInput(`${text} changed while it was read.`, 'Run this again when it is complete.')
   }
@@ -40,15 +41,6 @@ export async function readArtifactOrPlan(
     `${text} has ${lines.length} changes, and the limit is ${planLinesMax}.`,
     'Plan a part of it with -target, or split the configuration.',
   )
-}
-
-/** The parser's own error would quote the text, which has secrets. */
-function parsed(json: string): unknown {
-  try {
-    return JSON.parse(json)
-  } catch {
-    return null
-  }
 }
 
 function show({ resolve, environment }: Session, program: string, text: string): Promise<string> {

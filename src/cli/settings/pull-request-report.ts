@@ -2,8 +2,9 @@
 import { isOpen, type ChangeState } from '../../approval/index.js'
 import { usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
+import { truncate } from '../../base/wording.js'
 import type { OpenChange } from '../../client/changes/index.js'
-import { codeBlock, forgeLimits, shortened, type Report } from '../../client/forge/index.js'
+import { codeBlock, forgeLimits, type Report } from '../../client/forge/index.js'
 import { maskSecrets, pathsWithSecrets } from '../../client/import/index.js'
 import { openReport } from '../../client/index.js'
 import {
@@ -146,7 +147,7 @@ function blockOf(lines: readonly string[]): string[] {
 /** GitHub refuses a description with a character of four bytes. */
 function summaryOf(text: string): string {
   const line = escapeLine(text.split('\n', 1)[0] ?? '').replace(/[\u{10000}-\u{10ffff}]/gu, '?')
-  return shortened(line, forgeLimits.summaryCharactersMax)
+  return truncate(line, forgeLimits.summaryCharactersMax, '…')
 }
 
 /** GitLab takes a link of 255 characters. */

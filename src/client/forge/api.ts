@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { Backoff } from '../../base/backoff.js'
 import { causeMessageOf, CountersignError } from '../../base/errors.js'
+import { tryParseJson } from '../../base/parse-json.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import { escapeLine } from '../review/index.js'
 import { forgeLimits } from './limits.js'
@@ -102,7 +103,7 @@ export class ForgeApi {
       throw this.#failure('FORGE_UNAVAILABLE', message)
     }
     const { status, headers } = response
-    const json = parsed(text)
+    const json = tryParseJson(text)
     if (response.ok) {
       return { json, hasNextPage: (headers.get('link') ?? '').includes('rel="next"') }
     }
@@ -140,12 +141,4 @@ export class ForgeApi {
 
 export function hasStatus(thrown: unknown, status: number): thrown is CountersignError {
   return thrown instanceof CountersignError && thrown.details['status'] === status
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }

@@ -2,4 +2,4 @@
 export type { Forge, PullRequest, Report } from './forge.js'
 export { forgeLimits } from './limits.js'
 export { forgeOf } from './pipeline.js'
-export { codeBlock, shortened } from './markdown.js'
+export { codeBlock } from './markdown.js'

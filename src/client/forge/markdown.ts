@@ -1,4 +1,5 @@
 /** Keeps users' text from being read as Markdown, a mention, a reference or a quick action of GitLab. */
+import { truncate } from '../../base/wording.js'
 import { escapeSentence } from '../review/index.js'
 
 const lineCharactersMax = 1000
@@ -9,7 +10,7 @@ export function codeBlock(lines: readonly string[], bytesMax: number, language =
   // The fences and the last line take the rest.
   let room = bytesMax - 100
   for (const line of lines) {
-    const shown = inert(escapeSentence(shortened(line, lineCharactersMax)))
+    const shown = inert(escapeSentence(truncate(line, lineCharactersMax, '…')))
     room -= Buffer.byteLength(shown) + 1
     if (room < 0) break
     kept.push(shown)
@@ -17,11 +18,6 @@ export function codeBlock(lines: readonly string[], bytesMax: number, language =
   const more = lines.length - kept.length
   if (more > 0) kept.push(`and ${more} more lines, which do not fit into a comment`)
   return ['```' + language, ...kept, '```'].join('\n')
-}
-
-export function shortened(text: string, charactersMax: number): string {
-  if (text.length <= charactersMax) return text
-  return `${text.slice(0, charactersMax - 1).replace(/[\ud800-\udbff]$/, '')}…`
 }
 
 /** A fence ends a block only within three columns of the margin, and GitLab's own syntax only at the margin. */
