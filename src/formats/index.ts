@@ -35,9 +35,4 @@ export { holdsSecretData, withoutSecretData } from './manifests/secrets.js'
 export { summarizePlan } from './infrastructure-plan.js'
 export { configMapNameOf } from './settings/write/write-configmap.js'
 export { variablesOf } from './settings/write/write-env.js'
-export {
-  quotedFor,
-  quotedTreeFor,
-  writeSettings,
-  type QuotingFormat,
-} from './settings/write/write-settings.js'
+export { quotedFor, quotedTreeFor, writeSettings } from './settings/write/write-settings.js'

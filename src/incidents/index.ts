@@ -1,13 +1,7 @@
 export { medianOf, type Direction, type Sample } from './statistics.js'
 
 export { explain, type Verdict } from './detection/verdict.js'
-export {
-  Detector,
-  settingsFor,
-  ThresholdDetector,
-  usualSettings,
-  type DetectorSettings,
-} from './detection/detector.js'
+export { Detector, settingsFor } from './detection/detector.js'
 export {
   alertOf,
   healthProblemOf,
@@ -20,12 +14,12 @@ export {
   type SignalState,
 } from './signal-alert.js'
 export type * from './units/types.js'
-export { adoptionOf, firstOf, type AdoptionOptions } from './units/adoption.js'
-export { Reach, type DeliveredChange } from './units/reach.js'
+export { adoptionOf, firstOf } from './units/adoption.js'
+export { Reach } from './units/reach.js'
 export { selectionOf } from './units/selection.js'
 export type { StandsIn } from './units/entries.js'
 export { countingReporters, membersOf } from './units/reporters.js'
-export { silenceMsOf, UnitRegistry, type RegistryOptions, type Taken } from './units/registry.js'
+export { UnitRegistry, type RegistryOptions, type Taken } from './units/registry.js'
 export { relayCycleMs, reportClockSkewMsMax } from './units/limits.js'
 export { countsAgainst, standingsOf, stragglerOf, type History } from './units/standing.js'
 export {
@@ -46,23 +40,12 @@ export { UnitComparison, type Round, type UnitsVerdict } from './unit-comparison
 export {
   chooseAction,
   findCulprit,
-  type BlameContext,
   type Culprit,
   type CandidateChange,
   type BlameRecord,
 } from './find-culprit.js'
-export { blame, type SuspectVerdict } from './blame/blame.js'
-export {
-  callGraph,
-  type Alert,
-  type Call,
-  type Incident,
-  type Measurement,
-  type Series,
-  type Stage,
-  type Suspect,
-} from './blame/incident.js'
-export { localise, type Origin } from './blame/localise.js'
+export { blame } from './blame/blame.js'
+export { callGraph, type Call, type Series } from './blame/incident.js'
 export { readEvidence, sparkline, type Evidence, type EvidenceSource } from './evidence.js'
 
 export {
@@ -71,16 +54,13 @@ export {
   examine,
   HealthRecord,
   pauseWindowMs,
-  type Finding,
   type LinkVitals,
   type NodeHealth,
-  type NodeSymptom,
   type Vitals,
 } from './node-health.js'
 export {
   checkClocks,
   ClockRecord,
-  clockWrongAfterMs,
   hasJumped,
   type CheckedClock,
   type ClockReading,

@@ -52,7 +52,6 @@ export {
   isInGenesis,
   writePublicFiles,
   type Founded,
-  type PublicFiles,
 } from './founding/public-files.js'
 export { genesisPlanIn, readGenesisPlan, readPublicKeyFile } from './genesis-file.js'
 export {

@@ -1,9 +1,7 @@
 export {
-  afterChanges,
   configurationOf,
   isSame,
   type BakingChange,
-  type ConfigurationView,
   type Edit,
   type Finding,
   type InputLimit,
@@ -30,9 +28,8 @@ export { findDeprecatedNames } from './values/deprecated-names.js'
 export type { Setting } from './values/setting.js'
 export type { KnownSecret } from './security/secrets.js'
 export { findConflicts } from './conflicts.js'
-export type { Invariant } from './joint-breaks.js'
-export { previewRollback, planRollback } from './rollback.js'
-export { blastRadius, findImpact } from './impact/impact.js'
+export { previewRollback } from './rollback.js'
+export { findImpact } from './impact/impact.js'
 export { readServices } from './impact/services.js'
 export { findApprovalGaps } from './approvers.js'
 export { checkExtent, findSealed, recallEarlierChanges } from './changed-paths.js'

@@ -1,5 +1,6 @@
 import t from 'tap'
-import { chooseSuccessor, type NodeHealth, type NodeSymptom } from '../../src/incidents/index.js'
+import { chooseSuccessor, type NodeHealth } from '../../src/incidents/index.js'
+import type { NodeSymptom } from '../../src/incidents/node-health.js'
 
 const health = (node: string, ...symptoms: NodeSymptom[]): NodeHealth => ({
   ...{ node, symptoms, since: 0, why: '' },

@@ -1,7 +1,8 @@
 import '../support/property-seed.js'
 import fc from 'fast-check'
 import t from 'tap'
-import { clockWrongAfterMs, checkClocks, type ClockReading } from '../../src/incidents/index.js'
+import { clockWrongAfterMs } from '../../src/incidents/clocks.js'
+import { checkClocks, type ClockReading } from '../../src/incidents/index.js'
 
 const second = 1_000
 const minute = 60 * second

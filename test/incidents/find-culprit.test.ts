@@ -1,11 +1,7 @@
 /** Who is blamed when a signal goes wrong. */
 import t from 'tap'
-import {
-  findCulprit,
-  type BlameContext,
-  type SignalState,
-  type CandidateChange,
-} from '../../src/incidents/index.js'
+import type { BlameContext } from '../../src/incidents/find-culprit.js'
+import { findCulprit, type SignalState, type CandidateChange } from '../../src/incidents/index.js'
 
 const minute = 60_000
 const alert = {

@@ -1,5 +1,6 @@
 import t from 'tap'
-import { HealthRecord, type Finding } from '../../src/incidents/index.js'
+import { HealthRecord } from '../../src/incidents/index.js'
+import type { Finding } from '../../src/incidents/node-health.js'
 
 const disk = (excess: number): Finding => ({
   symptom: 'slow-disk',

@@ -2,14 +2,8 @@
  * Synthetic incidents, determined by a seed: ten services that call each other, several rollouts at once, and one
  * fault. A service's latency propagates to its callers.
  */
-import type {
-  Call,
-  Incident,
-  Measurement,
-  Series,
-  Stage,
-  Suspect,
-} from '../../src/incidents/index.js'
+import type { Incident, Measurement, Stage, Suspect } from '../../src/incidents/blame/incident.js'
+import type { Call, Series } from '../../src/incidents/index.js'
 
 /** The kinds of fault. The last three are not caused by a change. */
 export const kinds = [

@@ -1,4 +1,4 @@
-import type { ConfigurationView } from '../../src/risk/index.js'
+import type { ConfigurationView } from '../../src/risk/subject.js'
 import { compareCodeUnits, type Json } from '../../src/signing/index.js'
 
 /** Returns a ConfigurationView of plain values by path. */

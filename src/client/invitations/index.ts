@@ -20,7 +20,6 @@ export {
   type HandedIn,
   type JoinRequestRow,
   type OpenedRequest,
-  type RequestContent,
   type SignedRequest,
 } from './request.js'
 export {

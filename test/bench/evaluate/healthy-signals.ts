@@ -1,5 +1,6 @@
 /** Measures the detector's false alarms on healthy signals. */
-import { Detector, settingsFor, usualSettings } from '../../../src/incidents/index.js'
+import { usualSettings } from '../../../src/incidents/detection/detector.js'
+import { Detector, settingsFor } from '../../../src/incidents/index.js'
 import { noise, samplesOf, uniform } from '../../incidents/signals.js'
 
 /** The number of warm-up samples. A node has watched a signal before it watches a change. */

@@ -13,6 +13,7 @@ import {
   encodeInvitation,
   type FoundingInvitation,
 } from '../../../src/client/invitations/index.js'
+import type { PublicFiles } from '../../../src/provisioning/founding/public-files.js'
 import {
   foundingLimits,
   genesisKey,
@@ -25,7 +26,6 @@ import {
   pinOf,
   waitForCluster,
   type KeyRequest,
-  type PublicFiles,
 } from '../../../src/provisioning/index.js'
 import { encodeCanonical, shortCode, type Json } from '../../../src/signing/index.js'
 import { generateSigner } from '../../../src/signing/key-file.js'

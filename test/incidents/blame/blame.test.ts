@@ -1,5 +1,6 @@
 import t from 'tap'
-import { blame, type Incident, type Series, type Suspect } from '../../../src/incidents/index.js'
+import type { Incident, Suspect } from '../../../src/incidents/blame/incident.js'
+import { blame, type Series } from '../../../src/incidents/index.js'
 import { kinds, makeIncident } from '../incidents.js'
 
 const minute = 60_000

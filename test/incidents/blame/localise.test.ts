@@ -1,10 +1,7 @@
 import t from 'tap'
-import {
-  localise,
-  type Alert,
-  type Measurement,
-  type Series,
-} from '../../../src/incidents/index.js'
+import type { Alert, Measurement } from '../../../src/incidents/blame/incident.js'
+import { localise } from '../../../src/incidents/blame/localise.js'
+import type { Series } from '../../../src/incidents/index.js'
 
 const alert: Alert = { at: 49, service: 'shop', signal: 'latency', direction: 'up' }
 const since = 45

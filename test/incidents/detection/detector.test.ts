@@ -1,14 +1,8 @@
+import { usualSettings, type DetectorSettings } from '../../../src/incidents/detection/detector.js'
 import { casesOf } from '../../support/property-seed.js'
 import fc from 'fast-check'
 import t from 'tap'
-import {
-  Detector,
-  settingsFor,
-  usualSettings,
-  type DetectorSettings,
-  type Sample,
-  type Verdict,
-} from '../../../src/incidents/index.js'
+import { Detector, settingsFor, type Sample, type Verdict } from '../../../src/incidents/index.js'
 import { intervalMs, noise, samplesOf } from '../signals.js'
 
 const eachSample: DetectorSettings = { ...usualSettings, persistence: { of: 1, samples: 1 } }

@@ -1,11 +1,6 @@
 import t from 'tap'
-import {
-  Detector,
-  explain,
-  sparkline,
-  ThresholdDetector,
-  type Verdict,
-} from '../../../src/incidents/index.js'
+import { ThresholdDetector } from '../../../src/incidents/detection/detector.js'
+import { Detector, explain, sparkline, type Verdict } from '../../../src/incidents/index.js'
 import { intervalMs, noise, samplesOf } from '../signals.js'
 
 await t.test('an alert in words and as a picture', async (t) => {

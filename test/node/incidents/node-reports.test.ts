@@ -6,7 +6,7 @@ import {
   type Finding,
   type NodeReportDraft,
 } from '../../../src/node/incidents/healer.js'
-import type { NodeHealth, NodeSymptom } from '../../../src/incidents/index.js'
+import type { NodeHealth, NodeSymptom } from '../../../src/incidents/node-health.js'
 import { autopilot } from '../../support/state-machine/healing-harness.js'
 
 const now = 1_000_000_000

@@ -1,6 +1,7 @@
 import t from 'tap'
 import type { Service } from '../../../src/approval/index.js'
-import { blastRadius, findImpact, readServices } from '../../../src/risk/index.js'
+import { blastRadius } from '../../../src/risk/impact/impact.js'
+import { findImpact, readServices } from '../../../src/risk/index.js'
 import { erlangC } from '../../../src/risk/impact/queueing.js'
 import type { Json } from '../../../src/signing/index.js'
 import { viewOf } from '../view.js'
