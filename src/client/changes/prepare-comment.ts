@@ -6,9 +6,9 @@ import { definedFields } from '../../base/defined-fields.js'
 import { firstFew } from '../../base/wording.js'
 import { composeComment, readLevel, type CountersignClient } from '../index.js'
 import type { Author } from './change-request.js'
-import type { ClusterAccess } from './cluster-access.js'
 import { isDrillFolder, refuseProductionChange } from './drill.js'
 import { readChange, type OpenChange } from './read-change.js'
+import type { ClusterAccess } from './verified-diff.js'
 
 interface CommentRequest {
   /** An id, or a prefix of one. */

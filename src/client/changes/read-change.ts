@@ -21,9 +21,8 @@ import {
   type RollbackWrites,
 } from '../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
-import { unasked, verifiedDiff, type Reviewed } from './verified-diff.js'
+import { unasked, verifiedDiff, type ClusterAccess, type Reviewed } from './verified-diff.js'
 import { usage } from '../../base/failures.js'
-import type { ClusterAccess } from './cluster-access.js'
 
 export interface OpenChange {
   readonly change: ChangeView

@@ -3,6 +3,7 @@ import {
   createWriteCheck,
   verifyOldValues,
   type ClaimedWrite,
+  type ClusterDirectory,
   type CountersignClient,
   type WriteCheck,
 } from '../index.js'
@@ -11,10 +12,15 @@ import { canonicalText, sha256Hex } from '../../signing/index.js'
 import type { Genesis, ProposeBody } from '../../approval/index.js'
 import type { DiffView } from '../../queries/index.js'
 import type { Deployment } from './change-request.js'
-import type { ClusterAccess } from './cluster-access.js'
 
 /** A node waits two seconds for cosignatures. A local read gives up sooner, because there may be no majority. */
 const deadlineMs = { usual: 5_000, local: 1_500 }
+
+/** A cluster's trusted files and a client for it. Both are loaded on first use and then reused. */
+export interface ClusterAccess {
+  readonly cluster: () => Promise<ClusterDirectory>
+  readonly client: () => Promise<CountersignClient>
+}
 
 interface Verified {
   readonly check: WriteCheck

@@ -18,7 +18,6 @@ import {
   type Suspect,
 } from './incident.js'
 import { localise, type Origin } from './localise.js'
-import * as reasons from './reasons.js'
 
 interface Vote {
   readonly kind: 'time' | 'calls' | 'place' | 'units'
@@ -97,10 +96,14 @@ function findVetoes(
   { having = 0, lacking = 0 }: Contrast,
 ): readonly string[] {
   const begin = stages[0]?.at
-  if (begin === undefined) return [reasons.notBegun]
+  if (begin === undefined) return ['it went live after the alert']
   return [
-    ...(begin > confirmed ? [reasons.tooLate(begin - confirmed)] : []),
-    ...(lacking > 0 && having < liftMin * lacking ? [reasons.sameWithout(lacking)] : []),
+    ...(begin > confirmed
+      ? [`the symptom began ${duration(begin - confirmed)} before this change`]
+      : []),
+    ...(lacking > 0 && having < liftMin * lacking
+      ? [`units without it have the same symptom (${percent(lacking)} of them)`]
+      : []),
   ]
 }
 
@@ -134,8 +137,8 @@ function voteOfTime({ stages }: Suspect, alert: Alert, { lastGood, firstBad }: O
     )
   if (best === undefined) return vote('time', 0, '')
   const reason = isUnderWay(best.stage)
-    ? reasons.underWay(alert.at - best.stage.at)
-    : reasons.wentLive(alert.at - liveAt(best.stage, alert))
+    ? `its rollout started ${duration(alert.at - best.stage.at)} before the alert`
+    : `it went live ${duration(alert.at - liveAt(best.stage, alert))} before the alert`
   return vote('time', best.share, reason)
 }
 
@@ -150,14 +153,15 @@ function voteOfCalls(
   hops: ReadonlyMap<string, number>,
 ): Vote {
   const far = Math.min(...services.map((one) => hops.get(one) ?? Number.POSITIVE_INFINITY))
-  return vote('calls', 2 / (2 + far), reasons.callsAway(service, far))
+  return vote('calls', 2 / (2 + far), callsAway(service, far))
 }
 
 function voteOfOrigin({ services }: Suspect, origins: readonly Origin[]): Vote {
   const own = origins.filter(({ service }) => services.includes(service))
   const share = own.reduce((sum, place) => sum + place.share, 0)
+  const reason = `${percent(share)} of the symptom begins in ${own.map(({ service }) => service).join(' and ')}`
   // Any origin gets at least half of the vote, because a small service can degrade a large one.
-  return vote('place', share > 0 ? (1 + share) / 2 : 0, reasons.beginsIn(own, share))
+  return vote('place', share > 0 ? (1 + share) / 2 : 0, reason)
 }
 
 function voteOfUnits(
@@ -168,11 +172,9 @@ function voteOfUnits(
   if (!services.some((service) => hops.has(service))) return vote('units', 0, '')
   // Without a control group, unhealthy units show only that their service is unhealthy.
   if (lacking === undefined) return vote('units', 0, '')
-  return vote(
-    'units',
-    Math.max(having - lacking, 0),
-    reasons.unhealthyUnits(having, lacking, silent),
-  )
+  const unheard = silent === 0 ? '' : ` (${silent} stopped reporting)`
+  const reason = `${percent(having)} of the units with it are unhealthy${unheard}, and ${percent(lacking)} of the others`
+  return vote('units', Math.max(having - lacking, 0), reason)
 }
 
 /** The shares of samples with the symptom (0 to 1) in units with and without the change. Undefined without samples. */
@@ -274,3 +276,19 @@ function silentUnits(stages: readonly Stage[], series: readonly Series[]): reado
 
 const mean = (values: readonly number[]): number | undefined =>
   values.length === 0 ? undefined : values.reduce((sum, value) => sum + value, 0) / values.length
+
+function callsAway(alerted: string, hops: number): string {
+  if (hops === 0) return `it touches ${alerted}, which raised the alert`
+  return hops === 1
+    ? `${alerted} calls a service that it touches`
+    : `${alerted} depends on a service that it touches, ${hops} calls away`
+}
+
+const percent = (share: number): string => `${Math.round(share * 100)} %`
+
+function duration(ms: number): string {
+  const seconds = Math.round(ms / 1000)
+  if (seconds < 120) return `${seconds} s`
+  const minutes = Math.round(seconds / 60)
+  return minutes < 120 ? `${minutes} minutes` : `${Math.round(minutes / 60)} hours`
+}
