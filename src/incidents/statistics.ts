@@ -84,7 +84,7 @@ interface RankTest {
  */
 export function mannWhitney(first: readonly number[], second: readonly number[]): RankTest {
   const ranks = doubledRanks([...first, ...second])
-  const sum = ranks.slice(0, first.length).reduce((total, rank) => total + rank, 0)
+  const sum = sumOf(ranks.slice(0, first.length))
   const u = (sum - first.length * (first.length + 1)) / 2
   return { u, p: exactChance(ranks, first.length) ?? normalChance(ranks, first.length, u) }
 }
@@ -148,7 +148,7 @@ function choicesUpTo(weights: readonly number[], chosen: number, most: number): 
   return sumOf(ways[chosen] ?? [])
 }
 
-function sumOf(values: Iterable<number>): number {
+export function sumOf(values: Iterable<number>): number {
   let sum = 0
   for (const value of values) sum += value
   return sum

@@ -113,12 +113,8 @@ export async function certificateFilesIn(folder: string): Promise<CertificateFil
 
 /** Returns the names and addresses in a certificate file, or null if it has no readable certificate. */
 export async function namesIn(file: string): Promise<readonly string[] | null> {
-  const text = await readFile(file)
-    .then(textIn)
-    .catch(() => null)
-  if (text === null) return null
   try {
-    return subjectAltNames(certificatesIn(text)[0]?.subjectAltName)
+    return subjectAltNames(certificatesIn(textIn(await readFile(file)))[0]?.subjectAltName)
   } catch {
     return null
   }

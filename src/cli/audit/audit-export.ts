@@ -76,7 +76,7 @@ async function write(session: Session, place: string | undefined, options: Optio
   if (out === undefined && output.json)
     throw usage('With --json the export must go to a file.', 'Add --out <file>.')
   const first = indexIn(options.from ?? '0')
-  const log = place ?? (await newestLogUrl(session, new AbortController().signal))
+  const log = place ?? (await newestLogUrl(session))
   const source = await openLogSource(log, resolve)
   const { size, origin } = source.signed.checkpoint
   const { line } = exportFormats[format]

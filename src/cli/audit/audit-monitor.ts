@@ -70,13 +70,10 @@ async function monitor(
 ): Promise<void> {
   const { output, environment } = session
   if (options.once !== true) environment.outliveOutput()
-  const stop = new AbortController()
   const policy = await resolveTrustPolicy(session, options.policy, { isOnline: true })
-  const url = named ?? (await newestLogUrl(session, stop.signal))
+  const url = named ?? (await newestLogUrl(session))
   const mirror = await LogMirror.open(resolveMirror(session, options.mirror))
-  const done = environment.onInterrupt(() => {
-    stop.abort()
-  })
+  const { stop, done } = session.abortOnInterrupt()
   const { signal } = stop
   try {
     printStarted(output, url, mirror)

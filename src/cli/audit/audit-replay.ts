@@ -36,7 +36,7 @@ export function define(command: Command, open: OpenSession): void {
       const genesis = await resolveGenesis(session, options.genesis)
       const ofFolder = options.genesis === undefined ? (await session.cluster()).restores : []
       const restores = [...ofFolder, ...restoreNames(options.restore)]
-      const place = named ?? (await newestLogUrl(session, new AbortController().signal))
+      const place = named ?? (await newestLogUrl(session))
       const source = await openLogSource(place, session.resolve)
       const { size } = source.signed.checkpoint
       const replayed = await replayLog(source, genesis, (leaves) => {

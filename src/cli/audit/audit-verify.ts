@@ -131,18 +131,9 @@ async function verifyDivergence(session: Session, { name, bytes }: File, options
       'Use only `--genesis <file>`.',
     )
   }
-  const { output } = session
   const report = checkDivergence(bytes, await resolveGenesis(session, genesis))
-  const lines = report.findings.map(findingLine)
-  if (report.verdict !== 'valid') {
-    output.note(...lines)
-    throw new CountersignError(failureCodes[report.verdict], failureMessage(name, report), {
-      details: { ...report },
-    })
-  }
-  output.result(report, () => [
-    `${output.style.green('valid')}  ${escapeLine(name)}`,
-    ...lines,
+  printReport(session, name, report, report, () => [
+    ...report.findings.map(findingLine),
     `${escapeLine(report.node)} signed a different history than its cluster`,
   ])
 }
@@ -153,7 +144,10 @@ async function verifyState(session: Session, file: File, options: Options): Prom
   const { proof, report } = checkStateFile(session.resolve(file.name), file.bytes, trusted)
   const { path, record, leaf, inclusion } = proof
   const result = { ...resultOf(inclusion, report, leafHash(leaf)), path, record }
-  printReport(session, file.name, { report, result, lines: () => [provenStateLine(proof)] })
+  printReport(session, file.name, report, result, () => [
+    provenStateLine(proof),
+    ...proofLines(report),
+  ])
 }
 
 async function verifyProof(
@@ -172,7 +166,7 @@ async function verifyProof(
   }
   const hash = leaf === undefined ? null : leafHash(await readJsonBytes(session.resolve(leaf)))
   const report = checkProof(proof.value, trusted, hash)
-  printReport(session, name, { report, result: resultOf(proof.value, report, hash) })
+  printReport(session, name, report, resultOf(proof.value, report, hash), () => proofLines(report))
 }
 
 async function trustedBy(session: Session, { policy, genesis, level }: Options) {
@@ -189,25 +183,24 @@ async function trustedBy(session: Session, { policy, genesis, level }: Options) 
 function printReport(
   { output }: Session,
   name: string,
-  outcome: {
-    readonly report: ProofReport
-    readonly result: object
-    readonly lines?: () => readonly string[]
-  },
+  {
+    verdict,
+    findings,
+  }: { readonly verdict: Verdict; readonly findings: readonly Finding<string>[] },
+  result: object,
+  lines: () => readonly string[],
 ): void {
-  const { report, result, lines = () => [] } = outcome
-  if (report.verdict !== 'valid') {
-    output.note(...report.findings.map(findingLine))
-    throw new CountersignError(failureCodes[report.verdict], failureMessage(name, report), {
-      details: { ...result },
-    })
+  if (verdict !== 'valid') {
+    output.note(...findings.map(findingLine))
+    const what = verdict === 'invalid' ? 'is not valid' : 'cannot be verified'
+    const message = `${name} ${what}: ${reasonOf(verdict, findings)}.`
+    throw new CountersignError(failureCodes[verdict], message, { details: { ...result } })
   }
-  output.result(result, () => [
-    `${output.style.green('valid')}  ${escapeLine(name)}`,
-    ...lines(),
-    ...report.findings.map(findingLine),
-    ...report.cosignatures.map(cosignatureLine),
-  ])
+  output.result(result, () => [`${output.style.green('valid')}  ${escapeLine(name)}`, ...lines()])
+}
+
+function proofLines({ findings, cosignatures }: ProofReport): readonly string[] {
+  return [...findings.map(findingLine), ...cosignatures.map(cosignatureLine)]
 }
 
 const failureCodes: Readonly<Record<Exclude<Verdict, 'valid'>, ErrorCode>> = {
@@ -231,15 +224,4 @@ function resultOf(
     findings,
     cosignatures: cosignatures.map(cosignatureJson),
   }
-}
-
-function failureMessage(
-  file: string,
-  {
-    verdict,
-    findings,
-  }: { readonly verdict: Verdict; readonly findings: readonly Finding<string>[] },
-): string {
-  const what = verdict === 'invalid' ? 'is not valid' : 'cannot be verified'
-  return `${file} ${what}: ${reasonOf(verdict, findings)}.`
 }

@@ -75,7 +75,7 @@ export async function exportEvidence(
 
 async function sourceOf(session: Session, place: string | undefined): Promise<EvidenceSource> {
   const { genesis, nodes } = await session.cluster()
-  const address = place ?? (await newestLogUrl(session, new AbortController().signal))
+  const address = place ?? (await newestLogUrl(session))
   const urls = nodes.map(({ status }) => `http://${status}/tlog`).filter((url) => url !== address)
   const others = place === undefined ? { urls, timeoutMs: session.eachNodeMs } : undefined
   const log = await openLogSource(address, session.resolve, others)

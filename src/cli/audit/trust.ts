@@ -81,18 +81,14 @@ export async function resolveTrustPolicy(
 }
 
 /** Returns the log URL of the node with the largest checkpoint, because other nodes may be partitioned. */
-export async function newestLogUrl(session: Session, signal: AbortSignal): Promise<string> {
+export async function newestLogUrl(session: Session): Promise<string> {
   const { nodes } = await requireClusterFolder(session, 'the address of a log')
   let lastError: unknown = usage('The cluster has no node to ask.', 'Give the address of a log.')
   const wait = (): Promise<void> => Promise.resolve()
   // After the first answer, the other nodes get only `eachNodeMs` more.
   const late = new AbortController()
   let timer: NodeJS.Timeout | undefined
-  const asking = {
-    wait,
-    signal: AbortSignal.any([signal, late.signal]),
-    timeoutMs: session.eachNodeMs,
-  }
+  const asking = { wait, signal: late.signal, timeoutMs: session.eachNodeMs }
   const shown = await Promise.all(
     nodes.map(async ({ status }) => {
       const url = `http://${status}/tlog`
@@ -104,7 +100,6 @@ export async function newestLogUrl(session: Session, signal: AbortSignal): Promi
         }, session.eachNodeMs)
         return [{ url, size }]
       } catch (thrown) {
-        signal.throwIfAborted()
         lastError = thrown
         return []
       }

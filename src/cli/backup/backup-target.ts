@@ -6,6 +6,7 @@
 import { checkCheckpoint, type TrustPolicy } from '../../audit/index.js'
 import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
+import { ignoring } from '../../base/failures.js'
 import type { CountersignClient } from '../../client/index.js'
 import { checkpointIn } from '../../client/audit-log/index.js'
 import { trustedLogAt, type TrustedLog } from '../audit/trust.js'
@@ -123,14 +124,11 @@ async function connectTo(
   const ask = async (): Promise<NodeAnswer | null> => {
     // The node need not apply entries that were appended later, or that were truncated since.
     end = Math.min(end, (await client.status(address, { signal })).lastIndex)
-    const served = await client.checkpoint(address, { signal }).catch((thrown: unknown) => {
-      if (CountersignError.from(thrown).code === 'NOT_CERTIFIED') return null
-      throw thrown
-    })
+    const served = await client.checkpoint(address, { signal }).catch(ignoring('NOT_CERTIFIED'))
     const log = given ?? (await trustedLogAt(client, await session.cluster(), signal))
     const [nodeId = null, ...others] = names
     if (nodeId === null || others.length > 0) return null
-    const size = served === null ? 0n : acceptedSize(served.checkpoint, log.policy, address)
+    const size = served === undefined ? 0n : acceptedSize(served.checkpoint, log.policy, address)
     const isCurrent = size > 0n && (served?.revision ?? 0) >= end
     return { ...log, nodeId, address, size, isCurrent }
   }

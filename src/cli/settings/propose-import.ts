@@ -1,6 +1,7 @@
 /** Proposes the differences as new changes, and withdraws the import's outdated ones. */
 import { isOfDrill, isOpen, restoreId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { isDrillFolder, refuseProductionChange } from '../../client/changes/index.js'
 import {
@@ -144,8 +145,7 @@ async function proposeAll(
     const sent = `${changes.length - before} of ${prepared.length} changes are proposed`
     const { message, next: first } = explain(error)
     const next = `${error.code === 'QUOTA_EXCEEDED' && error.details['quota'] !== 'perDay' ? quotaNext : first} ${resumeNext}`
-    const details = { ...error.details, next }
-    throw new CountersignError(error.code, `${message} (${sent})`, { details, cause: error })
+    throw withAdvice(error, next, `${message} (${sent})`)
   }
 }
 

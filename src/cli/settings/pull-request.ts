@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { isOpen } from '../../approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import { cancelled, usage } from '../../base/failures.js'
+import { cancelled, ignoring, usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { changeOfPullRequest, sourceOf, type PullRequestOrigin } from '../../client/import/index.js'
 import { shortCode } from '../../signing/index.js'
@@ -101,9 +101,7 @@ async function merged(job: Job): Promise<Outcome> {
   if (change.state === 'ACTIVE') return { change }
   if (change.state !== 'APPROVED') throw status.shown(notApproved(change))
   // A merge can start two jobs, one for the push and one for the closing. Either may activate the change.
-  await signAction(session, 'activate', change).catch((thrown: unknown) => {
-    if (CountersignError.from(thrown).code !== 'NOT_OPEN') throw thrown
-  })
+  await signAction(session, 'activate', change).catch(ignoring('NOT_OPEN'))
   const after = await status.show(change.changeId)
   if (after.state !== 'ACTIVE') throw status.shown(notApproved(after))
   return { change: after }

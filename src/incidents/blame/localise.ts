@@ -12,7 +12,7 @@ import {
   type Measurement,
   type Series,
 } from './incident.js'
-import { isUnusual, usualRange, worsening } from '../statistics.js'
+import { isUnusual, sumOf, usualRange, worsening } from '../statistics.js'
 
 export interface Origin {
   readonly service: string
@@ -68,15 +68,15 @@ function originsOf(alert: Alert, graph: CallGraph, measured: Excesses): readonly
   const excesses = coincidingWith(alert.service, measured)
   const own = [...affected(alert.service, graph, excesses)].map((service) => {
     const explained = measuredCallees(service, graph, excesses).map((callee) =>
-      total(excesses.between.get(service)?.get(callee) ?? excesses.of.get(callee) ?? []),
+      sumOf(excesses.between.get(service)?.get(callee) ?? excesses.of.get(callee) ?? []),
     )
-    return { service, rest: total(excesses.of.get(service) ?? []) - total(explained) }
+    return { service, rest: sumOf(excesses.of.get(service) ?? []) - sumOf(explained) }
   })
   return own.filter(({ rest }) => rest > 0)
 }
 
 function sharesOf(origins: readonly Unexplained[]): readonly Origin[] {
-  const all = total(origins.map(({ rest }) => rest))
+  const all = sumOf(origins.map(({ rest }) => rest))
   return origins
     .map(({ service, rest }) => ({ service, share: rest / all }))
     .sort((a, b) => b.share - a.share || (a.service < b.service ? -1 : 1))
@@ -105,7 +105,7 @@ function measure(alert: Alert, window: Window, series: readonly Series[]): Exces
   }
   const of = new Map([...views].map(([service, seen]) => [service, meanOf(seen)]))
   const felt = [...(between.get(alert.service)?.values() ?? [])]
-  if (!of.has(alert.service) && felt.length > 0) of.set(alert.service, sumOf(felt))
+  if (!of.has(alert.service) && felt.length > 0) of.set(alert.service, sumBySlot(felt))
   return { of, between }
 }
 
@@ -128,17 +128,17 @@ function excessOf(
   if (!isRare(now.map(worse), past.map(worse), rareMax)) return ends.map(() => 0)
   return ends.map((slotEnd, slot) => {
     const begin = ends[slot - 1] ?? Number.NEGATIVE_INFINITY
-    return total(now.filter(({ at }) => at > begin && at <= slotEnd).map(worse))
+    return sumOf(now.filter(({ at }) => at > begin && at <= slotEnd).map(worse))
   })
 }
 
 /** Returns true if at most the share `rareMax` of equally long past windows was as bad as the current one. */
 function isRare(now: Excess, past: Excess, rareMax: number): boolean {
-  const excess = total(now)
+  const excess = sumOf(now)
   const windows = Math.max(past.length - now.length + 1, 1)
   let asBad = 0
   for (let from = 0; from < windows; from += 1) {
-    if (total(past.slice(from, from + now.length)) >= excess) asBad += 1
+    if (sumOf(past.slice(from, from + now.length)) >= excess) asBad += 1
   }
   return excess > 0 && asBad <= rareMax * windows
 }
@@ -151,8 +151,8 @@ function coincidingWith(alerted: string, { of, between }: Excesses): Excesses {
   const symptom = of.get(alerted) ?? []
   const reduce = (excess: Excess): Excess => {
     const common = symptom.map((one, slot) => Math.min(one, excess[slot] ?? 0))
-    const either = total(symptom.map((one, slot) => Math.max(one, excess[slot] ?? 0)))
-    return common.map((one) => (either === 0 ? 0 : (one * total(common)) / either))
+    const either = sumOf(symptom.map((one, slot) => Math.max(one, excess[slot] ?? 0)))
+    return common.map((one) => (either === 0 ? 0 : (one * sumOf(common)) / either))
   }
   const reduceAll = (excesses: ReadonlyMap<string, Excess>): ReadonlyMap<string, Excess> =>
     new Map([...excesses].map(([service, excess]) => [service, reduce(excess)]))
@@ -170,7 +170,7 @@ function affected(
 ): ReadonlySet<string> {
   const goesOn = (one: string): boolean => {
     const excess = of.get(one)
-    return excess === undefined || total(excess) > 0
+    return excess === undefined || sumOf(excess) > 0
   }
   // Breadth-first search: iterating over a Set also visits the items that are added meanwhile.
   const reached = new Set(goesOn(service) ? [service] : [])
@@ -193,10 +193,8 @@ function measuredCallees(
   return [...seen].filter((callee) => callee !== service && of.has(callee))
 }
 
-const total = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0)
-
-const sumOf = (excesses: readonly Excess[]): Excess =>
-  (excesses[0] ?? []).map((_, slot) => total(excesses.map((excess) => excess[slot] ?? 0)))
+const sumBySlot = (excesses: readonly Excess[]): Excess =>
+  (excesses[0] ?? []).map((_, slot) => sumOf(excesses.map((excess) => excess[slot] ?? 0)))
 
 const meanOf = (excesses: readonly Excess[]): Excess =>
-  sumOf(excesses).map((sum) => sum / excesses.length)
+  sumBySlot(excesses).map((sum) => sum / excesses.length)
