@@ -38,7 +38,7 @@ async function definitionsOf(rows, parent) {
   for (const [word, { summary, examples, load, commands = {} }] of Object.entries(rows)) {
     const name = `${parent}${word}`
     if (load !== undefined) {
-      const command = new Command()
+      const command = new Command(word)
       const { define } = await load()
       define(command, () => {
         throw new Error(`${name} opened a session while it was only defined`)

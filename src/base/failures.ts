@@ -1,21 +1,35 @@
 /** Errors about what the user typed or supplied. `next` is the line that tells the user what to do. */
 import { errorTable, type ErrorCode } from './error-table.js'
-import { CountersignError, messageOf, systemCodeOf, type Refusal } from './errors.js'
+import {
+  CountersignError,
+  messageOf,
+  systemCodeOf,
+  type ErrorDetails,
+  type Refusal,
+} from './errors.js'
+
+/** An error with any code. `details` are facts for programs. */
+export function failure(
+  code: ErrorCode,
+  message: string,
+  next?: string,
+  details?: ErrorDetails,
+): CountersignError {
+  return new CountersignError(code, message, {
+    details: { ...details, ...(next !== undefined && { next }) },
+  })
+}
 
 export function usage(message: string, next?: string): CountersignError {
-  return new CountersignError('USAGE', message, withNext(next))
+  return failure('USAGE', message, next)
 }
 
 export function badInput(message: string, next?: string): CountersignError {
-  return new CountersignError('INPUT_INVALID', message, withNext(next))
+  return failure('INPUT_INVALID', message, next)
 }
 
 export function cancelled(message: string): CountersignError {
-  return new CountersignError('CANCELLED', message, withNext('Nothing was signed or sent.'))
-}
-
-function withNext(next: string | undefined): { details?: { next: string } } {
-  return next === undefined ? {} : { details: { next } }
+  return failure('CANCELLED', message, 'Nothing was signed or sent.')
 }
 
 export function toExitCode(error: CountersignError): number {

@@ -2,8 +2,6 @@
 import type { CommandModule } from './command-module.js'
 import type { FolderUse } from './find-cluster.js'
 import type { LearnTime } from './node-news.js'
-import type { PersonEditName } from './people/edit-person.js'
-import type { DecisionWord } from './present/review.js'
 import type { topicSummaries } from './help-topics.js'
 
 export interface CommandRow {
@@ -34,36 +32,9 @@ export interface CommandGroup {
   readonly remark?: string
 }
 
-/** Loads a command that signs a decision. `option` is the flag and description of its comment option. */
-const decision =
-  (word: DecisionWord, option?: readonly [flag: string, meaning: string], remark = '') =>
-  async (): Promise<CommandModule> => {
-    const { defineDecision } = await import('./changes/decide.js')
-    return {
-      define(command, open) {
-        defineDecision(command, open, word, option)
-        if (remark !== '') command.addHelpText('after', remark)
-      },
-    }
-  }
-
-const personEdit = (name: PersonEditName) => async (): Promise<CommandModule> => {
-  const { definePersonEdit } = await import('./people/edit-person.js')
-  return {
-    define(command, open) {
-      definePersonEdit(command, open, name)
-    },
-  }
-}
-
-const emergencyRemark = `
-An emergency change takes effect with fewer approvals. Others must ratify it within the time that its rule sets,
-or it is rolled back. \`countersign status\` lists the emergencies that wait.`
-const rejectRemark = `
-A rejection can be a veto, which closes the change. To ask a question, use \`countersign comment\`.`
-const pauseRemark = `
-Readers that already have the change keep it. No others get it until \`stage resume\`.
-To undo the change, use \`rollback\`. Pausing needs the same people as a rollback.`
+/** These files define several commands each, which they tell apart by name. */
+const decision = (): Promise<CommandModule> => import('./changes/decide.js')
+const personEdit = (): Promise<CommandModule> => import('./people/edit-person.js')
 
 const setUp: CommandRows = {
   init: {
@@ -328,12 +299,12 @@ const changing: CommandRows = {
   approve: {
     summary: 'review a change and approve exactly this content',
     examples: ['approve b634 --as bob', 'approve b634 c43f 58cd --as bob'],
-    load: decision('approve', ['--comment <text>', 'a comment, stored with the approval']),
+    load: decision,
   },
   reject: {
     summary: 'reject a change, with a reason',
     examples: ['reject b634 --as bob --reason "Not before the weekend"'],
-    load: decision('reject', ['--reason <text>', 'why you reject it (required)'], rejectRemark),
+    load: decision,
   },
   comment: {
     summary: 'ask or answer a question about a change, without deciding',
@@ -346,17 +317,17 @@ const changing: CommandRows = {
   revoke: {
     summary: 'revoke your approval of a change',
     examples: ['revoke b634 --as bob'],
-    load: decision('revoke'),
+    load: decision,
   },
   withdraw: {
     summary: 'close a change that you proposed',
     examples: ['withdraw b634 --as alice'],
-    load: decision('withdraw'),
+    load: decision,
   },
   activate: {
     summary: 'activate an approved change that was proposed with --manual',
     examples: ['activate b634 --as alice'],
-    load: decision('activate'),
+    load: decision,
   },
   rollback: {
     summary: 'roll back an active change, or propose a change that does',
@@ -369,12 +340,12 @@ const changing: CommandRows = {
       pause: {
         summary: 'pause a rollout: no further stage starts',
         examples: ['stage pause b634 --as dave --comment "Looking at the error rate"'],
-        load: decision('pause', undefined, pauseRemark),
+        load: decision,
       },
       resume: {
         summary: 'resume a paused rollout',
         examples: ['stage resume b634 --as dave'],
-        load: decision('resume'),
+        load: decision,
       },
     },
   },
@@ -404,7 +375,7 @@ const changing: CommandRows = {
   ratify: {
     summary: 'approve an emergency change after it took effect',
     examples: ['ratify b634 --as carol'],
-    load: decision('ratify', undefined, emergencyRemark),
+    load: decision,
   },
   changes: {
     summary: 'list changes, newest first',
@@ -793,22 +764,22 @@ const governing: CommandRows = {
           'person rename bob "Robert Smith" --as alice',
           'person rename bob --account github:bob --as alice',
         ],
-        load: personEdit('rename'),
+        load: personEdit,
       },
       suspend: {
         summary: 'propose to suspend a person: their signatures stop counting',
         examples: ['person suspend bob --as alice'],
-        load: personEdit('suspend'),
+        load: personEdit,
       },
       resume: {
         summary: 'propose to end the suspension of a person',
         examples: ['person resume bob --as alice'],
-        load: personEdit('resume'),
+        load: personEdit,
       },
       sponsor: {
         summary: 'propose a new sponsor: the human responsible for an AI agent',
         examples: ['person sponsor deploy-bot carol --as alice'],
-        load: personEdit('sponsor'),
+        load: personEdit,
       },
     },
   },

@@ -267,6 +267,11 @@ function nonEmpty(text: string | undefined): string | undefined {
   return text === '' ? undefined : text
 }
 
+/** Returns true if somebody is at the terminal, and no option has turned the questions off. */
+export function mayAsk({ environment, output, options }: Session): boolean {
+  return environment.stdinIsTerminal && !output.json && options.yes !== true
+}
+
 export function commandName(command: Command): string {
   const names: string[] = []
   for (let at = command; at.parent !== null; at = at.parent) names.unshift(at.name())

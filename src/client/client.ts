@@ -134,10 +134,8 @@ export function connect(options: ConnectOptions): CountersignClient {
   const proven = proofs && new ProvenReads({ reads: plain, proofs, addresses, deadlineMs })
   const reads: Pick<PlainReads, 'get' | 'list'> = proven ?? plain
 
-  const status: CountersignClient['status'] = (address, callOptions) => {
-    const target = address === undefined ? 'any' : { address }
-    return call(clusterMethods.status, {}, { target, isWrite: false }, callOptions)
-  }
+  const status: CountersignClient['status'] = (address, callOptions) =>
+    ask(clusterMethods.status, {}, address, callOptions)
   const { clusterAhead = () => undefined } = options
   const signingTime = new SigningTime({ addresses, status, clusterAhead })
 
@@ -246,27 +244,21 @@ export function connect(options: ConnectOptions): CountersignClient {
     receipt: (changeId, readOptions = {}) =>
       plain.receipt(changeId, { ...readOptions, level: readOptions.level ?? 'certified' }),
 
-    checkpoint: (address, { known, size, ...callOptions } = {}) => {
-      const request = { known: known ?? 0, size: size ?? 0 }
-      const how = { target: { address }, isWrite: false } as const
-      return call(auditMethods.getCheckpoint, request, how, callOptions)
-    },
+    checkpoint: (address, { known, size, ...callOptions } = {}) =>
+      ask(auditMethods.getCheckpoint, { known: known ?? 0, size: size ?? 0 }, address, callOptions),
 
     notAfter: async () => (await signingTime.now()) + messageLifeMs,
     status,
 
-    signals: (address, { name, samples, ...callOptions } = {}) => {
-      const request = { name: name ?? '', samples: samples ?? 0 }
-      const how = { target: { address }, isWrite: false } as const
-      return call(signalsMethods.list, request, how, callOptions)
-    },
+    signals: (address, { name, samples, ...callOptions } = {}) =>
+      ask(signalsMethods.list, { name: name ?? '', samples: samples ?? 0 }, address, callOptions),
     postSamples: (address, { envelope }, callOptions) =>
       // Not treated as a write, because the node ignores repeated samples.
-      call(signalsMethods.post, envelope, { target: { address }, isWrite: false }, callOptions),
+      ask(signalsMethods.post, envelope, address, callOptions),
 
     async report(report, callOptions) {
       // Not treated as a write, because a repeated report changes nothing.
-      await call(configMethods.report, report, { target: 'any', isWrite: false }, callOptions)
+      await ask(configMethods.report, report, undefined, callOptions)
     },
     async adoption({ changeIds = [], paths = [] }, readOptions = {}) {
       const request = { changeIds, paths, local: readOptions.local ?? false }

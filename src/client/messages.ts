@@ -40,6 +40,7 @@ import type {
 } from '../approval/index.js'
 import { definedFields } from '../base/defined-fields.js'
 import { CountersignError } from '../base/errors.js'
+import { badInput } from '../base/failures.js'
 import type { ChangeView } from '../queries/index.js'
 import {
   compareCodeUnits,
@@ -195,10 +196,10 @@ export function composePropose(input: ProposeInput): Composed<ProposeBody> {
   const base = sortedByPath(input.base.filter((each) => !epoch.includes(each)))
   const asserts = [...(input.asserts ?? []), ...epoch]
   if (base.length !== ops.length || base.some((item, i) => item.path !== ops[i]?.path)) {
-    throw invalid('base must name exactly the paths of the ops')
+    throw badInput('base must name exactly the paths of the ops')
   }
   if (input.ticket !== undefined && !isTicket(input.ticket)) {
-    throw invalid(`The ticket ${ticketFormText}.`)
+    throw badInput(`The ticket ${ticketFormText}.`)
   }
   const requesters = [...new Set(input.requestedBy)].sort(compareCodeUnits)
   const body: ProposeBody = {
@@ -241,7 +242,7 @@ export function composePropose(input: ProposeInput): Composed<ProposeBody> {
 export function composeDecision(input: DecisionInput): Composed<DecisionBody> {
   const { change, decision } = input
   if (decision === 'reject' && (input.comment ?? '') === '') {
-    throw invalid('Give a reason for the rejection.')
+    throw badInput('Give a reason for the rejection.')
   }
   const opened = openRead(input)
   if (decision === 'approve' || decision === 'ratify') requireValues(opened)
@@ -249,9 +250,7 @@ export function composeDecision(input: DecisionInput): Composed<DecisionBody> {
   const body: DecisionBody = {
     ...headOf(input),
     decision,
-    changeId: opened.body.changeId,
-    revision: opened.body.revision,
-    contentDigest: opened.contentDigest,
+    ...identifyRevision(opened),
     rulesDigest: checkedRulesDigest(change),
     riskDigest: openRisk(change, opened)?.digest ?? 'none',
     seq: input.seq ?? change.nextSeq,
@@ -267,9 +266,7 @@ export function composeAction(input: ActionInput): Composed<ActionBody> {
   const detached: Uint8Array[] = []
   const body: ActionBody = {
     ...headOf(input),
-    changeId: opened.body.changeId,
-    revision: opened.body.revision,
-    contentDigest: opened.contentDigest,
+    ...identifyRevision(opened),
     seq: input.seq ?? input.change.nextSeq,
     ...definedFields({ commentDigest: detach(input.comment, detached) }),
   }
@@ -279,23 +276,21 @@ export function composeAction(input: ActionInput): Composed<ActionBody> {
 /** Composes a comment on the latest revision, after verifying it. Throws INPUT_INVALID. */
 export function composeComment(input: CommentInput): Composed<CommentBody> {
   const { change, comment, path, person } = input
-  if (comment.trim() === '') throw invalid('The comment is empty. Write what you want to say.')
+  if (comment.trim() === '') throw badInput('The comment is empty. Write what you want to say.')
   const bytes = Buffer.byteLength(comment)
   if (bytes > limits.commentBytesMax) {
-    throw invalid(
+    throw badInput(
       `The comment has ${bytes} bytes, and the limit is ${limits.commentBytesMax}. Shorten it, or link to the details.`,
     )
   }
   const opened = openRead(input)
   if (path !== undefined && !opened.body.ops.some((op) => op.path === path)) {
-    throw invalid(`The change does not write ${path}. Name one of its paths, or none.`)
+    throw badInput(`The change does not write ${path}. Name one of its paths, or none.`)
   }
   const part = encodeDetached(comment, salt())
   const body: CommentBody = {
     ...headOf(input),
-    changeId: opened.body.changeId,
-    revision: opened.body.revision,
-    contentDigest: opened.contentDigest,
+    ...identifyRevision(opened),
     seq: (change.comments?.findLast((earlier) => earlier.person === person)?.seq ?? 0) + 1,
     commentDigest: part.digest,
     ...definedFields({ path }),
@@ -329,10 +324,10 @@ export function composeCheck(input: CheckInput): Composed<CheckBody> {
   if (outcome === 'pass') requireValues(opened)
   const report = { ...(text !== '' && { text }), ...(link !== '' && { link }) }
   const fault = validateCheckReport(report)
-  if (fault !== null) throw invalid(fault.message.replace(/^report\./, 'The '))
+  if (fault !== null) throw badInput(fault.message.replace(/^report\./, 'The '))
   const reads = [...new Set(input.reads?.map((path) => path.replace(/(?<=.)\/$/, '')))]
   if (reads.length > limits.checkReadsMax) {
-    throw invalid(`A result names at most ${limits.checkReadsMax} paths. Name a common prefix.`)
+    throw badInput(`A result names at most ${limits.checkReadsMax} paths. Name a common prefix.`)
   }
   const earlier = (change.checks ?? [])
     .flatMap((check) => (check.name === name ? check.results : []))
@@ -340,9 +335,7 @@ export function composeCheck(input: CheckInput): Composed<CheckBody> {
   const part = text === '' && link === '' ? undefined : encodeDetached(report, salt())
   const body: CheckBody = {
     ...headOf(input),
-    changeId: opened.body.changeId,
-    revision: opened.body.revision,
-    contentDigest: opened.contentDigest,
+    ...identifyRevision(opened),
     name,
     outcome,
     attempt: (earlier?.attempt ?? 0) + 1,
@@ -427,13 +420,7 @@ function composed<Body extends object>(
   return { type, body, bytes, digest: messageDigest(type, bytes), detached }
 }
 
-function headOf(input: Signatory): {
-  readonly v: 1
-  readonly clusterId: Hex32
-  readonly person: Id
-  readonly keyId: Hex32
-  readonly notAfter: Ms
-} {
+function headOf(input: Signatory): Required<Signatory> & { readonly v: 1 } {
   const { clusterId, person, keyId, notAfter } = input
   return { v: 1, clusterId, person, keyId, notAfter: notAfter ?? Date.now() + messageLifeMs }
 }
@@ -447,6 +434,12 @@ function openRead({ change, clusterId, contentDigest }: AboutChange): OpenedRevi
     `${opened.body.person} has changed this since it was read. Nothing was signed.`,
     { details: { read: contentDigest, contentDigest: opened.contentDigest } },
   )
+}
+
+type RevisionFields = Pick<ActionBody, 'changeId' | 'revision' | 'contentDigest'>
+
+function identifyRevision({ body, contentDigest }: OpenedRevision): RevisionFields {
+  return { changeId: body.changeId, revision: body.revision, contentDigest }
 }
 
 function requireValues({ missing }: OpenedRevision): void {
@@ -479,11 +472,7 @@ function opOf(op: ProposedOp, detached: Uint8Array[]): Op {
   if (op.detach ?? isLarge(op)) {
     const part = encodeDetached(op.value, salt())
     detached.push(part.bytes)
-    return {
-      action: 'put',
-      path: op.path,
-      detached: { digest: part.digest, size: part.size },
-    }
+    return { action: 'put', path: op.path, detached: { digest: part.digest, size: part.size } }
   }
   return { action: 'put', path: op.path, value: op.value }
 }
@@ -495,14 +484,16 @@ function isLarge(op: { readonly path: Path; readonly value: Json }): boolean {
 function originOf(origin: ProposeInput['origin'], detached: Uint8Array[]): ProposeBody['origin'] {
   if (origin === undefined) return undefined
   const { proof, ...named } = origin
-  const part = encodeDetached(proof, salt())
-  detached.push(part.bytes)
-  return { ...named, proofDigest: part.digest }
+  return { ...named, proofDigest: addPart(proof, detached) }
 }
 
 function detach(text: string | undefined, detached: Uint8Array[]): Hex32 | undefined {
-  if (text === undefined || text === '') return undefined
-  const part = encodeDetached(text, salt())
+  return text === undefined || text === '' ? undefined : addPart(text, detached)
+}
+
+/** Appends the value to `detached`, and returns the digest by which the body names it. */
+function addPart(value: Json, detached: Uint8Array[]): Hex32 {
+  const part = encodeDetached(value, salt())
   detached.push(part.bytes)
   return part.digest
 }
@@ -514,10 +505,6 @@ function salt(): string {
 function sortedByPath<T extends { readonly path: Path }>(items: readonly T[]): readonly T[] {
   const sorted = items.toSorted((a, b) => compareCodeUnits(a.path, b.path))
   const twice = sorted.find((item, i) => i > 0 && item.path === sorted[i - 1]?.path)
-  if (twice !== undefined) throw invalid(`${twice.path} appears twice in the change`)
+  if (twice !== undefined) throw badInput(`${twice.path} appears twice in the change`)
   return sorted
-}
-
-function invalid(message: string): CountersignError {
-  return new CountersignError('INPUT_INVALID', message)
 }

@@ -9,7 +9,7 @@
 import type { ChangeState, Hex16, Ms, Path, Reader, Revision } from '../approval/index.js'
 import type { CountersignError } from '../base/errors.js'
 import type { Adoption } from '../incidents/index.js'
-import type { AsyncSigner } from '../signing/index.js'
+import type { AsyncSigner, Envelope, Json } from '../signing/index.js'
 import type {
   ChangeListed,
   ChangeView,
@@ -25,7 +25,6 @@ import type {
 import type { WrittenPath } from '../state-machine/index.js'
 import type { ReadAs } from './read-token.js'
 import type { ReceiptLevel } from '../audit/receipt/index.js'
-import type { Envelope, Json } from '../signing/index.js'
 import type {
   GetCheckpointResponse,
   ListSignalsResponse,

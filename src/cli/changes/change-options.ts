@@ -204,7 +204,7 @@ async function fromOptions(
   const provenance = {
     ...definedFields(options, ['model', 'tool']),
     ...(options.promptFile !== undefined && {
-      promptDigest: await digestOfFile(session.resolve(options.promptFile)),
+      promptDigest: sha256Hex(await readBytes(session.resolve(options.promptFile))),
     }),
   }
   const deployment = await deploymentOf(options, session)
@@ -317,10 +317,6 @@ const documentAt = (at: string, value: Json): Json =>
 
 const isData = (file: string): boolean =>
   ['.json', '.yaml', '.yml'].includes(path.extname(file).toLowerCase())
-
-async function digestOfFile(file: string): Promise<string> {
-  return sha256Hex(await readBytes(file))
-}
 
 function parseAssert(text: string): ChangeRequest['asserts'][number] {
   const match = /^(.+)@(\d{1,15})$/.exec(text)

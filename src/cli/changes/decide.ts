@@ -12,10 +12,10 @@ import {
   composeDecision,
   composeStage,
   signAsync,
+  type ActionInput,
   type Composed,
   type CountersignClient,
   type DecisionInput,
-  type SignedMessage,
   type SubmitResult,
 } from '../../client/index.js'
 import {
@@ -71,15 +71,28 @@ export interface DecideOptions extends WaitOptions {
   readonly code?: readonly string[]
 }
 
-export function defineDecision(
-  command: Command,
-  open: OpenSession,
-  word: DecisionWord,
-  [flag, meaning]: readonly [flag: string, meaning: string] = [
+const commentOptions: Readonly<Partial<Record<DecisionWord, readonly [string, string]>>> = {
+  approve: ['--comment <text>', 'a comment, stored with the approval'],
+  reject: ['--reason <text>', 'why you reject it (required)'],
+}
+
+const remarks: Readonly<Partial<Record<DecisionWord, string>>> = {
+  ratify: `
+An emergency change takes effect with fewer approvals. Others must ratify it within the time that its rule sets,
+or it is rolled back. \`countersign status\` lists the emergencies that wait.`,
+  reject: `
+A rejection can be a veto, which closes the change. To ask a question, use \`countersign comment\`.`,
+  pause: `
+Readers that already have the change keep it. No others get it until \`stage resume\`.
+To undo the change, use \`rollback\`. Pausing needs the same people as a rollback.`,
+}
+
+export function define(command: Command, open: OpenSession): void {
+  const word = command.name() as DecisionWord
+  const [flag, meaning] = commentOptions[word] ?? [
     '--comment <text>',
     'a comment, stored with your decision',
-  ],
-): void {
+  ]
   command
     .argument('<change...>', 'change id or a prefix of it; give several to sign them together')
     .option(flag, meaning)
@@ -88,6 +101,7 @@ export function defineDecision(
       await thenWait(open(), options, (session) => decide(session, word, changes, options))
     })
   if (word === 'approve' || word === 'activate') command.option(...waitOption())
+  if (remarks[word] !== undefined) command.addHelpText('after', remarks[word])
 }
 
 interface Decider {
@@ -159,9 +173,8 @@ async function signOne(
   const { client, word, signer } = decider
   const { change, opened } = found
   const { contentDigest } = opened
-  const { compose, send } = messages[word]
-  const message = compose({ ...shown, change, contentDigest })
-  return send(client, await signAsync(message, signer)).catch((thrown: unknown) =>
+  const [message, call] = compose(word, { ...shown, change, contentDigest })
+  return client[call](await signAsync(message, signer)).catch((thrown: unknown) =>
     explainRefused(word, thrown, found, () => readOne(decider, change.changeId)),
   )
 }
@@ -314,7 +327,7 @@ async function checkOne(
   const input = { ...author, notAfter, change: found.change }
   // The nodes only check that a rejection has a reason, so a placeholder is enough.
   const comment = word === 'reject' ? { comment: 'preview' } : {}
-  const message = messages[word].compose({ ...input, ...comment })
+  const [message] = compose(word, { ...input, ...comment })
   const preview = await previewMessage(client, message, signer)
   if (preview?.result.kind !== 'refused') return null
   const error = CountersignError.fromRefusal(preview.result.refusal)
@@ -366,43 +379,26 @@ function show({ session, author, word }: Decider, changes: readonly OpenChange[]
   }
 }
 
-const messages: Readonly<Record<DecisionWord, Message>> = {
-  approve: decisionMessage('approve'),
-  reject: decisionMessage('reject'),
-  revoke: decisionMessage('revoke'),
-  ratify: decisionMessage('ratify'),
-  withdraw: actionMessage('withdraw'),
-  activate: actionMessage('activate'),
-  rollback: actionMessage('rollback'),
-  pause: stageMessage('pause'),
-  resume: stageMessage('resume'),
-}
-
 type MessageInput = Omit<DecisionInput, 'decision'>
 
-interface Message {
-  readonly compose: (input: MessageInput) => Composed<{ readonly keyId: string }>
-  readonly send: (client: CountersignClient, message: SignedMessage) => Promise<SubmitResult>
-}
-
-function decisionMessage(decision: DecisionInput['decision']): Message {
-  return {
-    compose: (input) => composeDecision({ ...input, decision }),
-    send: (client, message) => client.decide(message),
-  }
-}
-
-function actionMessage(action: 'withdraw' | 'activate' | 'rollback'): Message {
-  return {
-    compose: (input) => composeAction({ ...input, action }),
-    send: (client, message) => client[action](message),
-  }
-}
-
-function stageMessage(action: 'pause' | 'resume'): Message {
-  return {
-    compose: (input) => composeStage({ ...input, action }),
-    send: (client, message) => client.stage(message),
+/** Returns the message of a decision, and the call of the client that takes it. */
+function compose(
+  word: DecisionWord,
+  input: MessageInput,
+): readonly [Composed<{ readonly keyId: string }>, 'decide' | 'stage' | ActionInput['action']] {
+  switch (word) {
+    case 'approve':
+    case 'reject':
+    case 'revoke':
+    case 'ratify':
+      return [composeDecision({ ...input, decision: word }), 'decide']
+    case 'withdraw':
+    case 'activate':
+    case 'rollback':
+      return [composeAction({ ...input, action: word }), word]
+    case 'pause':
+    case 'resume':
+      return [composeStage({ ...input, action: word }), 'stage']
   }
 }
 

@@ -220,13 +220,13 @@ export function gitIn(folder: string, variables: CliEnvironment['variables']): G
         const options = { cwd: folder, env, maxBuffer: outputBytesMax }
         execFile('git', all, options, (error, stdout, stderr) => {
           if (error === null) resolve(stdout)
-          else reject(failure(folder, error, stderr))
+          else reject(gitFailure(folder, error, stderr))
         })
       }),
   }
 }
 
-function failure(folder: string, error: Error, stderr: string): Error {
+function gitFailure(folder: string, error: Error, stderr: string): Error {
   if ('code' in error && error.code === 'ENOENT') {
     return badInput(
       `Cannot run git in ${folder}.`,

@@ -4,6 +4,7 @@ import { CountersignError } from '../../base/errors.js'
 import { usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText } from '../../base/time-text.js'
+import { addCommand, asksText, type JoinRequestRow } from '../../client/invitations/index.js'
 import type { WaitingListed } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { changeRowLines } from '../present/change-rows.js'
@@ -11,7 +12,6 @@ import { plainJson } from '../present/plain-json.js'
 import type { Session } from '../session.js'
 import { countOption } from '../shared-options.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import { requestLines, waitingRequests } from './waiting-requests.js'
 
 export interface ListOptions {
   readonly limit: number
@@ -124,4 +124,52 @@ function markLines({ changeId, rejectedBy, askedBy }: WaitingListed, style: Styl
     ...(askedBy.length === 0 ? [] : [style.yellow(`unanswered question from ${names(askedBy)}`)]),
   ]
   return marks.length === 0 ? [] : [`${shortId(changeId)} ${marks.join('; ')}`]
+}
+
+/** A request to join. The inbox only points to it: the commands that propose verify it. */
+type WaitingRequest = Omit<JoinRequestRow, 'signed'>
+
+/** A node that does not answer, or has an older version, leaves the list empty. */
+async function waitingRequests(
+  session: Session,
+  person: string,
+): Promise<readonly WaitingRequest[]> {
+  const client = await session.client()
+  const rows = await client.mailbox
+    .list(undefined, { person }, { deadlineMs: session.eachNodeMs })
+    .catch(() => [])
+  if (rows.length === 0) return []
+  // Imported lazily, because most inboxes have no request.
+  const { openedIn } = await import('../people/invited.js')
+  return rows.flatMap(({ json, inviter, isContested }) =>
+    openedIn(json).map(({ terms: { adds, id, groups, notAfter, program }, shortCode }) => {
+      return {
+        adds,
+        id,
+        groups,
+        notAfter,
+        inviter,
+        shortCode,
+        isContested,
+        ...(program && { program }),
+      }
+    }),
+  )
+}
+
+function requestLines(
+  requests: readonly WaitingRequest[],
+  style: Style,
+  dirOption: string,
+): string[] {
+  return requests.flatMap((request) => {
+    const { id, inviter, shortCode, isContested } = request
+    return [
+      `${id} ${escapeLine(asksText(request))}. Invited by ${escapeLine(inviter)}, short code ${style.bold(shortCode)}`,
+      isContested
+        ? style.red(`  Conflict: another request claims to be from ${id}. Ask them for their code.`)
+        : '  Compare that code with them, then:',
+      `  ${addCommand(request, isContested)}${dirOption}`,
+    ]
+  })
 }

@@ -1,6 +1,7 @@
 import { definedFields } from '../../base/defined-fields.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { CountersignClient, SubmitResult } from '../../client/index.js'
 import { movedSince, plainWords } from '../../client/review/index.js'
@@ -18,7 +19,7 @@ import {
 import type { DecisionWord } from '../present/review.js'
 import { rolloutLines } from '../present/rollout.js'
 import type { Session } from '../session.js'
-import { escapeLine } from '../terminal-text.js'
+import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 
 export async function reportSubmitted(
@@ -26,24 +27,14 @@ export async function reportSubmitted(
   client: CountersignClient,
   result: SubmitResult,
   contentDigest: string,
-  more: { readonly json?: object; readonly lines?: readonly string[] } = {},
+  json: object = {},
 ): Promise<void> {
   const { output, environment } = session
   const change = await changeAfter(client, result)
-  output.result(
-    {
-      ...submittedJson(result, contentDigest),
-      ...more.json,
-    },
-    () => [
-      `change ${result.changeId ?? ''}  ${
-        result.state === undefined ? '' : stateText(result.state, output.style)
-      }${result.activatedAt === undefined ? '' : `  at index ${result.activatedAt}`}${
-        result.repeated ? '  (already sent; this is the original result)' : ''
-      }`,
-      ...(more.lines ?? []),
-    ],
-  )
+  output.result({ ...submittedJson(result, contentDigest), ...json }, () => [
+    stateLine(result.changeId ?? '', result, output.style) +
+      (result.repeated ? '  (already sent; this is the original result)' : ''),
+  ])
   if (change !== undefined) {
     const options = { style: output.remarkStyle, nowMs: environment.wallMs() }
     output.note(
@@ -75,11 +66,8 @@ async function changeAfter(
   result: SubmitResult,
 ): Promise<ChangeView | undefined> {
   if (result.changeId === undefined) return undefined
-  try {
-    return (await client.getChange(result.changeId, { deadlineMs: 2_000 })).value
-  } catch {
-    return undefined
-  }
+  const read = await client.getChange(result.changeId, { deadlineMs: 2_000 }).catch(() => undefined)
+  return read?.value
 }
 
 export interface Outcome {
@@ -95,7 +83,11 @@ export function reportDecisions({ output }: Session, outcomes: readonly Outcome[
   )
   const [first] = failed
   const lines = outcomes.flatMap(({ found, result }) =>
-    result instanceof CountersignError ? [] : [outcomeLine(found, result)],
+    result instanceof CountersignError
+      ? []
+      : [
+          `${stateLine(found.change.changeId, result, output.style)}  ${escapeLine(found.change.title)}`,
+        ],
   )
   if (first === undefined) {
     output.result({ changes }, () => lines)
@@ -118,12 +110,11 @@ export function reportDecisions({ output }: Session, outcomes: readonly Outcome[
       },
     },
   )
+}
 
-  function outcomeLine(found: OpenChange, result: SubmitResult): string {
-    const state = result.state === undefined ? '' : stateText(result.state, output.style)
-    const at = result.activatedAt === undefined ? '' : `  at index ${result.activatedAt}`
-    return `change ${found.change.changeId}  ${state}${at}  ${escapeLine(found.change.title)}`
-  }
+function stateLine(changeId: string, { state, activatedAt }: SubmitResult, style: Style): string {
+  const at = activatedAt === undefined ? '' : `  at index ${activatedAt}`
+  return `change ${changeId}  ${state === undefined ? '' : stateText(state, style)}${at}`
 }
 
 function nameOf({ change }: OpenChange): string {
@@ -202,10 +193,11 @@ export function refuseRollback({ changeId, state, wayBack }: ChangeView, person:
   const id = shortId(changeId)
   if (wayBack?.state !== 'open') {
     if (state !== 'ACTIVE') return
-    throw new CountersignError(
+    throw failure(
       'NO_GRANT',
       `To undo this, a new change has to be approved. ${plainWords(wayBack?.why ?? '')}`.trim(),
-      { details: { changeId, next: `countersign rollback ${id} --propose` } },
+      `countersign rollback ${id} --propose`,
+      { changeId },
     )
   }
   if (wayBack.people.includes(person)) return
@@ -213,11 +205,10 @@ export function refuseRollback({ changeId, state, wayBack }: ChangeView, person:
     wayBack.people.length === 0
       ? 'Propose'
       : `Ask somebody who may (${wayBack.people.join(', ')}). Or propose`
-  throw new CountersignError('NOT_IN_GROUP', `${person} may not roll this change back.`, {
-    details: {
-      changeId,
-      people: wayBack.people,
-      next: `${ask} the rollback as a new change: countersign rollback ${id} --propose`,
-    },
-  })
+  throw failure(
+    'NOT_IN_GROUP',
+    `${person} may not roll this change back.`,
+    `${ask} the rollback as a new change: countersign rollback ${id} --propose`,
+    { changeId, people: wayBack.people },
+  )
 }

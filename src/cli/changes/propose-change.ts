@@ -42,7 +42,7 @@ import type { Awaited } from './wait.js'
 export async function proposeChange(
   session: Session,
   compose: () => Promise<ComposedChange>,
-  more: { readonly json?: object } = {},
+  json?: object,
 ): Promise<readonly Awaited[]> {
   const { signer } = await session.signer()
   const client = await session.client()
@@ -51,7 +51,7 @@ export async function proposeChange(
   const result = await client
     .propose(await signAsync(message, signer))
     .catch((thrown: unknown) => throwConflict(client, thrown, agreed, compose))
-  await reportSubmitted(session, client, result, reviewed.contentDigest, more)
+  await reportSubmitted(session, client, result, reviewed.contentDigest, json)
   return [{ changeId: message.body.changeId, of: 'change' }]
 }
 
@@ -74,7 +74,7 @@ export async function proposeOps(
     const request = { ...planned, ...definedFields({ reason, ticket }), asserts: [], dependsOn: [] }
     return composeChange(client, request, author)
   }
-  await proposeChange(session, compose, definedFields({ json }))
+  await proposeChange(session, compose, json)
 }
 
 async function confirmUnchanged(
@@ -95,7 +95,10 @@ async function confirmUnchanged(
     const isUnread = output.json || (needsTouch && !asks)
     if (needsTouch && !isUnread)
       output.note('Touch your key for the preview. Nothing is proposed yet.')
-    const preview = isUnread ? undefined : await previewIfAnswered(client, shown, signer)
+    // The preview is optional. If it fails, the proposal continues without a risk report.
+    const preview = isUnread
+      ? undefined
+      : await previewMessage(client, shown.message, signer).catch(() => undefined)
     if (asks && preview?.result.kind === 'refused') {
       output.note(...news)
       throw CountersignError.fromRefusal(preview.result.refusal)
@@ -120,15 +123,6 @@ async function confirmUnchanged(
     output.note('')
     shown = now
   }
-}
-
-/** The preview is optional. If it fails, the proposal continues without a risk report. */
-async function previewIfAnswered(
-  client: CountersignClient,
-  { message }: ComposedChange,
-  signer: AsyncSigner,
-): Promise<Preview | undefined> {
-  return previewMessage(client, message, signer).catch(() => undefined)
 }
 
 function riskLines(preview: Preview | undefined, style: Style): readonly string[] {
@@ -215,10 +209,9 @@ async function reviewBeforeSigning(
   session: Session,
   reviewed: Reviewed,
   question: string,
-  remarks: readonly string[] = [],
+  remarks: readonly string[],
 ): Promise<void> {
   const { output } = session
-  refuseUnchanged(reviewed.diff)
   const cluster = await session.cluster()
   if (isDrillFolder(cluster)) refuseProductionChange(reviewed.body)
   output.note(

@@ -88,7 +88,7 @@ export function define(command: Command, open: OpenSession): void {
       )
       const result = await client.reportCheck(await signAsync(message, signer))
       const json = { check: name, outcome, attempt: message.body.attempt }
-      await reportSubmitted(session, client, result, contentDigest, { json })
+      await reportSubmitted(session, client, result, contentDigest, json)
     })
 }
 

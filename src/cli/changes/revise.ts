@@ -12,7 +12,7 @@ import {
 } from '../../client/changes/index.js'
 import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
-import { CountersignError } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
 import { checkCodes, codeOption } from './short-codes.js'
 import { proposeChange } from './propose-change.js'
 import { proposeAgainText } from '../present/state.js'
@@ -39,15 +39,11 @@ export function define(command: Command, open: OpenSession): void {
         })
         const { change, opened } = found
         if (!isOpen(change)) {
-          throw new CountersignError(
+          throw failure(
             'NOT_OPEN',
             `The change is ${change.state}. Only an open change can be revised.`,
-            {
-              details: {
-                changeId,
-                next: proposeAgainText(change),
-              },
-            },
+            proposeAgainText(change),
+            { changeId },
           )
         }
         checkCodes([found], options.code ?? [])

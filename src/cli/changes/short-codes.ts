@@ -1,5 +1,6 @@
 /** The `--code` option, which ties a signature to content that was reviewed elsewhere. */
 import { CountersignError } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { openRevision } from '../../client/index.js'
 import { compareRevisions, differenceText } from '../../client/review/index.js'
@@ -36,17 +37,12 @@ function mismatch(found: OpenChange, codes: readonly string[], next?: string): C
     codes.some((code) => isCodeOf(code, contentDigest)),
   )
   const since = read === undefined ? '' : ` ${sinceText(found, read.revision)}`
-  return new CountersignError(
+  return failure(
     'CONTENT_MISMATCH',
     `The short code of change ${id} is ${actual}, not ${codes.map(escapeLine).join(' or ')}.${since}`,
-    {
-      details: {
-        changeId: change.changeId,
-        next:
-          next ??
-          `Nothing was signed. Read it again: countersign show ${id}. Then sign with --code ${actual}`,
-      },
-    },
+    next ??
+      `Nothing was signed. Read it again: countersign show ${id}. Then sign with --code ${actual}`,
+    { changeId: change.changeId },
   )
 }
 

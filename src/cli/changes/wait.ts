@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { isOpen } from '../../approval/index.js'
 import { errorTable, type ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import { cancelled } from '../../base/failures.js'
+import { cancelled, failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { parseTime, timeText } from '../../base/time-text.js'
 import { adoptionIfKnown } from '../../client/changes/index.js'
@@ -68,7 +68,7 @@ export async function waitFor(
 ): Promise<readonly Adoption[]> {
   if (awaited.length === 0) {
     const message = 'No change wrote these values, so no unit has reported on them.'
-    throw new CountersignError('NOT_LIVE', message, { details: { next: 'Leave out --wait.' } })
+    throw failure('NOT_LIVE', message, 'Leave out --wait.')
   }
   const client = await session.client()
   const { stop, done } = session.abortOnInterrupt()

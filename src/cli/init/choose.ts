@@ -6,7 +6,7 @@ import { systemCodeOf } from '../../base/errors.js'
 import { badInput, cancelled, usage } from '../../base/failures.js'
 import { loopbackNodes, type PlannedNode } from '../../provisioning/index.js'
 import type { Json } from '../../signing/index.js'
-import type { Session } from '../session.js'
+import { mayAsk, type Session } from '../session.js'
 import { gather } from '../shared-options.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { ask, askFounders, yesOrNo } from './ask-founders.js'
@@ -110,10 +110,6 @@ export async function choose(
     if (!isWanted) throw cancelled('Cancelled. Nothing was created.')
   } else output.note(...permanentLines(chosen))
   return { document: genesisDocument(chosen), places: chosen.places }
-}
-
-export function mayAsk({ environment, output, options }: Session): boolean {
-  return environment.stdinIsTerminal && !output.json && options.yes !== true
 }
 
 export async function readChoices(

@@ -1,8 +1,7 @@
 /** Answers the joiners of a founding invitation: it lists them until the cluster exists, and then hands out its files. */
 import { EventEmitter, once } from 'node:events'
 import type { Genesis } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
-import { cancelled } from '../../base/failures.js'
+import { cancelled, failure } from '../../base/failures.js'
 import { textIn } from '../../base/text.js'
 import type { ClusterDirectory } from '../../client/index.js'
 import { readDocument } from '../../formats/index.js'
@@ -99,11 +98,11 @@ export class Desk {
 
   refuseIfEnded(stateText: string): void {
     if (this.#ended === undefined) return
-    throw new CountersignError('EXPIRED', `${this.#ended} ${stateText}`, {
-      details: {
-        next: 'Run the same command again, and send the lines that it prints. For more time, add --timeout 4h.',
-      },
-    })
+    throw failure(
+      'EXPIRED',
+      `${this.#ended} ${stateText}`,
+      'Run the same command again, and send the lines that it prints. For more time, add --timeout 4h.',
+    )
   }
 
   async save(changed: Partial<Progress> = {}): Promise<void> {

@@ -10,7 +10,7 @@ import { founderOf, type Members } from './settings.js'
 type Kind = Arrival['kind']
 
 /** A number in all, or names. A name may come with the only short code that is accepted for it. */
-export type Expectation = number | ReadonlyMap<string, string | undefined>
+type Expectation = number | ReadonlyMap<string, string | undefined>
 export type Expected = Readonly<Partial<Record<Kind, Expectation>>>
 
 const plural = { person: 'people', node: 'nodes' } as const

@@ -22,10 +22,10 @@ import { shortCode } from '../../signing/index.js'
 import { findOrMakeKey, keyAdvice, moveKey } from '../join/find-or-make-key.js'
 import { hasCluster, rememberAndWarn } from '../known-clusters.js'
 import { ownerOf } from '../people/key-request-file.js'
-import type { Session } from '../session.js'
+import { mayAsk, type Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { ask, askRules } from './ask-founders.js'
-import { mayAsk, readChoices, type Choices } from './choose.js'
+import { readChoices, type Choices } from './choose.js'
 import { awaitExpected, confirmArrivals } from './invite-confirm.js'
 import { Desk } from './invite-desk.js'
 import { parseExpectation, Roster, type Expected } from './invite-roster.js'
@@ -49,7 +49,7 @@ export interface InviteOptions extends Choices {
   readonly encrypt?: true
 }
 
-export interface Invited {
+interface Invited {
   readonly options: InviteOptions
   /** The nodes that options name. They do not join. */
   readonly places: readonly PlannedNode[]

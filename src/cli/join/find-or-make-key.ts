@@ -2,8 +2,7 @@
 import { mkdir, readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { exists, syncFolder } from '../../base/durable-files.js'
-import { CountersignError } from '../../base/errors.js'
-import { cancelled } from '../../base/failures.js'
+import { cancelled, failure } from '../../base/failures.js'
 import { replaceFile } from '../../base/replace-file.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
@@ -11,10 +10,10 @@ import { fingerprintOf } from '../../signing/ssh/index.js'
 import { newPassphrase, sshKeyNamed } from '../people/key-new.js'
 import { openNamedKey } from '../people/own-key.js'
 import { agentPrefix, keysInAgentIfAny, sshKeyText } from '../people/ssh-keys.js'
-import type { Session } from '../session.js'
+import { mayAsk, type Session } from '../session.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 
-export interface WantedKey {
+interface WantedKey {
   readonly person: string
   /** Where a new key is written, and where that of an earlier run is. */
   readonly file: string
@@ -24,7 +23,7 @@ export interface WantedKey {
   readonly isHuman?: boolean
 }
 
-export interface FoundKey {
+interface FoundKey {
   readonly signer: AsyncSigner
   /** The key's file, or its `--key` name in the ssh-agent. */
   readonly keyFile: string
@@ -54,10 +53,9 @@ async function chosenInAgent(
   session: Session,
   { file, encrypt, isHuman = true }: WantedKey,
 ): Promise<string | undefined> {
-  const { environment, output, options } = session
+  const { environment, output } = session
   if (await exists(choiceFileOf(file))) return readFile(choiceFileOf(file), 'utf8')
-  if (encrypt || !isHuman || !environment.stdinIsTerminal || output.json || options.yes === true)
-    return undefined
+  if (encrypt || !isHuman || !mayAsk(session)) return undefined
   const [only, ...others] = await keysInAgentIfAny(session)
   if (only === undefined) return undefined
   if (others.length > 0) {
@@ -84,9 +82,11 @@ export async function moveKey(from: string, to: string): Promise<void> {
   await rm(choiceFileOf(from), { force: true })
   if (from === to || !(await exists(from))) return
   if (await exists(to)) {
-    throw new CountersignError('KEY_FILE', `${to} already exists. Your new key stays in ${from}.`, {
-      details: { next: 'Move one of the two away, and run this again.' },
-    })
+    throw failure(
+      'KEY_FILE',
+      `${to} already exists. Your new key stays in ${from}.`,
+      'Move one of the two away, and run this again.',
+    )
   }
   await mkdir(path.dirname(to), { recursive: true, mode: 0o700 })
   await rename(from, to)

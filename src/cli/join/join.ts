@@ -1,13 +1,15 @@
 import type { Command } from 'commander'
 import { usage } from '../../base/failures.js'
-import { decodeInvitation } from '../../client/invitations/index.js'
+import { decodeInvitation, type ReaderInvitation } from '../../client/invitations/index.js'
+import { shortCode } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
 import type { Session } from '../session.js'
 import { accountOption } from '../people/key-request-file.js'
+import { escapeLine } from '../terminal-text.js'
+import { clusterOf, listCluster } from './cluster-files.js'
 import { joinAsMemberNode } from './member-node.js'
 import { joinAsMember } from './member.js'
 import type { JoinOptions } from './options.js'
-import { joinAsReader } from './reader.js'
 import { joinAsRecipient } from './recipient.js'
 
 export function define(command: Command, open: OpenSession): void {
@@ -70,4 +72,16 @@ function refuseMixed({ node, place, listen, fromSsh, encrypt, account }: JoinOpt
   if (node !== undefined && (fromSsh ?? encrypt ?? account) !== undefined) {
     throw usage('--from-ssh, --encrypt and --account are for people.', 'Leave them out for a node.')
   }
+}
+
+/** For a machine that only reads: it saves the public files, and makes no key and no request. */
+async function joinAsReader(session: Session, invitation: ReaderInvitation): Promise<void> {
+  const cluster = await clusterOf(session, invitation)
+  const { directory: folder, name, clusterId } = cluster
+  const where = listCluster(session, cluster)
+  session.output.result({ event: 'joined', kind: 'reader', folder, name, clusterId }, () => [
+    `The public files of the cluster "${escapeLine(name)}" are in ${escapeLine(folder)}`,
+    `Its short code is ${shortCode(clusterId)}. No key was made.`,
+  ])
+  session.output.note(`Next: countersign list /${escapeLine(where)}`)
 }

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { openStates } from '../../approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import { ignoring } from '../../base/failures.js'
+import { failure, ignoring } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { CountersignClient } from '../../client/index.js'
 import { openRequest, type HandedIn, type SignedRequest } from '../../client/invitations/index.js'
@@ -11,7 +11,7 @@ import type { EntryView } from '../../queries/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 
-export interface Wanted<Outcome> {
+interface Wanted<Outcome> {
   readonly request: SignedRequest
   /** The path that the change writes. */
   readonly path: string
@@ -43,10 +43,10 @@ export async function waitUntilAdded<Outcome>(
   } finally {
     done()
   }
-  throw new CountersignError(
+  throw failure(
     'CANCELLED',
     'Stopped waiting. Your request stays. Run the same command again to continue.',
-    { details: { next: 'Run the same command again.' } },
+    'Run the same command again.',
   )
 }
 
@@ -136,14 +136,10 @@ class Wait<Outcome> {
     const { state } = (await this.#client.getChange(this.#changeId)).value
     if (state === 'ACTIVE' || openStates.some((open) => open === state)) return
     const id = shortId(this.#changeId)
-    throw new CountersignError(
+    throw failure(
       'NOT_OPEN',
       `The change ${id} that adds you is ${state.toLowerCase()}.`,
-      {
-        details: {
-          next: 'Ask the person who invited you. If they propose it again, run this again.',
-        },
-      },
+      'Ask the person who invited you. If they propose it again, run this again.',
     )
   }
 

@@ -3,13 +3,12 @@ import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { decodeGenesis, type Genesis, type GenesisNode } from '../../approval/index.js'
 import { identityProblem } from '../../base/certificates.js'
-import { CountersignError } from '../../base/errors.js'
 import { textIn } from '../../base/text.js'
 import { nodeCode } from '../../client/review/index.js'
 import { shortCode } from '../../signing/index.js'
 import { readKeyFile } from '../../signing/key-file.js'
 import { initialiseDataDirectory } from '../../storage/index.js'
-import { badInput, unlessRefused } from '../../base/failures.js'
+import { badInput, failure, unlessRefused } from '../../base/failures.js'
 import {
   detectorOf,
   joiningNodeFile,
@@ -61,7 +60,7 @@ export async function acceptEnrolment(
   )
 }
 
-export interface InstalledNode {
+interface InstalledNode {
   readonly genesis: Genesis
   readonly clusterId: string
   /** The node's node.json. */
@@ -158,8 +157,8 @@ async function waitingRequest(folder: string, id: string): Promise<NodeRequest> 
   if (await exists(path.join(folder, 'node.json'))) {
     const next =
       'Start it with `countersign node`. If it has lost its data, use `countersign node replace`.'
-    throw new CountersignError('ALREADY_INITIALISED', `${id} is already enrolled in ${folder}.`, {
-      details: { directory: folder, next },
+    throw failure('ALREADY_INITIALISED', `${id} is already enrolled in ${folder}.`, next, {
+      directory: folder,
     })
   }
   return readNodeRequest(file)

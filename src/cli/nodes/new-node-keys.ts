@@ -18,13 +18,13 @@ import {
 import type { Session } from '../session.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 
-export interface NodeKeyOptions {
+interface NodeKeyOptions {
   readonly node: string
   readonly place?: string
   readonly listen?: string
 }
 
-export interface MadeNode {
+interface MadeNode {
   readonly folder: string
   readonly request: NodeRequest
   readonly requestFile: string

@@ -6,7 +6,7 @@ import { isAddress, isId, type GenesisNode } from '../../approval/index.js'
 import { splitAddress } from '../../base/address.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { textIn } from '../../base/text.js'
-import type { ClusterFile, ClusterNode, CountersignClient, ProposedOp } from '../../client/index.js'
+import type { ClusterFile, ClusterNode, ProposedOp } from '../../client/index.js'
 import { nodeCode } from '../../client/review/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
 import { nodePath, openChangeOf, readNodes } from '../governed-documents.js'
@@ -135,28 +135,21 @@ export async function proposeNewNode(
   if (present !== undefined && isSame(present, document)) {
     reportNothingToPropose(session, material, `${id} is already a member.`)
   } else {
-    await proposeNodes(
-      session,
-      client,
-      {
-        about: id,
-        ops: [
-          { action: 'put', path: nodePath(id), value: document as unknown as Json },
-          ...(instead === undefined
-            ? []
-            : [{ action: 'delete', path: nodePath(instead) } as const]),
-        ],
-        title: titleFor(id, role, instead),
-        next:
-          invited !== undefined
-            ? [`When the change is active, \`join\` starts ${id} by itself.`]
-            : nodeRequest === null
-              ? stepsWithFolder(id, person, folder)
-              : stepsWithEnrolment(enrolment),
-        json: material,
-      },
-      options,
-    )
+    await proposeNodes(session, options, {
+      about: id,
+      ops: [
+        { action: 'put', path: nodePath(id), value: document as unknown as Json },
+        ...(instead === undefined ? [] : [{ action: 'delete', path: nodePath(instead) } as const]),
+      ],
+      title: titleFor(id, role, instead),
+      next:
+        invited !== undefined
+          ? [`When the change is active, \`join\` starts ${id} by itself.`]
+          : nodeRequest === null
+            ? stepsWithFolder(id, person, folder)
+            : stepsWithEnrolment(enrolment),
+      json: material,
+    })
   }
   if (invited !== undefined) await completeInvitedNode(session, invited, options)
 }
@@ -243,12 +236,11 @@ interface NodeProposal {
 /** Signs and proposes the change. If a change for the same node is already open, shows that one instead. */
 export async function proposeNodes(
   session: Session,
-  client: CountersignClient,
-  proposal: NodeProposal,
   options: TextOptions,
+  proposal: NodeProposal,
 ): Promise<void> {
   await session.signer() // Report a missing key first.
-  const open = await openChangeOf(client, proposal.about)
+  const open = await openChangeOf(await session.client(), proposal.about)
   if (open !== undefined) {
     const { changeId, revision, state, contentDigest } = open
     session.output.result(

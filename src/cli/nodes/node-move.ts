@@ -69,27 +69,22 @@ export function define(command: Command, open: OpenSession): void {
         reportNothingToPropose(session, json, `${id} already has the address ${place.peer}.`)
       } else {
         await refuseOtherMove(session, client, { id, address: place.peer })
-        await proposeNodes(
-          session,
-          client,
-          {
-            about: id,
-            ops: [
-              {
-                action: 'put',
-                path: nodePath(id),
-                value: { ...node, address: place.peer } as unknown as Json,
-              },
-            ],
-            title: `Move the node ${id} to ${place.peer}`,
-            next: [
-              `When the change is active, the other nodes connect to ${id} at ${place.peer}.`,
-              `Also update \`listen\` and \`advertise.client\` in its node.json.`,
-            ],
-            json,
-          },
-          options,
-        )
+        await proposeNodes(session, options, {
+          about: id,
+          ops: [
+            {
+              action: 'put',
+              path: nodePath(id),
+              value: { ...node, address: place.peer } as unknown as Json,
+            },
+          ],
+          title: `Move the node ${id} to ${place.peer}`,
+          next: [
+            `When the change is active, the other nodes connect to ${id} at ${place.peer}.`,
+            `Also update \`listen\` and \`advertise.client\` in its node.json.`,
+          ],
+          json,
+        })
       }
       // Update the local cluster.json now. Other users learn the address from the nodes.
       if (known !== undefined) {

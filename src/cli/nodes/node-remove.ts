@@ -27,20 +27,15 @@ export function define(command: Command, open: OpenSession): void {
         }
         throw badInput(`There is no node ${id}.`, `Nodes: ${known.join(', ')}.`)
       }
-      await proposeNodes(
-        session,
-        client,
-        {
-          about: id,
-          ops: [{ action: 'delete', path: nodePath(id) }],
-          title: `Remove the node ${id}`,
-          next: [
-            'When the change is active, stop the node. Its id cannot be used again.',
-            `Then update cluster.json: countersign node remove ${id}`,
-          ],
-          json: { node: id },
-        },
-        options,
-      )
+      await proposeNodes(session, options, {
+        about: id,
+        ops: [{ action: 'delete', path: nodePath(id) }],
+        title: `Remove the node ${id}`,
+        next: [
+          'When the change is active, stop the node. Its id cannot be used again.',
+          `Then update cluster.json: countersign node remove ${id}`,
+        ],
+        json: { node: id },
+      })
     })
 }

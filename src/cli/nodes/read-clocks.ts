@@ -1,6 +1,5 @@
-import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient } from '../../client/index.js'
-import { badInput } from '../../base/failures.js'
+import { badInput, failure } from '../../base/failures.js'
 import { momentText } from '../../formats/index.js'
 import { lengthText } from '../../base/time-text.js'
 import { askEveryNode } from './ask-every-node.js'
@@ -33,7 +32,7 @@ export async function readClocks(client: CountersignClient, eachNodeMs: number):
     const message = `Only ${byNode.size} of ${Math.max(1, voters.length)} nodes reported their clock. A majority is needed.`
     const next =
       'See `countersign status`. Nodes with an older version do not report their clock: upgrade them first.'
-    throw new CountersignError('NO_QUORUM', message, { details: { next } })
+    throw failure('NO_QUORUM', message, next)
   }
   return {
     logTime: Math.max(...statuses.map((status) => status.logTime)),

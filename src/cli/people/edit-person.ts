@@ -102,9 +102,8 @@ const edits = {
   },
 } as const satisfies Readonly<Record<string, PersonEdit>>
 
-export type PersonEditName = keyof typeof edits
-
-export function definePersonEdit(command: Command, open: OpenSession, name: PersonEditName): void {
+export function define(command: Command, open: OpenSession): void {
+  const name = command.name() as keyof typeof edits
   const { takes, options = [], remark, edit }: PersonEdit = edits[name]
   for (const [argument, meaning] of takes) command.argument(argument, meaning)
   for (const option of options) command.option(...option)
@@ -113,20 +112,16 @@ export function definePersonEdit(command: Command, open: OpenSession, name: Pers
   command.action(async (text: string, ...given: readonly unknown[]) => {
     // Commander passes the arguments first, then the options.
     const value = typeof given[0] === 'string' ? given[0] : undefined
-    await proposeIdentity(
-      open(),
-      (found) => {
-        const person = findPerson(found, text)
-        if (person.status === 'removed') {
-          throw badInput(
-            `${nameOf(person)} was removed, and that cannot be undone.`,
-            'Add them again with a new id: `countersign person add`.',
-          )
-        }
-        const { person: after, ...plan } = edit(person, value, found, command.opts())
-        return { ...plan, ops: [putPerson(after)], json: { person: person.id } }
-      },
-      command.opts<TextOptions>(),
-    )
+    await proposeIdentity(open(), command.opts<TextOptions>(), (found) => {
+      const person = findPerson(found, text)
+      if (person.status === 'removed') {
+        throw badInput(
+          `${nameOf(person)} was removed, and that cannot be undone.`,
+          'Add them again with a new id: `countersign person add`.',
+        )
+      }
+      const { person: after, ...plan } = edit(person, value, found, command.opts())
+      return { ...plan, ops: [putPerson(after)], json: { person: person.id } }
+    })
   })
 }

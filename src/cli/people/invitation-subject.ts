@@ -33,7 +33,7 @@ export interface InvitationOptions extends ProgramOptions {
   readonly page?: string
 }
 
-export type Subject = Pick<Terms, 'adds' | 'id' | 'groups' | 'program' | 'replaces'>
+type Subject = Pick<Terms, 'adds' | 'id' | 'groups' | 'program' | 'replaces'>
 
 /** Refuses options that contradict each other, before any node is asked. */
 export function invitedId(person: string | undefined, options: InvitationOptions): string {

@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { exists } from '../../base/durable-files.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import { usage } from '../../base/failures.js'
+import { failure, usage } from '../../base/failures.js'
 import {
   addCommand,
   invitationIdOf,
@@ -19,10 +19,9 @@ import { addTextOptions, gather, type TextOptions } from '../shared-options.js'
 import { findInvited } from './invited.js'
 import type { InvitationOptions } from './invitation-subject.js'
 import { makeInvitation, showReaderLine } from './make-invitation.js'
-import { planNewKey } from './new-key.js'
+import { proposeNewKey } from './new-key.js'
 import { addProgramOptions } from './program-options.js'
 import { proposePerson } from './person-add.js'
-import { proposeIdentity } from './propose-identity.js'
 
 interface Options extends TextOptions, InvitationOptions {
   readonly wait: boolean
@@ -105,8 +104,7 @@ async function arrives(session: Session, terms: Terms, invitationId: string): Pr
   try {
     while (!stop.signal.aborted) {
       if (session.environment.wallMs() >= terms.notAfter) {
-        const details = { next: 'Make a new one.' }
-        throw new CountersignError('EXPIRED', 'The invitation expired unused.', { details })
+        throw failure('EXPIRED', 'The invitation expired unused.', 'Make a new one.')
       }
       const request = await findInvited(session, terms, {
         invitationId,
@@ -135,11 +133,7 @@ function propose(
     case 'recipient':
       return proposeRecipient(session, id, options)
     case 'key':
-      return proposeIdentity(
-        session,
-        (found) => planNewKey(session, found, id, options, () => []),
-        options,
-      )
+      return proposeNewKey(session, id, options)
     case 'node':
       return proposeNewNode(session, id, options)
   }

@@ -1,7 +1,7 @@
 /** Takes a request to join from the nodes' mailboxes. No node is believed: each request is verified here. */
 import type { PersonKey } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { badInput, ignoring } from '../../base/failures.js'
+import { badInput, failure, ignoring } from '../../base/failures.js'
 import { membersOf, textOf } from '../../base/unknown-json.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
 import {
@@ -127,7 +127,5 @@ function conflict(subject: Subject, requests: readonly InvitedRequest[]): Counte
       ? `Ask ${subject.id} by phone or in person which code \`join\` shows. Then: ${addCommand(subject, true)}`
       : 'Some have the same key, and ask for other things. Make a new invitation, and let `invite` wait for its request.'
   const head = `${requests.length} different requests claim to be from ${subject.id}. Somebody else may have the invitation. Nothing was proposed.`
-  return new CountersignError('INPUT_INVALID', [head, ...lines].join('\n'), {
-    details: { shortCodes: codes, next },
-  })
+  return failure('INPUT_INVALID', [head, ...lines].join('\n'), next, { shortCodes: codes })
 }

@@ -5,8 +5,9 @@ import type { KeyUse } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
 import type { OpenSession } from '../command-module.js'
-import { cancelled, usage } from '../../base/failures.js'
+import { cancelled, failure, usage } from '../../base/failures.js'
 import { exists } from '../../base/durable-files.js'
+import { mayAsk, type Session } from '../session.js'
 import {
   accountOption,
   clusterFor,
@@ -21,7 +22,6 @@ import { readAccounts, usesArgument } from '../../provisioning/index.js'
 import { openNamedKey } from './own-key.js'
 import { agentPrefix } from './ssh-keys.js'
 import { readPassphrase } from '../local-files.js'
-import type { Session } from '../session.js'
 
 interface Options {
   readonly uses: string
@@ -127,12 +127,12 @@ export function sshKeyNamed(
 }
 
 function alreadyThere(file: string, person: string, uses: readonly KeyUse[]): CountersignError {
-  return new CountersignError('KEY_FILE', `${file} already exists. It was not changed.`, {
-    details: {
-      path: file,
-      next: `For another key, add --out <file>. To write a new request for this key: \`countersign key request --as ${person} --key ${file}${usesArgument(uses)}\`.`,
-    },
-  })
+  return failure(
+    'KEY_FILE',
+    `${file} already exists. It was not changed.`,
+    `For another key, add --out <file>. To write a new request for this key: \`countersign key request --as ${person} --key ${file}${usesArgument(uses)}\`.`,
+    { path: file },
+  )
 }
 
 /** Reads the passphrase from a file or a prompt. An empty answer means none, unless --encrypt is given. */
@@ -140,12 +140,11 @@ export async function newPassphrase(
   session: Session,
   encrypt: boolean,
 ): Promise<string | undefined> {
-  const { options, output, environment } = session
+  const { options, environment } = session
   if (options.passphraseFile !== undefined) {
     return readPassphrase(session.resolve(options.passphraseFile))
   }
-  const mayAsk = environment.stdinIsTerminal && !output.json && options.yes !== true
-  if (!encrypt && !mayAsk) return undefined
+  if (!encrypt && !mayAsk(session)) return undefined
   if (!environment.stdinIsTerminal) {
     throw usage('Cannot ask for a passphrase without a terminal.', 'Use --passphrase-file.')
   }

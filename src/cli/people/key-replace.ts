@@ -3,13 +3,10 @@ import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
 import { findKey, onlyKeyOf } from './find-person.js'
 import { codeOption } from './invited.js'
-import { planNewKey } from './new-key.js'
-import { proposeIdentity } from './propose-identity.js'
+import { keyFileOption, proposeNewKey, type KeySource } from './new-key.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 
-interface Options extends TextOptions {
-  readonly keyFile?: string
-  readonly code?: string
+interface Options extends TextOptions, KeySource {
   readonly old?: string
 }
 
@@ -17,33 +14,19 @@ export function define(command: Command, open: OpenSession): void {
   addTextOptions(
     command
       .argument('<person>', 'owner of the key: id or full name')
-      .option(
-        '--key-file <file>',
-        'key request from `key new` (default: the one in <dir>/people, or that of `join`)',
-      )
+      .option(...keyFileOption)
       .option(...codeOption)
       .option('--old <key>', 'the key to revoke, if there are several: the first digits of its id'),
   )
     .addHelpText('after', remarks)
     .action(async (text: string, options: Options) => {
-      const session = open()
-      await proposeIdentity(
-        session,
-        (found) =>
-          planNewKey(session, found, text, options, (person) => {
-            const again = `countersign key replace ${person.id} --old <key>`
-            const old =
-              options.old === undefined
-                ? onlyKeyOf(found, person, again)
-                : findKey(found, options.old)
-            if (old.person === person.id && old.status === 'active') return [old]
-            throw badInput(
-              `The key ${options.old ?? ''} is not an active key of ${person.id}.`,
-              again,
-            )
-          }),
-        options,
-      )
+      await proposeNewKey(open(), text, options, (found, person) => {
+        const again = `countersign key replace ${person.id} --old <key>`
+        const old =
+          options.old === undefined ? onlyKeyOf(found, person, again) : findKey(found, options.old)
+        if (old.person === person.id && old.status === 'active') return [old]
+        throw badInput(`The key ${options.old ?? ''} is not an active key of ${person.id}.`, again)
+      })
     })
 }
 

@@ -15,7 +15,7 @@ import { makeKeyRequest, noCluster, usesArgument } from '../../provisioning/inde
 
 const defaultUses = 'approve,propose'
 
-export interface HeldKey {
+interface HeldKey {
   readonly person: string
   readonly signer: AsyncSigner
   /** The key's file, or its `--key` name in the ssh-agent. */

@@ -15,32 +15,28 @@ export function define(command: Command, open: OpenSession): void {
     )
     .action(async (text: string, options: TextOptions) => {
       const session = open()
-      await proposeIdentity(
-        session,
-        (found) => {
-          const key = findKey(found, text)
-          const { person: id } = key
-          if (key.status === 'revoked') {
-            throw badInput(`The key ${shortKeyId(key)} of ${id} is already revoked.`)
-          }
-          const owner = found.governed.person(id)
-          const isLast = owner !== undefined && activeKeysOf(found, owner).length === 1
-          return {
-            ops: [revokeKey(key)],
-            title: `Revoke the key ${shortKeyId(key)} of ${id}`,
-            remarks: isLast
-              ? [
-                  `This is the last key of ${id}. Without a new key, ${id} cannot sign anything.`,
-                  `To get a new key: countersign key new --as ${id}, then countersign key add ${id}`,
-                ]
-              : [],
-            ...(isLast && {
-              otherwise: `Register a new key in the same change: countersign key replace ${id} --key-file <file>`,
-            }),
-            json: { person: id, keyId: key.keyId, isLast },
-          }
-        },
-        options,
-      )
+      await proposeIdentity(session, options, (found) => {
+        const key = findKey(found, text)
+        const { person: id } = key
+        if (key.status === 'revoked') {
+          throw badInput(`The key ${shortKeyId(key)} of ${id} is already revoked.`)
+        }
+        const owner = found.governed.person(id)
+        const isLast = owner !== undefined && activeKeysOf(found, owner).length === 1
+        return {
+          ops: [revokeKey(key)],
+          title: `Revoke the key ${shortKeyId(key)} of ${id}`,
+          remarks: isLast
+            ? [
+                `This is the last key of ${id}. Without a new key, ${id} cannot sign anything.`,
+                `To get a new key: countersign key new --as ${id}, then countersign key add ${id}`,
+              ]
+            : [],
+          ...(isLast && {
+            otherwise: `Register a new key in the same change: countersign key replace ${id} --key-file <file>`,
+          }),
+          json: { person: id, keyId: key.keyId, isLast },
+        }
+      })
     })
 }

@@ -2,7 +2,7 @@
 import { isLoopback, splitAddress } from '../../base/address.js'
 import { certificatesIn, summaryOf } from '../../base/certificates.js'
 import { CountersignError } from '../../base/errors.js'
-import { usage } from '../../base/failures.js'
+import { failure, usage } from '../../base/failures.js'
 import { parseTime, timeText } from '../../base/time-text.js'
 import type { ClusterDirectory, ClusterNode, CountersignClient } from '../../client/index.js'
 import {
@@ -95,12 +95,10 @@ function refuseInviter({ governed, standings }: Governance, inviter: string, ter
     key.uses.includes('propose') &&
     standings.get(key.keyId)?.state !== 'pending'
   if (author?.status !== 'active' || !canSign) {
-    throw new CountersignError(
+    throw failure(
       'TOKEN_REFUSED',
       `This key cannot propose as ${inviter}, so it cannot invite.`,
-      {
-        details: { next: 'See `countersign people` for the state of your keys.' },
-      },
+      'See `countersign people` for the state of your keys.',
     )
   }
   const refusal = whyMayNotAdd(governed, author, terms)

@@ -16,48 +16,55 @@ import {
   withAccounts,
   type KeyRequest,
 } from '../../provisioning/index.js'
+import type { TextOptions } from '../shared-options.js'
 import { findPerson, nameOf, refuseKnownKey, shortKeyId } from './find-person.js'
 import { findInvited, type InvitedRequest, type RequestChoice } from './invited.js'
-import { putKey, putPerson, revokeKey, type IdentityPlan } from './propose-identity.js'
+import { proposeIdentity, putKey, putPerson, revokeKey } from './propose-identity.js'
 
 export interface KeySource extends RequestChoice {
   readonly keyFile?: string
 }
 
 /** `invited` is set if `join` handed the request in. */
-export type FoundRequest = KeyRequest & { readonly invited?: InvitedRequest }
+type FoundRequest = KeyRequest & { readonly invited?: InvitedRequest }
 
-/** Plans an additional key for a person. The keys that `instead` returns are revoked in the same change. */
-export async function planNewKey(
+export const keyFileOption = [
+  '--key-file <file>',
+  'key request from `key new` (default: the one in <dir>/people, or that of `join`)',
+] as const
+
+/** Proposes an additional key for a person. The keys that `instead` returns are revoked in the same change. */
+export function proposeNewKey(
   session: Session,
-  found: Governance,
   text: string,
-  source: KeySource,
-  instead: (person: Person) => readonly PersonKey[],
-): Promise<IdentityPlan> {
-  const person = findPerson(found, text)
-  const { id } = person
-  if (person.status === 'removed') {
-    throw badInput(
-      `${nameOf(person)} was removed.`,
-      'Add them again with a new id: `countersign person add`.',
-    )
-  }
-  const request = await readKeyRequest(session, { adds: 'key', id }, person.kind, source)
-  refuseKnownKey(found, request)
-  const old = instead(person)
-  const key = keyDocument(request)
-  const had = person.accounts ?? []
-  const added = (request.accounts ?? []).filter((account) => !had.includes(account))
-  const edited = added.length === 0 ? [] : [putPerson(withAccounts(person, [...had, ...added]))]
-  const gone = old.length === 0 ? '' : ` instead of ${old.map(shortKeyId).join(', ')}`
-  return {
-    ops: [putKey(key), ...old.map(revokeKey), ...edited],
-    title: `New key of ${id}${gone}`,
-    remarks: [compareCodeText(request)],
-    next: [acknowledgeText(request)],
-    json: { person: id, keyId: key.keyId, revokedKeys: old.map(({ keyId }) => keyId) },
-  }
+  options: KeySource & TextOptions,
+  instead: (found: Governance, person: Person) => readonly PersonKey[] = () => [],
+): Promise<void> {
+  return proposeIdentity(session, options, async (found) => {
+    const person = findPerson(found, text)
+    const { id } = person
+    if (person.status === 'removed') {
+      throw badInput(
+        `${nameOf(person)} was removed.`,
+        'Add them again with a new id: `countersign person add`.',
+      )
+    }
+    const request = await readKeyRequest(session, { adds: 'key', id }, person.kind, options)
+    refuseKnownKey(found, request)
+    const old = instead(found, person)
+    const key = keyDocument(request)
+    const had = person.accounts ?? []
+    const added = (request.accounts ?? []).filter((account) => !had.includes(account))
+    const edited = added.length === 0 ? [] : [putPerson(withAccounts(person, [...had, ...added]))]
+    const gone = old.length === 0 ? '' : ` instead of ${old.map(shortKeyId).join(', ')}`
+    return {
+      ops: [putKey(key), ...old.map(revokeKey), ...edited],
+      title: `New key of ${id}${gone}`,
+      remarks: [compareCodeText(request)],
+      next: [acknowledgeText(request)],
+      json: { person: id, keyId: key.keyId, revokedKeys: old.map(({ keyId }) => keyId) },
+    }
+  })
 }
 
 /** A passkey can sign only in the browser, so it is acknowledged there. */

@@ -19,7 +19,7 @@ import {
   readPublicKeyLine,
   readPublicKeys,
 } from '../../signing/ssh/index.js'
-import { badInput, usage } from '../../base/failures.js'
+import { badInput, failure, usage } from '../../base/failures.js'
 import type { FoundCluster } from '../find-cluster.js'
 import { nextWithoutPerson, peekKeyFile, peopleWithKeys, readSigner } from '../local-files.js'
 import type { SharedOptions } from '../shared-options.js'
@@ -168,7 +168,7 @@ export class OwnKey {
       const error = CountersignError.from(thrown)
       if (error.code === 'UNKNOWN_PATH') return undefined
       const next = `To sign without asking the cluster whose key it is, add --as PERSON --key ${agentPrefix}COMMENT.`
-      throw new CountersignError(error.code, error.message, { details: { ...error.details, next } })
+      throw failure(error.code, error.message, next, error.details)
     }
   }
 

@@ -29,37 +29,33 @@ export function define(command: Command, open: OpenSession): void {
         'Add --join <group> or --leave <group>. `countersign people` lists the groups.',
       )
     }
-    await proposeIdentity(
-      session,
-      (found) => {
-        const person = findPerson(found, text)
-        const { id } = person
-        if (person.status === 'removed') {
-          throw badInput(
-            `${id} was removed.`,
-            'Add them again with a new id: `countersign person add`.',
-          )
-        }
-        const joined = join.map((name) => groupNamed(found, name))
-        const left = leave.map((name) => groupNamed(found, name))
-        const already = joined.find(({ members }) => members.includes(id))
-        if (already !== undefined) throw badInput(`${id} is already in ${already.name}.`)
-        const stranger = left.find(({ members }) => !members.includes(id))
-        if (stranger !== undefined) throw badInput(`${id} is not in ${stranger.name}.`)
-        const parts = [
-          ...(join.length === 0 ? [] : [`joins ${join.join(', ')}`]),
-          ...(leave.length === 0 ? [] : [`leaves ${leave.join(', ')}`]),
-        ]
-        return {
-          ops: [
-            ...joined.map((group) => withMember(group, id)),
-            ...left.map((group) => withoutMember(group, id)),
-          ],
-          title: `${id} ${parts.join(' and ')}`,
-          json: { person: id, joined: join, left: leave },
-        }
-      },
-      options,
-    )
+    await proposeIdentity(session, options, (found) => {
+      const person = findPerson(found, text)
+      const { id } = person
+      if (person.status === 'removed') {
+        throw badInput(
+          `${id} was removed.`,
+          'Add them again with a new id: `countersign person add`.',
+        )
+      }
+      const joined = join.map((name) => groupNamed(found, name))
+      const left = leave.map((name) => groupNamed(found, name))
+      const already = joined.find(({ members }) => members.includes(id))
+      if (already !== undefined) throw badInput(`${id} is already in ${already.name}.`)
+      const stranger = left.find(({ members }) => !members.includes(id))
+      if (stranger !== undefined) throw badInput(`${id} is not in ${stranger.name}.`)
+      const parts = [
+        ...(join.length === 0 ? [] : [`joins ${join.join(', ')}`]),
+        ...(leave.length === 0 ? [] : [`leaves ${leave.join(', ')}`]),
+      ]
+      return {
+        ops: [
+          ...joined.map((group) => withMember(group, id)),
+          ...left.map((group) => withoutMember(group, id)),
+        ],
+        title: `${id} ${parts.join(' and ')}`,
+        json: { person: id, joined: join, left: leave },
+      }
+    })
   })
 }

@@ -21,18 +21,14 @@ export function define(command: Command, open: OpenSession): void {
     .action(async (text: string, options: TextOptions) => {
       const session = open()
       const client = await session.client()
-      await proposeIdentity(
-        session,
-        async (found, genesis) => {
-          const person = findPerson(found, text)
-          if (person.status === 'removed') {
-            throw badInput(`${nameOf(person)} was already removed.`, 'There is nothing to do.')
-          }
-          const readers = await readerListsOf(client, person.id)
-          return planOf(found, genesis, person, readers)
-        },
-        options,
-      )
+      await proposeIdentity(session, options, async (found, genesis) => {
+        const person = findPerson(found, text)
+        if (person.status === 'removed') {
+          throw badInput(`${nameOf(person)} was already removed.`, 'There is nothing to do.')
+        }
+        const readers = await readerListsOf(client, person.id)
+        return planOf(found, genesis, person, readers)
+      })
     })
 }
 

@@ -20,7 +20,6 @@ import {
   type PersonKey,
 } from '../../approval/index.js'
 import { findApprovalGaps } from '../../describe/index.js'
-import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, ProposedOp } from '../../client/index.js'
 import { evaluateOpenChange, plainWords } from '../../client/review/index.js'
 import { nearest } from '../../base/nearest.js'
@@ -28,7 +27,7 @@ import { findApprovalGaps as findingsOfGaps, type Finding } from '../../risk/ind
 import type { Json } from '../../signing/index.js'
 import { proposeOps } from '../changes/propose-change.js'
 import { readGovernance, type Governance } from '../governed-documents.js'
-import { badInput, unlessRefused } from '../../base/failures.js'
+import { badInput, failure, unlessRefused } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'
 import {
@@ -53,8 +52,8 @@ export interface IdentityPlan {
 /** `plan` is called again if people change in the meantime, so it must depend only on its arguments. */
 export async function proposeIdentity(
   session: Session,
-  plan: (found: Governance, genesis: Genesis) => IdentityPlan | Promise<IdentityPlan>,
   { title, reason }: TextOptions,
+  plan: (found: Governance, genesis: Genesis) => IdentityPlan | Promise<IdentityPlan>,
 ): Promise<void> {
   await session.signer() // Report a missing key first.
   const { genesis } = await session.cluster()
@@ -63,7 +62,7 @@ export async function proposeIdentity(
   const first = await plan(found, genesis)
   const documents = documentsOf(first.ops)
   refuseTooFewApprovers(found, documents, genesis, first.otherwise)
-  const openChanges = await affectedBy(session, client, { found, documents, genesis })
+  const openChanges = await affectedBy(session, client, found, documents, genesis)
   const { output } = session
   const delay = delayOf(found, documents, genesis)
   if (openChanges.length > 0) {
@@ -157,26 +156,19 @@ function refuseTooFewApprovers(
   const { group, policy, rule, without, keys } = refused.details ?? {}
   if (keys !== undefined) {
     const next = 'First register a security key or a device-bound passkey of one more person.'
-    throw new CountersignError(refused.code, refused.message, {
-      details: { ...refused.details, next },
-    })
+    throw failure(refused.code, refused.message, next, refused.details)
   }
   const namesGroup =
     typeof group === 'string' && typeof rule === 'string' && typeof policy === 'string'
   const author = typeof without === 'string' ? ` when ${without} proposes` : ''
-  throw new CountersignError(
+  throw failure(
     refused.code,
     namesGroup
       ? `Too few people would be left to approve: ${policy}/${rule} needs one more person from ${group}${author}.`
       : `Too few people would be left to approve: ${plainWords(refused.message).replace(/\.$/, '')}.`,
-    {
-      details: {
-        ...refused.details,
-        next:
-          otherwise ??
-          `First add another person${namesGroup ? ` to ${group}` : ''}: \`countersign person add\` or \`countersign person groups\`.`,
-      },
-    },
+    otherwise ??
+      `First add another person${namesGroup ? ` to ${group}` : ''}: \`countersign person add\` or \`countersign person groups\`.`,
+    refused.details,
   )
 }
 
@@ -185,15 +177,9 @@ const openMax = 100
 async function affectedBy(
   session: Session,
   client: CountersignClient,
-  {
-    found,
-    documents,
-    genesis,
-  }: {
-    readonly found: Governance
-    readonly documents: readonly GovernedDocument[]
-    readonly genesis: Genesis
-  },
+  found: Governance,
+  documents: readonly GovernedDocument[],
+  genesis: Genesis,
 ): Promise<readonly AffectedChange[]> {
   const standings = new Map(found.standings)
   for (const document of documents) {

@@ -17,7 +17,7 @@ import type { KeyStanding } from '../../queries/index.js'
 export const acts = ['propose', 'approve', 'veto', 'rollback', 'emergency', 'ratify'] as const
 export type Act = (typeof acts)[number]
 
-export interface Obstacle {
+interface Obstacle {
   readonly stops: readonly Act[]
   /** What is wrong, and the next step. Not escaped. */
   readonly text: string

@@ -1,6 +1,6 @@
 /** Finds a key in the ssh-agent: one that the user names, or one that is registered in the cluster. */
-import { CountersignError } from '../../base/errors.js'
 import type { PersonKey } from '../../approval/index.js'
+import { failure } from '../../base/failures.js'
 import { toHex, type AsyncSigner } from '../../signing/index.js'
 import {
   agentSigner,
@@ -88,7 +88,7 @@ export async function keysInAgent(
   const agents = agentsOf(terminal)
   if (agents.length === 0) {
     const next = 'Start one with `eval "$(ssh-agent)"`, and load your key with `ssh-add`.'
-    throw failure('There is no ssh-agent: SSH_AUTH_SOCK is not set.', next)
+    throw failure('SSH_AGENT', 'There is no ssh-agent: SSH_AUTH_SOCK is not set.', next)
   }
   const all: SshKey[] = []
   const failures: unknown[] = []
@@ -106,15 +106,24 @@ export async function keysInAgent(
   }
   if (all.length === 0 && failures.length > 0) throw failures[0]
   if (all.length === 0) {
-    throw failure('The ssh-agent has no keys.', 'Load one with `ssh-add`, or unlock the agent.')
+    throw failure(
+      'SSH_AGENT',
+      'The ssh-agent has no keys.',
+      'Load one with `ssh-add`, or unlock the agent.',
+    )
   }
   const matching = all.filter((key) => matches(key, wanted))
   if (matching.length === 0) {
     const name = typeof wanted === 'string' ? `"${escapeLine(wanted)}"` : fingerprintOf(wanted)
-    throw failure(`The ssh-agent has no key ${name}.`, `It has ${all.map(sshKeyText).join(', ')}.`)
+    throw failure(
+      'SSH_AGENT',
+      `The ssh-agent has no key ${name}.`,
+      `It has ${all.map(sshKeyText).join(', ')}.`,
+    )
   }
   const types = [...new Set(matching.map(({ type }) => escapeLine(type)))].join(' or ')
   throw failure(
+    'SSH_AGENT',
     `A key of type ${types} cannot sign here. It must be Ed25519, or a security key whose application begins with ssh:.`,
     create,
   )
@@ -132,6 +141,7 @@ export function onlyKey(keys: readonly AgentKey[], option: string): AgentKey {
   if (only !== undefined && keys.length === 1) return only
   const choices = keys.map(({ key }) => sshKeyText(key)).join(', ')
   throw failure(
+    'SSH_AGENT',
     `The ssh-agent has ${keys.length} keys that fit: ${choices}.`,
     `Name one by its comment or fingerprint: ${option}SHA256:...`,
   )
@@ -152,8 +162,4 @@ export async function registered(
     const document = documents[at]
     return document?.status === 'active' ? [{ ...key, person: document.person }] : []
   })
-}
-
-function failure(message: string, next: string): CountersignError {
-  return new CountersignError('SSH_AGENT', message, { details: { next } })
 }
