@@ -73,7 +73,7 @@ const layers = {
 /** What must be right (docs/core.md). These files import each other by name, so that they load nothing else. */
 const core = [
   '^src/(signing|approval|audit|state-machine)/',
-  '^src/client/(proofs|proven-cursor|signed-content)\\.ts$',
+  '^src/client/(proofs|proven-cursor|proven-reads|signed-content)\\.ts$',
 ]
 /** The folders of the core, and the two that explain and read its data. */
 const coreAndViews = '^src/(signing|approval|audit|state-machine|describe|queries)/'

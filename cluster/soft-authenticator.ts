@@ -8,7 +8,7 @@ import {
   encodeAssertion,
   isEs256,
   isWebAuthn,
-  p256SpkiOf,
+  encodeP256Spki,
   sha256,
   toBase64,
   type Authenticator,
@@ -44,7 +44,7 @@ export class SoftAuthenticator implements Signer {
   constructor(algorithm: AuthenticatorAlgorithm, seed: string, given: Partial<Authenticator> = {}) {
     this.#secret = sha256(utf8(`countersign soft authenticator ${seed}`))
     this.publicKeySpki = isEs256(algorithm)
-      ? p256SpkiOf(p256.getPublicKey(this.#secret, false))
+      ? encodeP256Spki(p256.getPublicKey(this.#secret, false))
       : signerFromSeed(this.#secret).publicKeySpki
     const usual = isWebAuthn(algorithm)
       ? { rpId: 'example.com', origins: [softOrigin], credentialId: toBase64(utf8(seed)) }

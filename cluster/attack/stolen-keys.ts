@@ -8,7 +8,7 @@ import {
   parseProofFile,
   renderCheckpoint,
   renderProofFile,
-  rootOf,
+  computeRoot,
   type Cosigner,
 } from '../../src/audit/index.js'
 import { renderNote, signNote, type Note, type Signer } from '../../src/signing/index.js'
@@ -44,7 +44,7 @@ export class StolenKeys {
   /** Returns a signed checkpoint over these entries, exactly as the nodes would make it. */
   checkpoint(entries: readonly Uint8Array[]): string {
     const { size, hashes } = entries.map(leafHash).reduce(appendLeaf, emptyFrontier)
-    const root = rootOf({ size, hashes })
+    const root = computeRoot({ size, hashes })
     return renderNote(this.#sign(renderCheckpoint({ origin: this.#origin, size, root })))
   }
 

@@ -21,7 +21,7 @@ import {
   clusterName,
   id,
   integer,
-  madeOf,
+  recordParts,
   object,
   required,
   setOf,
@@ -30,7 +30,7 @@ import {
 import { governedBy } from './governed.js'
 import { limits } from './limits.js'
 import { checkAfterState } from './rules/satisfiable.js'
-import { schemaDocument, schemaFaultsOf } from './schemas/check-schema.js'
+import { schemaDocument, findSchemaFaults } from './schemas/check-schema.js'
 import type { Genesis } from './documents/types.js'
 import type { Hex32, Path } from './types.js'
 
@@ -54,15 +54,15 @@ export function decodeGenesis(bytes: Uint8Array): DecodedGenesis {
   if (fault !== null) return refused(fault)
   const after = checkAfterState(governedBy(genesis), genesis.floor, 'genesis', genesis.featureLevel)
   if (after !== null) return refused(after.message, after)
-  return { kind: 'ok', genesis, clusterId: clusterIdOf(bytes) }
+  return { kind: 'ok', genesis, clusterId: computeClusterId(bytes) }
 }
 
 /** SHA-256 of the PAE of the exact bytes, under the type `genesis`. */
-export function clusterIdOf(bytes: Uint8Array): Hex32 {
+export function computeClusterId(bytes: Uint8Array): Hex32 {
   return messageDigest(payloadType('genesis'), bytes)
 }
 
-const policyOf = madeOf([['', policyDocument]], (value) => {
+const policyOf = recordParts([['', policyDocument]], (value) => {
   const decoded = decodePolicy(value)
   return decoded.kind === 'ok' ? null : decoded.refusal
 })
@@ -152,7 +152,7 @@ function checkLevel(genesis: Genesis): Refusal | null {
   }
   for (const [i, { document }] of genesis.schemas.entries()) {
     const at = `genesis: schemas[${i}].document.schema`
-    const [fault] = schemaFaultsOf(document.schema, at, genesis.featureLevel)
+    const [fault] = findSchemaFaults(document.schema, at, genesis.featureLevel)
     if (fault !== undefined) return refusal('GENESIS_INVALID', fault.message, { field: 'schemas' })
   }
   if (genesis.schemas.length === 0 || hasFeature(genesis, 'schemas')) return null

@@ -35,7 +35,7 @@ export interface Governed {
 }
 
 export function governedBy(genesis: Genesis): Governed {
-  return governedOf({
+  return wrapTables({
     person: new Map(genesis.people.map((one) => [one.id, one])),
     key: new Map(genesis.keys.map((one) => [one.keyId, one])),
     group: new Map(genesis.groups.map((one) => [one.name, one])),
@@ -52,7 +52,7 @@ interface Tables {
   readonly node: Map<Id, GenesisNode>
 }
 
-export function governedOf(tables: Tables): Governed {
+export function wrapTables(tables: Tables): Governed {
   return {
     person: (id) => tables.person.get(id),
     key: (keyId) => tables.key.get(keyId),
@@ -68,7 +68,7 @@ export function governedOf(tables: Tables): Governed {
 }
 
 /** Returns a mutable copy. */
-export function tablesOf(governed: Governed): Tables {
+export function copyTables(governed: Governed): Tables {
   return {
     person: new Map([...governed.people()].map((one) => [one.id, one])),
     key: new Map([...governed.keys()].map((one) => [one.keyId, one])),
@@ -114,7 +114,10 @@ export function isActiveHuman(person: Person | undefined): person is Person {
   return person?.kind === 'human' && person.status === 'active'
 }
 
-export function ownersOf(governed: Pick<Governed, 'people'>, accounts: readonly string[]): Id[] {
+export function findAccountOwners(
+  governed: Pick<Governed, 'people'>,
+  accounts: readonly string[],
+): Id[] {
   if (accounts.length === 0) return []
   const owners = [...governed.people()].filter((person) =>
     person.accounts?.some((account) => accounts.includes(account)),

@@ -33,7 +33,7 @@ export {
   kindOfPath,
   kindWritten,
   pathOf,
-  placeOf,
+  locateDocument,
   type DocumentName,
   type GovernedDocument,
   type HeldBy,
@@ -44,9 +44,9 @@ export { checkSuccession, isWeakening, overlay } from './documents/transition.js
 export { decodePolicy } from './documents/policy.js'
 export { service } from './documents/service.js'
 export { federationPath } from './documents/federation.js'
-export { schemaDocument, schemaFaultsOf } from './schemas/check-schema.js'
+export { schemaDocument, findSchemaFaults } from './schemas/check-schema.js'
 export { validateAgainst } from './schemas/check-value.js'
-export { missingNeighboursOf } from './schemas/outline.js'
+export { findMissingNeighbours } from './schemas/outline.js'
 export type { Work } from './schemas/work.js'
 export { validateEntry, schemasOver, tooMuchWork, workOfEntry } from './schemas/check-entry.js'
 export { isAddress, nodeKeyFields, nodesDigest } from './documents/node.js'
@@ -54,11 +54,11 @@ export { autopilotPath, checkIsolated, isolatedPath } from './documents/autopilo
 export { checkMembership, type UsedNode } from './documents/membership.js'
 export {
   governedBy,
-  governedOf,
+  wrapTables,
   isActiveHuman,
   isMember,
   membersOf,
-  ownersOf,
+  findAccountOwners,
   possibleApprovers,
   type Governed,
   type NamedPolicy,
@@ -81,17 +81,17 @@ export {
 export { layoutRefusal, ruleAroundLayout } from './rules/layouts.js'
 export {
   allFilled,
-  approvalsMinOf,
+  minimumApprovals,
   isVetoed,
   evaluateQuorum,
   linesAt,
   matchRules,
   matchApprovals,
-  ratifiersMinOf,
+  minimumRatifiers,
   ratifyingRules,
   ratifyWithinMs,
   requiredGroups,
-  requiredApprovalsOf,
+  listRequiredApprovals,
   type Quorum,
   type RequiredApproval,
 } from './rules/quorum.js'
@@ -108,8 +108,8 @@ export {
   requiredPlan,
   stagingRules,
 } from './rules/required-plan.js'
-export { promotionsOf, type Promotion } from './rules/promotion.js'
-export { checkAuthor, authorSetOf } from './rules/author.js'
+export { requiredPromotions, type Promotion } from './rules/promotion.js'
+export { checkAuthor, authorAndSponsors } from './rules/author.js'
 
 // Changes of documents, in sentences for people.
 export { planText } from './plan-text.js'
@@ -118,7 +118,7 @@ export { planText } from './plan-text.js'
 export {
   isRecipient,
   checkSealed,
-  markOf,
+  recipientMark,
   placeStanza,
   readAgeHeader,
   readSealedFor,
@@ -129,9 +129,9 @@ export {
 // Staged rollouts.
 export {
   deliveredAt,
-  havingOf,
+  makeDeliveryCheck,
   isReached,
-  positionOf,
+  rolloutPosition,
   unitReportsTrigger,
   type Delivery,
 } from './stages.js'
@@ -144,7 +144,7 @@ export {
   isAtOrBelow,
   isPath,
   isSystemPath,
-  namesOf,
+  splitPath,
   parsedGlobs,
   parseGlob,
   type ParsedGlob,
@@ -154,15 +154,15 @@ export { durationMs, durationText, later, lengthInWords, parseDuration } from '.
 export { parseMetricSelector, type MetricSelector } from './documents/signal.js'
 
 // Genesis and the state after a change.
-export { clusterIdOf, decodeGenesis, genesisDocuments } from './genesis.js'
+export { computeClusterId, decodeGenesis, genesisDocuments } from './genesis.js'
 export { mayBindTogether } from './rules/inspection.js'
 export { checkAfterState } from './rules/satisfiable.js'
 
 // Deadlines, windows, and whether a decision counts.
 export {
   appliedByDefault,
-  grantTermsOf,
-  termsOf,
+  decideGrantTerms,
+  combineTerms,
   type GrantRule,
   type GrantTerms,
   type ReportTerms,
@@ -183,12 +183,12 @@ export {
 // A restored cluster.
 export {
   beginningFor,
-  beginningOf,
+  epochStartIndex,
   decodeRecovery,
   epochPath,
   checkRecovery,
   checkRecoveryByGenesis,
-  originOf,
+  logOriginName,
   readOldCluster,
   restoreId,
   restoreProofId,

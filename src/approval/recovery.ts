@@ -192,7 +192,11 @@ export const restoreId: Hex16 = '0'.repeat(32)
 export const restoreProofId = 'restore'
 
 /** Returns the name of the cluster's audit log, which is also the name of its signing keys. */
-export function originOf({ name }: Pick<Genesis, 'name'>, clusterId: Hex32, epoch = 0): string {
+export function logOriginName(
+  { name }: Pick<Genesis, 'name'>,
+  clusterId: Hex32,
+  epoch = 0,
+): string {
   const founded = `${name}/${clusterId}`
   return epoch === 0 ? founded : `${founded}/epoch/${epoch}`
 }
@@ -205,7 +209,7 @@ const revisionsApart = 1_000_000_000
  * lost writes, which clients may have seen, are never reused.
  */
 export function beginningAfter(revision: Revision): Revision {
-  return beginningOf(revision) + revisionsApart
+  return epochStartIndex(revision) + revisionsApart
 }
 
 /** More revisions than all restores of a cluster will skip. */
@@ -232,7 +236,7 @@ export function isOfDrill({ asserts }: Pick<ProposeBody, 'asserts'>): boolean {
 }
 
 /** Returns the log index at which this revision's epoch started, which is 0 for the first epoch. */
-export function beginningOf(revision: Revision): Revision {
+export function epochStartIndex(revision: Revision): Revision {
   return Math.floor(revision / revisionsApart) * revisionsApart
 }
 

@@ -30,7 +30,7 @@ export function checkSealed(
   }
   for (const { service, mark } of services) {
     const now = serviceOf(service)?.recipient
-    if (now !== undefined && markOf(now) === mark) continue
+    if (now !== undefined && recipientMark(now) === mark) continue
     const message =
       now === undefined
         ? `The value for ${path} is sealed for ${service}, which has no recipient.`
@@ -69,7 +69,7 @@ function misfit(path: Path, text: (values: { path: Path }) => string): Refusal {
 
 interface SealedFor {
   readonly service: Id
-  /** See {@link markOf}. */
+  /** See {@link recipientMark}. */
   readonly mark: string
 }
 
@@ -102,7 +102,9 @@ export function writeSealedFor(
   services: readonly { readonly name: Id; readonly recipient: string }[],
 ): string {
   const sorted = services.toSorted((a, b) => compareCodeUnits(a.name, b.name))
-  return scheme + sorted.map(({ name, recipient }) => `${name}/${markOf(recipient)}`).join(',')
+  return (
+    scheme + sorted.map(({ name, recipient }) => `${name}/${recipientMark(recipient)}`).join(',')
+  )
 }
 
 /** A service's age public key: `age1...`, the bech32 encoding of 32 bytes. */
@@ -123,7 +125,7 @@ export function isRecipient(text: string): boolean {
 }
 
 /** Returns the first characters after `age1`, which are enough to notice that a service's key was replaced. */
-export function markOf(recipientText: string): string {
+export function recipientMark(recipientText: string): string {
   return recipientText.slice(prefix.length, prefix.length + markLength)
 }
 

@@ -41,7 +41,7 @@ export function deliveredAt(
       ? hasAll(reader, stage.labels)
       : at === stages.length - 1
   })
-  const position = positionOf(changeId, reader.unit)
+  const position = rolloutPosition(changeId, reader.unit)
   const selected = selections.find(
     ({ cutPpm, units }) => position < cutPpm || units.includes(reader.unit),
   )
@@ -57,7 +57,7 @@ export function isReached(
 ): boolean {
   if (upTo >= stages.length - 1) return true
   if (reader === undefined) return false
-  const percent = positionOf(changeId, reader.unit) / ppmPerPercent
+  const percent = rolloutPosition(changeId, reader.unit) / ppmPerPercent
   return stages
     .slice(0, upTo + 1)
     .some((stage) => ('share' in stage ? percent < stage.share : hasAll(reader, stage.labels)))
@@ -69,7 +69,7 @@ const ppmPerPercent = 10_000
  * Returns the unit's position in a rollout, 0 to 999,999. A share of s percent has the positions below s × 10,000. It
  * depends on the change, so that no unit is always first.
  */
-export function positionOf(changeId: Hex16, unit: string): number {
+export function rolloutPosition(changeId: Hex16, unit: string): number {
   const digest = sha256(new TextEncoder().encode(`${changeId}${unit}`))
   const hash = new DataView(digest.buffer, digest.byteOffset).getUint32(0)
   return (hash % 100) * ppmPerPercent + (Math.floor(hash / 100) % ppmPerPercent)
@@ -85,7 +85,7 @@ function hasAll({ labels = [] }: Reader, required: readonly Label[]): boolean {
  * Returns a function that says whether a unit (a process or host) has the change. The answer is undefined if a stage
  * selects by a label that the metrics lack, unless another stage has reached the unit.
  */
-export function havingOf(
+export function makeDeliveryCheck(
   delivery: Delivery,
   readerOf: (unit: string) => Reader | undefined,
 ): (unit: string) => boolean | undefined {

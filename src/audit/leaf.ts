@@ -92,7 +92,7 @@ export function encodeLeaf(
   draft: LeafDraft,
   place: Pick<LeafFields, 'origin' | 'post' | 'k' | 'n'>,
 ): Uint8Array {
-  const fields = leafOf(draft, place)
+  const fields = completeLeaf(draft, place)
   const bytes = encodeCanonical(fields as unknown as Json)
   if (bytes.length <= leafBytesMax) return bytes
   const { cmd, cmdType, parts, ...rest } = fields.body
@@ -105,7 +105,7 @@ export function encodeLeaf(
 }
 
 /** This is a hot path, so it avoids a spread and lists the fields in canonical order. */
-function leafOf(
+function completeLeaf(
   draft: LeafDraft,
   { origin, post, k, n }: Pick<LeafFields, 'origin' | 'post' | 'k' | 'n'>,
 ): LeafFields {
@@ -208,10 +208,14 @@ export function partsInLeaf(bytes: Uint8Array): readonly string[] {
   // Most leaves have no parts, and searching is cheaper than decoding.
   if (!Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(mark)) return []
   const decoded = decodeLeaf(bytes)
-  return decoded.kind === 'ok' ? partsIn(decoded.value.body) : []
+  return decoded.kind === 'ok' ? listPartDigests(decoded.value.body) : []
 }
 
-export function partsIn({ parts }: { readonly [field: string]: unknown }): readonly string[] {
+export function listPartDigests({
+  parts,
+}: {
+  readonly [field: string]: unknown
+}): readonly string[] {
   if (!Array.isArray(parts)) return []
   return (parts as readonly unknown[]).filter(
     (part): part is string => typeof part === 'string' && /^[0-9a-f]{64}$/.test(part),

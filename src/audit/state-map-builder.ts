@@ -6,7 +6,7 @@
 import type { Steps } from '../base/steps.js'
 import { sha256Latin1 } from '../signing/hash.js'
 import { hashBytes } from './merkle/hash.js'
-import { copyOf, headOf } from './state-map.js'
+import { copyUnpooled, encodeHead } from './state-map.js'
 import { mapLeafBytes, MapTree, type MapWrite } from './state-map-tree.js'
 
 const chunkBytes = 64 * mapLeafBytes
@@ -42,13 +42,13 @@ export class MapBuilder {
 
   *root(): Steps<Uint8Array> {
     for (const _pages of this.#build()) yield 0
-    return copyOf(this.#tree.root())
+    return copyUnpooled(this.#tree.root())
   }
 
   /** Yields batches to be written in order. The last has the `head` record, which `StateMap.open` needs. */
   *batches(mark: string): Generator<readonly MapWrite[]> {
     yield* this.#build()
-    yield [...this.#tree.takePages(), headOf(this.#tree, mark)]
+    yield [...this.#tree.takePages(), encodeHead(this.#tree, mark)]
   }
 
   /** An empty batch lets the caller pause. */

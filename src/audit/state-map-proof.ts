@@ -114,7 +114,7 @@ export class MapExtract {
   }
 
   /** Returns the key of the first record that the extract does not prove, or null if it proves all. */
-  missingOf(records: JsonObject): string | null {
+  firstUnproven(records: JsonObject): string | null {
     const missing = Object.entries(records).find(
       ([key, value]) => !this.holds(key, recordHashHex(key, encodeCanonical(value))),
     )

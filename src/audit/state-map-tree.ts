@@ -168,7 +168,7 @@ export class MapTree {
   /** Returns the page of the virtual node above the root. */
   topPage(): Bytes {
     this.#refresh(this.#top)
-    return toLatin1(pageOf(this.#top))
+    return toLatin1(encodePage(this.#top))
   }
 
   /** Returns the pages changed since the last call. From then on, `read` must return them. */
@@ -179,7 +179,7 @@ export class MapTree {
       if (!(child instanceof Inner) || child.isStored) return
       child.isStored = true
       this.#gone.delete(name)
-      writes.push({ key: name, value: pageOf(child) })
+      writes.push({ key: name, value: encodePage(child) })
       for (let slot = 0; slot < fanOut; slot += 1) {
         const next = child.children[slot] as Child
         if (next instanceof Inner && !next.isStored) takeBelow(next, name + slot.toString(fanOut))
@@ -292,7 +292,7 @@ const pageHeadBytes = 4
 const pagePrefix = 'page/'
 
 /** After the header, a page has each child: the whole of a leaf, or the hash of an inner node. */
-function pageOf({ bitmap, children, hashes }: Inner): Uint8Array {
+function encodePage({ bitmap, children, hashes }: Inner): Uint8Array {
   let leaves = 0
   for (let slot = 0; slot < fanOut; slot += 1) {
     if (typeof children[slot] === 'string') leaves |= 1 << slot
@@ -343,7 +343,7 @@ function uint16At(bytes: Bytes, at: number): number {
   return (bytes.charCodeAt(at) << 8) | bytes.charCodeAt(at + 1)
 }
 
-export function bytesOf(text: Bytes): Uint8Array {
+export function fromLatin1(text: Bytes): Uint8Array {
   return Buffer.from(text, 'latin1')
 }
 

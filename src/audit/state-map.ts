@@ -19,7 +19,7 @@ import { sha256Latin1 } from '../signing/hash.js'
 import { hashBytes } from './merkle/hash.js'
 import type { MapLevel, MapProof } from './state-map-proof.js'
 import {
-  bytesOf,
+  fromLatin1,
   hashesWithout,
   mapLeafBytes,
   MapTree,
@@ -100,7 +100,7 @@ export class StateMap {
 
   /** Returns the 32-byte root, rehashing only what changed since the last call. */
   root(): Uint8Array {
-    return copyOf(this.#tree.root())
+    return copyUnpooled(this.#tree.root())
   }
 
   /** Returns the proof for a key against {@link root}. The caller adds the record. */
@@ -110,13 +110,13 @@ export class StateMap {
     const levels = steps.map((step, depth): MapLevel => {
       const hashes = hashesWithout(step, nibbleOf(keyHash, depth))
       const siblings = Array.from({ length: hashes.length / hashBytes }, (_, n) =>
-        copyOf(hashes.slice(n * hashBytes, (n + 1) * hashBytes)),
+        copyUnpooled(hashes.slice(n * hashBytes, (n + 1) * hashBytes)),
       )
       return { bitmap: step.bitmap, siblings }
     })
     if (end === null) return { levels }
     const [there, recordHash] = [end.slice(0, hashBytes), end.slice(hashBytes)]
-    return { levels, found: { keyHash: copyOf(there), recordHash: copyOf(recordHash) } }
+    return { levels, found: { keyHash: copyUnpooled(there), recordHash: copyUnpooled(recordHash) } }
   }
 
   /** Reports whether the key has this record hash. Its path is checked against {@link root}. */
@@ -132,7 +132,7 @@ export class StateMap {
       const { steps } = this.#tree.pathTo(sha256Latin1(key))
       for (const { bitmap, hashes } of steps) nodes.add(uint16(bitmap) + hashes)
     }
-    return [...nodes].map(copyOf)
+    return [...nodes].map(copyUnpooled)
   }
 
   /**
@@ -151,7 +151,7 @@ export class StateMap {
     const key = redoName(this.#redoSteps)
     this.#redoSteps += 1
     this.#redoLength += 1
-    const value = bytesOf(sealOf(this.#tree, mark) + changes)
+    const value = fromLatin1(computeSeal(this.#tree, mark) + changes)
     return { writes: [{ key, value }], stored: nothingToKeep }
   }
 
@@ -166,7 +166,7 @@ export class StateMap {
         if (this.#pendingPages.get(page.key) === page) this.#pendingPages.delete(page.key)
       }
     }
-    return { writes: [...pages, headOf(this.#tree, mark)], stored }
+    return { writes: [...pages, encodeHead(this.#tree, mark)], stored }
   }
 
   #note(change: Bytes): void {
@@ -191,7 +191,7 @@ export class StateMap {
     }
     this.#mark = mark
     this.#changes = ''
-    return last.startsWith(sealOf(this.#tree, mark))
+    return last.startsWith(computeSeal(this.#tree, mark))
   }
 
   /** Returns false if the bytes are malformed. */
@@ -215,15 +215,15 @@ const sealBytes = 2 * hashBytes
 const redoName = (step: number): string => `redo/${step}`
 const nothingToKeep = (): void => undefined
 
-function sealOf(tree: MapTree, mark: string): Bytes {
+function computeSeal(tree: MapTree, mark: string): Bytes {
   return sha256Latin1(mark) + tree.root()
 }
 
-export function headOf(tree: MapTree, mark: string): MapWrite {
-  return { key: mapHeadName, value: bytesOf(sealOf(tree, mark) + tree.topPage()) }
+export function encodeHead(tree: MapTree, mark: string): MapWrite {
+  return { key: mapHeadName, value: fromLatin1(computeSeal(tree, mark) + tree.topPage()) }
 }
 
 /** Returns the bytes in a buffer of their own, outside Node's pool. */
-export function copyOf(bytes: Bytes): Uint8Array {
-  return new Uint8Array(bytesOf(bytes))
+export function copyUnpooled(bytes: Bytes): Uint8Array {
+  return new Uint8Array(fromLatin1(bytes))
 }

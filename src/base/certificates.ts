@@ -1,7 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
 import { messageOf } from './errors.js'
-import { textIn } from './text.js'
+import { decodeLeniently } from './text.js'
 import { counted } from './wording.js'
 
 export interface CertificateSummary {
@@ -246,7 +246,7 @@ export class ReloadingIdentity implements LiveIdentity {
 
 async function readIdentity(files: IdentityFiles): Promise<Identity | string> {
   try {
-    const read = async (file: string): Promise<string> => textIn(await readFile(file))
+    const read = async (file: string): Promise<string> => decodeLeniently(await readFile(file))
     const ca = files.ca === undefined ? '' : await read(files.ca)
     const [certificate, key] = await Promise.all([read(files.certificate), read(files.key)])
     return { ca, certificate, key }

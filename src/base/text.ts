@@ -12,7 +12,7 @@ export function decodeText(
   bytes: Uint8Array,
   { keepsLineEnds = false }: { readonly keepsLineEnds?: boolean } = {},
 ): DecodedText {
-  const encoding = encodingOf(bytes)
+  const encoding = detectEncoding(bytes)
   let text: string
   try {
     // The decoder drops the byte order mark.
@@ -42,7 +42,7 @@ export function jsonBytes(bytes: Uint8Array): Uint8Array {
 }
 
 /** Decodes leniently, for PEM and similar formats whose parser reports its own errors. */
-export function textIn(bytes: Uint8Array): string {
+export function decodeLeniently(bytes: Uint8Array): string {
   return new TextDecoder().decode(textBytes(bytes))
 }
 
@@ -52,11 +52,11 @@ export function withoutLastBreak(text: string): string {
 }
 
 /** Streams the lines of a large file. Throws TypeError if it is not text. */
-export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+export async function* streamLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   let decoder: TextDecoder | undefined
   let rest = ''
   for await (const chunk of chunks) {
-    decoder ??= new TextDecoder(encodingOf(chunk), { fatal: true })
+    decoder ??= new TextDecoder(detectEncoding(chunk), { fatal: true })
     const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n')
     rest = lines.pop() ?? ''
     for (const line of lines) yield withoutReturn(line)
@@ -76,14 +76,14 @@ export function normalizeSigns(text: string): string {
 }
 
 /** Splits a list like `a, b`. A trailing comma is allowed. */
-export function listIn(text: string): readonly string[] {
+export function splitList(text: string): readonly string[] {
   return normalizeSigns(text)
     .split(',')
     .map((word) => word.trim())
     .filter((word) => word !== '')
 }
 
-function encodingOf([first, second]: Uint8Array): string {
+function detectEncoding([first, second]: Uint8Array): string {
   if (first === 0xff && second === 0xfe) return 'utf-16le'
   if (first === 0xfe && second === 0xff) return 'utf-16be'
   return 'utf-8'

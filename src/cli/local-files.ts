@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { access, readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { CountersignError, systemCodeOf } from '../base/errors.js'
-import { decodeText, textIn } from '../base/text.js'
+import { decodeText, decodeLeniently } from '../base/text.js'
 import type { Signer } from '../signing/index.js'
 import {
   keyFileBytesMax,
@@ -84,7 +84,7 @@ export function peopleWithKeys(folder: string): readonly string[] {
 export async function peekKeyFile(file: string): Promise<string> {
   const found = await stat(file).catch(() => undefined)
   if (found?.isFile() !== true || found.size > keyFileBytesMax) return ''
-  return readFile(file).then(textIn, () => '')
+  return readFile(file).then(decodeLeniently, () => '')
 }
 
 /** Opens any key file. `next` is the advice if the file does not exist. */
@@ -98,7 +98,7 @@ export async function readKey(
     const details = next === undefined ? {} : { details: { next } }
     throw new CountersignError('KEY_FILE', `There is no key file ${source.file}.`, details)
   })
-  const encrypted = needsPassphrase(textIn(bytes))
+  const encrypted = needsPassphrase(decodeLeniently(bytes))
   return readKeyFile(source.file, encrypted ? await passphraseOf(environment, source) : {})
 }
 

@@ -1,7 +1,7 @@
 /** The options that every command accepts, before or after its name. */
 import { Option, type Command } from 'commander'
 import type { Label, Reader, Stage } from '../approval/index.js'
-import { listIn, normalizeSigns } from '../base/text.js'
+import { splitList, normalizeSigns } from '../base/text.js'
 import { usage } from '../base/failures.js'
 import { parseDurationText } from '../base/time-text.js'
 
@@ -111,7 +111,7 @@ export function readerOf({ unit, label = [] }: ReaderOptions): { readonly reader
 
 /** `a=1,b=2` is two labels, as in a stage. In `a=1,2` the comma is part of the value. */
 function labelsIn(text: string): readonly Label[] {
-  const parts = listIn(text)
+  const parts = splitList(text)
   return (parts.length > 0 && parts.every((part) => part.includes('=')) ? parts : [text]).map(
     parseLabel,
   )
@@ -130,7 +130,7 @@ export function parseStage(given: string): Stage {
   const share = shareForm.exec(readers)?.[1]
   if (share !== undefined) return { share: Number(share), bake }
   if (!readers.includes('=')) throw malformed(text)
-  return { labels: listIn(readers).map(parseLabel), bake }
+  return { labels: splitList(readers).map(parseLabel), bake }
 }
 
 /** Parses `name=value`. Both parts are trimmed, because no unit has a label with surrounding spaces. */

@@ -2,6 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { splitAddress } from '../base/address.js'
 import type { ErrorCode } from '../base/error-table.js'
+import { errorTable } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
 import {
   auditMethods,
@@ -130,6 +131,7 @@ export function connect(options: ConnectOptions): CountersignClient {
       const request = { changeId, level: from.level, local: from.local ?? isLocal, lineage }
       return (await read(auditMethods.getReceipt, request, from)).receipt
     },
+    isRetryable: (code) => errorTable[code].retryable,
   }
   const proven = proofs && new ProvenReads({ reads: plain, proofs, addresses, deadlineMs })
   const reads: Pick<PlainReads, 'get' | 'list'> = proven ?? plain

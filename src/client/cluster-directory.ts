@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import {
-  clusterIdOf,
+  computeClusterId,
   decodeGenesis,
   isRestoreName,
   restoreNameForm,
@@ -12,7 +12,7 @@ import {
 import { certificatesIn } from '../base/certificates.js'
 import { systemCodeOf } from '../base/errors.js'
 import { tryParseJson } from '../base/parse-json.js'
-import { jsonBytes, textIn } from '../base/text.js'
+import { jsonBytes, decodeLeniently } from '../base/text.js'
 import { badInput, readFailure, unlessRefused } from '../base/failures.js'
 
 export interface ClusterNode {
@@ -56,7 +56,7 @@ export async function readClusterDirectory(directory: string): Promise<ClusterDi
   const file = path.join(directory, 'cluster.json')
   let text: string
   try {
-    text = textIn(await readFile(file))
+    text = decodeLeniently(await readFile(file))
   } catch (error) {
     if (systemCodeOf(error) !== 'ENOENT') throw readFailure(file, error)
     throw badInput(
@@ -67,13 +67,13 @@ export async function readClusterDirectory(directory: string): Promise<ClusterDi
   const cluster = decodeClusterFile(text, file)
   const genesisFile = path.join(directory, 'genesis.json')
   const [ca, bytes] = await Promise.all([
-    readFile(path.resolve(directory, cluster.ca)).then(textIn),
+    readFile(path.resolve(directory, cluster.ca)).then(decodeLeniently),
     readFile(genesisFile).then(jsonBytes),
   ]).catch((error: unknown) => {
     throw readFailure(directory, error)
   })
   const { clusterId, name, nodes, restores = [] } = cluster
-  if (clusterIdOf(bytes) !== clusterId) {
+  if (computeClusterId(bytes) !== clusterId) {
     // If the genesis itself is invalid, that error is more useful.
     unlessRefused(decodeGenesis(bytes))
     throw badInput(
@@ -133,7 +133,7 @@ export function currentCa(file: string, first: string): () => string {
   let latest = first
   return () => {
     try {
-      const text = textIn(readFileSync(file))
+      const text = decodeLeniently(readFileSync(file))
       if (text !== latest && certificatesIn(text).length > 0) latest = text
     } catch {
       // Keep the last good content until the file is fixed.

@@ -66,13 +66,13 @@ export class Proofs {
       const message = `\`trust.restores\` must be a list of names, each of ${restoreNameForm}.`
       throw new CountersignError('INPUT_INVALID', message)
     }
-    const decodedGenesis = genesis === undefined ? null : decodeGenesis(jsonBytes(bytesOf(genesis)))
+    const decodedGenesis = genesis === undefined ? null : decodeGenesis(jsonBytes(toBytes(genesis)))
     if (decodedGenesis?.kind === 'refused')
       throw CountersignError.fromRefusal(decodedGenesis.refusal)
     this.#genesisValues =
       decodedGenesis === null ? null : new Map(genesisDocuments(decodedGenesis.genesis))
     if (policy !== undefined) {
-      const parsed = parseTrustPolicy(bytesOf(policy))
+      const parsed = parseTrustPolicy(toBytes(policy))
       if (parsed.kind === 'refused') {
         throw new CountersignError(
           'TRUST_POLICY_INVALID',
@@ -125,8 +125,10 @@ export class Proofs {
       index,
       at,
       laterStages,
-      ...writesIn(decoded.value.receipt),
-      ...(takenBack && { takenBack: { ...back, ...takenBack, written: restoredIn(takenBack) } }),
+      ...extractWrites(decoded.value.receipt),
+      ...(takenBack && {
+        takenBack: { ...back, ...takenBack, written: restoredWrites(takenBack) },
+      }),
     }
   }
 
@@ -179,7 +181,7 @@ export class Proofs {
     const value = this.#genesisValues.get(path)
     const isThis =
       value !== undefined &&
-      same({ modRevision, content }, { modRevision: genesisRevision, content: valueOf(value) })
+      same({ modRevision, content }, { modRevision: genesisRevision, content: plainContent(value) })
     if (!isThis) throw unproven(`genesis has a different value at ${path}`)
   }
 
@@ -228,7 +230,7 @@ export function isBelow(path: Path, prefix: string): boolean {
 }
 
 /** Extracts the writes of a receipt that has been verified. */
-function writesIn({
+function extractWrites({
   revision,
   parts,
 }: Receipt): Pick<ProvenWrites, 'written' | 'mayOverwriteRollout' | 'isRollback'> {
@@ -252,7 +254,7 @@ function writesAt(change: ProvenWrites, revision: number): ProvenWrites {
   return change.takenBack?.index === revision ? change.takenBack : change
 }
 
-function restoredIn({ written }: ProvenRollback): ProvenWrites['written'] {
+function restoredWrites({ written }: ProvenRollback): ProvenWrites['written'] {
   return new Map(
     written.map(({ path, previousModRevision, content }) => [
       path,
@@ -261,7 +263,7 @@ function restoredIn({ written }: ProvenRollback): ProvenWrites['written'] {
   )
 }
 
-function valueOf(value: Json): EntryView['content'] {
+function plainContent(value: Json): EntryView['content'] {
   return { kind: 'value', value }
 }
 
@@ -269,6 +271,6 @@ function same(one: object, other: object): boolean {
   return canonicalText(one as unknown as Json) === canonicalText(other as unknown as Json)
 }
 
-function bytesOf(file: Uint8Array | string): Uint8Array {
+function toBytes(file: Uint8Array | string): Uint8Array {
   return typeof file === 'string' ? new TextEncoder().encode(file) : file
 }

@@ -2,12 +2,12 @@
  * Reads that return only verified values. A value and its receipt come from the same node. If they do not verify, the
  * other nodes are tried with local reads.
  */
-import { beginningOf, epochPath, restoreId, restoreProofId } from '../approval/index.js'
-import { errorTable, type ErrorCode } from '../base/error-table.js'
+import { epochStartIndex, epochPath, restoreId, restoreProofId } from '../approval/recovery.js'
+import type { ErrorCode } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
 import { groupedBy } from '../base/grouped-by.js'
-import type { ReceiptLevel } from '../audit/receipt/index.js'
-import type { EntryView } from '../queries/index.js'
+import type { ReceiptLevel } from '../audit/receipt/check-receipt.js'
+import type { EntryView } from '../queries/views.js'
 import { isBelow, unproven, type Proofs, type ProvenWrites } from './proofs.js'
 import type { ConfigReadOptions, ProvenRead, Read, Snapshot } from './types.js'
 
@@ -21,6 +21,8 @@ export interface PlainReads {
     changeId: string,
     from: ReadFrom & { readonly level: ReceiptLevel; readonly lineage?: boolean },
   ) => Promise<Uint8Array>
+  /** Reports whether a call that failed with this code may succeed later. */
+  readonly isRetryable: (code: ErrorCode) => boolean
 }
 
 /** Errors after which another node may be able to prove the value. */
@@ -137,7 +139,7 @@ export class ProvenReads {
       return await this.#reads.receipt(changeId, { ...from, level: this.#proofs.level })
     } catch (thrown) {
       const { code, message } = CountersignError.from(thrown)
-      if (errorTable[code].retryable || code === 'CANCELLED') throw thrown
+      if (this.#reads.isRetryable(code) || code === 'CANCELLED') throw thrown
       throw unproven(`${code}: ${message}`)
     }
   }
@@ -170,7 +172,7 @@ export class ProvenReads {
 
 /** Reports whether an entry was carried over by a restore, while the receipt is for a later change with the same id. */
 function isBefore({ modRevision }: EntryView, { at, index }: ProvenWrites): boolean {
-  return at !== null && modRevision <= beginningOf(index)
+  return at !== null && modRevision <= epochStartIndex(index)
 }
 
 /** Caps the claimed revision at the newest verified entry, so that a watch from there misses nothing. */

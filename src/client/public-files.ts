@@ -1,6 +1,6 @@
 /** Fetches a cluster's public files for the holder of an invitation, who has no CA to verify a node with yet. */
 import { Client, credentials } from '@grpc/grpc-js'
-import { clusterIdOf } from '../approval/index.js'
+import { computeClusterId } from '../approval/index.js'
 import { toBuffer } from '../base/bytes.js'
 import { certificatesIn, summaryOf } from '../base/certificates.js'
 import { CountersignError, messageOf } from '../base/errors.js'
@@ -75,7 +75,7 @@ function checked(
 ): PublicFiles {
   const { clusterId } = invitation.kind === 'member' ? invitation.terms : invitation
   const { caPins } = invitation
-  if (clusterIdOf(Buffer.from(genesis)) !== clusterId) {
+  if (computeClusterId(Buffer.from(genesis)) !== clusterId) {
     throw new CountersignError('WRONG_CLUSTER', 'its genesis is not that of the invitation')
   }
   const pinned = certificatesIn(ca).filter((one) => caPins.includes(summaryOf(one).fingerprint))

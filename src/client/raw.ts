@@ -32,7 +32,7 @@ import type { CountersignClient, ReadOptions } from './types.js'
 import {
   openContent,
   diffOps,
-  signedIn,
+  decodeOrThrow,
   openParts,
   mismatch,
   type OpenedRevision,
@@ -140,7 +140,7 @@ export function openReport({
   envelope,
   detached,
 }: Pick<RiskReportView, 'envelope' | 'detached'>): OpenedRisk {
-  const signed = signedIn(envelope)
+  const signed = decodeOrThrow(envelope)
   if (signed.word !== 'risk')
     throw mismatch('The server sent something else in place of a risk report.', {})
   const { body } = signed
@@ -155,7 +155,7 @@ export interface OpenedCheckResult extends CheckReport {
 
 /** Decodes the signed result of a check. Throws CONTENT_MISMATCH if it does not match the view. */
 export function openCheckResult(result: CheckResultView): OpenedCheckResult {
-  const { word, body } = signedIn(result.envelope)
+  const { word, body } = decodeOrThrow(result.envelope)
   if (word !== 'check') {
     throw mismatch('The server sent something else in place of the result of a check.', {})
   }
@@ -172,7 +172,7 @@ export function openCheckResult(result: CheckResultView): OpenedCheckResult {
  * does not match the view.
  */
 export function openEvidence(detection: DetectionView): Json | undefined {
-  const { word, body } = signedIn(detection.envelope)
+  const { word, body } = decodeOrThrow(detection.envelope)
   if (word !== 'detect' || 'node' in body) {
     throw mismatch('The server sent something else in place of a detector report.', {})
   }
@@ -186,7 +186,7 @@ export function openEvidence(detection: DetectionView): Json | undefined {
  * if the signed message is not what the view claims.
  */
 export function openComment(view: DecisionView | ActionView | CommentView): string | undefined {
-  const { word, body } = signedIn(view.envelope)
+  const { word, body } = decodeOrThrow(view.envelope)
   const claimed = 'decision' in view ? view.decision : 'action' in view ? view.action : 'comment'
   assertMatches('word', claimed, word === 'stage' ? body.action : word)
   if (word === 'comment' && 'unanswered' in view) {

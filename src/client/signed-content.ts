@@ -36,9 +36,9 @@ export function openContent(
   revision: Envelope,
   detached: readonly Uint8Array[],
 ): Omit<OpenedRevision, 'contentDigest'> {
-  const signed = signedIn(revision)
+  const signed = decodeOrThrow(revision)
   if (signed.word !== 'propose') throw mismatch('The revision is not a proposal.', {})
-  return { body: signed.body, ...partsOf(signed.body, detached) }
+  return { body: signed.body, ...collectNamedParts(signed.body, detached) }
 }
 
 /** An op whose value was not sent has no `after`, and its digest in `missing`. */
@@ -48,7 +48,7 @@ export function diffOps(
 ): readonly ShownDiff[] {
   return opened.ops.map((op) => {
     const entry = current.entries.get(op.path)
-    const after = contentOf(op, opened.values)
+    const after = contentAfter(op, opened.values)
     return {
       path: op.path,
       modRevision: entry?.modRevision ?? 0,
@@ -59,7 +59,7 @@ export function diffOps(
   })
 }
 
-function contentOf(op: Op, values: ReadonlyMap<Hex32, Json>): EntryContent | undefined {
+function contentAfter(op: Op, values: ReadonlyMap<Hex32, Json>): EntryContent | undefined {
   if (op.action === 'delete') return undefined
   if ('value' in op) return { kind: 'value', value: op.value }
   if ('sealed' in op) return { kind: 'sealed', ...op.sealed }
@@ -68,13 +68,13 @@ function contentOf(op: Op, values: ReadonlyMap<Hex32, Json>): EntryContent | und
 }
 
 /** Decodes and validates the body of an envelope. Checking the signature is left to the nodes. */
-export function signedIn(envelope: Envelope): SignedBody {
+export function decodeOrThrow(envelope: Envelope): SignedBody {
   const decoded = decodeBody(envelope, featureLevelMax)
   if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
   return decoded.signed
 }
 
-function partsOf(
+function collectNamedParts(
   body: ProposeBody,
   detached: readonly Uint8Array[],
 ): Pick<OpenedRevision, 'values' | 'rationale' | 'missing'> {

@@ -3,7 +3,7 @@
  * another node, so that every activation is delivered once.
  */
 import type { ClientReadableStream, ServiceError } from '@grpc/grpc-js'
-import { beginningOf } from '../approval/index.js'
+import { epochStartIndex } from '../approval/index.js'
 import { pause, type Backoff } from '../base/backoff.js'
 import { toBuffer } from '../base/bytes.js'
 import { definedFields } from '../base/defined-fields.js'
@@ -80,7 +80,7 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
     const isOneLeft = addresses.some((one) => !mismatches.has(one) && !unverified.has(one))
     if (error.code === 'COMPACTED') {
       const { value, ...shown } = await plan.snapshot()
-      if (beginningOf(shown.revision) < beginningOf(cursor.complete ?? 0)) {
+      if (epochStartIndex(shown.revision) < epochStartIndex(cursor.complete ?? 0)) {
         yield { kind: 'resuming', error: unproven('it sent a state from before the restore') }
       } else {
         cursor.completeAt(shown.revision)

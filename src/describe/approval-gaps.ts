@@ -16,7 +16,7 @@ import type { EffectiveRule, Line, PersonKey, Rule } from '../approval/documents
 import type { Glob, Hex32, Id, Ms } from '../approval/types.js'
 import { asksForDeviceBound } from '../approval/rules/approvals.js'
 import { TrialMatching, mayBindTogether } from '../approval/rules/inspection.js'
-import { isGlobal, linesAt, requiredApprovalsOf } from '../approval/rules/quorum.js'
+import { isGlobal, linesAt, listRequiredApprovals } from '../approval/rules/quorum.js'
 
 interface GapInput {
   readonly before: Governed
@@ -204,7 +204,7 @@ function stuckAuthors(
   wait: Ms,
 ): readonly Id[] {
   const together = boundWith(moments, effective)
-  const requiredApprovals = together.flatMap((one) => requiredApprovalsOf(one, 'high'))
+  const requiredApprovals = together.flatMap((one) => listRequiredApprovals(one, 'high'))
   if (requiredApprovals.length === 0) return []
   const filling = new TrialMatching(requiredApprovals, (group) => ableIn(moments, group, wait))
   const authors = authorsOf(moments, effective.rule)

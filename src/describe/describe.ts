@@ -6,7 +6,7 @@
 import type { Json } from '../signing/index.js'
 import {
   decodeDocument,
-  placeOf,
+  locateDocument,
   type DocumentName,
   type HeldBy,
 } from '../approval/documents/registry.js'
@@ -48,7 +48,7 @@ export function describeDocuments(
 ): ReadonlyMap<Path, readonly Sentence[]> {
   const globs = new Globs()
   const documents = edits.flatMap((edit) => {
-    const place = placeOf(edit.path)
+    const place = locateDocument(edit.path)
     return place !== null && isDescribable(edit) ? [{ ...edit, ...place }] : []
   })
   const policies = documents.filter(({ kind }) => kind === 'policy') as unknown as PolicyEdit[]

@@ -5,8 +5,8 @@
 import { isObject } from '../base/unknown-json.js'
 import { canonicalText, type Json, type JsonObject } from '../signing/index.js'
 import type { ValueSchema } from '../approval/documents/types.js'
-import { formOfKeyword, mapSchemasIn } from '../approval/schemas/keywords.js'
-import { outlineOf } from '../approval/schemas/outline.js'
+import { formOfKeyword, mapSubschemas } from '../approval/schemas/keywords.js'
+import { outlineSchema } from '../approval/schemas/outline.js'
 
 /** Returns ever shorter forms of a valid schema. One with dynamic references has none. */
 export function* shorterForms(schema: ValueSchema): Iterable<Json> {
@@ -27,7 +27,7 @@ const showsTitle = new Set(['anyOf', 'oneOf', 'not'])
 
 /** Keeps only the rules. What references name goes into `$defs`, and other definitions are left out. */
 function withoutNotes(root: Json): JsonObject | undefined {
-  const { parts } = outlineOf(root)
+  const { parts } = outlineSchema(root)
   const links = [...parts.values()].map((part) => part.links)
   const isPlain = links.every((all) => all.length <= 1 && all[0]?.dynamicAnchor === undefined)
   if (!isObject(root) || !isPlain) return undefined
@@ -39,7 +39,7 @@ function withoutNotes(root: Json): JsonObject | undefined {
     for (const [keyword, value] of Object.entries<Json>(schema)) {
       const isKept = keyword === 'title' ? hasTitle : !dropped.has(keyword)
       if (!isKept || !formOfKeyword.has(keyword)) continue
-      copy[keyword] = mapSchemasIn(keyword, value, (one) => copyOf(one, showsTitle.has(keyword)))
+      copy[keyword] = mapSubschemas(keyword, value, (one) => copyOf(one, showsTitle.has(keyword)))
     }
     const target = parts.get(schema)?.links[0]?.target as Json | undefined
     if (target === undefined) return copy
@@ -89,7 +89,7 @@ function mapParts(schema: Json, replace: (part: Json, place: string) => Json): J
   return Object.fromEntries(
     Object.entries<Json>(schema).map(([keyword, value]) => [
       keyword,
-      mapSchemasIn(keyword, value, (part, step) => replace(part, keyword + step)),
+      mapSubschemas(keyword, value, (part, step) => replace(part, keyword + step)),
     ]),
   )
 }

@@ -4,7 +4,7 @@ import type { Json, JsonObject } from '../signing/index.js'
 import type { ValueSchema } from '../approval/documents/types.js'
 import { cut } from '../approval/schemas/fault-text.js'
 import { draftOf, formOfKeyword, isCheckedFormat } from '../approval/schemas/keywords.js'
-import { outlineOf, type Part } from '../approval/schemas/outline.js'
+import { outlineSchema, type Part } from '../approval/schemas/outline.js'
 
 export interface Unchecked {
   /** A keyword, or `format` with its value. */
@@ -17,7 +17,7 @@ export interface Unchecked {
 
 /** The schema must be valid. Keywords that only document, such as `description`, are left out. */
 export function uncheckedIn(root: ValueSchema): readonly Unchecked[] {
-  const { parts } = outlineOf(root)
+  const { parts } = outlineSchema(root)
   const holdsSchema = (value: Json): boolean =>
     isObject(value) && (parts.has(value) || Object.values<Json>(value).some(holdsSchema))
   const found = new Map<string, Unchecked>()

@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { GenesisNode } from '../approval/index.js'
-import { jsonBytes, textIn } from '../base/text.js'
+import { jsonBytes, decodeLeniently } from '../base/text.js'
 import type { Json, Signer } from '../signing/index.js'
 import type { ClusterDirectory } from '../client/index.js'
 import { badInput } from '../base/failures.js'
@@ -84,7 +84,7 @@ export async function enrolledNode(
   const authority = await authorityOf(cluster, request.authorityKeyFile)
   await writeEnrolment(cluster.directory, {
     place,
-    genesis: textIn(cluster.genesisBytes),
+    genesis: decodeLeniently(cluster.genesisBytes),
     ca: cluster.ca,
     certificate: await certifyRequest(authority, handed, alsoNames),
     members: request.members.map(memberOf),
@@ -145,7 +145,7 @@ export function joiningNodeFile(
 async function resumeEarlierRun(request: AddedNodeRequest): Promise<GenesisNode> {
   const { folder, place, role } = request
   const file = path.join(folder, memberFile)
-  const fields = new Fields(JSON.parse(textIn(await readFile(file))) as Json, file)
+  const fields = new Fields(JSON.parse(decodeLeniently(await readFile(file))) as Json, file)
   const made: GenesisNode = {
     id: fields.text('id'),
     owner: fields.text('owner'),

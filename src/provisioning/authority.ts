@@ -25,7 +25,7 @@ import {
 } from '@peculiar/x509'
 import { certificatesIn } from '../base/certificates.js'
 import { systemCodeOf } from '../base/errors.js'
-import { textIn } from '../base/text.js'
+import { decodeLeniently } from '../base/text.js'
 import { badInput, readFailure } from '../base/failures.js'
 import type { ClusterDirectory } from '../client/index.js'
 
@@ -210,7 +210,7 @@ export const newCaKeyName = 'ca.new.key.pem'
 /** Loads a cluster's CA from its folder and the separately stored key (PEM). Throws INPUT_INVALID. */
 export async function authorityOf(cluster: ClusterDirectory, keyFile: string): Promise<Authority> {
   const privateKey = await readFile(keyFile)
-    .then(textIn)
+    .then(decodeLeniently)
     .catch((error: unknown) => {
       if (systemCodeOf(error) !== 'ENOENT') throw readFailure(keyFile, error)
       throw badInput(

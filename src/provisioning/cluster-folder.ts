@@ -19,7 +19,7 @@ import { decodeGenesis, type Genesis, type GenesisNode, type PersonKey } from '.
 import { laterFieldsOf } from '../describe/index.js'
 import { isLoopback } from '../base/address.js'
 import { CountersignError, type Refusal } from '../base/errors.js'
-import { textIn } from '../base/text.js'
+import { decodeLeniently } from '../base/text.js'
 import { encodeCanonical, toBase64, type Json, type Signer } from '../signing/index.js'
 import { generateSigner, writeKeyFile } from '../signing/key-file.js'
 import { initialiseDataDirectory } from '../storage/index.js'
@@ -142,7 +142,7 @@ export async function createCluster(request: CreateClusterRequest): Promise<Crea
       if (node.handed !== null) {
         await writeEnrolment(main.at, {
           place: node.place,
-          genesis: textIn(bytes),
+          genesis: decodeLeniently(bytes),
           members: [],
           ca: (await authorityPem(authority)).certificate,
           certificate: await certifyRequest(authority, node.handed, request.alsoNames),

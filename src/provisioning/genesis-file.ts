@@ -5,7 +5,7 @@ import type { Genesis, KeyUse, Person, PersonKey } from '../approval/index.js'
 import {
   decodePersonKey,
   decodePublicKey,
-  descriptionOf,
+  copyKeyDescription,
   fromBase64,
   toBase64,
   type Json,
@@ -124,7 +124,7 @@ async function key(
     keyId: decoded.keyId,
     person: owner,
     algorithm: 'ed25519',
-    ...descriptionOf(described),
+    ...copyKeyDescription(described),
     // decodeGenesis refuses an unknown use.
     uses: [...uses].sort() as KeyUse[],
     status: 'active',
@@ -196,7 +196,7 @@ export async function readPublicKeyFile(file: string): Promise<SuppliedKey> {
       file,
     )
     return {
-      ...descriptionOf(key),
+      ...copyKeyDescription(key),
       keyId,
       request: { person, uses, ...(accounts && { accounts }) },
     }

@@ -6,7 +6,7 @@ import { shortId } from '../base/short-id.js'
 import { composeAck, signAsync } from '../client/index.js'
 import {
   decodePersonKey,
-  descriptionOf,
+  copyKeyDescription,
   envelopeFromJson,
   envelopeToJson,
   toBase64,
@@ -150,7 +150,7 @@ export function keyDocument(request: KeyRequest): PersonKey {
     keyId: request.keyId,
     person: request.person,
     algorithm: 'ed25519',
-    ...descriptionOf(request),
+    ...copyKeyDescription(request),
     uses: request.uses,
     proof: request.proof,
     status: 'active',

@@ -9,7 +9,7 @@ import {
   encodeCanonical,
   fromBase64,
   fromHex,
-  keyIdOf,
+  computeKeyId,
   pae,
   toBase64,
   verifyStrict,
@@ -111,7 +111,7 @@ export function decodeNodeRequest(document: Json, file: string): NodeRequest {
   if (fromHex(incarnation)?.length !== 16) throw bad('has no valid incarnation')
   const halves = eachNodeKey((name): PublicHalf => {
     const publicKeySpki = bytesIn(keys, name)
-    return { keyId: keyIdOf(publicKeySpki), publicKeySpki }
+    return { keyId: computeKeyId(publicKeySpki), publicKeySpki }
   })
   const request: NodeRequest = {
     place: parseNodeEndpoints(fields.text('node')),

@@ -6,7 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { splitAddress } from '../base/address.js'
 import { certificatesIn, summaryOf } from '../base/certificates.js'
 import { systemCodeOf } from '../base/errors.js'
-import { textIn } from '../base/text.js'
+import { decodeLeniently } from '../base/text.js'
 import { readFailure } from '../base/failures.js'
 import { tlsHandshake } from '../base/tls-handshake.js'
 import type { ClusterNode, StatusView } from '../client/index.js'
@@ -91,7 +91,7 @@ export async function nodeCertificateFiles(
 export async function certificateFilesIn(folder: string): Promise<CertificateFiles | null> {
   const file = path.join(folder, 'node.json')
   const text = await readFile(file)
-    .then(textIn)
+    .then(decodeLeniently)
     .catch((error: unknown) => {
       if (['ENOENT', 'ENOTDIR'].includes(String(systemCodeOf(error)))) return null
       throw readFailure(file, error)
@@ -114,7 +114,7 @@ export async function certificateFilesIn(folder: string): Promise<CertificateFil
 /** Returns the names and addresses in a certificate file, or null if it has no readable certificate. */
 export async function namesIn(file: string): Promise<readonly string[] | null> {
   try {
-    return subjectAltNames(certificatesIn(textIn(await readFile(file)))[0]?.subjectAltName)
+    return subjectAltNames(certificatesIn(decodeLeniently(await readFile(file)))[0]?.subjectAltName)
   } catch {
     return null
   }

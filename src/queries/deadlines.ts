@@ -12,7 +12,7 @@ import {
 } from '../approval/index.js'
 import { definedFields } from '../base/defined-fields.js'
 import type { ReadContext } from '../state-machine/apply-context.js'
-import { riskTimeoutOf } from '../state-machine/counted-approvals.js'
+import { riskDeadline } from '../state-machine/counted-approvals.js'
 import { reviewEndOf } from '../state-machine/emergency.js'
 import type { MachineEvent } from '../state-machine/events.js'
 import { bakedUntil, deadlineOf, earliestActivation, frozenUntil } from '../state-machine/guard.js'
@@ -21,7 +21,7 @@ import { blamedUntil } from '../state-machine/rollback/detect.js'
 import { promotedAt } from '../state-machine/promotion.js'
 import { nextStageAt } from '../state-machine/stages/next-stage.js'
 import { exemptUntil } from '../state-machine/stages/required.js'
-import { bakeOf } from '../state-machine/stages/rollout.js'
+import { stageBakeMs } from '../state-machine/stages/rollout.js'
 import { selectsBarredUntil, selectsUnits } from '../state-machine/stages/tallies.js'
 import { isRollingOut } from '../state-machine/state/change-index.js'
 import type { ChangeRow, Staged } from '../state-machine/state/records.js'
@@ -104,7 +104,7 @@ function turningPointsOf(context: ReadContext, change: ChangeRow): readonly (Ms 
   const baked = bakedUntil(context, change)
   return [
     ...[window, refresh, context.reader.body(change).schedule?.notBefore],
-    waitsForReport ? riskTimeoutOf(context, change) : undefined,
+    waitsForReport ? riskDeadline(context, change) : undefined,
     baked === 'unknown' ? undefined : baked,
     exemptUntil(context, change),
   ]
@@ -162,7 +162,7 @@ function shortestComingWaitMs(context: ReadContext, change: ChangeRow): number |
   const waits = [
     mayBeDelayed ? reader.binding(change).terms.weakeningDelayMs : 0,
     kind === 'identity' ? constants.coolOffMs : 0,
-    ...stages.map((_stage, at) => bakeOf(stages, at)),
+    ...stages.map((_stage, at) => stageBakeMs(stages, at)),
   ].filter((ms) => ms > 0)
   return waits.length === 0 ? undefined : Math.min(...waits)
 }

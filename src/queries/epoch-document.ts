@@ -1,9 +1,9 @@
 /** The signed restore document. A restored cluster shows it to the nodes that it replaced, and they verify it. */
 import {
-  beginningOf,
+  epochStartIndex,
   decodeRecovery,
   checkRecovery,
-  originOf,
+  logOriginName,
   votersOf,
   type Id,
   type RecoveryCheck,
@@ -13,7 +13,7 @@ import {
 import { jointFromJson, verifyStrict, type JointEnvelope, type Json } from '../signing/index.js'
 import type { ReadContext } from '../state-machine/apply-context.js'
 import { auditFacts, type NodeLogKeys } from '../state-machine/audit/certify.js'
-import { logOriginOf, rawKeyOf } from '../state-machine/audit/log-keys.js'
+import { logOriginOf, decodeRawKey } from '../state-machine/audit/log-keys.js'
 import { lastDocument, type Membership } from './membership.js'
 import { approverKey } from '../state-machine/counted-approvals.js'
 import { epochRowId } from '../state-machine/state/records.js'
@@ -45,7 +45,9 @@ export function restoreOf(state: State): Restore | null {
   const begun = signed && readDocument(signed)
   if (signed === undefined || !begun) return null
   const replaced = [...state.nodes.entries()].flatMap(([id, { removedIndex = 0 }]) =>
-    removedIndex > 0 && beginningOf(removedIndex) === removedIndex ? lastDocument(state, id) : [],
+    removedIndex > 0 && epochStartIndex(removedIndex) === removedIndex
+      ? lastDocument(state, id)
+      : [],
   )
   return { signed, body: begun.body, replaced }
 }
@@ -90,11 +92,11 @@ export function logSigners({ constants, state }: StateContext, signed: Json): Lo
   if (recovery.kind === 'refused') return null
   const { epoch, nodes } = recovery.body
   return {
-    origin: originOf(constants.genesis, constants.clusterId, epoch),
+    origin: logOriginName(constants.genesis, constants.clusterId, epoch),
     keys: nodes.map(({ id: node, logKey, cosignerKey }) => ({
       node,
-      logKey: rawKeyOf(logKey),
-      cosignerKey: rawKeyOf(cosignerKey),
+      logKey: decodeRawKey(logKey),
+      cosignerKey: decodeRawKey(cosignerKey),
       fromSize: 0,
     })),
     voters: new Set(votersOf(nodes)),

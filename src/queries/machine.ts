@@ -5,7 +5,7 @@ import type { Json } from '../signing/index.js'
 import { auditFacts, type AuditFacts } from '../state-machine/audit/certify.js'
 import { retentionOf, type Retention } from './audit/evidence.js'
 import { logOriginOf } from '../state-machine/audit/log-keys.js'
-import { constantsOf, type ReadContext } from '../state-machine/apply-context.js'
+import { deriveConstants, type ReadContext } from '../state-machine/apply-context.js'
 import { StateMachine } from '../state-machine/machine.js'
 import type { RecordSource } from '../state-machine/state/record-reader.js'
 import {
@@ -19,7 +19,7 @@ import { genesisState } from '../state-machine/state/genesis-state.js'
 import { timedPendingOf, type TimedPending } from './deadlines.js'
 import { membershipOf, type Membership } from './membership.js'
 import { createReads, type MachineReads } from './reads.js'
-import { stateFrom, stateIn } from '../state-machine/state/restore.js'
+import { stateFrom, openStoredState } from '../state-machine/state/restore.js'
 import type { MachineStatus } from './views.js'
 import { catchUp, type CatchUpStep } from './values/catch-up.js'
 import type { Audience, WrittenBatch } from './values/watch.js'
@@ -28,7 +28,7 @@ import type { Audience, WrittenBatch } from './values/watch.js'
 export type Machine = Pick<QueriedMachine, keyof QueriedMachine>
 
 export function createMachine(genesis: Genesis, clusterId: Hex32): Machine {
-  const constants = constantsOf(genesis, clusterId)
+  const constants = deriveConstants(genesis, clusterId)
   return new QueriedMachine(constants, genesisState(constants).state)
 }
 
@@ -38,7 +38,7 @@ export function restoreMachine(
   clusterId: Hex32,
   records: Iterable<readonly [key: string, value: Uint8Array]>,
 ): Machine {
-  return new QueriedMachine(constantsOf(genesis, clusterId), stateFrom(records))
+  return new QueriedMachine(deriveConstants(genesis, clusterId), stateFrom(records))
 }
 
 /**
@@ -51,8 +51,8 @@ export function openMachine(
   clusterId: Hex32,
   stored: { readonly source: RecordSource; readonly digest: Hex32; readonly cacheShare?: number },
 ): Machine | null {
-  const state = stateIn(stored.source, stored.digest, stored.cacheShare)
-  return state && new QueriedMachine(constantsOf(genesis, clusterId), state)
+  const state = openStoredState(stored.source, stored.digest, stored.cacheShare)
+  return state && new QueriedMachine(deriveConstants(genesis, clusterId), state)
 }
 
 class QueriedMachine extends StateMachine {

@@ -28,9 +28,9 @@ import { deliveredChange, deliveredChanges, type DeliveredChange } from './chang
 import { explainRefusal } from './changes/explain.js'
 import { firstWrites, type FirstWrites } from './changes/first-writes.js'
 import {
-  autopilotOf,
+  autopilotInForce,
   blockedFor,
-  isolatedOf,
+  isolatedMembers,
   type BlockedAction,
 } from '../state-machine/healing/autopilot.js'
 import { healingView, type HealingView } from './incidents/healing-view.js'
@@ -229,10 +229,10 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
     settledServices: () => settledServices(current()),
     blameRecord: () => blameRecord(current()),
     healing: () => healingView(current()),
-    isolated: () => isolatedOf(current().state).map(({ node }) => node),
+    isolated: () => isolatedMembers(current().state).map(({ node }) => node),
     blockedFor: (action, symptoms) => {
       const { state } = current()
-      const autopilot = autopilotOf(state)
+      const autopilot = autopilotInForce(state)
       return autopilot && blockedFor(state, autopilot, { action, symptoms })
     },
     status: () => statusOf(current().constants, current().state),

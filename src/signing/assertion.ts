@@ -129,7 +129,7 @@ export function decodeAssertion(bytes: Uint8Array): Parsed<Assertion> {
 }
 
 /** Returns the authenticator's signature counter. It is 0 if the authenticator has none, or for a plain signature. */
-export function counterOf(signature: Uint8Array): number {
+export function readCounter(signature: Uint8Array): number {
   const decoded = decodeAssertion(signature)
   return decoded.kind === 'ok' ? numberAt(decoded.value.authenticatorData, counterAt, 4) : 0
 }
@@ -149,13 +149,13 @@ export function verifyAssertion(
   verifyEd25519: VerifyEd25519,
 ): boolean {
   const decoded = decodeAssertion(signature)
-  if (decoded.kind === 'refused' || mismatchOf(key, decoded.value) !== null) return false
+  if (decoded.kind === 'refused' || findMismatch(key, decoded.value) !== null) return false
   const { core, authenticatorData, clientData } = decoded.value
   const digest = sha256(message)
   const isInBrowser = isWebAuthn(key.algorithm)
   if (isInBrowser) {
-    const read = clientDataOf(key, decoded.value)
-    if (read.kind === 'refused' || read.value.challenge !== challengeOf(digest)) return false
+    const read = parseClientData(key, decoded.value)
+    if (read.kind === 'refused' || read.value.challenge !== encodeChallenge(digest)) return false
   }
   const signed = Buffer.concat([authenticatorData, isInBrowser ? sha256(clientData) : digest])
   return (isEs256(key.algorithm) ? verifyP256 : verifyEd25519)(key.key, signed, core)
@@ -172,9 +172,9 @@ export function whyAssertionMisfits(
   if (!('algorithm' in key)) return null
   const decoded = decodeAssertion(signature)
   if (decoded.kind === 'refused') return decoded.why
-  const mismatch = mismatchOf(key, decoded.value)
+  const mismatch = findMismatch(key, decoded.value)
   if (mismatch !== null || !isWebAuthn(key.algorithm)) return mismatch
-  const read = clientDataOf(key, decoded.value)
+  const read = parseClientData(key, decoded.value)
   return read.kind === 'refused' ? read.why : null
 }
 
@@ -185,11 +185,11 @@ export function hasOtherClientData(
 ): boolean {
   if (!('algorithm' in key) || !isWebAuthn(key.algorithm)) return false
   const decoded = decodeAssertion(signature)
-  const read = decoded.kind === 'ok' ? clientDataOf(key, decoded.value) : decoded
+  const read = decoded.kind === 'ok' ? parseClientData(key, decoded.value) : decoded
   return read.kind === 'ok' && !read.value.isStandard
 }
 
-function mismatchOf(key: AuthenticatorKey, assertion: Assertion): string | null {
+function findMismatch(key: AuthenticatorKey, assertion: Assertion): string | null {
   const { algorithm, authenticatorData } = assertion
   if (algorithm !== key.algorithm) {
     return `it is of kind ${algorithm}, and the key is of kind ${key.algorithm}`
@@ -205,11 +205,11 @@ function mismatchOf(key: AuthenticatorKey, assertion: Assertion): string | null 
   return null
 }
 
-function clientDataOf(key: AuthenticatorKey, { clientData }: Assertion): Parsed<ClientData> {
+function parseClientData(key: AuthenticatorKey, { clientData }: Assertion): Parsed<ClientData> {
   return readClientData(toLatin1(clientData), key.origins)
 }
 
-function challengeOf(digest: Uint8Array): string {
+function encodeChallenge(digest: Uint8Array): string {
   return toBase64(digest).replace('=', '').replaceAll('+', '-').replaceAll('/', '_')
 }
 

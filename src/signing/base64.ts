@@ -29,7 +29,7 @@ export function fromBase64(text: string): Uint8Array | null {
 /** Without `ignoreBOM`, a leading byte order mark would be dropped silently. */
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-export function utf8Of(bytes: Uint8Array): string | null {
+export function decodeUtf8(bytes: Uint8Array): string | null {
   try {
     return strictUtf8.decode(bytes)
   } catch {

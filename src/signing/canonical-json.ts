@@ -52,10 +52,10 @@ export function decodeCanonical(bytes: Uint8Array, options: CanonicalOptions = {
 }
 
 /** Returns the nesting depth of arrays and objects, which is 0 for a scalar. */
-export function depthOf(value: Json): number {
+export function measureDepth(value: Json): number {
   if (typeof value !== 'object' || value === null) return 0
   let deepest = 0
-  for (const inner of Object.values(value)) deepest = Math.max(deepest, depthOf(inner))
+  for (const inner of Object.values(value)) deepest = Math.max(deepest, measureDepth(inner))
   return deepest + 1
 }
 

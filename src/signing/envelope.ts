@@ -72,7 +72,7 @@ export function isSignatureLength(length: number, forms: SignatureForms = 'any')
 
 /** The strict inverse of {@link envelopeToJson}. Fails with BODY_INVALID. */
 export function envelopeFromJson(json: Json, forms: SignatureForms = 'any'): DecodedEnvelope {
-  const outer = membersOf(json, ['payload', 'payloadType', 'signatures'])
+  const outer = matchMembers(json, ['payload', 'payloadType', 'signatures'])
   if (outer === null) return refused('has exactly payload, payloadType and signatures')
   const type = outer['payloadType']
   if (typeof type !== 'string') return refused('payloadType is a string')
@@ -80,11 +80,11 @@ export function envelopeFromJson(json: Json, forms: SignatureForms = 'any'): Dec
   if (!Array.isArray(signatures) || signatures.length !== 1) {
     return refused('signatures holds exactly one signature')
   }
-  const inner = membersOf(signatures[0] as Json, ['keyid', 'sig'])
+  const inner = matchMembers(signatures[0] as Json, ['keyid', 'sig'])
   if (inner === null) return refused('a signature has exactly keyid and sig')
-  const body = bytesOf(outer['payload'])
+  const body = decodeBase64Field(outer['payload'])
   if (body === null) return refused('payload is strict base64')
-  const signature = bytesOf(inner['sig'])
+  const signature = decodeBase64Field(inner['sig'])
   if (signature === null || !isSignatureLength(signature.length, forms)) {
     return refused('sig is strict base64 of 64 bytes')
   }
@@ -95,13 +95,13 @@ export function envelopeFromJson(json: Json, forms: SignatureForms = 'any'): Dec
   return { kind: 'ok', envelope: { type, body, signature, keyId } }
 }
 
-function membersOf(json: Json, names: readonly string[]): JsonObject | null {
+function matchMembers(json: Json, names: readonly string[]): JsonObject | null {
   if (!isObject(json)) return null
   const found = Object.keys(json)
   return found.length === names.length && found.every((name) => names.includes(name)) ? json : null
 }
 
-function bytesOf(value: Json | undefined): Uint8Array | null {
+function decodeBase64Field(value: Json | undefined): Uint8Array | null {
   return typeof value === 'string' ? fromBase64(value) : null
 }
 
@@ -219,16 +219,16 @@ export function jointToJson({ type, body, signatures }: JointEnvelope): JsonObje
 
 /** The strict inverse of {@link jointToJson}. */
 export function jointFromJson(json: Json): Parsed<JointEnvelope> {
-  const outer = membersOf(json, ['payload', 'payloadType', 'signatures'])
-  const [type, body] = [outer?.['payloadType'], bytesOf(outer?.['payload'])]
+  const outer = matchMembers(json, ['payload', 'payloadType', 'signatures'])
+  const [type, body] = [outer?.['payloadType'], decodeBase64Field(outer?.['payload'])]
   const list = outer?.['signatures']
   if (typeof type !== 'string' || body === null || !Array.isArray(list)) {
     return malformed('it is no DSSE envelope')
   }
   const signatures: JointSignature[] = []
   for (const each of list as readonly Json[]) {
-    const inner = membersOf(each, ['keyid', 'sig'])
-    const [keyId, signature] = [inner?.['keyid'], bytesOf(inner?.['sig'])]
+    const inner = matchMembers(each, ['keyid', 'sig'])
+    const [keyId, signature] = [inner?.['keyid'], decodeBase64Field(inner?.['sig'])]
     const isKey = typeof keyId === 'string' && fromHex(keyId)?.length === 32
     if (!isKey || signature === null || !isSignatureLength(signature.length)) {
       return malformed('one of its signatures has another form')

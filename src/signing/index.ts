@@ -30,10 +30,10 @@ export {
 } from './envelope.js'
 export {
   decodePublicKey,
-  keyIdOf,
+  computeKeyId,
   rawPublicKey,
   signatureBytes,
-  spkiOf,
+  encodeSpki,
   verifyStrict,
   whyVerifierIsSlow,
   type PublicKey,
@@ -41,7 +41,7 @@ export {
 } from './verify.js'
 export {
   assertionBytesMax,
-  counterOf,
+  readCounter,
   decodeAssertion,
   encodeAssertion,
   hasOtherClientData,
@@ -54,12 +54,12 @@ export {
   type KeyAlgorithm,
   type KeyDescription,
 } from './assertion.js'
-export { p256SignatureFromDer, p256SpkiOf } from './p256.js'
-export { decodePersonKey, descriptionOf, isOriginUnder, originsMax } from './person-key.js'
+export { p256SignatureFromDer, encodeP256Spki } from './p256.js'
+export { decodePersonKey, copyKeyDescription, isOriginUnder, originsMax } from './person-key.js'
 export {
   canonicalText,
   decodeCanonical,
-  depthOf,
+  measureDepth,
   encodeCanonical,
   valueDepthMax,
 } from './canonical-json.js'
@@ -71,7 +71,7 @@ export {
   ed25519NoteVerifier,
   encodeVerifierKey,
   noteBytesMax,
-  noteKeyOf,
+  makeNoteKey,
   noteKeyTypes,
   parseNote,
   parseSignatureLines,
@@ -95,6 +95,6 @@ export {
   writeContainer,
   type SealedKey,
 } from './sealed-container.js'
-export { fromBase64, fromHex, toBase64, toHex, toLatin1, utf8Of } from './base64.js'
-export { p256SignatureOf } from './p256.js'
+export { fromBase64, fromHex, toBase64, toHex, toLatin1, decodeUtf8 } from './base64.js'
+export { encodeP256Signature } from './p256.js'
 export { publicKeyBytes } from './verify.js'

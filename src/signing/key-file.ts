@@ -13,10 +13,10 @@ import {
 import { constants } from 'node:fs'
 import { open, type FileHandle } from 'node:fs/promises'
 import { CountersignError, systemCodeOf } from '../base/errors.js'
-import { textIn } from '../base/text.js'
+import { decodeLeniently } from '../base/text.js'
 import type { Signer } from './envelope.js'
 import { whyExposed } from './key-file-access.js'
-import { keyIdOf } from './verify.js'
+import { computeKeyId } from './verify.js'
 import { sealedLabel, type ScryptCost } from './sealed-container.js'
 import { openKey, sealKey } from './sealed-key.js'
 import { openOpenSshKey, openSshHeader, readOpenSshKey } from './ssh/private-key.js'
@@ -110,7 +110,7 @@ async function readPrivate(path: string): Promise<string> {
     const exposed = await whyExposed(path, { mode, uid })
     if (exposed !== null) throw keyFile(path, exposed)
     if (size > keyFileBytesMax) throw keyFile(path, 'it is too large for a key')
-    return textIn(await file.readFile())
+    return decodeLeniently(await file.readFile())
   } catch (cause) {
     if (cause instanceof CountersignError) throw cause
     const missing = systemCodeOf(cause) === 'ENOENT'
@@ -135,7 +135,7 @@ async function openSshSigner(path: string, pem: string, passphrase?: string): Pr
     // The secret has no checksum, so one changed character would silently give another key.
     const signer = signerFromSeed(opened.seed)
     const stated = spkiOfSshKey(key.publicKey)
-    if (stated !== null && keyIdOf(stated) === signer.keyId) return signer
+    if (stated !== null && computeKeyId(stated) === signer.keyId) return signer
     throw keyFile(path, 'the OpenSSH key is damaged')
   }
   if (opened.kind === 'unusable') throw keyFile(path, opened.why)
@@ -203,7 +203,7 @@ function signerOf(privateKey: KeyObject): Signer {
   const spki = createPublicKey(privateKey).export({ type: 'spki', format: 'der' })
   const publicKeySpki = new Uint8Array(spki)
   const signer: Signer = {
-    keyId: keyIdOf(publicKeySpki),
+    keyId: computeKeyId(publicKeySpki),
     publicKeySpki,
     sign: (message) => new Uint8Array(sign(null, message, privateKey)),
   }

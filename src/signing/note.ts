@@ -4,7 +4,7 @@
  *
  * Do not trust a note's text until {@link verifyNote} has accepted it.
  */
-import { fromBase64, fromHex, toBase64, toHex, utf8Of } from './base64.js'
+import { fromBase64, fromHex, toBase64, toHex, decodeUtf8 } from './base64.js'
 import type { Signer } from './envelope.js'
 import { sha256 } from './hash.js'
 import { malformed, parsed, type Malformed, type Parsed } from './parsed.js'
@@ -48,7 +48,7 @@ const control = /[\u0000-\u0009\u000b-\u001f]/
 
 export function parseNote(bytes: Uint8Array): Parsed<Note> {
   if (bytes.length > noteBytesMax) return malformed('the note is larger than 1 MiB')
-  const whole = utf8Of(bytes)
+  const whole = decodeUtf8(bytes)
   if (whole === null) return malformed('the note is not UTF-8')
   if (control.test(whole)) return malformed('the note has a control character')
   // The text may contain empty lines, so the last one is the separator.
@@ -87,12 +87,12 @@ export function renderSignatureLine({ name, keyId, signature }: NoteSignature): 
 /** Returns a signature of type 0x01. Throws RangeError if the text does not end in a newline. */
 export function signNote(text: string, name: string, signer: Signer): NoteSignature {
   if (!text.endsWith('\n')) throw new RangeError('the text of a note ends in a newline')
-  const { keyId } = noteKeyOf(name, signer)
+  const { keyId } = makeNoteKey(name, signer)
   return { name, keyId, signature: signer.sign(encoder.encode(text)) }
 }
 
 /** Returns a signer's verifier key under this name, for notes or for cosignatures. */
-export function noteKeyOf(
+export function makeNoteKey(
   name: string,
   signer: Signer,
   type: typeof noteKeyTypes.ed25519 | typeof noteKeyTypes.cosignature = noteKeyTypes.ed25519,

@@ -18,7 +18,7 @@ const spkiPrefix = '3059301306072a8648ce3d020106082a8648ce3d030107034200'
 const pointAt = spkiPrefix.length / 2
 
 /** `point` is uncompressed, as SEC 1 and OpenSSH write it. */
-export function p256SpkiOf(point: Uint8Array): Uint8Array {
+export function encodeP256Spki(point: Uint8Array): Uint8Array {
   return Uint8Array.from([...Buffer.from(spkiPrefix, 'hex'), ...point])
 }
 
@@ -27,16 +27,16 @@ export function isP256Key(spki: Uint8Array): boolean {
   const xAt = pointAt + 1
   if (spki.length !== xAt + 2 * numberBytes) return false
   if (toHex(spki.subarray(0, xAt)) !== `${spkiPrefix}04`) return false
-  const x = numberOf(spki.subarray(xAt, xAt + numberBytes))
-  const y = numberOf(spki.subarray(xAt + numberBytes))
+  const x = toBigInt(spki.subarray(xAt, xAt + numberBytes))
+  const y = toBigInt(spki.subarray(xAt + numberBytes))
   return x < prime && y < prime && (x * x * x - 3n * x + b - y * y) % prime === 0n
 }
 
 /** `signature` is r and s in 32 bytes each, with a low s. `spki` must have passed {@link isP256Key}. */
 export function verifyP256(spki: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
   if (signature.length !== 2 * numberBytes) return false
-  const r = numberOf(signature.subarray(0, numberBytes))
-  const s = numberOf(signature.subarray(numberBytes))
+  const r = toBigInt(signature.subarray(0, numberBytes))
+  const s = toBigInt(signature.subarray(numberBytes))
   if (r === 0n || r >= order || s === 0n || s > order / 2n) return false
   const key = Buffer.from(spki)
   return verify(
@@ -51,23 +51,23 @@ export function verifyP256(spki: Uint8Array, message: Uint8Array, signature: Uin
  * Returns the canonical (low s) encoding of a signature, since half of an authenticator's signatures have a high s. `r`
  * and `s` are unsigned and big-endian, of any length. Returns null if they are out of range.
  */
-export function p256SignatureOf(r: Uint8Array, s: Uint8Array): Uint8Array | null {
-  const [first, second] = [numberOf(r), numberOf(s)]
+export function encodeP256Signature(r: Uint8Array, s: Uint8Array): Uint8Array | null {
+  const [first, second] = [toBigInt(r), toBigInt(s)]
   if (first === 0n || first >= order || second === 0n || second >= order) return null
   const low = second > order / 2n ? order - second : second
   const hex = [first, low].map((each) => each.toString(16).padStart(2 * numberBytes, '0'))
   return Uint8Array.from(Buffer.from(hex.join(''), 'hex'))
 }
 
-/** Like {@link p256SignatureOf}, from WebAuthn's `SEQUENCE { INTEGER r, INTEGER s }`. Every length fits one byte. */
+/** Like {@link encodeP256Signature}, from WebAuthn's `SEQUENCE { INTEGER r, INTEGER s }`. Every length fits one byte. */
 export function p256SignatureFromDer(der: Uint8Array): Uint8Array | null {
   const [sequence, integer] = [0x30, 0x02]
   if (der[0] !== sequence || der[1] !== der.length - 2 || der[2] !== integer) return null
   const sAt = 4 + (der[3] ?? 0)
   if (der[sAt] !== integer || der[sAt + 1] !== der.length - sAt - 2) return null
-  return p256SignatureOf(der.subarray(4, sAt), der.subarray(sAt + 2))
+  return encodeP256Signature(der.subarray(4, sAt), der.subarray(sAt + 2))
 }
 
-function numberOf(bigEndian: Uint8Array): bigint {
+function toBigInt(bigEndian: Uint8Array): bigint {
   return BigInt(`0x0${toHex(bigEndian)}`)
 }

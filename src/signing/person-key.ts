@@ -61,7 +61,7 @@ export function decodePersonKey(description: KeyDescription): DecodedPersonKey {
 }
 
 /** Copies only the fields that describe the key. A plain key has just `publicKey`. */
-export function descriptionOf({
+export function copyKeyDescription({
   algorithm,
   publicKey,
   authenticator,

@@ -144,15 +144,15 @@ export function decodePublicKey(spkiBase64: string): DecodedPublicKey {
   if (!isPrimeOrderPoint(publicKey)) {
     return refused('is not a sound Ed25519 key: off the curve, not canonical, or of small order')
   }
-  return { kind: 'ok', publicKey, keyId: keyIdOf(spki) }
+  return { kind: 'ok', publicKey, keyId: computeKeyId(spki) }
 }
 
 /** Lower-case hex SHA-256 of the SPKI DER. */
-export function keyIdOf(spkiDer: Uint8Array): string {
+export function computeKeyId(spkiDer: Uint8Array): string {
   return sha256Hex(spkiDer)
 }
 
-export function spkiOf(rawPublicKey: Uint8Array): Uint8Array {
+export function encodeSpki(rawPublicKey: Uint8Array): Uint8Array {
   const spki = new Uint8Array(spkiPrefix.length + rawPublicKey.length)
   spki.set(spkiPrefix)
   spki.set(rawPublicKey, spkiPrefix.length)

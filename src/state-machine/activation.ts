@@ -26,8 +26,8 @@ import { noteIsolatedByPeople } from './healing/autopilot.js'
 import { markRolledBack, reevaluate, transition } from './lifecycle.js'
 import { evaluateApprovals } from './counted-approvals.js'
 import { activationRowId, takenRowId, type ChangeRow } from './state/records.js'
-import { grantOf } from './rollback/plan.js'
-import { pauseOverwritten, rolloutOf } from './stages/rollout.js'
+import { decideGrant } from './rollback/plan.js'
+import { pauseOverwritten, beginRollout } from './stages/rollout.js'
 import type { State } from './state/state.js'
 
 type WriteScope = Pick<ChangeRow, 'changeId' | 'kind' | 'paths'>
@@ -73,7 +73,7 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     changeId: change.changeId,
   })
   const weakening = isWeakening(context, change) ? 'yes' : 'no'
-  const rollback = grantOf(context, change)
+  const rollback = decideGrant(context, change)
   const checks = passedChecks(context, change)
   const body = reader.body(change)
   const { stages } = body
@@ -100,7 +100,7 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     tier: terms.asksRisk ? tier : 'none',
     weakening,
     counted: verdict.counted,
-    written: written.map(revisionsOf),
+    written: written.map(withoutContent),
     ...(rollback.kind === 'granted' && { grant: rollback.grant }),
     ...(checks.length > 0 && { checks }),
     ...(stages && { stages }),
@@ -118,7 +118,7 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     ...(bakeMs > 0 && {
       bake: { forMs: bakeMs, ...(overlap && { overlap }), ...(isForAll && untilOf(bakeMs)) },
     }),
-    ...(stages && { rollout: rolloutOf(context, stages, activation) }),
+    ...(stages && { rollout: beginRollout(context, stages, activation) }),
     ...(withinMs !== undefined && { review: { withinMs, ...untilOf(withinMs) } }),
   })
   context.events.push({ kind: 'activated', activation, written })
@@ -166,7 +166,7 @@ export function writeFor(
     tier: 'none',
     weakening: 'no',
     ...what,
-    written: written.map(revisionsOf),
+    written: written.map(withoutContent),
   }
   const id = storeActivation(context, activation)
   return { id, activation, written, ops: writes.map(({ op }) => op) }
@@ -183,7 +183,7 @@ export function emitLaterWrites(
   propagateWrites(context, { changeId, kind, paths: ops.map(({ path }) => path) }, ops)
 }
 
-function revisionsOf({
+function withoutContent({
   path,
   modRevision,
   previousModRevision,

@@ -15,7 +15,7 @@ import {
   isWeakening as documentsWeaken,
   overlay,
 } from '../approval/documents/transition.js'
-import { globMatchesSegments, namesOf, parsedGlobs } from '../approval/forms/path.js'
+import { globMatchesSegments, splitPath, parsedGlobs } from '../approval/forms/path.js'
 import { limits } from '../approval/limits.js'
 import { removedBy } from '../approval/rules/lost-rights.js'
 import { checkAfterState as checkReachable } from '../approval/rules/satisfiable.js'
@@ -27,7 +27,7 @@ import type { Verify } from '../signing/verify.js'
 import type { ReadContext } from './apply-context.js'
 import { checkAuditFrom } from './audit/retention.js'
 import { changesGovernance } from './state/config-tree.js'
-import { isolatedOf } from './healing/autopilot.js'
+import { isolatedMembers } from './healing/autopilot.js'
 import { checkAcknowledgement } from './noise-alarm.js'
 import type { ChangeRow, NodeRow } from './state/records.js'
 import type { State } from './state/state.js'
@@ -72,7 +72,7 @@ export function checkAfterState(
   const used = (): Iterable<NodeRow> => [...state.nodes.entries()].map(([, row]) => row)
   const membership = checkMembership({ before, after, documents, used })
   if (membership !== null) return membership
-  const isolated = isolatedOf(state).filter(({ node }) => after.node(node) !== undefined)
+  const isolated = isolatedMembers(state).filter(({ node }) => after.node(node) !== undefined)
   const hasList = documents.some((document) => document.kind === 'isolated')
   const tooFew = hasList ? null : checkIsolated(isolated, after)
   if (tooFew !== null) return tooFew
@@ -186,7 +186,7 @@ export function oneWayAmong(
   )
   if (globs.length === 0) return []
   const isOneWay = (path: Path): boolean => {
-    const names = namesOf(path)
+    const names = splitPath(path)
     return globs.some((glob) => globMatchesSegments(glob, names))
   }
   return paths.filter(isOneWay).sort(compareCodeUnits)

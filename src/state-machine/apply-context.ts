@@ -14,7 +14,7 @@ import {
   type MatchedPolicies,
 } from '../approval/rules/effective.js'
 import { requiredGroups } from '../approval/rules/quorum.js'
-import { termsOf, type Terms } from '../approval/rules/terms.js'
+import { combineTerms, type Terms } from '../approval/rules/terms.js'
 import type { Hex16, Hex32, Id, Ms, Path, ProposeBody, Revision, Tier } from '../approval/types.js'
 import type { Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
@@ -62,7 +62,7 @@ export interface ClusterConstants {
 /** How far ahead of log time a `notAfter` may be. */
 export const notAfterAheadMs: Ms = limits.notAfterAheadMs
 
-export function constantsOf(genesis: Genesis, clusterId: Hex32): ClusterConstants {
+export function deriveConstants(genesis: Genesis, clusterId: Hex32): ClusterConstants {
   return {
     clusterId,
     genesis,
@@ -160,7 +160,7 @@ export class ChangeReader {
     const rules =
       isSameTier && matched === kept.binding?.matched
         ? kept.binding.rules
-        : this.rulesOf(kept.body, matched, reported)
+        : this.bindMatched(kept.body, matched, reported)
     kept.binding = { policiesVersion, reported, matched, rules }
     return rules
   }
@@ -193,8 +193,8 @@ export class ChangeReader {
     return fault
   }
 
-  bindingOf(body: ProposeBody): BindingRules {
-    return this.rulesOf(body, matchPolicies(this.state.governance, scopeOf(body)))
+  bindRules(body: ProposeBody): BindingRules {
+    return this.bindMatched(body, matchPolicies(this.state.governance, scopeOf(body)))
   }
 
   /** Returns the same object if no policy written since the last match affects the change. */
@@ -216,7 +216,7 @@ export class ChangeReader {
     return matched ?? binding.matched
   }
 
-  private rulesOf(body: ProposeBody, matched: MatchedPolicies, reported?: Tier): BindingRules {
+  private bindMatched(body: ProposeBody, matched: MatchedPolicies, reported?: Tier): BindingRules {
     const hasOwnTerms = (body.origin ?? body.open ?? body.use ?? body.stages) !== undefined
     if (hasOwnTerms) return this.computeBinding(body, matched, reported)
     const { policiesVersion } = this.state.governance
@@ -235,7 +235,7 @@ export class ChangeReader {
     reported?: Tier,
   ): BindingRules {
     const rules = rulesThatBind(body.kind, matched).map((one) => boundBy(one, body.origin))
-    const terms = termsOf(rules, this.constants.genesis.defaults, body)
+    const terms = combineTerms(rules, this.constants.genesis.defaults, body)
     const tier = terms.asksRisk ? (reported ?? 'high') : 'low'
     return { rules, digest: rulesDigest(rules), terms, tier, groups: requiredGroups(rules, tier) }
   }
@@ -250,13 +250,13 @@ export class ChangeReader {
   }
 
   parts(change: ChangeRow): Parts {
-    return partsOf(this.revision(change.changeId, change.revision).detached)
+    return decodeParts(this.revision(change.changeId, change.revision).detached)
   }
 
   private keep(change: ChangeRow): CachedRevision {
     const known = this.kept.get(change.changeId)
     if (known?.contentDigest === change.contentDigest) return known
-    const body = bodyOf(this.revision(change.changeId, change.revision))
+    const body = decodeStoredRevision(this.revision(change.changeId, change.revision))
     const kept: CachedRevision = { contentDigest: change.contentDigest, body }
     if (isInProgress(change)) this.kept.set(change.changeId, kept)
     return kept
@@ -291,7 +291,7 @@ function scopeOf({ kind, ops }: ProposeBody): ChangeScope {
 }
 
 /** Decodes detached parts by digest, and skips those that cannot be decoded. */
-export function partsOf(detached: readonly Uint8Array[]): Parts {
+export function decodeParts(detached: readonly Uint8Array[]): Parts {
   const parts = new Map<Hex32, Json>()
   for (const bytes of detached) {
     const { digest, decoded } = decodePart(bytes)
@@ -301,7 +301,7 @@ export function partsOf(detached: readonly Uint8Array[]): Parts {
 }
 
 /** Decodes a revision that was accepted earlier. */
-export function bodyOf(row: RevisionRow): ProposeBody {
+export function decodeStoredRevision(row: RevisionRow): ProposeBody {
   // The level at acceptance is not stored. The newest level decodes whatever an older one accepted.
   const decoded = decodeBody(row.envelope, featureLevelMax)
   invariant(
@@ -312,7 +312,7 @@ export function bodyOf(row: RevisionRow): ProposeBody {
 }
 
 /** Returns all proposers of a change with their sponsors, both named and registered, sorted by code units. */
-export function authorSetOf(
+export function extendAuthorSet(
   state: State,
   earlier: readonly Id[],
   author: Id,

@@ -12,7 +12,7 @@ import { toHex } from '../signing/base64.js'
 import { sha256Hex, sha256OfText } from '../signing/hash.js'
 import type { Admitted } from './admit.js'
 import type { ApplyContext } from './apply-context.js'
-import { rootIn } from './audit/leaves.js'
+import { computeTreeRoot } from './audit/leaves.js'
 import type { State } from './state/state.js'
 
 /** The empty log, which every signer can name. */
@@ -21,7 +21,7 @@ const genesisHead: Seen = { size: 0, root: sha256Hex() }
 /** The challenge covers the audit log so far, the log index and the log time. */
 export function newChallenge({ state, index }: ApplyContext): Seen | undefined {
   if (!hasFeature(state.governance, 'safeguards')) return undefined
-  const text = `${toHex(rootIn(state.tree))} ${index} ${state.logTime}`
+  const text = `${toHex(computeTreeRoot(state.tree))} ${index} ${state.logTime}`
   return { size: index, root: sha256OfText(text) }
 }
 

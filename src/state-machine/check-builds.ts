@@ -35,7 +35,10 @@ export function checkBuilds(message: Message | 'tick', check: LevelCheck): Refus
   if (level <= inForce) return null
   const behind = check.builds.filter((build) => level > (build.featureLevelMax ?? inForce))
   if (behind.length === 0 && level <= featureLevelMax) return null
-  return refusal('LEVEL_UNSUPPORTED', textOf(level, behind, message !== 'tick'), { level, behind })
+  return refusal('LEVEL_UNSUPPORTED', unsupportedLevelText(level, behind, message !== 'tick'), {
+    level,
+    behind,
+  })
 }
 
 function levelAimedAt(message: Message | 'tick', check: LevelCheck): number {
@@ -45,7 +48,7 @@ function levelAimedAt(message: Message | 'tick', check: LevelCheck): number {
   }
   switch (message.word) {
     case 'propose':
-      return levelOf(message.body.ops)
+      return proposedLevel(message.body.ops)
     case 'approve':
     case 'activate':
     case 'check':
@@ -63,16 +66,20 @@ function levelReached(changeId: Hex16, { state, reader, levelAfter }: LevelCheck
   const raising = state.changeIndex.openOn([featureLevelPath])
   if (raising.size === 0) return 0
   const change = raising.has(changeId) ? state.changes.get(changeId) : undefined
-  if (change !== undefined && isOpen(change)) return levelOf(reader.body(change).ops)
+  if (change !== undefined && isOpen(change)) return proposedLevel(reader.body(change).ops)
   return levelAfter()
 }
 
-function levelOf(ops: readonly Op[]): number {
+function proposedLevel(ops: readonly Op[]): number {
   const op = ops.find(({ path }) => path === featureLevelPath)
   return op !== undefined && 'value' in op && typeof op.value === 'number' ? op.value : 0
 }
 
-function textOf(level: number, behind: readonly MemberBuild[], wasSent: boolean): string {
+function unsupportedLevelText(
+  level: number,
+  behind: readonly MemberBuild[],
+  wasSent: boolean,
+): string {
   if (behind.length === 0) {
     return `This build does not support feature level ${level}. Upgrade it.`
   }

@@ -49,7 +49,7 @@ export function checkWritten(
   written: readonly PendingValue[],
 ): Refusal | null {
   const work = workOfEntry()
-  const documents = written.flatMap(schemaIn)
+  const documents = written.flatMap(pendingSchema)
   if (documents.length > 0) return checkSchemas(state, documents, work)
   const { schemas } = state.governance
   if (schemas.size === 0) return null
@@ -66,7 +66,7 @@ const folder = '/sys/schemas/'
 
 const isSchema = (path: Path): boolean => path.startsWith(folder)
 
-function schemaIn({ path, content }: PendingValue): readonly NamedSchema[] {
+function pendingSchema({ path, content }: PendingValue): readonly NamedSchema[] {
   // The document was validated by an earlier check.
   return isSchema(path) && content?.kind === 'value'
     ? [[path.slice(folder.length), content.value as unknown as SchemaDocument]]
@@ -109,7 +109,7 @@ function checkSchemas(state: State, documents: readonly NamedSchema[], work: Wor
       // The level is in the name, because it decides what a range costs.
       const values = {
         name: `${digest}@${state.governance.featureLevel}`,
-        start: literalStartOf(glob),
+        start: literalPrefix(glob),
       }
       const fault = state.passedRanges.firstFault(values, work, check)
       if (fault !== null) return fault
@@ -125,7 +125,7 @@ function aboutExistingValue({ code, message, details }: Refusal): Refusal {
 }
 
 /** Returns the prefix that all paths matching the glob share. */
-function literalStartOf(glob: Glob): string {
+function literalPrefix(glob: Glob): string {
   const star = glob.indexOf('*')
   if (star < 0) return glob
   // `/prod/**` also matches `/prod`.

@@ -8,7 +8,7 @@ import { definedFields } from '../base/defined-fields.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import type { Admitted } from './admit.js'
-import { bodyOf, type ApplyContext, type ReadContext } from './apply-context.js'
+import { decodeStoredRevision, type ApplyContext, type ReadContext } from './apply-context.js'
 import { findChange } from './decide.js'
 import { mayRead } from './may-read.js'
 import { pathsOfAll } from './paths-of-all.js'
@@ -86,7 +86,8 @@ function checkSubject(
     return refusal('CONTENT_MISMATCH', machineText.wrongContent, { contentDigest })
   }
   if (body.path === undefined) return null
-  const paths = earlier === undefined ? change.paths : bodyOf(earlier).ops.map(({ path }) => path)
+  const paths =
+    earlier === undefined ? change.paths : decodeStoredRevision(earlier).ops.map(({ path }) => path)
   if (paths.includes(body.path)) return null
   const message = `Revision ${body.revision} does not write ${body.path}. Name one of its paths, or none.`
   return refusal('BODY_INVALID', message, { field: 'path' })

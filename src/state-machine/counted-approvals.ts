@@ -14,7 +14,7 @@ import {
 } from '../approval/rules/approvals.js'
 import { checkAuthor as checkAuthorByRules } from '../approval/rules/author.js'
 import { removedBy } from '../approval/rules/lost-rights.js'
-import { approvalsMinOf, type Quorum } from '../approval/rules/quorum.js'
+import { minimumApprovals, type Quorum } from '../approval/rules/quorum.js'
 import type { DecisionBody, Hex32, Id, ProposeBody, Tier } from '../approval/types.js'
 import { definedFields } from '../base/defined-fields.js'
 import { refusal, type Refusal } from '../base/errors.js'
@@ -40,9 +40,9 @@ export interface Approvals extends Quorum {
 export function evaluateApprovals(context: ReadContext, change: ChangeRow): Approvals {
   const binding = context.reader.binding(change)
   const counting = countingApprovals(context, change, binding)
-  const quorum = quorumOf(context, change, binding, counting.keys())
+  const quorum = matchQuorum(context, change, binding, counting.keys())
   const { reached, seats, floor } = quorum
-  return { reached, seats, floor, counted: reached ? countedOf(counting, quorum) : [] }
+  return { reached, seats, floor, counted: reached ? listCounted(counting, quorum) : [] }
 }
 
 export function whyDecisionFails(
@@ -114,11 +114,15 @@ export function checkReachable(
 ): Refusal | null {
   // Assume the highest tier, because a later risk report may raise it.
   const most = atTopTier(binding)
-  const quorum = quorumOf(context, change, most, eligible(context, change, most))
+  const quorum = matchQuorum(context, change, most, eligible(context, change, most))
   if (quorum.reached) return null
-  return refusal('POLICY_UNSATISFIABLE', machineText.tooFewApprovers({ why: missingOf(quorum) }), {
-    floor: quorum.floor,
-  })
+  return refusal(
+    'POLICY_UNSATISFIABLE',
+    machineText.tooFewApprovers({ why: missingApprovalsText(quorum) }),
+    {
+      floor: quorum.floor,
+    },
+  )
 }
 
 /** The members of a required group who are human, are not authors, and have an old enough key of the right kind. */
@@ -247,7 +251,7 @@ function hasOldKey(
   return false
 }
 
-function quorumOf(
+function matchQuorum(
   context: ReadContext,
   change: ChangeRow,
   binding: BindingRules,
@@ -255,12 +259,16 @@ function quorumOf(
 ): Quorum {
   const { governance } = context.state
   const author = governance.person(change.author)
-  const floorNeed = approvalsMinOf(context.constants.genesis.floor, change, author?.kind ?? 'agent')
+  const floorNeed = minimumApprovals(
+    context.constants.genesis.floor,
+    change,
+    author?.kind ?? 'agent',
+  )
   return knownQuorum(governance, binding, [...approvers], floorNeed)
 }
 
 /** Lists each counted approval with the required approvals that it fills: none if it counts only for the minimum. */
-export function countedOf(
+export function listCounted(
   counting: ReadonlyMap<Id, DecisionRow>,
   quorum: Quorum,
 ): readonly CountedApproval[] {
@@ -276,7 +284,7 @@ export function countedOf(
   return counted
 }
 
-export function missingOf({ seats, floor }: Quorum): string {
+export function missingApprovalsText({ seats, floor }: Quorum): string {
   const empty = new Map<string, number>()
   for (const { policy, rule, group, filledBy } of seats) {
     if (filledBy !== undefined) continue
@@ -299,12 +307,12 @@ const order: readonly Tier[] = ['low', 'medium', 'high']
  */
 export function becomesCurrent(context: ReadContext, change: ChangeRow, tier: Tier): boolean {
   if (change.risk !== undefined) return order.indexOf(tier) > order.indexOf(change.risk.tier)
-  const timeout = riskTimeoutOf(context, change)
+  const timeout = riskDeadline(context, change)
   return timeout === undefined || context.state.logTime < timeout
 }
 
 /** Returns when the wait for a risk report ends. Undefined until log time first advances after the revision. */
-export function riskTimeoutOf(
+export function riskDeadline(
   { constants }: ReadContext,
   { openFrom }: ChangeRow,
 ): number | undefined {

@@ -6,7 +6,7 @@ import { isOpen } from '../approval/change-state.js'
 import type { ActionBody, DecisionBody, Hex16 } from '../approval/types.js'
 import { activateManually, activateReady } from './activation.js'
 import { firstObstacle } from './guard.js'
-import { closeIfVetoed, closingOf, reconsider, transition } from './lifecycle.js'
+import { closeIfVetoed, closingDetails, reconsider, transition } from './lifecycle.js'
 import type { Admitted } from './admit.js'
 import { evaluateApprover } from './counted-approvals.js'
 import { checkWithdrawer } from './ownership.js'
@@ -36,7 +36,7 @@ export function decide(
       ? evaluateApprover(context, change, body)
       : (checkContent(change, body) ?? checkRejectOrRevoke(context, change, word, body))
   if (refused !== null) return refuse(refused)
-  const row = record(context, admitted, {
+  const row = recordDecision(context, admitted, {
     word,
     body,
     rulesDigest: body.rulesDigest,
@@ -50,16 +50,16 @@ export function decide(
     person: body.person,
     rulesDigest: body.rulesDigest,
   })
-  const touched = touch(context, change)
+  const touched = markUpdated(context, change)
   const isVetoed = word === 'reject' && closeIfVetoed(context, touched)
   if (!isVetoed) {
     reconsider(context, touched, whyNoApproval(word, body))
     if (word === 'approve') activateReady(context, [change.changeId], 'auto')
   }
-  return finish(context, row)
+  return storeResult(context, row)
 }
 
-export function act(
+export function withdrawOrActivate(
   context: ApplyContext,
   admitted: Admitted,
   word: ActionMessage,
@@ -74,11 +74,11 @@ export function act(
       ? checkWithdrawer(context, change, body.person)
       : checkActivation(context, change))
   if (refused !== null) return refuse(refused)
-  const row = record(context, admitted, { word, body, rulesDigest: '', riskDigest: 'none' })
-  const touched = touch(context, change)
+  const row = recordDecision(context, admitted, { word, body, rulesDigest: '', riskDigest: 'none' })
+  const touched = markUpdated(context, change)
   if (word === 'withdraw') transition(context, touched, 'WITHDRAWN')
   else activateManually(context, touched)
-  return finish(context, row)
+  return storeResult(context, row)
 }
 
 type FoundChange = { readonly kind: 'found'; readonly change: ChangeRow } | Refused
@@ -100,7 +100,7 @@ export function findOpenChange(
   const { changeId, state, revision, contentDigest } = found.change
   if (!isOpen(found.change)) {
     const message = machineText.inState({ id: changeId, state })
-    return refuse(refusal('NOT_OPEN', message, closingOf(found.change)))
+    return refuse(refusal('NOT_OPEN', message, closingDetails(found.change)))
   }
   if (body.revision === revision) return found
   const message = `The change is at revision ${revision}, not ${body.revision}.`
@@ -148,13 +148,13 @@ function whyNoApproval(word: DecisionMessage, body: DecisionBody): Refusal | nul
   return refusal('NOT_APPROVED', `${body.person} ${did}.`)
 }
 
-export function touch({ state, index }: ApplyContext, change: ChangeRow): ChangeRow {
+export function markUpdated({ state, index }: ApplyContext, change: ChangeRow): ChangeRow {
   const row = { ...change, updatedIndex: index }
   state.changes.put(row.changeId, row)
   return row
 }
 
-export function record(
+export function recordDecision(
   { state, index }: ApplyContext,
   admitted: Admitted,
   what: {
@@ -187,7 +187,7 @@ export function record(
 }
 
 /** Stores the result, which is known only after all consequences are applied. A retry of the message gets it again. */
-export function finish({ state, index }: ApplyContext, row: DecisionRow): Accepted {
+export function storeResult({ state, index }: ApplyContext, row: DecisionRow): Accepted {
   const change = state.changes.get(row.changeId)
   const mayActivate = row.word === 'approve' || row.word === 'activate'
   const activated = mayActivate && change?.activation !== undefined

@@ -5,7 +5,7 @@
 import { isOpen } from '../approval/change-state.js'
 import {
   evaluateQuorum,
-  ratifiersMinOf,
+  minimumRatifiers,
   ratifyingRules,
   requiredGroups,
 } from '../approval/rules/quorum.js'
@@ -17,11 +17,11 @@ import { compareCodeUnits } from '../signing/json.js'
 import { oneWayAmong } from './after-state.js'
 import type { ApplyContext, BindingRules, ReadContext } from './apply-context.js'
 import { isUnderReview } from './state/change-index.js'
-import { findChange, finish, record, touch } from './decide.js'
+import { findChange, storeResult, recordDecision, markUpdated } from './decide.js'
 import { checkMayWrite } from './epoch/earlier-changes.js'
 import type { Admitted } from './admit.js'
 import {
-  countedOf,
+  listCounted,
   eligible,
   whyApprovalFails,
   type Approvals,
@@ -45,17 +45,17 @@ export function ratify(
   const refused = whyNoRatification(context, change, body)
   if (refused !== null) return refuse(refused)
   const { rulesDigest, riskDigest, person } = body
-  const row = record(context, admitted, { word: 'ratify', body, rulesDigest, riskDigest })
+  const row = recordDecision(context, admitted, { word: 'ratify', body, rulesDigest, riskDigest })
   const { changeId, revision, review } = change
   events.push({ kind: 'decided', changeId, revision, decision: 'ratify', person, rulesDigest })
-  const touched = touch(context, change)
+  const touched = markUpdated(context, change)
   const { reached, counted: by } = evaluateRatifications(context, touched)
   if (reached) {
     const ratified = { at: state.logTime, index, by }
     state.changes.put(changeId, { ...touched, review: { ...review, ratified } })
     events.push({ kind: 'ratified', changeId, by: by.map((each) => each.person) })
   }
-  return finish(context, row)
+  return storeResult(context, row)
 }
 
 function nothingToRatify(change: ChangeRow): Refusal {
@@ -91,9 +91,9 @@ export function evaluateRatifications(context: ReadContext, change: ChangeRow): 
     tier,
     governed: context.state.governance,
     approvers: counting.keys(),
-    floorNeed: ratifiersMinOf(context.constants.genesis.floor, change.paths),
+    floorNeed: minimumRatifiers(context.constants.genesis.floor, change.paths),
   })
-  return { ...quorum, counted: quorum.reached ? countedOf(counting, quorum) : [] }
+  return { ...quorum, counted: quorum.reached ? listCounted(counting, quorum) : [] }
 }
 
 /** As for an approval, the digests must match, the key must be old enough, and the signer must not be an author. */
@@ -125,7 +125,7 @@ export function endReviews(context: ApplyContext): void {
     const change = state.changes.get(changeId)
     const until = reviewEndOf(change)
     if (change?.review === undefined || until === undefined || until > state.logTime) continue
-    const inverse = inverseOf(context, change)
+    const inverse = invertEmergency(context, change)
     const conflict =
       checkMayWrite(state, change) ??
       checkWhole(context, change) ??
@@ -152,7 +152,7 @@ export function reviewEndOf(change: ChangeRow | undefined): Ms | undefined {
   return change.review.until
 }
 
-function inverseOf(context: ReadContext, change: ChangeRow): Inverse {
+function invertEmergency(context: ReadContext, change: ChangeRow): Inverse {
   const activation = context.state.activationOf(change)
   invariant(activation !== undefined, 'An emergency is under review and was never activated.')
   const plan = { plan: 'inverse', stays: [] } as const

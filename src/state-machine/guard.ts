@@ -14,7 +14,7 @@ import { compareCodeUnits } from '../signing/json.js'
 import { checkAfterState, isRemoval, isWeakening, setsClock } from './after-state.js'
 import { failedCheckObstacle, pendingCheckObstacle } from './checks/standing.js'
 import { runningBakes, type RunningBake } from './running-bakes.js'
-import { evaluateApprovals, missingOf, riskTimeoutOf } from './counted-approvals.js'
+import { evaluateApprovals, missingApprovalsText, riskDeadline } from './counted-approvals.js'
 import type { ChangeRow } from './state/records.js'
 import type { ReadContext } from './apply-context.js'
 import { checkStaged, checkTarget } from './rollback/plan.js'
@@ -132,7 +132,7 @@ export function bakesUnder(
 function approvalObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   const verdict = evaluateApprovals(context, change)
   if (verdict.reached) return null
-  return refusal('NOT_APPROVED', missingOf(verdict), { floor: verdict.floor })
+  return refusal('NOT_APPROVED', missingApprovalsText(verdict), { floor: verdict.floor })
 }
 
 /** A rule may have begun to ask for a ticket since the change was proposed. */
@@ -196,7 +196,7 @@ function timeObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
 /** A rule with `risk` waits for a report, or else for the timeout. */
 function riskObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   if (change.risk !== undefined || !context.reader.binding(change).terms.asksRisk) return null
-  const at = riskTimeoutOf(context, change)
+  const at = riskDeadline(context, change)
   if (at === undefined) {
     return refusal('NOT_APPROVED', machineText.riskTimeoutNotStarted)
   }

@@ -14,7 +14,7 @@ import {
   checkReachable,
   evaluateApprovals,
   isReportTrusted,
-  missingOf,
+  missingApprovalsText,
 } from './counted-approvals.js'
 import type { ChangeRow } from './state/records.js'
 import type { ApplyContext } from './apply-context.js'
@@ -79,7 +79,7 @@ export function reconsider(
   }
   if (!verdict.reached && change.state === 'APPROVED') {
     return transition(context, change, 'OPEN', {
-      reason: why ?? refusal('NOT_APPROVED', missingOf(verdict)),
+      reason: why ?? refusal('NOT_APPROVED', missingApprovalsText(verdict)),
     })
   }
   return change
@@ -176,7 +176,7 @@ function unapproved(change: ChangeRow): ChangeRow {
   return rest
 }
 
-export function closingOf(change: ChangeRow): Readonly<Record<string, unknown>> {
+export function closingDetails(change: ChangeRow): Readonly<Record<string, unknown>> {
   const { closed, state, activation } = change
   if (closed === undefined) return { state, ...definedFields({ activation }) }
   const { index, reason } = closed

@@ -92,7 +92,7 @@ function checkStamp(
   }
   const node = state.governance.node(stamp.node)
   if (node?.role !== 'voter') return invalid(`A stamp is of ${stamp.node}, which is no voter.`)
-  const publicKey = nodeKeyOf(node, stamp)
+  const publicKey = stampingKey(node, stamp)
   if (publicKey === undefined) return invalid(`A stamp of ${stamp.node} names another key.`)
   if (!isSignedBy(envelope, publicKey, verify)) {
     return refuse(refusal('BAD_SIGNATURE', `The stamp of ${stamp.node} does not verify.`))
@@ -130,7 +130,7 @@ function refuseStale(state: State, stamp: StampBody): Refused | null {
 /** Caches decoded keys. Documents are immutable, and validating a curve point costs as much as a signature. */
 const nodeKeys = new WeakMap<GenesisNode, ReturnType<typeof decodePublicKey>>()
 
-function nodeKeyOf(node: GenesisNode, stamp: StampBody): Uint8Array | undefined {
+function stampingKey(node: GenesisNode, stamp: StampBody): Uint8Array | undefined {
   const decoded = nodeKeys.get(node) ?? decodePublicKey(node.nodeKey)
   nodeKeys.set(node, decoded)
   return decoded.kind === 'ok' && decoded.keyId === stamp.keyId ? decoded.publicKey : undefined

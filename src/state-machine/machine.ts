@@ -26,9 +26,9 @@ import { admit, ParseCache, type Message } from './admit.js'
 import { checkBuilds, type MemberBuild } from './check-builds.js'
 import { checkMessageLimits } from './message-limits.js'
 import { countNoise } from './noise-alarm.js'
-import { firstResultOf, repeatedResult } from './replay-protection.js'
+import { findFirstResult, repeatedResult } from './replay-protection.js'
 import { checkTally } from './stages/take-tally.js'
-import { checkState, stateFrom, stateIn } from './state/restore.js'
+import { checkState, stateFrom, openStoredState } from './state/restore.js'
 import type { State } from './state/state.js'
 import { checkActive, submit } from './submit.js'
 
@@ -133,7 +133,7 @@ export class StateMachine {
         const admission = admit(this.constants, this.state, read, verify)
         if (admission.kind === 'noise') return admission
         const { admitted } = admission
-        const first = firstResultOf(this.state, admitted)
+        const first = findFirstResult(this.state, admitted)
         if (first !== undefined) return { kind: 'known', result: repeatedResult(first) }
         const fault = checkActive(admitted) ?? checkMessageLimits(this.state, admitted)
         if (fault !== null) return { kind: 'noise', refusal: fault }
@@ -176,7 +176,8 @@ export class StateMachine {
     applied: { readonly index: Revision; readonly digest: Hex32 },
   ): void {
     // The new state is built completely first, so that a damaged snapshot changes nothing.
-    const state = Symbol.iterator in records ? stateFrom(records) : stateIn(records, applied.digest)
+    const state =
+      Symbol.iterator in records ? stateFrom(records) : openStoredState(records, applied.digest)
     checkState(state, applied)
     this.state.recordReader.close()
     this.state = state

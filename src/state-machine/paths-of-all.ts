@@ -1,5 +1,5 @@
 import type { Path } from '../approval/types.js'
-import { bodyOf, type ReadContext } from './apply-context.js'
+import { decodeStoredRevision, type ReadContext } from './apply-context.js'
 import type { ChangeRow } from './state/records.js'
 
 /** A cache. Rows are immutable, and lists need each change's paths repeatedly. */
@@ -12,7 +12,8 @@ export function pathsOfAll({ reader }: ReadContext, change: ChangeRow): readonly
   if (known !== undefined) return known
   const paths = new Set(change.paths)
   for (let revision = 1; revision < change.revision; revision++) {
-    for (const { path } of bodyOf(reader.revision(change.changeId, revision)).ops) paths.add(path)
+    for (const { path } of decodeStoredRevision(reader.revision(change.changeId, revision)).ops)
+      paths.add(path)
   }
   knownPaths.set(change, [...paths])
   return [...paths]

@@ -2,7 +2,7 @@
 import { clockPath } from '../approval/bodies/features.js'
 import { isOpen } from '../approval/change-state.js'
 import { durationMs, later } from '../approval/forms/duration.js'
-import { promotionsOf, type Promotion } from '../approval/rules/promotion.js'
+import { requiredPromotions, type Promotion } from '../approval/rules/promotion.js'
 import type { Ms, Path, ProposeBody } from '../approval/types.js'
 import { definedFields } from '../base/defined-fields.js'
 import { refusal, type Refusal } from '../base/errors.js'
@@ -32,7 +32,7 @@ export function checkPromotion(
 ): Refusal | null {
   if (!isPromoted(state, body, binding)) return null
   const paths = body.ops.map(({ path }) => path)
-  const promotions = promotionsOf(binding.rules, paths)
+  const promotions = requiredPromotions(binding.rules, paths)
   // The answer would tell the author whether they have guessed a value that they may not read.
   const hidden = promotions.find(({ source }) => !mayRead(state, body.person, source))
   if (hidden !== undefined) {
@@ -44,7 +44,7 @@ export function checkPromotion(
       return change !== undefined && isOpen(change) ? change.paths : []
     }),
   )
-  const faults = standingsOf(state, body, promotions, parts).filter(
+  const faults = compareWithSources(state, body, promotions, parts).filter(
     ({ path, source, fault }) =>
       fault !== undefined && (isInPlan(body, path) || !coming.has(source)),
   )
@@ -93,7 +93,12 @@ function standings({ state, reader }: ReadContext, change: ChangeRow): readonly 
   if (before?.binding === binding && before.version === version) return before.all
   const isDetached = body.ops.some((op) => 'detached' in op)
   const parts = isDetached ? reader.parts(change) : new Map<never, never>()
-  const all = standingsOf(state, body, promotionsOf(binding.rules, change.paths), parts)
+  const all = compareWithSources(
+    state,
+    body,
+    requiredPromotions(binding.rules, change.paths),
+    parts,
+  )
   if (isOpen(change)) known.set(change.paths, { binding, version, all })
   return all
 }
@@ -102,7 +107,7 @@ function isPromoted(state: State, body: ProposeBody, { rules }: BindingRules): b
   return rules.some(({ rule }) => rule.promote !== undefined) && !undoesRecentChange(state, body)
 }
 
-function standingsOf(
+function compareWithSources(
   state: State,
   body: ProposeBody,
   promotions: readonly Promotion[],
@@ -115,7 +120,7 @@ function standingsOf(
     const write = last === undefined ? undefined : state.writes.get(writeRowId(source, last))
     const fault = isInPlan(body, path)
       ? 'Its rollback plan has a value of its own there. Leave out the plan.'
-      : (differenceOf(state, promotion, contents.get(path)) ?? whyAbandoned(state, write))
+      : (whyDifferent(state, promotion, contents.get(path)) ?? whyAbandoned(state, write))
     if (fault !== undefined) return { ...promotion, fault }
     if (write === undefined) return { ...promotion, at: 0 }
     const since = standsSince(state, write)
@@ -134,7 +139,7 @@ function isInPlan({ rollback }: ProposeBody, path: Path): boolean {
 }
 
 /** Nodes cannot compare sealed values, so a sealed value needs a newer sealed value than the one that it replaces. */
-function differenceOf(
+function whyDifferent(
   state: State,
   { path, source }: Promotion,
   content: EntryContent | undefined,

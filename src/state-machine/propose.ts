@@ -10,7 +10,7 @@ import type { ProposeBody } from '../approval/types.js'
 import { hasFeature } from '../approval/bodies/features.js'
 import { isOpen } from '../approval/change-state.js'
 import { later } from '../approval/forms/duration.js'
-import { isActiveHuman, ownersOf } from '../approval/governed.js'
+import { isActiveHuman, findAccountOwners } from '../approval/governed.js'
 import { isLayoutPath } from '../approval/layout-path.js'
 import { epochPath } from '../approval/recovery.js'
 import { layoutRefusal, ruleAroundLayout } from '../approval/rules/layouts.js'
@@ -18,8 +18,8 @@ import { ticketRefusal } from '../approval/rules/tickets.js'
 import { checkAfterState, checkDeletions, isRemoval } from './after-state.js'
 import { newChallenge } from './challenge.js'
 import { checkReviser } from './ownership.js'
-import { closingOf } from './lifecycle.js'
-import { authorSetOf, type ApplyContext } from './apply-context.js'
+import { closingDetails } from './lifecycle.js'
+import { extendAuthorSet, type ApplyContext } from './apply-context.js'
 import { checkProven, type OriginCheck } from './federation/check-proven.js'
 import { checkBase } from './guard.js'
 import type { Admitted } from './admit.js'
@@ -39,7 +39,7 @@ export function propose(
 ): Accepted | Refused {
   const { state } = context
   const before = state.changes.get(body.changeId)
-  const binding = context.reader.bindingOf(body)
+  const binding = context.reader.bindRules(body)
   const refused =
     checkRevision(context, before, body) ??
     checkAuthor(context, body, binding) ??
@@ -63,7 +63,7 @@ export function propose(
   if (refused !== null) return refuse(refused)
   const origin = checkProven(context, body, admitted.parts)
   if (origin?.kind === 'refused') return origin
-  const row = rowOf(context, admitted, before, body, origin)
+  const row = buildChangeRow(context, admitted, before, body, origin)
   const unreachable = checkReachable(context, row, binding)
   if (unreachable !== null) return refuse(unreachable)
   return open(context, admitted, { row, before, body })
@@ -81,7 +81,7 @@ function checkRevision(
   }
   const { changeId, state, revision } = before
   if (!isOpen(before)) {
-    return refusal('NOT_OPEN', machineText.inState({ id: changeId, state }), closingOf(before))
+    return refusal('NOT_OPEN', machineText.inState({ id: changeId, state }), closingDetails(before))
   }
   const notOwner = checkReviser(context, before, body.person)
   if (notOwner !== null) return notOwner
@@ -198,7 +198,7 @@ function checkEpoch({ state }: ApplyContext, body: ProposeBody): Refusal | null 
   )
 }
 
-function rowOf(
+function buildChangeRow(
   context: ApplyContext,
   { messageDigest }: Admitted,
   before: ChangeRow | undefined,
@@ -210,7 +210,7 @@ function rowOf(
   const earlier = [
     ...(before?.authorSet ?? []),
     ...(proven?.authors ?? []),
-    ...ownersOf(state.governance, body.requestedBy ?? []),
+    ...findAccountOwners(state.governance, body.requestedBy ?? []),
   ]
   return {
     changeId: body.changeId,
@@ -221,7 +221,7 @@ function rowOf(
     title: body.title,
     author: body.person,
     ...definedFields({ sponsor: body.sponsor }),
-    authorSet: authorSetOf(state, earlier, body.person, body.sponsor),
+    authorSet: extendAuthorSet(state, earlier, body.person, body.sponsor),
     ...(challenge && { challenge }),
     paths: body.ops.map((op) => op.path),
     ...(proven && { origin: proven.origin }),

@@ -16,7 +16,7 @@ import type { Admitted, Message } from './admit.js'
 import { checkRowId, revisionRowId, seenRowId, type FirstResult } from './state/records.js'
 import type { State } from './state/state.js'
 
-export function firstResultOf(state: State, admitted: Admitted): FirstResult | undefined {
+export function findFirstResult(state: State, admitted: Admitted): FirstResult | undefined {
   const { message, messageDigest } = admitted
   const seen = state.seen.get(seenRowId(message.body.notAfter, messageDigest))
   if (seen !== undefined) return seen.result
@@ -61,7 +61,7 @@ const seqAfterClock = 2 ** 52
 /**
  * Returns the highest sequence number that the person can no longer use on this change, or undefined if all are free.
  */
-export function lastSeqOf(state: State, changeId: Hex16, person: Id): number | undefined {
+export function lastUsedSeq(state: State, changeId: Hex16, person: Id): number | undefined {
   const last = state.decisionIndex.lastSeq(changeId, person)
   const setBackIndex = state.modRevision(clockPath)
   const openedIndex = state.changes.get(changeId)?.openedIndex ?? Number.POSITIVE_INFINITY

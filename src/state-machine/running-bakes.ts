@@ -34,7 +34,7 @@ export function runningBakes(state: State, change: ChangeRow): readonly RunningB
   const before = isLasting ? known.get(change.paths) : undefined
   const { logTime } = state
   if (before !== undefined && logTime >= before.overBy) return []
-  const all = bakesOf(state, before?.all ?? lastWriters(state, change.paths))
+  const all = stillRunning(state, before?.all ?? lastWriters(state, change.paths))
   // Do not cache inside a transaction: it may be dropped, along with the end that it gave a bake.
   if (isLasting && !state.journal.isOpen) {
     known.set(change.paths, { all, overBy: Math.max(...all.map(({ until = Infinity }) => until)) })
@@ -50,7 +50,7 @@ function lastWriters(state: State, paths: readonly Path[]): readonly RunningBake
   })
 }
 
-function bakesOf({ changes }: State, written: readonly RunningBake[]): readonly RunningBake[] {
+function stillRunning({ changes }: State, written: readonly RunningBake[]): readonly RunningBake[] {
   return written.flatMap(({ change, path }) => {
     const row = changes.get(change)
     const bake = row?.bake

@@ -11,7 +11,7 @@ import type { ApplyContext } from './apply-context.js'
 import { isRollingOut, stageOf } from './state/change-index.js'
 import { reevaluate, withOpenDeadline } from './lifecycle.js'
 import { dayOf, writeRowId, type ChangeRow } from './state/records.js'
-import { stagedActivationOf, bakeOf } from './stages/rollout.js'
+import { requireStagedActivation, stageBakeMs } from './stages/rollout.js'
 import type { State } from './state/state.js'
 import type { Table } from './state/table.js'
 
@@ -103,8 +103,8 @@ function endingWithin(state: State, change: ChangeRow, now: Ms): ChangeRow {
     next = { ...next, review: { ...review, until: later(now, review.withinMs) } }
   }
   if (rollout !== undefined && isRollingOut(change)) {
-    const { stages } = stagedActivationOf(state, change)
-    const until = later(now, bakeOf(stages, stageOf(rollout)))
+    const { stages } = requireStagedActivation(state, change)
+    const until = later(now, stageBakeMs(stages, stageOf(rollout)))
     if (isAfter(rollout.until, until)) next = { ...next, rollout: { ...rollout, until } }
   }
   return next

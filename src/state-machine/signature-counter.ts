@@ -6,7 +6,7 @@
 import type { PersonKey } from '../approval/documents/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
-import { counterOf } from '../signing/assertion.js'
+import { readCounter } from '../signing/assertion.js'
 import { envelopeFromJson } from '../signing/envelope.js'
 import type { Admitted } from './admit.js'
 import type { State } from './state/state.js'
@@ -17,7 +17,7 @@ export function takeCounter(state: State, { key, envelope }: Admitted): Refusal 
   const { keyId, person } = key
   const row = state.keys.get(keyId)
   invariant(row !== undefined, 'A registered key has no key record.', { keyId })
-  const counter = counterOf(envelope.signature)
+  const counter = readCounter(envelope.signature)
   const last = row.counter ?? counterOfProof(key)
   // The authenticator has no counter, like most synced passkeys.
   if (counter === 0 && last === 0) return null
@@ -34,5 +34,5 @@ export function takeCounter(state: State, { key, envelope }: Admitted): Refusal 
 
 function counterOfProof({ proof }: PersonKey): number {
   const decoded = envelopeFromJson(proof ?? null)
-  return decoded.kind === 'ok' ? counterOf(decoded.envelope.signature) : 0
+  return decoded.kind === 'ok' ? readCounter(decoded.envelope.signature) : 0
 }

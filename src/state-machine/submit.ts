@@ -14,17 +14,17 @@ import { checkSeen } from './challenge.js'
 import { reportCheck } from './checks/report.js'
 import { comment } from './comment.js'
 import { takeCounter } from './signature-counter.js'
-import { act, decide } from './decide.js'
+import { withdrawOrActivate, decide } from './decide.js'
 import { ratify } from './emergency.js'
 import type { CommandResult } from './events.js'
-import { checkNode } from './healing/node-reports.js'
-import { detect } from './rollback/detect.js'
+import { takeNodeReport } from './healing/node-reports.js'
+import { takeDetection } from './rollback/detect.js'
 import type { Admitted, Message } from './admit.js'
 import { checkMessageLimits } from './message-limits.js'
 import { propose } from './propose.js'
 import type { Accepted, FirstResult } from './state/records.js'
 import { refuse, type Refused } from './refused.js'
-import { firstResultOf, lastSeqOf, remember, repeatedResult } from './replay-protection.js'
+import { findFirstResult, lastUsedSeq, remember, repeatedResult } from './replay-protection.js'
 import { attachRisk } from './attach-risk.js'
 import { requestRollback } from './rollback/roll-back.js'
 import { pauseOrResume } from './stages/next-stage.js'
@@ -32,7 +32,7 @@ import { takeTally } from './stages/take-tally.js'
 import type { State } from './state/state.js'
 
 export function submit(context: ApplyContext, admitted: Admitted): CommandResult {
-  const first = firstResultOf(context.state, admitted)
+  const first = findFirstResult(context.state, admitted)
   if (first !== undefined) return repeatedResult(first)
   const fault = checkEntitled(context.state, admitted) ?? checkCounter(context.state, admitted)
   const outcome = fault === null ? dispatch(context, admitted) : refuse(fault)
@@ -54,7 +54,7 @@ function dispatch(context: ApplyContext, admitted: Admitted): Accepted | Refused
       return decide(context, admitted, message.word, message.body)
     case 'withdraw':
     case 'activate':
-      return act(context, admitted, message.word, message.body)
+      return withdrawOrActivate(context, admitted, message.word, message.body)
     case 'ratify':
       return ratify(context, admitted, message.body)
     case 'rollback':
@@ -69,8 +69,8 @@ function dispatch(context: ApplyContext, admitted: Admitted): Accepted | Refused
       return reportCheck(context, admitted, message.body)
     case 'detect':
       return 'node' in message.body
-        ? checkNode(context, admitted, message.body)
-        : detect(context, admitted, message.body)
+        ? takeNodeReport(context, admitted, message.body)
+        : takeDetection(context, admitted, message.body)
     case 'tally':
       return takeTally(context, admitted, message.body)
     case 'ack':
@@ -184,7 +184,7 @@ function checkFresh(state: State, { message, person }: Admitted): Refusal | null
   // Comments are numbered separately, so that one cannot outdate a decision that is signed and not yet sent.
   if (message.word === 'comment' || !('seq' in message.body)) return null
   const { changeId, seq } = message.body
-  const last = lastSeqOf(state, changeId, person.id)
+  const last = lastUsedSeq(state, changeId, person.id)
   if (last !== undefined && seq <= last) {
     return refusal('REPLAYED', machineText.sequenceTooLow({ person: person.id, last, seq }), {
       seq,

@@ -19,7 +19,7 @@ export interface Veto {
  * is an open change that approves one of the same deployments, and whose own rules give the same people a veto.
  */
 export function vetoesBy(context: ReadContext, change: ChangeRow): readonly Veto[] {
-  const rejectedBy = rejectersOf(context, change)
+  const rejectedBy = countedRejecters(context, change)
   if (!fillVeto(context, change, rejectedBy)) return []
   const names = rejectedBy.join(', ')
   const own = { change, reason: refusal('NOT_APPROVED', `Rejected by ${names}.`, { rejectedBy }) }
@@ -27,11 +27,11 @@ export function vetoesBy(context: ReadContext, change: ChangeRow): readonly Veto
   const { changeId } = change
   const message = `Rejected by ${names} in change ${changeId}, which asks for the same deployment.`
   const reason = refusal('NOT_APPROVED', message, { rejectedBy, rejectedIn: changeId })
-  const twins = twinsOf(context, change).filter((twin) => fillVeto(context, twin, rejectedBy))
+  const twins = findTwins(context, change).filter((twin) => fillVeto(context, twin, rejectedBy))
   return [own, ...twins.map((twin) => ({ change: twin, reason }))]
 }
 
-function rejectersOf(context: ReadContext, change: ChangeRow): readonly Id[] {
+function countedRejecters(context: ReadContext, change: ChangeRow): readonly Id[] {
   const rejecters: Id[] = []
   for (const [person, row] of context.state.decisionIndex.latest(change.changeId)) {
     if (row.word !== 'reject') continue
@@ -45,7 +45,7 @@ function fillVeto(context: ReadContext, change: ChangeRow, rejecters: readonly I
   return isVetoed(context.reader.binding(change).rules, context.state.governance, rejecters)
 }
 
-function twinsOf(context: ReadContext, change: ChangeRow): readonly ChangeRow[] {
+function findTwins(context: ReadContext, change: ChangeRow): readonly ChangeRow[] {
   const { changeIndex, changes } = context.state
   const vetoed = new Set(deploymentsApprovedBy(context, change))
   return [...changeIndex.openOn(vetoed)]

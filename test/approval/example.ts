@@ -1,6 +1,6 @@
 /** The genesis of a small example company, and builders for variations of it. */
 import {
-  clusterIdOf,
+  computeClusterId,
   decodeGenesis,
   governedBy,
   type Genesis,
@@ -148,7 +148,7 @@ export function governed(company: Company = {}): Governed {
   return governedBy(genesisOf(company))
 }
 
-export const clusterId = clusterIdOf(bytesOf(genesisOf()))
+export const clusterId = computeClusterId(bytesOf(genesisOf()))
 
 export function decodeCompany(company: Company): ReturnType<typeof decodeGenesis> {
   return decodeGenesis(bytesOf(genesisOf(company)))

@@ -4,7 +4,7 @@ import t from 'tap'
 import {
   isRecipient,
   checkSealed,
-  markOf,
+  recipientMark,
   readAgeHeader,
   readSealedFor,
   writeSealedFor,
@@ -97,11 +97,11 @@ await t.test('a sealed value is what its reference says', async (t) => {
 await t.test('a reference is written in one way only', (t) => {
   t.equal(
     sealed.keyReference,
-    `age:payments/${markOf(payments.recipient)},shop/${markOf(shop.recipient)}`,
+    `age:payments/${recipientMark(payments.recipient)},shop/${recipientMark(shop.recipient)}`,
   )
   t.equal(writeSealedFor(targets.toReversed()), sealed.keyReference)
   t.match(readSealedFor(sealed.keyReference), [{ service: 'payments' }, { service: 'shop' }])
-  const mark = markOf(recipient)
+  const mark = recipientMark(recipient)
   for (const text of [
     'age:',
     `age:b/${mark},a/${mark}`,

@@ -3,7 +3,7 @@ import t from 'tap'
 import {
   isFrozenBy,
   nextOpening,
-  termsOf,
+  combineTerms,
   type EffectiveRule,
   type Freeze,
   type Ms,
@@ -18,7 +18,7 @@ const hour = 3_600_000
 const defaults = { open: '72h', use: '8h' }
 
 await t.test('terms: the shortest deadlines, the longest delay and bake', (t) => {
-  t.match(termsOf(bind({}), defaults), {
+  t.match(combineTerms(bind({}), defaults), {
     openMs: 72 * hour,
     useMs: 8 * hour,
     weakeningDelayMs: 0,
@@ -33,7 +33,7 @@ await t.test('terms: the shortest deadlines, the longest delay and bake', (t) =>
     { open: '90h', weakeningDelay: '2h', bake: { for: '10m', watch: ['c', 'a'] } },
     { weakeningDelay: '1h', risk: { high: { need: [{ count: 1, group: 'g' }] } } },
   )
-  t.match(termsOf(rules, defaults), {
+  t.match(combineTerms(rules, defaults), {
     openMs: 90 * hour,
     useMs: 3 * hour,
     weakeningDelayMs: 2 * hour,
@@ -41,8 +41,11 @@ await t.test('terms: the shortest deadlines, the longest delay and bake', (t) =>
     watch: ['a', 'b', 'c'],
     asksRisk: true,
   })
-  t.match(termsOf(rules, defaults, { open: '1h', use: '5h' }), { openMs: hour, useMs: 3 * hour })
-  t.match(termsOf(bind({ ttl: '2h' }), defaults), { openMs: 2 * hour, useMs: 2 * hour })
+  t.match(combineTerms(rules, defaults, { open: '1h', use: '5h' }), {
+    openMs: hour,
+    useMs: 3 * hour,
+  })
+  t.match(combineTerms(bind({ ttl: '2h' }), defaults), { openMs: 2 * hour, useMs: 2 * hour })
   t.end()
 })
 
@@ -50,8 +53,11 @@ await t.test('terms: a line of each rule with a grant, and none wins', (t) => {
   const by = (group: string) => [{ count: 1, group }]
   const one: Partial<Rule> = { rollback: { plan: 'inverse', by: by('a'), freeze: '2h' } }
   const two: Partial<Rule> = { rollback: { plan: 'inverse', by: by('b'), freeze: '1h' } }
-  t.match(termsOf(bind(one, two, {}), defaults), { grantBy: [by('a'), by('b')], freezeMs: hour })
-  const none = termsOf(bind(one, { rollback: { plan: 'none' } }), defaults)
+  t.match(combineTerms(bind(one, two, {}), defaults), {
+    grantBy: [by('a'), by('b')],
+    freezeMs: hour,
+  })
+  const none = combineTerms(bind(one, { rollback: { plan: 'none' } }), defaults)
   t.match(none, { grantBy: null, freezeMs: null })
   t.end()
 })

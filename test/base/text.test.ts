@@ -1,6 +1,12 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { decodeText, jsonBytes, linesOf, listIn, textIn } from '../../src/base/text.js'
+import {
+  decodeText,
+  jsonBytes,
+  streamLines,
+  splitList,
+  decodeLeniently,
+} from '../../src/base/text.js'
 import { savedForms } from '../support/saved-forms.js'
 
 const utf16 = (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le')
@@ -38,7 +44,7 @@ await t.test('what a program wrote is again what it wrote, whatever saved it sin
   fc.assert(
     fc.property(document, fc.constantFrom(...Object.values(savedForms)), (json, save) => {
       t.equal(Buffer.from(jsonBytes(save(`${json}\n`))).toString(), json)
-      t.equal(textIn(save(`${json}\n`)), `${json}\n`)
+      t.equal(decodeLeniently(save(`${json}\n`)), `${json}\n`)
     }),
     { numRuns: 100 },
   )
@@ -61,7 +67,7 @@ await t.test('lines are the same, wherever the pieces of a file end', async (t) 
             yield await Promise.resolve(bytes.subarray(at, at + size))
         }
         const read: string[] = []
-        for await (const each of linesOf(pieces())) read.push(each)
+        for await (const each of streamLines(pieces())) read.push(each)
         t.same(read, lines)
       },
     ),
@@ -71,7 +77,7 @@ await t.test('lines are the same, wherever the pieces of a file end', async (t) 
 
 await t.test('a list is what stands between its commas', (t) => {
   for (const text of ['a,b', 'a, b', ' a ,b, ', 'a,\u00a0b', 'a，b', 'ａ、b'])
-    t.same(listIn(text), ['a', 'b'])
-  t.same(listIn(' '), [])
+    t.same(splitList(text), ['a', 'b'])
+  t.same(splitList(' '), [])
   t.end()
 })

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { compareFields } from '../../src/describe/compare-fields.js'
 import { rowOf } from '../../src/approval/documents/registry.js'
-import { fieldsOf } from '../../src/approval/forms/shape.js'
+import { listLeafFields } from '../../src/approval/forms/shape.js'
 import { featureLevelMax, type DocumentName } from '../../src/approval/index.js'
 import { policyDocument } from '../../src/approval/documents/policy.js'
 import { canonicalText } from '../../src/signing/index.js'
@@ -27,7 +27,7 @@ await t.test('the examples hold every field of every kind', async (t) => {
     const own = cases.filter((one) => one.kind === kind)
     const held = new Set(own.flatMap(({ value }) => placesIn(value).map(fieldAt)))
     const shape = kind === 'policy' ? policyDocument : rowOf(kind).check(featureLevelMax)
-    const fields = fieldsOf(shape).map(([field]) => field)
+    const fields = listLeafFields(shape).map(([field]) => field)
     t.same(
       fields.filter((field) => !held.has(field)),
       [],

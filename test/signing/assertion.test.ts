@@ -9,7 +9,7 @@ import byNode from '../../src/signing/ed25519-without-sodium.js'
 import { verify as p256ByPage } from '../../src/signing/in-browser/p256.js'
 import byPage from '../../src/signing/in-browser/sodium.js'
 import {
-  counterOf,
+  readCounter,
   decodePersonKey,
   envelopeFromJson,
   envelopeToJson,
@@ -135,9 +135,9 @@ await t.test('the counter is read as it was signed', (t) => {
   const key = new SoftAuthenticator('sk-ssh-ed25519', 'counter')
   const counters = fc.integer({ min: 0, max: 2 ** 32 - 1 })
   fc.assert(
-    fc.property(counters, (counter) => counterOf(key.sign(message, { counter })) === counter),
+    fc.property(counters, (counter) => readCounter(key.sign(message, { counter })) === counter),
     { numRuns: casesOf(30) },
   )
-  t.equal(counterOf(new Uint8Array(64).fill(3)), 0, 'a plain signature has none')
+  t.equal(readCounter(new Uint8Array(64).fill(3)), 0, 'a plain signature has none')
   t.end()
 })

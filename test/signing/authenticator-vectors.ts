@@ -14,13 +14,13 @@ import {
   pae,
   payloadType,
   previewBytes,
-  spkiOf,
+  encodeSpki,
   toBase64,
   toHex,
   type AuthenticatorAlgorithm,
   type KeyDescription,
 } from '../../src/signing/index.js'
-import { p256SpkiOf } from '../../src/signing/p256.js'
+import { encodeP256Spki } from '../../src/signing/p256.js'
 import { otherClientData, refusedClientData, writtenAs } from './client-data-forms.js'
 import { littleEndian, order as edOrder } from './edge-signatures.js'
 
@@ -196,7 +196,10 @@ function keyCases(): readonly KeyCase[] {
   })
   const on = (...origins: readonly string[]) => saying({ origins })
   const point = publicKeySpki.subarray(-65)
-  const withPoint = (bytes: Uint8Array) => ({ ...passkey, publicKey: toBase64(p256SpkiOf(bytes)) })
+  const withPoint = (bytes: Uint8Array) => ({
+    ...passkey,
+    publicKey: toBase64(encodeP256Spki(bytes)),
+  })
   const atZero = p256.Point.fromBytes(Uint8Array.of(2, ...bigEndian(0n))).toBytes(false)
   const bad = {
     'a point off the curve': withPoint(replaced(point, 64, [(point[64] ?? 0) ^ 1])),
@@ -207,7 +210,7 @@ function keyCases(): readonly KeyCase[] {
     'a byte behind the point': withPoint(Uint8Array.of(...point, 0)),
     'an Ed25519 key for ES256': { ...passkey, publicKey: ssh.publicKey },
     'a P-256 key for Ed25519': { ...ssh, publicKey: passkey.publicKey },
-    'an Ed25519 key of small order': { ...ssh, publicKey: toBase64(spkiOf(littleEndian(1n))) },
+    'an Ed25519 key of small order': { ...ssh, publicKey: toBase64(encodeSpki(littleEndian(1n))) },
     'an unknown algorithm': { ...passkey, algorithm: 'webauthn-rs256' },
     'no authenticator': { algorithm: ssh.algorithm, publicKey: ssh.publicKey },
     'a plain key with an authenticator': { ...ssh, algorithm: 'ed25519' },

@@ -4,7 +4,7 @@ import t from 'tap'
 import {
   canonicalText,
   decodeCanonical,
-  depthOf,
+  measureDepth,
   encodeCanonical,
   type Json,
 } from '../../src/signing/index.js'
@@ -154,10 +154,10 @@ await t.test('depth is bounded, and deep input is refused without a crash', (t) 
   t.equal(codeOf(nested(64)), 'ok')
   t.equal(codeOf(nested(65)), 'VALUE_NOT_CANONICAL')
   t.equal(codeOf(nested(200_000)), 'VALUE_NOT_CANONICAL')
-  t.equal(depthOf(JSON.parse(nested(7)) as Json), 7)
-  t.equal(depthOf('x'), 0)
-  t.equal(depthOf([]), 1)
-  t.equal(depthOf({ a: [{}], b: 1 }), 3)
+  t.equal(measureDepth(JSON.parse(nested(7)) as Json), 7)
+  t.equal(measureDepth('x'), 0)
+  t.equal(measureDepth([]), 1)
+  t.equal(measureDepth({ a: [{}], b: 1 }), 3)
   t.end()
 })
 

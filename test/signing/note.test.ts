@@ -6,7 +6,7 @@ import {
   ed25519NoteVerifier,
   encodeVerifierKey,
   fromBase64,
-  noteKeyOf,
+  makeNoteKey,
   noteKeyTypes,
   parseNote,
   parseSignatureLines,
@@ -46,7 +46,7 @@ function signersOf(bytes: Uint8Array, keys: readonly VerifierKey[]): string[] | 
 
 const signer = signerFromSeed(new Uint8Array(32).fill(7))
 const other = signerFromSeed(new Uint8Array(32).fill(8))
-const key = noteKeyOf('example.com/a', signer)
+const key = makeNoteKey('example.com/a', signer)
 const text = 'one\n\ntwo: ü\n'
 const good = renderNote({ text, signatures: [signNote(text, key.name, signer)] })
 const line = good.slice(text.length + 1)
@@ -204,7 +204,7 @@ await t.test('a key is known by name and id together', (t) => {
   const theirs = signNote(text, key.name, other)
   const both = renderNote({ text, signatures: [theirs, signNote(text, key.name, signer)] })
   t.same(signersOf(utf8(both), [key]), [key.name], 'the same name under another id is a stranger')
-  const second = noteKeyOf(key.name, other)
+  const second = makeNoteKey(key.name, other)
   t.same(signersOf(utf8(both), [key, second]), [key.name, key.name])
   t.equal(signersOf(utf8(both), []), null)
   const posing = { ...theirs, keyId: key.keyId }

@@ -7,7 +7,7 @@ import sodium from 'sodium-native'
 import t from 'tap'
 import byNode from '../../src/signing/ed25519-without-sodium.js'
 import byPage from '../../src/signing/in-browser/sodium.js'
-import { decodePublicKey, spkiOf, toBase64, verifyStrict } from '../../src/signing/index.js'
+import { decodePublicKey, encodeSpki, toBase64, verifyStrict } from '../../src/signing/index.js'
 import { strictVerifier } from '../../src/signing/verify.js'
 import { readRepositoryFile } from '../support/repository.js'
 import '../support/property-seed.js'
@@ -37,7 +37,7 @@ const withCofactor = {
 }
 
 const cases = edges()
-const isKey = (A: Uint8Array): boolean => decodePublicKey(toBase64(spkiOf(A))).kind === 'ok'
+const isKey = (A: Uint8Array): boolean => decodePublicKey(toBase64(encodeSpki(A))).kind === 'ok'
 const signatureOf = ({ R, S }: { readonly R: Uint8Array; readonly S: bigint }): Uint8Array =>
   Buffer.concat([R, littleEndian(S)])
 
@@ -95,7 +95,7 @@ await t.test(
     const A = encode(times(secret, base))
     for (const point of encodings) {
       const name = Buffer.from(point).toString('hex')
-      t.match(decodePublicKey(toBase64(spkiOf(point))), { kind: 'refused' }, `key ${name}`)
+      t.match(decodePublicKey(toBase64(encodeSpki(point))), { kind: 'refused' }, `key ${name}`)
       for (const S of [0n, nonce]) {
         const asKey = Buffer.concat([R, littleEndian(S)])
         t.notOk(verifyStrict(point, message, asKey), `A ${name}`)
@@ -110,8 +110,8 @@ await t.test(
 await t.test('a key with torsion cannot be registered', (t) => {
   const mixed = encode(add(times(secret, base), torsion))
   const sound = encode(times(secret, base))
-  t.match(decodePublicKey(toBase64(spkiOf(sound))), { kind: 'ok' })
-  t.match(decodePublicKey(toBase64(spkiOf(mixed))), { refusal: { code: 'BODY_INVALID' } })
+  t.match(decodePublicKey(toBase64(encodeSpki(sound))), { kind: 'ok' })
+  t.match(decodePublicKey(toBase64(encodeSpki(mixed))), { refusal: { code: 'BODY_INVALID' } })
   t.end()
 })
 

@@ -1,14 +1,14 @@
 /** A transparency log with its own key, which makes checkpoints, proof files and witness requests as other logs do. */
 import {
   cosign,
-  cosignerKeyOf,
+  makeCosignerKey,
   renderCheckpoint,
   renderProofFile,
   type Cosigner,
 } from '../../src/audit/index.js'
 import {
   encodeVerifierKey,
-  noteKeyOf,
+  makeNoteKey,
   renderNote,
   signNote,
   type Note,
@@ -27,7 +27,7 @@ export class ExampleLog {
   constructor(seed: number, origin = 'example.com/log', keyName = origin) {
     this.origin = origin
     this.#signer = signerFromSeed(new Uint8Array(32).fill(seed))
-    this.key = noteKeyOf(keyName, this.#signer)
+    this.key = makeNoteKey(keyName, this.#signer)
     this.vkey = encodeVerifierKey(this.key)
   }
 
@@ -68,6 +68,6 @@ export function exampleCosigner(seed: number, name = `witness.example/w${seed}`)
 }
 
 export const vkeyOf = ({ name, signer }: Cosigner): string =>
-  encodeVerifierKey(cosignerKeyOf(name, signer))
+  encodeVerifierKey(makeCosignerKey(name, signer))
 
 export const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text)

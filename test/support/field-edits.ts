@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
-import { fieldsOf, isList, type Check } from '../../src/approval/forms/shape.js'
+import { listLeafFields, isList, type Check } from '../../src/approval/forms/shape.js'
 import { isObject } from '../../src/base/unknown-json.js'
 import { sha256Hex, type Json } from '../../src/signing/index.js'
 import './property-seed.js'
@@ -35,7 +35,7 @@ export interface Editing<Document> {
 /** Changes each value of each example, and removes it where it is optional. Throws if a field gets no edit. */
 export function fieldEdits<Document>(editing: Editing<Document>): readonly FieldEdit<Document>[] {
   const { form, examples, withoutEffect, special = {}, isTaken = () => true, count } = editing
-  const checks = fieldsOf(form)
+  const checks = listLeafFields(form)
   const isWithin = (field: string, outer: string): boolean =>
     field === outer || field.startsWith(`${outer}.`) || field.startsWith(`${outer}[`)
   const hasEffect = (field: string): boolean =>

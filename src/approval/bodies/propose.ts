@@ -1,6 +1,6 @@
 import { refusal, type Refusal } from '../../base/errors.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
-import { depthOf, valueDepthMax } from '../../signing/canonical-json.js'
+import { measureDepth, valueDepthMax } from '../../signing/canonical-json.js'
 import { compareCodeUnits, type Json } from '../../signing/json.js'
 import { account } from '../forms/account.js'
 import { duration } from '../forms/duration.js'
@@ -40,7 +40,7 @@ export const head = {
 }
 
 const value: Check = (json, at) =>
-  depthOf(json) <= valueDepthMax
+  measureDepth(json) <= valueDepthMax
     ? null
     : refusal('VALUE_NOT_CANONICAL', `${at} is nested deeper than ${valueDepthMax}`, { field: at })
 

@@ -105,7 +105,7 @@ const carried = object<FederatedCluster['carry'][number]>({
   to: required(prefix),
 })
 
-const clusterOf = (person: Check): Check =>
+const clusterShape = (person: Check): Check =>
   object<FederatedCluster>(
     {
       name: required(clusterName),
@@ -125,8 +125,8 @@ const clusterOf = (person: Check): Check =>
     checkWhole,
   )
 
-const withPlainKeys = clusterOf(personWithPlainKey)
-const withAnyKeys = clusterOf(personWithAnyKey)
+const withPlainKeys = clusterShape(personWithPlainKey)
+const withAnyKeys = clusterShape(personWithAnyKey)
 
 export const federationRow: DocumentKind<FederatedCluster | 'deleted'> = {
   path: '/sys/federation/',

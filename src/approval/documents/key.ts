@@ -119,7 +119,7 @@ function checkKey(one: PersonKey, input: Succession): Refusal | null {
   if (uses !== null) return uses
   const old = input.before.key(one.keyId)
   if (old === undefined) return checkNewKey(one, at, input)
-  if (textOf(old.proof) !== textOf(one.proof)) {
+  if (proofText(old.proof) !== proofText(one.proof)) {
     return invalid(`${at}.proof`, fieldText.proofFixed)
   }
   if (old.person !== one.person) return invalid(`${at}.person`, fieldText.ownerFixed)
@@ -129,7 +129,7 @@ function checkKey(one: PersonKey, input: Succession): Refusal | null {
   return null
 }
 
-function textOf(proof: PersonKey['proof']): string {
+function proofText(proof: PersonKey['proof']): string {
   return proof === undefined ? '' : canonicalText(proof)
 }
 

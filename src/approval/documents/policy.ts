@@ -5,7 +5,7 @@
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
-import { depthOf, valueDepthMax } from '../../signing/canonical-json.js'
+import { measureDepth, valueDepthMax } from '../../signing/canonical-json.js'
 import type { Json } from '../../signing/json.js'
 import { features, hasFeature } from '../bodies/features.js'
 import { stage } from '../bodies/propose.js'
@@ -19,7 +19,7 @@ import {
   invalid,
   itself,
   listOf,
-  madeOf,
+  recordParts,
   note,
   object,
   oneOf,
@@ -56,7 +56,7 @@ type DecodedPolicy =
 
 /** Fails with BODY_INVALID and the field. Without `level`, every field that this build knows is accepted. */
 export function decodePolicy(value: Json, level = Number.POSITIVE_INFINITY): DecodedPolicy {
-  if (depthOf(value) > valueDepthMax) {
+  if (measureDepth(value) > valueDepthMax) {
     const message = `a policy is nested at most ${valueDepthMax} deep`
     return { kind: 'refused', refusal: refusal('VALUE_NOT_CANONICAL', message) }
   }
@@ -74,7 +74,7 @@ const line = object<Line>({
 
 const lines = uniqueListOf(line, by('group'), { min: 1, max: limits.linesMax })
 
-const riskOf = (tier: Check): Check =>
+const riskShape = (tier: Check): Check =>
   object<NonNullable<Rule['risk']>>({ medium: optional(tier), high: optional(tier) }, (risk, at) =>
     risk.medium === undefined && risk.high === undefined
       ? invalid(at, 'must name medium or high')
@@ -128,7 +128,7 @@ const ruleFields: FieldsOf<RuleWithout<'origins' | 'keys' | 'checks'>> = {
   need: optional(lines),
   veto: optional(lines),
   distinct: optional(oneOf('rule', 'global')),
-  risk: optional(riskOf(object<{ readonly need: readonly Line[] }>({ need: required(lines) }))),
+  risk: optional(riskShape(object<{ readonly need: readonly Line[] }>({ need: required(lines) }))),
   windows: optional(listOf(window, { min: 1, max: limits.windowsMax })),
   open: optional(duration),
   use: optional(duration),
@@ -183,7 +183,7 @@ function checkChecks(one: Rule, at: string): Refusal | null {
 
 const stageList = listOf(stage, { min: 2, max: limits.stagesMax })
 
-const stages = madeOf(
+const stages = recordParts(
   [['', stageList]],
   (value, at) => stageList(value, at) ?? checkShares(value as unknown as readonly Stage[], at),
 )
@@ -240,7 +240,7 @@ function checkRule(one: Rule, at: string): Refusal | null {
   return invalid(within(at, 'propose.agents'), 'must be never in an emergency rule')
 }
 
-const documentOf = (rule: Check): Check =>
+const policyShape = (rule: Check): Check =>
   object<PolicyDocument>({
     format: required(integer({ min: 1, max: 1 })),
     rules: required(uniqueListOf(rule, by('id'), { min: 1, max: limits.rulesPerPolicyMax })),
@@ -254,7 +254,7 @@ const withChecks = { ...withKeys, checks: optional(checks) }
 
 const withStages = {
   ...withChecks,
-  risk: optional(riskOf(tier)),
+  risk: optional(riskShape(tier)),
   bake: optional(bake),
   stages: optional(stages),
   promote: optional(promotion),
@@ -272,7 +272,7 @@ const requiredTicket: Check = (value, at) => {
   return value === 'required' ? null : invalid(at, 'must be "required" or a list of URL prefixes')
 }
 
-export const policyDocument = documentOf(
+export const policyDocument = policyShape(
   object<Rule>(
     {
       ...withStages,
@@ -283,15 +283,17 @@ export const policyDocument = documentOf(
     checkWholeRule,
   ),
 )
-const policyWithoutTickets = documentOf(
+const policyWithoutTickets = policyShape(
   object<Omit<Rule, 'ticket' | 'notify'>>(withStages, checkWholeRule),
 )
-const policyWithoutStages = documentOf(
+const policyWithoutStages = policyShape(
   object<RuleWithout<never>>(withChecks, (one, at) => checkRule(one, at) ?? checkChecks(one, at)),
 )
-const policyWithoutChecks = documentOf(object<RuleWithout<'checks'>>(withKeys, checkRule))
-const policyWithoutKeys = documentOf(object<RuleWithout<'keys' | 'checks'>>(withOrigins, checkRule))
-const policyWithoutOrigins = documentOf(
+const policyWithoutChecks = policyShape(object<RuleWithout<'checks'>>(withKeys, checkRule))
+const policyWithoutKeys = policyShape(
+  object<RuleWithout<'keys' | 'checks'>>(withOrigins, checkRule),
+)
+const policyWithoutOrigins = policyShape(
   object<RuleWithout<'origins' | 'keys' | 'checks'>>(ruleFields, checkRule),
 )
 

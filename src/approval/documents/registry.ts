@@ -4,7 +4,7 @@
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { approvalText, fieldText } from '../../base/refusals/approval-texts.js'
-import { depthOf, valueDepthMax } from '../../signing/canonical-json.js'
+import { measureDepth, valueDepthMax } from '../../signing/canonical-json.js'
 import type { Json } from '../../signing/json.js'
 import { above, laterKind } from '../bodies/features.js'
 import { isSystemPath } from '../forms/path.js'
@@ -84,7 +84,9 @@ const kindsByPath = new Map(
 )
 
 /** Returns null if no kind of document owns the path. */
-export function placeOf(path: Path): { readonly kind: DocumentName; readonly name: string } | null {
+export function locateDocument(
+  path: Path,
+): { readonly kind: DocumentName; readonly name: string } | null {
   const start = path.lastIndexOf('/') + 1
   const name = path.slice(start)
   const kind = kindsByPath.get(path.slice(0, start))
@@ -101,7 +103,7 @@ export function pathOf({ kind, name }: Pick<GovernedDocument, 'kind' | 'name'>):
 /** Returns null for an unknown path under `/sys`. */
 export function kindOfPath(path: Path): ChangeKind | null {
   if (!isSystemPath(path)) return 'config'
-  const place = placeOf(path)
+  const place = locateDocument(path)
   return place === null ? null : rowOf(place.kind).change
 }
 
@@ -133,7 +135,7 @@ export function checkKind(kind: ChangeKind, paths: readonly Path[], level: numbe
           : approvalText.pathOfOtherKind({ path, needed: found, kind })
       return refusal('KIND_MISMATCH', message, { path, kind, ...(found !== null && { found }) })
     }
-    const place = placeOf(path)
+    const place = locateDocument(path)
     const laterPath = place === null ? null : above(path, rowOf(place.kind).level, level)
     if (laterPath !== null) return laterPath
   }
@@ -146,7 +148,7 @@ type DecodedDocument =
 
 /** Checks only the shape (see transition.ts). Without `level`, every field that this build knows is accepted. */
 export function decodeDocument(op: Op, level = Number.POSITIVE_INFINITY): DecodedDocument {
-  const place = placeOf(op.path)
+  const place = locateDocument(op.path)
   if (place === null) return refused(invalid(op.path, fieldText.unknownDocument))
   const { mayDelete, check, nameField } = rowOf(place.kind)
   if (op.action === 'delete') {
@@ -158,7 +160,7 @@ export function decodeDocument(op: Op, level = Number.POSITIVE_INFINITY): Decode
     return refused(invalid(op.path, fieldText.valueNotInline))
   }
   const { path, value } = op
-  if (depthOf(value) > valueDepthMax) return refused(invalid(path, 'is nested too deep'))
+  if (measureDepth(value) > valueDepthMax) return refused(invalid(path, 'is nested too deep'))
   const fault = check(level)(value, path)
   if (fault !== null) return refused(fault)
   if (nameField !== undefined && (value as NamedValue)[nameField] !== place.name) {

@@ -135,7 +135,7 @@ export function isAsWatchful(before: Signal, after: Signal): boolean {
     (after.direction === before.direction || after.direction === 'either') &&
     !(before.critical === 'yes' && after.critical === 'no') &&
     durationMs(after.interval) <= durationMs(before.interval) &&
-    textOf(before.sources) === textOf(after.sources) &&
+    sourcesText(before.sources) === sourcesText(after.sources) &&
     isThresholdAsLow(before, after)
   )
 }
@@ -149,7 +149,7 @@ function isThresholdAsLow(before: Signal, after: Signal): boolean {
 }
 
 /** The order of sources and posters is irrelevant. */
-function textOf(sources: Signal['sources']): string {
+function sourcesText(sources: Signal['sources']): string {
   const sorted = sources
     .map((one) => (one.posters ? { ...one, posters: one.posters.toSorted(compareCodeUnits) } : one))
     .sort((a, b) => compareCodeUnits(a.id, b.id))

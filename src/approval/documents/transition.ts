@@ -3,7 +3,7 @@ import type { Refusal } from '../../base/errors.js'
 import { decodeBody } from '../bodies/decode-body.js'
 import { durationMs } from '../forms/duration.js'
 import { invalid } from '../forms/shape.js'
-import { governedOf, tablesOf, type Governed } from '../governed.js'
+import { wrapTables, copyTables, type Governed } from '../governed.js'
 import type { Readers, Rule } from './types.js'
 import type { Id } from '../types.js'
 import type { Deadlines, DecodedAck, WeakeningContext, Succession, Watch } from './document-kind.js'
@@ -11,7 +11,7 @@ import { rowOf, type GovernedDocument } from './registry.js'
 
 /** Returns the state with these documents written or deleted. */
 export function overlay(before: Governed, documents: readonly GovernedDocument[]): Governed {
-  const tables = tablesOf(before)
+  const tables = copyTables(before)
   for (const { kind, name, value } of documents) {
     // The other kinds do not affect approval.
     if (!Object.hasOwn(tables, kind)) continue
@@ -19,7 +19,7 @@ export function overlay(before: Governed, documents: readonly GovernedDocument[]
     if (value === 'deleted') table.delete(name)
     else table.set(name, value)
   }
-  return governedOf(tables)
+  return wrapTables(tables)
 }
 
 interface SuccessionInput extends Omit<Succession, 'decodeAck'> {
@@ -58,7 +58,7 @@ export function isWeakening({ before, documents, ...input }: WeakeningInput): bo
   const rules = [...before.policies()].flatMap(({ document }) => document.rules)
   const context: WeakeningContext = {
     before,
-    deadlines: { ...input.defaults, loosest: loosestOf(rules, documents, input.defaults) },
+    deadlines: { ...input.defaults, loosest: loosestDeadlines(rules, documents, input.defaults) },
     readers: input.readers ?? new Map(),
     ...(input.watch !== undefined && {
       watch: {
@@ -71,7 +71,7 @@ export function isWeakening({ before, documents, ...input }: WeakeningInput): bo
   return documents.some(({ kind, name, value }) => rowOf(kind).weakens(value, name, context))
 }
 
-function loosestOf(
+function loosestDeadlines(
   current: readonly Rule[],
   documents: readonly GovernedDocument[],
   { open, use }: Pick<Deadlines, 'open' | 'use'>,

@@ -7,7 +7,7 @@ import { every, invalid, isDigit, isLower, type Check } from './shape.js'
 
 /** Up to 512 bytes and 32 segments, each `/` and 1 to 128 of `[A-Za-z0-9._~-]`, but not `.` or `..`. */
 export function isPath(text: string): text is Path {
-  const segments = segmentsOf(text)
+  const segments = parseSegments(text)
   return segments !== null && segments.every(isSegment)
 }
 
@@ -16,7 +16,7 @@ export const path: Check = (value, at) =>
     ? null
     : invalid(at, 'must be a path such as /prod/payments/timeout_ms')
 
-function segmentsOf(text: string): readonly string[] | null {
+function parseSegments(text: string): readonly string[] | null {
   if (!text.startsWith('/') || text.length > limits.pathBytesMax) return null
   const segments = text.slice(1).split('/')
   return segments.length <= limits.pathSegmentsMax ? segments : null
@@ -62,7 +62,7 @@ type Segment =
 export type ParsedGlob = readonly Segment[]
 
 export function parseGlob(text: string): ParsedGlob | null {
-  const parts = segmentsOf(text)
+  const parts = parseSegments(text)
   if (parts === null) return null
   const segments: Segment[] = []
   let deep = 0
@@ -101,11 +101,11 @@ export const glob: Check = (value, at) =>
 /** `pattern` must be valid. If it is matched often, parse it once with {@link parseGlob}. */
 export function globMatches(pattern: Glob | ParsedGlob, candidate: Path): boolean {
   const globSegments = typeof pattern === 'string' ? (parseGlob(pattern) ?? []) : pattern
-  return globMatchesSegments(globSegments, namesOf(candidate))
+  return globMatchesSegments(globSegments, splitPath(candidate))
 }
 
 /** Returns the path's segments. Call it once for a path that is matched against many globs. */
-export function namesOf(candidate: Path): readonly string[] {
+export function splitPath(candidate: Path): readonly string[] {
   return candidate.slice(1).split('/')
 }
 

@@ -15,8 +15,8 @@ type Part = readonly [step: string, check: Check]
 
 const parts = new WeakMap<Check, readonly Part[]>()
 
-/** Records what a check is made of, for {@link fieldsOf}. */
-export function madeOf(inner: readonly Part[], check: Check): Check {
+/** Records what a check is made of, for {@link listLeafFields}. */
+export function recordParts(inner: readonly Part[], check: Check): Check {
   parts.set(check, inner)
   return check
 }
@@ -25,12 +25,12 @@ export function madeOf(inner: readonly Part[], check: Check): Check {
  * Lists every leaf field of a shape, such as `.ops[].sealed.ciphertext`. Tests use this to ensure that every signed
  * field is shown to the signer.
  */
-export function fieldsOf(
+export function listLeafFields(
   check: Check,
   at = '',
 ): readonly (readonly [field: string, check: Check])[] {
   const inner = parts.get(check)
-  return inner?.flatMap(([step, part]) => fieldsOf(part, at + step)) ?? [[at, check]]
+  return inner?.flatMap(([step, part]) => listLeafFields(part, at + step)) ?? [[at, check]]
 }
 
 interface Field {
@@ -60,7 +60,7 @@ export function object<T>(
   const byName = new Map<string, Field>(Object.entries(fields))
   const inOrder = [...byName].map(([name, { check, presence }]) => ({ name, check, presence }))
   const inner = inOrder.map(({ name, check }): Part => [`.${name}`, check])
-  return madeOf(inner, (value, at) => {
+  return recordParts(inner, (value, at) => {
     if (!isObject(value)) return invalid(at, 'must be an object')
     for (const name of Object.keys(value)) {
       if (!byName.has(name)) return invalid(within(at, name), 'is not a known field')
@@ -85,7 +85,7 @@ interface CountBounds {
 }
 
 export function listOf(check: Check, { min = 0, max }: CountBounds): Check {
-  return madeOf([['[]', check]], (value, at) => {
+  return recordParts([['[]', check]], (value, at) => {
     if (!isList(value)) return invalid(at, 'must be an array')
     if (value.length < min) return invalid(at, `must hold at least ${min}`)
     if (value.length > max) return invalid(at, `must hold at most ${max}`)
@@ -109,7 +109,7 @@ export function by(field: string): KeyOf {
 
 export function uniqueListOf(check: Check, keyOf: KeyOf, bounds: CountBounds): Check {
   const list = listOf(check, bounds)
-  return madeOf([['', list]], (value, at) => {
+  return recordParts([['', list]], (value, at) => {
     const fault = list(value, at)
     if (fault !== null) return fault
     const seen = new Set<string>()
@@ -125,7 +125,7 @@ export function uniqueListOf(check: Check, keyOf: KeyOf, bounds: CountBounds): C
 /** A set, encoded as an array sorted by key in code-unit order, without duplicates. Fails with NON_CANONICAL. */
 export function setOf(check: Check, keyOf: KeyOf, bounds: CountBounds): Check {
   const list = listOf(check, bounds)
-  return madeOf([['', list]], (value, at) => {
+  return recordParts([['', list]], (value, at) => {
     const fault = list(value, at)
     if (fault !== null) return fault
     const keys = (value as readonly Json[]).map(keyOf)
@@ -163,7 +163,7 @@ export function choose<Name extends string>(
   hint: string,
 ): Check {
   const inner = Object.values<Check>(forms).map((form): Part => ['', form])
-  return madeOf(inner, (value, at) => {
+  return recordParts(inner, (value, at) => {
     const name = isObject(value) ? pick(value) : null
     return name === null ? invalid(at, hint) : forms[name](value, at)
   })

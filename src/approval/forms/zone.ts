@@ -40,22 +40,22 @@ export function offsetAt(one: Zone, at: Ms): { readonly offsetMs: number; readon
   const year = 1970 + Math.floor(at / dayMs / 365.2425)
   const changes = [year - 2, year - 1, year, year + 1, year + 2]
     .flatMap((each) => [
-      { ms: clockChangeIn(each, one.from), offset: one.summer },
-      { ms: clockChangeIn(each, one.to), offset: one.winter },
+      { ms: clockChangeTime(each, one.from), offset: one.summer },
+      { ms: clockChangeTime(each, one.to), offset: one.winter },
     ])
     .sort((a, b) => a.ms - b.ms)
   return {
-    offsetMs: offsetMsOf(changes.findLast(({ ms }) => ms <= at)?.offset ?? one.winter),
+    offsetMs: parseOffsetMs(changes.findLast(({ ms }) => ms <= at)?.offset ?? one.winter),
     until: changes.find(({ ms }) => ms > at)?.ms ?? Infinity,
   }
 }
 
-function offsetMsOf(text: string): number {
+function parseOffsetMs(text: string): number {
   const [, sign, hours, minutes] = offsetForm.exec(text) ?? []
   return (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * minuteMs
 }
 
-function clockChangeIn(year: number, text: string): Ms {
+function clockChangeTime(year: number, text: string): Ms {
   const [, weekday, month, day, hours, minutes] = clockChangeForm.exec(text) ?? []
   const earliest = daysSinceEpoch(year, Number(month), Number(day))
   const wanted = daysFromEpoch.findIndex((name) => name === weekday)

@@ -1,7 +1,7 @@
 /** Decides who may propose a change, and who counts as its author and so cannot approve it. */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { approvalText } from '../../base/refusals/approval-texts.js'
-import { globMatchesSegments, namesOf, parsedGlobs } from '../forms/path.js'
+import { globMatchesSegments, splitPath, parsedGlobs } from '../forms/path.js'
 import { isActiveHuman, isMember, type Governed } from '../governed.js'
 import type { EffectiveRule, Person } from '../documents/types.js'
 import type { Glob, Id, Path } from '../types.js'
@@ -54,7 +54,7 @@ function whyNotAdmitted(
     case 'agent': {
       if (rule.propose?.agents !== 'sponsored') return approvalText.noAgents
       const covered = parsedGlobs(author.scope ?? noGlobs).some((glob) =>
-        globMatchesSegments(glob, namesOf(path)),
+        globMatchesSegments(glob, splitPath(path)),
       )
       if (!covered) return approvalText.outOfScope({ person: author.id })
       if (sponsor === undefined) return approvalText.sponsorMissing
@@ -76,7 +76,7 @@ function notAllowed({ policy, rule }: EffectiveRule, path: Path, why: string, pe
  * Returns the author, the sponsor named in the body, and the agent's registered sponsor. Callers add those of earlier
  * revisions. None of them may approve, even as an admin.
  */
-export function authorSetOf(author: Person, sponsor: Id | undefined): ReadonlySet<Id> {
+export function authorAndSponsors(author: Person, sponsor: Id | undefined): ReadonlySet<Id> {
   const people = new Set<Id>([author.id])
   if (sponsor !== undefined) people.add(sponsor)
   if (author.sponsor !== undefined) people.add(author.sponsor)

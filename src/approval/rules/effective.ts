@@ -6,7 +6,7 @@ import { canonicalText } from '../../signing/canonical-json.js'
 import { messageDigest, payloadType } from '../../signing/envelope.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import { durationMs } from '../forms/duration.js'
-import { globMatchesSegments, namesOf, parsedGlobs, type ParsedGlob } from '../forms/path.js'
+import { globMatchesSegments, splitPath, parsedGlobs, type ParsedGlob } from '../forms/path.js'
 import type { NamedPolicy } from '../governed.js'
 import type { Freeze } from '../documents/freeze.js'
 import type { EffectiveRule, Rule, RuleKind, RuleOrigin } from '../documents/types.js'
@@ -36,7 +36,7 @@ export function effectiveRules(
 export type MatchedPolicies = ReadonlyMap<Id, readonly EffectiveRule[]>
 
 export function matchPolicies(governed: PoliciesInForce, scope: ChangeScope): MatchedPolicies {
-  const names = scope.paths.map(namesOf)
+  const names = scope.paths.map(splitPath)
   const matched = new Map<Id, readonly EffectiveRule[]>()
   for (const policy of governed.policies()) {
     const rules = rulesMatching(policy, scope.kind, names)
@@ -47,7 +47,7 @@ export function matchPolicies(governed: PoliciesInForce, scope: ChangeScope): Ma
 
 /** Returns one policy's matching rules of every applicable rule kind, in written order. */
 export function matchPolicy(policy: NamedPolicy, scope: ChangeScope): readonly EffectiveRule[] {
-  return rulesMatching(policy, scope.kind, scope.paths.map(namesOf))
+  return rulesMatching(policy, scope.kind, scope.paths.map(splitPath))
 }
 
 /** Returns the rules sorted by policy name and rule id, whatever the order of `matched`. */
@@ -95,7 +95,7 @@ export function ruleKindOf(rule: Rule): RuleKind {
 }
 
 export function ruleMatches(rule: Rule, path: Path): boolean {
-  const names = namesOf(path)
+  const names = splitPath(path)
   return globsOf(rule).some((glob) => globMatchesSegments(glob, names))
 }
 
@@ -163,7 +163,7 @@ export function isFrozenBy(freeze: Freeze, change: ChangeScope, at: Ms): boolean
   if (!(freeze.stops ?? ['ordinary']).includes(ruleKindFor(change.kind))) return false
   const globs = parsedGlobs(freeze.paths)
   return change.paths.some((path) => {
-    const names = namesOf(path)
+    const names = splitPath(path)
     return globs.some((glob) => globMatchesSegments(glob, names))
   })
 }

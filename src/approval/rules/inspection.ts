@@ -51,7 +51,7 @@ export interface Inspection {
   }
 }
 
-export function inspectionOf(
+export function beginInspection(
   after: Governed,
   floor: Floor,
   what: AfterWhat,
@@ -102,7 +102,7 @@ export function mayBindTogether(a: Rule, b: Rule): boolean {
   return globsOf(a).some((x) => globsOf(b).some((y) => globsOverlap(x, y)))
 }
 
-export function kindsIn({ after, found }: Inspection, group: Id): ReadonlySet<string> {
+export function memberKinds({ after, found }: Inspection, group: Id): ReadonlySet<string> {
   let kinds = found.kinds.get(group)
   if (kinds === undefined) {
     kinds = new Set([...membersOf(after, group)].map((id) => after.person(id)?.kind ?? 'nobody'))
@@ -111,7 +111,10 @@ export function kindsIn({ after, found }: Inspection, group: Id): ReadonlySet<st
   return kinds
 }
 
-export function candidatesIn({ after, approvers, found }: Inspection, group: Id): readonly Id[] {
+export function candidateApprovers(
+  { after, approvers, found }: Inspection,
+  group: Id,
+): readonly Id[] {
   let candidates = found.candidates.get(group)
   if (candidates === undefined) {
     candidates = sortedIds([...membersOf(after, group)].filter((id) => approvers.has(id)))

@@ -11,7 +11,7 @@ export interface Promotion {
 }
 
 /** A path appears once for each rule that promotes it. */
-export function promotionsOf(
+export function requiredPromotions(
   rules: readonly Pick<EffectiveRule, 'rule'>[],
   paths: readonly Path[],
 ): readonly Promotion[] {

@@ -8,7 +8,7 @@ import {
   globCovers,
   globMatchesSegments,
   isSystemPath,
-  namesOf,
+  splitPath,
   parsedGlobs,
 } from '../forms/path.js'
 import { isMember, sortedIds, type Governed } from '../governed.js'
@@ -24,7 +24,7 @@ const emergencyApprovalsMin = 1
 const lowRiskApprovalsMin = 1
 
 /** Returns how many humans besides the author must approve a change, whatever its rules say. */
-export function approvalsMinOf(
+export function minimumApprovals(
   minimum: Floor,
   change: ChangeScope,
   authorKind: PersonKind,
@@ -34,7 +34,7 @@ export function approvalsMinOf(
   if (authorKind !== 'human') return minimum.config
   const lowRisk = parsedGlobs(minimum.lowRisk)
   const isLowRisk = change.paths.every((path) => {
-    const names = namesOf(path)
+    const names = splitPath(path)
     return lowRisk.some((glob) => globMatchesSegments(glob, names))
   })
   return isLowRisk ? lowRiskApprovalsMin : minimum.config
@@ -70,7 +70,7 @@ interface QuorumInput {
   readonly governed: Pick<Governed, 'group'>
   /** Humans whose approvals count, in any order. */
   readonly approvers: Iterable<Id>
-  /** The result of {@link approvalsMinOf} for this change. */
+  /** The result of {@link minimumApprovals} for this change. */
   readonly floorNeed: number
 }
 
@@ -165,7 +165,7 @@ export function matchRules(
   persons: readonly Id[],
   holds: Holds,
 ): readonly AssignedApproval[] {
-  const requiredApprovals = rules.map((rule) => requiredApprovalsOf(rule, tier))
+  const requiredApprovals = rules.map((rule) => listRequiredApprovals(rule, tier))
   return isGlobal(rules)
     ? matchApprovals(requiredApprovals.flat(), persons, holds)
     : requiredApprovals.flatMap((own) => matchApprovals(own, persons, holds))
@@ -215,7 +215,7 @@ function mergeLines(rule: Rule, tier: Tier): readonly Line[] {
   return [...counts].map(([group, count]) => ({ count, group }))
 }
 
-export function requiredApprovalsOf(
+export function listRequiredApprovals(
   effective: EffectiveRule,
   tier: Tier,
 ): readonly RequiredApproval[] {
@@ -252,8 +252,8 @@ export function ratifyWithinMs(rules: readonly EffectiveRule[]): Ms {
 }
 
 /** An emergency's author is always human. */
-export function ratifiersMinOf(minimum: Floor, paths: readonly Path[]): number {
-  return approvalsMinOf(minimum, { kind: 'config', paths }, 'human')
+export function minimumRatifiers(minimum: Floor, paths: readonly Path[]): number {
+  return minimumApprovals(minimum, { kind: 'config', paths }, 'human')
 }
 
 /** The fewest approvals that `ratify` may require. Emergencies never write under `/sys/`, whatever the globs say. */

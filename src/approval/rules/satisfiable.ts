@@ -20,10 +20,10 @@ import { asksForDeviceBound } from './approvals.js'
 import { checkSigners } from './checks.js'
 import { ruleByOrigin, ruleKindOf, ruleMatches } from './effective.js'
 import {
-  candidatesIn,
+  candidateApprovers,
   TrialMatching,
-  inspectionOf,
-  kindsIn,
+  beginInspection,
+  memberKinds,
   mayBindSystem,
   mayBindTogether,
   refuse,
@@ -36,7 +36,7 @@ import {
   isGlobal,
   linesAt,
   ratifiersMinOfRule,
-  requiredApprovalsOf,
+  listRequiredApprovals,
   approvalsOfLines,
   type Floor,
   type RequiredApproval,
@@ -53,7 +53,7 @@ export function checkAfterState(
   what: AfterWhat,
   featureLevel: number,
 ): Refusal | null {
-  const inspection = inspectionOf(after, minimum, what, featureLevel)
+  const inspection = beginInspection(after, minimum, what, featureLevel)
   const size = checkSize(inspection.rules)
   if (size !== null) return size
   for (const rule of inspection.rules) {
@@ -215,7 +215,7 @@ function checkRollbackLines(inspection: Inspection, effective: EffectiveRule): R
   if (rule.rollback?.plan !== 'inverse') return null
   let humans = 0
   for (const { count, group } of rule.rollback.by) {
-    const kinds = kindsIn(inspection, group)
+    const kinds = memberKinds(inspection, group)
     if (kinds.size > 1 || kinds.has('agent')) {
       const why = `has ${group} in rollback.by, which must hold either humans or services`
       return refuse(inspection, effective, why, { group })
@@ -234,8 +234,8 @@ function checkRollbackLines(inspection: Inspection, effective: EffectiveRule): R
 function checkSatisfiable(inspection: Inspection, effective: EffectiveRule): Refusal | null {
   const together = rulesFilledWith(inspection, effective)
   const out = mayBeOut(inspection, effective)
-  for (const tier of tiersOf(together)) {
-    const requiredApprovals = together.flatMap((one) => requiredApprovalsOf(one, tier))
+  for (const tier of tiersToCheck(together)) {
+    const requiredApprovals = together.flatMap((one) => listRequiredApprovals(one, tier))
     if (requiredApprovals.length > limits.seatsTogetherMax) {
       const why = ruleText.tooManyTogether({
         count: requiredApprovals.length,
@@ -259,7 +259,7 @@ function checkFillable(
   out: (person: Id) => boolean,
   tier: Tier | 'ratify',
 ): Refusal | null {
-  const filling = fillingOf(inspection, requiredApprovals)
+  const filling = tryMatching(inspection, requiredApprovals)
   if (filling.empty !== null) return missingApproval(inspection, filling.empty, tier)
   for (const person of sortedIds(filling.persons)) {
     const required = out(person) ? filling.emptyWithout(person) : null
@@ -269,7 +269,7 @@ function checkFillable(
 }
 
 /** Caches matchings, because rules that are checked together produce the same list each time. */
-function fillingOf(
+function tryMatching(
   inspection: Inspection,
   requiredApprovals: readonly RequiredApproval[],
 ): TrialMatching {
@@ -278,7 +278,7 @@ function fillingOf(
   const places = tried.map(({ policy, rule, group }) => `${policy}/${rule}/${group}`).join()
   let filling = inspection.found.fillings.get(places)
   if (filling === undefined) {
-    filling = new TrialMatching(tried, (group) => candidatesIn(inspection, group))
+    filling = new TrialMatching(tried, (group) => candidateApprovers(inspection, group))
     inspection.found.fillings.set(places, filling)
   }
   return filling
@@ -294,7 +294,7 @@ function rulesFilledWith(
 }
 
 /** Only one tier needs checking if no rule depends on the risk. */
-function tiersOf(rules: readonly EffectiveRule[]): readonly Tier[] {
+function tiersToCheck(rules: readonly EffectiveRule[]): readonly Tier[] {
   return rules.some(({ rule }) => rule.risk !== undefined) ? tiers : ['low']
 }
 

@@ -40,7 +40,7 @@ export interface ReportTerms {
 export const appliedByDefault = 90
 
 /** Uses the shortest `open` and `use`, including the author's, and the longest delay and bake time. */
-export function termsOf(
+export function combineTerms(
   rules: readonly EffectiveRule[],
   defaults: Genesis['defaults'],
   body: Pick<ProposeBody, 'open' | 'use' | 'stages'> = {},
@@ -61,13 +61,13 @@ export function termsOf(
     bakeMs: longest([...rules.map(({ rule }) => rule.bake?.for), body.stages?.at(-1)?.bake]),
     watch: sortedIds(watch),
     asksRisk: rules.some(({ rule }) => rule.risk !== undefined),
-    ...grantOf(rules),
-    ...reportsOf(rules),
+    ...combineGrants(rules),
+    ...combineReports(rules),
     ...(mayOverlap && { overlap: 'allow' }),
   }
 }
 
-function reportsOf(rules: readonly EffectiveRule[]): Pick<Terms, 'reports'> {
+function combineReports(rules: readonly EffectiveRule[]): Pick<Terms, 'reports'> {
   const asked = rules.flatMap(({ rule }) => rule.bake?.reports ?? [])
   if (asked.length === 0) return {}
   const applied = Math.max(...asked.map((one) => one.applied ?? appliedByDefault))
@@ -76,7 +76,7 @@ function reportsOf(rules: readonly EffectiveRule[]): Pick<Terms, 'reports'> {
   return { reports: { from, ...(relays.length === asked.length && { relays }), applied } }
 }
 
-function grantOf(rules: readonly EffectiveRule[]): Pick<Terms, 'grantBy' | 'freezeMs'> {
+function combineGrants(rules: readonly EffectiveRule[]): Pick<Terms, 'grantBy' | 'freezeMs'> {
   const grants = rules.flatMap(({ rule }) => (rule.rollback === undefined ? [] : [rule.rollback]))
   const inverse = grants.flatMap((grant) => (grant.plan === 'inverse' ? [grant] : []))
   const none = inverse.length < grants.length || inverse.length === 0
@@ -124,10 +124,14 @@ type GrantVerdict =
 const noDeadlines = { open: '0s', use: '0s' }
 
 /** The last parameter lets a caller pass terms that it has already computed. */
-export function grantTermsOf(
+export function decideGrantTerms(
   rules: readonly EffectiveRule[],
   { rollback, stages }: Pick<ProposeBody, 'rollback' | 'stages'>,
-  { grantBy, bakeMs, watch, reports }: Terms = termsOf(rules, noDeadlines, stages && { stages }),
+  { grantBy, bakeMs, watch, reports }: Terms = combineTerms(
+    rules,
+    noDeadlines,
+    stages && { stages },
+  ),
 ): GrantVerdict {
   const { plan = 'inverse', triggers = [], until } = rollback ?? {}
   if (plan === 'none') return { kind: 'none', why: 'author' }

@@ -102,13 +102,13 @@ function tightensPropose(before: Rule['propose'], after: Rule['propose']): boole
 }
 
 function keepsLines(before: readonly Line[] = [], after: readonly Line[] = []): boolean {
-  return before.every((line) => countOf(after, line.group) >= line.count)
+  return before.every((line) => countRequiredFrom(after, line.group) >= line.count)
 }
 
 /** Checks that every old line remains, with the same or a smaller count, so that a veto is no harder. */
 function keepsVetoes(before: readonly Line[] = [], after: readonly Line[] = []): boolean {
   return before.every((line) => {
-    const count = countOf(after, line.group)
+    const count = countRequiredFrom(after, line.group)
     return count > 0 && count <= line.count
   })
 }
@@ -120,7 +120,7 @@ function keepsChecks(before: Rule['checks'] = [], after: Rule['checks'] = []): b
   )
 }
 
-function countOf(lines: readonly Line[], group: Id): number {
+function countRequiredFrom(lines: readonly Line[], group: Id): number {
   return lines.find((line) => line.group === group)?.count ?? 0
 }
 

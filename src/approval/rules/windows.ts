@@ -82,12 +82,12 @@ function periodAt(rules: readonly EffectiveRule[], at: Ms): Period {
   for (const { rule } of rules) {
     if (rule.windows === undefined) continue
     const spans = rule.windows.flatMap((window) => {
-      if (window.zone === undefined) return spansOf(window, 0)
+      if (window.zone === undefined) return weeklySpans(window, 0)
       const offset = offsetAt(window.zone, at)
       until = Math.min(until, offset.until)
-      return spansOf(window, offset.offsetMs)
+      return weeklySpans(window, offset.offsetMs)
     })
-    open = intersectionOf(open, unionOf(spans))
+    open = intersectSpans(open, mergeSpans(spans))
   }
   const period = { open, since: until === Infinity ? 0 : at, until }
   latestPeriod.set(rules, period)
@@ -95,7 +95,7 @@ function periodAt(rules: readonly EffectiveRule[], at: Ms): Period {
 }
 
 /** An offset can move a span across the end of the week, which splits it. */
-function spansOf(window: Window, offsetMs: number): readonly Span[] {
+function weeklySpans(window: Window, offsetMs: number): readonly Span[] {
   const [begin, end] = [durationMs(window.from), durationMs(window.to)]
   return daysFromEpoch.flatMap((name, day) => {
     if (!window.days.includes(name)) return []
@@ -109,7 +109,7 @@ function spansOf(window: Window, offsetMs: number): readonly Span[] {
   })
 }
 
-function unionOf(spans: Span[]): readonly Span[] {
+function mergeSpans(spans: Span[]): readonly Span[] {
   spans.sort((a, b) => a.from - b.from)
   const union: Span[] = []
   for (const span of spans) {
@@ -120,7 +120,7 @@ function unionOf(spans: Span[]): readonly Span[] {
   return union
 }
 
-function intersectionOf(a: readonly Span[], b: readonly Span[]): readonly Span[] {
+function intersectSpans(a: readonly Span[], b: readonly Span[]): readonly Span[] {
   const common: Span[] = []
   for (let i = 0, j = 0; i < a.length && j < b.length;) {
     const [x, y] = [a[i] as Span, b[j] as Span]

@@ -60,7 +60,7 @@ const holdsOne = ['items', 'additionalProperties', 'propertyNames', 'not', 'if',
 const holdsSeveral = ['allOf', 'anyOf', 'oneOf']
 const holdsNamed = ['properties', '$defs', 'definitions']
 
-function schemasIn(name: string, value: Json): readonly (readonly [string, Json])[] {
+function listSubschemas(name: string, value: Json): readonly (readonly [string, Json])[] {
   if (holdsOne.includes(name)) return [[name, value]]
   if (holdsSeveral.includes(name)) {
     return (value as readonly Json[]).map((inner, i) => [`${name}[${i}]`, inner])
@@ -75,7 +75,7 @@ function schemasIn(name: string, value: Json): readonly (readonly [string, Json]
 }
 
 /** Returns all errors of a schema, in written order. */
-export function basicFaultsOf(schema: Json, at: string): readonly Refusal[] {
+export function findBasicFaults(schema: Json, at: string): readonly Refusal[] {
   const faults = [...keywordFaults(schema, at)]
   if (faults.length > 0) return faults
   const reach = checkReach(schema as ValueSchema, at)
@@ -92,7 +92,7 @@ function* keywordFaults(schema: Json, at: string): Iterable<Refusal> {
     const fault = checkKeyword(name, value, within(at, name))
     if (fault !== null) yield fault
     else {
-      for (const [place, inner] of schemasIn(name, value)) {
+      for (const [place, inner] of listSubschemas(name, value)) {
         yield* keywordFaults(inner, within(at, place))
       }
     }
@@ -109,7 +109,7 @@ function checkReach(root: ValueSchema, at: string): Refusal | null {
     if (known !== undefined) return known
     if (left === 0) return Infinity
     const inner = Object.entries(schema).flatMap(([name, value]) =>
-      schemasIn(name, value).map(([, one]) => one as ValueSchema),
+      listSubschemas(name, value).map(([, one]) => one as ValueSchema),
     )
     if (schema.$ref !== undefined) {
       const definition = referred(root, schema.$ref)

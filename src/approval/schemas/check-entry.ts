@@ -2,7 +2,7 @@
 import { refusal, type Refusal } from '../../base/errors.js'
 import { approvalText } from '../../base/refusals/approval-texts.js'
 import { compareCodeUnits, type Json } from '../../signing/json.js'
-import { globMatchesSegments, isSystemPath, namesOf, parsedGlobs } from '../forms/path.js'
+import { globMatchesSegments, isSystemPath, splitPath, parsedGlobs } from '../forms/path.js'
 import { limits } from '../limits.js'
 import type { SchemaDocument } from '../documents/types.js'
 import type { Id, Path } from '../types.js'
@@ -16,7 +16,7 @@ export const workOfEntry = (): Work => ({ left: limits.schemaStepsMax })
 /** Returns the sorted names of the schemas for a path. Documents under `/sys/` have built-in shapes instead. */
 export function schemasOver(schemas: Schemas, path: Path, work: Work): readonly Id[] {
   if (schemas.size === 0 || isSystemPath(path)) return []
-  const names = namesOf(path)
+  const names = splitPath(path)
   const found: Id[] = []
   for (const [name, { paths }] of schemas) {
     work.left -= paths.length

@@ -24,7 +24,7 @@ import {
 import { formatText, isOfFormat } from './formats.js'
 import { isCheckedFormat, type SchemaKeywords } from './keywords.js'
 import { isMultipleOf } from './multiple-of.js'
-import { outlineOf, type Link } from './outline.js'
+import { outlineSchema, type Link } from './outline.js'
 import { matchesPattern } from './patterns/match-pattern.js'
 import type { Work } from './work.js'
 
@@ -215,16 +215,16 @@ function isSame(a: Json, b: Json, checking: Checking): boolean {
     )
   }
   if (!isObject(a) || !isObject(b)) return false
-  const names = namesOf(a, checking)
+  const names = cachedKeys(a, checking)
   return (
-    names.length === namesOf(b, checking).length &&
+    names.length === cachedKeys(b, checking).length &&
     names.every(
       (name) => Object.hasOwn(b, name) && isSame(a[name] as Json, b[name] as Json, checking),
     )
   )
 }
 
-function namesOf(object: object, { names }: Checking): readonly string[] {
+function cachedKeys(object: object, { names }: Checking): readonly string[] {
   const known = names.get(object)
   if (known !== undefined) return known
   const found = Object.keys(object)
@@ -269,7 +269,7 @@ function validateText(
   const { minLength, maxLength, pattern, format } = schema
   const { work, root } = checking
   if (minLength !== undefined || maxLength !== undefined) {
-    checkCount(charactersOf(value, work), [minLength, maxLength], 'character', at, checking)
+    checkCount(countCodePoints(value, work), [minLength, maxLength], 'character', at, checking)
   }
   // A text that is too long gets that error, and does not use up the budget in a pattern.
   if (checking.faults.at(-1)?.at === at || isOver(checking)) return
@@ -284,7 +284,7 @@ function validateText(
 const patternShownMax = 200
 
 /** Counts code points, as JSON Schema does. */
-function charactersOf(text: string, work: Work): number {
+function countCodePoints(text: string, work: Work): number {
   work.left -= Math.floor(text.length / textPerStep)
   let pairs = 0
   for (let i = 0; i < text.length; i++) {
@@ -379,7 +379,7 @@ function checkMembers(
   evaluated: Evaluated,
 ): void {
   const { required = [], properties = {}, additionalProperties, propertyNames } = schema
-  const names = namesOf(value, checking)
+  const names = cachedKeys(value, checking)
   checking.work.left -= names.length + required.length
   checkCount(names.length, [schema.minProperties, schema.maxProperties], 'member', at, checking)
   for (const name of required) {
@@ -413,7 +413,7 @@ function checkByPatterns(
   checking: Checking,
 ): boolean {
   let isMatched = false
-  for (const pattern of namesOf(schemas, checking)) {
+  for (const pattern of cachedKeys(schemas, checking)) {
     if (isOver(checking)) break
     if (!matchesPattern(pattern, at.name as string, checking.work)) continue
     isMatched = true
@@ -431,7 +431,7 @@ function checkDependents(
 ): void {
   for (const dependents of [dependentRequired, dependentSchemas, dependencies]) {
     if (dependents === undefined) continue
-    for (const name of namesOf(dependents, checking)) {
+    for (const name of cachedKeys(dependents, checking)) {
       if (--checking.work.left < 0) return
       const needed = dependents[name]
       if (needed === undefined || !Object.hasOwn(value, name)) continue
@@ -463,7 +463,7 @@ function checkUnevaluated(
   [evaluated, outer]: readonly [Evaluated, Evaluated],
 ): void {
   const parts = value as Readonly<Record<string | number, Json>>
-  for (const name of isList(value) ? value.keys() : namesOf(parts, checking)) {
+  for (const name of isList(value) ? value.keys() : cachedKeys(parts, checking)) {
     checking.work.left -= 1
     if (isOver(checking)) return
     mark(outer, name, checking)
@@ -502,8 +502,8 @@ function checkCombined(
   evaluated: Evaluated,
 ): void {
   if ((schema.$ref ?? schema.$dynamicRef ?? schema.$recursiveRef) !== undefined) {
-    for (const link of outlineOf(checking.root).parts.get(schema)?.links ?? []) {
-      checkOne(targetOf(link, checking), value, at, checking, evaluated)
+    for (const link of outlineSchema(checking.root).parts.get(schema)?.links ?? []) {
+      checkOne(resolveLink(link, checking), value, at, checking, evaluated)
     }
   }
   for (const one of schema.allOf ?? []) checkOne(one, value, at, checking, evaluated)
@@ -519,12 +519,12 @@ function checkCombined(
   if (next !== undefined) checkOne(next, value, at, checking, evaluated)
 }
 
-function targetOf(
+function resolveLink(
   { target, dynamicAnchor }: Link,
   { root, applying, work }: Checking,
 ): ValueSchema {
   if (dynamicAnchor === undefined) return target
-  const { parts } = outlineOf(root)
+  const { parts } = outlineSchema(root)
   for (const schema of applying) {
     work.left -= 1
     const outermost = parts.get(schema)?.resource.dynamicAnchors.get(dynamicAnchor)

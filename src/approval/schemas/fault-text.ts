@@ -14,15 +14,16 @@ export interface ValueLocation {
 export const top: ValueLocation = { above: null, name: '', isKnown: true }
 
 /** Formats a location such as `limits.retries[0]`. It is empty for the whole value. */
-export const placeText = (at: ValueLocation): string => textOf(at, ({ name }) => cut(String(name)))
+export const placeText = (at: ValueLocation): string =>
+  locationText(at, ({ name }) => cut(String(name)))
 
 /** Like {@link placeText}, with `*` for each name that is not in the schema. */
 export const barePlaceText = (at: ValueLocation): string =>
-  textOf(at, ({ name, isKnown }) => (isKnown ? cut(String(name)) : '*'))
+  locationText(at, ({ name, isKnown }) => (isKnown ? cut(String(name)) : '*'))
 
-function textOf(at: ValueLocation, nameOf: (place: ValueLocation) => string): string {
+function locationText(at: ValueLocation, nameOf: (place: ValueLocation) => string): string {
   if (at.above === null) return ''
-  const above = textOf(at.above, nameOf)
+  const above = locationText(at.above, nameOf)
   if (typeof at.name === 'number') return `${above}[${at.name}]`
   return above === '' ? nameOf(at) : `${above}.${nameOf(at)}`
 }

@@ -181,7 +181,7 @@ const holdsNamedSchemas = new Set([
 ])
 
 /** Returns the value of a keyword with each schema in it replaced. `step` leads from the keyword to the schema. */
-export function mapSchemasIn(
+export function mapSubschemas(
   keyword: string,
   value: Json,
   replace: (schema: Json, step: string) => Json,

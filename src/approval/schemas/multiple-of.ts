@@ -3,7 +3,7 @@ import type { Work } from './work.js'
 /** Divides the numbers as they are written in canonical JSON, so 0.3 is a multiple of 0.1 although no double is. */
 export function isMultipleOf(value: number, divisor: number, work: Work): boolean {
   if (Number.isInteger(divisor)) return value % divisor === 0
-  const [a, b] = [decimalOf(value), decimalOf(divisor)]
+  const [a, b] = [toDecimal(value), toDecimal(divisor)]
   const shift = a.exponent - b.exponent
   work.left -= stepsPerDivision + (Math.abs(shift) >>> 4)
   const scale = 10n ** BigInt(Math.abs(shift))
@@ -13,7 +13,7 @@ export function isMultipleOf(value: number, divisor: number, work: Work): boolea
 const stepsPerDivision = 10
 
 /** The number is `digits` times ten to the power of `exponent`. */
-function decimalOf(number: number): { readonly digits: bigint; readonly exponent: number } {
+function toDecimal(number: number): { readonly digits: bigint; readonly exponent: number } {
   const [mantissa = '', power = '0'] = String(number).split('e')
   const [whole = '', fraction = ''] = mantissa.split('.')
   return { digits: BigInt(whole + fraction), exponent: Number(power) - fraction.length }

@@ -11,7 +11,7 @@ import {
   appliesInPlace,
   draftOf,
   formOfKeyword,
-  mapSchemasIn,
+  mapSubschemas,
   type Draft,
   type SchemaKeywords,
 } from './keywords.js'
@@ -62,7 +62,7 @@ type Named<T> = Map<string, T | 'ambiguous'>
 const outlines = new WeakMap<JsonObject, Outline>()
 
 /** The caller bounds the nesting of `schema`. */
-export function outlineOf(schema: Json): Outline {
+export function outlineSchema(schema: Json): Outline {
   if (!isObject(schema)) return new Reader().read(schema)
   const outline = outlines.get(schema) ?? new Reader().read(schema)
   outlines.set(schema, outline)
@@ -70,10 +70,10 @@ export function outlineOf(schema: Json): Outline {
 }
 
 /** Returns the documents that a schema refers to and lacks, if they are in its own folder or under it. */
-export function missingNeighboursOf(
+export function findMissingNeighbours(
   schema: Json,
 ): readonly { readonly address: string; readonly file: string }[] {
-  const { parts, missing } = outlineOf(schema)
+  const { parts, missing } = outlineSchema(schema)
   const own = parts.get(schema as SchemaKeywords)?.resource.address ?? '/'
   const folder = resolveAddress(own, '.')
   return [...missing]
@@ -118,7 +118,7 @@ class Reader {
     this.#parts.set(schema, part)
     for (const [keyword, value] of Object.entries<Json>(schema)) {
       if (!this.#hasForm(keyword, value, place)) continue
-      mapSchemasIn(keyword, value, (inner, step) => {
+      mapSubschemas(keyword, value, (inner, step) => {
         if (appliesInPlace.has(keyword)) part.inPlace.push(inner)
         this.#visit(inner, `${place}.${keyword}${step}`, part, hasNames)
         return inner

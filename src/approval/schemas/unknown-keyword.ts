@@ -19,12 +19,14 @@ const rules = [...formOfKeyword].filter(
 
 /** Returns the keyword that was meant: one that is a single typing error away, and fits the value. */
 export function meantKeyword(name: string, value: Json): string | undefined {
-  const found = rules.find(([known, form]) => isSlipOf(name, known) && form(value, '') === null)
+  const found = rules.find(
+    ([known, form]) => isMisspelling(name, known) && form(value, '') === null,
+  )
   return found?.[0] ?? replacements.get(name)
 }
 
 /** One character is missing, added, replaced or swapped with the next. The first one is right, and case is ignored. */
-function isSlipOf(name: string, known: string): boolean {
+function isMisspelling(name: string, known: string): boolean {
   if (Math.abs(name.length - known.length) > 1) return false
   // Only ASCII is compared, so the runtime's Unicode tables play no part.
   const isSame = (i: number, j: number): boolean =>

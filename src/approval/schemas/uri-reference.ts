@@ -9,7 +9,7 @@ export function splitFragment(reference: string): readonly [address: string, fra
 /** Neither argument has a fragment. */
 export function resolveAddress(base: string, reference: string): string {
   if (reference === '') return base
-  const [from, to] = [partsOf(base), partsOf(reference)]
+  const [from, to] = [splitUri(base), splitUri(reference)]
   const isOwn = to.scheme !== '' || to.authority !== ''
   const start = (to.scheme || from.scheme) + (isOwn ? to.authority : from.authority)
   if (to.path.startsWith('/')) return start + pathFrom('/', to.path.slice(1)) + to.query
@@ -19,7 +19,7 @@ export function resolveAddress(base: string, reference: string): string {
 }
 
 /** Each part keeps its delimiter, and is empty if it is missing. */
-function partsOf(address: string): Record<'scheme' | 'authority' | 'path' | 'query', string> {
+function splitUri(address: string): Record<'scheme' | 'authority' | 'path' | 'query', string> {
   const endOf = (sign: string, from: number, end: number): number => {
     const at = address.indexOf(sign, from)
     return at < 0 || at > end ? end : at

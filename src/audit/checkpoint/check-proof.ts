@@ -49,7 +49,7 @@ export function checkProof(
 ): ProofReport {
   const checkpoint = checkCheckpoint(proof, policy)
   const findings = [checkLeaf(leafHash), ...checkpoint.findings, checkInclusion(proof, leafHash)]
-  return { verdict: worstOf(findings), findings, cosignatures: checkpoint.cosignatures }
+  return { verdict: worstVerdict(findings), findings, cosignatures: checkpoint.cosignatures }
 }
 
 function checkLeaf(leafHash: Uint8Array | null): Finding {
@@ -109,10 +109,10 @@ export interface CheckpointReport {
 export function checkCheckpoint(signed: SignedCheckpoint, policy: TrustPolicy): CheckpointReport {
   const cosigned = checkCosignatures(signed.note, policy)
   const findings = [checkLog(signed, policy), cosigned.finding]
-  return { verdict: worstOf(findings), findings, cosignatures: cosigned.cosignatures }
+  return { verdict: worstVerdict(findings), findings, cosignatures: cosigned.cosignatures }
 }
 
-export function worstOf(findings: readonly Finding<string>[]): Verdict {
+export function worstVerdict(findings: readonly Finding<string>[]): Verdict {
   const verdicts = findings.map(({ verdict }) => verdict)
   if (verdicts.includes('invalid')) return 'invalid'
   return verdicts.includes('undecided') ? 'undecided' : 'valid'
@@ -146,7 +146,7 @@ function checkCosignatures(
     return { finding: finding('invalid', verified.why), cosignatures: [] }
   }
   const good = verified.kind === 'ok' ? verified.verified : []
-  const cosignatures = good.flatMap((signature) => seenIn(signature, witnesses))
+  const cosignatures = good.flatMap((signature) => matchCosignature(signature, witnesses))
   const names = cosignatures.map(({ witness }) => witness)
   const by = names.length === 0 ? 'by nobody' : `by ${names.map(displayName).join(', ')}`
   const quorum = policy.quorum === null ? 'none' : displayName(policy.quorum)
@@ -165,7 +165,7 @@ function ofType(keys: readonly VerifierKey[], type: number): readonly VerifierKe
   return keys.filter((key) => key.type === type)
 }
 
-function seenIn(
+function matchCosignature(
   signature: NoteSignature,
   witnesses: readonly (readonly [string, { readonly key: VerifierKey }])[],
 ): readonly SeenCosignature[] {

@@ -2,7 +2,7 @@
 import { fromBase64, toBase64 } from '../../signing/base64.js'
 import type { Signer } from '../../signing/envelope.js'
 import {
-  noteKeyOf,
+  makeNoteKey,
   noteKeyTypes,
   type NoteSignature,
   type NoteVerifier,
@@ -80,8 +80,8 @@ function cosignedText(text: string, seconds: bigint): string {
 }
 
 /** Returns a cosigner's verifier key (type 0x04). Throws RangeError for a name that is invalid in a note. */
-export function cosignerKeyOf(name: string, signer: Signer): VerifierKey {
-  return noteKeyOf(name, signer, noteKeyTypes.cosignature)
+export function makeCosignerKey(name: string, signer: Signer): VerifierKey {
+  return makeNoteKey(name, signer, noteKeyTypes.cosignature)
 }
 
 export interface Cosigner {
@@ -95,7 +95,7 @@ export function cosign(text: string, seconds: bigint, { name, signer }: Cosigner
   const payload = new Uint8Array(timeBytes + signatureBytes)
   new DataView(payload.buffer).setBigUint64(0, seconds)
   payload.set(signer.sign(cosignatureMessage(text, seconds)), timeBytes)
-  return { name, keyId: cosignerKeyOf(name, signer).keyId, signature: payload }
+  return { name, keyId: makeCosignerKey(name, signer).keyId, signature: payload }
 }
 
 /** Returns the POSIX time in a cosignature, or null if the payload is malformed. */

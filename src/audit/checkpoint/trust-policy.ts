@@ -8,7 +8,7 @@
 import { isRestoreName, restoreNameForm } from '../../approval/recovery.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { textBytes } from '../../base/text.js'
-import { toHex, utf8Of } from '../../signing/base64.js'
+import { toHex, decodeUtf8 } from '../../signing/base64.js'
 import {
   decodeVerifierKey,
   encodeVerifierKey,
@@ -167,7 +167,7 @@ class PolicyReader {
       if (this.#members.has(member)) return `${displayName(member)} is already a member of a group`
       this.#members.add(member)
     }
-    const threshold = thresholdOf(wanted, members.length)
+    const threshold = parseThreshold(wanted, members.length)
     if (threshold === null) return 'the threshold must be any, all, or 1 to the number of members'
     this.#groups.set(name, { threshold, members })
     return null
@@ -192,7 +192,7 @@ class PolicyReader {
   }
 
   #key(vkey: string, types: readonly number[]): Parsed<VerifierKey> {
-    const text = utf8Of(Buffer.from(vkey, 'latin1'))
+    const text = decodeUtf8(Buffer.from(vkey, 'latin1'))
     const key = text === null ? notUtf8 : decodeVerifierKey(text)
     if (key.kind === 'refused') return key
     if (!types.includes(key.value.type))
@@ -213,7 +213,7 @@ class PolicyReader {
   }
 }
 
-function thresholdOf(thresholdText: string, members: number): number | null {
+function parseThreshold(thresholdText: string, members: number): number | null {
   if (thresholdText === 'any') return 1
   if (thresholdText === 'all') return members
   const threshold = /^[1-9][0-9]{0,5}$/.test(thresholdText) ? Number(thresholdText) : null

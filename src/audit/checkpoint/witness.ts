@@ -23,7 +23,7 @@ import {
   cosign,
   cosignatureVerifier,
   cosignedAt,
-  cosignerKeyOf,
+  makeCosignerKey,
   parseCheckpoint,
   parseDecimal,
   parseHashLines,
@@ -123,7 +123,7 @@ export function answerSubmission(
 export function witnessedOf(bytes: Uint8Array, cosigner: Cosigner): Parsed<Witnessed & Checkpoint> {
   const note = parseNote(bytes)
   if (note.kind === 'refused') return note
-  const own = cosignatureVerifier(cosignerKeyOf(cosigner.name, cosigner.signer))
+  const own = cosignatureVerifier(makeCosignerKey(cosigner.name, cosigner.signer))
   const verified = verifyNote(note.value, [own])
   if (verified.kind === 'refused')
     return malformed(`this witness did not cosign it: ${verified.why}`)

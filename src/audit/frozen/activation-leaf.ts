@@ -41,7 +41,10 @@ export function hashOfLeaf(leaf: JsonObject): Uint8Array {
 }
 
 /** Federation records these messages in the audit log, so they must not be reworded. */
-export function activationIn(leaf: JsonObject, forms?: SignatureForms): Parsed<ActivationFacts> {
+export function decodeActivationLeaf(
+  leaf: JsonObject,
+  forms?: SignatureForms,
+): Parsed<ActivationFacts> {
   const decoded = decodeLeaf(encodeCanonical(leaf), forms)
   if (decoded.kind === 'refused') return malformed(`it is no leaf: ${decoded.why}`)
   const { type, body, origin, rulesDigest } = decoded.value

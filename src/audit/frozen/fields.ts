@@ -16,7 +16,7 @@ import { excerptApprovalsMax } from '../receipt/limits.js'
 /** Thrown for the first malformed field. Its message becomes the result of decoding. */
 export class MalformedField extends Error {}
 
-export function signedLeafIn(
+export function expectSignedLeaf(
   of: (name: string) => Json,
   at: string,
   forms?: SignatureForms,
@@ -25,35 +25,39 @@ export function signedLeafIn(
   const file = typeof proof === 'string' ? parseProofFile(new TextEncoder().encode(proof)) : null
   if (file?.kind !== 'ok') throw new MalformedField(`${at}proof: ${file?.why ?? 'it is no text'}`)
   return {
-    leaf: plainIn(of('leaf'), `${at}leaf`),
+    leaf: expectObject(of('leaf'), `${at}leaf`),
     proof: file.value,
-    revision: envelopeIn(of('revision'), `${at}revision`, forms),
+    revision: expectEnvelope(of('revision'), `${at}revision`, forms),
   }
 }
 
-export function stateIn(json: Json): StateExtract {
-  const of = objectIn(json, 'state', ['leaf', 'index', 'path', 'records', 'nodes'])
+export function expectState(json: Json): StateExtract {
+  const of = expectFields(json, 'state', ['leaf', 'index', 'path', 'records', 'nodes'])
   return {
-    ...placeIn(of, 'state'),
-    records: plainIn(of('records'), 'state.records'),
-    nodes: bytesIn(of('nodes'), 'state.nodes'),
+    ...expectLeafPosition(of, 'state'),
+    records: expectObject(of('records'), 'state.records'),
+    nodes: expectBase64List(of('nodes'), 'state.nodes'),
   }
 }
 
-export function placeIn(of: (name: string) => Json, at: string): IncludedLeaf {
+export function expectLeafPosition(of: (name: string) => Json, at: string): IncludedLeaf {
   const index = of('index')
   if (typeof index !== 'number' || !Number.isSafeInteger(index) || index < 0) {
     throw new MalformedField(`${at}.index is no index of a leaf`)
   }
-  const path = bytesIn(of('path'), `${at}.path`, inclusionPathMax)
+  const path = expectBase64List(of('path'), `${at}.path`, inclusionPathMax)
   if (path.some((hash) => hash.length !== 32))
     throw new MalformedField(`${at}.path holds no hashes`)
-  return { leaf: plainIn(of('leaf'), `${at}.leaf`), index, path }
+  return { leaf: expectObject(of('leaf'), `${at}.leaf`), index, path }
 }
 
 /** Checks that an object has exactly these members, and returns a getter for them. */
-export function objectIn(json: Json, at: string, names: readonly string[]): (name: string) => Json {
-  const object = plainIn(json, at)
+export function expectFields(
+  json: Json,
+  at: string,
+  names: readonly string[],
+): (name: string) => Json {
+  const object = expectObject(json, at)
   const found = Object.keys(object)
   const other = found.find((name) => !names.includes(name))
   if (other !== undefined) throw new MalformedField(`${at} has a field ${other}`)
@@ -62,25 +66,25 @@ export function objectIn(json: Json, at: string, names: readonly string[]): (nam
   return (name) => object[name] ?? null
 }
 
-export function plainIn(json: Json, at: string): JsonObject {
+export function expectObject(json: Json, at: string): JsonObject {
   if (isObject(json)) return json
   throw new MalformedField(`${at} is no object`)
 }
 
-export function listIn(json: Json, at: string, most = Infinity): readonly Json[] {
+export function expectList(json: Json, at: string, most = Infinity): readonly Json[] {
   if (Array.isArray(json) && json.length <= most) return json as readonly Json[]
   throw new MalformedField(`${at} is no list, or too long`)
 }
 
-export function bytesIn(json: Json, at: string, most = Infinity): readonly Uint8Array[] {
-  return listIn(json, at, most).map((each) => {
+export function expectBase64List(json: Json, at: string, most = Infinity): readonly Uint8Array[] {
+  return expectList(json, at, most).map((each) => {
     const bytes = typeof each === 'string' ? fromBase64(each) : null
     if (bytes === null) throw new MalformedField(`${at} holds something that is not base64`)
     return bytes
   })
 }
 
-export function envelopeIn(json: Json, at: string, forms?: SignatureForms): Envelope {
+export function expectEnvelope(json: Json, at: string, forms?: SignatureForms): Envelope {
   const decoded = envelopeFromJson(json, forms)
   if (decoded.kind === 'ok') return decoded.envelope
   throw new MalformedField(`${at}: ${decoded.refusal.message}`)
@@ -94,12 +98,12 @@ export interface ReceiptExcerpt extends Omit<ProvenActivation, 'parts'> {
 
 export function decodeExcerpt(json: Json, forms?: SignatureForms): Parsed<ReceiptExcerpt> {
   try {
-    const of = objectIn(json, 'the proof', ['leaf', 'proof', 'revision', 'approvals', 'state'])
-    const approvals = listIn(of('approvals'), 'approvals', excerptApprovalsMax)
+    const of = expectFields(json, 'the proof', ['leaf', 'proof', 'revision', 'approvals', 'state'])
+    const approvals = expectList(of('approvals'), 'approvals', excerptApprovalsMax)
     return parsed({
-      ...signedLeafIn(of, '', forms),
-      approvals: approvals.map((each) => envelopeIn(each, 'approvals', forms)),
-      state: stateIn(of('state')),
+      ...expectSignedLeaf(of, '', forms),
+      approvals: approvals.map((each) => expectEnvelope(each, 'approvals', forms)),
+      state: expectState(of('state')),
     })
   } catch (thrown) {
     if (!(thrown instanceof MalformedField)) throw thrown

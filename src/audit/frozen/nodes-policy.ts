@@ -18,10 +18,10 @@ export function policyOfNodes(origin: string, nodes: readonly SigningNode[]): Tr
   const voters = nodes.filter(({ role }) => role === 'voter')
   const members = voters.map(({ id }) => id)
   return {
-    logs: nodes.flatMap(({ logKey }) => keyOf(origin, noteKeyTypes.ed25519, logKey)),
+    logs: nodes.flatMap(({ logKey }) => decodeTrustedKey(origin, noteKeyTypes.ed25519, logKey)),
     witnesses: new Map(
       voters.flatMap(({ id, cosignerKey }) =>
-        keyOf(cosignerName(origin, id), noteKeyTypes.cosignature, cosignerKey).map(
+        decodeTrustedKey(cosignerName(origin, id), noteKeyTypes.cosignature, cosignerKey).map(
           (trusted) => [id, trusted] as const,
         ),
       ),
@@ -31,7 +31,7 @@ export function policyOfNodes(origin: string, nodes: readonly SigningNode[]): Tr
   }
 }
 
-function keyOf(name: string, type: NoteKeyType, spki: string) {
+function decodeTrustedKey(name: string, type: NoteKeyType, spki: string) {
   const decoded = decodePublicKey(spki)
   return decoded.kind === 'ok' ? [{ key: verifierKey(name, type, decoded.publicKey) }] : []
 }

@@ -49,7 +49,7 @@ export interface Subtree {
  * Splits the leaves [start, end) into perfect subtrees, left to right. `start` must be a multiple of the largest one,
  * as it is wherever RFC 9162 splits a tree. Their sizes are then the bits of `end - start`, largest first.
  */
-export function subtreesOf(start: bigint, end: bigint): readonly Subtree[] {
+export function splitIntoSubtrees(start: bigint, end: bigint): readonly Subtree[] {
   const subtrees: Subtree[] = []
   let at = start
   for (let level = bitLength(end - start) - 1; level >= 0; level--) {
@@ -66,6 +66,6 @@ export function bitLength(value: bigint): number {
   return value === 0n ? 0 : value.toString(2).length
 }
 
-export function onesOf(value: bigint): number {
+export function countOnes(value: bigint): number {
   return value.toString(2).replaceAll('0', '').length
 }

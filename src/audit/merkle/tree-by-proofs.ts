@@ -5,7 +5,7 @@
 import { isSameBytes } from '../../base/bytes.js'
 import { invariant } from '../../base/invariant.js'
 import { nodeHash } from './hash.js'
-import { consistencyRanges, splitOf, type LeafRange } from './tree.js'
+import { consistencyRanges, splitPoint, type LeafRange } from './tree.js'
 import { isConsistent } from './verify.js'
 
 export interface SizedTree {
@@ -170,7 +170,7 @@ function rootOfRange(known: RangeRoots, range: LeafRange): Uint8Array | null {
   if (root !== undefined) return root
   const { start, end } = range
   if (end - start === 1n) return null
-  const middle = start + splitOf(end - start)
+  const middle = start + splitPoint(end - start)
   const left = rootOfRange(known, { start, end: middle })
   const right = left && rootOfRange(known, { start: middle, end })
   return left && right && nodeHash(left, right)

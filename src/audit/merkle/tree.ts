@@ -6,8 +6,8 @@ import {
   isUint64,
   leafHash,
   nodeHash,
-  onesOf,
-  subtreesOf,
+  countOnes,
+  splitIntoSubtrees,
   uint64Max,
   type HashReader,
 } from './hash.js'
@@ -22,13 +22,13 @@ export interface Frontier {
 export const emptyFrontier: Frontier = { size: 0n, hashes: [] }
 
 /** Returns null if the hashes do not fit a tree of that size. */
-export function frontierOf(size: bigint, hashes: readonly Uint8Array[]): Frontier | null {
-  const fits = isUint64(size) && hashes.length === onesOf(size) && hashes.every(isHash)
+export function makeFrontier(size: bigint, hashes: readonly Uint8Array[]): Frontier | null {
+  const fits = isUint64(size) && hashes.length === countOnes(size) && hashes.every(isHash)
   return fits ? { size, hashes } : null
 }
 
 export function readFrontier(size: bigint, read: HashReader): Frontier {
-  return { size, hashes: subtreesOf(0n, size).map(({ level, index }) => read(level, index)) }
+  return { size, hashes: splitIntoSubtrees(0n, size).map(({ level, index }) => read(level, index)) }
 }
 
 /** Appends a leaf hash. The amortized cost is one node hash per leaf. */
@@ -44,7 +44,7 @@ export function appendLeaf({ size, hashes }: Frontier, leaf: Uint8Array): Fronti
   return { size: size + 1n, hashes: [...hashes.slice(0, kept), hash] }
 }
 
-export function rootOf({ hashes }: Frontier): Uint8Array {
+export function computeRoot({ hashes }: Frontier): Uint8Array {
   return foldRight(hashes)
 }
 
@@ -84,7 +84,7 @@ export class GrowingTree {
     const count = Number(size - this.#frontier.size)
     this.#frontier = this.#ahead.slice(0, count).reduce(appendLeaf, this.#frontier)
     this.#ahead = this.#ahead.slice(count)
-    return rootOf(this.#frontier)
+    return computeRoot(this.#frontier)
   }
 }
 
@@ -98,7 +98,7 @@ export function proveInclusion(
   const path: Uint8Array[] = []
   let [start, end] = [0n, size]
   while (end - start > 1n) {
-    const middle = start + splitOf(end - start)
+    const middle = start + splitPoint(end - start)
     if (index < middle) {
       path.push(rangeRoot(middle, end, read))
       end = middle
@@ -135,7 +135,7 @@ export function consistencyRanges(first: bigint, second: bigint): readonly LeafR
   // True while the current subtree may be the whole first tree, whose root the verifier already has.
   let isWhole = true
   while (first < end) {
-    const middle = start + splitOf(end - start)
+    const middle = start + splitPoint(end - start)
     if (first <= middle) {
       ranges.push({ start: middle, end })
       end = middle
@@ -151,10 +151,10 @@ export function consistencyRanges(first: bigint, second: bigint): readonly LeafR
 
 /** Returns MTH(D[start:end]) for a range at which RFC 9162 splits a tree. With start 0, that is the tree's root. */
 export function rangeRoot(start: bigint, end: bigint, read: HashReader): Uint8Array {
-  return foldRight(subtreesOf(start, end).map(({ level, index }) => read(level, index)))
+  return foldRight(splitIntoSubtrees(start, end).map(({ level, index }) => read(level, index)))
 }
 
 /** Returns the largest power of two below n, for n >= 2. */
-export function splitOf(n: bigint): bigint {
+export function splitPoint(n: bigint): bigint {
   return 1n << BigInt(bitLength(n - 1n) - 1)
 }

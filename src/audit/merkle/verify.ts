@@ -4,7 +4,7 @@
  */
 import { isSameBytes } from '../../base/bytes.js'
 import { consistencyPathMax, inclusionPathMax } from '../limits.js'
-import { bitLength, isHash, isUint64, nodeHash, onesOf } from './hash.js'
+import { bitLength, isHash, isUint64, nodeHash, countOnes } from './hash.js'
 
 export interface InclusionProof {
   readonly index: bigint
@@ -127,7 +127,7 @@ const isPowerOfTwo = (n: bigint): boolean => (n & (n - 1n)) === 0n
 export const verifyInclusionByShape: VerifyInclusion = (proof) => {
   if (!isWellFormedInclusion(proof)) return false
   const { index, size, path } = proof
-  const { inner, border } = shapeOf(index, size)
+  const { inner, border } = proofShape(index, size)
   if (path.length !== inner + border) return false
   const inside = foldInner(proof.leafHash, path.slice(0, inner), index)
   return isSameBytes(foldBorder(inside, path.slice(inner)), proof.root)
@@ -143,7 +143,7 @@ export const verifyConsistencyByShape: VerifyConsistency = (proof) => {
   const seed = isPerfect ? firstRoot : path[0]
   if (seed === undefined) return false
   const rest = isPerfect ? path : path.slice(1)
-  const shape = shapeOf(first - 1n, second)
+  const shape = proofShape(first - 1n, second)
   const inner = shape.inner - level
   if (rest.length !== inner + shape.border) return false
   const at = (first - 1n) >> BigInt(level)
@@ -153,9 +153,9 @@ export const verifyConsistencyByShape: VerifyConsistency = (proof) => {
   return isSameBytes(older, firstRoot) && isSameBytes(newer, secondRoot)
 }
 
-function shapeOf(index: bigint, size: bigint): { inner: number; border: number } {
+function proofShape(index: bigint, size: bigint): { inner: number; border: number } {
   const inner = bitLength(index ^ (size - 1n))
-  return { inner, border: onesOf(index >> BigInt(inner)) }
+  return { inner, border: countOnes(index >> BigInt(inner)) }
 }
 
 /** Bit i of `at` gives the side of the sibling at level i. */

@@ -4,7 +4,7 @@ import { decodeGenesis } from '../../approval/genesis.js'
 import {
   checkRecoveryByGenesis,
   isDrill,
-  originOf,
+  logOriginName,
   type RecoverBody,
 } from '../../approval/recovery.js'
 import type { Hex32 } from '../../approval/types.js'
@@ -91,7 +91,7 @@ function checkGenesis(
   if (signed?.kind === 'refused' && signed.refusal.code !== 'NOT_APPROVED') {
     return refused(bad('cluster', `the restore document: ${signed.refusal.message}`))
   }
-  const origin = originOf(genesis, clusterId, restore?.body.epoch)
+  const origin = logOriginName(genesis, clusterId, restore?.body.epoch)
   const name = shortOrigin(origin)
   if (trust.kind === 'genesis' && trust.clusterId !== clusterId) {
     return refused(bad('cluster', `it belongs to another cluster: ${name}`))
@@ -143,7 +143,7 @@ export type Trust = RestoreTrust &
 
 /** Reports whether the quorum needs a witness outside the cluster, even if all nodes cosign. */
 export function asksForWitnesses(policy: TrustPolicy, origin: string): boolean {
-  return !isQuorum(policy, new Set(namesOf(policy, (name) => isNode(name, origin))))
+  return !isQuorum(policy, new Set(filterWitnesses(policy, (name) => isNode(name, origin))))
 }
 
 /** Reports whether the quorum would be reached if all external witnesses had cosigned too. */
@@ -152,11 +152,14 @@ export function lacksOnlyWitnesses(
   origin: string,
   seen: readonly SeenCosignature[],
 ): boolean {
-  const outside = namesOf(policy, (name) => !isNode(name, origin))
+  const outside = filterWitnesses(policy, (name) => !isNode(name, origin))
   return isQuorum(policy, new Set([...outside, ...seen.map(({ witness }) => witness)]))
 }
 
-function namesOf(policy: TrustPolicy, isMeant: (keyName: string) => boolean): readonly string[] {
+function filterWitnesses(
+  policy: TrustPolicy,
+  isMeant: (keyName: string) => boolean,
+): readonly string[] {
   return [...policy.witnesses].flatMap(([name, { key }]) => (isMeant(key.name) ? [name] : []))
 }
 

@@ -2,7 +2,7 @@
 import { decodeBody } from '../../approval/bodies/decode-body.js'
 import { featureLevelMax } from '../../approval/bodies/features.js'
 import type { EffectiveRule } from '../../approval/documents/types.js'
-import { grantTermsOf } from '../../approval/rules/terms.js'
+import { decideGrantTerms } from '../../approval/rules/terms.js'
 import type { Hex32, Op, Path, ProposeBody } from '../../approval/types.js'
 import { shortId } from '../../base/short-id.js'
 import { canonicalText, encodeCanonical } from '../../signing/canonical-json.js'
@@ -12,7 +12,11 @@ import { decodeLeaf } from '../leaf.js'
 import { isIncluded } from '../merkle/verify.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import type { IncludedLeaf, ProvenActivation, Receipt } from './receipt.js'
-import { hashOfLeaf, activationIn, type ActivationFacts } from '../frozen/activation-leaf.js'
+import {
+  hashOfLeaf,
+  decodeActivationLeaf,
+  type ActivationFacts,
+} from '../frozen/activation-leaf.js'
 
 export type WrittenContent =
   | { readonly kind: 'value'; readonly value: Json }
@@ -42,7 +46,7 @@ export function checkContent(
   { leaf, revision, parts }: ProvenActivation,
   { origin, clusterId }: { readonly origin: string; readonly clusterId: Hex32 },
 ): ContentCheck {
-  const activation = activationIn(leaf)
+  const activation = decodeActivationLeaf(leaf)
   if (activation.kind === 'refused') return without(bad('content', `the leaf: ${activation.why}`))
   const facts = activation.value
   if (facts.origin !== origin) return without(bad('content', 'the leaf belongs to another log'))
@@ -59,12 +63,12 @@ export function checkContent(
     body.changeId === facts.changeId &&
     body.revision === facts.revision
   if (!isThis) return without(bad('content', 'the leaf and the revision are for different changes'))
-  const values = valuesOf(body.ops, parts)
+  const values = decodeDetachedValues(body.ops, parts)
   if (values === null)
     return without(bad('content', 'a detached part does not belong to the revision'))
   const written: WrittenValue[] = []
   for (const op of body.ops) {
-    const content = contentOf(op, values)
+    const content = writtenContent(op, values)
     if (content === null) {
       return without(missing('content', `the detached value of ${op.path} is not in the receipt`))
     }
@@ -75,7 +79,7 @@ export function checkContent(
 }
 
 /** Decodes the values that ops name only by digest. Returns null if a part is malformed or unused. */
-function valuesOf(
+function decodeDetachedValues(
   ops: readonly Op[],
   parts: readonly Uint8Array[],
 ): ReadonlyMap<Hex32, Json> | null {
@@ -90,7 +94,7 @@ function valuesOf(
   return values
 }
 
-function contentOf(op: Op, values: ReadonlyMap<Hex32, Json>): WrittenContent | null {
+function writtenContent(op: Op, values: ReadonlyMap<Hex32, Json>): WrittenContent | null {
   if (op.action === 'delete') return { kind: 'deleted' }
   if ('sealed' in op) return { kind: 'sealed', ...op.sealed }
   const value = 'value' in op ? op.value : values.get(op.detached.digest)
@@ -144,7 +148,7 @@ export function checkRollback(
   if (!isIncluded({ ...place, leafHash: hashOfLeaf(placed.leaf) })) {
     return not(bad('way-back', 'the leaf of the rollback is not in the log'))
   }
-  const rollback = rollbackIn(placed.leaf)
+  const rollback = decodeRollbackLeaf(placed.leaf)
   const isThis =
     rollback?.origin === facts.origin &&
     rollback.changeId === facts.changeId &&
@@ -152,7 +156,7 @@ export function checkRollback(
   if (!isThis) return not(bad('way-back', 'the leaf is not a rollback of this change'))
   // An unratified emergency is rolled back automatically, without a request.
   const isUnratified = rollback.counted.length === 0 && body.kind === 'emergency'
-  if (!isUnratified && grantTermsOf(rules, body).kind === 'none') {
+  if (!isUnratified && decideGrantTerms(rules, body).kind === 'none') {
     return not(bad('way-back', 'the approvals did not include a rollback'))
   }
   const written: ProvenRollback['written'][number][] = []
@@ -161,11 +165,11 @@ export function checkRollback(
     if (base === undefined) return not(bad('way-back', `the change did not write ${path}`))
     const op = body.rollback?.ops?.find((each) => each.path === path)
     const revision = op === undefined ? base.modRevision : rollback.index
-    const content = contentIn(state.records, path, revision)
+    const content = findWrittenContent(state.records, path, revision)
     if (content === null) {
       return not(missing('way-back', `the restored value of ${path} is not in the receipt`))
     }
-    if (op !== undefined && !isOf(op, content)) {
+    if (op !== undefined && !writesContent(op, content)) {
       return not(bad('way-back', `${path} got a different value than the change names`))
     }
     written.push({ path, previousModRevision, content })
@@ -191,7 +195,7 @@ interface RollbackFacts {
 }
 
 /** Returns null unless the leaf is a well-formed `rolled_back` leaf. */
-function rollbackIn(leaf: JsonObject): RollbackFacts | null {
+function decodeRollbackLeaf(leaf: JsonObject): RollbackFacts | null {
   const decoded = decodeLeaf(encodeCanonical(leaf))
   if (decoded.kind === 'refused' || decoded.value.type !== 'rolled_back') return null
   const { origin, body } = decoded.value
@@ -201,7 +205,11 @@ function rollbackIn(leaf: JsonObject): RollbackFacts | null {
   return isWhole ? ({ ...body, origin } as unknown as RollbackFacts) : null
 }
 
-function contentIn(records: JsonObject, path: Path, revision: number): RestoredContent | null {
+function findWrittenContent(
+  records: JsonObject,
+  path: Path,
+  revision: number,
+): RestoredContent | null {
   if (revision === 0) return { kind: 'deleted' }
   const key = `write/${path}@${String(revision).padStart(16, '0')}`
   const record = Object.hasOwn(records, key) ? records[key] : undefined
@@ -209,7 +217,7 @@ function contentIn(records: JsonObject, path: Path, revision: number): RestoredC
   return content ?? null
 }
 
-function isOf(op: Op, content: RestoredContent): boolean {
+function writesContent(op: Op, content: RestoredContent): boolean {
   if (op.action === 'delete') return content.kind === 'deleted'
   if ('value' in op) {
     return content.kind === 'value' && canonicalText(op.value) === canonicalText(content.value)

@@ -7,7 +7,7 @@ import { decodeBody } from '../../approval/bodies/decode-body.js'
 import { featureLevelMax, hasFeature } from '../../approval/bodies/features.js'
 import type { Genesis } from '../../approval/documents/types.js'
 import { epochPath, isInDrill } from '../../approval/recovery.js'
-import { grantTermsOf } from '../../approval/rules/terms.js'
+import { decideGrantTerms } from '../../approval/rules/terms.js'
 import type { Id, Op } from '../../approval/types.js'
 import { encodeCanonical } from '../../signing/canonical-json.js'
 import { detachedDigest, messageDigest } from '../../signing/envelope.js'
@@ -50,7 +50,7 @@ export function checkLineage(
   cluster: Cluster,
   trust: Trust,
 ): LineageCheck {
-  const fault = faultOf(receipt, claims, cluster)
+  const fault = findLineageFault(receipt, claims, cluster)
   if (fault === null) {
     const { before, after } = receipt.lineage ?? emptyLineage
     const count = before.length + after.length
@@ -69,7 +69,11 @@ export function checkLineage(
 }
 
 /** A step that fails is `invalid`. If all steps pass but are not enough, one may be missing, which is `undecided`. */
-function faultOf(receipt: Receipt, claims: Claims, cluster: Cluster): ReceiptFinding | null {
+function findLineageFault(
+  receipt: Receipt,
+  claims: Claims,
+  cluster: Cluster,
+): ReceiptFinding | null {
   const { before, after, ratifications, salts } = receipt.lineage ?? emptyLineage
   const { facts, body } = claims.content
   const proposal = { body, contentDigest: facts.contentDigest }
@@ -124,7 +128,7 @@ function applySteps(
   for (const [at, step] of steps.entries()) {
     try {
       if ('rollback' in step) state.applyRollback(step)
-      else applyChange(state, proposalIn(step, cluster), step, { floor, isVerified: false })
+      else applyChange(state, expectProposal(step, cluster), step, { floor, isVerified: false })
     } catch (thrown) {
       if (!(thrown instanceof Unproven)) throw thrown
       throw new BrokenStep(`step ${earlier + at + 1}: ${thrown.message}`)
@@ -142,10 +146,10 @@ function applyChange(
   const { body } = proposal
   // A rollback must not introduce new values, not even through its own rollback plan.
   const mayPlan = body.kind !== 'rollback' || body.rollback?.ops === undefined
-  state.applyChange(body, mayPlan && grantTermsOf(rules, body).kind === 'granted')
+  state.applyChange(body, mayPlan && decideGrantTerms(rules, body).kind === 'granted')
 }
 
-function proposalIn({ revision }: ChangeStep, cluster: Cluster): Proposal {
+function expectProposal({ revision }: ChangeStep, cluster: Cluster): Proposal {
   const decoded = decodeBody(revision, featureLevelMax)
   if (decoded.kind === 'refused') throw new Unproven(decoded.refusal.message)
   const { signed } = decoded
@@ -181,7 +185,7 @@ function proveRestored(
   for (const { path, content } of written) {
     if (path.startsWith(freezesPrefix) || (content.kind === 'deleted' && created.has(path)))
       continue
-    const op = opOf(path, content, salts)
+    const op = restoringOp(path, content, salts)
     if (op === null || !state.wasSigned(op)) {
       throw new Unproven(`no approved change has the value that the rollback wrote at ${path}`)
     }
@@ -189,7 +193,7 @@ function proveRestored(
 }
 
 /** Returns null for incomplete content. Dishonest nodes can certify a record of any shape. */
-function opOf(
+function restoringOp(
   path: string,
   content: ProvenRollback['written'][number]['content'],
   salts: Readonly<Record<string, string>>,

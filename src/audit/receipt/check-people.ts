@@ -8,8 +8,8 @@ import { decodePolicy } from '../../approval/documents/policy.js'
 import type { EffectiveRule, Genesis, PersonKey } from '../../approval/documents/types.js'
 import { durationMs } from '../../approval/forms/duration.js'
 import { whyNotCounted } from '../../approval/rules/approvals.js'
-import { approvalsMinOf, evaluateQuorum, requiredGroups } from '../../approval/rules/quorum.js'
-import { termsOf } from '../../approval/rules/terms.js'
+import { minimumApprovals, evaluateQuorum, requiredGroups } from '../../approval/rules/quorum.js'
+import { combineTerms } from '../../approval/rules/terms.js'
 import type { DecisionBody, Id, ProposeBody, Tier } from '../../approval/types.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import {
@@ -39,11 +39,11 @@ interface PeopleInput {
 /** Returns the finding for the signatures, then the one for the rules. */
 export function checkPeople(input: PeopleInput): readonly ReceiptFinding[] {
   const { receipt, facts, body, past } = input
-  const rules = rulesIn(receipt.rules)
+  const rules = decodeRules(receipt.rules)
   const opened = past.opened(facts.changeId)
   if (opened === undefined)
     return [missing('signatures', 'the record of the change is not in the receipt')]
-  const authors = authorsOf(opened.authors, body, past)
+  const authors = checkAuthors(opened.authors, body, past)
   if (authors.kind === 'refused') return [missing('signatures', authors.why)]
   const finding =
     checkAuthor(receipt.revision, body, opened.at, past) ??
@@ -52,7 +52,7 @@ export function checkPeople(input: PeopleInput): readonly ReceiptFinding[] {
 }
 
 /** Returns the authors and their sponsors (people responsible for agents). None of them may approve. */
-function authorsOf(
+function checkAuthors(
   recorded: readonly Id[],
   { person, sponsor }: ProposeBody,
   past: PastState,
@@ -192,7 +192,11 @@ function checkRules(
     tier,
     governed: past,
     approvers: facts.counted.map(({ person }) => person),
-    floorNeed: approvalsMinOf(genesis.floor, { kind, paths: ops.map(({ path }) => path) }, author),
+    floorNeed: minimumApprovals(
+      genesis.floor,
+      { kind, paths: ops.map(({ path }) => path) },
+      author,
+    ),
   })
   const filled = seats.filter(({ filledBy }) => filledBy !== undefined).length
   const found = `${filled} of ${seats.length} required approvals; approvers: ${floor.have}, minimum: ${floor.need}${asked.found}`
@@ -200,7 +204,7 @@ function checkRules(
 }
 
 /** Returns null if the JSON is not a list of rules. */
-export function rulesIn(json: Json): readonly EffectiveRule[] | null {
+export function decodeRules(json: Json): readonly EffectiveRule[] | null {
   if (!Array.isArray(json)) return null
   const rules: EffectiveRule[] = []
   for (const each of json as readonly Json[]) {
@@ -229,7 +233,7 @@ type TierCheck =
 function checkTier({ risk, facts, rules, genesis, past }: RiskInput): TierCheck {
   const { tier, riskDigest } = facts
   const mismatch = `the risk tier ${tier} in the leaf does not match the rules`
-  if (!termsOf(rules, genesis.defaults).asksRisk) {
+  if (!combineTerms(rules, genesis.defaults).asksRisk) {
     const isUnasked = tier === 'none' && riskDigest === 'none'
     return isUnasked ? { kind: 'ok', tier: 'low', found: '' } : wrong(bad('rules', mismatch))
   }

@@ -11,7 +11,7 @@ import { shortId } from '../../base/short-id.js'
 import { fromHex } from '../../signing/base64.js'
 import {
   checkProof,
-  worstOf,
+  worstVerdict,
   type SeenCosignature,
   type Verdict,
 } from '../checkpoint/check-proof.js'
@@ -36,7 +36,7 @@ import {
   type Trust,
 } from './check-cluster.js'
 import { checkLineage, type KeysFrom } from './check-lineage.js'
-import { checkPeople, rulesIn } from './check-people.js'
+import { checkPeople, decodeRules } from './check-people.js'
 import type { ReceiptFile } from './decode-receipt.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { LastCheck } from './last-check.js'
@@ -102,9 +102,9 @@ export function checkReceipt(
   { asHistory = false }: { readonly asHistory?: boolean } = {},
 ): ReceiptReport {
   const { cluster, finding: clusterFinding } = checkCluster(receipt, trust)
-  if (cluster === null) return reportOf([clusterFinding])
+  if (cluster === null) return makeReport([clusterFinding])
   if (receipt.proof.checkpoint.origin !== cluster.origin) {
-    return reportOf([bad('cluster', 'its checkpoint belongs to another cluster')])
+    return makeReport([bad('cluster', 'its checkpoint belongs to another cluster')])
   }
   const { policy, findings: memberFindings } = trustedNow(receipt, trust, cluster)
   const proven = checkProof(receipt.proof, policy, hashOfLeaf(receipt.leaf))
@@ -114,13 +114,14 @@ export function checkReceipt(
   }
   const { finding, content } = checkContent(receipt, cluster)
   findings.push(finding, ...checkRest(receipt, content, cluster))
-  const ratification = content && checkRatification(content.body, pastOf(receipt, content))
+  const ratification =
+    content && checkRatification(content.body, stateAtActivation(receipt, content))
   if (ratification !== null) findings.push(ratification.finding)
-  const rollback = checkRollbackOf(receipt, content, reportOf(findings).verdict)
+  const rollback = checkRollbackIfAny(receipt, content, makeReport(findings).verdict)
   if (rollback !== null) findings.push(rollback.finding)
   const undoing = content && checkUndoing(receipt, content)
   if (undoing !== null && !asHistory) findings.push(undoing.finding)
-  const isSound = worstOf(findings.filter(({ step }) => step !== 'cosignatures')) === 'valid'
+  const isSound = worstVerdict(findings.filter(({ step }) => step !== 'cosignatures')) === 'valid'
   const claims = {
     takenBack: rollback?.kind === 'proven' ? rollback.rollback : null,
     ratifiedBy: ratification?.ratifiedBy ?? [],
@@ -129,28 +130,28 @@ export function checkReceipt(
     content && isSound ? checkLineage(receipt, { ...claims, content }, cluster, trust) : null
   if (lineage !== null) findings.push(lineage.finding)
   const isWitnessed = asksForWitnesses(policy, cluster.origin)
-  const { verdict } = reportOf(findings)
+  const { verdict } = makeReport(findings)
   if (verdict !== 'valid' || content === null) {
     const others = findings.filter(({ step }) => step !== 'cosignatures')
     const isUnwitnessed =
-      worstOf(others) === 'valid' &&
+      worstVerdict(others) === 'valid' &&
       verdict === 'undecided' &&
       lacksOnlyWitnesses(policy, cluster.origin, proven.cosignatures)
-    return { ...reportOf(findings), cosignatures: proven.cosignatures, isUnwitnessed }
+    return { ...makeReport(findings), cosignatures: proven.cosignatures, isUnwitnessed }
   }
   if (level === 'witnessed' && !isWitnessed) {
-    const report = reportOf([...findings, noWitnessAsked])
+    const report = makeReport([...findings, noWitnessAsked])
     return { ...report, cosignatures: proven.cosignatures, isUnwitnessed: true }
   }
   return {
-    ...reportOf(findings),
+    ...makeReport(findings),
     cosignatures: proven.cosignatures,
     level: isWitnessed ? 'witnessed' : 'certified',
     keysFrom: lineage?.keysFrom ?? null,
     change: {
-      ...changeOf(content),
+      ...summarizeChange(content),
       ...(content.body.stages && {
-        laterStages: pastOf(receipt, content).laterStages(content.facts.changeId),
+        laterStages: stateAtActivation(receipt, content).laterStages(content.facts.changeId),
       }),
       ...(ratification && { emergency: { ratifiedBy: ratification.ratifiedBy } }),
       ...(rollback?.kind === 'proven' && { takenBack: rollback.rollback }),
@@ -163,21 +164,24 @@ export function checkReceipt(
  * Returns the log's signers at the time of this valid receipt, for checking later checkpoints. For a proof of restored
  * values, these are the nodes that the restore started with.
  */
-export function signersOf(file: Receipt | RestoredStateProof, trust: Trust): TrustPolicy | null {
+export function provenSigners(
+  file: Receipt | RestoredStateProof,
+  trust: Trust,
+): TrustPolicy | null {
   const { cluster } = checkCluster(file, trust)
   const members = 'members' in file ? file.members : []
   return cluster === null ? null : trustedNow({ members }, trust, cluster).policy
 }
 
 /** Returns null if the change was not rolled back, or if an earlier step failed. */
-function checkRollbackOf(
+function checkRollbackIfAny(
   receipt: Receipt,
   content: ProvenContent | null,
   verdict: Verdict,
 ): RollbackCheck | null {
   const { takenBack, rules } = receipt
   if (takenBack === null || content === null || verdict === 'invalid') return null
-  return checkRollback(receipt, takenBack, content, rulesIn(rules) ?? [])
+  return checkRollback(receipt, takenBack, content, decodeRules(rules) ?? [])
 }
 
 /** Checks a rollback made by another change (ROLLED_BACK, but no rollback leaf). Null if there was none. */
@@ -185,7 +189,7 @@ function checkUndoing(
   receipt: Receipt,
   content: ProvenContent,
 ): { readonly finding: ReceiptFinding; readonly by?: UndoingChange } | null {
-  const past = pastOf(receipt, content)
+  const past = stateAtActivation(receipt, content)
   const { changeId } = content.facts
   if (receipt.takenBack !== null || !past.isRolledBack(changeId)) return null
   const by = past.undoneBy(changeId)
@@ -219,11 +223,11 @@ function checkRest(
   const state = checkState(receipt, origin)
   if (content === null || state.verdict !== 'valid') return [state]
   const { facts, body } = content
-  const past = pastOf(receipt, content)
+  const past = stateAtActivation(receipt, content)
   return [state, ...checkPeople({ receipt, facts, body, genesis, past })]
 }
 
-function pastOf({ state }: Receipt, { facts }: ProvenContent): PastState {
+function stateAtActivation({ state }: Receipt, { facts }: ProvenContent): PastState {
   return new PastState(state.records, facts.index)
 }
 
@@ -245,21 +249,21 @@ function checkState({ state, proof }: Receipt, origin: string): ReceiptFinding {
   if (BigInt(state.index) < proof.index) {
     return bad('state', 'the records are older than the activation')
   }
-  const other = new MapExtract(rootOfState, state.nodes).missingOf(state.records)
+  const other = new MapExtract(rootOfState, state.nodes).firstUnproven(state.records)
   if (other !== null) return bad('state', `this record is not in the state: ${other}`)
   const count = Object.keys(state.records).length
   return good('state', `${count} records match the state after entry ${state.index}`)
 }
 
-function changeOf({ facts, body, written }: ProvenContent): ProvenChange {
+function summarizeChange({ facts, body, written }: ProvenContent): ProvenChange {
   const { changeId, revision, index, at, counted } = facts
   const approvers = counted.map(({ person }) => person)
   const { title, person: author } = body
   return { changeId, revision, title, author, approvers, index, at, written }
 }
 
-function reportOf(findings: readonly ReceiptFinding[]): ReceiptReport {
-  const verdict = worstOf(findings)
+function makeReport(findings: readonly ReceiptFinding[]): ReceiptReport {
+  const verdict = worstVerdict(findings)
   return {
     verdict,
     findings,
@@ -297,9 +301,9 @@ export function checkReceiptFile(
   }
   if (file.kind === 'stood') {
     const { findings, entries: stood } = verifyRestoredState(file.stood, trust)
-    const verdict = worstOf(findings)
+    const verdict = worstVerdict(findings)
     if (verdict === 'valid' && level === 'witnessed' && !requiresWitnesses(file.stood, trust)) {
-      const report = reportOf([...findings, noWitnessAsked])
+      const report = makeReport([...findings, noWitnessAsked])
       return { ...report, isUnwitnessed: true, promised: null, stood: [] }
     }
     return {
@@ -319,7 +323,7 @@ export function checkReceiptFile(
     level === 'promised'
       ? ofPromise
       : [...ofPromise, missing('cosignatures', 'one node has promised it, but it is not certified')]
-  const verdict = worstOf(findings)
+  const verdict = worstVerdict(findings)
   return {
     verdict,
     findings,

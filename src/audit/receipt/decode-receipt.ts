@@ -1,6 +1,6 @@
 /** Decodes receipt files strictly: exactly the expected fields, each in its canonical encoding. */
 import type { Path, ProposeBody } from '../../approval/types.js'
-import { utf8Of } from '../../signing/base64.js'
+import { decodeUtf8 } from '../../signing/base64.js'
 import { decodeCanonical } from '../../signing/canonical-json.js'
 import type { Envelope } from '../../signing/envelope.js'
 import type { Json, JsonObject } from '../../signing/json.js'
@@ -18,14 +18,14 @@ import {
 import { restoredStateFormat, type RestoredStateProof } from './restored-state.js'
 import {
   MalformedField,
-  signedLeafIn,
-  stateIn,
-  placeIn,
-  objectIn,
-  plainIn,
-  listIn,
-  bytesIn,
-  envelopeIn,
+  expectSignedLeaf,
+  expectState,
+  expectLeafPosition,
+  expectFields,
+  expectObject,
+  expectList,
+  expectBase64List,
+  expectEnvelope,
 } from '../frozen/fields.js'
 
 export type ReceiptFile =
@@ -47,10 +47,10 @@ export function looksLikeReceipt(bytes: Uint8Array): boolean {
 
 export function decodeReceiptFile(bytes: Uint8Array): Parsed<ReceiptFile> {
   return decodeFile(bytes, (json) => {
-    const { format } = plainIn(json, 'the receipt')
-    if (format === promiseFormat) return { kind: 'promise', promise: promiseIn(json) }
-    if (format === receiptFormat) return { kind: 'receipt', receipt: receiptIn(json) }
-    if (format === restoredStateFormat) return { kind: 'stood', stood: restoredStateIn(json) }
+    const { format } = expectObject(json, 'the receipt')
+    if (format === promiseFormat) return { kind: 'promise', promise: expectPromise(json) }
+    if (format === receiptFormat) return { kind: 'receipt', receipt: expectReceipt(json) }
+    if (format === restoredStateFormat) return { kind: 'stood', stood: expectRestoredState(json) }
     throw new MalformedField(`its format is not ${receiptFormat}`)
   })
 }
@@ -70,82 +70,84 @@ export function pathsInLineage(bytes: Uint8Array): readonly Path[] {
   })
 }
 
-function restoredStateIn(json: Json): RestoredStateProof {
-  const given = plainIn(json, 'the file')
-  const of = objectIn(json, 'the file', [...restoredStateFields, ...epochField(given)])
+function expectRestoredState(json: Json): RestoredStateProof {
+  const given = expectObject(json, 'the file')
+  const of = expectFields(json, 'the file', [...restoredStateFields, ...epochField(given)])
   return {
-    genesis: plainIn(of('genesis'), 'genesis'),
-    epoch: epochIn(given),
-    records: plainIn(of('records'), 'records'),
-    nodes: bytesIn(of('nodes'), 'nodes'),
+    genesis: expectObject(of('genesis'), 'genesis'),
+    epoch: optionalEpoch(given),
+    records: expectObject(of('records'), 'records'),
+    nodes: expectBase64List(of('nodes'), 'nodes'),
   }
 }
 
-function promiseIn(json: Json): NodePromise {
-  const given = plainIn(json, 'the promise')
-  const of = objectIn(json, 'the promise', [...promiseFields, ...epochField(given)])
+function expectPromise(json: Json): NodePromise {
+  const given = expectObject(json, 'the promise')
+  const of = expectFields(json, 'the promise', [...promiseFields, ...epochField(given)])
   return {
-    leaf: plainIn(of('leaf'), 'leaf'),
-    promise: envelopeIn(of('promise'), 'promise'),
-    genesis: plainIn(of('genesis'), 'genesis'),
-    epoch: epochIn(given),
+    leaf: expectObject(of('leaf'), 'leaf'),
+    promise: expectEnvelope(of('promise'), 'promise'),
+    genesis: expectObject(of('genesis'), 'genesis'),
+    epoch: optionalEpoch(given),
   }
 }
 
-function receiptIn(json: Json): Receipt {
-  const given = plainIn(json, 'the receipt')
+function expectReceipt(json: Json): Receipt {
+  const given = expectObject(json, 'the receipt')
   const [hasRisk, isRolledBack] = [Object.hasOwn(given, 'risk'), Object.hasOwn(given, 'takenBack')]
   const more = ['risk', 'takenBack', 'lineage'].filter((name) => Object.hasOwn(given, name))
-  const of = objectIn(json, 'the receipt', [...receiptFields, ...more, ...epochField(given)])
+  const of = expectFields(json, 'the receipt', [...receiptFields, ...more, ...epochField(given)])
   return {
-    ...activationIn(of, ''),
-    approvals: envelopesIn(of('approvals'), 'approvals'),
+    ...expectActivation(of, ''),
+    approvals: expectEnvelopes(of('approvals'), 'approvals'),
     rules: of('rules'),
-    risk: hasRisk ? envelopeIn(of('risk'), 'risk') : null,
-    state: stateIn(of('state')),
-    takenBack: isRolledBack ? placedIn(of('takenBack')) : null,
-    genesis: plainIn(of('genesis'), 'genesis'),
-    epoch: epochIn(given),
-    members: listIn(of('members'), 'members').map((each) =>
-      activationIn(objectIn(each, 'members', activationFields), 'members.'),
+    risk: hasRisk ? expectEnvelope(of('risk'), 'risk') : null,
+    state: expectState(of('state')),
+    takenBack: isRolledBack ? expectRollbackLeaf(of('takenBack')) : null,
+    genesis: expectObject(of('genesis'), 'genesis'),
+    epoch: optionalEpoch(given),
+    members: expectList(of('members'), 'members').map((each) =>
+      expectActivation(expectFields(each, 'members', activationFields), 'members.'),
     ),
-    ...(more.includes('lineage') && { lineage: lineageIn(of('lineage')) }),
+    ...(more.includes('lineage') && { lineage: expectLineage(of('lineage')) }),
   }
 }
 
-function lineageIn(json: Json): Lineage {
-  const of = objectIn(json, 'lineage', ['before', 'after', 'ratifications', 'salts'])
-  const salts = Object.entries(plainIn(of('salts'), 'lineage.salts'))
+function expectLineage(json: Json): Lineage {
+  const of = expectFields(json, 'lineage', ['before', 'after', 'ratifications', 'salts'])
+  const salts = Object.entries(expectObject(of('salts'), 'lineage.salts'))
   return {
-    before: listIn(of('before'), 'lineage.before').map(stepIn),
-    after: listIn(of('after'), 'lineage.after').map(stepIn),
-    ratifications: envelopesIn(of('ratifications'), 'lineage.ratifications'),
-    salts: Object.fromEntries(salts.map(([name, salt]) => [name, textIn(salt, 'lineage.salts')])),
+    before: expectList(of('before'), 'lineage.before').map(expectStep),
+    after: expectList(of('after'), 'lineage.after').map(expectStep),
+    ratifications: expectEnvelopes(of('ratifications'), 'lineage.ratifications'),
+    salts: Object.fromEntries(
+      salts.map(([name, salt]) => [name, expectText(salt, 'lineage.salts')]),
+    ),
   }
 }
 
-function stepIn(json: Json): LineageStep {
+function expectStep(json: Json): LineageStep {
   const at = 'a step of the lineage'
-  const given = plainIn(json, at)
+  const given = expectObject(json, at)
   if (Object.hasOwn(given, 'rollback')) {
-    const of = objectIn(json, at, ['rollback', 'paths'])
-    const paths = listIn(of('paths'), at).map((path) => textIn(path, at))
-    return { rollback: textIn(of('rollback'), at), paths }
+    const of = expectFields(json, at, ['rollback', 'paths'])
+    const paths = expectList(of('paths'), at).map((path) => expectText(path, at))
+    return { rollback: expectText(of('rollback'), at), paths }
   }
   const hasRisk = Object.hasOwn(given, 'risk')
-  const of = objectIn(json, at, ['revision', 'approvals', ...(hasRisk ? ['risk'] : [])])
+  const of = expectFields(json, at, ['revision', 'approvals', ...(hasRisk ? ['risk'] : [])])
   return {
-    revision: envelopeIn(of('revision'), at),
-    approvals: envelopesIn(of('approvals'), at),
-    risk: hasRisk ? envelopeIn(of('risk'), at) : null,
+    revision: expectEnvelope(of('revision'), at),
+    approvals: expectEnvelopes(of('approvals'), at),
+    risk: hasRisk ? expectEnvelope(of('risk'), at) : null,
   }
 }
 
-function envelopesIn(json: Json, at: string): readonly Envelope[] {
-  return listIn(json, at).map((each) => envelopeIn(each, at))
+function expectEnvelopes(json: Json, at: string): readonly Envelope[] {
+  return expectList(json, at).map((each) => expectEnvelope(each, at))
 }
 
-function textIn(json: Json, at: string): string {
+function expectText(json: Json, at: string): string {
   if (typeof json === 'string') return json
   throw new MalformedField(`${at} holds something that is not text`)
 }
@@ -154,15 +156,15 @@ function textIn(json: Json, at: string): string {
 const epochField = (given: JsonObject): readonly string[] =>
   Object.hasOwn(given, 'epoch') ? ['epoch'] : []
 
-const epochIn = ({ epoch }: JsonObject): JsonObject | null =>
-  epoch === undefined ? null : plainIn(epoch, 'epoch')
+const optionalEpoch = ({ epoch }: JsonObject): JsonObject | null =>
+  epoch === undefined ? null : expectObject(epoch, 'epoch')
 
-function activationIn(of: (name: string) => Json, at: string): ProvenActivation {
-  return { ...signedLeafIn(of, at), parts: bytesIn(of('parts'), `${at}parts`) }
+function expectActivation(of: (name: string) => Json, at: string): ProvenActivation {
+  return { ...expectSignedLeaf(of, at), parts: expectBase64List(of('parts'), `${at}parts`) }
 }
 
-function placedIn(json: Json): IncludedLeaf {
-  return placeIn(objectIn(json, 'takenBack', ['leaf', 'index', 'path']), 'takenBack')
+function expectRollbackLeaf(json: Json): IncludedLeaf {
+  return expectLeafPosition(expectFields(json, 'takenBack', ['leaf', 'index', 'path']), 'takenBack')
 }
 
 const encoder = new TextEncoder()
@@ -170,7 +172,7 @@ const encoder = new TextEncoder()
 /** Decodes JSON that is canonical except for white space. `read` may throw {@link MalformedField}. */
 function decodeFile<Read>(bytes: Uint8Array, read: (json: Json) => Read): Parsed<Read> {
   if (bytes.length > receiptBytesMax) return malformed('it is larger than 4 MiB')
-  const text = utf8Of(bytes)
+  const text = decodeUtf8(bytes)
   if (text === null) return malformed('it is not UTF-8')
   const decoded = decodeCanonical(encoder.encode(dense(text)), { depthMax: receiptDepthMax })
   if (decoded.kind === 'refused') return malformed(decoded.refusal.message)

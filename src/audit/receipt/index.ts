@@ -2,7 +2,11 @@
 export { dense, renderReceipt, type ProvenActivation, type Receipt } from './receipt.js'
 export { decodeExcerpt, type ReceiptExcerpt } from '../frozen/fields.js'
 export { excerptOf, renderExcerpt } from './excerpt.js'
-export { activationIn, hashOfLeaf, type ActivationFacts } from '../frozen/activation-leaf.js'
+export {
+  decodeActivationLeaf,
+  hashOfLeaf,
+  type ActivationFacts,
+} from '../frozen/activation-leaf.js'
 export type { ProvenRollback } from './check-content.js'
 export {
   decodeReceiptFile,
@@ -16,7 +20,7 @@ export { checkCluster, type Trust } from './check-cluster.js'
 export {
   checkReceipt,
   checkReceiptFile,
-  signersOf,
+  provenSigners,
   type FileReport,
   type ProvenChange,
   type ProvenLevel,

@@ -12,8 +12,8 @@ import { checkAuthor } from '../../approval/rules/author.js'
 import { boundBy, effectiveRules, rulesDigest } from '../../approval/rules/effective.js'
 import {
   evaluateQuorum,
-  approvalsMinOf,
-  ratifiersMinOf,
+  minimumApprovals,
+  minimumRatifiers,
   ratifyingRules,
   requiredGroups,
 } from '../../approval/rules/quorum.js'
@@ -48,7 +48,7 @@ export function proveApproved(
   checkSigner(revision, body.person, authority)
   const author = governed.person(body.person)
   if (author?.status !== 'active') throw new Unproven(`${body.person} is not an active person`)
-  const rules = rulesOf(body, governed)
+  const rules = matchBindingRules(body, governed)
   // Nodes hold the anomaly detectors' keys. If a detector could be the author, nodes could forge that role.
   const refused = checkAuthor({
     rules,
@@ -60,9 +60,9 @@ export function proveApproved(
   })
   if (refused !== null) throw new Unproven(refused.message)
   const asked: ExpectedDecision = { word: 'approve', rules, rulesDigest: rulesDigest(rules) }
-  const decisions = approvals.map((each) => decisionIn(each, proposal, asked, authority))
-  const floorNeed = approvalsMinOf(authority.floor, { kind: body.kind, paths }, author.kind)
-  checkQuorum(decisions, { rules, tier: tierOf(risk, decisions), governed, floorNeed })
+  const decisions = approvals.map((each) => verifyDecision(each, proposal, asked, authority))
+  const floorNeed = minimumApprovals(authority.floor, { kind: body.kind, paths }, author.kind)
+  checkQuorum(decisions, { rules, tier: signedTier(risk, decisions), governed, floorNeed })
   return rules
 }
 
@@ -73,12 +73,17 @@ export function proveRatified(
   authority: Authority,
 ): readonly Id[] {
   const { governed, floor } = authority
-  const binding = rulesOf(proposal.body, governed)
+  const binding = matchBindingRules(proposal.body, governed)
   const rules = ratifyingRules(binding)
   const asked: ExpectedDecision = { word: 'ratify', rules, rulesDigest: rulesDigest(binding) }
-  const decisions = ratifications.map((each) => decisionIn(each, proposal, asked, authority))
+  const decisions = ratifications.map((each) => verifyDecision(each, proposal, asked, authority))
   const paths = proposal.body.ops.map(({ path }) => path)
-  checkQuorum(decisions, { rules, tier: 'low', governed, floorNeed: ratifiersMinOf(floor, paths) })
+  checkQuorum(decisions, {
+    rules,
+    tier: 'low',
+    governed,
+    floorNeed: minimumRatifiers(floor, paths),
+  })
   return decisions.map(({ person }) => person)
 }
 
@@ -92,7 +97,10 @@ function checkKind({ kind, ops, origin }: ProposeBody): void {
   if (wrong !== undefined) throw new Unproven(`a change of this kind cannot write ${wrong.path}`)
 }
 
-function rulesOf({ kind, ops, origin }: ProposeBody, governed: Governed): readonly EffectiveRule[] {
+function matchBindingRules(
+  { kind, ops, origin }: ProposeBody,
+  governed: Governed,
+): readonly EffectiveRule[] {
   const paths = ops.map(({ path }) => path)
   return effectiveRules(governed, { kind, paths }).map((rule) => boundBy(rule, origin))
 }
@@ -113,7 +121,7 @@ interface ExpectedDecision {
   readonly rulesDigest: Hex32
 }
 
-function decisionIn(
+function verifyDecision(
   envelope: Envelope,
   { body, contentDigest }: Proposal,
   { word, rules, rulesDigest }: ExpectedDecision,
@@ -140,7 +148,7 @@ function decisionIn(
     named,
     current: named,
     rules,
-    authorSet: authorsOf(body, governed),
+    authorSet: authorsWithSponsors(body, governed),
     person: governed.person(person),
     key: key && { key, acknowledged: true, registeredAt: 0 },
     openedAt: 0,
@@ -151,7 +159,10 @@ function decisionIn(
   throw new Unproven(`no approved change puts ${person} into a group that the rules ask for`)
 }
 
-function authorsOf({ person, sponsor }: ProposeBody, governed: Governed): ReadonlySet<Id> {
+function authorsWithSponsors(
+  { person, sponsor }: ProposeBody,
+  governed: Governed,
+): ReadonlySet<Id> {
   const named = sponsor === undefined ? [person] : [person, sponsor]
   return new Set([...named, ...named.flatMap((id) => governed.person(id)?.sponsor ?? [])])
 }
@@ -160,7 +171,7 @@ function authorsOf({ person, sponsor }: ProposeBody, governed: Governed): Readon
  * Returns the tier of the risk report that every approver signed for, regardless of its author. Without such a report
  * the top tier applies, which makes no difference if no rule depends on the risk.
  */
-function tierOf(risk: Envelope | null, decisions: readonly DecisionBody[]): Tier {
+function signedTier(risk: Envelope | null, decisions: readonly DecisionBody[]): Tier {
   if (risk === null) return 'high'
   const digest = messageDigest(risk.type, risk.body)
   if (decisions.some(({ riskDigest }) => riskDigest !== digest)) return 'high'

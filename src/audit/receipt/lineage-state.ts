@@ -65,10 +65,10 @@ export class LineageState {
 
   /** Reports whether this content for the path is in genesis, in a step, or in a step's granted rollback plan. */
   wasSigned(op: Op): boolean {
-    const text = textOf(op)
+    const text = opText(op)
     if (this.#added.signed.has(text)) return true
     const value = this.#genesis.get(op.path)
-    return value !== undefined && textOf({ action: 'put', path: op.path, value }) === text
+    return value !== undefined && opText({ action: 'put', path: op.path, value }) === text
   }
 
   /** Applies an approved change. `isGranted` says whether its rules allow a rollback. Throws {@link Unproven}. */
@@ -94,7 +94,7 @@ export class LineageState {
     }
     this.#write(governing)
     const plan = isGranted ? rollback?.ops : undefined
-    for (const op of [...ops, ...(plan ?? [])]) signed.add(textOf(op))
+    for (const op of [...ops, ...(plan ?? [])]) signed.add(opText(op))
     const undo = new Map((plan ?? previous).map((op) => [op.path, op]))
     changes.set(changeId, { isGranted, undo })
   }
@@ -152,7 +152,7 @@ function mayFollow(document: GovernedDocument, before: Governed): boolean {
   return kind === value.kind && (status !== 'removed' || value.status === 'removed')
 }
 
-function textOf(op: Op): string {
+function opText(op: Op): string {
   if (op.action === 'delete') return canonicalText([op.path])
   if ('value' in op) return canonicalText([op.path, 'value', op.value])
   if ('sealed' in op) return canonicalText([op.path, 'sealed', op.sealed])

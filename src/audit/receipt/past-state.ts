@@ -97,14 +97,14 @@ export class PastState {
   laterStages(changeId: string): readonly StageBegun[] {
     const { rollout } = this.#record(`change/${changeId}`) ?? {}
     const { moves, selections } = isObject(rollout) ? rollout : {}
-    const steps = [...stepsIn(moves).slice(1), ...stepsIn(selections)]
+    const steps = [...decodeStageStarts(moves).slice(1), ...decodeStageStarts(selections)]
     const once = new Map(steps.map((step) => [step.index, step]))
     return [...once.values()].sort((a, b) => a.index - b.index)
   }
 
   #document(path: string) {
     const value = this.#valueAt(path)
-    return value === undefined ? undefined : documentOf(path, value)
+    return value === undefined ? undefined : cachedDocument(path, value)
   }
 
   #valueAt(path: string): Json | undefined {
@@ -128,7 +128,7 @@ export class PastState {
   }
 }
 
-function stepsIn(steps: Json | undefined): readonly StageBegun[] {
+function decodeStageStarts(steps: Json | undefined): readonly StageBegun[] {
   if (!Array.isArray(steps)) return []
   return (steps as readonly Json[]).flatMap((step) => {
     const { index, at } = isObject(step) ? step : {}
@@ -141,7 +141,7 @@ const decodedDocuments = new Map<string, GovernedDocument>()
 const decodedDocumentsMax = 256
 const decodedTextLengthMax = 4096
 
-function documentOf(path: string, value: Json): GovernedDocument | undefined {
+function cachedDocument(path: string, value: Json): GovernedDocument | undefined {
   const text = JSON.stringify([path, value])
   const known = decodedDocuments.get(text)
   if (known !== undefined) return known

@@ -67,7 +67,7 @@ export function checkPromise(file: NodePromise, trust: Trust): PromiseReport {
   if (clusterCheck.cluster === null) return { findings: [clusterCheck.finding], place: null }
   const { clusterId, nodes, unnamed } = clusterCheck.cluster
   if (unnamed !== undefined) return failed(missing('promise', unnamed))
-  const place = placeIn(promise)
+  const place = decodePromisedPosition(promise)
   if (place?.clusterId !== clusterId || place.leafHash !== toHex(hashOfLeaf(leaf))) {
     return failed(bad('promise', 'the promise is for another leaf'))
   }
@@ -86,7 +86,7 @@ export function checkPromise(file: NodePromise, trust: Trust): PromiseReport {
 const numbers = ['index', 'term', 'leaf', 'dueBy'] as const
 const texts = ['clusterId', 'node', 'leafHash'] as const
 
-function placeIn({ type, body }: Envelope): PromisedPosition | null {
+function decodePromisedPosition({ type, body }: Envelope): PromisedPosition | null {
   const decoded = decodeCanonical(body)
   if (type !== payloadType('promise') || decoded.kind === 'refused') return null
   const fields = decoded.value as JsonObject | null

@@ -104,21 +104,21 @@ export function dense(text: string): string {
 
 /** Canonical JSON with a line for each member and element. Ends in a newline. */
 export function spaced(value: Json): string {
-  return `${linesOf(value, '\n')}\n`
+  return `${indentJson(value, '\n')}\n`
 }
 
 /** `newLine` includes the indentation of `value`. */
-function linesOf(value: Json, newLine: string): string {
+function indentJson(value: Json, newLine: string): string {
   if (typeof value !== 'object' || value === null) return JSON.stringify(value)
   const inner = newLine + indent
   let text = ''
   if (Array.isArray(value)) {
     for (const each of value as readonly Json[])
-      text += `${text && ','}${inner}${linesOf(each, inner)}`
+      text += `${text && ','}${inner}${indentJson(each, inner)}`
     return text === '' ? '[]' : `[${text}${newLine}]`
   }
   for (const name of Object.keys(value).sort(compareCodeUnits)) {
-    const member = linesOf((value as JsonObject)[name] as Json, inner)
+    const member = indentJson((value as JsonObject)[name] as Json, inner)
     text += `${text && ','}${inner}${JSON.stringify(name)}: ${member}`
   }
   return text === '' ? '{}' : `{${text}${newLine}}`

@@ -59,7 +59,7 @@ export function verifyRestoredState(file: RestoredStateProof, trust: Trust): Res
   if (root === null)
     return failed(missing('state', cluster.unnamed ?? 'the file has no restore document'))
   const extract = new MapExtract(root, file.nodes)
-  const other = extract.missingOf(file.records)
+  const other = extract.firstUnproven(file.records)
   if (other !== null) return failed(bad('state', `${other} is not in the restored state`))
   const entries = Object.entries(file.records).flatMap(([key, value]) =>
     key.startsWith('entry/') ? [value as unknown as RestoredEntry] : [],

@@ -3,7 +3,7 @@ import {
   decodeGenesis,
   checkRecoveryByGenesis,
   isDrill,
-  originOf,
+  logOriginName,
   type Genesis,
 } from '../../approval/index.js'
 import {
@@ -45,7 +45,7 @@ export function define(command: Command, open: OpenSession): void {
       const restored =
         restore === undefined ? null : await readTrustedRestore(resolve(restore), decoded, named)
       const ofNodes = policyOfNodes(
-        originOf(genesis, clusterId, restored?.body.epoch),
+        logOriginName(genesis, clusterId, restored?.body.epoch),
         restored?.body.nodes ?? genesis.nodes,
       )
       const policy = renderTrustPolicy({

@@ -1,7 +1,7 @@
 /** What the audit commands trust: their options, or else the cluster folder. A note names any default used. */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { epochPath, originOf } from '../../approval/index.js'
+import { epochPath, logOriginName } from '../../approval/index.js'
 import { parseTrustPolicy, policyOfNodes, type TrustPolicy } from '../../audit/index.js'
 import type { Trust } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -77,7 +77,7 @@ export async function resolveTrustPolicy(
     }
   }
   output.note(`Trusting a majority of the founding nodes in ${by}`)
-  return policyOfNodes(originOf(genesis, clusterId), genesis.nodes)
+  return policyOfNodes(logOriginName(genesis, clusterId), genesis.nodes)
 }
 
 /** Returns the log URL of the node with the largest checkpoint, because other nodes may be partitioned. */
@@ -151,5 +151,5 @@ export async function trustedLogAt(
   const epoch = content?.kind === 'value' ? Number(content.value) : 0
   const nodes = await readNodes(client, options)
   const voters = nodes.filter(({ role }) => role === 'voter').map(({ id }) => id)
-  return { policy: policyOfNodes(originOf(genesis, clusterId, epoch), nodes), epoch, voters }
+  return { policy: policyOfNodes(logOriginName(genesis, clusterId, epoch), nodes), epoch, voters }
 }

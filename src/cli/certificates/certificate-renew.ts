@@ -2,7 +2,7 @@ import { mkdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
 import { certificatesIn, dayMs, summaryOf } from '../../base/certificates.js'
-import { textIn } from '../../base/text.js'
+import { decodeLeniently } from '../../base/text.js'
 import { askNodes } from './distribute-ca.js'
 import {
   authorityOf,
@@ -230,7 +230,7 @@ async function writeCertificate(
     caFile === null
       ? null
       : await readFile(caFile)
-          .then(textIn)
+          .then(decodeLeniently)
           .catch(() => null)
   if (caFile !== null && trusted !== ca) await replaceKeepingOld(caFile, ca)
   // The write order does not matter: a node loads the key and the certificate only when they match.

@@ -2,7 +2,7 @@
  * The accounts that asked a pipeline for a change. Their owners count as authors, so they cannot approve it. The
  * pipeline only claims these accounts: they are not verified.
  */
-import { features, hasFeature, isAccount, limits, ownersOf } from '../../approval/index.js'
+import { features, hasFeature, isAccount, limits, findAccountOwners } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { readLevel, type CountersignClient } from '../../client/index.js'
 import { plainWords } from '../../client/review/index.js'
@@ -59,9 +59,9 @@ export async function lookUpRequesters(
   }
   const { governed } = await readGovernance(client, genesis)
   const caveats = accounts
-    .filter((account) => ownersOf(governed, [account]).length === 0)
+    .filter((account) => findAccountOwners(governed, [account]).length === 0)
     .map((account) => `No person has the account ${account}, so its owner can approve this change.`)
-  return { requestedBy: accounts, people: ownersOf(governed, accounts), caveats }
+  return { requestedBy: accounts, people: findAccountOwners(governed, accounts), caveats }
 }
 
 /** Adds to POLICY_UNSATISFIABLE that the requesters cannot approve, which the nodes' refusal does not say. */

@@ -4,7 +4,7 @@ import path from 'node:path'
 import type { Command } from 'commander'
 import { parseAddress } from '../../base/address.js'
 import { ReloadingIdentity } from '../../base/certificates.js'
-import { listIn } from '../../base/text.js'
+import { splitList } from '../../base/text.js'
 import { currentCa } from '../../client/index.js'
 import type { CopyOptions } from '../../daemons/edge/index.js'
 import { readJsonBytes, readTextFile } from '../../formats/index.js'
@@ -144,7 +144,7 @@ export async function followCertificate(
 
 /** Parses `a:1, b:1`. Invalid addresses are refused, because they would otherwise fail silently. */
 function addressesIn(text: string): readonly string[] {
-  const addresses = listIn(text)
+  const addresses = splitList(text)
   const next = 'Write --join 10.0.0.1:7200,10.0.0.2:7200: the client addresses of nodes or edges.'
   if (addresses.length === 0) throw usage('--join needs at least one address.', next)
   const wrong = addresses.find((address) => (parseAddress(address)?.port ?? 0) === 0)

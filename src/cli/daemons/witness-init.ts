@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
 import { stringify } from 'yaml'
-import { cosignerKeyOf } from '../../audit/index.js'
+import { makeCosignerKey } from '../../audit/index.js'
 import { encodeVerifierKey } from '../../signing/index.js'
 import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
 import { WitnessState } from '../../storage/index.js'
@@ -41,7 +41,7 @@ export function define(command: Command, open: OpenSession): void {
         logs.set(name, [...(logs.get(name) ?? []), vkey])
       }
       const signer = generateSigner()
-      const vkey = vkeyOf(options.name, () => cosignerKeyOf(options.name, signer))
+      const vkey = vkeyOf(options.name, () => makeCosignerKey(options.name, signer))
       const { passphraseFile } = session.options
       const passphrase =
         passphraseFile === undefined

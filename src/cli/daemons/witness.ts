@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
 import {
-  cosignerKeyOf,
+  makeCosignerKey,
   shortOrigin,
   type Submission,
   type WitnessAnswer,
@@ -55,7 +55,7 @@ async function runWitness(session: Session, configFile: string): Promise<void> {
     }),
   })
   const cosigner = { name: config.name, signer }
-  const vkey = encodeVerifierKey(cosignerKeyOf(config.name, signer))
+  const vkey = encodeVerifierKey(makeCosignerKey(config.name, signer))
   const state = await WitnessState.open(config.data)
   try {
     const service = new WitnessService({

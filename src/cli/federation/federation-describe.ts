@@ -8,7 +8,7 @@ import {
   type PersonKey,
 } from '../../approval/index.js'
 import type { CountersignClient } from '../../client/index.js'
-import { descriptionOf } from '../../signing/index.js'
+import { copyKeyDescription } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
 import { gather } from '../shared-options.js'
@@ -85,7 +85,7 @@ async function approversOf(client: CountersignClient): Promise<FederatedCluster[
   const registered = documentsIn(keys ?? []) as readonly PersonKey[]
   return registered.flatMap(({ person, status, uses, ...key }) =>
     status === 'active' && uses.includes('approve') && humans.has(person)
-      ? [{ person, ...descriptionOf(key) }]
+      ? [{ person, ...copyKeyDescription(key) }]
       : [],
   )
 }

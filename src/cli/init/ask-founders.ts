@@ -2,7 +2,7 @@
 import { readdir } from 'node:fs/promises'
 import { hasFeature } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { listIn, normalizeSigns } from '../../base/text.js'
+import { splitList, normalizeSigns } from '../../base/text.js'
 import { badInput, cancelled } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -256,5 +256,5 @@ export async function ask<T>(
 }
 
 function wordsIn(text: string): readonly string[] {
-  return listIn(normalizeSigns(text).replaceAll(' ', ','))
+  return splitList(normalizeSigns(text).replaceAll(' ', ','))
 }

@@ -8,7 +8,7 @@ import {
   rolloutFields,
   secretsFields,
 } from '../../provisioning/index.js'
-import { descriptionOf, type Json } from '../../signing/index.js'
+import { copyKeyDescription, type Json } from '../../signing/index.js'
 import { approvalsMin, mayReach, ordinaryPaths, type InitSettings } from './settings.js'
 
 const group = 'operators'
@@ -23,7 +23,7 @@ export function genesisDocument(settings: InitSettings): Json {
       kind: 'human',
       ...(accounts && { accounts }),
     })),
-    keys: founders.map((one) => ({ person: one.id, ...(descriptionOf(one) as object) })),
+    keys: founders.map((one) => ({ person: one.id, ...(copyKeyDescription(one) as object) })),
     groups: [{ name: group, purpose: 'Propose and approve changes', members: ids }],
     policies: policiesOf(settings) as Json,
     floor: { config: approvalsMin, sys: approvalsMin, lowRisk: settings.lowRisk },

@@ -2,7 +2,7 @@
 import { EventEmitter, once } from 'node:events'
 import type { Genesis } from '../../approval/index.js'
 import { cancelled, failure } from '../../base/failures.js'
-import { textIn } from '../../base/text.js'
+import { decodeLeniently } from '../../base/text.js'
 import type { ClusterDirectory } from '../../client/index.js'
 import { readDocument } from '../../formats/index.js'
 import {
@@ -165,7 +165,7 @@ export class Desk {
         : `The cluster was created without ${id}. A member can add it with \`countersign invite\`.`
       return this.#refuse(arrival, from, reason)
     }
-    const files = { genesis: textIn(genesisBytes), ca, nodes }
+    const files = { genesis: decodeLeniently(genesisBytes), ca, nodes }
     if (kind === 'person') return { state: 'created', files }
     return {
       state: 'created',

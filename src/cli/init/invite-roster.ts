@@ -2,7 +2,7 @@
 import { isId } from '../../approval/index.js'
 import { messageOf } from '../../base/errors.js'
 import { usage } from '../../base/failures.js'
-import { listIn } from '../../base/text.js'
+import { splitList } from '../../base/text.js'
 import { counted } from '../../base/wording.js'
 import { foundingLimits, reporterId, type Arrival } from '../../provisioning/index.js'
 import { founderOf, type Members } from './settings.js'
@@ -17,7 +17,7 @@ const plural = { person: 'people', node: 'nodes' } as const
 
 export function parseExpectation(text: string): Expectation {
   if (/^[1-9]\d?$/.test(text) && Number(text) <= foundingLimits.arrivalsMax) return Number(text)
-  const entries = listIn(text).map((word) => {
+  const entries = splitList(text).map((word) => {
     const [id = '', code] = word.split('=', 2)
     return [id, code === undefined ? undefined : codeIn(code)] as const
   })

@@ -20,7 +20,7 @@ import {
   type KeyRequest,
   type PlannedNode,
 } from '../../provisioning/index.js'
-import { descriptionOf, shortCode, type KeyDescription } from '../../signing/index.js'
+import { copyKeyDescription, shortCode, type KeyDescription } from '../../signing/index.js'
 
 export interface Founder extends KeyDescription {
   readonly id: string
@@ -97,7 +97,7 @@ export function founderOf(request: Omit<KeyRequest, 'format' | 'proof'>): Founde
   }
   return {
     id: person,
-    ...descriptionOf(request),
+    ...copyKeyDescription(request),
     ...(accounts && { accounts }),
     keyCode: shortCode(keyId),
   }

@@ -1,7 +1,7 @@
 /** `join --node` in a running cluster: makes the node's keys, waits for the quorum and its certificate, and runs it. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { clusterIdOf } from '../../approval/index.js'
+import { computeClusterId } from '../../approval/index.js'
 import { identityProblem } from '../../base/certificates.js'
 import { exists } from '../../base/durable-files.js'
 import { badInput, usage } from '../../base/failures.js'
@@ -58,7 +58,7 @@ export async function joinAsMemberNode(
   if (!(await exists(configuration))) {
     const files = await fetchPublicFiles(invitation, session.timeoutMs(), session.options.address)
     await enrol(session, invitation, files, await ownNode(session, { ...options, node }, folder))
-  } else if (clusterIdOf(await readFile(path.join(folder, 'genesis.json'))) !== clusterId) {
+  } else if (computeClusterId(await readFile(path.join(folder, 'genesis.json'))) !== clusterId) {
     throw badInput(`${folder} is a node of another cluster.`, 'Name a new folder with --place.')
   }
   session.output.note(

@@ -1,9 +1,8 @@
 /** `key ack --node`: checks a node's enrolment (certificate and genesis) against its keys, and completes its folder. */
 import { readFile } from 'node:fs/promises'
-import path from 'node:path'
 import { decodeGenesis, type Genesis, type GenesisNode } from '../../approval/index.js'
 import { identityProblem } from '../../base/certificates.js'
-import { textIn } from '../../base/text.js'
+import { decodeLeniently } from '../../base/text.js'
 import { nodeCode } from '../../client/review/index.js'
 import { shortCode } from '../../signing/index.js'
 import { readKeyFile } from '../../signing/key-file.js'
@@ -27,6 +26,7 @@ import { exists } from '../../base/durable-files.js'
 import { replaceFile } from '../../base/replace-file.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord, shortPath } from '../terminal-text.js'
+import path from 'node:path'
 
 /** `place` is the folder that `key new --node` created. The default is `./<id>`. */
 export async function acceptEnrolment(
@@ -86,7 +86,7 @@ export async function installEnrolment(
   const self = nodeDocument(request.place, request.keys, { owner: '', role: 'voter' })
   const isFounder = genesis.nodes.some((node) => node.id === id)
   const nowMs = environment.wallMs()
-  const key = textIn(await readFile(inFolder('certificate.key.pem')))
+  const key = decodeLeniently(await readFile(inFolder('certificate.key.pem')))
   const problem =
     genesisProblem(genesis, self, request) ??
     identityProblem({ ca, certificate, key }, { nowMs, name: `${id}.node` })

@@ -1,11 +1,10 @@
 /** The steps of `node add` and `node replace`: create the node's files, propose one change, print what to do next. */
 import { readFile } from 'node:fs/promises'
-import path from 'node:path'
 import type { Command } from 'commander'
 import { isAddress, isId, type GenesisNode } from '../../approval/index.js'
 import { splitAddress } from '../../base/address.js'
 import { definedFields } from '../../base/defined-fields.js'
-import { textIn } from '../../base/text.js'
+import { decodeLeniently } from '../../base/text.js'
 import type { ClusterFile, ClusterNode, ProposedOp } from '../../client/index.js'
 import { nodeCode } from '../../client/review/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
@@ -27,7 +26,6 @@ import {
 import { proposeOps } from '../changes/propose-change.js'
 import { replaceFile } from '../../base/replace-file.js'
 import { codeOption, type RequestChoice } from '../people/invited.js'
-import { completeInvitedNode, findInvitedNode, type InvitedNode } from './invited-node.js'
 import type { Session } from '../session.js'
 import {
   addTextOptions,
@@ -35,6 +33,8 @@ import {
   listenOption,
   type TextOptions,
 } from '../shared-options.js'
+import { completeInvitedNode, findInvitedNode, type InvitedNode } from './invited-node.js'
+import path from 'node:path'
 
 export interface NewNodeOptions extends TextOptions, RequestChoice {
   readonly keyFile?: string
@@ -341,7 +341,7 @@ async function update(
   change: (nodes: readonly ClusterNode[]) => readonly ClusterNode[],
 ): Promise<boolean> {
   const file = path.join(directory, 'cluster.json')
-  const before = textIn(await readFile(file))
+  const before = decodeLeniently(await readFile(file))
   const cluster = JSON.parse(before) as ClusterFile
   const nodes = change(cluster.nodes)
   const after = `${JSON.stringify({ ...cluster, nodes }, null, 2)}\n`

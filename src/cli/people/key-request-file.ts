@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import { isId, type KeyUse } from '../../approval/index.js'
-import { listIn } from '../../base/text.js'
+import { splitList } from '../../base/text.js'
 import type { ClusterDirectory } from '../../client/index.js'
-import { descriptionOf, shortCode, toBase64, type AsyncSigner } from '../../signing/index.js'
+import { copyKeyDescription, shortCode, toBase64, type AsyncSigner } from '../../signing/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import { replaceFile } from '../../base/replace-file.js'
 import type { Session } from '../session.js'
@@ -48,7 +48,7 @@ export function ownerOf(session: Session, argument: string | undefined): string 
 
 export function usesOf(text: string): KeyUse[] {
   const known: readonly KeyUse[] = ['propose', 'approve', 'detect', 'analyse', 'check']
-  const words = [...new Set(listIn(text))]
+  const words = [...new Set(splitList(text))]
   if (words.includes('check') && words.length > 1) {
     throw usage('A key that signs checks can have no other use.', 'Write --uses check.')
   }
@@ -112,7 +112,7 @@ export async function writeKeyRequest(
     {
       person,
       keyId: signer.keyId,
-      ...descriptionOf(request),
+      ...copyKeyDescription(request),
       uses: request.uses,
       keyFile,
       requestFile,

@@ -2,7 +2,7 @@
 import {
   checkAuthor,
   effectiveRules,
-  grantTermsOf,
+  decideGrantTerms,
   isKeyAdmitted,
   isMember,
   type EffectiveRule,
@@ -105,7 +105,7 @@ function allowedActs(
     checkAuthor({ ...author, rules: under, paths: [path], governed }) === null
   const isIn = (lines: readonly Line[]): boolean =>
     person.kind === 'human' && lines.some(({ group }) => isMember(governed, group, person.id))
-  const grant = grantTermsOf(rules, {})
+  const grant = decideGrantTerms(rules, {})
   const allowed: Readonly<Record<Act, boolean>> = {
     propose: proposes(rules),
     approve: rules.some(({ rule }) =>

@@ -8,7 +8,7 @@ import {
   type RuleKind,
 } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { listIn } from '../../base/text.js'
+import { splitList } from '../../base/text.js'
 import type { CountersignClient } from '../../client/index.js'
 import type { Json } from '../../signing/index.js'
 import { ticketOption } from '../shared-options.js'
@@ -133,7 +133,7 @@ function globOf(text: string): string {
 
 function stopsOf({ stops }: Options): Pick<Freeze, 'stops'> {
   const known: readonly RuleKind[] = ['emergency', 'ordinary', 'rollback']
-  const words = listIn(stops)
+  const words = splitList(stops)
   const unknown = words.find((word) => !known.some((kind) => kind === word))
   if (unknown !== undefined) {
     throw usage(

@@ -7,7 +7,7 @@ import {
   isLayoutPath,
   limits,
   validateAgainst,
-  schemaFaultsOf,
+  findSchemaFaults,
   workOfEntry,
   type Glob,
   type SchemaDocument,
@@ -129,7 +129,7 @@ async function requireLevel(
   file: string,
 ): Promise<void> {
   const needed = features.schemaPatterns
-  if (schemaFaultsOf(schema, 'schema', needed - 1).length === 0) return
+  if (findSchemaFaults(schema, 'schema', needed - 1).length === 0) return
   const client = await session.client()
   const { content } = (await client.get(featureLevelPath)).value
   const level = content.kind === 'value' ? Number(content.value) : needed

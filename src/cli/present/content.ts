@@ -1,5 +1,5 @@
 /** Renders values as text. Values are untrusted, so everything is escaped. */
-import { beginningOf } from '../../approval/index.js'
+import { epochStartIndex } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { contentLine, valueLines } from '../../client/review/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
@@ -23,7 +23,9 @@ export function writerText({
   readonly modRevision: number
 }): string {
   if (changeId === '') return 'genesis'
-  return modRevision === beginningOf(modRevision) ? 'the restore' : `change ${shortId(changeId)}`
+  return modRevision === epochStartIndex(modRevision)
+    ? 'the restore'
+    : `change ${shortId(changeId)}`
 }
 
 export function limitRemarks(remarks: readonly string[]): readonly string[] {

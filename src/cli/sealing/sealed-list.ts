@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { markOf, readSealedFor, type Service } from '../../approval/index.js'
+import { recipientMark, readSealedFor, type Service } from '../../approval/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
@@ -81,7 +81,7 @@ function sealStatusOf(keyReference: string, recipients: ReadonlyMap<string, stri
   if (sealedFor === null) return { state: 'unknown', services: [], changed: [] }
   const changed = sealedFor.filter(({ service, mark }) => {
     const recipient = recipients.get(service)
-    return recipient === undefined || markOf(recipient) !== mark
+    return recipient === undefined || recipientMark(recipient) !== mark
   })
   return {
     state: changed.length === 0 ? 'current' : 'seal-again',

@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { beginningOf } from '../../approval/index.js'
+import { epochStartIndex } from '../../approval/index.js'
 import { differenceLine } from '../../client/review/index.js'
 import type { HistoryView } from '../../queries/index.js'
 import { contentLine, writerText, type Content } from '../present/content.js'
@@ -71,7 +71,8 @@ function valueLines(before: Content | undefined, after: Content, difference: str
 function whoText({ author, approvers, modRevision }: HistoryView): string {
   const people = approvers.map(escapeLine).join(', ')
   if (author !== '') return `by ${escapeLine(author)}, approved by ${people}`
-  if (modRevision === beginningOf(modRevision)) return 'rolled back by the restore of the cluster'
+  if (modRevision === epochStartIndex(modRevision))
+    return 'rolled back by the restore of the cluster'
   // The rollback of an unratified emergency has no signer.
   return people === '' ? 'rolled back automatically: it was not ratified in time' : `by ${people}`
 }

@@ -3,11 +3,11 @@ import { createReadStream, createWriteStream } from 'node:fs'
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { worstOf, type Finding } from '../../audit/index.js'
+import { worstVerdict, type Finding } from '../../audit/index.js'
 import type { Trust } from '../../audit/receipt/index.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
 import { badInput, readFailure } from '../../base/failures.js'
-import { linesOf } from '../../base/text.js'
+import { streamLines } from '../../base/text.js'
 import { timeText } from '../../base/time-text.js'
 import { commit, version } from '../../base/version.js'
 import {
@@ -66,7 +66,7 @@ async function* ended(lines: AsyncIterable<string>): AsyncGenerator<string> {
 
 async function* linesIn(file: string): AsyncGenerator<string> {
   try {
-    yield* linesOf(createReadStream(file))
+    yield* streamLines(createReadStream(file))
   } catch (thrown) {
     throw thrown instanceof CountersignError ? thrown : readFailure(file, thrown)
   }
@@ -99,7 +99,7 @@ export async function verifyEvidence(
       evidence,
     ),
   ]
-  return { ...check, findings, verdict: worstOf(findings) }
+  return { ...check, findings, verdict: worstVerdict(findings) }
 }
 
 function checkAsked({ scope }: Evidence, reached: number, asked: Asked): Finding<string>[] {

@@ -10,7 +10,7 @@ import {
   emptyFrontier,
   hashBytes,
   leafHash,
-  rootOf,
+  computeRoot,
   shortOrigin,
   tileWidthMax,
   type ExportedLeaf,
@@ -19,7 +19,7 @@ import {
 } from '../../audit/index.js'
 import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
-import { linesOf } from '../../base/text.js'
+import { streamLines } from '../../base/text.js'
 import { toHex } from '../../signing/index.js'
 import { badInput, readFailure } from '../../base/failures.js'
 import { plainReason } from '../review/index.js'
@@ -72,7 +72,7 @@ export async function* exportedLeaves(
     }
     if (leaves.length > 0) yield leaves
   }
-  if (frontier.size === size && isSameBytes(rootOf(frontier), root)) return
+  if (frontier.size === size && isSameBytes(computeRoot(frontier), root)) return
   throw new CountersignError(
     'CHECKPOINT_INVALID',
     `The leaves of ${shortOrigin(origin)} do not match the signed root. Do not trust this export.`,
@@ -143,7 +143,7 @@ export async function checkExport(
   let last: LineBefore | null = null
   let number = 0
   try {
-    for await (const text of linesOf(createReadStream(file))) {
+    for await (const text of streamLines(createReadStream(file))) {
       number += 1
       // An empty line hides nothing: if a leaf is missing, the next line breaks the chain.
       if (text === '') continue

@@ -2,7 +2,7 @@
 import {
   effectiveRules,
   isLayoutPath,
-  promotionsOf,
+  requiredPromotions,
   type Duration,
   type Ms,
   type Path,
@@ -102,7 +102,7 @@ export function requiredStanding(
   paths: readonly Path[],
 ): Map<Path, Duration[]> {
   const required = new Map<Path, Duration[]>()
-  for (const { path, stood } of promotionsOf(
+  for (const { path, stood } of requiredPromotions(
     effectiveRules(governed, { kind: 'config', paths }),
     paths,
   )) {

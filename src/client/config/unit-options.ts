@@ -1,6 +1,6 @@
 /** The options of `openConfig` that make a service a reporting unit, and the key that they name. */
 import path from 'node:path'
-import { clusterIdOf, decodeGenesis, isId, limits, type Reader } from '../../approval/index.js'
+import { computeClusterId, decodeGenesis, isId, limits, type Reader } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
 import { jsonBytes } from '../../base/text.js'
 import type { AsyncSigner } from '../../signing/index.js'
@@ -60,7 +60,7 @@ export async function reportKeyOf(
   const signer = await signerOf(report)
   if (signer === undefined) return undefined
   const genesis = trust?.genesis === undefined ? null : jsonBytes(Buffer.from(trust.genesis))
-  const { clusterId = genesis && clusterIdOf(genesis), audience, keyFile = '' } = report
+  const { clusterId = genesis && computeClusterId(genesis), audience, keyFile = '' } = report
   if (clusterId === null) {
     throw badInput("A key needs the cluster's id. Add `trust.genesis` or `report.clusterId`.")
   }

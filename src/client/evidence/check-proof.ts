@@ -6,8 +6,8 @@ import {
   appendLeaf,
   checkCheckpoint,
   leafHash,
-  rootOf,
-  worstOf,
+  computeRoot,
+  worstVerdict,
   hashOfLeaf,
   policyOfNodes,
   type Finding,
@@ -19,7 +19,7 @@ import {
   checkCluster,
   checkReceipt,
   decodeReceiptFile,
-  signersOf,
+  provenSigners,
   type Receipt,
   type Trust,
 } from '../../audit/receipt/index.js'
@@ -123,7 +123,7 @@ async function check(next: NextLine, trust: Trust): Promise<EvidenceCheck> {
     ...{ scope: { since, until, prefix }, version, origin, first, size, root: toHex(root) },
     ...{ signedAt, lateStart, rows, outside: period.outside, setBacks: period.setBacks },
   }
-  return { verdict: worstOf(findings), findings, evidence, reached }
+  return { verdict: worstVerdict(findings), findings, evidence, reached }
 }
 
 interface Leaves {
@@ -157,7 +157,7 @@ async function readLeaves(head: OpenedHead, next: NextLine): Promise<Leaves | nu
     }
     frontier = appendLeaf(frontier, hash)
   }
-  const isWhole = frontier.size === size && isSameBytes(rootOf(frontier), root)
+  const isWhole = frontier.size === size && isSameBytes(computeRoot(frontier), root)
   return isWhole ? { period, older, lateStart } : null
 }
 
@@ -197,7 +197,7 @@ function signersIn(
   if (trust.kind === 'policy') return trust.policy
   const { cluster, finding: ofCluster } = checkCluster(receipt ?? { genesis, epoch: null }, trust)
   if (cluster === null) return ofCluster
-  return (receipt && signersOf(receipt, trust)) ?? policyOfNodes(cluster.origin, cluster.nodes)
+  return (receipt && provenSigners(receipt, trust)) ?? policyOfNodes(cluster.origin, cluster.nodes)
 }
 
 interface Log {
@@ -230,7 +230,7 @@ async function readRows(
   if ((await next()) !== null) {
     faults.push(finding('receipts', 'invalid', 'the proof has more receipts than rows'))
   }
-  const worst = faults.find(({ verdict }) => verdict === worstOf(faults))
+  const worst = faults.find(({ verdict }) => verdict === worstVerdict(faults))
   const more = faults.length > 1 ? `, and ${faults.length - 1} more` : ''
   const receipts =
     worst === undefined

@@ -2,7 +2,7 @@
  * The lines of `proof.jsonl` (docs/evidence.md#format): the head, the consecutive leaves up to the checkpoint, a receipt
  * that leads to the current nodes, and one receipt for each row. A receipt that could not be had is `null`.
  */
-import { frontierOf, type Frontier } from '../../audit/index.js'
+import { makeFrontier, type Frontier } from '../../audit/index.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import { isObject } from '../../base/unknown-json.js'
 import { fromBase64, type JsonObject } from '../../signing/index.js'
@@ -58,7 +58,7 @@ export function parseHead(line: string): OpenedHead | null {
     isObject(genesis)
   if (!isWhole) return null
   const hashes = before.map((hash) => fromBase64(String(hash)) ?? new Uint8Array())
-  const frontier = frontierOf(BigInt(first), hashes)
+  const frontier = makeFrontier(BigInt(first), hashes)
   const signed = signedTreeIn(checkpoint)
   return frontier && signed && { ...(head as unknown as Head), signed, frontier }
 }

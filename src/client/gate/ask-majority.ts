@@ -6,7 +6,7 @@
 import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, ClusterDirectory } from '../index.js'
-import { decodeReceiptFile, signersOf, type Trust } from '../../audit/receipt/index.js'
+import { decodeReceiptFile, provenSigners, type Trust } from '../../audit/receipt/index.js'
 import { trustInFolder } from '../audit-log/index.js'
 import type { HistoryView } from '../../queries/index.js'
 import type { Standing } from './subject.js'
@@ -135,7 +135,8 @@ export async function proveVoters(
     if (last !== undefined) file = fileOf(await client.receipt(last.changeId))
   }
   // A trust policy may list only some of the nodes, so use it only if they cannot be derived from genesis.
-  const signers = file && (signersOf(file, trustInFolder(cluster)) ?? signersOf(file, trust))
+  const signers =
+    file && (provenSigners(file, trustInFolder(cluster)) ?? provenSigners(file, trust))
   const names = [...(signers?.witnesses.values() ?? [])].map(({ key }) => key.name)
   const voters = names.flatMap((name) => /\/node\/([^/]+)$/.exec(name)?.[1] ?? [])
   if (voters.length > 0) return [...new Set(voters)]
@@ -144,7 +145,7 @@ export async function proveVoters(
   })
 }
 
-function fileOf(bytes: Uint8Array): Parameters<typeof signersOf>[0] | null {
+function fileOf(bytes: Uint8Array): Parameters<typeof provenSigners>[0] | null {
   const decoded = decodeReceiptFile(bytes)
   if (decoded.kind === 'refused' || decoded.value.kind === 'promise') return null
   return decoded.value.kind === 'receipt' ? decoded.value.receipt : decoded.value.stood

@@ -1,7 +1,7 @@
 /** The change that adds the person, the key or the recipient of a request, as the page proposes it. */
 import type { Group } from '../../approval/index.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
-import { descriptionOf, type Json, type KeyDescription } from '../../signing/index.js'
+import { copyKeyDescription, type Json, type KeyDescription } from '../../signing/index.js'
 import type { ProposedOp } from '../messages.js'
 import { invitedPerson } from './program.js'
 import type { OpenedRequest } from './request.js'
@@ -31,7 +31,7 @@ export function proposalOfRequest(
     value: value as Json,
   })
   const putKey = put(`keys/${textOf(keyId)}`, {
-    ...{ keyId, person: id, algorithm: 'ed25519', ...descriptionOf(key as KeyDescription) },
+    ...{ keyId, person: id, algorithm: 'ed25519', ...copyKeyDescription(key as KeyDescription) },
     ...{ uses, proof, status: 'active' },
   })
   if (terms.adds === 'key') return { ops: [putKey], title: `New key of ${id}` }

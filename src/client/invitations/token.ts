@@ -5,7 +5,14 @@
 import { isAddress, isId, isRecipient, isRestoreName } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
-import { fromBase64, fromHex, sha256OfText, toBase64, toHex, utf8Of } from '../../signing/index.js'
+import {
+  fromBase64,
+  fromHex,
+  sha256OfText,
+  toBase64,
+  toHex,
+  decodeUtf8,
+} from '../../signing/index.js'
 import type { ClusterPins, Invitation, MemberInvitation, Terms } from './invitation.js'
 import { programIn } from './program.js'
 
@@ -233,7 +240,7 @@ class Reader {
   }
 
   text(isValid: (value: string) => boolean): string {
-    const value = utf8Of(this.sized())
+    const value = decodeUtf8(this.sized())
     if (value === null || !isValid(value)) throw damaged()
     return value
   }

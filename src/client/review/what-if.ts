@@ -3,9 +3,9 @@
  * same order (`reevaluate` in src/state-machine/lifecycle.ts).
  */
 import {
-  authorSetOf,
+  authorAndSponsors,
   effectiveRules,
-  approvalsMinOf,
+  minimumApprovals,
   isActiveHuman,
   isKeyAdmitted,
   isVetoed,
@@ -140,7 +140,7 @@ function whyNotReached(
   approvers: readonly Id[],
 ): Refusal | null {
   const kind = governed.person(change.author)?.kind ?? 'agent'
-  const floorNeed = approvalsMinOf(genesis.floor, change, kind)
+  const floorNeed = minimumApprovals(genesis.floor, change, kind)
   const { reached, seats, floor } = evaluateQuorum({ rules, tier, governed, approvers, floorNeed })
   if (reached) return null
   const empty = seats.filter(({ filledBy }) => filledBy === undefined)
@@ -168,7 +168,7 @@ function eligible(
   for (const { author } of change.revisions) {
     const person = governed.person(author)
     if (person === undefined) authors.add(author)
-    else for (const id of authorSetOf(person, change.sponsor)) authors.add(id)
+    else for (const id of authorAndSponsors(person, change.sponsor)) authors.add(id)
   }
   const withKey = new Set<Id>()
   for (const { keyId, person, status, uses, ...key } of governed.keys()) {

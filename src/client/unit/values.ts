@@ -1,5 +1,5 @@
 /** The values under a prefix. What the cluster sends only moves them forward: an older write is ignored. */
-import { beginningOf } from '../../approval/index.js'
+import { epochStartIndex } from '../../approval/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import { valueOf, type WatchEvent } from '../index.js'
 
@@ -100,7 +100,7 @@ export class Values implements ValuesView {
    * then the listing may be stale. After a restore of the cluster, any value may have been undone.
    */
   replace({ revision, entries }: Snapshot): ConfigChange {
-    if (beginningOf(revision) > beginningOf(this.#revision)) {
+    if (epochStartIndex(revision) > epochStartIndex(this.#revision)) {
       for (const [path, { value }] of this.#held) this.#held.set(path, { value, revision: 0 })
     }
     const listed = new Set(entries.map(({ path }) => path))

@@ -1,11 +1,11 @@
 /** Restores of the cluster that a copy accepts unnamed: the one it holds, and a later one signed by current keys. */
 import {
-  beginningOf,
+  epochStartIndex,
   checkRecovery,
   decodeDocument,
   durationMs,
   epochPath,
-  governedOf,
+  wrapTables,
   readOldCluster,
   type Genesis,
   type Governed,
@@ -67,7 +67,7 @@ export function isSignedByCurrentKeys(
 ): boolean {
   // A document without a statement on the old cluster comes from an older build, and could be an unmarked drill.
   if (readOldCluster(body.reason).old === null) return false
-  if (body.index <= beginningOf(view.revision)) return false
+  if (body.index <= epochStartIndex(view.revision)) return false
   const governed = governedIn(view)
   const checked = checkRecovery({
     signed,
@@ -86,7 +86,7 @@ export function isSignedByCurrentKeys(
 }
 
 function governedIn(view: View): Governed {
-  const tables: Parameters<typeof governedOf>[0] = {
+  const tables: Parameters<typeof wrapTables>[0] = {
     person: new Map(),
     key: new Map(),
     group: new Map(),
@@ -104,5 +104,5 @@ function governedIn(view: View): Governed {
     }
     tables[kind].set(name, value)
   }
-  return governedOf(tables)
+  return wrapTables(tables)
 }

@@ -3,10 +3,10 @@
  * upstreams are verified and applied one at a time.
  */
 import {
-  beginningOf,
+  epochStartIndex,
   genesisDocuments,
   isDrillName,
-  originOf,
+  logOriginName,
   restoreId,
   restoreProofId,
   type Genesis,
@@ -20,7 +20,7 @@ import type { WatchBatch } from '../../node/ports/index.js'
 import {
   checkCluster,
   deliveryIn,
-  signersOf,
+  provenSigners,
   type RestoreDocument,
   type Trust,
 } from '../../audit/receipt/index.js'
@@ -146,14 +146,14 @@ export class Replica {
     const tip = await store.get(keys.tip)
     const confirmed = await store.get(keys.confirmed)
     const latest = await storedReceipt(store, latestChange(view, restored))
-    const founders = policyOfNodes(originOf(genesis, clusterId), genesis.nodes)
+    const founders = policyOfNodes(logOriginName(genesis, clusterId), genesis.nodes)
     const known = trust.kind === 'policy' ? trust.policy : founders
     const held = { ...trust, restores: restore === null ? [] : [restore] }
     return new Replica(options, {
       view,
       restore,
       log: new KnownLog(steps, tip && checkpointOf(readJson(tip) as StoredCheckpoint)),
-      signers: (latest && signersOf(receiptIn(latest), held)) ?? known,
+      signers: (latest && provenSigners(receiptIn(latest), held)) ?? known,
       confirmed: confirmed && readConfirmed(confirmed),
     })
   }
@@ -212,7 +212,7 @@ export class Replica {
         if (turns.isSpent(bytes.length)) await turns.next()
         const receipt = receiptIn(bytes)
         invariant('proof' in receipt, 'The receipt of an activation has no proof.')
-        const signers = signersOf(receipt, this.#trust)
+        const signers = provenSigners(receipt, this.#trust)
         invariant(signers !== null, 'A verified receipt belongs to another cluster.')
         const certified = certifiedBy(signers, receipt.proof)
         this.#unwritten.push(...stepRecords(await this.#log.take(certified, true, proofs)))
@@ -245,12 +245,12 @@ export class Replica {
       const proof = receipts?.get(restoreProofId) ?? receipts?.get(restoreId)
       const restore = restoreIn(proof)
       const begun = proof && restore && checkCluster(receiptIn(proof), this.#trust).cluster?.restore
-      if (!receipts || !begun || begun.index <= beginningOf(this.view.revision)) throw reason
+      if (!receipts || !begun || begun.index <= epochStartIndex(this.view.revision)) throw reason
       const proofs = new Map([...receipts, [restoreProofId, proof]])
       const told = [...proofs].map(([id, file]) => [id, pathsIn(receiptIn(file))] as const)
       const restored = { revision, at: begun.logTime, told, ...this.view.restoredWith(entries) }
       const latest = receipts.get(newestOf(entries))
-      const signers = latest === undefined ? null : signersOf(receiptIn(latest), this.#trust)
+      const signers = latest === undefined ? null : provenSigners(receiptIn(latest), this.#trust)
       invariant(signers !== null, 'A verified receipt belongs to another cluster.')
       await this.#store.write([
         ...(await logDeletions(this.#store)),
@@ -299,7 +299,7 @@ export class Replica {
 
   /** A larger tree is always newer, whatever its time, because the nodes' clocks may have been ahead earlier. */
   #isNewer(seen: Certified, { certified, revision }: Confirmed): boolean {
-    const isOfEndedLog = revision < beginningOf(this.view.revision)
+    const isOfEndedLog = revision < epochStartIndex(this.view.revision)
     const isLarger = seen.tree.size > certified.tree.size
     return isOfEndedLog || isLarger || seenAtMs(seen) > seenAtMs(certified)
   }
@@ -355,7 +355,7 @@ async function dropStagesOfOtherEpochs(store: EdgeStore, revision: number): Prom
   const left: EdgeRecord[] = []
   for await (const [key] of store.below(keys.staged)) {
     const [, at = '', , changeId = ''] = key.split('/')
-    if (beginningOf(Number(at)) === beginningOf(revision)) continue
+    if (epochStartIndex(Number(at)) === epochStartIndex(revision)) continue
     left.push({ key, content: null }, { key: keys.stagedReceipt(changeId), content: null })
   }
   if (left.length > 0) await store.write(left)

@@ -2,7 +2,7 @@
 import Fastify, { type FastifyInstance } from 'fastify'
 import {
   answerSubmission,
-  cosignerKeyOf,
+  makeCosignerKey,
   parseSubmission,
   treeSizeType,
   witnessedOf,
@@ -180,7 +180,7 @@ function recordOf(origin: string, note: string, cosigner: Cosigner): Witnessed {
 
 /** A cosigner's key must have no other use (C2SP tlog-cosignature). */
 function refuseSharedKey({ name, signer }: Cosigner, logs: WitnessOptions['logs']): void {
-  const own = cosignerKeyOf(name, signer)
+  const own = makeCosignerKey(name, signer)
   for (const { origin, keys } of logs.values()) {
     const shared = keys.some(({ publicKey }) => toHex(publicKey) === toHex(own.publicKey))
     if (shared)

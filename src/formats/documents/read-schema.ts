@@ -3,9 +3,9 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import {
   limits,
-  missingNeighboursOf,
+  findMissingNeighbours,
   schemaDocument,
-  schemaFaultsOf,
+  findSchemaFaults,
   type SchemaDocument,
   type ValueSchema,
 } from '../../approval/index.js'
@@ -60,7 +60,7 @@ async function documentIn(file: string, name: string): Promise<SchemaDocument> {
   const isNamed = !isPlain && typeof given === 'string' && isData(given)
   const source = isNamed ? path.resolve(path.dirname(file), given) : file
   const schema = await withNeighbours(isNamed ? await readClamped(source) : given, source)
-  refuseFaults(name, schemaFaultsOf(schema, 'schema'))
+  refuseFaults(name, findSchemaFaults(schema, 'schema'))
   if (isPlain) return { paths: [], schema: schema as ValueSchema }
   const fault = schemaDocument('schema' in written ? { ...written, schema } : written, '')
   refuseFaults(name, fault === null ? [] : [fault])
@@ -97,7 +97,7 @@ async function withNeighbours(root: Json, source: string): Promise<Json> {
   const tried = new Set<string>()
   while (isObject(schema)) {
     const added: [string, Json][] = []
-    for (const { address, file } of missingNeighboursOf(schema)) {
+    for (const { address, file } of findMissingNeighbours(schema)) {
       const at = path.join(path.dirname(source), file)
       const isInside = !path.relative(path.dirname(source), at).startsWith('..')
       if (tried.has(address) || !isData(file) || !isInside || !existsSync(at)) continue

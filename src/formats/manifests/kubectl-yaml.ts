@@ -5,7 +5,7 @@
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments, Scalar } from 'yaml'
 import type { ParsedNode, YAMLMap } from 'yaml'
 import { isObject } from '../../base/unknown-json.js'
-import { depthOf, type Json } from '../../signing/index.js'
+import { measureDepth, type Json } from '../../signing/index.js'
 import { documentBytesMax } from '../documents/read-text.js'
 import { ParseError } from '../settings/raw-value.js'
 import { inPlainWords, isMergeKey } from '../settings/read-yaml.js'
@@ -145,7 +145,7 @@ class Reader {
     if (this.#budget.repeated < 0) {
       throw this.#error(node, `aliases expand to more than ${documentBytesMax} characters`)
     }
-    if (depth + depthOf(value) > nestingMax) throw tooDeep(this.#lineOf(node.range[0]))
+    if (depth + measureDepth(value) > nestingMax) throw tooDeep(this.#lineOf(node.range[0]))
     return value
   }
 

@@ -1,7 +1,7 @@
 /** Says which units a change concerns, and when it was delivered to each. */
 import {
   deliveredAt,
-  positionOf,
+  rolloutPosition,
   type Delivery,
   type Label,
   type Ms,
@@ -102,7 +102,7 @@ export class Reach {
   positionOf(unit: string): number {
     const known = this.#positions.get(unit)
     if (known !== undefined) return known
-    const position = positionOf(this.change.delivery.changeId, unit)
+    const position = rolloutPosition(this.change.delivery.changeId, unit)
     this.#positions.set(unit, position)
     this.#hashed += 1
     return position

@@ -9,13 +9,13 @@
 import type { Logger } from 'pino'
 import {
   appendLeaf,
-  frontierOf,
+  makeFrontier,
   hashBytes,
   hashIn,
   isConsistent,
   leafHash,
   partsInLeaf,
-  rootOf,
+  computeRoot,
   tileWidthMax,
   type Frontier,
 } from '../../audit/index.js'
@@ -167,7 +167,7 @@ export class Backfill {
 
 async function treeBefore(auditLog: AuditLogStore, size: number): Promise<Frontier> {
   const hashes = await auditLog.frontierAt(size)
-  const frontier = hashes && frontierOf(BigInt(size), hashes)
+  const frontier = hashes && makeFrontier(BigInt(size), hashes)
   invariant(frontier !== null, 'The leaves before a gap are stored.', { size })
   return frontier
 }
@@ -189,9 +189,9 @@ class LeafBuffer {
 
   constructor(before: Frontier, goal: TreePoint) {
     this.#tree = before
-    const frontier = frontierOf(BigInt(goal.size), goal.frontier)
+    const frontier = makeFrontier(BigInt(goal.size), goal.frontier)
     invariant(frontier !== null, 'The tree after a gap is valid.', { size: goal.size })
-    this.#goal = { size: frontier.size, root: rootOf(frontier) }
+    this.#goal = { size: frontier.size, root: computeRoot(frontier) }
   }
 
   /** Index of the first buffered leaf. */
@@ -246,7 +246,7 @@ class LeafBuffer {
     const { size: first } = this.#tree
     if (this.#leaves.length + this.#hashes.length === 0)
       throw wrong('it sent a proof without leaves')
-    if (!isConsistent({ first, second, firstRoot: rootOf(this.#tree), secondRoot, path })) {
+    if (!isConsistent({ first, second, firstRoot: computeRoot(this.#tree), secondRoot, path })) {
       throw wrong(`the leaves up to ${first} do not match the tree of this cluster`)
     }
     const proved = { leaves: this.#leaves, hashes: this.#hashes }

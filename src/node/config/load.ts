@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { CountersignError } from '../../base/errors.js'
-import { decodeText, listIn } from '../../base/text.js'
+import { decodeText, splitList } from '../../base/text.js'
 import { isObject } from '../../base/unknown-json.js'
 import { firstFault, type Fault } from './first-fault.js'
 import { nearest } from '../../base/nearest.js'
@@ -146,7 +146,7 @@ function parse(key: SettingKey, text: string, source: string): unknown {
       return parseList(key, text, source)
     case 'object':
       return Object.fromEntries(
-        listIn(text).map((pair) => {
+        splitList(text).map((pair) => {
           const [id, address] = pair.split('=')
           if (id === undefined || address === undefined) {
             throw invalid(

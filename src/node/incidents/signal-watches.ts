@@ -1,4 +1,10 @@
-import { durationMs, havingOf, type Hex16, type Id, type Signal } from '../../approval/index.js'
+import {
+  durationMs,
+  makeDeliveryCheck,
+  type Hex16,
+  type Id,
+  type Signal,
+} from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import {
   alertOf,
@@ -284,8 +290,9 @@ export class CanaryWatch {
     this.#begunWith += stages.length * before.reduce((sum, { values }) => sum + values.size, 0)
     return compared.map((_, stage) => {
       const moves = stages.slice(0, stage + 1).map((_stage, index) => ({ index }))
-      const has = havingOf({ changeId, stages, moves, ...(selections && { selections }) }, (unit) =>
-        this.#signals.readerOf(signal, source, unit),
+      const has = makeDeliveryCheck(
+        { changeId, stages, moves, ...(selections && { selections }) },
+        (unit) => this.#signals.readerOf(signal, source, unit),
       )
       return new UnitComparison({ direction, has, before })
     })

@@ -15,7 +15,7 @@ import {
   type ReloadResult,
 } from '../../base/certificates.js'
 import { CountersignError, messageOf, systemCodeOf } from '../../base/errors.js'
-import { jsonBytes, textIn } from '../../base/text.js'
+import { jsonBytes, decodeLeniently } from '../../base/text.js'
 import type { NodeId } from '../../raft/index.js'
 import { decodePublicKey, rawPublicKey, type Signer } from '../../signing/index.js'
 import { readKeyFile } from '../../signing/key-file.js'
@@ -90,7 +90,11 @@ export async function readTls(
     readConfigured(certificateFile, 'tls.certificateFile'),
     readConfigured(keyFile, 'tls.keyFile'),
   ])
-  return { ca: textIn(ca), certificate: textIn(certificate), key: textIn(key) }
+  return {
+    ca: decodeLeniently(ca),
+    certificate: decodeLeniently(certificate),
+    key: decodeLeniently(key),
+  }
 }
 
 async function readConfigured(file: string, key: string): Promise<Buffer> {

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { isId } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
-import { textIn } from '../../base/text.js'
+import { decodeLeniently } from '../../base/text.js'
 import { fromBase64 } from '../../signing/index.js'
 import { pageUrlOf, type NodeConfig } from '../config/index.js'
 import { bodyOf, formats } from './formats/formats.js'
@@ -109,7 +109,7 @@ function hostOf(url: string): string {
 async function readSecret(name: string, file: string): Promise<Uint8Array> {
   let text: string
   try {
-    text = textIn(await readFile(file)).trim()
+    text = decodeLeniently(await readFile(file)).trim()
   } catch (cause) {
     throw invalid(name, `${file} cannot be read: ${(cause as Error).message}`, cause)
   }

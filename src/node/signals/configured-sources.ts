@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { definedFields } from '../../base/defined-fields.js'
 import type { NodeConfig } from '../config/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { textIn } from '../../base/text.js'
+import { decodeLeniently } from '../../base/text.js'
 import { prometheusAt, type PrometheusLink } from './prometheus.js'
 
 export interface ConfiguredSources {
@@ -52,7 +52,7 @@ function authorizationOf(user: string | undefined, secret: string | null): strin
 async function readSecret(source: string, file: string): Promise<string> {
   let text: string
   try {
-    text = textIn(await readFile(file))
+    text = decodeLeniently(await readFile(file))
   } catch (cause) {
     throw invalid(source, `${file} cannot be read: ${(cause as Error).message}`, cause)
   }

@@ -8,7 +8,7 @@ import { badInput, unlessRefused } from '../../base/failures.js'
 import { replaceFile } from '../../base/replace-file.js'
 import type { ClusterFile, ClusterNode } from '../../client/index.js'
 import { Fields } from '../../formats/index.js'
-import { descriptionOf, encodeCanonical, toHex, type Json } from '../../signing/index.js'
+import { copyKeyDescription, encodeCanonical, toHex, type Json } from '../../signing/index.js'
 import { clusterFileText, nodeDocument } from '../cluster-folder.js'
 import type { Arrival } from './arrival.js'
 
@@ -66,7 +66,8 @@ function problemWith(genesis: Genesis, self: Arrival): string | null {
     return `genesis has another key for ${id}`
   }
   const isAsAsked =
-    isSame(descriptionOf(key), descriptionOf(self.request)) && isSame(key.uses, self.request.uses)
+    isSame(copyKeyDescription(key), copyKeyDescription(self.request)) &&
+    isSame(key.uses, self.request.uses)
   return isAsAsked ? null : `genesis describes the key of ${id} differently`
 }
 

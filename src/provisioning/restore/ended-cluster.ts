@@ -4,7 +4,7 @@ import path from 'node:path'
 import { decodeLeaf } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
-import { textIn } from '../../base/text.js'
+import { decodeLeniently } from '../../base/text.js'
 import type { Survivor, SurvivorOptions } from '../../server/index.js'
 import { restoreMachine, type LogReplay, type Machine } from '../../queries/index.js'
 import type { BegunEpoch, EndedState } from '../../state-machine/index.js'
@@ -222,13 +222,15 @@ export async function createRestoredNodes(
     nodes.push((await enrolledClusterNode(directory, nodeId)) ?? (await placeOf(folder, nodeId)))
   }
   const file = path.join(directory, 'cluster.json')
-  const cluster = JSON.parse(textIn(await readFile(file))) as ClusterFile
+  const cluster = JSON.parse(decodeLeniently(await readFile(file))) as ClusterFile
   const restores = [...new Set([...(cluster.restores ?? []), begun.name])]
   await replaceFile(file, jsonText({ ...cluster, nodes, restores }))
 }
 
 async function placeOf(folder: string, id: string): Promise<ClusterNode> {
-  const configuration = JSON.parse(textIn(await readFile(path.join(folder, 'node.json')))) as {
+  const configuration = JSON.parse(
+    decodeLeniently(await readFile(path.join(folder, 'node.json'))),
+  ) as {
     readonly advertise: { readonly client: string }
     readonly listen: { readonly status: string }
   }

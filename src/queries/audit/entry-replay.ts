@@ -3,7 +3,7 @@
  * and each leaf must come out exactly as logged. Entries without an effect have no leaf and are skipped. If they
  * advanced log time (Ticks), the new time is taken from the next leaf.
  */
-import { decodeLeaf, GrowingTree, partsIn, type LeafFields } from '../../audit/index.js'
+import { decodeLeaf, GrowingTree, listPartDigests, type LeafFields } from '../../audit/index.js'
 import { isSameBytes } from '../../base/bytes.js'
 import { invariant } from '../../base/invariant.js'
 import {
@@ -289,7 +289,7 @@ function commandInLeaf(
   const envelope = envelopeInLeaf(fields)
   if (envelope === null) return { kind: 'none', why: 'it holds no signed command' }
   const detached: Uint8Array[] = []
-  for (const digest of partsIn(body)) {
+  for (const digest of listPartDigests(body)) {
     const bytes = part(digest)
     if (bytes === undefined) return { kind: 'missing', digest }
     detached.push(bytes)

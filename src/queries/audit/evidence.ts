@@ -3,7 +3,7 @@
  * its activation, the records of the people involved, and the Merkle proofs of those records.
  */
 import {
-  beginningOf,
+  epochStartIndex,
   features,
   restoreId,
   restoreProofId,
@@ -26,7 +26,7 @@ import {
   writeRowId,
   type ChangeRow,
 } from '../../state-machine/state/records.js'
-import { bodyOf, type ReadContext } from '../../state-machine/apply-context.js'
+import { decodeStoredRevision, type ReadContext } from '../../state-machine/apply-context.js'
 import { refuse, type Refused } from '../../state-machine/refused.js'
 import type { State } from '../../state-machine/state/state.js'
 import { lineageOf } from './lineage.js'
@@ -157,7 +157,7 @@ function activationEvidence(state: State, change: ChangeRow): ActivationEvidence
   if (leaf === undefined || row === undefined) return undefined
   const { envelope, detached } = row
   const values = new Set(
-    bodyOf(row).ops.flatMap((op) => ('detached' in op ? op.detached.digest : [])),
+    decodeStoredRevision(row).ops.flatMap((op) => ('detached' in op ? op.detached.digest : [])),
   )
   const parts = detached.filter((part) => values.has(detachedDigest(part)))
   return { leaf, revision: envelope, parts }
@@ -242,7 +242,7 @@ export function memberChanges(state: State): readonly ActivationEvidence[] {
     const path = `/sys/nodes/${id}`
     for (const revision of state.writeIndex.revisions(path)) {
       // A restore wrote this revision, even if a change has the restore's id.
-      if (revision === beginningOf(revision)) continue
+      if (revision === epochStartIndex(revision)) continue
       const { changeId = '' } = state.writes.get(writeRowId(path, revision)) ?? {}
       const change = state.changes.get(changeId)
       if (change !== undefined) changes.set(changeId, change)

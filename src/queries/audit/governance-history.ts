@@ -4,7 +4,7 @@
  * group they would take quadratic memory.
  */
 import {
-  placeOf,
+  locateDocument,
   rulesText,
   type Group,
   type Id,
@@ -106,7 +106,7 @@ function addWrite(history: PathHistory, row: WriteRow, position: Position): void
 }
 
 function itemsOf({ path, content }: WriteRow): ReadonlyMap<string, Rule | null> {
-  const kind = placeOf(path)?.kind
+  const kind = locateDocument(path)?.kind
   const value: unknown = content.kind === 'value' ? content.value : null
   if (value === null) return new Map()
   if (kind === 'group') return new Map((value as Group).members.map((person) => [person, null]))

@@ -21,7 +21,7 @@ import {
 import { isGoverning, type Lineage, type LineageStep } from '../../audit/receipt/index.js'
 import { invariant } from '../../base/invariant.js'
 import { compareCodeUnits, decodeDetached, detachedDigest } from '../../signing/index.js'
-import { bodyOf } from '../../state-machine/apply-context.js'
+import { decodeStoredRevision } from '../../state-machine/apply-context.js'
 import type { Activation, CountedApproval } from '../../state-machine/events.js'
 import {
   activationRowId,
@@ -124,7 +124,7 @@ class LineageFinder {
 
   #changeNeeds(position: Position): readonly Position[] {
     const activation = this.#activationAt(position)
-    const body = bodyOf(this.#revisionOf(activation))
+    const body = decodeStoredRevision(this.#revisionOf(activation))
     const governing = body.base.filter(({ path }) => isGoverning(path))
     const target = this.#state.activationOf(
       body.target && this.#state.changes.get(body.target.changeId),
@@ -144,7 +144,7 @@ class LineageFinder {
     change: Pick<Activation, 'changeId' | 'revision'>,
     counted: readonly CountedApproval[],
     at: Position,
-    body: ProposeBody = bodyOf(this.#revisionOf(change)),
+    body: ProposeBody = decodeStoredRevision(this.#revisionOf(change)),
   ): readonly Position[] {
     const authors = body.sponsor === undefined ? [body.person] : [body.person, body.sponsor]
     const approvers = counted.map(({ person }) => person)

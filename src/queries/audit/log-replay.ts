@@ -2,7 +2,7 @@
  * Verifies a cluster's whole audit log, trusting only its genesis. After the first leaf that cannot be replayed, the
  * remaining leaves get only the checks that need no state, and are never reported as verified.
  */
-import { originOf, type Genesis, type Hex32 } from '../../approval/index.js'
+import { logOriginName, type Genesis, type Hex32 } from '../../approval/index.js'
 import { decodeLeaf, GrowingTree, type Checkpoint, type LeafFields } from '../../audit/index.js'
 import { isSameBytes } from '../../base/bytes.js'
 import {
@@ -221,7 +221,7 @@ class StatelessLeafChecks {
   readonly #numbers = new Map<string, number>()
 
   constructor(genesis: Genesis, clusterId: Hex32, verify: Verify) {
-    this.#genesisOrigin = originOf(genesis, clusterId)
+    this.#genesisOrigin = logOriginName(genesis, clusterId)
     this.#verify = verify
     for (const key of genesis.keys) this.#learn(key)
   }

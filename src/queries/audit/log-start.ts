@@ -15,7 +15,7 @@ import {
   emptyFrontier,
   encodeLeaf,
   leafHash,
-  partsIn,
+  listPartDigests,
   type LeafDraft,
 } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -37,7 +37,7 @@ import {
   type MetaRow,
   type TreeRow,
 } from '../../state-machine/state/records.js'
-import { startOf, initialStateLeaves } from '../../state-machine/audit/leaves.js'
+import { draftStartLeaf, initialStateLeaves } from '../../state-machine/audit/leaves.js'
 import { differenceIn, type Difference, type ReadLeaf, type Unchecked } from './entry-replay.js'
 import { recordsInParts } from '../../state-machine/audit/state-parts.js'
 
@@ -63,7 +63,7 @@ export function upgradedMachine(options: Options, leaves: readonly ReadLeaf[]): 
   const { ri = 0, rt = 0, ts = 0, type } = leaves[0]?.fields ?? {}
   if (type !== 'log_start' || ri === 0)
     return differs(0, 'the log does not begin with the state from before it')
-  const start = startOf({ ri, rt, ts }, { clusterId: options.clusterId, index: ri })
+  const start = draftStartLeaf({ ri, rt, ts }, { clusterId: options.clusterId, index: ri })
   return machineFromParts(options, leaves, {
     appliedIndex: ri,
     logTime: ts,
@@ -123,7 +123,7 @@ function machineFromParts(
   { appliedIndex, logTime, missing, post, epoch, draft }: Beginning,
 ): InitialMachine {
   const entry = leaves.map(({ bytes }) => bytes)
-  const parts = leaves.flatMap(({ fields }) => partsIn(fields.body)).map(part)
+  const parts = leaves.flatMap(({ fields }) => listPartDigests(fields.body)).map(part)
   if (!parts.every((each) => each !== undefined)) {
     return { kind: 'unchecked', index: 0, why: `${missing} is not available`, entry }
   }

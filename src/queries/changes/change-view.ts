@@ -17,7 +17,7 @@ import {
   whyDecisionFails,
   type Approvals,
 } from '../../state-machine/counted-approvals.js'
-import { lastSeqOf } from '../../state-machine/replay-protection.js'
+import { lastUsedSeq } from '../../state-machine/replay-protection.js'
 import { rollbackView } from './rollback-view.js'
 import { rolloutSummary, rolloutView } from './rollout-view.js'
 import { isUnderReview } from '../../state-machine/state/change-index.js'
@@ -94,7 +94,7 @@ export function changeView(
   const review = reviewView(context, change)
   const rollout = rolloutView(context, change)
   const lastSeq =
-    requester === undefined ? undefined : lastSeqOf(context.state, changeId, requester)
+    requester === undefined ? undefined : lastUsedSeq(context.state, changeId, requester)
   const comments = commentViews(context, change)
   const checks = [...checkViews(context, change), ...skippedChecks(context, change)]
   const {

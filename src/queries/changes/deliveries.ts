@@ -15,7 +15,7 @@ import type { ReadContext } from '../../state-machine/apply-context.js'
 import type { Activation } from '../../state-machine/events.js'
 import { grantInForce, grantUntil } from '../../state-machine/rollback/roll-back.js'
 import { holdsOnDelivery } from '../../state-machine/stages/next-stage.js'
-import { deliveryOf } from '../../state-machine/stages/rollout.js'
+import { deliveryAt } from '../../state-machine/stages/rollout.js'
 import { awaitedReports, selectsUnits } from '../../state-machine/stages/tallies.js'
 import { tallyViews } from './rollout-view.js'
 import { isRollingOut } from '../../state-machine/state/change-index.js'
@@ -69,7 +69,7 @@ export function deliveredChange(
   const watched = isRollingOut(change) ? (grant?.triggers ?? reader.terms(change).watch) : []
   return {
     ...{ changeId, contentDigest, title, paths, at },
-    delivery: deliveryOf(activation, change),
+    delivery: deliveryAt(activation, change),
     ...(reports && { reports }),
     ...overwrittenOf(context, change, activation),
     triggers: grant?.triggers ?? [],

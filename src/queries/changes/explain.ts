@@ -8,14 +8,14 @@ import {
   isKeyAdmitted,
   isMember,
   isOpen,
-  ownersOf,
+  findAccountOwners,
   isSystemPath,
   later,
   linesAt,
   matchRules,
   membersOf,
   parsedGlobs,
-  requiredApprovalsOf,
+  listRequiredApprovals,
   type Id,
   type Ms,
   type ProposeBody,
@@ -28,7 +28,7 @@ import { utcText } from '../../risk/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import {
   atTopTier,
-  authorSetOf,
+  extendAuthorSet,
   type BindingRules,
   type ReadContext,
 } from '../../state-machine/apply-context.js'
@@ -238,7 +238,7 @@ function activatedSeats(
 }
 
 function seatsAt({ rules, tier }: BindingRules): readonly Omit<SeatView, 'candidates'>[] {
-  return rules.flatMap((rule) => requiredApprovalsOf(rule, tier))
+  return rules.flatMap((rule) => listRequiredApprovals(rule, tier))
 }
 
 function withdrawers(context: ReadContext, change: ChangeRow): readonly Id[] {
@@ -282,7 +282,7 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
   if (decoded.kind === 'refused' || decoded.signed.word !== 'propose') return refusal
   const { body } = decoded.signed
   if (isUncovered) return body.kind === 'emergency' ? withoutEmergencyRule(refusal) : refusal
-  const binding = atTopTier(context.reader.bindingOf(body))
+  const binding = atTopTier(context.reader.bindRules(body))
   const { able, waiting } = approversOf(context, body, binding)
   const need = Math.max(minimumIn(refusal), ...binding.rules.map(approvalsAtTopTier))
   // Enough keys have passed their cool-off since the refusal, but a retry still gets the first answer.
@@ -356,9 +356,9 @@ function approversOf(
   const { constants, state } = context
   const before = state.changes.get(body.changeId)
   const openedAt = before?.openedAt ?? state.logTime
-  const requesters = ownersOf(state.governance, body.requestedBy ?? [])
+  const requesters = findAccountOwners(state.governance, body.requestedBy ?? [])
   const earlier = [...(before?.authorSet ?? []), ...requesters]
-  const authorSet = authorSetOf(state, earlier, body.person, body.sponsor)
+  const authorSet = extendAuthorSet(state, earlier, body.person, body.sponsor)
   const able = eligible(context, { openedAt, authorSet }, binding)
   const { governance } = state
   const members = new Set(binding.groups.flatMap((group) => [...membersOf(governance, group)]))

@@ -2,7 +2,7 @@ import { decodeBody, type Op, type SignedBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { verifyPreview, type Verify } from '../../signing/index.js'
 import {
-  partsOf,
+  decodeParts,
   type ApplyContext,
   type BindingRules,
   type ReadContext,
@@ -59,12 +59,12 @@ export function proposalIn(context: ReadContext, command: Command): Proposal | u
   if (signed?.word !== 'propose' || command.kind !== 'submit') return undefined
   const { changeId, title, person: author, ops, rollback, dependsOn = [] } = signed.body
   const planOps = rollback?.ops ?? []
-  const parts = partsOf(command.detached)
+  const parts = decodeParts(command.detached)
   const isWhole = [...ops, ...planOps].every(
     (op) => !('detached' in op) || parts.has(op.detached.digest),
   )
   if (!isWhole) return undefined
-  const safeguards = safeguardsOf(context.state, signed.body, context.reader.bindingOf(signed.body))
+  const safeguards = safeguardsOf(context.state, signed.body, context.reader.bindRules(signed.body))
   return { changeId, title, author, ops, planOps, dependsOn, parts, safeguards }
 }
 
@@ -83,8 +83,8 @@ function subjectOf(
 ): Subject {
   if (signed?.word === 'propose' && command.kind === 'submit') {
     const { body } = signed
-    const parts = partsOf(command.detached)
-    return { ops: body.ops, parts, binding: context.reader.bindingOf(body) }
+    const parts = decodeParts(command.detached)
+    return { ops: body.ops, parts, binding: context.reader.bindRules(body) }
   }
   const change = changeOf(context, signed)
   if (change === undefined) return { ops: [], parts: new Map() }

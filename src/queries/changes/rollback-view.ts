@@ -7,10 +7,10 @@ import type { State } from '../../state-machine/state/state.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import { checkSameEpoch } from '../../state-machine/epoch/earlier-changes.js'
 import { refuse } from '../../state-machine/refused.js'
-import { grantOf, overwrittenPaths } from '../../state-machine/rollback/plan.js'
+import { decideGrant, overwrittenPaths } from '../../state-machine/rollback/plan.js'
 import type { RollbackStep, RollbackView } from '../views.js'
 import {
-  requestersOf,
+  validRequests,
   grantUntil,
   groupsOf,
   findRollback,
@@ -19,7 +19,7 @@ import {
 /** Returns undefined for a change that was closed before activation. */
 export function rollbackView(context: ReadContext, change: ChangeRow): RollbackView | undefined {
   if (isOpen(change)) {
-    const found = grantOf(context, change)
+    const found = decideGrant(context, change)
     if (found.kind === 'none') return { ...nothing, state: 'none', why: found.why }
     const { grant } = found
     return { ...shown(context, change, grant), state: 'planned', why: '' }
@@ -40,7 +40,7 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
     state,
     why,
     first,
-    asked: [...requestersOf(context, change.changeId).keys()].sort(compareCodeUnits),
+    asked: [...validRequests(context, change.changeId).keys()].sort(compareCodeUnits),
     ...(until !== undefined && { until }),
   }
 }

@@ -11,7 +11,7 @@ import type {
   RolloutProgress,
   TallyView,
 } from '../views.js'
-import { requestersOf } from '../../state-machine/rollback/roll-back.js'
+import { validRequests } from '../../state-machine/rollback/roll-back.js'
 import { isRollingOut, isUnfinished, stageOf } from '../../state-machine/state/change-index.js'
 import {
   writeRowId,
@@ -22,7 +22,7 @@ import {
   type TallyRow,
 } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
-import { deliveryOf, stagedActivationOf } from '../../state-machine/stages/rollout.js'
+import { deliveryAt, requireStagedActivation } from '../../state-machine/stages/rollout.js'
 import { countingTallies } from '../../state-machine/stages/tallies.js'
 
 /** Returns undefined for a change that has no stages or was never active. */
@@ -32,7 +32,7 @@ export function rolloutSummary(
 ): RolloutSummary | undefined {
   const { rollout } = change
   if (rollout === undefined) return undefined
-  const { stages } = stagedActivationOf(state, change)
+  const { stages } = requireStagedActivation(state, change)
   return { ...progressOf(stages, stageOf(rollout)), state: stateOf(change, rollout, state.logTime) }
 }
 
@@ -44,10 +44,10 @@ export function rolloutView(context: ReadContext, change: ChangeRow): RolloutVie
   const { moves, until, paused, wordsFrom, selections = [] } = rollout
   const tallies = isRollingOut(change) ? tallyViews(context, change) : []
   const word = paused === undefined ? 'pause' : 'resume'
-  const asked = isUnfinished(change) ? requestersOf(context, changeId, word, wordsFrom).keys() : []
+  const asked = isUnfinished(change) ? validRequests(context, changeId, word, wordsFrom).keys() : []
   return {
     ...summary,
-    plan: stagedActivationOf(context.state, change).stages,
+    plan: requireStagedActivation(context.state, change).stages,
     moves: moves.map((move, stage) => ({ stage, ...move })),
     ...(until !== undefined && { until }),
     ...(paused && { paused }),
@@ -105,7 +105,7 @@ export function entryFor(
   if (found === undefined) return entry
   const { change, write } = found
   const rollout = rolloutAt(state, found)
-  const delivery = deliveryOf(stagedActivationOf(state, change), change)
+  const delivery = deliveryAt(requireStagedActivation(state, change), change)
   const hasIt = viewer === 'tree' || deliveredAt(delivery, viewer) !== undefined
   if (hasIt) return entry && { ...entry, rollout }
   const before = state.writes.get(writeRowId(path, write.previousModRevision))
@@ -150,7 +150,7 @@ function stagedWriteAt(state: State, path: Path): StagedWrite | undefined {
 
 function rolloutAt(state: State, { change, write }: StagedWrite): EntryRollout {
   const { changeId, rollout } = change
-  const { stages } = stagedActivationOf(state, change)
+  const { stages } = requireStagedActivation(state, change)
   return { changeId, modRevision: write.modRevision, ...progressOf(stages, stageOf(rollout)) }
 }
 

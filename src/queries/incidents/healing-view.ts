@@ -11,10 +11,10 @@ import type { EpisodeRow, ExperienceRow } from '../../state-machine/state/record
 import { isAutomationOn } from '../../state-machine/rollback/detect.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import {
-  autopilotOf,
+  autopilotInForce,
   blockedFor,
-  isolatedOf,
-  standbysOf,
+  isolatedMembers,
+  availableStandbys,
   type AutopilotInForce,
   type BlockedAction,
 } from '../../state-machine/healing/autopilot.js'
@@ -49,14 +49,14 @@ export interface HealingView {
 
 export function healingView(context: ReadContext): HealingView {
   const { state } = context
-  const autopilot = autopilotOf(state)
+  const autopilot = autopilotInForce(state)
   return {
     autopilot,
     isAutomationOn: isAutomationOn(context),
     logTime: state.logTime,
     voters: votersOf(state.governance.nodes()),
     isolated: isolatedNodes(context),
-    standbys: autopilot === undefined ? [] : standbysOf(state, autopilot),
+    standbys: autopilot === undefined ? [] : availableStandbys(state, autopilot),
     episodes: [...state.episodes.entries()].map(([, row]) => row),
     experience: [...state.experience.entries()].map(([, row]) => {
       const { action, symptom } = row
@@ -67,8 +67,8 @@ export function healingView(context: ReadContext): HealingView {
 }
 
 function isolatedNodes({ state }: Pick<ReadContext, 'state'>): readonly IsolatedNodeView[] {
-  const after = autopilotOf(state)?.document.after
-  return isolatedOf(state).map((one) => {
+  const after = autopilotInForce(state)?.document.after
+  return isolatedMembers(state).map((one) => {
     const { by = 'people', at = 0, index = 0, silentAt } = state.episodes.get(one.node) ?? {}
     const isDead = silentAt !== undefined && after !== undefined
     return {

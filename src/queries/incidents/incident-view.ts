@@ -1,7 +1,7 @@
 /** The view of an incident: an active change that detectors blamed, or that was rolled back. */
 import { shortId } from '../../base/short-id.js'
 import {
-  beginningOf,
+  epochStartIndex,
   unitReportsTrigger,
   type Hex16,
   type Id,
@@ -163,7 +163,7 @@ function textOf(
     case 'frozen':
       return `paths frozen by ${who}`
     case 'rolled-back':
-      if (by.length === 0 && index > 0 && index === beginningOf(index)) {
+      if (by.length === 0 && index > 0 && index === epochStartIndex(index)) {
         return 'rolled back: the cluster was restored before its last stage'
       }
       if (by.length === 0) return 'rolled back: the emergency change was not ratified in time'

@@ -4,7 +4,7 @@
  */
 import {
   decodeDocuments,
-  grantTermsOf,
+  decideGrantTerms,
   hasFeature,
   kindOfPath,
   overlay,
@@ -57,7 +57,7 @@ export function safeguardsOf(
   body: ProposeBody,
   { rules, terms }: BindingRules,
 ): Safeguards {
-  const grant = grantTermsOf(rules, body, terms)
+  const grant = decideGrantTerms(rules, body, terms)
   const triggers = grant.kind === 'granted' ? grant.terms.triggers : []
   // Reports at lower levels keep the fields that they have always had.
   const stages = hasFeature(state.governance, 'unitReports') ? (body.stages?.length ?? 0) : 0

@@ -5,7 +5,7 @@
 import {
   globMatchesSegments,
   isSystemPath,
-  namesOf,
+  splitPath,
   parsedGlobs,
   type ParsedGlob,
   type Path,
@@ -92,7 +92,7 @@ export function* surroundingsOf(
  * them, and gets its report, whose findings could quote such a value or confirm a guess at it.
  */
 function* restrictedBeyond(state: State, paths: readonly Path[]): Steps<readonly ParsedGlob[]> {
-  const written = paths.filter((path) => !isSystemPath(path)).map((path) => namesOf(path))
+  const written = paths.filter((path) => !isSystemPath(path)).map((path) => splitPath(path))
   const beyond: ParsedGlob[] = []
   for (const readers of [...state.governance.readers.values()]) {
     const globs = parsedGlobs(readers.paths)
@@ -238,7 +238,7 @@ class Values {
   #isWithheld(path: Path, value: Json): boolean {
     if (this.#restricted.length === 0 || isSystemPath(path)) return false
     if (this.#amounts.has(path) && typeof value === 'number') return false
-    const names = namesOf(path)
+    const names = splitPath(path)
     return this.#restricted.some((glob) => globMatchesSegments(glob, names))
   }
 

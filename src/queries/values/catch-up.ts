@@ -9,8 +9,8 @@ import type { Path, Revision } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import type { Activation, WrittenPath } from '../../state-machine/events.js'
 import {
-  deliveryOf,
-  stagedActivationOf,
+  deliveryAt,
+  requireStagedActivation,
   writtenAt,
   writtenByStage,
 } from '../../state-machine/stages/rollout.js'
@@ -159,15 +159,15 @@ function* batchesAt(
   for (const { changeId, at } of startsAt(current(), revision)) {
     const change = current().changes.get(changeId)
     invariant(change?.rollout !== undefined, 'The list of stages names a change without any.')
-    const activation = stagedActivationOf(current(), change)
-    const reaches = deliveryOf(activation, change, revision)
+    const activation = requireStagedActivation(current(), change)
+    const reaches = deliveryAt(activation, change, revision)
     yield* add({ revision, at, changeId, reaches }, activation, (one) =>
       writtenByStage(current(), { ...activation, written: [one] }, revision),
     )
   }
   for (const activation of activationsAt(current(), revision)) {
     const { at, changeId, stages } = activation
-    const reaches = stages && { reaches: deliveryOf(activation) }
+    const reaches = stages && { reaches: deliveryAt(activation) }
     yield* add({ revision, at, changeId, ...reaches }, activation, ({ path, modRevision }) => [
       writtenAt(current(), path, modRevision),
     ])

@@ -7,7 +7,7 @@ import {
   type Revision,
 } from '../../approval/index.js'
 import type { MachineEvent, WrittenPath } from '../../state-machine/events.js'
-import { deliveryOf } from '../../state-machine/stages/rollout.js'
+import { deliveryAt } from '../../state-machine/stages/rollout.js'
 import type { Viewer } from '../views.js'
 
 /** The writes of one activation under a prefix. */
@@ -36,7 +36,7 @@ export function batchesOf(events: readonly MachineEvent[]): readonly WrittenBatc
       const { activation, written } = event
       const { index: revision, at, changeId, stages } = activation
       return [
-        { revision, at, changeId, written, ...(stages && { reaches: deliveryOf(activation) }) },
+        { revision, at, changeId, written, ...(stages && { reaches: deliveryAt(activation) }) },
       ]
     }
     if (event.kind !== 'staged' && event.kind !== 'selected') return []

@@ -4,11 +4,11 @@ import {
   restoreProofId,
   decodeBody,
   featureLevelMax,
-  promotionsOf,
+  requiredPromotions,
   globMatchesSegments,
   globsOverlap,
   isSystemPath,
-  namesOf,
+  splitPath,
   parsedGlobs,
   parseGlob,
   type Group,
@@ -246,7 +246,7 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
       // A preview also tells whether a promoted value equals the one at its source.
       permissions.admit([
         ...paths,
-        ...promotionsOf(preview.rules, paths).map(({ source }) => source),
+        ...requiredPromotions(preview.rules, paths).map(({ source }) => source),
       ])
       return preview
     },
@@ -332,7 +332,7 @@ function permissionsOf(documents: Documents, reader: ReaderIdentity): ReadPermis
   const globs = restrictedGlobs(documents, person)
   const sees = (path: Path): boolean => {
     if (globs.length === 0 || isSystemPath(path)) return true
-    const names = namesOf(path)
+    const names = splitPath(path)
     return !globs.some((glob) => globMatchesSegments(glob, names))
   }
   return {
@@ -406,7 +406,7 @@ function isNamed(documents: Documents, { people, groups }: Readers, person: Id):
 export function pathsOpenTo(documents: Documents, person: Id | null): (path: Path) => boolean {
   const globs = restrictedGlobs(documents, person)
   return (path) =>
-    isSystemPath(path) || !globs.some((glob) => globMatchesSegments(glob, namesOf(path)))
+    isSystemPath(path) || !globs.some((glob) => globMatchesSegments(glob, splitPath(path)))
 }
 
 /** Returns a test for the prefixes and paths that `person` may watch. */

@@ -1,5 +1,5 @@
 /** An incident (a change that was blamed or rolled back) without its signed messages, which the audit log has. */
-import { havingOf } from '../../approval/index.js'
+import { makeDeliveryCheck } from '../../approval/index.js'
 import { keepsRunningText } from '../../describe/index.js'
 import type { Steps } from '../../base/steps.js'
 import { medianOf } from '../../incidents/index.js'
@@ -204,7 +204,7 @@ function unitsAround({ facts, signals, change, window }: SignalContext, source: 
     const end = moves[stage + 1]?.index ?? Infinity
     const selected = selections && { selections: selections.filter(({ index }) => index < end) }
     const begun = moves.slice(0, stage + 1)
-    return havingOf(
+    return makeDeliveryCheck(
       { changeId: change.changeId, stages: plan, moves: begun, ...selected },
       readerOf,
     )

@@ -1,6 +1,6 @@
 /** All watches of a server, with their shared queue budget and timer. */
 import type { ServerWritableStream } from '@grpc/grpc-js'
-import { beginningOf } from '../../approval/index.js'
+import { epochStartIndex } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { turns } from '../../base/turns.js'
 import type { WatchBatch, WatchRequest, WatchSubscription } from '../../node/ports/index.js'
@@ -365,5 +365,5 @@ function restored(goesOnAt: number): CountersignError {
 
 /** A restore has the first revision of a new epoch. Its change id proves nothing: any change may use that id. */
 function isRestore(batch: WatchBatch): boolean {
-  return batch.isRestore === true || batch.revision === beginningOf(batch.revision)
+  return batch.isRestore === true || batch.revision === epochStartIndex(batch.revision)
 }

@@ -1,5 +1,5 @@
 /** The public half of an SSH key, as agents list it and `.pub` files hold it. */
-import { fromBase64, toBase64, sha256, publicKeyBytes, rawPublicKey, spkiOf } from '../index.js'
+import { fromBase64, toBase64, sha256, publicKeyBytes, rawPublicKey, encodeSpki } from '../index.js'
 import { decodeSsh, sshString } from './index.js'
 
 export const ed25519Type = 'ssh-ed25519'
@@ -99,6 +99,6 @@ export function spkiOfSshKey({ blob }: SshKey): Uint8Array | null {
   return decodeSsh(blob, (reader) => {
     if (reader.text() !== ed25519Type) return null
     const raw = reader.string()
-    return raw.length === publicKeyBytes && reader.rest().length === 0 ? spkiOf(raw) : null
+    return raw.length === publicKeyBytes && reader.rest().length === 0 ? encodeSpki(raw) : null
   })
 }

@@ -4,9 +4,9 @@ import {
   isEs256,
   toBase64,
   sha256,
-  p256SignatureOf,
-  p256SpkiOf,
-  spkiOf,
+  encodeP256Signature,
+  encodeP256Spki,
+  encodeSpki,
   type AuthenticatorAlgorithm,
   type KeyDescription,
 } from '../index.js'
@@ -30,7 +30,7 @@ export function securityKeyOf({ type, blob }: SshKey): SecurityKey | null {
   return decodeSsh(blob, (reader) => {
     reader.string()
     if (isEs256(algorithm) && reader.text() !== 'nistp256') return null
-    const spki = (isEs256(algorithm) ? p256SpkiOf : spkiOf)(reader.string())
+    const spki = (isEs256(algorithm) ? encodeP256Spki : encodeSpki)(reader.string())
     const authenticator = { rpId: reader.text(), deviceBound: 'yes' } as const
     return reader.rest().length === 0
       ? { algorithm, publicKey: toBase64(spki), authenticator }
@@ -44,7 +44,7 @@ export function assertionOf(key: SecurityKey, afterType: Uint8Array): Uint8Array
   return decodeSsh(afterType, (reader) => {
     const signature = reader.string()
     const core = isEs256(algorithm)
-      ? decodeSsh(signature, (numbers) => p256SignatureOf(numbers.string(), numbers.string()))
+      ? decodeSsh(signature, (numbers) => encodeP256Signature(numbers.string(), numbers.string()))
       : signature
     const flagsAndCounter = reader.bytes(5)
     if (core?.length !== 64) return null

@@ -24,8 +24,8 @@ import type { CommandResult } from '../events.js'
 import { refuse, type Refused } from '../refused.js'
 import { checkpointRowId, type LogKeyRow } from '../state/records.js'
 import type { State } from '../state/state.js'
-import { cosignQuorumOf, keysAt, rawKeyOf } from './log-keys.js'
-import { frontierIn, rootIn } from './leaves.js'
+import { requiredCosigners, keysAt, decodeRawKey } from './log-keys.js'
+import { decodeFrontier, computeTreeRoot } from './leaves.js'
 
 /** The number of recent certified checkpoints that a message may name in `seen`. */
 const checkpointsKept = 256
@@ -81,16 +81,16 @@ function whyNotCertified(
   size: number,
 ): string | undefined {
   const keys = keysAt(state, size)
-  const logs = keys.map((row) => verifiersOf(origin, row).log)
+  const logs = keys.map((row) => cachedVerifiers(origin, row).log)
   const signed = verifyNote(note, logs)
   if (signed.kind === 'refused') return signed.why
   const voters = keys.filter(({ node }) => state.governance.node(node)?.role === 'voter')
   const cosigned = verifyNote(
     note,
-    voters.map((row) => verifiersOf(origin, row).cosigner),
+    voters.map((row) => cachedVerifiers(origin, row).cosigner),
   )
   if (cosigned.kind === 'refused') return cosigned.why
-  const need = cosignQuorumOf(state)
+  const need = requiredCosigners(state)
   const have = cosigned.verified.length
   return have < need ? `${have} nodes have cosigned it, ${need} must.` : undefined
 }
@@ -104,15 +104,15 @@ interface Verifiers {
 /** A cache of verifiers. Rows are immutable, and every checkpoint needs the same ones. */
 const verifiers = new WeakMap<LogKeyRow, Verifiers>()
 
-function verifiersOf(origin: string, row: LogKeyRow): Verifiers {
+function cachedVerifiers(origin: string, row: LogKeyRow): Verifiers {
   const known = verifiers.get(row)
   if (known?.origin === origin) return known
   const { ed25519, cosignature } = noteKeyTypes
-  const logKey = verifierKey(origin, ed25519, rawKeyOf(row.logKey))
+  const logKey = verifierKey(origin, ed25519, decodeRawKey(row.logKey))
   const cosignerKey = verifierKey(
     cosignerName(origin, row.node),
     cosignature,
-    rawKeyOf(row.cosignerKey),
+    decodeRawKey(row.cosignerKey),
   )
   const made = {
     origin,
@@ -177,24 +177,24 @@ export function auditFacts(state: State, origin: string): AuditFacts {
   return {
     origin,
     size: tree.size,
-    root: rootIn(tree),
-    frontier: frontierIn(tree).hashes,
+    root: computeTreeRoot(tree),
+    frontier: decodeFrontier(tree).hashes,
     post: state.map.root(),
     certified:
       row === undefined
         ? null
         : { size: row.size, root: fromHex(row.root) ?? new Uint8Array(), note: row.note },
-    keys: [...state.logKeys.entries()].map(([, keys]) => factsOf(keys)),
-    cosignQuorum: cosignQuorumOf(state),
+    keys: [...state.logKeys.entries()].map(([, keys]) => decodeLogKeys(keys)),
+    cosignQuorum: requiredCosigners(state),
     wantsCheckpoint: tree.news > certifiedSize,
   }
 }
 
-function factsOf({ node, logKey, cosignerKey, fromSize, toSize }: LogKeyRow): NodeLogKeys {
+function decodeLogKeys({ node, logKey, cosignerKey, fromSize, toSize }: LogKeyRow): NodeLogKeys {
   return {
     node,
-    logKey: rawKeyOf(logKey),
-    cosignerKey: rawKeyOf(cosignerKey),
+    logKey: decodeRawKey(logKey),
+    cosignerKey: decodeRawKey(cosignerKey),
     fromSize,
     ...(toSize !== undefined && { toSize }),
   }

@@ -6,7 +6,7 @@ import { hasFeature } from '../../approval/bodies/features.js'
 import { nodesDigest } from '../../approval/documents/node.js'
 import { encodeLeaf, type LeafDraft } from '../../audit/leaf.js'
 import { leafHash } from '../../audit/merkle/hash.js'
-import { appendLeaf, frontierOf, rootOf, type Frontier } from '../../audit/merkle/tree.js'
+import { appendLeaf, makeFrontier, computeRoot, type Frontier } from '../../audit/merkle/tree.js'
 import { invariant } from '../../base/invariant.js'
 import { fromHex, toBase64, toHex } from '../../signing/base64.js'
 import { detachedDigest, envelopeToJson } from '../../signing/envelope.js'
@@ -18,7 +18,7 @@ import type { SubjectRow, TreeRow } from '../state/records.js'
 import { isProven, type State } from '../state/state.js'
 import { logOriginOf, openKeys } from './log-keys.js'
 import type { StateWrite } from '../state/record-reader.js'
-import { statePartsOf } from './state-parts.js'
+import { encodeStateParts } from './state-parts.js'
 
 const wholeCluster = 'cluster'
 
@@ -51,8 +51,8 @@ const unsigned: Signed = { cmdHash: 'none', sigs: [] }
 export function draftLeaves(context: ApplyContext, command: Command | null): readonly LeafDraft[] {
   const { state, index, term, signer, wentBackFrom } = context
   const isSigned = command?.kind === 'submit' && signer !== undefined
-  const signed = isSigned ? signatureOf(command, signer.messageDigest) : unsigned
-  return contentsOf(context, command).map(({ type, subj, body, rulesDigest }, at) => ({
+  const signed = isSigned ? signatureFields(command, signer.messageDigest) : unsigned
+  return draftContents(context, command).map(({ type, subj, body, rulesDigest }, at) => ({
     ri: index,
     rt: term,
     type,
@@ -64,7 +64,7 @@ export function draftLeaves(context: ApplyContext, command: Command | null): rea
     cmdHash: signed.cmdHash,
     sigs: signed.sigs,
     rulesDigest: rulesDigest ?? 'none',
-    body: at === 0 && isSigned ? Object.assign({}, body, commandOf(command)) : body,
+    body: at === 0 && isSigned ? Object.assign({}, body, commandFields(command)) : body,
   }))
 }
 
@@ -73,7 +73,10 @@ export function countStart(state: State): void {
   count(state, start, 0)
 }
 
-export function startOf(at: Pick<LeafDraft, 'ri' | 'rt' | 'ts'>, body: JsonObject): LeafDraft {
+export function draftStartLeaf(
+  at: Pick<LeafDraft, 'ri' | 'rt' | 'ts'>,
+  body: JsonObject,
+): LeafDraft {
   return {
     ...at,
     ...start,
@@ -105,10 +108,10 @@ function count(state: State, { subj, type }: Pick<LeafDraft, 'subj' | 'type'>, a
   return leaves
 }
 
-function contentsOf(context: ApplyContext, command: Command | null): readonly LeafContent[] {
+function draftContents(context: ApplyContext, command: Command | null): readonly LeafContent[] {
   const contents: LeafContent[] = []
   for (const event of context.events) {
-    const content = contentOf(event, context.state)
+    const content = draftContent(event, context.state)
     if (content !== null) contents.push(content)
   }
   // A Tick that only advances time gets no leaf, because every leaf carries the time.
@@ -118,7 +121,7 @@ function contentsOf(context: ApplyContext, command: Command | null): readonly Le
   return [{ type: 'tick', subj: wholeCluster, body }, ...contents]
 }
 
-function contentOf(event: MachineEvent, state: State): LeafContent | null {
+function draftContent(event: MachineEvent, state: State): LeafContent | null {
   switch (event.kind) {
     case 'proposed': {
       const { changeId, revision, contentDigest, title } = event
@@ -263,11 +266,11 @@ function changeSubject(changeId: string): string {
   return `change/${changeId}`
 }
 
-function signatureOf({ envelope }: Submit, cmdHash: string): Signed {
+function signatureFields({ envelope }: Submit, cmdHash: string): Signed {
   return { cmdHash, sigs: [{ keyId: envelope.keyId, sig: toBase64(envelope.signature) }] }
 }
 
-function commandOf({ envelope, detached }: Submit): JsonObject {
+function commandFields({ envelope, detached }: Submit): JsonObject {
   return {
     cmd: toBase64(envelope.body),
     cmdType: envelope.type,
@@ -313,7 +316,7 @@ export function seal(
 ): readonly Leaf[] {
   const post = toHex(state.map.root())
   const { tree: previous } = state
-  const before = frontierIn(previous)
+  const before = decodeFrontier(previous)
   let frontier = before
   const leaves = drafts.map((draft, k) => {
     const bytes = encodeLeaf(draft, { origin, post, k, n: drafts.length })
@@ -338,19 +341,19 @@ export function seal(
 /** A cache of decoded frontiers. Rows are immutable, and the latest one is needed repeatedly. */
 const frontiers = new WeakMap<TreeRow, Frontier>()
 
-export function frontierIn(tree: TreeRow): Frontier {
+export function decodeFrontier(tree: TreeRow): Frontier {
   const known = frontiers.get(tree)
   if (known !== undefined) return known
   const { size, frontier } = tree
   const hashes = frontier.map((hash) => fromHex(hash) ?? new Uint8Array())
-  const read = frontierOf(BigInt(size), hashes)
+  const read = makeFrontier(BigInt(size), hashes)
   invariant(read !== null, 'The frontier of the audit log is not one of its size.', { size })
   frontiers.set(tree, read)
   return read
 }
 
-export function rootIn(tree: TreeRow): Uint8Array {
-  return rootOf(frontierIn(tree))
+export function computeTreeRoot(tree: TreeRow): Uint8Array {
+  return computeRoot(decodeFrontier(tree))
 }
 
 /**
@@ -366,7 +369,7 @@ export function beginLog(
   for (const node of state.governance.nodes()) openKeys(state, node)
   countStart(state)
   // The first leaf commits to the state at the start of the log.
-  return [startOf({ ri: index, rt: term, ts: state.logTime }, { clusterId, index })]
+  return [draftStartLeaf({ ri: index, rt: term, ts: state.logTime }, { clusterId, index })]
 }
 
 /**
@@ -380,7 +383,7 @@ function beginMap(
   state.beginMap()
   const [start] = drafts
   if (start === undefined || start.ri === 0) return { drafts, parts: [] }
-  const parts = statePartsOf(state)
+  const parts = encodeStateParts(state)
   const previous = initialStateLeaves(start, parts.map(detachedDigest))
   return { drafts: [start, ...previous], parts: [[], ...parts.map((part) => [part])] }
 }

@@ -3,7 +3,7 @@
  * to the one before its removal, so a key that is stolen later cannot sign a valid checkpoint.
  */
 import type { GenesisNode } from '../../approval/documents/types.js'
-import { originOf } from '../../approval/recovery.js'
+import { logOriginName } from '../../approval/recovery.js'
 import type { Id } from '../../approval/types.js'
 import { invariant } from '../../base/invariant.js'
 import { fromBase64 } from '../../signing/base64.js'
@@ -35,7 +35,7 @@ export function keysAt(state: State, size: number): readonly LogKeyRow[] {
 }
 
 /** Skips validation, which was done when the row was written and costs as much as a signature. */
-export function rawKeyOf(spkiBase64: string): Uint8Array {
+export function decodeRawKey(spkiBase64: string): Uint8Array {
   const spki = fromBase64(spkiBase64)
   const publicKey = spki === null ? null : rawPublicKey(spki)
   invariant(publicKey !== null, 'A key of a node document cannot be decoded.')
@@ -43,7 +43,7 @@ export function rawKeyOf(spkiBase64: string): Uint8Array {
 }
 
 /** Returns how many nodes must cosign a checkpoint: a majority of the voters, or more if so configured. */
-export function cosignQuorumOf(state: State): number {
+export function requiredCosigners(state: State): number {
   const voters = votersOf(state.governance.nodes()).length
   const majority = Math.floor(voters / 2) + 1
   const asked = Number(state.valueAt('/sys/cluster/cosignQuorum') ?? 0)
@@ -51,5 +51,5 @@ export function cosignQuorumOf(state: State): number {
 }
 
 export function logOriginOf({ genesis, clusterId }: ClusterConstants, state: State): string {
-  return originOf(genesis, clusterId, state.epoch)
+  return logOriginName(genesis, clusterId, state.epoch)
 }

@@ -15,13 +15,13 @@ const partBytes = 512 * 1024
 
 type StoredRecord = readonly [key: string, value: Uint8Array]
 
-export function statePartsOf(state: State): readonly Uint8Array[] {
+export function encodeStateParts(state: State): readonly Uint8Array[] {
   const records = state
     .tables()
     .filter(({ name }) => isProven(name))
     .flatMap((table) => [...table.records()])
     .sort(([a], [b]) => compareCodeUnits(a, b))
-  const lines = records.map(lineOf)
+  const lines = records.map(encodeLine)
   const length = lines.reduce((sum, line) => sum + line.length, 0)
   const whole = new Uint8Array(length)
   let at = 0
@@ -40,11 +40,11 @@ export function statePartsOf(state: State): readonly Uint8Array[] {
 export function recordsInParts(parts: readonly Uint8Array[]): readonly StoredRecord[] | null {
   const decoder = new TextDecoder()
   const text = parts.map((part) => decoder.decode(part, { stream: true })).join('')
-  const records = text.split('\n').slice(0, -1).map(recordIn)
+  const records = text.split('\n').slice(0, -1).map(decodeLine)
   return records.every((record) => record !== null) ? records : null
 }
 
-function lineOf([key, value]: StoredRecord): Uint8Array {
+function encodeLine([key, value]: StoredRecord): Uint8Array {
   const head = new TextEncoder().encode(`[${JSON.stringify(key)},`)
   const line = new Uint8Array(head.length + value.length + 2)
   line.set(head)
@@ -55,7 +55,7 @@ function lineOf([key, value]: StoredRecord): Uint8Array {
 
 const lineEnd = new TextEncoder().encode(']\n')
 
-function recordIn(line: string): StoredRecord | null {
+function decodeLine(line: string): StoredRecord | null {
   try {
     const [key, value] = JSON.parse(line) as readonly [unknown, Json]
     if (typeof key !== 'string' || !isProven(key.slice(0, key.indexOf('/')))) return null

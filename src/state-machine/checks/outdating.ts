@@ -10,7 +10,7 @@ import { limits } from '../../approval/limits.js'
 import type { CheckBody, Hex16, Path, Revision } from '../../approval/types.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import type { ApplyContext } from '../apply-context.js'
-import { activationRowId, checkRowsOf, type ChangeRow } from '../state/records.js'
+import { activationRowId, checkRowPrefix, type ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 
 /**
@@ -51,7 +51,7 @@ export function outdateChecks(
     const isTouched = (reads: readonly Path[] = []): boolean =>
       reads.some((one) => isAwaited || touched.has(one))
     if (!isTouched(change.checkReads)) continue
-    for (const id of state.checks.firstIds(checkRowsOf(change))) {
+    for (const id of state.checks.firstIds(checkRowPrefix(change))) {
       const row = state.checks.get(id)
       if (row === undefined || row.outdatedIndex !== undefined || !isTouched(row.reads)) continue
       state.checks.put(id, { ...row, outdatedIndex: index })
@@ -63,7 +63,7 @@ export function outdateChecks(
 
 /** Updates the change's row after one of its results was written. */
 export function noteResults(state: State, change: ChangeRow, index: Revision): void {
-  const reads = state.checks.firstIds(checkRowsOf(change)).flatMap((id) => {
+  const reads = state.checks.firstIds(checkRowPrefix(change)).flatMap((id) => {
     const row = state.checks.get(id)
     return row === undefined || row.outdatedIndex !== undefined ? [] : row.reads
   })

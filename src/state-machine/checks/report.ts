@@ -10,7 +10,7 @@ import { checkContent, findOpenChange } from '../decide.js'
 import { refuse, type Refused } from '../refused.js'
 import { checkRowId, type Accepted, type ChangeRow, type CheckRow } from '../state/records.js'
 import { noteResults, outdatedOnArrival } from './outdating.js'
-import { checksRequiredOf, whySignerFails } from './standing.js'
+import { checksRequiredFor, whySignerFails } from './standing.js'
 
 export function reportCheck(
   context: ApplyContext,
@@ -52,7 +52,7 @@ export function reportCheck(
 
 function checkSigner(context: ApplyContext, change: ChangeRow, body: CheckBody): Refusal | null {
   const { name, person } = body
-  const named = checksRequiredOf(context, change).filter((check) => check.name === name)
+  const named = checksRequiredFor(context, change).filter((check) => check.name === name)
   const services = [...new Set(named.flatMap(({ by }) => by))]
   if (!services.includes(person)) {
     const message =

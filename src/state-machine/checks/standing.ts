@@ -9,7 +9,10 @@ import { checkRowId, type ChangeRow, type CheckRow } from '../state/records.js'
 import type { Id, CheckOutcome, Revision, Path, Ms, Hex32 } from '../../approval/types.js'
 import type { Envelope } from '../../signing/envelope.js'
 
-export function checksRequiredOf({ reader }: ReadContext, change: ChangeRow): readonly RuleCheck[] {
+export function checksRequiredFor(
+  { reader }: ReadContext,
+  change: ChangeRow,
+): readonly RuleCheck[] {
   return requiredChecks(reader.binding(change).rules, reader.body(change))
 }
 
@@ -25,7 +28,7 @@ export function passedChecks(context: ReadContext, change: ChangeRow): readonly 
 export function failedCheckObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   const failed = standing(context, change).filter(({ state }) => state === 'failed')
   if (failed.length === 0) return null
-  return refusal('CHECK_FAILED', `These checks failed: ${namesOf(failed)}.`, detailsOf(failed))
+  return refusal('CHECK_FAILED', `These checks failed: ${namesText(failed)}.`, detailsOf(failed))
 }
 
 export function pendingCheckObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
@@ -39,7 +42,7 @@ export function isPending({ state }: CheckView): boolean {
   return state === 'missing' || state === 'outdated'
 }
 
-function namesOf(checks: readonly CheckView[]): string {
+function namesText(checks: readonly CheckView[]): string {
   return [...new Set(checks.map(({ name }) => name))].join(', ')
 }
 
@@ -48,19 +51,19 @@ function detailsOf(checks: readonly CheckView[]): Refusal['details'] {
 }
 
 export function standing(context: ReadContext, change: ChangeRow): readonly CheckView[] {
-  return checksRequiredOf(context, change).map((check) => {
+  return checksRequiredFor(context, change).map((check) => {
     const results = latestResults(context, change, check).map((row) => {
       const whyNot = whySignerFails(context, row)
       // A fail keeps blocking when other values move. Only its service can replace it.
       const isCurrent = row.outcome === 'fail' || row.outdatedIndex === undefined
       return { ...resultView(row, whyNot === null && isCurrent), ...(whyNot && { whyNot }) }
     })
-    return { ...check, state: stateOf(results), results }
+    return { ...check, state: combineResults(results), results }
   })
 }
 
 /** One service's pass never outweighs another's fail, so a stolen key cannot silence an honest one. */
-function stateOf(results: readonly CheckResultView[]): CheckState {
+function combineResults(results: readonly CheckResultView[]): CheckState {
   const counting = results.filter(({ counts }) => counts)
   if (counting.some(({ outcome }) => outcome === 'fail')) return 'failed'
   if (counting.length > 0) return 'passed'

@@ -32,20 +32,20 @@ import type { Verify } from '../../signing/verify.js'
 import { applyGovernanceOps } from '../activation.js'
 import {
   ChangeReader,
-  constantsOf,
+  deriveConstants,
   type ApplyContext,
   type ClusterConstants,
 } from '../apply-context.js'
 import {
   countStart,
-  rootIn,
+  computeTreeRoot,
   seal,
-  startOf,
+  draftStartLeaf,
   initialStateLeaves,
   type Leaf,
 } from '../audit/leaves.js'
 import { logOriginOf } from '../audit/log-keys.js'
-import { statePartsOf } from '../audit/state-parts.js'
+import { encodeStateParts } from '../audit/state-parts.js'
 import { transition } from '../lifecycle.js'
 import { approverKey } from '../counted-approvals.js'
 import { findRollback, rollBack } from '../rollback/roll-back.js'
@@ -86,7 +86,7 @@ export interface BegunEpoch {
 
 /** Returns the body that people must sign. Throws FEATURE_LEVEL, NODE_ID_USED or STORE_DAMAGED. */
 export function planEpoch(ended: EndedState, request: EpochRequest): RecoverBody {
-  const constants = constantsOf(ended.genesis, ended.clusterId)
+  const constants = deriveConstants(ended.genesis, ended.clusterId)
   const state = auditedState(ended)
   const used = request.nodes.find(({ id }) => state.nodes.has(id))
   if (used !== undefined) {
@@ -108,7 +108,7 @@ export function planEpoch(ended: EndedState, request: EpochRequest): RecoverBody
   const before = {
     origin: logOriginOf(constants, state),
     size: tree.size,
-    root: toHex(rootIn(tree)),
+    root: toHex(computeTreeRoot(tree)),
   }
   const post = restoredRoot(constants, state, beginning)
   const { reason, at } = request
@@ -121,7 +121,7 @@ export function planEpoch(ended: EndedState, request: EpochRequest): RecoverBody
  * another state.
  */
 export function beginEpoch(ended: EndedState, signed: JointEnvelope, verify: Verify): BegunEpoch {
-  const constants = constantsOf(ended.genesis, ended.clusterId)
+  const constants = deriveConstants(ended.genesis, ended.clusterId)
   const state = auditedState(ended)
   const recovery = checkRecovery({
     signed,
@@ -137,13 +137,13 @@ export function beginEpoch(ended: EndedState, signed: JointEnvelope, verify: Ver
   const isThis =
     body.origin === logOriginOf(constants, state) &&
     body.size === state.tree.size &&
-    body.root === toHex(rootIn(state.tree)) &&
+    body.root === toHex(computeTreeRoot(state.tree)) &&
     body.revision === state.stored.appliedIndex
   if (!isThis || restoredRoot(constants, state, body) !== body.post) {
     const message = 'The restore was signed for a different state than the one here.'
     throw new CountersignError('CONTENT_MISMATCH', message)
   }
-  const parts = statePartsOf(state)
+  const parts = encodeStateParts(state)
   state.journal.begin()
   state.epochs.put(epochRowId, { signed: jointToJson(signed) })
   const leaves = seal(state, epochLeaves(signed, body, parts), {
@@ -217,7 +217,7 @@ function applyRestore(constants: ClusterConstants, state: State, beginning: Begi
   empty(state.checkpoints)
   state.setTree({ size: 0, frontier: [], news: 0 })
   const clock = { action: 'put', path: clockPath, value: beginning.logTime } as const
-  const ops = [...opsOf(state, beginning), ...(isSetBack ? [clock] : [])]
+  const ops = [...restoreOps(state, beginning), ...(isSetBack ? [clock] : [])]
   for (const op of ops) {
     const written = { content: contentAfter(op, new Map()), index, at: state.logTime }
     writeOp(state, op, { ...written, changeId: restoreId })
@@ -250,7 +250,7 @@ function endRollouts(context: ApplyContext): void {
   }
 }
 
-function opsOf(state: State, { epoch, featureLevel, nodes }: Beginning): readonly Op[] {
+function restoreOps(state: State, { epoch, featureLevel, nodes }: Beginning): readonly Op[] {
   const before = [...state.governance.nodes()].map(({ id }) => `/sys/nodes/${id}`)
   const gone = [...before.sort(compareCodeUnits), ...outdated].filter((path) =>
     state.entries.has(path),
@@ -276,7 +276,7 @@ export function epochLeaves(
   { epoch, origin, size, root, index, term, logTime, reason }: RecoverBody,
   parts: readonly Uint8Array[],
 ): readonly LeafDraft[] {
-  const start = startOf({ ri: index, rt: term, ts: logTime }, {})
+  const start = draftStartLeaf({ ri: index, rt: term, ts: logTime }, {})
   return [
     {
       ...start,

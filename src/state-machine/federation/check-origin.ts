@@ -10,7 +10,7 @@ import { decodeBody } from '../../approval/bodies/decode-body.js'
 import { laterSignature, signatureFormsAt } from '../../approval/bodies/features.js'
 import type { FederatedCluster } from '../../approval/documents/federation.js'
 import { durationMs } from '../../approval/forms/duration.js'
-import { originOf } from '../../approval/recovery.js'
+import { logOriginName } from '../../approval/recovery.js'
 import type {
   Hex32,
   Id,
@@ -26,7 +26,7 @@ import { isIncluded } from '../../audit/merkle/verify.js'
 import { MapExtract, recordHashHex } from '../../audit/state-map-proof.js'
 import { policyOfNodes } from '../../audit/frozen/nodes-policy.js'
 import {
-  activationIn,
+  decodeActivationLeaf,
   hashOfLeaf,
   type ActivationFacts,
 } from '../../audit/frozen/activation-leaf.js'
@@ -71,8 +71,8 @@ type OriginVerdict =
 export function checkOrigin(claim: OriginClaim): OriginVerdict {
   const { cluster, origin, proof, now, level } = claim
   const { clusterId, need, since } = cluster
-  const log = originOf(cluster, clusterId, cluster.epoch)
-  const activation = activationIn(proof.leaf, signatureFormsAt(level))
+  const log = logOriginName(cluster, clusterId, cluster.epoch)
+  const activation = decodeActivationLeaf(proof.leaf, signatureFormsAt(level))
   if (activation.kind === 'refused') return invalid(`the leaf: ${activation.why}`)
   const facts = activation.value
   if (facts.origin !== log || proof.proof.checkpoint.origin !== log) {
@@ -84,15 +84,15 @@ export function checkOrigin(claim: OriginClaim): OriginVerdict {
     const fault = certified.findings.find(({ verdict }) => verdict === certified.verdict)
     return invalid(fault?.found ?? 'its nodes have not certified it')
   }
-  const keys = keysOf(cluster)
-  const body = bodyOf(claim, facts, keys)
+  const keys = decodeKnownKeys(cluster)
+  const body = verifyProposal(claim, facts, keys)
   if (typeof body === 'string') return invalid(body)
   const approved = { facts, clusterId, level, author: body.person }
   const have = countApprovers(proof.approvals, keys, approved)
   if (have < need) {
     return invalid(originText.tooFewApprovers({ have, need }))
   }
-  const record = currentRecordOf(proof, facts)
+  const record = verifyCurrentRecord(proof, facts)
   if (record === null) return invalid(originText.stateNotShown)
 
   const certifiedAt = majorityTime(certified.cosignatures, voters.length)
@@ -116,7 +116,7 @@ export function checkOrigin(claim: OriginClaim): OriginVerdict {
 }
 
 /** Returns the proposal that was activated there, or the reason why it is not the one named. */
-function bodyOf(
+function verifyProposal(
   { cluster, origin, proof, level }: OriginClaim,
   facts: ActivationFacts,
   keys: readonly KnownKey[],
@@ -169,7 +169,7 @@ interface KnownKey {
   readonly publicKey: PublicKey
 }
 
-function keysOf({ people }: FederatedCluster): readonly KnownKey[] {
+function decodeKnownKeys({ people }: FederatedCluster): readonly KnownKey[] {
   return people.flatMap(({ person, ...key }) => {
     const decoded = decodePersonKey(key)
     return decoded.kind === 'ok' ? [{ ...decoded, person }] : []
@@ -226,7 +226,7 @@ function isAbout(approval: Envelope, { facts, clusterId, level }: Approved): boo
  * Returns the change's record in the state after the last leaf of the certified tree, or null if the proof does not
  * show it. An older state could hide a rollback.
  */
-function currentRecordOf(
+function verifyCurrentRecord(
   { proof, state }: ReceiptExcerpt,
   { changeId }: ActivationFacts,
 ): JsonObject | null {

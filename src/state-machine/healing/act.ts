@@ -13,7 +13,7 @@ import type { CountedApproval, HealingMode } from '../events.js'
 import { contentAfter } from '../state/config-tree.js'
 import type { NodeReportRow } from '../state/records.js'
 import type { State } from '../state/state.js'
-import { isolatedOf, type AutopilotInForce } from './autopilot.js'
+import { isolatedMembers, type AutopilotInForce } from './autopilot.js'
 
 export interface Agreement {
   readonly autopilot: AutopilotInForce
@@ -29,7 +29,7 @@ export function isolate(
 ): void {
   const { state, index } = context
   const before = state.episodes.get(node)
-  const known = isolatedOf(state).find((one) => one.node === node)
+  const known = isolatedMembers(state).find((one) => one.node === node)
   const reported = agreement.reports.flatMap(({ symptoms }) => symptoms)
   const symptoms = [...new Set([...(known?.symptoms ?? []), ...reported])].sort(compareCodeUnits)
   // A single report may mean that the reporter is the one cut off.
@@ -47,8 +47,14 @@ export function isolate(
     ...(isSilent && { silentAt: state.logTime }),
   })
   const reason = `Detectors find: ${symptoms.join(', ')}.`
-  const others = isolatedOf(state).filter((one) => one.node !== node)
-  write(context, 'isolated', node, [listOf([...others, { node, symptoms, reason }])], agreement)
+  const others = isolatedMembers(state).filter((one) => one.node !== node)
+  write(
+    context,
+    'isolated',
+    node,
+    [isolatedListOp([...others, { node, symptoms, reason }])],
+    agreement,
+  )
 }
 
 export function release(context: ApplyContext, node: Id, agreement: Agreement): void {
@@ -56,8 +62,8 @@ export function release(context: ApplyContext, node: Id, agreement: Agreement): 
   const episode = state.episodes.get(node)
   const released = { index, at: state.logTime }
   if (episode !== undefined) state.episodes.put(node, { ...episode, released })
-  const others = isolatedOf(context.state).filter((one) => one.node !== node)
-  write(context, 'released', node, [listOf(others)], agreement)
+  const others = isolatedMembers(context.state).filter((one) => one.node !== node)
+  write(context, 'released', node, [isolatedListOp(others)], agreement)
 }
 
 export function replace(
@@ -81,7 +87,7 @@ export function replace(
   write(context, 'replaced', node, ops, agreement)
 }
 
-function listOf(isolated: readonly IsolatedNode[]): Op {
+function isolatedListOp(isolated: readonly IsolatedNode[]): Op {
   const value = [...isolated].sort((a, b) => compareCodeUnits(a.node, b.node))
   return { action: 'put', path: isolatedPath, value: value as unknown as Json }
 }
@@ -106,7 +112,7 @@ function write(
 export function replacementOps(state: State, dead: Id, standby: Id): readonly Op[] {
   const learner = state.governance.node(standby)
   invariant(learner !== undefined, 'A standby is no node.', { standby })
-  const isolated = isolatedOf(state).filter(({ node }) => node !== dead)
+  const isolated = isolatedMembers(state).filter(({ node }) => node !== dead)
   return [
     { action: 'put', path: isolatedPath, value: isolated as unknown as Json },
     { action: 'delete', path: `/sys/nodes/${dead}` },

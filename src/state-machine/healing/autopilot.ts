@@ -26,7 +26,7 @@ export interface AutopilotInForce {
   readonly since: Revision
 }
 
-export function autopilotOf(state: State): AutopilotInForce | undefined {
+export function autopilotInForce(state: State): AutopilotInForce | undefined {
   const document = state.valueAt(autopilotPath) as unknown as Autopilot | undefined
   const change = state.changes.get(state.entries.get(autopilotPath)?.changeId ?? '')
   if (document === undefined || change === undefined) return undefined
@@ -35,7 +35,7 @@ export function autopilotOf(state: State): AutopilotInForce | undefined {
 }
 
 /** Returns the isolated nodes that are still members, sorted by name. */
-export function isolatedOf(state: State): readonly IsolatedNode[] {
+export function isolatedMembers(state: State): readonly IsolatedNode[] {
   const all = (state.valueAt(isolatedPath) ?? []) as unknown as readonly IsolatedNode[]
   return all.filter(({ node }) => state.governance.node(node) !== undefined)
 }
@@ -52,10 +52,10 @@ export function isMajorityHealthy(
 
 /** Returns the log times, past ones included, at which silent voters may be replaced. Empty without a standby. */
 export function replacementsDue(state: State): readonly number[] {
-  const autopilot = autopilotOf(state)
-  if (autopilot === undefined || !standbysOf(state, autopilot).some(Boolean)) return []
+  const autopilot = autopilotInForce(state)
+  if (autopilot === undefined || !availableStandbys(state, autopilot).some(Boolean)) return []
   const afterMs = durationMs(autopilot.document.after)
-  return isolatedOf(state).flatMap(({ node }) => {
+  return isolatedMembers(state).flatMap(({ node }) => {
     const silentAt = state.episodes.get(node)?.silentAt
     const isVoter = state.governance.node(node)?.role === 'voter'
     return silentAt === undefined || !isVoter ? [] : [later(silentAt, afterMs)]
@@ -63,8 +63,11 @@ export function replacementsDue(state: State): readonly number[] {
 }
 
 /** Returns the learners that can replace a voter now, in the order of the document. Each is used once. */
-export function standbysOf(state: State, { document, since }: AutopilotInForce): readonly Id[] {
-  const isolated = new Set(isolatedOf(state).map(({ node }) => node))
+export function availableStandbys(
+  state: State,
+  { document, since }: AutopilotInForce,
+): readonly Id[] {
+  const isolated = new Set(isolatedMembers(state).map(({ node }) => node))
   const used = new Set(
     [...state.episodes.entries()].flatMap(([, { standby, index }]) =>
       standby !== undefined && index > since ? [standby] : [],
@@ -130,7 +133,9 @@ export function learn({ state, index }: ApplyContext, episode: EpisodeRow, outco
 }
 
 /** Returns the outcome that all reports agree on, or undefined: no single detector decides it. */
-export function outcomeOf(reports: readonly Pick<NodeReportRow, 'outcome'>[]): Outcome | undefined {
+export function agreedOutcome(
+  reports: readonly Pick<NodeReportRow, 'outcome'>[],
+): Outcome | undefined {
   const [first] = reports
   return reports.every(({ outcome }) => outcome === first?.outcome) ? first?.outcome : undefined
 }
@@ -142,7 +147,7 @@ export function noteIsolatedByPeople(context: ApplyContext, ops: readonly Op[]):
   if (!ops.some(({ path }) => path === isolatedPath)) return
   const { state, index } = context
   const before = new Set(listBefore(state).map(({ node }) => node))
-  const now = isolatedOf(state)
+  const now = isolatedMembers(state)
   for (const { node, symptoms } of now) {
     if (before.has(node)) continue
     const at = state.logTime

@@ -18,24 +18,24 @@ import { filledBy } from '../rollback/roll-back.js'
 import type { Accepted, NodeReportRow } from '../state/records.js'
 import { isolate, release, replace, replacementOps, type Agreement } from './act.js'
 import {
-  autopilotOf,
+  autopilotInForce,
   blockedFor,
   isMajorityHealthy,
-  isolatedOf,
+  isolatedMembers,
   learn,
-  outcomeOf,
-  standbysOf,
+  agreedOutcome,
+  availableStandbys,
   type AutopilotInForce,
   type BlockedAction,
 } from './autopilot.js'
 
-export function checkNode(
+export function takeNodeReport(
   context: ApplyContext,
   admitted: Admitted,
   body: NodeDetectBody,
 ): Accepted | Refused {
   const { state, index } = context
-  const autopilot = autopilotOf(state)
+  const autopilot = autopilotInForce(state)
   if (autopilot === undefined) {
     return refuse(refusal('NO_AUTOPILOT', machineText.noAutopilot))
   }
@@ -72,7 +72,7 @@ export function checkNode(
 function act(context: ApplyContext, body: NodeDetectBody, agreement: Agreement): void {
   const { action, node, symptoms } = body
   const episode = context.state.episodes.get(node)
-  const outcome = outcomeOf(agreement.reports)
+  const outcome = agreedOutcome(agreement.reports)
   switch (action) {
     case 'isolate':
       isolate(context, { node, symptoms }, agreement)
@@ -99,7 +99,7 @@ function checkAction(
   const { action, node, symptoms } = body
   const { state } = context
   const episode = state.episodes.get(node)
-  const isIsolated = isolatedOf(state).some((one) => one.node === node)
+  const isIsolated = isolatedMembers(state).some((one) => one.node === node)
   if (action === 'review') {
     const awaitsReview = episode?.outcome === undefined && (episode?.by === 'people' || !isIsolated)
     if (episode !== undefined && awaitsReview) return null
@@ -132,7 +132,7 @@ function checkIsolation(
     const isNew = symptoms.includes('silent') && episode?.silentAt === undefined
     return isNew ? null : notNow(`${node} is isolated already.`)
   }
-  const isolated = [...isolatedOf(state).map((one) => one.node), node]
+  const isolated = [...isolatedMembers(state).map((one) => one.node), node]
   return isMajorityHealthy(votersOf(state.governance.nodes()), isolated, away) ? null : needed(node)
 }
 
@@ -144,20 +144,20 @@ function checkReplacement(
   const { node, standby = '', away } = body
   const { state } = context
   const silentAt = state.episodes.get(node)?.silentAt
-  const isDead = silentAt !== undefined && isolatedOf(state).some((one) => one.node === node)
+  const isDead = silentAt !== undefined && isolatedMembers(state).some((one) => one.node === node)
   if (!isDead || state.governance.node(node)?.role !== 'voter') {
     return notNow(machineText.notReplaceable({ node }))
   }
   const next = later(silentAt, durationMs(autopilot.document.after))
   if (state.logTime < next) return notNow(`${node} has not been silent for long enough.`, { next })
-  if (!standbysOf(state, autopilot).includes(standby)) {
+  if (!availableStandbys(state, autopilot).includes(standby)) {
     return notNow(machineText.notStandby({ node: standby }))
   }
   const ops = replacementOps(state, node, standby)
   const fault = checkAfterState(context, { kind: 'node', ops })
   if (fault) return fault
   const voters = [...votersOf(state.governance.nodes()).filter((id) => id !== node), standby]
-  const isolated = isolatedOf(state).map((one) => one.node)
+  const isolated = isolatedMembers(state).map((one) => one.node)
   return isMajorityHealthy(voters, isolated, away) ? null : needed(node)
 }
 

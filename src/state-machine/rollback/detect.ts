@@ -13,11 +13,11 @@ import { machineText } from '../../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import { emitLaterWrites, writeFor } from '../activation.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
-import { checkContent, findChange, touch } from '../decide.js'
+import { checkContent, findChange, markUpdated } from '../decide.js'
 import type { CountedApproval, Grant } from '../events.js'
 import type { Admitted } from '../admit.js'
 import {
-  requestersOf,
+  validRequests,
   filledBy,
   grantInForce,
   rollBack,
@@ -34,7 +34,7 @@ import {
 
 type Granted = Extract<FoundGrant, { readonly kind: 'granted' }>
 
-export function detect(
+export function takeDetection(
   context: ApplyContext,
   admitted: Admitted,
   body: DetectBody,
@@ -50,12 +50,12 @@ export function detect(
   const fault = checkDetection(context, admitted, body, found) ?? checkNotRepeated(context, body)
   if (fault !== null) return refuse(fault)
   const effect =
-    body.action === 'rollback' ? rollbackOf(context, change) : freezeOf(context, change, found)
+    body.action === 'rollback' ? planRollback(context, change) : planFreeze(context, change, found)
   if (effect.kind === 'refused') return effect
   const row = record(context, admitted, body)
   const { changeId, trigger, action, person, node } = row
   context.events.push({ kind: 'detected', changeId, trigger, action, person, node })
-  const touched = touch(context, change)
+  const touched = markUpdated(context, change)
   const by = agreedBy(context, changeId, { grant: found.grant, report: row })
   if (by !== null) effect.run(touched, by)
   const now = state.changes.get(changeId)
@@ -71,7 +71,7 @@ type Effect =
     }
   | Refused
 
-function rollbackOf(context: ApplyContext, change: ChangeRow): Effect {
+function planRollback(context: ApplyContext, change: ChangeRow): Effect {
   const found = findRollback(context, change)
   if (found.kind === 'refused') return found
   return {
@@ -86,7 +86,7 @@ function rollbackOf(context: ApplyContext, change: ChangeRow): Effect {
  * Detectors may freeze the paths of the change's rules that have `freeze`, if it cannot be rolled back. They can do so
  * once for each change, and the freeze expires. People lift or replace it by a change.
  */
-function freezeOf(context: ApplyContext, change: ChangeRow, { activation }: Granted): Effect {
+function planFreeze(context: ApplyContext, change: ChangeRow, { activation }: Granted): Effect {
   const { state, reader } = context
   const { changeId } = change
   const { rules, terms } = reader.binding(change)
@@ -226,7 +226,7 @@ function agreedBy(
 ): readonly CountedApproval[] | null {
   if (!isAutomationOn(context)) return null
   const detectors = agreeing(context, changeId, report)
-  const people = report.action === 'rollback' ? requestersOf(context, changeId) : []
+  const people = report.action === 'rollback' ? validRequests(context, changeId) : []
   const messages = new Map<Id, Pick<DetectionRow, 'keyId' | 'messageDigest'>>([
     ...people,
     ...detectors,

@@ -7,7 +7,7 @@ import { isDeploymentPath } from '../../approval/deployment-path.js'
 import { decodeDocuments, kindWritten } from '../../approval/documents/registry.js'
 import { isSystemPath } from '../../approval/forms/path.js'
 import { whoLosesRights } from '../../approval/rules/lost-rights.js'
-import { grantTermsOf, type WhyNoGrant } from '../../approval/rules/terms.js'
+import { decideGrantTerms, type WhyNoGrant } from '../../approval/rules/terms.js'
 import type { Op, Path, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
@@ -34,7 +34,7 @@ type GrantOf =
   | { readonly kind: 'none'; readonly why: WhyNoRollback }
 
 /** Returns the grant under the current rules, which approvers see before they sign. */
-export function grantOf(context: ReadContext, change: ChangeRow): GrantOf {
+export function decideGrant(context: ReadContext, change: ChangeRow): GrantOf {
   return grantFor(context, context.reader.body(change), context.reader.binding(change))
 }
 
@@ -48,7 +48,7 @@ function grantFor(
   const paths = body.ops.map(({ path }) => path)
   if (!hasFeature(state.governance, 'rollback')) return { kind: 'none', why: 'level' }
   if (kindWritten({ kind, paths }) === 'node') return { kind: 'none', why: 'node' }
-  const verdict = grantTermsOf(rules, body, terms)
+  const verdict = decideGrantTerms(rules, body, terms)
   if (verdict.kind === 'none') return verdict
   const ops = body.rollback?.ops
   // Only a plan with its own values can need the delay. Restoring the previous values does not.
@@ -57,7 +57,7 @@ function grantFor(
   }
   const named = ops?.map(({ path }) => path) ?? paths
   const oneWay = oneWayAmong(state, named)
-  const revoked = revocationsIn(context, body)
+  const revoked = findRevocations(context, body)
   const stays = paths.filter(
     (path) => !named.includes(path) || oneWay.includes(path) || revoked.includes(path),
   )
@@ -69,7 +69,7 @@ function grantFor(
  * Returns the paths that a grant leaves alone from feature level 11 on. One person can often use a grant, so it never
  * writes the approval of a deployment, and never restores rights that the change took away.
  */
-function revocationsIn(context: ReadContext, { kind, ops, base, rollback }: ProposeBody): Path[] {
+function findRevocations(context: ReadContext, { kind, ops, base, rollback }: ProposeBody): Path[] {
   const { governance } = context.state
   if (!hasFeature(governance, 'safeguards')) return []
   const rewritten =
@@ -136,7 +136,7 @@ export function restoredBy(
     .filter(({ path }) => !stays.includes(path))
     .map(({ path, previousModRevision }) => {
       const content = contentAt(state, path, previousModRevision)
-      return { op: opOf(path, content), content }
+      return { op: restoringOp(path, content), content }
     })
 }
 
@@ -146,7 +146,7 @@ function contentAt({ writes }: State, path: Path, modRevision: number): EntryCon
   return content?.kind === 'deleted' ? undefined : content
 }
 
-function opOf(path: Path, content: EntryContent | undefined): Op {
+function restoringOp(path: Path, content: EntryContent | undefined): Op {
   switch (content?.kind) {
     case undefined:
       return { action: 'delete', path }

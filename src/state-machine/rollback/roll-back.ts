@@ -10,7 +10,7 @@ import { activateReady, emitLaterWrites, waitingFor, writeFor } from '../activat
 import { checkAfterState } from '../after-state.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import { checkWritten } from '../check-values.js'
-import { checkContent, findChange, finish, record, touch } from '../decide.js'
+import { checkContent, findChange, storeResult, recordDecision, markUpdated } from '../decide.js'
 import { checkMayWrite } from '../epoch/earlier-changes.js'
 import type { Activation, CountedApproval, Grant } from '../events.js'
 import { markRolledBack } from '../lifecycle.js'
@@ -141,7 +141,7 @@ export function requestRollback(
   const outsider =
     checkRequester(context, grant, body.person) ?? checkOwnRemoval(context, change, body.person)
   if (outsider !== null) return refuse(outsider)
-  const row = record(context, admitted, {
+  const row = recordDecision(context, admitted, {
     word: 'rollback',
     body,
     rulesDigest: '',
@@ -157,10 +157,10 @@ export function requestRollback(
     person: body.person,
     rulesDigest,
   })
-  const touched = touch(context, change)
-  const by = filledBy(context, grant, requestersOf(context, changeId))
+  const touched = markUpdated(context, change)
+  const by = filledBy(context, grant, validRequests(context, changeId))
   if (by !== null) rollBack(context, touched, found.rollback, by)
-  return finish(context, row)
+  return storeResult(context, row)
 }
 
 /** A rollback makes the open changes on its paths stale, so it must not be a way to stop one's own removal. */
@@ -191,7 +191,7 @@ export function checkRequester({ state }: ReadContext, grant: Grant, person: Id)
 }
 
 /** Returns the valid requests from index `from` on, one for each person. */
-export function requestersOf(
+export function validRequests(
   { state }: ReadContext,
   changeId: Hex16,
   word: 'rollback' | 'pause' | 'resume' = 'rollback',

@@ -7,19 +7,19 @@ import { shortId } from '../../base/short-id.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
-import { checkContent, findChange, finish, record, touch } from '../decide.js'
+import { checkContent, findChange, storeResult, recordDecision, markUpdated } from '../decide.js'
 import { checkMayWrite } from '../epoch/earlier-changes.js'
 import { frozenUntil } from '../guard.js'
 import { blamedUntil } from '../rollback/detect.js'
 import type { Admitted } from '../admit.js'
-import { requestersOf, checkRequester, filledBy, grantInForce } from '../rollback/roll-back.js'
+import { validRequests, checkRequester, filledBy, grantInForce } from '../rollback/roll-back.js'
 import { refuse, type Refused } from '../refused.js'
 import { isRollingOut, isUnfinished, stageOf } from '../state/change-index.js'
 import type { Accepted, ChangeRow, Staged } from '../state/records.js'
 import {
-  stagedActivationOf,
-  bakeOf,
-  deliveryOf,
+  requireStagedActivation,
+  stageBakeMs,
+  deliveryAt,
   isSelecting,
   pause,
   resume,
@@ -108,8 +108,8 @@ export function beginDueStages(context: ApplyContext): void {
 /** Starts the time of a stage that began since the previous Tick. */
 export function startStageTime({ state }: ApplyContext, change: Staged): Staged {
   const { rollout } = change
-  const { stages } = stagedActivationOf(state, change)
-  const until = later(state.logTime, bakeOf(stages, stageOf(rollout)))
+  const { stages } = requireStagedActivation(state, change)
+  const until = later(state.logTime, stageBakeMs(stages, stageOf(rollout)))
   return { ...change, rollout: { ...rollout, until } }
 }
 
@@ -117,7 +117,7 @@ function beginNext(context: ApplyContext, change: Staged): void {
   const { state, index } = context
   const { changeId, rollout } = change
   const at = state.logTime
-  const activation = stagedActivationOf(state, change)
+  const activation = requireStagedActivation(state, change)
   const { until: _over, ...rest } = rollout
   const { stages } = activation
   const stage = stageOf(rollout) + 1
@@ -139,7 +139,7 @@ function beginNext(context: ApplyContext, change: Staged): void {
     changeId,
     isUnfinished(begun) ? startStageTime(context, begun) : baking(begun, at),
   )
-  const delivery = deliveryOf(activation, begun)
+  const delivery = deliveryAt(activation, begun)
   const written = writtenByStage(state, activation, index)
   context.events.push({ kind: 'staged', changeId, index, at, stage, stages, delivery, written })
 }
@@ -179,7 +179,7 @@ export function pauseOrResume(
   const outsider = checkRequester(context, grant, person)
   if (outsider !== null) return refuse(outsider)
   const { revision } = change
-  const row = record(context, admitted, {
+  const row = recordDecision(context, admitted, {
     word: action,
     body: { ...body, revision },
     rulesDigest: '',
@@ -194,14 +194,14 @@ export function pauseOrResume(
     person,
     rulesDigest,
   })
-  const touched = { ...change, ...touch(context, change) }
-  const requesters = requestersOf(context, changeId, action, change.rollout.wordsFrom)
+  const touched = { ...change, ...markUpdated(context, change) }
+  const requesters = validRequests(context, changeId, action, change.rollout.wordsFrom)
   const counted = filledBy(context, grant, requesters)
-  if (counted === null) return finish(context, row)
+  if (counted === null) return storeResult(context, row)
   const by = counted.map((one) => one.person)
   if (action === 'pause') pause(context, touched, { by })
   else resume(context, touched, by)
-  return finish(context, { ...row, enough: by })
+  return storeResult(context, { ...row, enough: by })
 }
 
 function nothingToHold({ changeId: id, state, rollout }: ChangeRow): Refusal {

@@ -14,7 +14,7 @@ import type { Ms, ProposeBody, Stage, Tier } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { oneWayAmong } from '../after-state.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'
-import { riskTimeoutOf } from '../counted-approvals.js'
+import { riskDeadline } from '../counted-approvals.js'
 import { isUnderReview } from '../state/change-index.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
@@ -43,8 +43,7 @@ export function exemptUntil({ state, reader }: ReadContext, change: ChangeRow): 
 export function stagesObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   const binding = context.reader.binding(change)
   const isAwaited =
-    change.risk === undefined &&
-    context.state.logTime < (riskTimeoutOf(context, change) ?? Infinity)
+    change.risk === undefined && context.state.logTime < (riskDeadline(context, change) ?? Infinity)
   const tier = isAwaited ? 'low' : binding.tier
   return checkRequiredStages(context, context.reader.body(change), binding, tier)
 }

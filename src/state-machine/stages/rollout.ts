@@ -9,7 +9,7 @@ import { isRollingOut } from '../state/change-index.js'
 import { writeRowId, type ChangeRow, type Rollout, type Staged } from '../state/records.js'
 import type { State } from '../state/state.js'
 
-export function stagedActivationOf(
+export function requireStagedActivation(
   state: State,
   change: ChangeRow,
 ): Activation & { readonly stages: readonly Stage[] } {
@@ -23,7 +23,7 @@ export function stagedActivationOf(
 }
 
 /** Returns how far the change was delivered at the log index `upTo`. Without `rollout`, that is its activation. */
-export function deliveryOf(
+export function deliveryAt(
   { changeId, index, at, stages, reports }: Activation,
   { rollout }: Pick<ChangeRow, 'rollout'> = {},
   upTo: Revision = Infinity,
@@ -43,12 +43,12 @@ export function isSelecting(stages: readonly Stage[], stage: number): boolean {
   return stage < stages.length - 1 && 'share' in (stages[stage] ?? {})
 }
 
-export function bakeOf(stages: readonly Stage[], stage: number): Ms {
+export function stageBakeMs(stages: readonly Stage[], stage: number): Ms {
   return durationMs(stages[stage]?.bake ?? '0s')
 }
 
 /** Returns the rollout of a change that is being activated, which begins its first stage. */
-export function rolloutOf(
+export function beginRollout(
   { state, index, isTick }: ApplyContext,
   stages: readonly Stage[],
   { reports }: Activation,
@@ -60,7 +60,7 @@ export function rolloutOf(
     moves: [{ index, at }],
     ...(reports && { selections: [] }),
     wordsFrom: index,
-    ...(isTimed && { until: later(at, bakeOf(stages, 0)) }),
+    ...(isTimed && { until: later(at, stageBakeMs(stages, 0)) }),
   }
 }
 

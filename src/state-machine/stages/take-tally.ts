@@ -11,7 +11,7 @@ import { canonicalText } from '../../signing/canonical-json.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import type { Admitted } from '../admit.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
-import { checkContent, findChange, touch } from '../decide.js'
+import { checkContent, findChange, markUpdated } from '../decide.js'
 import { checkSameEpoch } from '../epoch/earlier-changes.js'
 import { checkDetector } from '../rollback/detect.js'
 import { refuse, type Refused } from '../refused.js'
@@ -24,7 +24,7 @@ import {
   type TallyRow,
 } from '../state/records.js'
 import { holdsOnDelivery } from './next-stage.js'
-import { deliveryOf, isSelecting, stagedActivationOf, writtenByStage } from './rollout.js'
+import { deliveryAt, isSelecting, requireStagedActivation, writtenByStage } from './rollout.js'
 import {
   addsTo,
   agreedSelection,
@@ -46,7 +46,7 @@ export function takeTally(
   const row = record(context, admitted, found.change, body)
   const { changeId, stage, verdict, counts, person, node } = row
   context.events.push({ kind: 'tallied', changeId, stage, verdict, counts, person, node })
-  const change = touch(context, found.change)
+  const change = markUpdated(context, found.change)
   if (verdict === 'recovered') recover(context, change)
   else if (verdict === 'select' && isRollingOut(change)) select(context, change, row)
   return row.result
@@ -84,7 +84,7 @@ function checkStage(context: ReadContext, change: ChangeRow, body: NodeTally): R
   if (body.stage !== stage) {
     return refusal('TRANSITION_NOT_ALLOWED', 'The tally is not about the current stage.', { stage })
   }
-  const { stages } = stagedActivationOf(state, change)
+  const { stages } = requireStagedActivation(state, change)
   if (body.verdict === 'pass') {
     return (
       checkSameEpoch(state, change) ??
@@ -153,13 +153,13 @@ function checkNotRepeated(
     ({ node }) => node === said.node,
   )
   if (before === undefined) return null
-  if (said.verdict === 'select' && textOf(before) !== textOf(said)) return null
+  if (said.verdict === 'select' && selectionText(before) !== selectionText(said)) return null
   const next = later(before.at, durationMs(context.constants.genesis.agreementWindow))
   const text = `The previous tally of ${said.node} still counts.`
   return refusal('REPLAYED', text, said.verdict === 'recovered' ? undefined : { next })
 }
 
-const textOf = ({ selection }: Pick<TallyRow, 'selection'>): string =>
+const selectionText = ({ selection }: Pick<TallyRow, 'selection'>): string =>
   canonicalText(selection === undefined ? null : { ...selection })
 
 /** Each node has its own allowance, so that one cannot use up the selections of the others with tiny steps. */
@@ -215,7 +215,7 @@ function select(context: ApplyContext, change: Staged, row: TallyRow): void {
   const grown = { ...change, rollout: { ...rollout, selections } }
   state.changes.put(changeId, grown)
   state.tallies.put(tallyRowId(row), { ...row, selections: (row.selections ?? 0) + 1 })
-  const activation = stagedActivationOf(state, change)
+  const activation = requireStagedActivation(state, change)
   context.events.push({
     kind: 'selected',
     changeId,
@@ -223,7 +223,7 @@ function select(context: ApplyContext, change: Staged, row: TallyRow): void {
     at,
     stage: row.stage,
     selection,
-    delivery: deliveryOf(activation, grown),
+    delivery: deliveryAt(activation, grown),
     written: writtenByStage(state, activation, index),
   })
 }

@@ -15,7 +15,7 @@ import {
   type TallyRow,
 } from '../state/records.js'
 import type { State } from '../state/state.js'
-import { isSelecting, stagedActivationOf } from './rollout.js'
+import { isSelecting, requireStagedActivation } from './rollout.js'
 
 export function nodeMajority({ governance }: State): number {
   return Math.floor(votersOf(governance.nodes()).length / 2) + 1
@@ -99,7 +99,7 @@ export function addsTo({ selections }: Rollout, { cutPpm, units }: Selection = n
 export function selectsUnits({ state }: ReadContext, change: Staged): boolean {
   const { rollout } = change
   if (rollout.selections === undefined) return false
-  return isSelecting(stagedActivationOf(state, change).stages, stageOf(rollout))
+  return isSelecting(requireStagedActivation(state, change).stages, stageOf(rollout))
 }
 
 /** Returns the hold on a rollout whose current stage lacks the passes of a majority, or null. */

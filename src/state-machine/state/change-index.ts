@@ -148,8 +148,8 @@ export class StageIndex {
     changes.listen((changeId, before, after) => {
       if (isRollingOut(after)) this.rollingOut.add(changeId)
       else this.rollingOut.delete(changeId)
-      const was = startsOf(before)
-      const is = startsOf(after)
+      const was = laterStageStarts(before)
+      const is = laterStageStarts(after)
       // Stages are only appended, so one list is a prefix of the other.
       for (const start of was.slice(is.length)) recordIndex.delete(keyOfStart(start))
       for (const start of is.slice(was.length)) {
@@ -179,7 +179,7 @@ const keyOfStart = ({ index, changeId, stage }: StageStart): string =>
   `${stages}${padded(index, 16)} ${changeId} ${padded(stage, 4)}`
 
 /** Leaves out the first stage, which begins with the activation. A selection within a stage counts as a start. */
-function startsOf(change: ChangeRow | undefined): readonly StageStart[] {
+function laterStageStarts(change: ChangeRow | undefined): readonly StageStart[] {
   if (change?.rollout === undefined) return []
   const { changeId, rollout } = change
   const { moves, selections = [] } = rollout

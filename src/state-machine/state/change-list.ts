@@ -64,7 +64,7 @@ export class ChangeList {
   /** Yields the changes that were opened before a log index. */
   *newestFirst(before = Number.MAX_SAFE_INTEGER): Generator<ListedChange> {
     const below = listed + padded(Math.min(before, Number.MAX_SAFE_INTEGER), 16)
-    for (const { value } of this.recordIndex.descending(listed, below)) yield listedIn(value)
+    for (const { value } of this.recordIndex.descending(listed, below)) yield decodeEntry(value)
   }
 
   /** Yields the list newest first, starting after the position `behind`. */
@@ -74,11 +74,11 @@ export class ChangeList {
   ): Generator<readonly [ListPosition, ListedChange]> {
     const { recordIndex } = this
     const prefix = order === 'opened' ? listed : `${order}/`
-    const below = behind && prefix + behind.map(placeOf).join(' ')
+    const below = behind && prefix + behind.map(listKey).join(' ')
     for (const { key, value } of recordIndex.descending(prefix, below)) {
       const place = key.slice(prefix.length).split(' ')
       const line = order === 'opened' ? value : recordIndex.get(listed + (place.at(-1) ?? ''))
-      if (line !== undefined) yield [place.map(Number), listedIn(line)]
+      if (line !== undefined) yield [place.map(Number), decodeEntry(line)]
     }
   }
 
@@ -91,7 +91,7 @@ export class ChangeList {
   *movingAfter(openedIndex: Revision): Generator<readonly [Revision, Hex16]> {
     for (const { key, value } of this.recordIndex.ascending(
       moving,
-      moving + placeOf(openedIndex + 1),
+      moving + listKey(openedIndex + 1),
     )) {
       yield [Number(key.slice(moving.length)), value]
     }
@@ -99,10 +99,10 @@ export class ChangeList {
 
   private follow(before: ChangeRow | undefined, after: ChangeRow | undefined): void {
     const { recordIndex } = this
-    const place = placeOf((after ?? before)?.openedIndex ?? 0)
+    const place = listKey((after ?? before)?.openedIndex ?? 0)
     if (after === undefined) recordIndex.delete(listed + place)
     else if (before === undefined || !isListedAlike(before, after)) {
-      recordIndex.set(listed + place, lineOf(after))
+      recordIndex.set(listed + place, encodeEntry(after))
     }
     if (isMoving(before) !== isMoving(after)) {
       if (isMoving(after)) recordIndex.set(moving + place, after?.changeId ?? '')
@@ -127,7 +127,7 @@ export function mayTouch({ pathsBegin }: ListedChange, prefix: Path): boolean {
   return pathsBegin.startsWith(prefix) || prefix.startsWith(pathsBegin)
 }
 
-const placeOf = (openedIndex: Revision): string => padded(openedIndex, 16)
+const listKey = (openedIndex: Revision): string => padded(openedIndex, 16)
 
 function isListedAlike(one: ChangeRow, other: ChangeRow): boolean {
   return (
@@ -136,12 +136,12 @@ function isListedAlike(one: ChangeRow, other: ChangeRow): boolean {
     one.paths === other.paths &&
     one.revision === other.revision &&
     one.openedAt === other.openedAt &&
-    settledByOf(one) === settledByOf(other) &&
+    settledNoLaterThan(one) === settledNoLaterThan(other) &&
     isTimed(one) === isTimed(other)
   )
 }
 
-function lineOf(change: ChangeRow): string {
+function encodeEntry(change: ChangeRow): string {
   const { changeId, state, author, authorSet, paths, revision, openedAt, title } = change
   let begin = paths[0]?.slice(0, pathLengthMax) ?? ''
   for (const path of paths) begin = begin.slice(0, commonLength(begin, path))
@@ -150,13 +150,13 @@ function lineOf(change: ChangeRow): string {
     ...[changeId, state, author, isTimed(change) ? 't' : '', begin],
     revision > 1 || ends.length > pathEndsLengthMax ? '*' : ends,
     authorSet.length > 1 ? authorSet.join(',') : '',
-    ...[openedAt, settledByOf(change) - openedAt],
+    ...[openedAt, settledNoLaterThan(change) - openedAt],
   ]
   return `${head.join(' ')}\n${title}`
 }
 
 /** Parses a list entry. Ids and paths contain no space, comma or asterisk. */
-function listedIn(line: string): ListedChange {
+function decodeEntry(line: string): ListedChange {
   const cut = line.indexOf('\n')
   const [changeId = '', state, author = '', timed, pathsBegin = '', ends = '', authors, at, took] =
     line.slice(0, cut).split(' ')
@@ -175,7 +175,7 @@ function listedIn(line: string): ListedChange {
 }
 
 /** Returns an upper bound, because the row has the index of its activation but not the time. */
-function settledByOf(change: ChangeRow): Ms {
+function settledNoLaterThan(change: ChangeRow): Ms {
   const { closed, openedAt, approvedAt = openedAt, approvedIndex, useDeadline } = change
   if (closed !== undefined) return Math.max(approvedAt, closed.at)
   if (change.activation === undefined) return openedAt
@@ -190,7 +190,7 @@ function decidedIndexOf({ closed, activation }: ChangeRow): Revision | undefined
 function decisionKeysOf(change: ChangeRow | undefined): readonly string[] {
   const index = change && decidedIndexOf(change)
   if (change === undefined || index === undefined) return []
-  const place = `${placeOf(index)} ${placeOf(change.openedIndex)}`
+  const place = `${listKey(index)} ${listKey(change.openedIndex)}`
   const orders: readonly ListOrder[] =
     change.state === 'ROLLED_BACK' ? ['decided', 'rolledBack'] : ['decided']
   return orders.map((order) => `${order}/${place}`)

@@ -4,10 +4,10 @@ import { recordHashHex } from '../../audit/state-map-proof.js'
 const digestBits = 256
 
 export function recordHash(key: string, value: Uint8Array): bigint {
-  return numberOf(recordHashHex(key, value))
+  return toBigInt(recordHashHex(key, value))
 }
 
-export function numberOf(hash: Hex32): bigint {
+export function toBigInt(hash: Hex32): bigint {
   return BigInt(`0x${hash}`)
 }
 

@@ -1,4 +1,8 @@
-import { placeOf, type DocumentName, type HeldBy } from '../../approval/documents/registry.js'
+import {
+  locateDocument,
+  type DocumentName,
+  type HeldBy,
+} from '../../approval/documents/registry.js'
 import type {
   GenesisNode,
   Group,
@@ -131,13 +135,13 @@ export class GovernanceIndex implements Governed {
   }
 
   private take(path: Path, row: EntryRow | undefined): void {
-    const place = placeOf(path)
+    const place = locateDocument(path)
     // The path has no document kind, like the record of a restore, which cannot be proposed.
     if (place === null) return
     const { kind, name } = place
     const documents = this.documents(kind) as Map<string, unknown>
     const before = documents.get(name)
-    const after = row === undefined ? undefined : valueOf(row)
+    const after = row === undefined ? undefined : requirePlainValue(row)
     if (after === undefined) documents.delete(name)
     else documents.set(name, after)
     if (kind === 'key') this.noteKey(name, before as PersonKey | undefined, this.key(name))
@@ -172,7 +176,7 @@ const recentPoliciesKept = 256
 
 const nothing: ReadonlySet<string> = new Set()
 
-function valueOf(row: EntryRow): Json {
+function requirePlainValue(row: EntryRow): Json {
   invariant(row.content.kind === 'value', 'A governed document is not a plain value.', {
     path: row.path,
   })

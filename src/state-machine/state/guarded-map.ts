@@ -31,7 +31,7 @@ export class GuardedMap {
 
   /** A null hash deletes the record. */
   follow(key: string, hash: Hex32 | null): void {
-    this.#guarded((map) => (hash === null ? map.delete(key) : map.set(key, bytesOf(hash))))
+    this.#guarded((map) => (hash === null ? map.delete(key) : map.set(key, hashToBytes(hash))))
   }
 
   /** Reads the pages on the path to this key into the cache. */
@@ -53,7 +53,7 @@ export class GuardedMap {
 
   /** Other nodes sign the root, so this detects a record that was altered together with its checksum. */
   verify(key: string, hash: Hex32): void {
-    if (this.#guarded((map) => map.has(key, bytesOf(hash)))) return
+    if (this.#guarded((map) => map.has(key, hashToBytes(hash)))) return
     throw this.#recordReader.damaged(key, 'is not what the state map has')
   }
 
@@ -79,4 +79,4 @@ export function writeOfMap({ key, value }: MapWrite): StateWrite {
 }
 
 /** The hash was computed here, so it needs no validation. */
-export const bytesOf = (hash: Hex32): Uint8Array => Buffer.from(hash, 'hex')
+export const hashToBytes = (hash: Hex32): Uint8Array => Buffer.from(hash, 'hex')

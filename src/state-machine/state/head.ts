@@ -3,7 +3,7 @@
  * of the record index. Its field names are stored.
  */
 import type { Hex32 } from '../../approval/types.js'
-import { checksumOf, type RecordIndexTop } from './record-index.js'
+import { computeChecksum, type RecordIndexTop } from './record-index.js'
 import { checksumDigits, derivedKeys, type StateWrite } from './record-reader.js'
 
 export interface Head {
@@ -16,13 +16,16 @@ const format = 2
 
 export function encodeHead(head: Head): StateWrite {
   const content = JSON.stringify({ format, ...head })
-  return { key: derivedKeys.head, value: Buffer.from(checksumOf(Buffer.from(content)) + content) }
+  return {
+    key: derivedKeys.head,
+    value: Buffer.from(computeChecksum(Buffer.from(content)) + content),
+  }
 }
 
 /** Returns null if the record is damaged or has another format. */
 export function decodeHead(bytes: Uint8Array): Head | null {
   const text = new TextDecoder().decode(bytes)
-  if (!text.startsWith(checksumOf(bytes.subarray(checksumDigits)))) return null
+  if (!text.startsWith(computeChecksum(bytes.subarray(checksumDigits)))) return null
   const head = JSON.parse(text.slice(checksumDigits)) as Head & { readonly format: number }
   return head.format === format ? head : null
 }

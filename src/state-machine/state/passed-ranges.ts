@@ -44,7 +44,7 @@ export class PassedRanges {
     this.#entries = entries
     entries.listen((path) => {
       for (const { start, all } of this.#byCheck.values()) {
-        if (path.startsWith(start)) rangeOf(all, path).steps = undefined
+        if (path.startsWith(start)) findRange(all, path).steps = undefined
       }
     })
   }
@@ -118,7 +118,7 @@ export class PassedRanges {
 }
 
 /** Returns the range that contains the path. The first range begins before every path. */
-function rangeOf(all: readonly Range[], path: Path): Range {
+function findRange(all: readonly Range[], path: Path): Range {
   let low = 0
   let high = all.length - 1
   while (low < high) {

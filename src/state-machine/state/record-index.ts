@@ -162,7 +162,7 @@ export class RecordIndex {
       writes.push({ key: derivedKeys.page(number), value })
       page.bytes = value.length
       yield value.length
-      return checksumOf(value)
+      return computeChecksum(value)
     }
     if (changed.values.size > 0) this.#checksum = yield* save(this.#root)
     return { writes, saved: changed.saved }
@@ -244,7 +244,7 @@ export class RecordIndex {
     const key = derivedKeys.page(number)
     const bytes = this.#recordReader.get(key)
     if (bytes === undefined) throw this.#recordReader.damaged(key, 'is missing')
-    if (checksumOf(bytes) !== checksum)
+    if (computeChecksum(bytes) !== checksum)
       throw this.#recordReader.damaged(key, 'is not what was written')
     const [keys, values, children] = JSON.parse(utf8.decode(bytes)) as StoredPage
     const page = { number, keys, values, children, bytes: bytes.length }
@@ -269,7 +269,8 @@ type StoredPage = readonly [Page['keys'], Page['values'], Page['children']]
 
 const utf8 = new TextDecoder()
 
-export const checksumOf = (bytes: Uint8Array): string => sha256Hex(bytes).slice(0, checksumDigits)
+export const computeChecksum = (bytes: Uint8Array): string =>
+  sha256Hex(bytes).slice(0, checksumDigits)
 
 function countUpTo(keys: readonly string[], key: string): number {
   let low = 0

@@ -524,11 +524,11 @@ export const revisionRowId = (changeId: Hex16, revision: number): string =>
 type OfRevision = Pick<ChangeRow, 'changeId' | 'revision'>
 
 /** The prefix of the ids of one revision's check results. */
-export const checkRowsOf = ({ changeId, revision }: OfRevision): string =>
+export const checkRowPrefix = ({ changeId, revision }: OfRevision): string =>
   `${revisionRowId(changeId, revision)}@`
 
 export const checkRowId = (of: OfRevision & { readonly name: Id; readonly person: Id }): string =>
-  `${checkRowsOf(of)}${of.name}@${of.person}`
+  `${checkRowPrefix(of)}${of.name}@${of.person}`
 
 export const tallyRowId = (of: Pick<TallyRow, 'changeId' | 'node' | 'verdict'>): string =>
   `${of.changeId}@${of.node}@${of.verdict}`

@@ -1,7 +1,7 @@
 /** Builds a state from stored records: those of the state store at startup, or of a snapshot. */
 import type { Hex32, Revision } from '../../approval/types.js'
 import type { StatedTree } from '../../audit/checkpoint/check-tree.js'
-import { frontierOf, rootOf } from '../../audit/merkle/tree.js'
+import { makeFrontier, computeRoot } from '../../audit/merkle/tree.js'
 import { MapBuilder } from '../../audit/state-map-builder.js'
 import { recordHashHex } from '../../audit/state-map-proof.js'
 import { CountersignError } from '../../base/errors.js'
@@ -9,8 +9,8 @@ import type { Steps } from '../../base/steps.js'
 import { fromHex } from '../../signing/base64.js'
 import { decodeCanonical } from '../../signing/canonical-json.js'
 import type { Json } from '../../signing/json.js'
-import { MultisetDigest, numberOf } from './digest.js'
-import { bytesOf, writeOfMap } from './guarded-map.js'
+import { MultisetDigest, toBigInt } from './digest.js'
+import { hashToBytes, writeOfMap } from './guarded-map.js'
 import { decodeHead, encodeHead } from './head.js'
 import { epochRowId, treeRowId, type EpochRow } from './records.js'
 import {
@@ -27,7 +27,7 @@ type StoredRecord = readonly [key: string, value: Uint8Array]
 /** Builds a state in memory from records in any order, and computes its digest. Throws STORE_DAMAGED. */
 export function stateFrom(records: Iterable<StoredRecord>): State {
   const state = new State()
-  const load = loaderOf(state)
+  const load = makeLoader(state)
   for (const [key, value] of records) load(key, value)
   requireMeta(state)
   if (state.isAudited) state.beginMap()
@@ -38,7 +38,11 @@ export function stateFrom(records: Iterable<StoredRecord>): State {
  * Opens the stored state with this digest, and reads only the current documents and unfinished changes. Returns null if
  * the derived data belongs to another state; {@link StateIndexer} rebuilds it. Throws STORE_DAMAGED.
  */
-export function stateIn(source: RecordSource, digest: Hex32, cacheShare?: number): State | null {
+export function openStoredState(
+  source: RecordSource,
+  digest: Hex32,
+  cacheShare?: number,
+): State | null {
   const bytes = source.get(derivedKeys.head)
   const head = bytes === undefined ? null : decodeHead(bytes)
   return head?.digest === digest ? new State(new RecordReader(source, cacheShare), head) : null
@@ -49,13 +53,13 @@ export class StateIndexer {
   /** Write this first. It invalidates the earlier derived data, which is then overwritten. */
   static readonly begin: StateWrite = { key: derivedKeys.head, value: null }
   readonly #state: State
-  readonly #load: ReturnType<typeof loaderOf>
+  readonly #load: ReturnType<typeof makeLoader>
   readonly #map = new MapBuilder()
 
   /** `source` is the store that receives the writes. */
   constructor(source: RecordSource) {
     this.#state = new State(new RecordReader(source))
-    this.#load = loaderOf(this.#state)
+    this.#load = makeLoader(this.#state)
   }
 
   get digest(): Hex32 {
@@ -65,7 +69,7 @@ export class StateIndexer {
   /** Takes records in any order. Throws STORE_DAMAGED. */
   add(key: string, value: Uint8Array): void {
     const hash = this.#load(key, value)
-    if (isProven(tableOf(key))) this.#map.add(key, bytesOf(hash))
+    if (isProven(tableOf(key))) this.#map.add(key, hashToBytes(hash))
   }
 
   /** Write the result from time to time, to free its memory. */
@@ -90,13 +94,13 @@ export class StateIndexer {
 }
 
 /** Returns a function that loads one record and returns its hash. */
-function loaderOf(state: State): (key: string, value: Uint8Array) => Hex32 {
+function makeLoader(state: State): (key: string, value: Uint8Array) => Hex32 {
   const tables = new Map(state.tables().map((table) => [table.name, table]))
   return (key, value) => {
     const table = tables.get(tableOf(key))
     if (table === undefined) throw damaged(`The state record ${key} belongs to no table.`)
     const hash = recordHashHex(key, value)
-    state.journal.digest.add(numberOf(hash))
+    state.journal.digest.add(toBigInt(hash))
     table.load(key.slice(table.name.length + 1), value, hash)
     return hash
   }
@@ -142,8 +146,8 @@ export class StateSum {
 
   add(key: string, value: Uint8Array): void {
     const hash = recordHashHex(key, value)
-    this.#digest.add(numberOf(hash))
-    if (isProven(tableOf(key))) this.#map.add(key, bytesOf(hash))
+    this.#digest.add(toBigInt(hash))
+    if (isProven(tableOf(key))) this.#map.add(key, hashToBytes(hash))
     if (key === `tree/${treeRowId}`) this.#treeRow = value
     if (key === `epoch/${epochRowId}`) this.#epochRow = value
   }
@@ -178,8 +182,8 @@ function readTree(bytes: Uint8Array): Pick<StatedTree, 'size' | 'root'> | null {
       readonly frontier: readonly string[]
     }
     const hashes = frontier.map((hash) => fromHex(hash) ?? new Uint8Array())
-    const tree = Number.isSafeInteger(size) && size > 0 ? frontierOf(BigInt(size), hashes) : null
-    return tree && { size, root: rootOf(tree) }
+    const tree = Number.isSafeInteger(size) && size > 0 ? makeFrontier(BigInt(size), hashes) : null
+    return tree && { size, root: computeRoot(tree) }
   } catch {
     return null
   }

@@ -13,7 +13,7 @@ import { encodeCanonical } from '../../signing/canonical-json.js'
 import type { Json } from '../../signing/json.js'
 import { Cache } from './cache.js'
 import type { RecordIndex, IndexItem } from './record-index.js'
-import { numberOf } from './digest.js'
+import { toBigInt } from './digest.js'
 import { byId, type KeyLayout } from './key-layout.js'
 import type { Journal } from './journal.js'
 import type { RowCodec } from './records.js'
@@ -102,7 +102,7 @@ export class Table<Row extends object> {
   }
 
   get(id: string): Row | undefined {
-    return this.rowIn(id, this.held(id))
+    return this.loadRow(id, this.held(id))
   }
 
   has(id: string): boolean {
@@ -160,7 +160,7 @@ export class Table<Row extends object> {
 
   put(id: string, row: Row): void {
     const before = this.held(id)
-    this.rowIn(id, before)
+    this.loadRow(id, before)
     this.journal.note(this, id, before)
     this.set(id, before, { row, hash: '', bytes: 0 })
   }
@@ -168,7 +168,7 @@ export class Table<Row extends object> {
   delete(id: string): void {
     const before = this.held(id)
     if (before === undefined) return
-    if (!this.isDeletedUnread) this.rowIn(id, before)
+    if (!this.isDeletedUnread) this.loadRow(id, before)
     this.journal.note(this, id, before)
     this.set(id, before, undefined)
   }
@@ -234,7 +234,7 @@ export class Table<Row extends object> {
       return undefined
     }
     const key = this.keyOf(id)
-    if (before !== undefined) this.journal.digest.remove(numberOf(before.hash))
+    if (before !== undefined) this.journal.digest.remove(toBigInt(before.hash))
     if (after === undefined) {
       this.journal.changed(this, key, null)
       return { key, value: null }
@@ -242,7 +242,7 @@ export class Table<Row extends object> {
     const value = this.encode(after.row as Row)
     after.hash = recordHashHex(key, value)
     after.bytes = value.length
-    this.journal.digest.add(numberOf(after.hash))
+    this.journal.digest.add(toBigInt(after.hash))
     this.journal.changed(this, key, after.hash)
     return { key, value }
   }
@@ -263,7 +263,7 @@ export class Table<Row extends object> {
     this.recordIndex.set(this.layout.keyOf(id), listed)
   }
 
-  private rowIn(id: string, held: CachedRow<Row> | undefined): Row | undefined {
+  private loadRow(id: string, held: CachedRow<Row> | undefined): Row | undefined {
     if (held === undefined) return undefined
     if (held.row === undefined) this.fetch(id, held)
     if (held.row instanceof Uint8Array) held.row = this.decode(this.keyOf(id), held.row)
@@ -310,7 +310,7 @@ export class Table<Row extends object> {
     after: CachedRow<Row> | undefined,
   ): void {
     const hasListeners = this.listeners.length > 0
-    const was = hasListeners && !this.isDeletedUnread ? this.rowIn(id, before) : undefined
+    const was = hasListeners && !this.isDeletedUnread ? this.loadRow(id, before) : undefined
     if (after === undefined) {
       this.cache.delete(id)
       this.recordIndex.delete(this.layout.keyOf(id))
@@ -321,7 +321,7 @@ export class Table<Row extends object> {
     }
     this.reside(id, after)
     if (!hasListeners) return
-    const is = this.rowIn(id, after)
+    const is = this.loadRow(id, after)
     for (const listener of this.listeners) listener(id, was, is)
   }
 

@@ -9,7 +9,7 @@
  * A node that installed a peer's snapshot has a gap: it lacks the leaves before the snapshot. It keeps appending while
  * it fetches them from its peers.
  */
-import { frontierOf, type Frontier } from '../../audit/index.js'
+import { makeFrontier, type Frontier } from '../../audit/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 
@@ -118,7 +118,7 @@ export interface AuditLogStore {
 
 /** Converts a tree from its form in the replicated state to that of audit/. `pointOf` is the inverse. */
 export function frontierAt({ size, frontier }: TreePoint): Frontier {
-  const whole = frontierOf(BigInt(size), frontier)
+  const whole = makeFrontier(BigInt(size), frontier)
   invariant(whole !== null, 'The frontier in the state is one of its size.', { size })
   return whole
 }

@@ -2,10 +2,10 @@
 import { join } from 'node:path'
 import {
   emptyRoot,
-  frontierOf,
+  makeFrontier,
   pathOf,
   readFrontier,
-  rootOf,
+  computeRoot,
   tileWidthMax,
   type Frontier,
 } from '../../audit/index.js'
@@ -198,7 +198,7 @@ async function writeAuditLogHead(
 async function headBefore(from: bigint, tree: Frontier, stored: StoredTiles): Promise<TreeHead> {
   const lastBundle = tree.size - (tree.size % BigInt(tileWidthMax))
   const size = from < lastBundle ? from : lastBundle
-  return { size, root: rootOf(await stored.read(size, (read) => readFrontier(size, read))) }
+  return { size, root: computeRoot(await stored.read(size, (read) => readFrontier(size, read))) }
 }
 
 interface HeadJson {
@@ -216,7 +216,7 @@ function decode(bytes: Buffer): AuditLogHead | null {
   // The digest matches, so the JSON needs no further validation.
   const { size, root, gap, entriesFrom = '0' } = JSON.parse(json.toString()) as HeadJson
   const hash = (hex: string): Uint8Array => fromHex(hex) ?? new Uint8Array()
-  const behind = gap && frontierOf(BigInt(gap.size), gap.hashes.map(hash))
+  const behind = gap && makeFrontier(BigInt(gap.size), gap.hashes.map(hash))
   return { size: BigInt(size), root: hash(root), gap: behind, entriesFrom: BigInt(entriesFrom) }
 }
 

@@ -14,7 +14,7 @@ import {
   proveConsistency,
   proveInclusion,
   readFrontier,
-  rootOf,
+  computeRoot,
   tileAt,
   tileHeight,
   tileWidthMax,
@@ -254,7 +254,7 @@ export class ProvenTrees {
     if (frontier === null || size === 0n || size > known.size) return frontier
     const path = (await tree.consistency(size, known.size)) ?? []
     const sizes = { first: size, second: known.size }
-    const roots = { firstRoot: rootOf(frontier), secondRoot: known.root }
+    const roots = { firstRoot: computeRoot(frontier), secondRoot: known.root }
     if (isConsistent({ ...sizes, ...roots, path })) return frontier
     const problem = `does not give a tree of ${size} leaves that this log continues`
     throw tilesDamaged(join(this.#directory, 'tile'), problem)

@@ -7,7 +7,7 @@
  * recreated after a restart, and the overlapping leaves are identical.
  */
 import { join } from 'node:path'
-import { appendLeaf, frontierOf, hashBytes, leafHash, type Frontier } from '../../audit/index.js'
+import { appendLeaf, makeFrontier, hashBytes, leafHash, type Frontier } from '../../audit/index.js'
 import { isSameBytes } from '../../base/bytes.js'
 import { crc32c } from '../crc32c.js'
 import { guarded, writeFailure } from '../failure.js'
@@ -259,7 +259,7 @@ function decodeFrontier(payload: Buffer): Frontier | null {
   for (let at = 8; at < payload.length; at += hashBytes) {
     hashes.push(new Uint8Array(payload.subarray(at, at + hashBytes)))
   }
-  return frontierOf(payload.readBigUInt64BE(), hashes)
+  return makeFrontier(payload.readBigUInt64BE(), hashes)
 }
 
 /** Encodes one record per leaf. Its payload is the leaf and then its parts, each with a four-byte length prefix. */

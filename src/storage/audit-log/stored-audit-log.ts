@@ -9,7 +9,13 @@
  * Nothing is created on disk before the first leaf.
  */
 import { dirname, join } from 'node:path'
-import { appendLeaf, leafHash, rootOf, tileWidthMax, type Frontier } from '../../audit/index.js'
+import {
+  appendLeaf,
+  leafHash,
+  computeRoot,
+  tileWidthMax,
+  type Frontier,
+} from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import { BundleRemoval, CoveredTiles } from './covered-tiles.js'
@@ -182,7 +188,7 @@ export class StoredAuditLog implements AuditLogStore {
     if (pending !== undefined) return Promise.resolve(pending.hashes)
     const known = this.#hasGap
       ? this.#tiles.head
-      : { size: this.#tail.base.size, root: rootOf(this.#tail.base) }
+      : { size: this.#tail.base.size, root: computeRoot(this.#tail.base) }
     return this.#read(size, async (tree) => {
       return (await this.#trees.frontierAt(BigInt(size), tree, known))?.hashes ?? null
     })
@@ -190,7 +196,7 @@ export class StoredAuditLog implements AuditLogStore {
 
   async rootAt(size: number): Promise<Uint8Array | null> {
     const hashes = await this.frontierAt(size)
-    return hashes && rootOf({ size: BigInt(size), hashes })
+    return hashes && computeRoot({ size: BigInt(size), hashes })
   }
 
   async entry(index: number): Promise<Uint8Array | null> {

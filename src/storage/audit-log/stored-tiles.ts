@@ -16,7 +16,7 @@ import {
   pathOf,
   placeOf,
   readFrontier,
-  rootOf,
+  computeRoot,
   subtreeRoot,
   tileAt,
   tileHeight,
@@ -249,7 +249,7 @@ export async function checkTiles(
 ): Promise<void> {
   const { size } = tiles
   const frontier = await tiles.read(size, (read) => readFrontier(size, read))
-  if (!isSameBytes(rootOf(frontier), root)) {
+  if (!isSameBytes(computeRoot(frontier), root)) {
     throw tilesDamaged(
       join(tiles.directory, 'tile'),
       'does not match the root of the checkpoint at its right edge',

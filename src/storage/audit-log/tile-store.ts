@@ -14,7 +14,7 @@ import {
   leafHash,
   pathOf,
   readFrontier,
-  rootOf,
+  computeRoot,
   TileEdge,
   tilesToWrite,
   tileWidthMax,
@@ -72,7 +72,7 @@ export class TileStore {
   ): Promise<TileStore> {
     const tiles = new StoredTiles(directory, size, files, { entriesFrom: () => entriesFrom })
     const frontier = await tiles.read(size, (read) => readFrontier(size, read))
-    if (!isSameBytes(rootOf(frontier), root)) {
+    if (!isSameBytes(computeRoot(frontier), root)) {
       throw tilesDamaged(join(directory, 'tile'), 'does not match the root of the checkpoint')
     }
     const edgeTiles = new Map<number, Uint8Array>()
@@ -85,7 +85,7 @@ export class TileStore {
 
   /** Includes uncommitted appends. */
   get head(): TreeHead {
-    return { size: this.#frontier.size, root: rootOf(this.#frontier) }
+    return { size: this.#frontier.size, root: computeRoot(this.#frontier) }
   }
 
   /** Includes uncommitted appends. */

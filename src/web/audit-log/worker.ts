@@ -1,5 +1,5 @@
 /** Verifies the log in a worker, so that the cryptography does not block the page. */
-import { decodeGenesis, originOf } from '../../approval/index.js'
+import { decodeGenesis, logOriginName } from '../../approval/index.js'
 import { jsonBytes } from '../../base/text.js'
 import { parseTrustPolicy, policyOfNodes, type TrustPolicy } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -51,5 +51,5 @@ function readTrust(text: string): Parsed<TrustPolicy> {
   const decoded = decodeGenesis(bytes)
   if (decoded.kind === 'refused') return malformed(decoded.refusal.message)
   const { genesis, clusterId } = decoded
-  return parsed(policyOfNodes(originOf(genesis, clusterId), genesis.nodes))
+  return parsed(policyOfNodes(logOriginName(genesis, clusterId), genesis.nodes))
 }

@@ -1,6 +1,6 @@
 /** Computes the sentences about a diff in the browser, as the command line does. */
 import { useEffect, useMemo, useState } from 'preact/hooks'
-import { clusterIdOf, type Genesis, type Path } from '../../approval/index.js'
+import { computeClusterId, type Genesis, type Path } from '../../approval/index.js'
 import type { Sentence } from '../../describe/index.js'
 import { sentencesOf, type WrittenDiff } from '../../client/review/index.js'
 import { encodeCanonical, type Json } from '../../signing/index.js'
@@ -28,7 +28,7 @@ function useDefaults(isNeeded: boolean): Defaults | undefined {
     if (!isNeeded || known.has(clusterId)) return
     void fetchJson<Genesis>('/genesis').then((answer) => {
       if (answer.kind !== 'ready') return
-      const id = clusterIdOf(encodeCanonical(answer.value as unknown as Json))
+      const id = computeClusterId(encodeCanonical(answer.value as unknown as Json))
       known.set(id, answer.value.defaults)
       setRead(id)
     })

@@ -1,5 +1,5 @@
 /** Checks that this page belongs to the cluster of an invitation, before any key is made for it. */
-import { clusterIdOf } from '../../approval/index.js'
+import { computeClusterId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortCode } from '../../signing/index.js'
 import { fetchBytes } from '../http.js'
@@ -7,7 +7,7 @@ import { valueIn } from '../values/node-values.js'
 
 /** Hashes the node's genesis file. `claimed` is the id in the node's status. Throws WRONG_CLUSTER. */
 export async function requireCluster(invited: string, claimed: string): Promise<void> {
-  const found = clusterIdOf(new Uint8Array(valueIn(await fetchBytes('/genesis'))))
+  const found = computeClusterId(new Uint8Array(valueIn(await fetchBytes('/genesis'))))
   const other = [found, claimed].find((id) => id !== invited)
   if (other === undefined) return
   throw new CountersignError(

@@ -5,11 +5,11 @@
 import { scryptAsync } from '@noble/hashes/scrypt.js'
 import {
   containerHead,
-  keyIdOf,
+  computeKeyId,
   nonceBytes,
   readContainer,
   saltBytes,
-  spkiOf,
+  encodeSpki,
   usualCost,
   writeContainer,
   type SealedKey,
@@ -115,8 +115,8 @@ async function keyIn(der: BufferSource): Promise<ReadKey> {
 }
 
 function publicHalf(raw: Uint8Array): Pick<OwnKey, 'keyId' | 'publicKeySpki'> {
-  const publicKeySpki = spkiOf(raw)
-  return { publicKeySpki, keyId: keyIdOf(publicKeySpki) }
+  const publicKeySpki = encodeSpki(raw)
+  return { publicKeySpki, keyId: computeKeyId(publicKeySpki) }
 }
 
 function refused(why: string): ReadKey {

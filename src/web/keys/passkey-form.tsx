@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { features, hasFeature, type PersonKey } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { descriptionOf } from '../../signing/index.js'
+import { copyKeyDescription } from '../../signing/index.js'
 import { fetchJson } from '../http.js'
 import { pageOf } from '../nodes/other-pages.js'
 import { Field, Notice, Panel } from '../parts/layout.js'
@@ -115,7 +115,7 @@ async function registeredPasskey(person: string): Promise<Passkey> {
   const own = (await allKeys()).filter((key) => key.person === person && key.status === 'active')
   const originsOf = ({ authenticator }: PersonKey) => authenticator?.origins ?? []
   const fitting = own.filter((key) => originsOf(key).includes(location.origin))
-  const passkeys = fitting.map((key) => descriptionOf(key) as Passkey)
+  const passkeys = fitting.map((key) => copyKeyDescription(key) as Passkey)
   const [first] = passkeys
   if (first !== undefined) return passkeys.length === 1 ? first : pickPasskey(passkeys)
   const elsewhere = [...new Set(own.flatMap(originsOf))]

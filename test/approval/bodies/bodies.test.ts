@@ -1,5 +1,5 @@
 import t from 'tap'
-import { decodeBody, kindOfPath, limits, placeOf } from '../../../src/approval/index.js'
+import { decodeBody, kindOfPath, limits, locateDocument } from '../../../src/approval/index.js'
 import {
   encodeCanonical,
   payloadType,
@@ -289,7 +289,7 @@ await t.test('the kind follows from the paths', (t) => {
     '/sys/other/x': null,
   }
   for (const [path, kind] of Object.entries(kinds)) t.equal(kindOfPath(path), kind, path)
-  t.equal(placeOf('/prod/policies/x'), null)
+  t.equal(locateDocument('/prod/policies/x'), null)
   t.match(
     say('propose', on('/sys/policies/p', 'config')),
     /^KIND_MISMATCH .*belongs to kind policy/,

@@ -4,7 +4,7 @@ import {
   decodeDocument,
   featureLevelMax,
   pathOf,
-  placeOf,
+  locateDocument,
   type DocumentName,
   type HeldBy,
 } from '../../../src/approval/index.js'
@@ -63,7 +63,7 @@ await t.test('the path of a document leads back to its kind, and its form is tak
   for (const kind of kinds) {
     const [name, value] = examples[kind]
     const path = pathOf({ kind, name })
-    t.same(placeOf(path), { kind, name }, path)
+    t.same(locateDocument(path), { kind, name }, path)
     const decoded = decodeDocument({ action: 'put', path, value: value as unknown as Json })
     if (value === 'none') t.match(decoded, { kind: 'refused' }, path)
     else t.same(decoded, { kind: 'ok', document: { kind, name, value } }, path)

@@ -1,6 +1,6 @@
 import t from 'tap'
 import {
-  authorSetOf,
+  authorAndSponsors,
   effectiveRules,
   checkAuthor,
   rulesDigest,
@@ -111,7 +111,7 @@ await t.test('default deny, and every opening rule must admit the author', (t) =
 })
 
 await t.test('author, named sponsor and registered sponsor fill no seat', (t) => {
-  t.same([...authorSetOf(human('ana'), undefined)], ['ana'])
-  t.same([...authorSetOf(agent('bot', 'ana'), 'ben')].sort(), ['ana', 'ben', 'bot'])
+  t.same([...authorAndSponsors(human('ana'), undefined)], ['ana'])
+  t.same([...authorAndSponsors(agent('bot', 'ana'), 'ben')].sort(), ['ana', 'ben', 'bot'])
   t.end()
 })

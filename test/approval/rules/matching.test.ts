@@ -5,7 +5,7 @@ import {
   linesAt,
   matchRules,
   matchApprovals,
-  requiredApprovalsOf,
+  listRequiredApprovals,
   type EffectiveRule,
   type Id,
   type Rule,
@@ -94,7 +94,7 @@ await t.test('effective seats: per group the largest count up to the tier', (t) 
     { count: 3, group: 'legal' },
   ])
   t.same(
-    requiredApprovalsOf({ policy: 'p', rule: payments }, 'high').map(
+    listRequiredApprovals({ policy: 'p', rule: payments }, 'high').map(
       ({ line, group }) => `${line} ${group}`,
     ),
     ['0 payments', '0 payments', '1 security', '2 legal', '2 legal', '2 legal'],

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  approvalsMinOf,
+  minimumApprovals,
   isVetoed,
   evaluateQuorum,
   requiredGroups,
@@ -34,7 +34,7 @@ await t.test('the floor of a change', (t) => {
   ]
   for (const [kind, paths, author, need] of rows) {
     const change = { kind: kind as 'config', paths }
-    t.equal(approvalsMinOf(floor, change, author), need, `${kind} ${paths.join()} ${author}`)
+    t.equal(minimumApprovals(floor, change, author), need, `${kind} ${paths.join()} ${author}`)
   }
   t.end()
 })

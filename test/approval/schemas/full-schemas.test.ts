@@ -3,7 +3,7 @@ import t from 'tap'
 import {
   decodeGenesis,
   limits,
-  schemaFaultsOf,
+  findSchemaFaults,
   validateAgainst,
   workOfEntry,
   type ValueSchema,
@@ -14,7 +14,7 @@ import type { Json } from '../../../src/signing/index.js'
 import { bytesOf, genesisOf } from '../example.js'
 
 const formOf = (schema: Json): string =>
-  schemaFaultsOf(schema, 'schema')
+  findSchemaFaults(schema, 'schema')
     .map(({ message }) => message)
     .join('\n')
 

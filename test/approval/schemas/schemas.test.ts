@@ -9,7 +9,7 @@ import {
   validateAgainst,
   validateEntry,
   limits,
-  schemaFaultsOf,
+  findSchemaFaults,
   workOfEntry,
   type ValueSchema,
 } from '../../../src/approval/index.js'
@@ -19,7 +19,7 @@ import '../../support/property-seed.js'
 import { bytesOf, genesisOf } from '../example.js'
 
 const formOf = (schema: Json): readonly string[] =>
-  schemaFaultsOf(schema, 'schema', 11).map(({ message }) => message)
+  findSchemaFaults(schema, 'schema', 11).map(({ message }) => message)
 
 const saidOf = (schema: ValueSchema, value: Json): readonly string[] =>
   validateAgainst(schema, value, workOfEntry(), { faultsMax: 100 }).faults.map(({ place, why }) =>
@@ -288,7 +288,7 @@ await t.test('values pass exactly when a library for JSON Schema says so', (t) =
       fc.array(value, { minLength: 5, maxLength: 15 }),
       (one, values) => {
         const root = typeof one === 'boolean' ? one : { ...one, ...definitions }
-        const faults = [...formOf(root), ...schemaFaultsOf(root, '')]
+        const faults = [...formOf(root), ...findSchemaFaults(root, '')]
         if (faults.length > 0) throw new Error(JSON.stringify(faults))
         const passes = ajv.compile(root)
         for (const each of values) {
@@ -353,7 +353,7 @@ for (const [draft, ajv, more] of drafts) {
         const root = JSON.parse(text) as ValueSchema
         const passes = ajv.compile(root)
         const forms = [root, ...shorterForms(root)] as ValueSchema[]
-        if (forms.some((form) => schemaFaultsOf(form, '').length > 0)) return false
+        if (forms.some((form) => findSchemaFaults(form, '').length > 0)) return false
         return values.every((each) => {
           const expected = passes(each)
           seen[expected ? 'passed' : 'failed']++

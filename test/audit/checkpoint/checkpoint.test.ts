@@ -5,12 +5,12 @@ import {
   cosign,
   cosignatureVerifier,
   cosignedAt,
-  cosignerKeyOf,
+  makeCosignerKey,
   parseCheckpoint,
   renderCheckpoint,
 } from '../../../src/audit/index.js'
 import { cosignatureMessage } from '../../../src/audit/checkpoint/checkpoint.js'
-import { noteKeyOf, parseNote, verifyNote } from '../../../src/signing/index.js'
+import { makeNoteKey, parseNote, verifyNote } from '../../../src/signing/index.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import '../../support/property-seed.js'
 import { exampleCosigner, utf8 } from '../../support/example-log.js'
@@ -109,14 +109,14 @@ await t.test("the message that C2SP's example of a cosignature signs", (t) => {
 
 await t.test('a cosignature binds time, text and key', (t) => {
   const cosigner = exampleCosigner(3)
-  const key = cosignerKeyOf(cosigner.name, cosigner.signer)
+  const key = makeCosignerKey(cosigner.name, cosigner.signer)
   const withExtension = `${good}extension\n`
   const signed = cosign(withExtension, 1_700_000_000n, cosigner)
   const verify = (text: string, payload = signed.signature, verifierKey = key): boolean =>
     cosignatureVerifier(verifierKey).verify(text, payload)
   t.equal(signed.signature.length, 72)
   t.equal(signed.keyId, key.keyId)
-  t.not(key.keyId, noteKeyOf(cosigner.name, cosigner.signer).keyId, 'another id than as a log')
+  t.not(key.keyId, makeNoteKey(cosigner.name, cosigner.signer).keyId, 'another id than as a log')
   t.ok(verify(withExtension))
   t.notOk(verify(good), 'extension lines are signed')
   for (let byte = 0; byte < signed.signature.length; byte++) {
@@ -125,7 +125,9 @@ await t.test('a cosignature binds time, text and key', (t) => {
     if (verify(withExtension, payload)) t.fail(`byte ${byte}`)
   }
   const elsewhere = exampleCosigner(4, cosigner.name)
-  t.notOk(verify(withExtension, signed.signature, cosignerKeyOf(elsewhere.name, elsewhere.signer)))
+  t.notOk(
+    verify(withExtension, signed.signature, makeCosignerKey(elsewhere.name, elsewhere.signer)),
+  )
   t.notOk(verify(withExtension, signed.signature.slice(1)))
   t.notOk(verify(withExtension, Uint8Array.of(...signed.signature, 0)))
   t.equal(cosignedAt(new Uint8Array(72).fill(0x80, 0, 1)), null, 'a time is at most 2^63-1')

@@ -4,7 +4,7 @@ import t from 'tap'
 import {
   answerSubmission,
   cosignatureVerifier,
-  cosignerKeyOf,
+  makeCosignerKey,
   parseSubmission,
   renderCheckpoint,
   witnessedOf,
@@ -32,7 +32,7 @@ const fork = new NaiveTree([
 ])
 const log = new ExampleLog(1)
 const cosigner = exampleCosigner(5, 'witness.example/w')
-const own = cosignatureVerifier(cosignerKeyOf(cosigner.name, cosigner.signer))
+const own = cosignatureVerifier(makeCosignerKey(cosigner.name, cosigner.signer))
 const logs: ReadonlyMap<string, WitnessedLog> = new Map([
   [log.origin, { origin: log.origin, keys: [log.key] }],
 ])

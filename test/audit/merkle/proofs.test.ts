@@ -8,12 +8,12 @@ import t from 'tap'
 import {
   appendLeaf,
   emptyFrontier,
-  frontierOf,
+  makeFrontier,
   nodeHash,
   proveConsistency,
   proveInclusion,
   rangeRoot,
-  rootOf,
+  computeRoot,
   verifyConsistency,
   verifyConsistencyByShape,
   verifyInclusion,
@@ -79,13 +79,13 @@ function flippedConsistency(proof: ConsistencyProof, bit: number): ConsistencyPr
 await t.test('the frontier has the root of every size', (t) => {
   let frontier = emptyFrontier
   for (let n = 0; n < sizeMax; n++) {
-    if (!Buffer.from(rootOf(frontier)).equals(tree.root(n))) t.fail(`size ${n}`)
-    t.ok(frontierOf(frontier.size, frontier.hashes))
+    if (!Buffer.from(computeRoot(frontier)).equals(tree.root(n))) t.fail(`size ${n}`)
+    t.ok(makeFrontier(frontier.size, frontier.hashes))
     frontier = appendLeaf(frontier, tree.leaf(n))
   }
-  t.equal(frontierOf(5n, frontier.hashes), null, 'as many hashes as ones in the size')
-  t.equal(frontierOf(1n, [new Uint8Array(31)]), null, 'of 32 bytes')
-  t.equal(frontierOf(-1n, []), null)
+  t.equal(makeFrontier(5n, frontier.hashes), null, 'as many hashes as ones in the size')
+  t.equal(makeFrontier(1n, [new Uint8Array(31)]), null, 'of 32 bytes')
+  t.equal(makeFrontier(-1n, []), null)
   t.throws(() => appendLeaf(frontier, new Uint8Array(31)), RangeError)
   t.throws(() => appendLeaf({ ...frontier, size: 2n ** 64n - 1n }, tree.leaf(0)), RangeError)
   t.end()

@@ -6,7 +6,7 @@ import {
   emptyRoot,
   leafHash,
   nodeHash,
-  rootOf,
+  computeRoot,
   verifyConsistency,
   verifyConsistencyByShape,
   verifyInclusion,
@@ -89,7 +89,7 @@ await t.test('hashes, leaves and roots of RFC 6962', (t) => {
   }
   let tree = emptyFrontier
   for (const [size, root] of constants.rootHashesHexBySize.entries()) {
-    t.equal(toHex(rootOf(tree)), root, `size ${size}`)
+    t.equal(toHex(computeRoot(tree)), root, `size ${size}`)
     const input = constants.leafInputsHex[size]
     if (input !== undefined) tree = appendLeaf(tree, leafHash(fromHex(input)!))
   }

@@ -1,6 +1,6 @@
 /** One change for each decision that carol can make, and a check that she was shown every field that she signs. */
 import { bodyForms } from '../../../src/approval/bodies/decode-body.js'
-import { fieldsOf, type Check } from '../../../src/approval/forms/shape.js'
+import { listLeafFields, type Check } from '../../../src/approval/forms/shape.js'
 import { featureLevelMax } from '../../../src/approval/index.js'
 import type { TimeText, ChangeAction } from '../../../src/client/review/index.js'
 import {
@@ -125,7 +125,7 @@ export function notShown(
     '.commentDigest': () => (comment?.kind === 'ok' ? (comment.value as string) : '?'),
   }
   const read = sheet.replace(/\s+/g, ' ').toLowerCase()
-  return fieldsOf(form ?? bodyForms[payloadWord(envelope.type)!]!)
+  return listLeafFields(form ?? bodyForms[payloadWord(envelope.type)!]!)
     .map(([field]) => field)
     .filter((field) => {
       if (field in withoutEffect) return false

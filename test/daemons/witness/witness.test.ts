@@ -10,7 +10,7 @@ import {
 } from '../../../src/daemons/witness/server.js'
 import {
   cosignatureVerifier,
-  cosignerKeyOf,
+  makeCosignerKey,
   checkProof,
   parseProofFile,
   parseTrustPolicy,
@@ -23,7 +23,7 @@ import {
   parseNote,
   parseSignatureLines,
   renderNote,
-  spkiOf,
+  encodeSpki,
   toBase64,
   verifyNote,
   type Json,
@@ -90,7 +90,7 @@ await t.test(
     const known = logs.get(`example/${clusterId}`)
     const expected = genesis.nodes.map(({ logKey }) => logKey)
     t.same(
-      known?.keys.map(({ publicKey }) => toBase64(spkiOf(publicKey))),
+      known?.keys.map(({ publicKey }) => toBase64(encodeSpki(publicKey))),
       expected,
     )
     const [, element = ''] = /"witnesses": (.*)/.exec(ran.stderr) ?? []
@@ -183,7 +183,7 @@ async function served(t: Test, prefix = '') {
   const add = (payload: string, url = `${prefix}/add-checkpoint`) =>
     server.inject({ method: 'POST', url, payload, headers: { 'content-type': 'text/plain' } })
   const get = (url: string) => server.inject({ method: 'GET', url })
-  const own = cosignerKeyOf(cosigner.name, signer)
+  const own = makeCosignerKey(cosigner.name, signer)
   return { server, state, config, cosigner, own, add, get, failures, answers }
 }
 
@@ -276,7 +276,7 @@ await t.test('a state of another key, and a key with another use, are refused', 
   t.throws(() => new WitnessService({ ...options, cosigner: elsewhere }), {
     code: 'WITNESS_STATE_LOST',
   })
-  const own = cosignerKeyOf(cosigner.name, cosigner.signer)
+  const own = makeCosignerKey(cosigner.name, cosigner.signer)
   const shared = { origin: 'o', keys: [{ ...other.key, publicKey: own.publicKey }] }
   t.throws(() => new WitnessService({ ...options, cosigner, logs: new Map([['o', shared]]) }), {
     code: 'INPUT_INVALID',

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { limits, positionOf } from '../../../src/approval/index.js'
+import { limits, rolloutPosition } from '../../../src/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
 import {
   lackOf,
@@ -65,7 +65,7 @@ await t.test('a liar adds at most one unit to the signed share, and displaces no
       let reach = rollout({ changeId })
       for (const index of [11, 12, 13]) reach = selecting(reach, select(reach, units), index)
       const reached = reachedOf(reach, honest)
-      const beyond = reached.filter((one) => positionOf(changeId, one.unit) >= 100_000)
+      const beyond = reached.filter((one) => rolloutPosition(changeId, one.unit) >= 100_000)
       // One of them may stand in for the honest reporter.
       return reached.length >= 1 && beyond.length <= 2
     }),

@@ -6,7 +6,7 @@ import { pino } from 'pino'
 import type { Test } from 'tap'
 import { createWitnessServer, WitnessService } from '../../../src/daemons/witness/server.js'
 import { listenOn } from '../../../src/server/http/index.js'
-import { cosignerKeyOf } from '../../../src/audit/index.js'
+import { makeCosignerKey } from '../../../src/audit/index.js'
 import type {
   Applied,
   AuditFacts,
@@ -126,7 +126,7 @@ export async function realWitness(t: Test, of: ClusterImage, seed = 1): Promise<
     await state.close()
     await rm(data, { recursive: true })
   })
-  return { link: httpWitness(cosignerKeyOf(cosigner.name, cosigner.signer), `${url}/w`), answers }
+  return { link: httpWitness(makeCosignerKey(cosigner.name, cosigner.signer), `${url}/w`), answers }
 }
 
 export interface LogLine {

@@ -1,6 +1,11 @@
 /** What a node concludes from its own samples while a change goes out, of fleets and changes that are made up. */
 import t from 'tap'
-import { havingOf, isReached, type Reader, type Stage } from '../../../src/approval/index.js'
+import {
+  makeDeliveryCheck,
+  isReached,
+  type Reader,
+  type Stage,
+} from '../../../src/approval/index.js'
 import type { LiveChange } from '../../../src/queries/incidents/suspects.js'
 import type { SelectionView, StageMove } from '../../../src/queries/views.js'
 import type { SignalFacts } from '../../../src/node/ports/index.js'
@@ -162,7 +167,7 @@ await t.test('who has it, when a stage chooses by labels', async (t) => {
     us: { unit: 'us', labels: region('us') },
     mute: { unit: 'mute' },
   }
-  const having = havingOf(
+  const having = makeDeliveryCheck(
     { changeId, stages: byRegion, moves: [{ index: 1 }] },
     (unit) => readers[unit],
   )

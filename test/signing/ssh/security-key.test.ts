@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import t from 'tap'
-import { counterOf, decodePersonKey, verifyStrict } from '../../../src/signing/index.js'
+import { readCounter, decodePersonKey, verifyStrict } from '../../../src/signing/index.js'
 import { agentSigner, listAgentKeys } from '../../../src/signing/ssh/index.js'
 import { securityKeyTypes, startSecurityKeyAgent } from './security-key-agent.js'
 import { withoutOpenSsh } from './ssh-agent.js'
@@ -35,7 +35,7 @@ for (const type of securityKeyTypes) {
     for (let counter = 1; counter <= 12; counter++) {
       const signature = await signer.sign(message)
       t.ok(key.kind === 'ok' && verifyStrict(key.publicKey, message, signature))
-      t.equal(counterOf(signature), counter)
+      t.equal(readCounter(signature), counter)
     }
     agent.flags = 0
     await t.rejects(Promise.resolve(signer.sign(message)), {

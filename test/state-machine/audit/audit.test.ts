@@ -4,7 +4,7 @@ import {
   appendLeaf,
   emptyFrontier,
   leafHash,
-  rootOf,
+  computeRoot,
   verifyAbsence,
   verifyPresence,
   type LeafFields,
@@ -64,7 +64,7 @@ await t.test(
       for (const { bytes } of harness.leaves) frontier = appendLeaf(frontier, leafHash(bytes))
       const facts = factsOf(harness.machine)
       t.equal(facts.size, harness.leaves.length)
-      t.equal(toHex(facts.root), toHex(rootOf(frontier)))
+      t.equal(toHex(facts.root), toHex(computeRoot(frontier)))
       t.equal(toHex(facts.post), harness.fields.at(-1)?.post)
     }
     check()

@@ -2,7 +2,7 @@
 import t from 'tap'
 import {
   limits,
-  positionOf,
+  rolloutPosition,
   unitReportsTrigger,
   type Reader,
   type Rule,
@@ -56,7 +56,7 @@ await t.test('a share reaches only the units that a majority selects', async (t)
   say(2, selecting(['shop-1']))
   t.same(having(), ['shop-1'])
   say(1, selecting([], 100_000))
-  const below = (unit: string) => unit === 'shop-1' || positionOf(changeId, unit) < 100_000
+  const below = (unit: string) => unit === 'shop-1' || rolloutPosition(changeId, unit) < 100_000
   t.same(having(), units.filter(below), 'a selection only grows')
   t.match(harness.change(changeId).rollout, {
     selections: [{ cutPpm: 0 }, { cutPpm: 100_000, units: ['shop-1'] }],

@@ -6,7 +6,7 @@ import {
   emptyFrontier,
   leafHash,
   pathOf,
-  rootOf,
+  computeRoot,
   tileAt,
   verifyConsistency,
   verifyInclusion,
@@ -71,14 +71,14 @@ export async function isWhole(t: Test, store: AuditLogStore, size: number): Prom
 
 /** Lists the store's wrong answers about the first `size` leaves. */
 export async function wrongIn(store: AuditLogStore, size: number): Promise<readonly string[]> {
-  const root = rootOf(treeOf(size))
+  const root = computeRoot(treeOf(size))
   const wrong: string[] = []
   if (store.size !== size) wrong.push(`size of ${store.size}`)
   if (store.gap !== null) wrong.push(`gap from ${store.gap.from}`)
   const mayLack = (end: number): boolean => end <= store.entriesFrom
   for (const at of new Set([0, 1, size >> 1, size - 2, size - 1, size])) {
     if (at < 0 || at > size) continue
-    if (!same(await store.rootAt(at), rootOf(treeOf(at)))) wrong.push(`root at ${at}`)
+    if (!same(await store.rootAt(at), computeRoot(treeOf(at)))) wrong.push(`root at ${at}`)
     const frontier = await store.frontierAt(at)
     if (frontier === null || !same(Buffer.concat(frontier), Buffer.concat(treeOf(at).hashes))) {
       wrong.push(`frontier at ${at}`)
@@ -97,7 +97,7 @@ export async function wrongIn(store: AuditLogStore, size: number): Promise<reado
     if (at > 0) {
       const path = await store.consistency(at, size)
       const proof = { first: BigInt(at), second: BigInt(size), path: path ?? [] }
-      const roots = { firstRoot: rootOf(treeOf(at)), secondRoot: root }
+      const roots = { firstRoot: computeRoot(treeOf(at)), secondRoot: root }
       if (!verifyConsistency({ ...proof, ...roots })) wrong.push(`consistency of ${at}`)
     }
   }
@@ -338,9 +338,9 @@ export const auditLogCases: readonly AuditLogCase[] = [
       await store.append(leavesOf(900, 905))
       await store.durable(905)
       t.equal(store.flushedTo, 70)
-      t.ok(same(await store.rootAt(904), rootOf(treeOf(904))))
-      t.ok(same(await store.rootAt(900), rootOf(treeOf(900))))
-      t.ok(same(await store.rootAt(70), rootOf(treeOf(70))))
+      t.ok(same(await store.rootAt(904), computeRoot(treeOf(904))))
+      t.ok(same(await store.rootAt(900), computeRoot(treeOf(900))))
+      t.ok(same(await store.rootAt(70), computeRoot(treeOf(70))))
       t.equal(await store.rootAt(71), null)
       t.equal(await store.entry(70), null)
       t.equal(await store.inclusion(1, 904), null)

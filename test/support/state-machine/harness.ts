@@ -3,7 +3,7 @@
  * come from fixed seeds. The default genesis has alice, bob, carol and an agent sponsored by alice, and requires two
  * operators for every change.
  */
-import { clockPath, decodeGenesis, epochPath, originOf } from '../../../src/approval/index.js'
+import { clockPath, decodeGenesis, epochPath, logOriginName } from '../../../src/approval/index.js'
 import type {
   DecisionWord,
   Genesis,
@@ -307,7 +307,7 @@ export class StateMachineHarness {
   /** Returns a trust policy that requires a majority of the nodes in genesis. */
   trustPolicy(): string {
     const { genesis, clusterId } = this
-    return renderTrustPolicy(policyOfNodes(originOf(genesis, clusterId), genesis.nodes))
+    return renderTrustPolicy(policyOfNodes(logOriginName(genesis, clusterId), genesis.nodes))
   }
 
   stamp(node: string, ms: number, lastIndex = this.index): Envelope {

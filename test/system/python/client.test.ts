@@ -7,7 +7,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { runProgram } from '../../../cluster/harness/program.js'
-import { keyIdOf, spkiOf } from '../../../src/signing/index.js'
+import { computeKeyId, encodeSpki } from '../../../src/signing/index.js'
 import { signerFromSeed } from '../../../src/signing/key-file.js'
 import { sealKey } from '../../../src/signing/sealed-key.js'
 import {
@@ -88,7 +88,7 @@ await t.test('it opens the keys of ssh-keygen, and says why it refuses one', asy
     const file = path.join(folder, name)
     spawnSync('ssh-keygen', ['-q', '-t', type, '-a', '1', '-N', passphrase, '-f', file])
     const [, blob = ''] = readFileSync(`${file}.pub`, 'utf8').split(' ')
-    return `${keyIdOf(spkiOf(Buffer.from(blob, 'base64').subarray(-32)))}\n`
+    return `${computeKeyId(encodeSpki(Buffer.from(blob, 'base64').subarray(-32)))}\n`
   }
   const open = async (name: string, passphrase = 'None'): Promise<string> => {
     const code = `import countersign as c; print(c.Signer.from_file('a', '${name}', ${passphrase}).key_id)`

@@ -20,7 +20,7 @@ export const only = (first: number, last = first): CharacterSet => ({
 })
 
 /** None of the parts may be negated. */
-export function unionOf(parts: readonly CharacterSet[], isNegated: boolean): CharacterSet {
+export function uniteSets(parts: readonly CharacterSet[], isNegated: boolean): CharacterSet {
   if (parts.length === 1) return { ...(parts[0] as CharacterSet), isNegated }
   const ranges: [number, number][] = []
   for (const [first, last] of parts.flatMap((part) => part.ranges).sort((a, b) => a[0] - b[0])) {
@@ -32,7 +32,7 @@ export function unionOf(parts: readonly CharacterSet[], isNegated: boolean): Cha
 }
 
 /** Returns the other characters as a set that is not negated. The set must have only ranges, or only categories. */
-export function complementOf({ ranges, categories }: CharacterSet): CharacterSet {
+export function complementSet({ ranges, categories }: CharacterSet): CharacterSet {
   if (categories !== 0) return ofCategories(~categories)
   const gaps = [...ranges, [codePointMax + 1]].map(([first], i): Range => [
     (ranges[i - 1]?.[1] ?? -1) + 1,
@@ -53,10 +53,10 @@ function between(ends: string): CharacterSet {
   for (let i = 0; i < ends.length; i += 2) {
     parts.push(only(ends.charCodeAt(i), ends.charCodeAt(i + 1)))
   }
-  return unionOf(parts, false)
+  return uniteSets(parts, false)
 }
 
-const anyButLineBreak = (): CharacterSet => complementOf(between('\n\n\r\r\u2028\u2029'))
+const anyButLineBreak = (): CharacterSet => complementSet(between('\n\n\r\r\u2028\u2029'))
 
 /** `\d`, `\w` and `\s` as in ECMA-262. */
 const shorthands = new Map([
@@ -76,7 +76,7 @@ export function shorthand(sign: string): CharacterSet | undefined {
     builtShorthands.set('.', anyButLineBreak())
     for (const [letter, ends] of shorthands) {
       builtShorthands.set(letter, between(ends))
-      builtShorthands.set(letter.toUpperCase(), complementOf(between(ends)))
+      builtShorthands.set(letter.toUpperCase(), complementSet(between(ends)))
     }
   }
   return builtShorthands.get(sign)

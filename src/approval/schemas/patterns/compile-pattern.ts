@@ -3,7 +3,7 @@
  * repeated set of characters, such as `[a-z]{1,253}`, stays one state that counts.
  */
 import type { CharacterSet } from './character-set.js'
-import { asciiBitsOf, type AsciiBits } from './membership.js'
+import { buildAsciiBits, type AsciiBits } from './membership.js'
 import type { Anchor, Term } from './parse-pattern.js'
 
 // prettier-ignore
@@ -89,7 +89,7 @@ export function compilePattern(whole: Term): Program {
         if (term.max === 0) return next
         const state = add(term.min === 1 && term.max === 1 ? Kind.character : Kind.counter, next)
         state.set = term.set
-        state.ascii = asciiOf.get(term.set) ?? asciiBitsOf(term.set)
+        state.ascii = asciiOf.get(term.set) ?? buildAsciiBits(term.set)
         asciiOf.set(term.set, state.ascii)
         state.min = term.min
         state.max = term.max === Infinity ? 0 : term.max

@@ -23,7 +23,7 @@ const stepsPerCopiedState = 2
 /** Reports whether the pattern matches anywhere in the text. A pattern that `parsePattern` refuses matches nothing. */
 export function matchesPattern(source: string, text: string, work: Work): boolean {
   if (work.left < 0) return false
-  const program = programOf(source)
+  const program = cachedProgram(source)
   if (program === undefined) return false
   const { main, looks, states } = program
   work.left -= stepsPerMatch + (source.length >>> 9)
@@ -181,7 +181,7 @@ let cachedSize = 0
 /** In states and characters of source. This is about 30 MB, and more than one entry can pay for. */
 const cachedSizeMax = 250_000
 
-function programOf(source: string): Program | undefined {
+function cachedProgram(source: string): Program | undefined {
   const known = programs.get(source)
   if (known !== undefined) return known
   const parsed = parsePattern(source)

@@ -20,7 +20,7 @@ const isInCategories = (categories: number, code: number): boolean =>
 /** Four words with one bit for each ASCII character of a set. */
 export type AsciiBits = readonly number[]
 
-export function asciiBitsOf({ ranges, categories, isNegated }: CharacterSet): AsciiBits {
+export function buildAsciiBits({ ranges, categories, isNegated }: CharacterSet): AsciiBits {
   const bits = [0, 0, 0, 0]
   const add = (code: number): void => {
     bits[code >>> 5] = (bits[code >>> 5] as number) | (1 << code)

@@ -6,12 +6,12 @@ import { limits } from '../../limits.js'
 import { every, isDigit } from '../../forms/shape.js'
 import {
   codePointMax,
-  complementOf,
+  complementSet,
   only,
   posixClass,
   property,
   shorthand,
-  unionOf,
+  uniteSets,
   type CharacterSet,
 } from './character-set.js'
 
@@ -202,7 +202,7 @@ class Parser {
       if (typeof first !== 'number' && this.#take('-')) parts.push(only(0x2d))
     }
     if (parts.length === 0) this.#hasEmptyClass = true
-    return unionOf(parts, isNegated)
+    return uniteSets(parts, isNegated)
   }
 
   #classMember(): number | CharacterSet {
@@ -216,7 +216,7 @@ class Parser {
       const name = this.#takeWhile(isLetter)
       if (this.#take(':]')) {
         const set = posixClass(name) ?? this.#refuse('has an unknown class', 'list its characters')
-        return isNegated ? complementOf(set) : set
+        return isNegated ? complementSet(set) : set
       }
       this.#at = start
     }
@@ -232,7 +232,7 @@ class Parser {
     const known = shorthand(sign) ?? controls.get(sign)
     if (known !== undefined) return known
     if (sign === 'p') return this.#property()
-    if (sign === 'P') return complementOf(this.#property())
+    if (sign === 'P') return complementSet(this.#property())
     if (sign === 'x') return this.#hex(2)
     if (sign === 'u') return this.#codePoint()
     const following = this.#source.charCodeAt(this.#at)

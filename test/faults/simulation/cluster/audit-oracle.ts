@@ -6,7 +6,7 @@ import {
   appendLeaf,
   emptyFrontier,
   leafHash,
-  rootOf,
+  computeRoot,
   type Frontier,
 } from '../../../../src/audit/index.js'
 import type { Applied, Leaf } from '../../../../src/state-machine/index.js'
@@ -57,7 +57,7 @@ export class AuditOracle {
 
   private check(sentence: string, size: number, root: string): void {
     const tree = this.trees[size]
-    if (tree !== undefined && toHex(rootOf(tree)) === root) return
+    if (tree !== undefined && toHex(computeRoot(tree)) === root) return
     throw new OracleViolation(sentence, { size, leaves: this.trees.length - 1, root })
   }
 }

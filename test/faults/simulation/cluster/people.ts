@@ -13,7 +13,7 @@ import {
 } from '../../../../src/provisioning/genesis.js'
 import {
   encodeCanonical,
-  keyIdOf,
+  computeKeyId,
   sha256,
   sha256Hex,
   rawPublicKey,
@@ -52,7 +52,7 @@ export function realSigner(name: string): Signer {
   })
   const publicKeySpki = createPublicKey(key).export({ format: 'der', type: 'spki' })
   const signer: Signer = {
-    keyId: keyIdOf(publicKeySpki),
+    keyId: computeKeyId(publicKeySpki),
     publicKeySpki,
     sign: (message) => sign(null, message, key),
   }

@@ -1,5 +1,5 @@
 /** The units of a simulated rollout: honest ones that a change may harm, and those that a lying reporter invents. */
-import { positionOf, type Reader, type UnitReport } from '../../../../src/approval/index.js'
+import { rolloutPosition, type Reader, type UnitReport } from '../../../../src/approval/index.js'
 import type { SeededRandom } from '../../../support/random.js'
 
 export type Harm = 'none' | 'refused' | 'failing' | 'hangs' | 'crashes'
@@ -81,7 +81,7 @@ export function inventedUnits(
   const invented = Array.from({ length: lie === 'crowds' ? 400 : 10 }, (_, n) => `ghost-${n}`)
   const names = {
     none: [],
-    crowds: invented.filter((name) => positionOf(changeId, name) < 80_000),
+    crowds: invented.filter((name) => rolloutPosition(changeId, name) < 80_000),
     borrows: random.sample(honest, 12).map(({ reader }) => reader.unit),
     accuses: invented,
     poses: [],

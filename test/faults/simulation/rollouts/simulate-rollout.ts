@@ -1,5 +1,5 @@
 /** Runs one staged change under faults that its seed chooses, and returns the invariants that it broke. */
-import { durationMs, positionOf, type Stage } from '../../../../src/approval/index.js'
+import { durationMs, rolloutPosition, type Stage } from '../../../../src/approval/index.js'
 import { Reach } from '../../../../src/incidents/index.js'
 import { silenceMsOf, type HeardReport } from '../../../../src/incidents/units/registry.js'
 import type { DeliveredChange } from '../../../../src/queries/changes/deliveries.js'
@@ -162,7 +162,9 @@ class Run {
       .map(({ reader }) => reader)
       .filter((reader) => this.#reach?.deliveredAt(reader) !== undefined)
       .filter(({ labels }) => labels === undefined || this.#stages === byShare)
-    const named = reached.filter(({ unit }) => positionOf(this.#changeId, unit) >= share * 10_000)
+    const named = reached.filter(
+      ({ unit }) => rolloutPosition(this.#changeId, unit) >= share * 10_000,
+    )
     const { size } = new Set(this.#units.map(({ person }) => person))
     this.#expect(
       named.length <= size * shares.length,
