@@ -1,0 +1,105 @@
+/** Pins the core (docs/core.md), so that it grows only by a visible decision. */
+import { build } from 'esbuild'
+import t from 'tap'
+import { readRepositoryFile, repositoryFiles, repositoryRoot } from '../support/repository.js'
+
+/** Returns the files and the packages that importing these files loads. Imports of types load nothing. */
+async function findLoaded(
+  ...entryPoints: string[]
+): Promise<{ readonly files: readonly string[]; readonly packages: readonly string[] }> {
+  const { metafile } = await build({
+    absWorkingDir: repositoryRoot,
+    entryPoints,
+    outdir: 'unused',
+    write: false,
+    bundle: true,
+    metafile: true,
+    platform: 'node',
+    format: 'esm',
+    packages: 'external',
+  })
+  const imports = Object.values(metafile.inputs).flatMap((input) => input.imports)
+  const packages = imports.filter(({ external }) => external === true).map(({ path }) => path)
+  return { files: Object.keys(metafile.inputs).sort(), packages: [...new Set(packages)].sort() }
+}
+
+function countLines(files: readonly string[]): number {
+  return files.reduce((sum, file) => sum + readRepositoryFile(file).split('\n').length - 1, 0)
+}
+
+const parts = {
+  apply: await findLoaded('src/state-machine/machine.ts'),
+  restore: await findLoaded('src/state-machine/epoch/begin-epoch.ts'),
+  verifier: await findLoaded('src/client/proven-reads.ts', 'src/client/proofs.ts', 'src/client/proven-cursor.ts'),
+}
+const coreFiles = [...new Set(Object.values(parts).flatMap(({ files }) => files))].sort()
+const page = readRepositoryFile('docs/core.md')
+
+await t.test('the core loads exactly the files in core-files.txt', async (t) => {
+  const found = coreFiles.map((file) => {
+    const users = Object.entries(parts).filter(([, { files }]) => files.includes(file))
+    return [file, ...users.map(([name]) => name)].join(' ')
+  })
+  const pinned = readRepositoryFile('test/repo/core-files.txt').trimEnd().split('\n')
+  t.same(
+    {
+      add: found.filter((line) => !pinned.includes(line)),
+      remove: pinned.filter((line) => !found.includes(line)),
+    },
+    { add: [], remove: [] },
+    'if the quorum depends on this file, edit the list and say why in the commit',
+  )
+})
+
+await t.test('the core loads no package except for cryptography', async (t) => {
+  const withoutSodium = ['@noble/curves/ed25519.js', '@noble/curves/utils.js', '@noble/hashes/sha2.js']
+  for (const [name, { packages }] of Object.entries(parts)) {
+    t.same(packages, [...withoutSodium, 'node:crypto', 'sodium-native'], name)
+  }
+})
+
+await t.test('the core stays as small as docs/core.md says', async (t) => {
+  const [apply, verifier] = [countLines(parts.apply.files), countLines(parts.verifier.files)]
+  t.ok(apply <= 29_000, `apply loads ${apply} lines`)
+  t.ok(verifier <= 16_000, `the verifier of reads loads ${verifier} lines`)
+})
+
+await t.test('values are written only in the ways that docs/core.md lists', async (t) => {
+  const sources = repositoryFiles().filter((file) => /^src\/.*\.ts$/.test(file))
+  const findCalls = (call: RegExp): readonly string[] =>
+    sources.flatMap((file) =>
+      [...readRepositoryFile(file).matchAll(call)].map(() => file.replace('src/state-machine/', '')),
+    )
+  t.same(findCalls(/\.entries\.(put|delete)\(/g), ['state/config-tree.ts', 'state/config-tree.ts'])
+  t.same(findCalls(/(?<!function )\bwriteOp\(/g), [
+    'activation.ts',
+    'activation.ts',
+    'epoch/begin-epoch.ts',
+    'state/genesis-state.ts',
+  ])
+  t.same(findCalls(/(?<!function )\bwriteFor\(/g), [
+    'healing/act.ts',
+    'rollback/detect.ts',
+    'rollback/roll-back.ts',
+  ])
+  t.same(findCalls(/(?<!function )\brollBack\(context/g), [
+    'emergency.ts',
+    'epoch/begin-epoch.ts',
+    'rollback/detect.ts',
+    'rollback/roll-back.ts',
+  ])
+})
+
+await t.test('the order of reading is a week of the core', async (t) => {
+  const section = page.slice(page.indexOf('## Order of reading'), page.indexOf('## Where to look'))
+  const listed = [...section.matchAll(/\]\(\.\.\/(src\/[^)]+)\)/g)].map(([, file]) => file!)
+  const strangers = listed.filter((file) => !coreFiles.includes(file) && !file.endsWith('/types.ts'))
+  t.same(strangers, [], 'every file is in the core, or has only its types')
+  const lines = countLines(listed)
+  t.ok(Math.abs(lines - 15_000) <= 1000, `the list has ${lines} lines`)
+
+  const source = listed.map(readRepositoryFile).join('\n')
+  const named = [...page.matchAll(/`([A-Za-z][a-z]+[A-Z]\w*)`/g)].map(([, name]) => name!)
+  const unknown = named.filter((name) => !new RegExp(`\\b${name}\\b`).test(source))
+  t.same(unknown, [], 'every function that the page names is in these files')
+})
