@@ -129,7 +129,7 @@ const doors = [
   '^src/signing/key-file\\.ts$',
   '^src/storage/lock-holder\\.ts$',
   '^src/client/in-browser\\.ts$',
-  '^src/((risk|incidents)/models|state-machine/federation)/index\\.ts$',
+  '^src/(risk|incidents)/models/index\\.ts$',
   ...innerDoors,
 ]
 

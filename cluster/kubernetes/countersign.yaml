@@ -110,7 +110,7 @@ spec:
             - { name: peer, containerPort: 7100 }
             - { name: client, containerPort: 7200 }
             - { name: status, containerPort: 7300 }
-          # The whole store is checked before the ports open. A large one gets up to an hour.
+          # A node may check or rebuild its store before the ports open. That gets up to an hour.
           startupProbe:
             httpGet: { path: /healthz, port: status }
             periodSeconds: 5

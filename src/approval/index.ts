@@ -1,15 +1,14 @@
 /** The approval model: pure functions over signed bodies and the documents under `/sys/`. */
 export type * from './types.js'
 export type * from './documents/types.js'
-export type { Autopilot, IsolatedNode, LearnedAction } from './documents/autopilot.js'
+export type { IsolatedNode, LearnedAction } from './documents/autopilot.js'
 export type { FederatedCluster } from './documents/federation.js'
 export type { Freeze } from './documents/freeze.js'
 export { isOpen, openStates } from './change-state.js'
-export { defaultChangeLimits, limits } from './limits.js'
+export { limits } from './limits.js'
 
 // Signed bodies.
 export { deploymentsPrefix, digestSegmentStart, isDeploymentPath } from './deployment-path.js'
-export { removedBy, whoLosesRights } from './rules/lost-rights.js'
 export { isAccount } from './forms/account.js'
 export { isTicket, ticketFormText } from './forms/ticket.js'
 export { decodeBody, type SignedBody } from './bodies/decode-body.js'
@@ -24,7 +23,6 @@ export {
   hasFeature,
   laterSignature,
   requireKnownLevel,
-  signatureFormsAt,
   type Feature,
 } from './bodies/features.js'
 export {
@@ -34,11 +32,9 @@ export {
   kindWritten,
   pathOf,
   locateDocument,
-  type DocumentName,
   type GovernedDocument,
-  type HeldBy,
 } from './documents/registry.js'
-export { checkSuccession, isWeakening, overlay } from './documents/transition.js'
+export { isWeakening, overlay } from './documents/transition.js'
 
 // Governed documents.
 export { decodePolicy } from './documents/policy.js'
@@ -47,11 +43,8 @@ export { federationPath } from './documents/federation.js'
 export { schemaDocument, findSchemaFaults } from './schemas/check-schema.js'
 export { validateAgainst } from './schemas/check-value.js'
 export { findMissingNeighbours } from './schemas/outline.js'
-export type { Work } from './schemas/work.js'
-export { validateEntry, schemasOver, tooMuchWork, workOfEntry } from './schemas/check-entry.js'
-export { isAddress, nodeKeyFields, nodesDigest } from './documents/node.js'
-export { autopilotPath, checkIsolated, isolatedPath } from './documents/autopilot.js'
-export { checkMembership, type UsedNode } from './documents/membership.js'
+export { schemasOver, workOfEntry } from './schemas/check-entry.js'
+export { isAddress } from './documents/node.js'
 export {
   governedBy,
   wrapTables,
@@ -69,31 +62,24 @@ export {
   boundBy,
   effectiveRules,
   isFrozenBy,
-  matchPolicies,
   matchPolicy,
   rulesDigest,
   rulesText,
   rulesThatBind,
-  type ChangeScope,
-  type MatchedPolicies,
   ruleMatches,
 } from './rules/effective.js'
 export { layoutRefusal, ruleAroundLayout } from './rules/layouts.js'
 export {
-  allFilled,
   minimumApprovals,
   isVetoed,
   evaluateQuorum,
   linesAt,
   matchRules,
-  matchApprovals,
-  minimumRatifiers,
   ratifyingRules,
   ratifyWithinMs,
   requiredGroups,
   listRequiredApprovals,
   type Quorum,
-  type RequiredApproval,
 } from './rules/quorum.js'
 export { nextOpening, windowEnd } from './rules/windows.js'
 export { offsetAt, zoneText } from './forms/zone.js'
@@ -102,22 +88,20 @@ export { ticketRefusal } from './rules/tickets.js'
 export { canSignChecks, requiredChecks } from './rules/checks.js'
 export {
   asksForStages,
-  isAsCareful,
   isPlanAllowed,
   isRolledOut,
   requiredPlan,
   stagingRules,
 } from './rules/required-plan.js'
-export { requiredPromotions, type Promotion } from './rules/promotion.js'
+export { requiredPromotions } from './rules/promotion.js'
 export { checkAuthor, authorAndSponsors } from './rules/author.js'
 
-// Changes of documents, in sentences for people.
+// The wording of stages, which refusals record.
 export { planText } from './plan-text.js'
 
 // Values that only named services can read.
 export {
   isRecipient,
-  checkSealed,
   recipientMark,
   placeStanza,
   readAgeHeader,
@@ -130,7 +114,6 @@ export {
 export {
   deliveredAt,
   makeDeliveryCheck,
-  isReached,
   rolloutPosition,
   unitReportsTrigger,
   type Delivery,
@@ -162,27 +145,13 @@ export { checkAfterState } from './rules/satisfiable.js'
 export {
   appliedByDefault,
   decideGrantTerms,
-  combineTerms,
   type GrantRule,
-  type GrantTerms,
   type ReportTerms,
-  type Terms,
-  type WhyNoGrant,
 } from './rules/terms.js'
-export {
-  asksForDeviceBound,
-  isKeyAdmitted,
-  whyNotCounted,
-  whyRejectNotCounted,
-  type ApprovalInput,
-  type ApproverKey,
-} from './rules/approvals.js'
-
-// The JSON Schema is for editors and the CLI. The state machine uses `decodePolicy`.
+export { asksForDeviceBound, isKeyAdmitted } from './rules/approvals.js'
 
 // A restored cluster.
 export {
-  beginningFor,
   epochStartIndex,
   decodeRecovery,
   epochPath,
@@ -197,7 +166,6 @@ export {
   isRestoreName,
   isDrill,
   isDrillName,
-  isInDrill,
   isOfDrill,
   stateOldCluster,
   type RecoveryCheck,

@@ -15,7 +15,6 @@ export {
 } from './checkpoint/check-proof.js'
 export {
   displayName,
-  isQuorum,
   parseTrustPolicy,
   renderTrustPolicy,
   type TrustPolicy,
@@ -117,18 +116,9 @@ export {
   type Tile,
   type TileContent,
 } from './tiles.js'
-export { bundleBytesMax, inclusionPathMax } from './limits.js'
+export { bundleBytesMax } from './limits.js'
 
-export { mapHeadName, StateMap, type MapBatch, type MapLimits } from './state-map.js'
-export { MapBuilder } from './state-map-builder.js'
-export type { MapWrite } from './state-map-tree.js'
-export {
-  MapExtract,
-  recordHashHex,
-  verifyAbsence,
-  verifyPresence,
-  type MapProof,
-} from './state-map-proof.js'
+export { recordHashHex, verifyAbsence, verifyPresence, type MapProof } from './state-map-proof.js'
 
 export {
   chained,

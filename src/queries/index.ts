@@ -22,14 +22,7 @@ export type { ChangeSearch, FoundChanges } from './changes/search.js'
 export type { WaitingChange, WaitingPage } from './changes/waiting.js'
 export { mayTickMatter, type TimedPending } from './deadlines.js'
 export type { HealingView, IsolatedNodeView } from './incidents/healing-view.js'
-export {
-  describeTimeline,
-  type DetectionView,
-  type IncidentState,
-  type IncidentStep,
-  type IncidentSummary,
-  type IncidentView,
-} from './incidents/incident-view.js'
+export { describeTimeline } from './incidents/incident-view.js'
 export type { RolledBack } from './incidents/rollbacks.js'
 export type { LiveChange } from './incidents/suspects.js'
 export type { FreezeSpan, Period, TimelineEvent, TimelineEvents } from './incidents/timeline.js'

@@ -1,6 +1,6 @@
 /** Everything here is pure and synchronous. key-file.ts and ssh/ do I/O and are imported directly. */
 export type { AsyncSigner } from './async-signer.js'
-export { malformed, parsed, type Malformed, type Parsed } from './parsed.js'
+export { malformed, parsed, type Parsed } from './parsed.js'
 export {
   decodeDetached,
   detachedDigest,
@@ -14,10 +14,8 @@ export {
   pae,
   payloadType,
   payloadWord,
-  payloadWords,
   previewBytes,
   signBody,
-  signJointly,
   verifyEnvelope,
   verifyPreview,
   withSignatures,
@@ -25,14 +23,12 @@ export {
   type Envelope,
   type JointEnvelope,
   type PayloadWord,
-  type SignatureForms,
   type Signer,
 } from './envelope.js'
 export {
   decodePublicKey,
   computeKeyId,
   rawPublicKey,
-  signatureBytes,
   encodeSpki,
   verifyStrict,
   whyVerifierIsSlow,
@@ -40,18 +36,13 @@ export {
   type Verify,
 } from './verify.js'
 export {
-  assertionBytesMax,
-  readCounter,
-  decodeAssertion,
   encodeAssertion,
-  hasOtherClientData,
   isBackupEligible,
   isEs256,
   isWebAuthn,
   whyAssertionMisfits,
   type Authenticator,
   type AuthenticatorAlgorithm,
-  type KeyAlgorithm,
   type KeyDescription,
 } from './assertion.js'
 export { p256SignatureFromDer, encodeP256Spki } from './p256.js'
@@ -64,17 +55,14 @@ export {
   valueDepthMax,
 } from './canonical-json.js'
 export { compareCodeUnits, isWellFormed, type Json, type JsonObject } from './json.js'
-export { verifyText } from './recent-signatures.js'
-export { sha256, sha256Hex, sha256Into, sha256Latin1, sha256OfText, shortCode } from './hash.js'
+export { sha256, sha256Hex, sha256OfText, shortCode } from './hash.js'
 export {
   decodeVerifierKey,
   ed25519NoteVerifier,
   encodeVerifierKey,
   noteBytesMax,
-  makeNoteKey,
   noteKeyTypes,
   parseNote,
-  parseSignatureLines,
   renderNote,
   renderSignatureLine,
   signNote,
@@ -95,6 +83,4 @@ export {
   writeContainer,
   type SealedKey,
 } from './sealed-container.js'
-export { fromBase64, fromHex, toBase64, toHex, toLatin1, decodeUtf8 } from './base64.js'
-export { encodeP256Signature } from './p256.js'
-export { publicKeyBytes } from './verify.js'
+export { fromBase64, fromHex, toBase64, toHex, decodeUtf8 } from './base64.js'

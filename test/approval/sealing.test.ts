@@ -3,13 +3,13 @@ import fc from 'fast-check'
 import t from 'tap'
 import {
   isRecipient,
-  checkSealed,
   recipientMark,
   readAgeHeader,
   readSealedFor,
   writeSealedFor,
   type Service,
 } from '../../src/approval/index.js'
+import { checkSealed } from '../../src/approval/sealing.js'
 import {
   generateIdentity,
   openSealed,

@@ -1,8 +1,8 @@
 /** Plans of stages, and whom they reach. */
 import fc from 'fast-check'
 import t from 'tap'
-import { deliveredAt, isReached, type Reader, type Stage } from '../../src/approval/index.js'
-import { checkStages } from '../../src/approval/stages.js'
+import { deliveredAt, type Reader, type Stage } from '../../src/approval/index.js'
+import { isReached, checkStages } from '../../src/approval/stages.js'
 
 const europe = [{ name: 'region', value: 'eu' }]
 const share = (percent: number): Stage => ({ share: percent, bake: '5m' })

@@ -3,13 +3,13 @@ import t from 'tap'
 import {
   isFrozenBy,
   nextOpening,
-  combineTerms,
   type EffectiveRule,
   type Freeze,
   type Ms,
   type Rule,
   type Window,
 } from '../../src/approval/index.js'
+import { combineTerms } from '../../src/approval/rules/terms.js'
 import '../support/property-seed.js'
 
 const bind = (...rules: readonly Partial<Rule>[]): readonly EffectiveRule[] =>

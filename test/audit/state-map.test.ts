@@ -1,12 +1,8 @@
 /** The state map against an obvious slow one, and its proofs against everything that they must refuse. */
 import t from 'tap'
-import {
-  MapExtract,
-  StateMap,
-  verifyAbsence,
-  verifyPresence,
-  type MapProof,
-} from '../../src/audit/index.js'
+import { verifyAbsence, verifyPresence, type MapProof } from '../../src/audit/index.js'
+import { MapExtract } from '../../src/audit/state-map-proof.js'
+import { StateMap } from '../../src/audit/state-map.js'
 import { sha256 } from '../../src/signing/index.js'
 import { SeededRandom } from '../support/random.js'
 

@@ -1,14 +1,9 @@
 /** The state map in pages against the one in memory: through restarts, late writes and damage. */
 import t from 'tap'
 import { atOnce } from '../../src/base/steps.js'
-import {
-  MapBuilder,
-  mapHeadName,
-  StateMap,
-  type MapBatch,
-  type MapLimits,
-  type MapWrite,
-} from '../../src/audit/index.js'
+import { MapBuilder } from '../../src/audit/state-map-builder.js'
+import type { MapWrite } from '../../src/audit/state-map-tree.js'
+import { mapHeadName, StateMap, type MapBatch, type MapLimits } from '../../src/audit/state-map.js'
 import { sha256, toHex } from '../../src/signing/index.js'
 import { SeededRandom } from '../support/random.js'
 

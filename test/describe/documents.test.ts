@@ -2,7 +2,7 @@ import { Ajv2020 } from 'ajv/dist/2020.js'
 import fc from 'fast-check'
 import t from 'tap'
 import { formOfKeyword } from '../../src/approval/schemas/keywords.js'
-import type { DocumentName } from '../../src/approval/index.js'
+import type { DocumentName } from '../../src/approval/documents/registry.js'
 import { shortCode, type Json } from '../../src/signing/index.js'
 import '../support/property-seed.js'
 import { describe, documents, hardwareKey, lines } from './examples.js'
@@ -114,7 +114,7 @@ await t.test('every keyword of a schema has words of its own', async (t) => {
     t.notMatch(
       said.join(),
       `the keyword ${keyword} of`,
-      `${keyword} is worded in descriptions/schema.ts`,
+      `${keyword} is worded in describe/schema.ts`,
     )
   }
   t.same(

@@ -2,9 +2,9 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { compareFields } from '../../src/describe/compare-fields.js'
-import { rowOf } from '../../src/approval/documents/registry.js'
+import { rowOf, type DocumentName } from '../../src/approval/documents/registry.js'
 import { listLeafFields } from '../../src/approval/forms/shape.js'
-import { featureLevelMax, type DocumentName } from '../../src/approval/index.js'
+import { featureLevelMax } from '../../src/approval/index.js'
 import { policyDocument } from '../../src/approval/documents/policy.js'
 import { canonicalText } from '../../src/signing/index.js'
 import '../support/property-seed.js'
@@ -64,7 +64,7 @@ await t.test(
         .filter(
           ({ text, weakens }) => weakens === 'unknown' || /undefined| {2}| [,.]|[^ -~]/.test(text),
         )
-      t.same(faulty, [], `word these fields of the ${kind} in src/approval/descriptions/`)
+      t.same(faulty, [], `word these fields of the ${kind} in src/describe/`)
     }
   },
 )

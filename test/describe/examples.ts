@@ -1,5 +1,6 @@
 /** Documents of every kind that together hold every field, and the edits that leave them valid. */
-import { decodeDocument, pathOf, type DocumentName } from '../../src/approval/index.js'
+import type { DocumentName } from '../../src/approval/documents/registry.js'
+import { decodeDocument, pathOf } from '../../src/approval/index.js'
 import { describeDocuments } from '../../src/describe/describe.js'
 import type { DescriptionContext, Sentence } from '../../src/describe/sentence.js'
 import { canonicalText, decodePersonKey, type Json } from '../../src/signing/index.js'

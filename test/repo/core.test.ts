@@ -30,7 +30,11 @@ function countLines(files: readonly string[]): number {
 const parts = {
   apply: await findLoaded('src/state-machine/machine.ts'),
   restore: await findLoaded('src/state-machine/epoch/begin-epoch.ts'),
-  verifier: await findLoaded('src/client/proven-reads.ts', 'src/client/proofs.ts', 'src/client/proven-cursor.ts'),
+  verifier: await findLoaded(
+    'src/client/proven-reads.ts',
+    'src/client/proofs.ts',
+    'src/client/proven-cursor.ts',
+  ),
 }
 const coreFiles = [...new Set(Object.values(parts).flatMap(({ files }) => files))].sort()
 const page = readRepositoryFile('docs/core.md')
@@ -52,7 +56,11 @@ await t.test('the core loads exactly the files in core-files.txt', async (t) => 
 })
 
 await t.test('the core loads no package except for cryptography', async (t) => {
-  const withoutSodium = ['@noble/curves/ed25519.js', '@noble/curves/utils.js', '@noble/hashes/sha2.js']
+  const withoutSodium = [
+    '@noble/curves/ed25519.js',
+    '@noble/curves/utils.js',
+    '@noble/hashes/sha2.js',
+  ]
   for (const [name, { packages }] of Object.entries(parts)) {
     t.same(packages, [...withoutSodium, 'node:crypto', 'sodium-native'], name)
   }
@@ -68,7 +76,9 @@ await t.test('values are written only in the ways that docs/core.md lists', asyn
   const sources = repositoryFiles().filter((file) => /^src\/.*\.ts$/.test(file))
   const findCalls = (call: RegExp): readonly string[] =>
     sources.flatMap((file) =>
-      [...readRepositoryFile(file).matchAll(call)].map(() => file.replace('src/state-machine/', '')),
+      [...readRepositoryFile(file).matchAll(call)].map(() =>
+        file.replace('src/state-machine/', ''),
+      ),
     )
   t.same(findCalls(/\.entries\.(put|delete)\(/g), ['state/config-tree.ts', 'state/config-tree.ts'])
   t.same(findCalls(/(?<!function )\bwriteOp\(/g), [
@@ -93,7 +103,9 @@ await t.test('values are written only in the ways that docs/core.md lists', asyn
 await t.test('the order of reading is a week of the core', async (t) => {
   const section = page.slice(page.indexOf('## Order of reading'), page.indexOf('## Where to look'))
   const listed = [...section.matchAll(/\]\(\.\.\/(src\/[^)]+)\)/g)].map(([, file]) => file!)
-  const strangers = listed.filter((file) => !coreFiles.includes(file) && !file.endsWith('/types.ts'))
+  const strangers = listed.filter(
+    (file) => !coreFiles.includes(file) && !file.endsWith('/types.ts'),
+  )
   t.same(strangers, [], 'every file is in the core, or has only its types')
   const lines = countLines(listed)
   t.ok(Math.abs(lines - 15_000) <= 1000, `the list has ${lines} lines`)

@@ -4,12 +4,11 @@ import fc from 'fast-check'
 import sodium from 'sodium-native'
 import t from 'tap'
 import { SoftAuthenticator } from '../../cluster/soft-authenticator.js'
-import { authenticatorAlgorithms } from '../../src/signing/assertion.js'
+import { authenticatorAlgorithms, readCounter } from '../../src/signing/assertion.js'
 import byNode from '../../src/signing/ed25519-without-sodium.js'
 import { verify as p256ByPage } from '../../src/signing/in-browser/p256.js'
 import byPage from '../../src/signing/in-browser/sodium.js'
 import {
-  readCounter,
   decodePersonKey,
   envelopeFromJson,
   envelopeToJson,

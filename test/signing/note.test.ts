@@ -6,10 +6,8 @@ import {
   ed25519NoteVerifier,
   encodeVerifierKey,
   fromBase64,
-  makeNoteKey,
   noteKeyTypes,
   parseNote,
-  parseSignatureLines,
   renderNote,
   renderSignatureLine,
   signNote,
@@ -19,6 +17,7 @@ import {
   type Note,
   type VerifierKey,
 } from '../../src/signing/index.js'
+import { makeNoteKey, parseSignatureLines } from '../../src/signing/note.js'
 import { signerFromSeed } from '../../src/signing/key-file.js'
 import { readRepositoryFile } from '../support/repository.js'
 import '../support/property-seed.js'

@@ -1,11 +1,6 @@
 import t from 'tap'
-import {
-  messageDigest,
-  pae,
-  payloadType,
-  payloadWord,
-  payloadWords,
-} from '../../src/signing/index.js'
+import { payloadWords } from '../../src/signing/envelope.js'
+import { messageDigest, pae, payloadType, payloadWord } from '../../src/signing/index.js'
 
 const encoder = new TextEncoder()
 

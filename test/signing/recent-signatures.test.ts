@@ -1,6 +1,7 @@
 /** A signature that is remembered as good counts for its own key and text alone. */
 import t from 'tap'
-import { rawPublicKey, verifyText } from '../../src/signing/index.js'
+import { rawPublicKey } from '../../src/signing/index.js'
+import { verifyText } from '../../src/signing/recent-signatures.js'
 import { signerFromSeed } from '../../src/signing/key-file.js'
 
 await t.test('another key, text or signature is refused after the right ones were taken', (t) => {

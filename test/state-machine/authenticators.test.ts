@@ -3,13 +3,13 @@ import t from 'tap'
 import { SoftAuthenticator } from '../../cluster/soft-authenticator.js'
 import { limits } from '../../src/approval/index.js'
 import { checkReceipt } from '../../src/audit/receipt/index.js'
+import { signJointly } from '../../src/signing/envelope.js'
 import {
   envelopeFromJson,
   envelopeToJson,
   pae,
   previewBytes,
   sha256Hex,
-  signJointly,
   toBase64,
   verifyStrict,
   type Signer,

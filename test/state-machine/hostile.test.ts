@@ -2,7 +2,7 @@
 import t from 'tap'
 import type { Rule } from '../../src/approval/index.js'
 import { restoreMachine } from '../../src/queries/machine.js'
-import type { StateWrite } from '../../src/state-machine/index.js'
+import type { StateWrite } from '../../src/state-machine/state/record-reader.js'
 import { encodeDetached, envelopeFromJson, verifyStrict } from '../../src/signing/index.js'
 import type { Json } from '../../src/signing/index.js'
 import {

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { createMachine, type Machine } from '../../src/queries/machine.js'
-import type { StateWrite } from '../../src/state-machine/index.js'
+import type { StateWrite } from '../../src/state-machine/state/record-reader.js'
 import { verifyStrict } from '../../src/signing/index.js'
 import { play, scripts } from './script.js'
 import { StateMachineHarness } from '../support/state-machine/harness.js'

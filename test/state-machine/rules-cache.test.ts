@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { createMachine, restoreMachine } from '../../src/queries/machine.js'
-import type { StateWrite } from '../../src/state-machine/index.js'
+import type { StateWrite } from '../../src/state-machine/state/record-reader.js'
 import { verifyStrict } from '../../src/signing/index.js'
 import { play, scripts } from './script.js'
 import {

@@ -8,13 +8,13 @@ import {
 } from '../../src/audit/index.js'
 import {
   encodeVerifierKey,
-  makeNoteKey,
   renderNote,
   signNote,
   type Note,
   type NoteSignature,
   type VerifierKey,
 } from '../../src/signing/index.js'
+import { makeNoteKey } from '../../src/signing/note.js'
 import { signerFromSeed } from '../../src/signing/key-file.js'
 import type { NaiveTree } from './naive-tree.js'
 

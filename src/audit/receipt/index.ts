@@ -1,13 +1,6 @@
 /** Encodes and verifies receipts, which prove offline that a change took effect. This folder does no I/O. */
 export { dense, renderReceipt, type ProvenActivation, type Receipt } from './receipt.js'
-export { decodeExcerpt, type ReceiptExcerpt } from '../frozen/fields.js'
 export { excerptOf, renderExcerpt } from './excerpt.js'
-export {
-  decodeActivationLeaf,
-  hashOfLeaf,
-  type ActivationFacts,
-} from '../frozen/activation-leaf.js'
-export type { ProvenRollback } from './check-content.js'
 export {
   decodeReceiptFile,
   looksLikeReceipt,
@@ -15,7 +8,6 @@ export {
   type ReceiptFile,
 } from './decode-receipt.js'
 export { renderPromise, signPromise, type PromisedPosition } from './promise.js'
-export { policyOfNodes } from '../frozen/nodes-policy.js'
 export { checkCluster, type Trust } from './check-cluster.js'
 export {
   checkReceipt,
@@ -25,7 +17,6 @@ export {
   type ProvenChange,
   type ProvenLevel,
   type ReceiptLevel,
-  type ReceiptReport,
 } from './check-receipt.js'
 export { readRestore, whyNotTrusted, type RestoreDocument, type RestoreTrust } from './restores.js'
 export { asksForLineage, requiresLineage, type KeysFrom } from './check-lineage.js'

@@ -5,25 +5,14 @@
  */
 import { connect } from 'node:net'
 import { CountersignError } from '../../base/errors.js'
-import {
-  whyAssertionMisfits,
-  toBase64,
-  decodePersonKey,
-  verifyStrict,
-  type AsyncSigner,
-} from '../index.js'
-import {
-  decodeSsh,
-  sshString,
-  uint32,
-  fingerprintOf,
-  spkiOfSshKey,
-  sshKeyOf,
-  assertionOf,
-  securityKeyOf,
-  type SshReader,
-  type SshKey,
-} from './index.js'
+import { whyAssertionMisfits } from '../assertion.js'
+import { toBase64 } from '../base64.js'
+import type { AsyncSigner } from '../async-signer.js'
+import { decodePersonKey } from '../person-key.js'
+import { verifyStrict } from '../verify.js'
+import { decodeSsh, sshString, uint32, type SshReader } from './encoding.js'
+import { fingerprintOf, spkiOfSshKey, sshKeyOf, type SshKey } from './public-key.js'
+import { assertionOf, securityKeyOf } from './security-key.js'
 
 const numbers = { requestIdentities: 11, identities: 12, requestSignature: 13, signature: 14 }
 

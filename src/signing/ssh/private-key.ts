@@ -1,7 +1,9 @@
 /** Private key files of OpenSSH (`PROTOCOL.key` in its source), plain or under a passphrase. */
 import { createDecipheriv, type DecipherGCM } from 'node:crypto'
-import { fromBase64 } from '../index.js'
-import { decodeSsh, SshReader, ed25519Type, sshKeyOf, isSecurityKey, type SshKey } from './index.js'
+import { fromBase64 } from '../base64.js'
+import { decodeSsh, SshReader } from './encoding.js'
+import { ed25519Type, sshKeyOf, type SshKey } from './public-key.js'
+import { isSecurityKey } from './security-key.js'
 
 export const openSshHeader = '-----BEGIN OPENSSH PRIVATE KEY-----'
 const footer = '-----END OPENSSH PRIVATE KEY-----'

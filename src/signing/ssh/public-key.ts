@@ -1,6 +1,8 @@
 /** The public half of an SSH key, as agents list it and `.pub` files hold it. */
-import { fromBase64, toBase64, sha256, publicKeyBytes, rawPublicKey, encodeSpki } from '../index.js'
-import { decodeSsh, sshString } from './index.js'
+import { fromBase64, toBase64 } from '../base64.js'
+import { sha256 } from '../hash.js'
+import { publicKeyBytes, rawPublicKey, encodeSpki } from '../verify.js'
+import { decodeSsh, sshString } from './encoding.js'
 
 export const ed25519Type = 'ssh-ed25519'
 

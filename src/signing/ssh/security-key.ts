@@ -2,15 +2,15 @@
 import {
   encodeAssertion,
   isEs256,
-  toBase64,
-  sha256,
-  encodeP256Signature,
-  encodeP256Spki,
-  encodeSpki,
   type AuthenticatorAlgorithm,
   type KeyDescription,
-} from '../index.js'
-import { decodeSsh, type SshKey } from './index.js'
+} from '../assertion.js'
+import { toBase64 } from '../base64.js'
+import { sha256 } from '../hash.js'
+import { encodeP256Signature, encodeP256Spki } from '../p256.js'
+import { encodeSpki } from '../verify.js'
+import { decodeSsh } from './encoding.js'
+import type { SshKey } from './public-key.js'
 
 const algorithms = new Map<string, AuthenticatorAlgorithm>([
   ['sk-ssh-ed25519@openssh.com', 'sk-ssh-ed25519'],

@@ -1,8 +1,8 @@
 import t from 'tap'
+import { checkSuccession } from '../../../src/approval/documents/transition.js'
 import {
   decodeDocument,
   decodeDocuments,
-  checkSuccession,
   limits,
   overlay,
   type GovernedDocument,

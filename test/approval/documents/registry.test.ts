@@ -1,14 +1,12 @@
 import t from 'tap'
+import { rowOf, type DocumentName, type HeldBy } from '../../../src/approval/documents/registry.js'
 import {
   decodeBody,
   decodeDocument,
   featureLevelMax,
   pathOf,
   locateDocument,
-  type DocumentName,
-  type HeldBy,
 } from '../../../src/approval/index.js'
-import { rowOf } from '../../../src/approval/documents/registry.js'
 import { payloadType, signBody, type Json } from '../../../src/signing/index.js'
 import { clusterId, group, human, keyOf, nodeOf, policy, prod, signerOf } from '../example.js'
 

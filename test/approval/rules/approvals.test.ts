@@ -1,11 +1,10 @@
 import t from 'tap'
+import type { Person, PersonKey } from '../../../src/approval/index.js'
 import {
   whyNotCounted,
   whyRejectNotCounted,
   type ApprovalInput,
-  type Person,
-  type PersonKey,
-} from '../../../src/approval/index.js'
+} from '../../../src/approval/rules/approvals.js'
 import { agent, human, keyOf } from '../example.js'
 
 const key = keyOf('bob', ['approve', 'propose'])

@@ -1,16 +1,18 @@
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  allFilled,
   linesAt,
   matchRules,
-  matchApprovals,
   listRequiredApprovals,
   type EffectiveRule,
   type Id,
   type Rule,
-  type RequiredApproval,
 } from '../../../src/approval/index.js'
+import {
+  allFilled,
+  matchApprovals,
+  type RequiredApproval,
+} from '../../../src/approval/rules/quorum.js'
 import { TrialMatching } from '../../../src/approval/rules/inspection.js'
 import '../../support/property-seed.js'
 

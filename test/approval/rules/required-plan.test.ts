@@ -2,13 +2,13 @@
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  isAsCareful,
   isPlanAllowed,
   planText,
   requiredPlan,
   type Rule,
   type Stage,
 } from '../../../src/approval/index.js'
+import { isAsCareful } from '../../../src/approval/rules/required-plan.js'
 import { tightensPolicy } from '../../../src/approval/rules/weakening.js'
 import { checkShares } from '../../../src/approval/stages.js'
 import { policyAsSigned } from '../../../src/formats/index.js'

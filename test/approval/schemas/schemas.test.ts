@@ -7,12 +7,12 @@ import {
   decodeDocument,
   decodeGenesis,
   validateAgainst,
-  validateEntry,
   limits,
   findSchemaFaults,
   workOfEntry,
   type ValueSchema,
 } from '../../../src/approval/index.js'
+import { validateEntry } from '../../../src/approval/schemas/check-entry.js'
 import { shorterForms } from '../../../src/describe/shorten-schema.js'
 import { canonicalText, type Json } from '../../../src/signing/index.js'
 import '../../support/property-seed.js'

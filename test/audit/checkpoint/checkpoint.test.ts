@@ -10,7 +10,8 @@ import {
   renderCheckpoint,
 } from '../../../src/audit/index.js'
 import { cosignatureMessage } from '../../../src/audit/checkpoint/checkpoint.js'
-import { makeNoteKey, parseNote, verifyNote } from '../../../src/signing/index.js'
+import { parseNote, verifyNote } from '../../../src/signing/index.js'
+import { makeNoteKey } from '../../../src/signing/note.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import '../../support/property-seed.js'
 import { exampleCosigner, utf8 } from '../../support/example-log.js'

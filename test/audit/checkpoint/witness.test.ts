@@ -15,10 +15,10 @@ import {
 import {
   ed25519NoteVerifier,
   parseNote,
-  parseSignatureLines,
   renderNote,
   verifyNote,
 } from '../../../src/signing/index.js'
+import { parseSignatureLines } from '../../../src/signing/note.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import '../../support/property-seed.js'
 import { ExampleLog, exampleCosigner, submissionOf, utf8 } from '../../support/example-log.js'

@@ -2,6 +2,7 @@
 /** What a receipt proves, and that nothing in it can be changed or left out unseen. */
 import t from 'tap'
 import { parseTrustPolicy, type TrustPolicy } from '../../../src/audit/index.js'
+import type { ReceiptReport } from '../../../src/audit/receipt/check-receipt.js'
 import {
   decodeReceiptFile,
   checkReceipt,
@@ -9,7 +10,6 @@ import {
   renderReceipt,
   type Receipt,
   type ReceiptLevel,
-  type ReceiptReport,
   type Trust,
 } from '../../../src/audit/receipt/index.js'
 import {

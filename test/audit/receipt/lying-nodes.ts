@@ -10,8 +10,8 @@ import {
   recordHashHex,
   renderCheckpoint,
   renderProofFile,
-  StateMap,
 } from '../../../src/audit/index.js'
+import { StateMap } from '../../../src/audit/state-map.js'
 import type { Receipt } from '../../../src/audit/receipt/index.js'
 import {
   encodeCanonical,

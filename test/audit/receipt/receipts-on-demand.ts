@@ -6,7 +6,7 @@ import { Receipts } from '../../../src/node/certification/receipts.js'
 import { systemClock } from '../../../src/node/clock.js'
 import { renderNote, signNote, type Signer } from '../../../src/signing/index.js'
 import type { Machine } from '../../../src/queries/machine.js'
-import type { Leaf } from '../../../src/state-machine/index.js'
+import type { Leaf } from '../../../src/state-machine/audit/leaves.js'
 import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
 
 export async function receiptOnDemand(

@@ -21,13 +21,13 @@ import {
   ed25519NoteVerifier,
   encodeCanonical,
   parseNote,
-  parseSignatureLines,
   renderNote,
   encodeSpki,
   toBase64,
   verifyNote,
   type Json,
 } from '../../../src/signing/index.js'
+import { parseSignatureLines } from '../../../src/signing/note.js'
 import { readKeyFile } from '../../../src/signing/key-file.js'
 import { WitnessState } from '../../../src/storage/index.js'
 import { ExampleLog, submissionOf, utf8 } from '../../support/example-log.js'

@@ -1,9 +1,8 @@
 /** Fuzz targets for the keys and signatures of passkeys and security keys. */
 import assert from 'node:assert/strict'
 import { SoftAuthenticator } from '../../../cluster/soft-authenticator.js'
-import { authenticatorAlgorithms } from '../../../src/signing/assertion.js'
+import { authenticatorAlgorithms, decodeAssertion } from '../../../src/signing/assertion.js'
 import {
-  decodeAssertion,
   decodeCanonical,
   decodePersonKey,
   encodeAssertion,

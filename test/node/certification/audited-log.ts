@@ -1,6 +1,6 @@
 /** The audit log of a StateMachineHarness, in a store that a node could serve to its peers. */
 import { createMachine, type Machine } from '../../../src/queries/machine.js'
-import type { Leaf } from '../../../src/state-machine/index.js'
+import type { Leaf } from '../../../src/state-machine/audit/leaves.js'
 import type { ServedAuditLog } from '../../../src/node/recovery/peer-answers.js'
 import { verifyStrict } from '../../../src/signing/index.js'
 import type { TreePoint } from '../../../src/storage/index.js'

@@ -11,9 +11,9 @@ import {
   fingerprintOf,
   listAgentKeys,
   readPublicKeyLine,
-  spkiOfSshKey,
   type SshKey,
 } from '../../../src/signing/ssh/index.js'
+import { spkiOfSshKey } from '../../../src/signing/ssh/public-key.js'
 import { startAgent, withoutOpenSsh } from './ssh-agent.js'
 
 const message = Buffer.from('DSSEv1 4 type 4 body')

@@ -1,6 +1,7 @@
 /** A change that goes out in stages: whom it has reached by now, and what moves or holds it. */
 import t from 'tap'
-import { isReached, type Reader } from '../../../src/approval/index.js'
+import type { Reader } from '../../../src/approval/index.js'
+import { isReached } from '../../../src/approval/stages.js'
 import {
   approvers,
   startRollout,

@@ -1,7 +1,7 @@
 /** What is remembered of a check over many paths never changes its result. */
 import fc from 'fast-check'
 import t from 'tap'
-import type { Work } from '../../../src/approval/index.js'
+import type { Work } from '../../../src/approval/schemas/work.js'
 import { refusal } from '../../../src/base/errors.js'
 import { valueIn } from '../../../src/state-machine/state/config-tree.js'
 import type { EntryRow } from '../../../src/state-machine/state/records.js'

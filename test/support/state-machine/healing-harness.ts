@@ -1,5 +1,5 @@
 /** A harness with a detector on each node, standby learners and an approved autopilot. */
-import type { Autopilot } from '../../../src/approval/index.js'
+import type { Autopilot } from '../../../src/approval/documents/autopilot.js'
 import type { Applied } from '../../../src/state-machine/index.js'
 import {
   encodeDetached,

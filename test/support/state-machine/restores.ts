@@ -2,10 +2,10 @@
 import { epochPath, type RecoverBody } from '../../../src/approval/index.js'
 import { restoreMachine } from '../../../src/queries/machine.js'
 import { beginEpoch, planEpoch, type BegunEpoch } from '../../../src/state-machine/index.js'
+import { signJointly } from '../../../src/signing/envelope.js'
 import {
   encodeCanonical,
   payloadType,
-  signJointly,
   verifyStrict,
   type Json,
   type JointEnvelope,

@@ -11,12 +11,8 @@ import { runProgram } from '../../../cluster/harness/program.js'
 import { startWitness } from '../../../cluster/harness/witness-process.js'
 import { cosignatureVerifier, parseCheckpoint } from '../../../src/audit/index.js'
 import { originHash } from '../../../src/daemons/witness/server.js'
-import {
-  decodeVerifierKey,
-  parseNote,
-  parseSignatureLines,
-  verifyNote,
-} from '../../../src/signing/index.js'
+import { decodeVerifierKey, parseNote, verifyNote } from '../../../src/signing/index.js'
+import { parseSignatureLines } from '../../../src/signing/note.js'
 import { ExampleLog, utf8 } from '../../support/example-log.js'
 import { NaiveTree } from '../../support/naive-tree.js'
 import { isThorough } from '../../support/thorough.js'

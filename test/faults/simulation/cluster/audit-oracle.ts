@@ -9,7 +9,8 @@ import {
   computeRoot,
   type Frontier,
 } from '../../../../src/audit/index.js'
-import type { Applied, Leaf } from '../../../../src/state-machine/index.js'
+import type { Leaf } from '../../../../src/state-machine/audit/leaves.js'
+import type { Applied } from '../../../../src/state-machine/index.js'
 import type { SignedRoot } from '../../../../src/node/ports/index.js'
 import type { NodeId } from '../../../../src/raft/index.js'
 import { toHex } from '../../../../src/signing/index.js'
