@@ -29,7 +29,7 @@ import {
 } from './forms/shape.js'
 import { governedBy } from './governed.js'
 import { limits } from './limits.js'
-import { checkAfterState } from './rules/satisfiable.js'
+import { checkRulesSatisfiable } from './rules/satisfiable.js'
 import { schemaDocument, findSchemaFaults } from './schemas/check-schema.js'
 import type { Genesis } from './documents/types.js'
 import type { Hex32, Path } from './types.js'
@@ -52,7 +52,12 @@ export function decodeGenesis(bytes: Uint8Array): DecodedGenesis {
   if (level !== null) return { kind: 'refused', refusal: level }
   const fault = checkKeys(genesis) ?? checkMembers(genesis) ?? checkTimes(genesis)
   if (fault !== null) return refused(fault)
-  const after = checkAfterState(governedBy(genesis), genesis.floor, 'genesis', genesis.featureLevel)
+  const after = checkRulesSatisfiable(
+    governedBy(genesis),
+    genesis.floor,
+    'genesis',
+    genesis.featureLevel,
+  )
   if (after !== null) return refused(after.message, after)
   return { kind: 'ok', genesis, clusterId: computeClusterId(bytes) }
 }

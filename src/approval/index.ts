@@ -94,7 +94,7 @@ export {
   stagingRules,
 } from './rules/required-plan.js'
 export { requiredPromotions } from './rules/promotion.js'
-export { checkAuthor, authorAndSponsors } from './rules/author.js'
+export { checkAuthorByRules, authorAndSponsors } from './rules/author.js'
 
 // The wording of stages, which refusals record.
 export { planText } from './plan-text.js'
@@ -139,7 +139,7 @@ export { parseMetricSelector, type MetricSelector } from './documents/signal.js'
 // Genesis and the state after a change.
 export { computeClusterId, decodeGenesis, genesisDocuments } from './genesis.js'
 export { mayBindTogether } from './rules/inspection.js'
-export { checkAfterState } from './rules/satisfiable.js'
+export { checkRulesSatisfiable } from './rules/satisfiable.js'
 
 // Deadlines, windows, and whether a decision counts.
 export {

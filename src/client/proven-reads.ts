@@ -124,7 +124,8 @@ export class ProvenReads {
     }
     const receipt = await this.#receipt(changeId, from)
     const proven = this.#proofs.open(receipt)
-    const restored = changeId === restoreId ? entries.filter((one) => isBefore(one, proven)) : []
+    const restored =
+      changeId === restoreId ? entries.filter((one) => isCarriedOver(one, proven)) : []
     const own = entries.filter((one) => !restored.includes(one))
     for (const entry of own) this.#proofs.checkEntry(entry, proven)
     return new Map([
@@ -171,7 +172,7 @@ export class ProvenReads {
 }
 
 /** Reports whether an entry was carried over by a restore, while the receipt is for a later change with the same id. */
-function isBefore({ modRevision }: EntryView, { at, index }: ProvenWrites): boolean {
+function isCarriedOver({ modRevision }: EntryView, { at, index }: ProvenWrites): boolean {
   return at !== null && modRevision <= epochStartIndex(index)
 }
 

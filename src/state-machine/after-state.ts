@@ -18,7 +18,7 @@ import {
 import { globMatchesSegments, splitPath, parsedGlobs } from '../approval/forms/path.js'
 import { limits } from '../approval/limits.js'
 import { removedBy } from '../approval/rules/lost-rights.js'
-import { checkAfterState as checkReachable } from '../approval/rules/satisfiable.js'
+import { checkRulesSatisfiable } from '../approval/rules/satisfiable.js'
 import type { Op, Path, ProposeBody } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
@@ -67,7 +67,7 @@ export function checkAfterState(
   const { floor } = constants.genesis
   if (changesGovernance(kind)) {
     const what = kind === 'policy' ? 'policy' : 'identity'
-    return checkReachable(after, floor, what, before.featureLevel)
+    return checkRulesSatisfiable(after, floor, what, before.featureLevel)
   }
   const used = (): Iterable<NodeRow> => [...state.nodes.entries()].map(([, row]) => row)
   const membership = checkMembership({ before, after, documents, used })
@@ -79,7 +79,7 @@ export function checkAfterState(
   const raised = documents.find((document) => document.kind === 'featureLevel')
   // A higher level may demand more of the policies, and they must comply before it takes effect.
   if (raised === undefined || !hasFeature(raised.value, 'nodeChanges')) return null
-  return checkReachable(after, floor, 'policy', raised.value)
+  return checkRulesSatisfiable(after, floor, 'policy', raised.value)
 }
 
 /**

@@ -1,12 +1,12 @@
 /**
  * Applies an analyser's signed risk report. Reports are computed outside the state machine, so that builds need not
- * agree on a model. A report can make a change harder to approve, never easier (docs/risk.md).
+ * agree on a model. The top tier applies until the first report. Later ones can only raise the tier (docs/risk.md).
  */
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import type { RiskBody } from '../approval/types.js'
-import { checkContent, findOpenChange } from './decide.js'
+import { checkContentDigest, findOpenChange } from './decide.js'
 import { reconsider } from './lifecycle.js'
 import type { Admitted } from './admit.js'
 import { entryOfChangeRowId, type Accepted, type ChangeRow, type RiskRow } from './state/records.js'
@@ -23,7 +23,7 @@ export function attachRisk(
   if (found.kind === 'refused') return found
   const { change } = found
   const refused =
-    checkContent(change, body) ?? checkBasis(context, body) ?? checkFirst(context, body)
+    checkContentDigest(change, body) ?? checkBasis(context, body) ?? checkFirst(context, body)
   if (refused !== null) return refuse(refused)
   const row = record(context, admitted, body)
   const { changeId, revision } = change

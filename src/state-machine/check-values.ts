@@ -54,7 +54,7 @@ export function checkWritten(
   const { schemas } = state.governance
   if (schemas.size === 0) return null
   for (const { path, content } of written) {
-    const fault = checkContent(state, schemas, { path, content }, work)
+    const fault = checkAgainstSchemas(state, schemas, { path, content }, work)
     if (fault !== null) return fault
   }
   return null
@@ -74,7 +74,7 @@ function pendingSchema({ path, content }: PendingValue): readonly NamedSchema[] 
 }
 
 /** A sealed value cannot be validated and passes. Its readers must check it themselves. A layout is no setting. */
-function checkContent(
+function checkAgainstSchemas(
   { governance }: State,
   schemas: ReadonlyMap<string, SchemaDocument>,
   { path, content }: PendingValue,
@@ -101,7 +101,7 @@ function checkSchemas(state: State, documents: readonly NamedSchema[], work: Wor
     const check = (path: Path, row: EntryRow | undefined): Refusal | null => {
       // Skipping a sealed or deleted value counts as work too.
       if (--work.left < 0) return tooMuchWork(path)
-      const fault = checkContent(state, only, { path, content: row?.content }, work)
+      const fault = checkAgainstSchemas(state, only, { path, content: row?.content }, work)
       return fault && aboutExistingValue(fault)
     }
     const digest = sha256Hex(encodeCanonical(document as unknown as Json))

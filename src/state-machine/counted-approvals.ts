@@ -12,7 +12,7 @@ import {
   whyRejectNotCounted,
   type ApproverKey,
 } from '../approval/rules/approvals.js'
-import { checkAuthor as checkAuthorByRules } from '../approval/rules/author.js'
+import { checkAuthorByRules } from '../approval/rules/author.js'
 import { removedBy } from '../approval/rules/lost-rights.js'
 import { minimumApprovals, type Quorum } from '../approval/rules/quorum.js'
 import type { DecisionBody, Hex32, Id, ProposeBody, Tier } from '../approval/types.js'

@@ -34,7 +34,7 @@ export function decide(
   const refused =
     word === 'approve'
       ? evaluateApprover(context, change, body)
-      : (checkContent(change, body) ?? checkRejectOrRevoke(context, change, word, body))
+      : (checkContentDigest(change, body) ?? checkRejectOrRevoke(context, change, word, body))
   if (refused !== null) return refuse(refused)
   const row = recordDecision(context, admitted, {
     word,
@@ -69,7 +69,7 @@ export function withdrawOrActivate(
   if (found.kind === 'refused') return found
   const { change } = found
   const refused =
-    checkContent(change, body) ??
+    checkContentDigest(change, body) ??
     (word === 'withdraw'
       ? checkWithdrawer(context, change, body.person)
       : checkActivation(context, change))
@@ -108,7 +108,7 @@ export function findOpenChange(
 }
 
 /** The part of check 11 that applies to every message about a change. */
-export function checkContent(
+export function checkContentDigest(
   change: ChangeRow,
   body: Pick<ActionBody, 'contentDigest'>,
 ): Refusal | null {

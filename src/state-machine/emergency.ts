@@ -30,7 +30,7 @@ import {
 import type { Accepted, ChangeRow, DecisionRow } from './state/records.js'
 import { refuse, type Refused } from './refused.js'
 import { restoredBy } from './rollback/plan.js'
-import { checkRestored, rollBack, type Inverse } from './rollback/roll-back.js'
+import { checkRollbackWrites, rollBack, type Inverse } from './rollback/roll-back.js'
 
 export function ratify(
   context: ApplyContext,
@@ -129,7 +129,7 @@ export function endReviews(context: ApplyContext): void {
     const conflict =
       checkMayWrite(state, change) ??
       checkWhole(context, change) ??
-      checkRestored(context, change, inverse)
+      checkRollbackWrites(context, change, inverse)
     if (conflict === null) {
       const why = machineText.unratified
       rollBack(context, change, inverse, [], refusal('UNRATIFIED', why, { until }))

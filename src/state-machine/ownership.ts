@@ -3,7 +3,7 @@
  */
 import { hasFeature } from '../approval/bodies/features.js'
 import type { Person } from '../approval/documents/types.js'
-import { checkAuthor } from '../approval/rules/author.js'
+import { checkAuthorByRules } from '../approval/rules/author.js'
 import { whoLosesRights } from '../approval/rules/lost-rights.js'
 import type { Id } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
@@ -49,7 +49,7 @@ function isAuthorOrProposer(context: ReadContext, change: ChangeRow, id: Id): bo
   if (authorSetNow(context, change).has(id)) return true
   if (!isHuman(author)) return false
   const { rules } = context.reader.binding(change)
-  return checkAuthor({ rules, paths: change.paths, author, governed }) === null
+  return checkAuthorByRules({ rules, paths: change.paths, author, governed }) === null
 }
 
 function isHuman(person: Person | undefined): boolean {

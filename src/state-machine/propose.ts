@@ -20,7 +20,7 @@ import { newChallenge } from './challenge.js'
 import { checkReviser } from './ownership.js'
 import { closingDetails } from './lifecycle.js'
 import { extendAuthorSet, type ApplyContext } from './apply-context.js'
-import { checkProven, type OriginCheck } from './federation/check-proven.js'
+import { checkForeignProof, type OriginCheck } from './federation/check-proven.js'
 import { checkBase } from './guard.js'
 import type { Admitted } from './admit.js'
 import { checkAuthor, checkReachable } from './counted-approvals.js'
@@ -61,7 +61,7 @@ export function propose(
     checkStaged(context, body, binding) ??
     checkPromotion(context, body, binding, admitted.parts)
   if (refused !== null) return refuse(refused)
-  const origin = checkProven(context, body, admitted.parts)
+  const origin = checkForeignProof(context, body, admitted.parts)
   if (origin?.kind === 'refused') return origin
   const row = buildChangeRow(context, admitted, before, body, origin)
   const unreachable = checkReachable(context, row, binding)

@@ -34,7 +34,8 @@ import type { State } from './state/state.js'
 export function submit(context: ApplyContext, admitted: Admitted): CommandResult {
   const first = findFirstResult(context.state, admitted)
   if (first !== undefined) return repeatedResult(first)
-  const fault = checkEntitled(context.state, admitted) ?? checkCounter(context.state, admitted)
+  const fault =
+    checkEntitled(context.state, admitted) ?? checkAndTakeCounter(context.state, admitted)
   const outcome = fault === null ? dispatch(context, admitted) : refuse(fault)
   const result =
     outcome.kind === 'refused' ? recordRefusal(context, admitted, outcome.refusal) : outcome
@@ -198,7 +199,7 @@ function checkFresh(state: State, { message, person }: Admitted): Refusal | null
 /**
  * Runs last, and skips the key's proof of possession: anyone can resend that, and it must not look like a cloned key.
  */
-function checkCounter(state: State, admitted: Admitted): Refusal | null {
+function checkAndTakeCounter(state: State, admitted: Admitted): Refusal | null {
   return admitted.message.word === 'ack' && isProof(admitted) ? null : takeCounter(state, admitted)
 }
 

@@ -215,11 +215,13 @@ function checkWhole(body: ProposeBody): Refusal | null {
   if (body.dependsOn?.includes(body.changeId) === true) {
     return invalid('dependsOn', 'names the change itself')
   }
-  return checkBase(body) ?? checkRollbackOps(body) ?? checkStages(body) ?? checkOrigin(body)
+  return (
+    checkBaseField(body) ?? checkRollbackOps(body) ?? checkStages(body) ?? checkOriginField(body)
+  )
 }
 
 /** A proposal with proof from another cluster must assert that cluster's document, so it goes STALE if that changes. */
-function checkOrigin(body: ProposeBody): Refusal | null {
+function checkOriginField(body: ProposeBody): Refusal | null {
   const { origin, kind, asserts = [] } = body
   if (origin === undefined) return null
   if (kind !== 'config' && kind !== 'rollback') {
@@ -233,7 +235,7 @@ function checkOrigin(body: ProposeBody): Refusal | null {
   return invalid('asserts', fieldText.mustNameOrigin({ path: document }))
 }
 
-function checkBase(body: ProposeBody): Refusal | null {
+function checkBaseField(body: ProposeBody): Refusal | null {
   const matches =
     body.base.length === body.ops.length &&
     body.ops.every((one, i) => compareCodeUnits(one.path, body.base[i]?.path ?? '') === 0)

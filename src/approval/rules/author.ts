@@ -21,7 +21,7 @@ interface AuthorInput {
  * Fails with AUTHOR_NOT_ALLOWED unless each path has a rule with `propose`, and all such rules admit the author. The
  * state machine checks an agent's quota.
  */
-export function checkAuthor(input: AuthorInput): Refusal | null {
+export function checkAuthorByRules(input: AuthorInput): Refusal | null {
   for (const path of input.paths) {
     const opening = input.rules.filter(
       ({ rule }) => rule.propose !== undefined && ruleMatches(rule, path),

@@ -47,7 +47,7 @@ import { nextOpening } from './windows.js'
 const tiers: readonly Tier[] = ['low', 'medium', 'high']
 
 /** Fails with POLICY_BELOW_FLOOR, or with the code for `what`, naming the rule and the missing approval. */
-export function checkAfterState(
+export function checkRulesSatisfiable(
   after: Governed,
   minimum: Floor,
   what: AfterWhat,

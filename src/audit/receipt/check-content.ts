@@ -132,8 +132,8 @@ export type RollbackCheck =
 
 /**
  * Checks that the rollback was approved in advance with the change, or undid an emergency change that was never
- * ratified (approved afterwards), and finds the restored values. The requester is not verified: a rollback can only
- * write the earlier values or those that the change itself names.
+ * ratified (approved afterwards), and finds the restored values. The requester is not verified. That the restored
+ * values are the previous ones rests on the nodes' records; check-lineage.ts proves only that people once signed them.
  *
  * The caller has already verified `rules` (the effective ones) and the receipt's records.
  */

@@ -79,10 +79,10 @@ function findLineageFault(
   const proposal = { body, contentDigest: facts.contentDigest }
   const { floor } = cluster.genesis
   try {
-    checkEpoch(body, cluster)
+    checkSignedEpoch(body, cluster)
     const state = stateAfter(before, cluster)
     applyChange(state, proposal, receipt, { floor, isVerified: true })
-    if (claims.takenBack !== null) proveRestored(claims.takenBack, proposal, salts, state)
+    if (claims.takenBack !== null) proveRollbackValues(claims.takenBack, proposal, salts, state)
     applySteps(state, after, cluster, before.length)
     if (claims.ratifiedBy.length === 0) return null
     const authority = { governed: state.governed, floor, isVerified: false }
@@ -156,7 +156,7 @@ function expectProposal({ revision }: ChangeStep, cluster: Cluster): Proposal {
   if (signed.word !== 'propose' || signed.body.clusterId !== cluster.clusterId) {
     throw new Unproven('it is not a proposal of this cluster')
   }
-  checkEpoch(signed.body, cluster)
+  checkSignedEpoch(signed.body, cluster)
   return { body: signed.body, contentDigest: messageDigest(revision.type, revision.body) }
 }
 
@@ -164,7 +164,7 @@ function expectProposal({ revision }: ChangeStep, cluster: Cluster): Proposal {
  * Rejects changes approved in a restore drill (a rehearsal on a copy). Their signatures are real, but their proposal
  * names a restore that this log has not been through.
  */
-function checkEpoch({ asserts }: Proposal['body'], { restore, unnamed }: Cluster): void {
+function checkSignedEpoch({ asserts }: Proposal['body'], { restore, unnamed }: Cluster): void {
   const signedIn = asserts?.find(({ path }) => path === epochPath)?.modRevision ?? 0
   if (unnamed === undefined ? signedIn > (restore?.index ?? 0) : isInDrill(signedIn)) {
     throw new Unproven('the change was signed in a restore drill, or after a later restore')
@@ -175,7 +175,7 @@ function checkEpoch({ asserts }: Proposal['body'], { restore, unnamed }: Cluster
 const freezesPrefix = '/sys/freezes/'
 
 /** Checks that every restored value was signed, so that nodes cannot invent values by claiming a rollback. */
-function proveRestored(
+function proveRollbackValues(
   { written }: ProvenRollback,
   { body }: Proposal,
   salts: Readonly<Record<string, string>>,

@@ -46,8 +46,8 @@ export function checkPeople(input: PeopleInput): readonly ReceiptFinding[] {
   const authors = checkAuthors(opened.authors, body, past)
   if (authors.kind === 'refused') return [missing('signatures', authors.why)]
   const finding =
-    checkAuthor(receipt.revision, body, opened.at, past) ??
-    evaluateApprovals(input, opened.at, authors.value, rules ?? [])
+    checkAuthorSignature(receipt.revision, body, opened.at, past) ??
+    checkApprovalSignatures(input, opened.at, authors.value, rules ?? [])
   return [finding, checkRules(input, rules)]
 }
 
@@ -67,7 +67,7 @@ function checkAuthors(
 }
 
 /** A key that was revoked after the proposal does not invalidate it. */
-function checkAuthor(
+function checkAuthorSignature(
   revision: Envelope,
   { person }: ProposeBody,
   openedAt: number,
@@ -105,7 +105,7 @@ export function isSignedWith(key: PersonKey, envelope: Envelope): boolean {
   return verifyEnvelope(envelope, publicKey)
 }
 
-function evaluateApprovals(
+function checkApprovalSignatures(
   { receipt, facts, body, genesis, past }: PeopleInput,
   openedAt: number,
   authorSet: ReadonlySet<Id>,

@@ -8,7 +8,7 @@ import type { EffectiveRule, Genesis } from '../../approval/documents/types.js'
 import { isSystemPath } from '../../approval/forms/path.js'
 import { isMember, type Governed } from '../../approval/governed.js'
 import { whyNotCounted } from '../../approval/rules/approvals.js'
-import { checkAuthor } from '../../approval/rules/author.js'
+import { checkAuthorByRules } from '../../approval/rules/author.js'
 import { boundBy, effectiveRules, rulesDigest } from '../../approval/rules/effective.js'
 import {
   evaluateQuorum,
@@ -44,13 +44,13 @@ export function proveApproved(
   const { body } = proposal
   const { governed } = authority
   const paths = body.ops.map(({ path }) => path)
-  checkKind(body)
+  checkKindFitsPaths(body)
   checkSigner(revision, body.person, authority)
   const author = governed.person(body.person)
   if (author?.status !== 'active') throw new Unproven(`${body.person} is not an active person`)
   const rules = matchBindingRules(body, governed)
   // Nodes hold the anomaly detectors' keys. If a detector could be the author, nodes could forge that role.
-  const refused = checkAuthor({
+  const refused = checkAuthorByRules({
     rules,
     paths,
     author,
@@ -88,7 +88,7 @@ export function proveRatified(
 }
 
 /** Emergencies and changes from another cluster need fewer approvals, so they may not alter who approves. */
-function checkKind({ kind, ops, origin }: ProposeBody): void {
+function checkKindFitsPaths({ kind, ops, origin }: ProposeBody): void {
   const mayGovern = ['identity', 'policy', 'rollback'].includes(kind) && origin === undefined
   const isOutside = kind === 'config' || kind === 'emergency'
   const wrong = ops.find(({ path }) =>

@@ -3,7 +3,7 @@
  * sees its effect on open changes and on who can approve.
  */
 import {
-  checkAfterState,
+  checkRulesSatisfiable,
   decodeDocuments,
   durationMs,
   effectiveRules,
@@ -151,7 +151,7 @@ function refuseTooFewApprovers(
   otherwise: string | undefined,
 ): void {
   const after = overlay(governed, documents)
-  const refused = checkAfterState(after, floor, 'identity', featureLevelMax)
+  const refused = checkRulesSatisfiable(after, floor, 'identity', featureLevelMax)
   if (refused?.code !== 'WOULD_STRAND_QUORUM') return
   const { group, policy, rule, without, keys } = refused.details ?? {}
   if (keys !== undefined) {

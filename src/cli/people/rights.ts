@@ -1,6 +1,6 @@
 /** What the rules let a person do, and what keeps their key from doing it now. The nodes check each message again. */
 import {
-  checkAuthor,
+  checkAuthorByRules,
   effectiveRules,
   decideGrantTerms,
   isKeyAdmitted,
@@ -102,7 +102,7 @@ function allowedActs(
     ...(person.sponsor !== undefined && { sponsor: person.sponsor }),
   }
   const proposes = (under: readonly EffectiveRule[]): boolean =>
-    checkAuthor({ ...author, rules: under, paths: [path], governed }) === null
+    checkAuthorByRules({ ...author, rules: under, paths: [path], governed }) === null
   const isIn = (lines: readonly Line[]): boolean =>
     person.kind === 'human' && lines.some(({ group }) => isMember(governed, group, person.id))
   const grant = decideGrantTerms(rules, {})

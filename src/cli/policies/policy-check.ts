@@ -4,7 +4,7 @@ import {
   decodeGenesis,
   featureLevelMax,
   governedBy,
-  checkAfterState,
+  checkRulesSatisfiable,
   overlay,
   type Genesis,
   type Governed,
@@ -95,7 +95,7 @@ async function checkPolicy(
       ? await fromCluster(session)
       : await fromGenesis(session.resolve(options.genesis))
   const after = overlay(governed, [{ kind: 'policy', name, value: policy }])
-  const fault = checkAfterState(after, genesis.floor, 'policy', featureLevelMax)
+  const fault = checkRulesSatisfiable(after, genesis.floor, 'policy', featureLevelMax)
   if (fault !== null) throw CountersignError.fromRefusal(fault)
   return { against: options.genesis === undefined ? 'cluster' : 'genesis', governed: after, level }
 }

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import {
-  checkAfterState,
+  checkRulesSatisfiable,
   featureLevelMax,
   openStates,
   overlay,
@@ -51,7 +51,7 @@ export function define(command: Command, open: OpenSession): void {
       if (documents.length === 0) throw usage('Give a policy file, --delete or --without.')
       const now: GovernanceSnapshot = { genesis, governed, standings }
       const then: GovernanceSnapshot = { ...now, governed: overlay(governed, documents) }
-      const refused = checkAfterState(
+      const refused = checkRulesSatisfiable(
         then.governed,
         genesis.floor,
         files.length + (options.delete ?? []).length > 0 ? 'policy' : 'identity',

@@ -1,7 +1,7 @@
 /** The inviter's signature, and who may invite. */
 import { ed25519 } from '@noble/curves/ed25519.js'
 import {
-  checkAuthor,
+  checkAuthorByRules,
   effectiveRules,
   type Governed,
   type Person,
@@ -75,5 +75,5 @@ export function whyMayNotAdd(
   }[adds]
   const kinds = { person: 'identity', key: 'identity', node: 'node', recipient: 'policy' } as const
   const rules = effectiveRules(governed, { kind: kinds[adds], paths })
-  return checkAuthor({ rules, paths, author, governed })
+  return checkAuthorByRules({ rules, paths, author, governed })
 }

@@ -1,6 +1,6 @@
 /**
  * The words in which people see the texts that are recorded in the log (base/refusals/). These may be reworded freely.
- * The first row that matches a text rewords it. A row that spells out its text is a special case of a row beside it.
+ * The first row that matches a text rewords it. A row that alters its text is a special case of a row beside it.
  */
 import { approvalText, fieldText, ruleText } from '../../base/refusals/approval-texts.js'
 import { machineText, originText } from '../../base/refusals/machine-texts.js'
@@ -39,7 +39,7 @@ export const machineWordings: readonly Wordings[] = [
   [machine.sequenceTooLow, '{person} has already used sequence number {last} on this change, so {seq} is too low.'],
   [machine.seenUnknown, 'The field `seen` must be the genesis head, not a checkpoint of size {size}.'],
   [machine.messageExpired, 'The message has expired (`notAfter`). Sign it again.'],
-  ['{person} is in none of {group}.', '{person} is not in the group {group}.'],
+  [machine.notInGroups.replace('{list}', '{group}'), '{person} is not in the group {group}.'],
   [machine.notInGroups, '{person} is not in any of these groups: {list}.'],
   [machine.tooManyRules, '{count} rules apply to the change, and the limit is {most}. Split the change.'],
   [machine.tooFewApprovers, 'Too few people can approve this change. {why}'],
@@ -159,7 +159,7 @@ export const approvalWordings: readonly Wordings[] = [
   [approval.noAgents, 'The rule does not allow AI agents or pipelines.'],
   [approval.outOfScope, 'The path is outside the scope of {person}.'],
   [approval.sponsorMissing, 'An AI agent must name its sponsor.'],
-  ['{person} is in none of {group}', '{person} is not in the group {group}.'],
+  [approval.notInGroups.replace('{list}', '{group}'), '{person} is not in the group {group}.'],
   [approval.notInGroups, '{person} is not in any of these groups: {list}.'],
   [approval.pathOfNoKind, 'No kind of change can write {path}.'],
   [approval.pathOfOtherKind, '{path} needs a change of kind {needed}, but this one is of kind {kind}.'],
@@ -175,7 +175,7 @@ export const approvalWordings: readonly Wordings[] = [
   [approval.rulesChanged, 'The rules for the change have changed since it was reviewed.'],
   [approval.riskChanged, 'The change has a new risk report since it was reviewed.'],
   [approval.inGenesis, 'genesis: {why}'],
-  ['rule {rule}: nobody is left for a seat of {group} at tier low', 'Rule {rule} needs more approvers than the group {group} has.'],
+  [approval.tooFewAtTier.replace('{tier}', 'low'), 'Rule {rule} needs more approvers than the group {group} has.'],
   [approval.tooFewAtTierWithout, 'Rule {rule} needs more approvers than the group {group} has when {person} is the author or sponsor (at {tier} risk).'],
   [approval.tooFewAtTier, 'Rule {rule} needs more approvers than the group {group} has (at {tier} risk).'],
   [approval.tooFewToRatify, 'Rule {rule} needs more people to ratify than the group {group} has.'],
@@ -207,7 +207,7 @@ export const fieldWordings: readonly Wordings[] = [
   [field.requiredFor, 'is required for {text}, and not allowed otherwise'],
   [field.requiredForReplace, 'and caughtUp are required for replace, and not allowed otherwise'],
   [field.duplicate, 'is a duplicate'],
-  ['stands there twice{rest}', 'is a duplicate{rest}'],
+  [`${field.duplicate}{rest}`, 'is a duplicate{rest}'],
   [field.emergencyPlan, 'cannot be "ops" for an emergency: its rollback always restores the previous values'],
   [field.mustNameOrigin, 'must include {path}, which is used to verify the origin'],
   [field.afterTooShort, 'must be at least 1m, so that a node is not replaced while it restarts'],

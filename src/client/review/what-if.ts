@@ -9,7 +9,7 @@ import {
   isActiveHuman,
   isKeyAdmitted,
   isVetoed,
-  checkAuthor,
+  checkAuthorByRules,
   evaluateQuorum,
   membersOf,
   rulesDigest,
@@ -124,7 +124,7 @@ function whyNotAdmitted(
   if (author?.status !== 'active') {
     return refusal('PERSON_INACTIVE', `The author ${id} would not be active.`, { person: id })
   }
-  return checkAuthor({
+  return checkAuthorByRules({
     rules,
     paths,
     author,

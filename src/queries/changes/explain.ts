@@ -1,7 +1,7 @@
 /** Explains what blocks a change and who can unblock it, as `countersign show` prints it. */
 import {
   asksForDeviceBound,
-  checkAuthor,
+  checkAuthorByRules,
   decodeBody,
   globMatches,
   isActiveHuman,
@@ -333,7 +333,7 @@ function couldPass(
   const { governance, logTime } = context.state
   const author = governance.person(id)
   if (author === undefined || body.revision > 1) return false
-  const refused = checkAuthor({
+  const refused = checkAuthorByRules({
     rules: binding.rules,
     paths: body.ops.map(({ path }) => path),
     author,

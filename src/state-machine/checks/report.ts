@@ -6,7 +6,7 @@ import { refusal, type Refusal } from '../../base/errors.js'
 import { activateReady } from '../activation.js'
 import type { Admitted } from '../admit.js'
 import type { ApplyContext } from '../apply-context.js'
-import { checkContent, findOpenChange } from '../decide.js'
+import { checkContentDigest, findOpenChange } from '../decide.js'
 import { refuse, type Refused } from '../refused.js'
 import { checkRowId, type Accepted, type ChangeRow, type CheckRow } from '../state/records.js'
 import { noteResults, outdatedOnArrival } from './outdating.js'
@@ -23,7 +23,7 @@ export function reportCheck(
   const { change } = found
   const id = checkRowId(body)
   const refused =
-    checkContent(change, body) ??
+    checkContentDigest(change, body) ??
     checkSigner(context, change, body) ??
     checkScope(context, change, body) ??
     checkAttempt(context, change, state.checks.get(id), body)

@@ -110,7 +110,7 @@ export function planEpoch(ended: EndedState, request: EpochRequest): RecoverBody
     size: tree.size,
     root: toHex(computeTreeRoot(tree)),
   }
-  const post = restoredRoot(constants, state, beginning)
+  const post = commitRestore(constants, state, beginning)
   const { reason, at } = request
   const { clusterId } = constants
   return { v: 1, clusterId, ...before, revision, ...beginning, post, reason, at }
@@ -139,7 +139,7 @@ export function beginEpoch(ended: EndedState, signed: JointEnvelope, verify: Ver
     body.size === state.tree.size &&
     body.root === toHex(computeTreeRoot(state.tree)) &&
     body.revision === state.stored.appliedIndex
-  if (!isThis || restoredRoot(constants, state, body) !== body.post) {
+  if (!isThis || commitRestore(constants, state, body) !== body.post) {
     const message = 'The restore was signed for a different state than the one here.'
     throw new CountersignError('CONTENT_MISMATCH', message)
   }
@@ -163,7 +163,7 @@ function auditedState({ records }: EndedState): State {
 }
 
 /** Applies the restore in a transaction, and returns the root of the resulting state. */
-function restoredRoot(
+function commitRestore(
   constants: ClusterConstants,
   state: State,
   beginning: Parameters<typeof applyRestore>[2],

@@ -26,7 +26,7 @@ export type OriginCheck =
     }
 
 /** Returns undefined for a proposal that names no origin. */
-export function checkProven(
+export function checkForeignProof(
   context: ApplyContext,
   body: ProposeBody,
   parts: Parts,

@@ -1,6 +1,6 @@
 /**
  * Applies a detector's report that blames a change for a bad signal. Once enough nodes agree, the change's pre-approved
- * rollback runs. If it cannot, the rules may let detectors freeze the rules' paths until people intervene.
+ * rollback runs. The rules may also let detectors freeze the rules' paths until people intervene.
  */
 import { hasFeature } from '../../approval/bodies/features.js'
 import type { Person } from '../../approval/documents/types.js'
@@ -13,7 +13,7 @@ import { machineText } from '../../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import { emitLaterWrites, writeFor } from '../activation.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
-import { checkContent, findChange, markUpdated } from '../decide.js'
+import { checkContentDigest, findChange, markUpdated } from '../decide.js'
 import type { CountedApproval, Grant } from '../events.js'
 import type { Admitted } from '../admit.js'
 import {
@@ -43,7 +43,7 @@ export function takeDetection(
   const known = findChange(context, body.changeId)
   if (known.kind === 'refused') return known
   const { change } = known
-  const mismatch = checkContent(change, body)
+  const mismatch = checkContentDigest(change, body)
   if (mismatch !== null) return refuse(mismatch)
   const found = grantInForce(context, change)
   if (found.kind === 'refused') return found
@@ -83,8 +83,9 @@ function planRollback(context: ApplyContext, change: ChangeRow): Effect {
 }
 
 /**
- * Detectors may freeze the paths of the change's rules that have `freeze`, if it cannot be rolled back. They can do so
- * once for each change, and the freeze expires. People lift or replace it by a change.
+ * Detectors may freeze the paths of the change's rules that have `freeze`. They ask for it if the change cannot be
+ * rolled back, which is not checked here. They can do so once for each change, and the freeze expires. People lift or
+ * replace it by a change.
  */
 function planFreeze(context: ApplyContext, change: ChangeRow, { activation }: Granted): Effect {
   const { state, reader } = context

@@ -10,7 +10,13 @@ import { activateReady, emitLaterWrites, waitingFor, writeFor } from '../activat
 import { checkAfterState } from '../after-state.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import { checkWritten } from '../check-values.js'
-import { checkContent, findChange, storeResult, recordDecision, markUpdated } from '../decide.js'
+import {
+  checkContentDigest,
+  findChange,
+  storeResult,
+  recordDecision,
+  markUpdated,
+} from '../decide.js'
 import { checkMayWrite } from '../epoch/earlier-changes.js'
 import type { Activation, CountedApproval, Grant } from '../events.js'
 import { markRolledBack } from '../lifecycle.js'
@@ -41,13 +47,13 @@ export function findRollback(context: ReadContext, change: ChangeRow): FoundRoll
   const restored = restoredBy(context, change, grant, activation.written).filter(
     ({ op }) => !over.includes(op.path),
   )
-  const conflict = checkRestored(context, change, { activation, restored })
+  const conflict = checkRollbackWrites(context, change, { activation, restored })
   if (conflict !== null) return refuse(conflict)
   return { kind: 'open', rollback: { activation, grant, restored } }
 }
 
 /** Returns what blocks these writes, regardless of the requester. */
-export function checkRestored(
+export function checkRollbackWrites(
   context: ReadContext,
   { kind }: ChangeRow,
   { activation, restored }: Inverse,
@@ -133,7 +139,7 @@ export function requestRollback(
   const known = findChange(context, body.changeId)
   if (known.kind === 'refused') return known
   const { change } = known
-  const mismatch = checkContent(change, body)
+  const mismatch = checkContentDigest(change, body)
   if (mismatch !== null) return refuse(mismatch)
   const found = findRollback(context, change)
   if (found.kind === 'refused') return found

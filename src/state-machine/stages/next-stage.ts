@@ -7,7 +7,13 @@ import { shortId } from '../../base/short-id.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
-import { checkContent, findChange, storeResult, recordDecision, markUpdated } from '../decide.js'
+import {
+  checkContentDigest,
+  findChange,
+  storeResult,
+  recordDecision,
+  markUpdated,
+} from '../decide.js'
 import { checkMayWrite } from '../epoch/earlier-changes.js'
 import { frozenUntil } from '../guard.js'
 import { blamedUntil } from '../rollback/detect.js'
@@ -165,7 +171,7 @@ export function pauseOrResume(
   const known = findChange(context, changeId)
   if (known.kind === 'refused') return known
   const { change } = known
-  const mismatch = checkContent(change, body)
+  const mismatch = checkContentDigest(change, body)
   if (mismatch !== null) return refuse(mismatch)
   if (!isRollingOut(change)) return refuse(nothingToHold(change))
   const isPaused = change.rollout.paused !== undefined

@@ -11,7 +11,7 @@ import { canonicalText } from '../../signing/canonical-json.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import type { Admitted } from '../admit.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
-import { checkContent, findChange, markUpdated } from '../decide.js'
+import { checkContentDigest, findChange, markUpdated } from '../decide.js'
 import { checkSameEpoch } from '../epoch/earlier-changes.js'
 import { checkDetector } from '../rollback/detect.js'
 import { refuse, type Refused } from '../refused.js'
@@ -63,7 +63,7 @@ export function checkTally(
   const { change } = found
   const said = { ...body, node: person.node ?? '' }
   const fault =
-    checkContent(change, body) ??
+    checkContentDigest(change, body) ??
     checkDetector(context, person) ??
     (body.verdict === 'recovered' ? checkRolledBack(change) : checkStage(context, change, said)) ??
     checkNotRepeated(context, change, said)

@@ -2,7 +2,7 @@ import t from 'tap'
 import {
   authorAndSponsors,
   effectiveRules,
-  checkAuthor,
+  checkAuthorByRules,
   rulesDigest,
   type ChangeKind,
   type Id,
@@ -77,7 +77,7 @@ await t.test('default deny, and every opening rule must admit the author', (t) =
     { paths = ['/prod/a/x'], sponsor }: { paths?: readonly string[]; sponsor?: Id } = {},
   ): string => {
     const state = governed({ people, groups, policies: { p: policy(...rules) } })
-    const fault = checkAuthor({
+    const fault = checkAuthorByRules({
       rules: effectiveRules(state, { kind: 'config', paths }),
       paths,
       author: state.person(author) as Person,

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  checkAfterState,
+  checkRulesSatisfiable,
   matchRules,
   overlay,
   type Genesis,
@@ -28,7 +28,7 @@ import '../../support/property-seed.js'
 
 const { floor } = genesisOf()
 const judge = (company: Company, at: Genesis['floor'] = floor): string => {
-  const fault = checkAfterState(governed(company), at, 'policy', 1)
+  const fault = checkRulesSatisfiable(governed(company), at, 'policy', 1)
   return fault === null ? 'ok' : `${fault.code} ${fault.message}`
 }
 
@@ -69,7 +69,7 @@ await t.test('a lost key or person strands what has no slack', (t) => {
     'group gone': { kind: 'group', name: 'operators', value: 'deleted' },
   }
   for (const [name, document] of Object.entries(documents)) {
-    const fault = checkAfterState(overlay(before, [document]), floor, 'identity', 1)
+    const fault = checkRulesSatisfiable(overlay(before, [document]), floor, 'identity', 1)
     t.match(fault, { code: 'WOULD_STRAND_QUORUM' }, name)
   }
   // Revoke and register in one change replaces a lost key.
@@ -77,7 +77,7 @@ await t.test('a lost key or person strands what has no slack', (t) => {
     documents['revoked'] as GovernedDocument,
     asKey(keyOf('bob', ['approve', 'propose'], 'bob 2')),
   ]
-  t.equal(checkAfterState(overlay(before, replaced), floor, 'identity', 1), null)
+  t.equal(checkRulesSatisfiable(overlay(before, replaced), floor, 'identity', 1), null)
   t.end()
 })
 
@@ -294,7 +294,7 @@ await t.test('property: what is accepted can pass with any one possible author t
           holds,
         ).every((seat) => seat.filledBy !== undefined),
       )
-      const fault = checkAfterState(state, floor, 'policy', 1)
+      const fault = checkRulesSatisfiable(state, floor, 'policy', 1)
       t.equal(fault === null, canPass && seats >= floor.config, JSON.stringify(fault))
       if (fault === null) accepted++
       else refused++

@@ -2,11 +2,11 @@
 /** Risk reports at apply: they make a change harder to approve, never easier, and their absence does not block. */
 import fc from 'fast-check'
 import t from 'tap'
-import { atOnce } from '../../../src/base/steps.js'
-import type { Tier } from '../../../src/approval/index.js'
-import { LogReplay } from '../../../src/queries/audit/log-replay.js'
-import { detachedDigest, verifyStrict } from '../../../src/signing/index.js'
-import { AuditHarness } from '../../support/state-machine/audit-harness.js'
+import { atOnce } from '../../src/base/steps.js'
+import type { Tier } from '../../src/approval/index.js'
+import { LogReplay } from '../../src/queries/audit/log-replay.js'
+import { detachedDigest, verifyStrict } from '../../src/signing/index.js'
+import { AuditHarness } from '../support/state-machine/audit-harness.js'
 import {
   json,
   keyOf,
@@ -17,8 +17,8 @@ import {
   transitions,
   type StateMachineHarness,
   type HarnessOptions,
-} from '../../support/state-machine/harness.js'
-import '../../support/property-seed.js'
+} from '../support/state-machine/harness.js'
+import '../support/property-seed.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave', 'erin']
 const analysers = ['analyser-1', 'analyser-2', 'analyser-3']
