@@ -177,7 +177,7 @@ await t.test('each question says what the click will do', async (t) => {
   harness.tick(second)
   await visit(later, 'Later')
   await button(page, 'Revoke approval').waitFor()
-  t.match(await page.locator('.byline').innerText(), /approved[^]*Takes effect in [45] h/)
+  t.match(await page.locator('.byline').innerText(), /approved[^]*Activates in [45] h/)
   t.equal(await button(page, 'Activate').count(), 0, 'it activates by itself')
 })
 

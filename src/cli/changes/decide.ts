@@ -22,6 +22,7 @@ import {
   movedSince,
   plainWords,
   refuseUnread,
+  rollbackNeedsText,
   rollbackWrites,
   type RollbackWrites,
   type ShownDiff,
@@ -48,7 +49,6 @@ import {
   type DecisionWord,
 } from '../present/review.js'
 import { gistOf } from '../present/risk.js'
-import { rollbackRequirementLines } from '../present/rollout.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
@@ -201,7 +201,7 @@ async function reportOne(
   await reportSubmitted(session, client, result, opened.contentDigest)
   if (word === 'rollback' && result.state === 'ACTIVE' && change.wayBack !== undefined) {
     output.note('Recorded. The change stays active until enough people ask for the rollback:')
-    output.note(...rollbackRequirementLines(change.wayBack))
+    output.note(`  ${rollbackNeedsText(change.wayBack)}`)
   }
   const running = result.state === 'ROLLED_BACK' ? keepsRunningText(change.paths) : undefined
   if (running !== undefined) output.note(running)

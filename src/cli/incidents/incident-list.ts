@@ -3,10 +3,11 @@ import { shortId } from '../../base/short-id.js'
 import type { OpenSession } from '../command-module.js'
 import { cut, table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
-import { incidentStateText, tookText } from './incident-state.js'
+import { incidentStateText } from './incident-report.js'
 import { countOption } from '../shared-options.js'
 import { plainJson } from '../present/plain-json.js'
 import { distanceText } from '../../base/time-text.js'
+import { recoveryTimeText, tookText } from '../../client/review/index.js'
 
 interface Options {
   readonly limit: number
@@ -22,9 +23,7 @@ export function define(command: Command, open: OpenSession): void {
       const { value, revision } = await (
         await client()
       ).listIncidents({ limit, local: local === true })
-      const recoveries = value.map(({ awaitsRecovery, timeToRecoverMs }) =>
-        awaitsRecovery === true ? 'not yet' : tookText(timeToRecoverMs),
-      )
+      const recoveries = value.map((incident) => recoveryTimeText(incident) ?? '-')
       // Only clusters whose units report get the column.
       const ifUsed = (cell = ''): string[] => (recoveries.some((one) => one !== '-') ? [cell] : [])
       output.result({ incidents: plainJson(value), revision }, () =>

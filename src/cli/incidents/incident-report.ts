@@ -5,7 +5,6 @@ import {
   measuredText,
   plainWords,
   recoveredText,
-  stragglerStateText,
   triggerText,
 } from '../../client/review/index.js'
 import {
@@ -15,14 +14,13 @@ import {
   type EvidenceSource,
   type Straggler,
 } from '../../incidents/index.js'
-import { describeTimeline, type DetectionView, type IncidentView } from '../../queries/index.js'
-import { incidentStateText, relativeText } from './incident-state.js'
 import { fact } from '../present/review.js'
-import { stragglerLines } from '../present/stragglers.js'
+import { stragglerCells, stragglerLines } from '../present/stragglers.js'
 import { valueText } from './signals.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import { distanceText, timeText } from '../../base/time-text.js'
+import { distanceText, lengthText, timeText } from '../../base/time-text.js'
+import { describeTimeline, type DetectionView, type IncidentView } from '../../queries/index.js'
 
 interface ReadDetection {
   readonly detection: DetectionView
@@ -48,17 +46,26 @@ export function incidentLines(
     ...obstacleLines(incident),
     ...(missing.length === 0 ? [] : ['', ...missing]),
     '',
-    ...table(
-      ['TIME', 'AFTER', 'INDEX', 'EVENT'],
-      describeTimeline(incident).map(({ at, index, text }) => [
-        ...[timeText(at), relativeText(at, began)],
-        ...[index === undefined ? '-' : String(index), escapeLine(text)],
-      ]),
-    ),
+    ...table(['TIME', 'AFTER', 'INDEX', 'EVENT'], timelineRows(incident, began, '-')),
     ...(omitted === 0 ? [] : [style.dim(`and ${omitted} more detector reports`)]),
     ...detections.flatMap((one) => ['', ...evidenceLines(one)]),
     ...auditLines(incident),
   ]
+}
+
+export function incidentStateText(state: IncidentView['state'], style: Style): string {
+  if (state === 'open') return style.red(state)
+  return state === 'rolled-back' ? style.green(state) : style.yellow(state)
+}
+
+/** Each step has its offset from `began`, such as `+25s` or `-1m`. The cells are escaped. */
+function timelineRows(incident: IncidentView, began: number, noIndex: string): string[][] {
+  return describeTimeline(incident).map(({ at, index, text }) => {
+    const seconds = Math.round((at - began) / 1000)
+    const after =
+      seconds === 0 ? '0s' : `${seconds < 0 ? '-' : '+'}${lengthText(Math.abs(seconds))}`
+    return [timeText(at), after, String(index ?? noIndex), escapeLine(text)]
+  })
 }
 
 /** Says how long each step took, if that was measured, and what the units run now. The texts are escaped. */
@@ -143,10 +150,6 @@ export function incidentPage(
     ['Began', timeText(began)],
     ...progressFacts(incident),
   ] as const
-  const steps = describeTimeline(incident).map(({ at, index, text }) => [
-    ...[timeText(at), relativeText(at, began)],
-    ...[index === undefined ? '' : String(index), text],
-  ])
   const marks = { activatedAt: incident.activatedAt, began, endedAt: endedAt ?? null }
   return `<!doctype html>
 <html lang="en">
@@ -159,9 +162,7 @@ export function incidentPage(
 <dl>${facts.map(([name, value]) => `<dt>${name}<dd>${asHtml(value)}`).join('')}</dl>
 ${stragglerTable(incident.adoption?.stragglers ?? [])}
 <h2>Timeline</h2>
-<table><tr><th>Time<th>After<th>Log index<th>Event
-${steps.map((cells) => `<tr>${cells.map((cell) => `<td>${escaped(cell)}`).join('')}`).join('\n')}
-</table>
+${htmlTable(['Time', 'After', 'Log index', 'Event'], timelineRows(incident, began, ''))}
 <h2>What the detectors saw</h2>
 ${detections.length === 0 ? '<p>No detector reported this incident.' : detections.map((one) => detectionPart(one, marks)).join('\n')}
 </html>
@@ -188,12 +189,12 @@ function detectionPart({ detection, evidence }: ReadDetection, marks: Marks): st
 
 function stragglerTable(stragglers: readonly Straggler[]): string {
   if (stragglers.length === 0) return ''
-  const rows = stragglers.map(({ unit, state, since, person, why = '' }) =>
-    [unit, stragglerStateText(state), timeText(since), person, why]
-      .map((cell) => `<td>${escaped(cell)}`)
-      .join(''),
-  )
-  return `<table><tr><th>Unit<th>State<th>Since<th>Reporter<th>Reason\n<tr>${rows.join('\n<tr>')}\n</table>`
+  return htmlTable(['Unit', 'State', 'Since', 'Reporter', 'Reason'], stragglers.map(stragglerCells))
+}
+
+function htmlTable(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  const lines = rows.map((cells) => `<tr><td>${cells.map(asHtml).join('<td>')}`)
+  return `<table><tr><th>${head.join('<th>')}\n${lines.join('\n')}\n</table>`
 }
 
 const [width, height, margin] = [720, 160, 24]

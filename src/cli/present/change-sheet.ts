@@ -33,7 +33,6 @@ interface Options {
 export function decisionSheet(found: OpenChange, options: Options): string[] {
   const { person, style, nowMs } = options
   const { change, reviewed, moved } = found
-  const decisions = decisionLines(change, style, 'brief')
   const isStaged = change.rollout !== undefined
   const sections = [
     reviewLines(reviewed, style, change.state),
@@ -42,7 +41,7 @@ export function decisionSheet(found: OpenChange, options: Options): string[] {
     riskLines(change, style),
     checkSection(change, { style, nowMs }),
     objectionLines(found, style),
-    decisions.length === 0 ? [] : ['Decisions so far', ...decisions],
+    titled('Decisions so far', decisionLines(change, style, 'brief')),
     conversationLines(change, style, 'brief'),
     sinceLines(found, person, style),
     moved.length === 0
@@ -112,16 +111,6 @@ export function wholeChangeLines(
   if (open && change.useDeadline !== undefined) {
     lines.push(...fact('activate by', timeText(change.useDeadline)))
   }
-  const decisions = decisionLines(change, style)
-  const conversation = conversationLines(change, style)
-  const since = sinceLines(found, reader, style)
-  const previous = previousLines(found)
-  const risk = riskLines(change, style)
-  // The checks of an open change are listed with what blocks it.
-  const checks = open ? [] : checkSection(change, { style, nowMs })
-  const objections = objectionLines(found, style)
-  const ratification = ratificationLines(change, { style, nowMs })
-  const rollout = rolloutLines(change, { style, nowMs })
   const isStaged = change.rollout !== undefined
   const rollback =
     change.state === 'ROLLED_BACK'
@@ -130,33 +119,40 @@ export function wholeChangeLines(
           ...ungrantedPlanLines(reviewed.body, change.wayBack, style),
           ...rollbackLines(change.wayBack, { style, nowMs, isStaged }),
         ]
+  const sections = [
+    previousLines(found),
+    riskLines(change, style),
+    // The checks of an open change are listed with what blocks it.
+    open ? [] : checkSection(change, { style, nowMs }),
+    objectionLines(found, style),
+    ratificationLines(change, { style, nowMs }),
+    rolloutLines(change, { style, nowMs }),
+    rollback,
+    titled('Decisions', decisionLines(change, style)),
+    conversationLines(change, style),
+    sinceLines(found, reader, style),
+    explanationSection(found, style, nowMs),
+  ]
   return [
     ...reviewLines(reviewed, style, change.state),
     ...lines,
-    ...(previous.length === 0 ? [] : ['', ...previous]),
-    ...(risk.length === 0 ? [] : ['', ...risk]),
-    ...(checks.length === 0 ? [] : ['', ...checks]),
-    ...(objections.length === 0 ? [] : ['', ...objections]),
-    ...(ratification.length === 0 ? [] : ['', ...ratification]),
-    ...(rollout.length === 0 ? [] : ['', ...rollout]),
-    ...(rollback.length === 0 ? [] : ['', ...rollback]),
-    ...(decisions.length === 0 ? [] : ['', 'Decisions', ...decisions]),
-    ...(conversation.length === 0 ? [] : ['', ...conversation]),
-    ...(since.length === 0 ? [] : ['', ...since]),
-    ...explanationSection(found, style, nowMs),
+    ...sections.flatMap((section) => titled('', section)),
   ]
+}
+
+function titled(title: string, lines: readonly string[]): string[] {
+  return lines.length === 0 ? [] : [title, ...lines]
 }
 
 function unitLines({ adoption, recovered }: UnitsOfChange, style: Style, nowMs: number): string[] {
   const recovery = recovered === undefined ? [] : fact('recovered', recovered)
   if (adoption === undefined) return recovery
   const waitsFor = waitsForText(adoption)
-  const stragglers = stragglerLines(adoption.stragglers)
   return [
     ...recovery,
     ...fact('units', adoptionLine(adoption, { style, nowMs })),
     ...(waitsFor === undefined ? [] : fact('waiting', waitsFor)),
-    ...(stragglers.length === 0 ? [] : ['', ...stragglers]),
+    ...titled('', stragglerLines(adoption.stragglers)),
   ]
 }
 
@@ -185,7 +181,7 @@ function explanationSection(found: OpenChange, style: Style, nowMs: number): str
   if (isOpen(change) && mayWithdraw.length > 0) {
     lines.push(style.dim(`Can withdraw it: ${mayWithdraw.map(escapeLine).join(', ')}`))
   }
-  return lines.length === 0 ? [] : ['', ...lines]
+  return lines
 }
 
 export function movedText(paths: readonly string[]): string {
@@ -256,21 +252,16 @@ function decisionText(change: ChangeView, decision: DecisionView, style: Style):
   )
   const revision = decision.revision === change.revision ? '' : ` revision ${decision.revision}`
   const now = isReplaced ? style.dim(' (replaced below)') : notCountedText(decision, style)
-  return `${word(decision, style)}${revision}${now}`
+  const [colour, word] = decisionWords[decision.decision]
+  return `${style[colour](word)}${revision}${now}`
 }
 
-function word(decision: DecisionView, style: Style): string {
-  switch (decision.decision) {
-    case 'approve':
-      return style.green('approves')
-    case 'reject':
-      return style.red('rejects')
-    case 'revoke':
-      return style.yellow('revokes')
-    case 'ratify':
-      return style.green('ratifies')
-  }
-}
+const decisionWords = {
+  approve: ['green', 'approves'],
+  reject: ['red', 'rejects'],
+  revoke: ['yellow', 'revokes'],
+  ratify: ['green', 'ratifies'],
+} as const
 
 function notCountedText(decision: DecisionView, style: Style): string {
   const { whyNot, counts, decision: word } = decision

@@ -1,8 +1,8 @@
-import { distanceText, timeText } from '../../base/time-text.js'
 import {
-  servicesText,
+  checkPhrase,
+  plainText,
+  resultPhrase,
   shownChecks,
-  skippedText,
   type ShownCheck,
   type ShownResult,
 } from '../../client/review/index.js'
@@ -28,31 +28,17 @@ export function checkLines(checks: readonly ShownCheck[], options: Options): str
   ])
 }
 
-function headOf({ name, by, state, waitingSince }: ShownCheck, { style, nowMs }: Options): string {
-  const check = escapeLine(name)
-  switch (state) {
-    case 'passed':
-      return `${style.green('ok')} ${check} passed`
-    case 'failed':
-      return style.red(`!! ${check} failed`)
-    case 'waiting': {
-      const since =
-        waitingSince === undefined
-          ? 'to run it again'
-          : `since ${timeText(waitingSince)} (${distanceText(waitingSince, Math.max(nowMs, waitingSince))})`
-      return `${style.yellow('--')} ${check} waits for ${servicesText(by)} ${since}`
-    }
-    case 'skipped':
-      return `${style.yellow('--')} ${check} was skipped. ${skippedText}`
-  }
+function headOf(check: ShownCheck, { style, nowMs }: Options): string {
+  const text = `${escapeLine(check.name)} ${plainText(checkPhrase(check, nowMs))}`
+  if (check.state === 'failed') return style.red(`!! ${text}`)
+  return `${check.state === 'passed' ? style.green('ok') : style.yellow('--')} ${text}`
 }
 
 /** The text is one quoted line, so that it cannot pass for the command's own output. */
 function resultLines(result: ShownResult, { style }: Options): string[] {
-  const { person, outcome, at, attempt, text, link, outdated } = result
-  const run = attempt === 1 ? '' : `, run ${attempt}`
+  const { text, link, outdated } = result
   return [
-    `${outcome} by ${escapeLine(person)}, ${timeText(at)}${run}${text === undefined ? '' : `: "${escapeLine(text)}"`}`,
+    `${plainText(resultPhrase(result))}${text === undefined ? '' : `: "${escapeLine(text)}"`}`,
     ...(link === undefined ? [] : [escapeLine(link)]),
     ...(outdated === undefined ? [] : [style.yellow(escapeLine(outdated))]),
   ]

@@ -2,12 +2,14 @@ import type { ProposeBody } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
+  describeRollback,
+  plainText,
   plainWords,
+  renderPhrase,
   selectionText,
   stageText,
-  triggersOf,
   ungrantedPlanText,
-  whyNoRollback,
+  type Phrase,
 } from '../../client/review/index.js'
 import type {
   ChangeView,
@@ -17,7 +19,7 @@ import type {
   RolloutView,
 } from '../../queries/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import { distanceText, lengthText, timeText } from '../../base/time-text.js'
+import { distanceText, timeText } from '../../base/time-text.js'
 
 interface Options {
   readonly style: Style
@@ -142,65 +144,19 @@ export function rollbackLines(
   rollback: RollbackView | undefined,
   { style, nowMs, isStaged }: Options & { readonly isStaged: boolean },
 ): string[] {
-  if (rollback === undefined) return []
-  const { state, steps, stays, until, forMs, asked, first, expectedMs } = rollback
-  if (state === 'none') {
-    // Below feature level 5 there are no pre-approved rollbacks, so print nothing.
-    return rollback.why === 'level' ? [] : [`${byAnotherChange}${whyNoRollback(rollback.why)}`]
-  }
-  const before = firstLines(first)
-  if (state === 'closed') {
-    // Most changes never had a rollback window, which is not worth a line.
-    if (forMs === 0) return before
-    return [`${byAnotherChange} ${escapeLine(plainWords(rollback.why))}`, ...before]
-  }
-  const length = lengthText(forMs / 1000)
-  const { reports } = triggersOf(rollback)
-  const head =
-    state === 'planned'
-      ? isStaged
-        ? `pre-approved until ${length} after the change reaches all units`
-        : `pre-approved for ${length} after activation`
-      : until === undefined
-        ? isStaged
-          ? `available until ${length} after the change reaches all units`
-          : `available for ${length}`
-        : `available until ${timeText(until)} (${distanceText(until, nowMs)})`
-  return [
-    `Rollback: ${head}`,
-    ...steps.map(({ path, does }) => `  ${doing[does]} ${escapeLine(path)}`),
-    ...stays.map((path) => `  ${style.yellow('does not restore')} ${escapeLine(path)}`),
-    ...rollbackRequirementLines(rollback),
-    ...(reports === undefined ? [] : [`  ${reports}.`]),
-    ...(asked.length === 0 ? [] : [`  requested by ${names(asked)}`]),
-    ...(expectedMs === undefined || expectedMs < 1000
-      ? []
-      : [`  recent rollbacks usually took up to ${lengthText(expectedMs / 1000)}`]),
-    ...before,
-  ]
+  // Below feature level 5 there are no pre-approved rollbacks, so print nothing.
+  if (rollback === undefined || rollback.why === 'level') return []
+  const { state, forMs } = rollback
+  const { head, details } = describeRollback(rollback, { nowMs, isStaged })
+  const lines = details.map((line) => `  ${colouredText(line, style)}`)
+  // Most changes never had a rollback window, which is not worth a line.
+  if (state === 'closed' && forMs === 0) return lines
+  const name = state === 'planned' || state === 'open' ? 'Rollback: ' : ''
+  return [`${name}${plainText(head)}`, ...lines]
 }
 
-export function rollbackRequirementLines({
-  by,
-  people,
-}: Pick<RollbackView, 'by' | 'people'>): string[] {
-  const rules = by.map(({ policy, rule, lines }) => {
-    const each = lines.map(({ count, group }) => `${count} from ${escapeLine(group)}`)
-    return `${each.join(' or ')} (${escapeLine(policy)}/${escapeLine(rule)})`
-  })
-  const able = people.length === 0 ? 'nobody at the moment' : names(people)
-  return [`  needs ${rules.join(', and ')}; can request it: ${able}`]
-}
-
-const byAnotherChange = 'To undo this, a new change has to be approved.'
-
-const doing = {
-  restores: 'restores',
-  deletes: 'deletes',
-  writes: 'writes the planned value to',
-} as const
-
-function firstLines(first: readonly string[]): string[] {
-  if (first.length === 0) return []
-  return [`  roll back these later changes first: ${first.map((id) => shortId(id)).join(', ')}`]
+function colouredText(line: Phrase, style: Style): string {
+  return renderPhrase(line, ({ as, text }) => (as === 'warning' ? style.yellow(text) : text)).join(
+    '',
+  )
 }

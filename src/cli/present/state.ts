@@ -6,6 +6,8 @@ import {
   groupApprovals,
   isCheckObstacle,
   lacksApprovals,
+  nextEventPhrase,
+  plainText,
   plainWords,
   rejectersOf,
   shownChecks,
@@ -193,19 +195,8 @@ function nextEventLines(
   { nowMs }: Options,
 ): string[] {
   if (next === undefined) return []
-  const unless =
-    next.what !== 'expires' ? '' : ` unless it is ${state === 'OPEN' ? 'approved' : 'activated'}`
-  return [
-    `${nextWords[next.what]} ${distanceText(next.at, nowMs)}${unless} (${timeText(next.at)}).`,
-  ]
+  return [`${plainText(nextEventPhrase(state, next, nowMs))} (${timeText(next.at)}).`]
 }
-
-const nextWords = {
-  opens: 'Can be activated',
-  expires: 'Expires',
-  activates: 'Activates',
-  advances: 'Moves to its next stage',
-} as const
 
 function approvalLines(
   { seats, floor }: Pick<Explanation, 'seats' | 'floor'>,

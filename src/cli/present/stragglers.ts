@@ -8,12 +8,11 @@ import { escapeLine } from '../terminal-text.js'
 export function stragglerLines(stragglers: readonly Straggler[]): string[] {
   return table(
     ['UNIT', 'STATE', 'SINCE', 'REPORTER', 'REASON'],
-    stragglers
-      .filter(({ state }) => state !== 'unreporting')
-      .map(({ unit, state, since, person, why = '' }) => [
-        ...[escapeLine(unit), stragglerStateText(state), timeText(since)],
-        ...[escapeLine(person), escapeLine(why)],
-      ]),
+    stragglers.filter(({ state }) => state !== 'unreporting').map(stragglerCells),
     { indent: 2 },
   )
+}
+
+export function stragglerCells({ unit, state, since, person, why = '' }: Straggler): string[] {
+  return [unit, stragglerStateText(state), timeText(since), person, why].map(escapeLine)
 }

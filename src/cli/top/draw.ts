@@ -2,11 +2,12 @@
 import { shortId } from '../../base/short-id.js'
 import { cut, table } from '../columns.js'
 import { escapeLine, escapeSentence, type Style } from '../terminal-text.js'
-import { incidentStateText, tookText } from '../incidents/incident-state.js'
+import { incidentStateText } from '../incidents/incident-report.js'
 import { lagText, noLeaderText, roleText } from '../present/node-health.js'
 import { ratificationText, stateText } from '../present/state.js'
 import { rolloutText } from '../present/rollout.js'
 import { distanceText, timeText } from '../../base/time-text.js'
+import { tookText } from '../../client/review/index.js'
 import {
   leaderStatus,
   newestStatus,

@@ -7,6 +7,7 @@ import type { ChangeView } from '../../queries/index.js'
 import type { CheckSummary, CheckResultView, CheckView } from '../../state-machine/index.js'
 import { openCheckResult } from '../raw.js'
 import { escapeLine } from './escape.js'
+import { ageMark, phrase, timeMark, type Phrase } from './phrase.js'
 import { plainWords } from './plain-words.js'
 
 export interface ShownCheck {
@@ -78,11 +79,21 @@ export function isCheckObstacle({ code }: Refusal): boolean {
   return code === 'CHECK_FAILED' || code === 'CHECK_PENDING'
 }
 
-export function servicesText(by: readonly Id[]): string {
+function servicesText(by: readonly Id[]): string {
   return by.map(escapeLine).join(' or ')
 }
 
-export const skippedText = 'An emergency does not wait for checks.'
+/** Returns a phrase such as "waits for linter since ...", to follow the name of the check. */
+export function checkPhrase({ by, state, waitingSince: since }: ShownCheck, nowMs: number): Phrase {
+  if (state === 'skipped') return 'was skipped. An emergency does not wait for checks.'
+  if (state !== 'waiting') return state
+  if (since === undefined) return `waits for ${servicesText(by)} to run it again`
+  return phrase`waits for ${servicesText(by)} since ${timeMark(since)} (${ageMark(since, Math.max(nowMs, since))})`
+}
+
+export function resultPhrase({ person, outcome, at, attempt }: ShownResult): Phrase {
+  return phrase`${outcome} by ${escapeLine(person)}, ${timeMark(at)}${attempt === 1 ? '' : `, run ${attempt}`}`
+}
 
 /** Says what people can do about the checks that block an open change. The sentences are safe to print. */
 export function checkAdvice(changeId: string, checks: readonly ShownCheck[]): readonly string[] {

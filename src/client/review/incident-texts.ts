@@ -18,6 +18,19 @@ export function measuredText(ms: number | undefined): string | undefined {
   return ms < 10_000 ? `${Number((ms / 1000).toFixed(1))}s` : lengthText(Math.round(ms / 1000))
 }
 
+export function tookText(ms: number | undefined): string {
+  return measuredText(ms) ?? '-'
+}
+
+/** Returns undefined if no units report on the rollback. The nodes measure this time by their own clocks. */
+export function recoveryTimeText({
+  awaitsRecovery,
+  timeToRecoverMs,
+}: IncidentSummary): string | undefined {
+  if (awaitsRecovery === true) return 'not yet'
+  return timeToRecoverMs === undefined ? undefined : tookText(timeToRecoverMs)
+}
+
 /** Returns a phrase such as `after 2.7s`, or undefined until a majority of the nodes has recorded the recovery. */
 export function recoveredText(incident: IncidentSummary): string | undefined {
   const { activatedAt, recoveredAt = 0, timeToRecoverMs } = incident

@@ -17,7 +17,7 @@ export {
   type ContentDifference,
 } from './compare-contents.js'
 export { differenceLine, type LineWrite } from './difference-line.js'
-export { compareLines, type DiffLine, type DiffPart, type LeftOut } from './compare-lines.js'
+export type { DiffLine, DiffPart, LeftOut } from './compare-lines.js'
 export {
   refuseUnread,
   unverifiedText,
@@ -46,7 +46,13 @@ export {
   type Liveness,
 } from './adoption-texts.js'
 export { isProgressKnown, noMajorityText, roleWord } from './node-texts.js'
-export { measuredText, recoveredText, triggerText } from './incident-texts.js'
+export {
+  measuredText,
+  recoveredText,
+  recoveryTimeText,
+  tookText,
+  triggerText,
+} from './incident-texts.js'
 export { shownComments } from './shown-comments.js'
 export { shownReport } from './shown-report.js'
 export {
@@ -61,13 +67,8 @@ export {
 export { plainText, renderPhrase, type Mark, type Phrase } from './phrase.js'
 export { newNodeCheck, nodeCode } from './node-code.js'
 export { newRecipientCheck, recipientCode } from './recipient-code.js'
-export {
-  selectionText,
-  stageText,
-  triggersOf,
-  ungrantedPlanText,
-  whyNoRollback,
-} from './rollout-texts.js'
+export { selectionText, stageText } from './rollout-texts.js'
+export { describeRollback, rollbackNeedsText, ungrantedPlanText } from './rollback-texts.js'
 export {
   lacksApprovals,
   rejectersOf,
@@ -96,12 +97,12 @@ export { placeFindings, type PlacedFindings } from './place-findings.js'
 export { awaitedChanges, obstacleText, waitsFor } from './obstacle-text.js'
 export {
   checkAdvice,
+  checkPhrase,
   checkSummaryText,
   isCheckObstacle,
   refuseUnrequired,
-  servicesText,
+  resultPhrase,
   shownChecks,
-  skippedText,
   type ShownCheck,
   type ShownResult,
 } from './checks.js'
@@ -130,7 +131,7 @@ export {
   verifiedComment,
   type Objection,
 } from './objections.js'
-export { changeStates, isDescribed, isShownAsDiff } from './change-state.js'
+export { changeStates, isDescribed, isShownAsDiff, nextEventPhrase } from './change-state.js'
 export {
   evaluateOpenChange,
   whyNotPassed,

@@ -7,7 +7,7 @@ import { membersOf } from '../../base/unknown-json.js'
 import { canonicalText, sha256OfText, type Json } from '../../signing/index.js'
 import type { SignedRevision } from './content.js'
 import { escapeLine } from './escape.js'
-import { joinPhrases, phrase, type Phrase } from './phrase.js'
+import { changeMark, joinPhrases, phrase, type Phrase } from './phrase.js'
 import { stageText } from './rollout-texts.js'
 
 export interface Term {
@@ -305,7 +305,7 @@ function term(label: string, ...lines: readonly Phrase[]): readonly Term[] {
 
 /** Authors choose change ids, so two can share a prefix. */
 function wholeId(id: string): Phrase {
-  return { as: 'change', text: id, id }
+  return changeMark(id, id)
 }
 
 function code(text: string): Phrase {

@@ -8,6 +8,7 @@ import {
   groupApprovals,
   lackingText,
   lacksApprovals,
+  nextEventPhrase,
   obstacleText,
   plainWords,
   rejectersOf,
@@ -15,6 +16,7 @@ import {
 import type { ChangeView, Explanation } from '../../queries/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'
+import { Words } from '../parts/phrases.js'
 import { Age, Time, useNow } from '../parts/time.js'
 import { ChangeLinks } from './conditions.js'
 
@@ -167,13 +169,6 @@ export function Obstacles({
   })
 }
 
-const nextWords = {
-  opens: 'Can be activated',
-  expires: 'Expires',
-  activates: 'Takes effect',
-  advances: 'Next stage',
-} as const
-
 /** Shows the next deadline of a change and what happens then. */
 export function Deadline({
   change: { explanation, review, state },
@@ -190,11 +185,9 @@ export function Deadline({
   }
   const { next } = explanation
   if (next === undefined) return null
-  const isLoss = next.what === 'expires'
   return (
-    <Due at={next.at} isLoss={isLoss}>
-      {nextWords[next.what]} <Age ms={next.at} />
-      {isLoss && ` unless it is ${state === 'OPEN' ? 'approved' : 'activated'}`}
+    <Due at={next.at} isLoss={next.what === 'expires'}>
+      <Words of={nextEventPhrase(state, next, Date.now())} />
     </Due>
   )
 }

@@ -2,17 +2,17 @@
 import { isOpen } from '../../approval/index.js'
 import {
   checkAdvice,
+  checkPhrase,
   escapeLine,
-  servicesText,
+  resultPhrase,
   shownChecks,
-  skippedText,
   type ShownCheck,
   type ShownResult,
 } from '../../client/review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { Badge, type Tone } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'
-import { Age, Time } from '../parts/time.js'
+import { Words } from '../parts/phrases.js'
 import { UserProse } from '../parts/user-text.js'
 
 const toneOfState: Readonly<Record<ShownCheck['state'], Tone>> = {
@@ -43,18 +43,13 @@ export function Checks({ change }: { readonly change: ChangeView }) {
 }
 
 function Check({ check }: { readonly check: ShownCheck }) {
-  const { name, by, state, waitingSince, results } = check
+  const { name, state, results } = check
   return (
     <li>
       <p>
         <Badge tone={toneOfState[state]}>{state}</Badge> <strong>{escapeLine(name)}</strong>{' '}
-        {state === 'skipped' && skippedText}
-        {state === 'waiting' && `waits for ${servicesText(by)} `}
-        {state === 'waiting' && waitingSince === undefined && 'to run it again'}
-        {waitingSince !== undefined && (
-          <>
-            since <Time ms={waitingSince} isShort /> (<Age ms={waitingSince} />)
-          </>
+        {(state === 'waiting' || state === 'skipped') && (
+          <Words of={checkPhrase(check, Date.now())} />
         )}
       </p>
       {results.map((result) => (
@@ -66,12 +61,11 @@ function Check({ check }: { readonly check: ShownCheck }) {
 
 /** The link shows its address, so that the reader sees where it leads. */
 function Result({ result }: { readonly result: ShownResult }) {
-  const { person, outcome, at, attempt, text, link, outdated } = result
+  const { text, link, outdated } = result
   return (
     <div class="check-result">
       <p class="quiet small">
-        {outcome === 'pass' ? 'Pass' : 'Fail'} by {escapeLine(person)}, <Age ms={at} />
-        {attempt > 1 && `, run ${attempt}`}
+        <Words of={resultPhrase(result)} />
         {outdated !== undefined && `. ${escapeLine(outdated)}`}
       </p>
       {text !== undefined && <UserProse of={text} />}

@@ -1,16 +1,14 @@
 /** The signed fields of a change besides its values: origin, deployment, timing and rollback. */
 import type { ComponentChildren } from 'preact'
-import { lengthInWords, type ProposeBody } from '../../approval/index.js'
+import { unitReportsTrigger, type ProposeBody } from '../../approval/index.js'
 import { diffWayBack } from '../../client/in-browser.js'
 import {
   conditionTerms,
+  describeRollback,
   escapeLine,
   fieldTerms,
-  plainWords,
   planDiff,
-  triggersOf,
   ungrantedPlanText,
-  whyNoRollback,
   type Term,
   type TermContext,
 } from '../../client/review/index.js'
@@ -20,19 +18,18 @@ import { Panel } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'
 import { momentText } from '../parts/moments.js'
 import { capitalised, Phrases, Words } from '../parts/phrases.js'
-import { Age } from '../parts/time.js'
 import { ValueDiff } from '../parts/value-diff.js'
 import { linkTo } from '../routes.js'
 import type { OpenedChange } from './open-answer.js'
 import { useSentences } from './use-sentences.js'
 
-type Row = readonly [name: string, value: ComponentChildren]
-
 export function inLocalTime(body: ProposeBody): TermContext {
   return { body, timeText: momentText, momentText }
 }
 
-export function termRows(terms: readonly Term[]): readonly Row[] {
+export function termRows(
+  terms: readonly Term[],
+): readonly (readonly [name: string, value: ComponentChildren])[] {
   return terms.map(({ name, lines }) => [capitalised(name), <Phrases of={lines} />])
 }
 
@@ -59,10 +56,6 @@ export function Conditions({ body }: { readonly body: ProposeBody }) {
       <Facts label="Conditions" rows={rows} />
     </Panel>
   )
-}
-
-function row(name: string, value: ComponentChildren): readonly Row[] {
-  return value === undefined ? [] : [[name, value]]
 }
 
 export function ChangeLinks({ ids }: { readonly ids: readonly string[] }) {
@@ -103,69 +96,23 @@ export function RollbackPlan({ shown }: { readonly shown: OpenedChange }) {
   )
 }
 
-function RollbackTerms({
+/** The change lists all paths, so a long rollback only counts them. */
+const stepsMax = 3
+
+export function RollbackTerms({
   wayBack,
   isStaged,
 }: {
   readonly wayBack: RollbackView
   readonly isStaged: boolean
 }) {
+  const { head, details } = describeRollback(wayBack, { nowMs: Date.now(), isStaged, stepsMax })
   const isGranted = wayBack.state === 'planned' || wayBack.state === 'open'
+  const signals = wayBack.triggers.filter((name) => isGranted && name !== unitReportsTrigger)
+  const watched = `watches the signals ${signals.map(escapeLine).join(', ')}`
   return (
-    <>
-      {isGranted ? (
-        <Grant {...wayBack} isStaged={isStaged} />
-      ) : (
-        <p>To undo this, a new change has to be approved. {whyNoGrant(wayBack)}</p>
-      )}
-      {wayBack.first.length > 0 && (
-        <p>
-          Roll back these later changes first: <ChangeLinks ids={wayBack.first} />
-        </p>
-      )}
-    </>
+    <div class="clauses">
+      <Phrases of={[head, ...details, ...(signals.length === 0 ? [] : [watched])]} />
+    </div>
   )
-}
-
-function Grant(grant: RollbackView & { readonly isStaged: boolean }) {
-  const { until, forMs, by, people, asked, steps, stays, expectedMs = 0 } = grant
-  const { signals, reports } = triggersOf(grant)
-  const from = grant.isStaged ? 'it reaches all units' : 'it takes effect'
-  const names = (list: readonly string[]) => list.map(escapeLine).join(', ')
-  const needs = by.map(({ lines }) =>
-    lines.map(({ count, group }) => `${count} from ${escapeLine(group)}`).join(' or '),
-  )
-  const does = (['restores', 'deletes', 'writes'] as const).flatMap((verb) => {
-    const paths = steps.filter((step) => step.does === verb).map(({ path }) => path)
-    const what = paths.length > 3 ? `${paths.length} values` : names(paths)
-    return paths.length === 0 ? [] : `${verb} ${what}`
-  })
-  const rows = [
-    ...row(
-      'Pre-approved',
-      until === undefined ? (
-        `For ${lengthInWords(forMs)} after ${from}`
-      ) : (
-        <>
-          Ends <Age ms={until} />
-        </>
-      ),
-    ),
-    ...row('Effect', `It ${does.join('; ')}`),
-    ...row('Not restored', stays.length === 0 ? undefined : names(stays)),
-    ...row(
-      'Needs',
-      `${needs.join(', and ')}. Can request it: ${names(people) || 'nobody at the moment'}`,
-    ),
-    ...row('Requested by', asked.length === 0 ? undefined : names(asked)),
-    ...row('Watched signals', signals.length === 0 ? undefined : names(signals)),
-    ...row('Reports of units', reports),
-    ...row('Usually takes', expectedMs < 1000 ? undefined : `Up to ${lengthInWords(expectedMs)}`),
-  ]
-  return <Facts label="Rollback" rows={rows} />
-}
-
-function whyNoGrant({ state, why, forMs }: RollbackView): string {
-  if (state === 'closed') return forMs === 0 ? '' : escapeLine(plainWords(why))
-  return whyNoRollback(why).trim()
 }

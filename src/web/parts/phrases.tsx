@@ -3,6 +3,7 @@ import type { ComponentChildren } from 'preact'
 import { isTicket } from '../../approval/index.js'
 import { renderPhrase, type Mark, type Phrase } from '../../client/review/index.js'
 import { linkTo } from '../routes.js'
+import { Age, Time } from './time.js'
 
 /** Shows each phrase as a paragraph. */
 export function Phrases({ of }: { readonly of: readonly Phrase[] }) {
@@ -25,6 +26,12 @@ function renderMark(mark: Mark): ComponentChildren {
       return <bdi dir="auto">{mark.text}</bdi>
     case 'ticket':
       return <TicketLink text={mark.text} />
+    case 'warning':
+      return <strong>{mark.text}</strong>
+    case 'time':
+      return <Time ms={mark.ms} isShort />
+    case 'age':
+      return <Age ms={mark.ms} />
     case 'change':
       return (
         <a href={linkTo(['changes', mark.id])}>

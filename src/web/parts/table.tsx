@@ -49,13 +49,15 @@ export function Table<Row>({
 
 export function Facts({
   label,
+  class: look = 'facts',
   rows,
 }: {
   readonly label: string
+  readonly class?: string
   readonly rows: readonly (readonly [name: string, value: ComponentChildren] | null)[]
 }) {
   return (
-    <dl class="facts" aria-label={label}>
+    <dl class={look} aria-label={label}>
       {rows.map((row, at) =>
         row === null ? null : (
           <div key={at}>

@@ -1,5 +1,4 @@
 import { useEffect, useState } from 'preact/hooks'
-import { lengthInWords } from '../../approval/index.js'
 import {
   escapeLine,
   groupApprovals,
@@ -10,7 +9,7 @@ import {
 } from '../../client/review/index.js'
 import { readReport, type RiskReport } from '../../risk/index.js'
 import { shortCode } from '../../signing/index.js'
-import { Conditions, inLocalTime, termRows } from '../changes/conditions.js'
+import { Conditions, inLocalTime, RollbackTerms, termRows } from '../changes/conditions.js'
 import { Differences } from '../changes/differences.js'
 import { RiskSummary } from '../changes/risk.js'
 import { useSignatoryText } from '../changes/signatory.js'
@@ -22,7 +21,6 @@ import { Notice, Panel } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
-import type { RollbackView } from '../../queries/index.js'
 import { settle, valueIn } from './node-values.js'
 import type { Prepared } from './prepare.js'
 import { ApprovalsRestart, SinceReplaced } from './revising.js'
@@ -110,19 +108,17 @@ function Terms({
               waits.map(({ code, message }) => <p key={code}>{escapeLine(plainWords(message))}</p>),
             ],
         report === null ? ['Risk', 'No report yet.'] : null,
-        wayBack === undefined ? null : ['To undo it', undoText(wayBack)],
+        wayBack === undefined
+          ? null
+          : [
+              'To undo it',
+              <RollbackTerms wayBack={wayBack} isStaged={body.stages !== undefined} />,
+            ],
         ...termRows(originTerms(inLocalTime(body))),
         ['Short code', <code>{shortCode(digest)}</code>],
       ]}
     />
   )
-}
-
-function undoText({ state, forMs, people, stays }: RollbackView): string {
-  if (state !== 'planned' && state !== 'open') return 'A new change has to be approved.'
-  const who = people.length === 0 ? '' : ` Can ask for it: ${people.map(escapeLine).join(', ')}.`
-  const but = stays.length === 0 ? '' : ` It does not restore ${stays.map(escapeLine).join(', ')}.`
-  return `A rollback is approved with it, for ${lengthInWords(forMs)}.${who}${but}`
 }
 
 const movedCodes: ReadonlySet<string> = new Set(['STALE_BASE', 'ASSERT_FAILED'])

@@ -2,7 +2,12 @@
 import { useState } from 'preact/hooks'
 import { shortId } from '../../base/short-id.js'
 import { readCurrent, requestOfInverse, type ProposedOp } from '../../client/in-browser.js'
-import { consequenceOf, escapeLine, plainWords } from '../../client/review/index.js'
+import {
+  consequenceOf,
+  escapeLine,
+  plainWords,
+  rollbackNeedsText,
+} from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import type { DiffView, RollbackView } from '../../queries/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
@@ -119,12 +124,9 @@ function ByGrant({
   readonly signer: Signer | null
   readonly wayBack: RollbackView
 }) {
-  const { stays, until, by, people, asked } = wayBack
+  const { stays, until, people, asked } = wayBack
   const verified = useVerified(shown)
   const writes = verified && rollbackWritesOf(verified)
-  const needs = by.map(({ lines }) =>
-    lines.map(({ count, group }) => `${count} from ${group}`).join(' or '),
-  )
   const obstacle = useObstacles()('rollback')
   const mayAsk = signer !== null && people.includes(signer.person)
   const hasAsked = signer !== null && asked.includes(signer.person)
@@ -142,8 +144,7 @@ function ByGrant({
       <Panel title="No new approvals needed">
         <div class="stack">
           <p>
-            This rollback was approved with the change. It needs {escapeLine(needs.join(', and '))}{' '}
-            to ask for it.{' '}
+            This rollback was approved with the change. It {rollbackNeedsText(wayBack)}.{' '}
             {until !== undefined && (
               <>
                 It closes <Age ms={until} />.
@@ -154,9 +155,6 @@ function ByGrant({
             Asked so far: {asked.map(escapeLine).join(', ')}. More have to ask.
           </p>
           <CannotSign obstacle={obstacle} to="roll it back" />
-          {!mayAsk && (
-            <p>Can ask for it: {people.map(escapeLine).join(', ') || 'nobody at the moment'}.</p>
-          )}
           {mayAsk && !hasAsked && writes !== null && (
             <Ask shown={shown} signer={signer} obstacle={obstacle} />
           )}

@@ -1,5 +1,11 @@
 import { unitReportsTrigger } from '../../approval/index.js'
-import { escapeLine, plainWords, triggerText } from '../../client/review/index.js'
+import {
+  escapeLine,
+  plainWords,
+  recoveryTimeText,
+  tookText,
+  triggerText,
+} from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
 import type { ChangesView, IncidentAnswer, IncidentSignals } from '../../server/admin/index.js'
 import { describeTimeline, type IncidentSummary } from '../../queries/index.js'
@@ -7,7 +13,7 @@ import { useAnswer } from '../http.js'
 import { Answered, Empty, FailureNote } from '../parts/answered.js'
 import { Badge, Id, type Tone } from '../parts/badge.js'
 import { PageHeader, Panel } from '../parts/layout.js'
-import { Table } from '../parts/table.js'
+import { Facts, Table } from '../parts/table.js'
 import { duration, Time, useBeat } from '../parts/time.js'
 import { Stragglers, Units } from '../parts/units.js'
 import { UserText } from '../parts/user-text.js'
@@ -92,12 +98,12 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
       <PageHeader title={<UserText of={title} />} trail={trail} actions={actions}>
         <IncidentBadge state={state} />{' '}
         <span>
-          {stateSentence(state)} {incident.keepsRunning}
+          {states[state][2]} {incident.keepsRunning}
         </span>
       </PageHeader>
       <div class="stack">
         <Obstacle incident={incident} />
-        <Facts incident={incident} began={began} />
+        <Figures incident={incident} began={began} />
         <Units changeId={changeId} />
         <div class="incident-columns">
           <Panel title="What happened">
@@ -129,36 +135,26 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
 const shownAfterMs = 300_000
 const everyMs = 5000
 
-function Facts({ incident, began }: { readonly incident: IncidentAnswer; readonly began: number }) {
-  const { trigger, timeToDetectMs, timeToRestoreMs } = incident
-  const recovery = recoveryText(incident)
+function Figures({
+  incident,
+  began,
+}: {
+  readonly incident: IncidentAnswer
+  readonly began: number
+}) {
+  const recovery = recoveryTimeText(incident)
   return (
-    <dl class="panel incident-figures">
-      <div>
-        <dt>Detected by</dt>
-        <dd>{triggerText(trigger ?? 'people')}</dd>
-      </div>
-      <div>
-        <dt>Started</dt>
-        <dd>
-          <Time ms={began} />
-        </dd>
-      </div>
-      <div>
-        <dt>Time to detect</dt>
-        <dd>{tookText(timeToDetectMs)}</dd>
-      </div>
-      <div>
-        <dt>Time to roll back</dt>
-        <dd>{tookText(timeToRestoreMs)}</dd>
-      </div>
-      {recovery !== undefined && (
-        <div>
-          <dt>Time to recover</dt>
-          <dd>{recovery}</dd>
-        </div>
-      )}
-    </dl>
+    <Facts
+      label="Figures"
+      class="panel incident-figures"
+      rows={[
+        ['Detected by', triggerText(incident.trigger ?? 'people')],
+        ['Started', <Time ms={began} />],
+        ['Time to detect', tookText(incident.timeToDetectMs)],
+        ['Time to roll back', tookText(incident.timeToRestoreMs)],
+        recovery === undefined ? null : ['Time to recover', recovery],
+      ]}
+    />
   )
 }
 
@@ -297,20 +293,4 @@ export function IncidentBadge({ state }: { readonly state: IncidentSummary['stat
       {word}
     </Badge>
   )
-}
-
-const stateSentence = (state: IncidentSummary['state']): string => states[state][2]
-
-/** 0 is no measurement, because log time stands still between Ticks. The terminal shows a dash for it too. */
-export function tookText(ms: number | undefined): string {
-  return ms === undefined || ms <= 0 ? '–' : duration(ms)
-}
-
-/** Returns undefined if no units report on the rollback. The nodes measure this time by their own clocks. */
-export function recoveryText({
-  awaitsRecovery,
-  timeToRecoverMs,
-}: Pick<IncidentSummary, 'awaitsRecovery' | 'timeToRecoverMs'>): string | undefined {
-  if (timeToRecoverMs !== undefined) return duration(timeToRecoverMs)
-  return awaitsRecovery === true ? 'not yet' : undefined
 }

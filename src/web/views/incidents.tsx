@@ -1,4 +1,4 @@
-import { triggerText } from '../../client/review/index.js'
+import { recoveryTimeText, tookText, triggerText } from '../../client/review/index.js'
 import type { IncidentSummary } from '../../queries/index.js'
 import { walk } from '../changes/change-table.js'
 import { Pages } from '../find/pages.js'
@@ -9,7 +9,7 @@ import { Table, type Column } from '../parts/table.js'
 import { Age } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo, type Query } from '../routes.js'
-import { IncidentBadge, recoveryText, tookText, useIncidentsVersion } from './incident.js'
+import { IncidentBadge, useIncidentsVersion } from './incident.js'
 
 interface Page {
   readonly incidents: readonly IncidentSummary[]
@@ -41,7 +41,7 @@ const columns: readonly Column<IncidentSummary>[] = [
 /** Only clusters whose units report get this column. */
 const recovery: Column<IncidentSummary> = {
   title: 'Time to recover',
-  of: (incident) => recoveryText(incident) ?? '–',
+  of: (incident) => recoveryTimeText(incident) ?? '-',
   isNumber: true,
 }
 
@@ -66,7 +66,7 @@ export function Incidents({ query }: { readonly query: Query }) {
               ) : (
                 <Table
                   label="Incidents"
-                  columns={incidents.some(recoveryText) ? [...columns, recovery] : columns}
+                  columns={incidents.some(recoveryTimeText) ? [...columns, recovery] : columns}
                   rows={incidents}
                   keyOf={({ changeId }) => changeId}
                 />
