@@ -1,5 +1,6 @@
 /** HTTP requests to the node. Failures are returned as data, not thrown. */
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { CountersignError } from '../base/errors.js'
 import { addressOf } from './addresses.js'
 
 export interface Failure {
@@ -20,6 +21,11 @@ const unreachable: Failure = {
   code: 'UNREACHABLE',
   message: 'This node does not answer. Try another node.',
   retryable: true,
+}
+
+export function failureOf(thrown: unknown): Failure {
+  const { code, message } = CountersignError.from(thrown)
+  return { code, message, retryable: false }
 }
 
 let readToken = (): Promise<string | null> => Promise.resolve(null)

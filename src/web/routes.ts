@@ -8,40 +8,25 @@ export type Route =
 
 type ItemView = 'change' | 'node' | 'incident' | 'join'
 
-type ListView =
-  | 'overview'
-  | 'nodes'
-  | 'changes'
-  | 'values'
-  | 'value'
-  | 'propose'
-  | 'rollback'
-  | 'add'
-  | 'deployments'
-  | 'incidents'
-  | 'audit'
-  | 'evidence'
-  | 'key'
-  | 'verify'
+const listViews = [
+  'nodes',
+  'changes',
+  'values',
+  'value',
+  'propose',
+  'rollback',
+  'add',
+  'deployments',
+  'incidents',
+  'audit',
+  'evidence',
+  'key',
+  'verify',
+] as const
+
+type ListView = 'overview' | (typeof listViews)[number]
 
 export type Query = Readonly<Record<string, string>>
-
-const lists = new Map<string, ListView>([
-  ['', 'overview'],
-  ['nodes', 'nodes'],
-  ['changes', 'changes'],
-  ['values', 'values'],
-  ['value', 'value'],
-  ['propose', 'propose'],
-  ['rollback', 'rollback'],
-  ['add', 'add'],
-  ['deployments', 'deployments'],
-  ['incidents', 'incidents'],
-  ['audit', 'audit'],
-  ['evidence', 'evidence'],
-  ['key', 'key'],
-  ['verify', 'verify'],
-])
 
 const items = new Map<string, ItemView>([
   ['changes', 'change'],
@@ -54,7 +39,7 @@ function routeIn(hash: string): Route {
   const [path = '', search = ''] = hash.replace(/^#?\/?/, '').split('?', 2)
   const query = Object.fromEntries(new URLSearchParams(search))
   const [first = '', id, more] = path.replace(/\/$/, '').split('/')
-  const list = lists.get(first)
+  const list = first === '' ? 'overview' : listViews.find((view) => view === first)
   const item = items.get(first)
   if (id === undefined && list !== undefined) return { view: list, query }
   if (id !== undefined && id !== '' && more === undefined && item !== undefined) {
@@ -63,16 +48,22 @@ function routeIn(hash: string): Route {
   return { view: 'unknown', path }
 }
 
-/** Builds a link such as `#/changes/ID?before=7`. Empty and undefined parameters are left out. */
-export function linkTo(
-  path: readonly string[],
-  query: Readonly<Record<string, string | number | undefined>> = {},
-): string {
-  const given = Object.entries(query).flatMap(([name, value]) =>
-    value === undefined || value === '' ? [] : [[name, String(value)]],
-  )
-  const search = new URLSearchParams(given).toString()
-  return `#/${path.map(encodeURIComponent).join('/')}${search === '' ? '' : `?${search}`}`
+export type QueryValues = Readonly<Record<string, string | number | undefined>>
+
+/** Leaves out the parameters that are undefined or empty. */
+export function givenValues(query: QueryValues): Query {
+  const given = Object.entries(query).filter(([, value]) => value !== undefined && value !== '')
+  return Object.fromEntries(given.map(([name, value]) => [name, String(value)]))
+}
+
+export function routeWith(route: string, query: QueryValues): string {
+  const search = new URLSearchParams(givenValues(query)).toString()
+  return search === '' ? route : `${route}?${search}`
+}
+
+/** Builds a link such as `#/changes/ID?before=7`. */
+export function linkTo(path: readonly string[], query: QueryValues = {}): string {
+  return routeWith(`#/${path.map(encodeURIComponent).join('/')}`, query)
 }
 
 function decoded(part: string): string {

@@ -11,7 +11,7 @@ import { createState } from './state.js'
 
 export type { ChangeRow, IncidentSummary, OtherNode, StatusView }
 
-export interface NodeState {
+interface NodeState {
   readonly status: StatusView
   /** The latest changes, newest first. */
   readonly changes: readonly ChangeRow[]

@@ -23,6 +23,23 @@ const rules: ScriptPolicy = {
 const policy =
   (globalThis as WithTrustedTypes).trustedTypes?.createPolicy('countersign-workers', rules) ?? rules
 
-export function startWorker(name: (typeof names)[number]): Worker {
-  return new Worker(policy.createScriptURL(name), { type: 'module' })
+/** Returns a function that sends a request to the worker, which is started on first use, and waits for its reply. */
+export function connectWorker(name: (typeof names)[number]): (request: object) => Promise<unknown> {
+  const waiting = new Map<number, (reply: unknown) => void>()
+  let worker: Worker | undefined
+  let asked = 0
+  const start = (): Worker => {
+    const started = new Worker(policy.createScriptURL(name), { type: 'module' })
+    started.addEventListener('message', ({ data }: MessageEvent<{ readonly number: number }>) => {
+      waiting.get(data.number)?.(data)
+      waiting.delete(data.number)
+    })
+    return started
+  }
+  return (request) => {
+    worker ??= start()
+    asked += 1
+    worker.postMessage({ ...request, number: asked })
+    return new Promise((resolve) => waiting.set(asked, resolve))
+  }
 }

@@ -61,7 +61,7 @@ async function tried(
 ): Promise<Tried> {
   const { clusterId } = harness
   const opened = openAnswer(answerOf(harness, changeId), { changeId, clusterId })
-  if (opened.kind === 'refused') throw new Error(opened.failure.message)
+  if (opened.kind === 'failed') throw new Error(opened.failure.message)
   happens()
   const { keyId, publicKeySpki } = signerOf('carol')
   const sent: object[] = []

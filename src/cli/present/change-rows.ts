@@ -3,7 +3,7 @@ import { cut, table } from '../columns.js'
 import type { Session } from '../session.js'
 import { escapeLine, escapeSentence } from '../terminal-text.js'
 
-export interface ListedRow {
+interface ListedRow {
   /** Already escaped. */
   readonly cells: readonly string[]
   readonly title: string

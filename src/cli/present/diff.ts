@@ -28,7 +28,7 @@ import { contentLine, type Content } from './content.js'
 import { differenceLines, rowLines } from './diff-rows.js'
 import { releaseLines } from './release.js'
 
-export interface DiffOptions {
+interface DiffOptions {
   /** The deadlines from genesis, which a rule's own are compared with. */
   readonly defaults?: Genesis['defaults'] | undefined
   /** Where the JSON of a document can be read. If absent, the JSON follows the document's sentences. */

@@ -7,7 +7,7 @@ import {
   type Rule,
 } from '../../approval/index.js'
 
-export type RuleFact = readonly [name: string, text: string]
+type RuleFact = readonly [name: string, text: string]
 
 /** Describes every effective field of a rule. `planText` escapes labels, the only free text. */
 export function ruleFacts(rule: Rule, groups: readonly Group[]): readonly RuleFact[] {

@@ -11,7 +11,7 @@ import { groupedBy } from '../../base/grouped-by.js'
 import type { SeatView } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 
-export interface ApprovalGroup {
+interface ApprovalGroup {
   readonly first: SeatView
   readonly filledBy: readonly string[]
   readonly empty: number

@@ -65,8 +65,7 @@ export {
   type TimeText,
 } from './signed-terms.js'
 export { plainText, renderPhrase, type Mark, type Phrase } from './phrase.js'
-export { newNodeCheck, nodeCode } from './node-code.js'
-export { newRecipientCheck, recipientCode } from './recipient-code.js'
+export { newNodeCheck, newRecipientCheck, nodeCode, recipientCode } from './short-codes.js'
 export { selectionText, stageText } from './rollout-texts.js'
 export { describeRollback, rollbackNeedsText, ungrantedPlanText } from './rollback-texts.js'
 export {

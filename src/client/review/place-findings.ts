@@ -6,7 +6,7 @@ import type { Finding } from '../../risk/index.js'
 import type { ContentDifference } from './compare-contents.js'
 import type { DiffLine } from './compare-lines.js'
 
-export interface AnnotatedLine extends DiffLine {
+interface AnnotatedLine extends DiffLine {
   readonly findings: readonly Finding[]
 }
 

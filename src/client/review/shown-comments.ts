@@ -2,7 +2,7 @@ import { definedFields } from '../../base/defined-fields.js'
 import type { ChangeView, CommentView } from '../../queries/index.js'
 import { verifiedComment } from './objections.js'
 
-export interface ShownComment extends Pick<
+interface ShownComment extends Pick<
   CommentView,
   'person' | 'revision' | 'path' | 'at' | 'unanswered'
 > {

@@ -1,42 +1,21 @@
 /** Calls `worker.ts`, which is started on first use. */
-import type { Failure } from '../http.js'
-import { startWorker } from '../workers.js'
+import type { Settled } from '../http.js'
+import { connectWorker } from '../workers.js'
 import type { FoundLeaves, LeafQuery } from './find-leaves.js'
 import type { LogCheck, SeenCheckpoint } from './check-log.js'
 
-type Settled<T> =
-  | { readonly kind: 'ready'; readonly value: T }
-  | { readonly kind: 'failed'; readonly failure: Failure }
-
-let worker: Worker | null = null
-let asked = 0
-const waiting = new Map<number, (reply: Reply) => void>()
+const ask = connectWorker('worker')
 
 export async function callWorker<Name extends keyof Calls>(
   call: Name,
   argument: Parameters<Calls[Name]>[0],
 ): Promise<Settled<Awaited<ReturnType<Calls[Name]>>>> {
-  worker ??= start()
-  asked += 1
-  const question: WorkerRequest = { number: asked, call, argument }
-  const reply = await new Promise<Reply>((resolve) => {
-    waiting.set(question.number, resolve)
-    worker?.postMessage(question)
-  })
+  const reply = (await ask({ call, argument })) as Reply
   if (reply.kind === 'failed') {
     const { code, message } = reply
     return { kind: 'failed', failure: { code, message, retryable: true } }
   }
   return { kind: 'ready', value: reply.value as Awaited<ReturnType<Calls[Name]>> }
-}
-
-function start(): Worker {
-  const started = startWorker('worker')
-  started.addEventListener('message', ({ data }: MessageEvent<Reply>) => {
-    waiting.get(data.number)?.(data)
-    waiting.delete(data.number)
-  })
-  return started
 }
 
 /** The calls that the worker offers. Arguments and results are plain data. */

@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { asksForDeviceBound, isOpen } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
+import { firstFew } from '../../base/wording.js'
 import {
   awaitedChanges,
   escapeLine,
@@ -18,6 +19,7 @@ import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'
 import { Words } from '../parts/phrases.js'
 import { Age, Time, useNow } from '../parts/time.js'
+import { Signatures } from './change-table.js'
 import { ChangeLinks } from './conditions.js'
 
 export function Approvals({ change }: { readonly change: ChangeView }) {
@@ -68,13 +70,7 @@ function Signed({ title, people }: { readonly title: string; readonly people: re
   return (
     <section class="seats">
       <h2>{title}</h2>
-      <ul class="signatures">
-        {[...new Set(people)].map((person) => (
-          <li key={person} class="signed">
-            {escapeLine(person)}
-          </li>
-        ))}
-      </ul>
+      <Signatures signed={[...new Set(people)]} missing={[]} />
     </section>
   )
 }
@@ -82,8 +78,7 @@ function Signed({ title, people }: { readonly title: string; readonly people: re
 const namesMax = 12
 
 function namesText(people: readonly string[]): string {
-  const more = people.length > namesMax ? ` and ${people.length - namesMax} more` : ''
-  return people.slice(0, namesMax).map(escapeLine).join(', ') + more
+  return firstFew(people, namesMax, escapeLine)
 }
 
 function RequiredApprovals({

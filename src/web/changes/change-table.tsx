@@ -6,8 +6,7 @@ import { withArrows } from '../parts/arrows.js'
 import { Id, StateBadge } from '../parts/badge.js'
 import { Table, type Column } from '../parts/table.js'
 import { Age } from '../parts/time.js'
-import { UserText } from '../parts/user-text.js'
-import { linkTo } from '../routes.js'
+import { TitleLink } from '../parts/user-text.js'
 import { latestOf, useLive, type ChangeRow } from '../store.js'
 
 export const opened: Column<ChangeRow> = {
@@ -75,9 +74,7 @@ function Named({
   return (
     <>
       <span class="changes-title">
-        <a href={linkTo(['changes', changeId])}>
-          <UserText of={title} />
-        </a>
+        <TitleLink of={{ changeId, title }} />
         {kind === 'emergency' && <span class="tag warn">emergency</span>}
         {tag !== undefined && <span class={tag}>{risk?.rating} risk</span>}
         {blocking.length > 0 && (

@@ -23,7 +23,7 @@ interface RequestHead {
   readonly restores: readonly string[]
 }
 
-export type CheckRequest = RequestHead & (ReceiptRequest | WritesRequest)
+type CheckRequest = RequestHead & (ReceiptRequest | WritesRequest)
 
 export interface CheckReply {
   readonly number: number

@@ -7,7 +7,7 @@ import type { Failure } from '../http.js'
 import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Signer } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
-import { Field } from '../parts/layout.js'
+import { Field, submitTo } from '../parts/layout.js'
 import { useFeatureLevel } from '../store.js'
 import type { OpenedChange } from './open-answer.js'
 import { signComment } from './sign-comment.js'
@@ -105,13 +105,7 @@ export function CommentForm({ shown, signer, path, close }: FormProps) {
     close?.()
   }
   return (
-    <form
-      class="comment-form"
-      onSubmit={(event) => {
-        event.preventDefault()
-        if (canSign) void submit()
-      }}
-    >
+    <form class="comment-form" onSubmit={submitTo(() => canSign && submit())}>
       <Field
         label={path === undefined ? 'Ask or answer' : `About ${escapeLine(path)}`}
         hint="A comment decides nothing. With a question mark, it waits for the author's answer. It is signed, and cannot be edited."

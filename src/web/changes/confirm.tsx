@@ -25,7 +25,7 @@ import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-si
 import type { Signer, Submitted } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Unbroken } from '../parts/diff-line.js'
-import { Field, Notice } from '../parts/layout.js'
+import { Field, Notice, submitTo } from '../parts/layout.js'
 import { momentText } from '../parts/moments.js'
 import { Phrases } from '../parts/phrases.js'
 import { UserText } from '../parts/user-text.js'
@@ -130,12 +130,7 @@ export function Confirm({ action, shown, latest, signer, comment, close, onRevie
       onCancel={leave}
       onClose={() => close(null, written())}
     >
-      <form
-        onSubmit={(event) => {
-          event.preventDefault()
-          if (canSign) void submit()
-        }}
-      >
+      <form onSubmit={submitTo(() => canSign && submit())}>
         <h2 id="question">{questions[action]}</h2>
         <Subject {...{ action, shown }} />
         <div id="consequence" class="notice" aria-live="polite" hidden={moves.length > 0}>

@@ -6,10 +6,10 @@ import { CannotSign, useKeyObstacle, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Submitted } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'
 import { linkTo } from '../routes.js'
+import { commentFieldId, useMayComment } from './comment-form.js'
 import { Confirm } from './confirm.js'
 import type { OpenedChange } from './open-answer.js'
 import { actionLabels } from './sign-shown.js'
-import { TalkButtons } from './talk-buttons.js'
 
 export interface DecideProps {
   /** The change as the user sees it. */
@@ -110,6 +110,35 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
       )}
     </section>
   )
+}
+
+/** The buttons beside the decisions that decide nothing. */
+function TalkButtons({ shown: { change } }: { readonly shown: OpenedChange }) {
+  const person = useSigner()?.person
+  const mayComment = useMayComment(change)
+  const mayPropose = useObstacles()('propose') === null
+  if (person === undefined || !isOpen(change)) return null
+  return (
+    <>
+      {/* The same people may revise and withdraw. */}
+      {mayPropose && change.explanation.mayWithdraw.includes(person) && (
+        <a class="button" href={linkTo(['propose'], { revise: change.changeId })}>
+          Revise
+        </a>
+      )}
+      {mayComment && (
+        <button type="button" onClick={goToComment}>
+          Comment
+        </button>
+      )}
+    </>
+  )
+}
+
+function goToComment(): void {
+  const field = document.getElementById(commentFieldId)
+  field?.scrollIntoView({ block: 'center' })
+  field?.focus({ preventScroll: true })
 }
 
 const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1)

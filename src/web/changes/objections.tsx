@@ -1,20 +1,17 @@
 import { earlierObjections, type ObjectionSource } from '../../client/in-browser.js'
-import type { ChangeAnswer, ChangesView } from '../../server/admin/index.js'
+import type { ChangeAnswer } from '../../server/admin/index.js'
 import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
-import { nodeValues, routeWith, useSettled, valueIn } from '../values/node-values.js'
+import { listChanges, nodeValues, useSettled, valueIn } from '../values/node-values.js'
 import { changeIn, changePath, type OpenedChange } from './open-answer.js'
 
 const source: ObjectionSource = {
   history: nodeValues.history,
-  async listChanges({ prefix, limit, states }) {
-    const route = routeWith('/changes', { prefix, limit, state: states?.join().toLowerCase() })
-    return { value: valueIn(await fetchJson<ChangesView>(route)).changes }
-  },
+  listChanges,
   async getChange(changeId) {
     const answer = valueIn(await fetchJson<ChangeAnswer>(changePath(changeId, undefined)))
     return { value: changeIn(answer.change), revision: 0 }

@@ -16,7 +16,7 @@ import type { ChangeView, EntryView } from '../../queries/index.js'
 import { readReport, type RiskReport } from '../../risk/index.js'
 import { envelopeFromJson, fromBase64, type Envelope, type Json } from '../../signing/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
-import { fetchJson, type Failure, type Settled } from '../http.js'
+import { failureOf, fetchJson, type Settled } from '../http.js'
 import { momentText } from '../parts/moments.js'
 
 export interface OpenedChange {
@@ -33,10 +33,6 @@ export interface OpenedChange {
   readonly writers: ReadonlyMap<string, string>
 }
 
-export type OpenedAnswer =
-  | { readonly kind: 'opened'; readonly value: OpenedChange }
-  | { readonly kind: 'refused'; readonly failure: Failure }
-
 /** `asker` makes the node return that person's next sequence number. */
 export function changePath(changeId: string, asker: string | undefined): string {
   return `/changes/${changeId}${asker === undefined ? '' : `?asker=${asker}`}`
@@ -49,19 +45,17 @@ export async function readOpened(
 ): Promise<Settled<OpenedChange>> {
   const path = changePath(encodeURIComponent(changeId), asker)
   const answer = await fetchJson<ChangeAnswer>(path, { cache: 'no-store' })
-  if (answer.kind === 'failed') return answer
-  const found = openAnswer(answer.value, { changeId, clusterId })
-  return found.kind === 'opened'
-    ? { kind: 'ready', value: found.value }
-    : { kind: 'failed', failure: found.failure }
+  return answer.kind === 'failed' ? answer : openAnswer(answer.value, { changeId, clusterId })
 }
 
-export function openAnswer(answer: ChangeAnswer, requested: RequestedChange): OpenedAnswer {
+export function openAnswer(
+  answer: ChangeAnswer,
+  requested: RequestedChange,
+): Settled<OpenedChange> {
   try {
-    return { kind: 'opened', value: opened(answer, requested) }
+    return { kind: 'ready', value: opened(answer, requested) }
   } catch (thrown) {
-    const { code, message } = CountersignError.from(thrown)
-    return { kind: 'refused', failure: { code, message, retryable: false } }
+    return { kind: 'failed', failure: failureOf(thrown) }
   }
 }
 

@@ -9,7 +9,7 @@ import { StateBadge } from '../parts/badge.js'
 import { PageHeader } from '../parts/layout.js'
 import { Table } from '../parts/table.js'
 import { Age } from '../parts/time.js'
-import { UserText } from '../parts/user-text.js'
+import { TitleLink } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { changePath } from './open-answer.js'
 
@@ -53,11 +53,7 @@ export function ShortId({ given }: { readonly given: string }) {
 const columns = [
   {
     title: 'Change',
-    of: ({ changeId, title }: ChangeCandidate) => (
-      <a href={linkTo(['changes', changeId])}>
-        <UserText of={title} />
-      </a>
-    ),
+    of: ({ changeId, title }: ChangeCandidate) => <TitleLink of={{ changeId, title }} />,
   },
   { title: 'State', of: ({ state }: ChangeCandidate) => <StateBadge state={state} /> },
   { title: 'Author', of: ({ author }: ChangeCandidate) => escapeLine(author) },

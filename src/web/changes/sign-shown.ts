@@ -2,7 +2,6 @@
  * The page's only path for signing an action on a change. It signs exactly what was shown, or nothing. The change is
  * read again first, because the page may have slept or lost its connection.
  */
-import { CountersignError } from '../../base/errors.js'
 import {
   composeAction,
   composeDecision,
@@ -18,7 +17,7 @@ import {
   type ChangeAction,
 } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
-import { fetchJson, type Failure, type Settled } from '../http.js'
+import { failureOf, fetchJson, type Failure, type Settled } from '../http.js'
 import { send, type Signer, type Submitted } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'
 import { changePath, openAnswer, type OpenedChange } from './open-answer.js'
@@ -87,8 +86,7 @@ async function readNow(
   const { changeId } = shown.change
   const answer = await node.read(changePath(changeId, signer.person))
   if (answer.kind === 'failed') return answer
-  const opened = openAnswer(answer.value, { changeId, clusterId: signer.clusterId })
-  return opened.kind === 'opened' ? { kind: 'ready', value: opened.value } : failed(opened.failure)
+  return openAnswer(answer.value, { changeId, clusterId: signer.clusterId })
 }
 
 /** `seq` comes from the fresh read, since the person may have signed in another window. */
@@ -112,8 +110,7 @@ async function submit(
     refuseUnread(action, shown.opened)
     return await node.send(composed(action, signatory), signer)
   } catch (thrown) {
-    const { code, message } = CountersignError.from(thrown)
-    return failed({ code, message, retryable: false })
+    return failed(failureOf(thrown))
   }
 }
 

@@ -3,7 +3,7 @@ import { plainWords, triggerText } from '../../client/review/index.js'
 import { badSignalsIn } from '../nodes/health.js'
 import { Notice } from '../parts/layout.js'
 import { Time } from '../parts/time.js'
-import { UserText } from '../parts/user-text.js'
+import { TitleLink } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive, type StatusView } from '../store.js'
 
@@ -59,26 +59,20 @@ export function Alarms({ status }: { readonly status: StatusView }) {
         ))}
         {open.map(({ changeId, title, trigger }) => (
           <li key={changeId}>
-            <a href={linkTo(['incidents', changeId])}>
-              <UserText of={title} />
-            </a>{' '}
-            is {trigger === undefined ? 'an open incident.' : `blamed for ${triggerText(trigger)}.`}
+            <TitleLink of={{ changeId, title }} to="incidents" /> is{' '}
+            {trigger === undefined ? 'an open incident.' : `blamed for ${triggerText(trigger)}.`}
           </li>
         ))}
         {overdue.map(({ changeId, title }) => (
           <li key={changeId}>
-            <a href={linkTo(['changes', changeId])}>
-              <UserText of={title} />
-            </a>{' '}
-            is an emergency change that was not ratified in time. It could not be rolled back.
+            <TitleLink of={{ changeId, title }} /> is an emergency change that was not ratified in
+            time. It could not be rolled back.
           </li>
         ))}
         {held.map(({ changeId, title, state, stage, stages }) => (
           <li key={changeId}>
-            <a href={linkTo(['changes', changeId])}>
-              <UserText of={title} />
-            </a>{' '}
-            is {state === 'held' ? 'on hold' : 'paused'} in stage {stage + 1} of {stages}.
+            <TitleLink of={{ changeId, title }} /> is {state === 'held' ? 'on hold' : 'paused'} in
+            stage {stage + 1} of {stages}.
           </li>
         ))}
       </ul>

@@ -1,4 +1,4 @@
-export interface ParsedSearch {
+interface ParsedSearch {
   readonly words: readonly string[]
   /** The name in `author:bob`. */
   readonly author?: string

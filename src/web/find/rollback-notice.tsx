@@ -4,8 +4,8 @@ import { useAnswer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'
 import { Time, useNow } from '../parts/time.js'
-import { UserText } from '../parts/user-text.js'
-import { linkTo } from '../routes.js'
+import { TitleLink } from '../parts/user-text.js'
+import { linkTo, routeWith } from '../routes.js'
 import { useLive } from '../store.js'
 
 type Rollback = RollbacksAnswer['rollbacks'][number]
@@ -28,12 +28,8 @@ export function RollbackNotice({
   })
   const reader = useSigner()?.keyId
   const beat = useNow((nowMs) => Math.floor(nowMs / askAgainMs))
-  const query = new URLSearchParams({
-    ...(changeId !== undefined && { change: changeId }),
-    ...(path !== undefined && { path }),
-  })
   const answer = useAnswer<RollbacksAnswer>(
-    `/rollbacks?${query.toString()}`,
+    routeWith('/rollbacks', { change: changeId, path }),
     [news, beat, reader].join(),
   )
   const rollbacks = answer.kind === 'ready' ? answer.value.rollbacks : []
@@ -65,9 +61,7 @@ function Line({ rollback, isNamed }: { readonly rollback: Rollback; readonly isN
         {isNamed && (
           <>
             {': '}
-            <a href={linkTo(['changes', changeId])}>
-              <UserText of={title} />
-            </a>
+            <TitleLink of={{ changeId, title }} />
           </>
         )}
       </span>{' '}

@@ -1,6 +1,7 @@
 /** The search field above a list. Its text goes into the URL, so that a link and Back show the same list. */
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import { escapeLine } from '../../client/review/index.js'
+import { submitTo } from '../parts/layout.js'
 import { typedLengthMax } from './search.js'
 
 /** The pause in typing after which a search starts. */
@@ -45,15 +46,7 @@ export function SearchField({
     location.replace(linkFor(written.current))
   }
   return (
-    <form
-      class="find-field"
-      role="search"
-      aria-label={label}
-      onSubmit={(event) => {
-        event.preventDefault()
-        write()
-      }}
-    >
+    <form class="find-field" role="search" aria-label={label} onSubmit={submitTo(write)}>
       <Lens />
       <input
         ref={input}

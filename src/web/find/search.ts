@@ -1,5 +1,6 @@
 import type { ChangesView, SearchAnswer } from '../../server/admin/index.js'
 import { useAnswer, type Failure } from '../http.js'
+import { givenValues, routeWith, type QueryValues } from '../routes.js'
 import type { ChangeRow } from '../store.js'
 import { useSteps } from './steps.js'
 import { parseSearch } from './parse-search.js'
@@ -7,7 +8,7 @@ import { parseSearch } from './parse-search.js'
 /** Must match the node's `searchLengthMax`. */
 export const typedLengthMax = 200
 
-export interface SearchRequest {
+interface SearchRequest {
   readonly text: string
   readonly limit: number
   /** Parameters that both `/changes` and `/search` accept. Empty ones are left out. */
@@ -28,13 +29,11 @@ export interface SearchResult {
   readonly failure: Failure | null
 }
 
-type QueryValues = Readonly<Record<string, string | number | undefined>>
-
 /** Builds the query for the node's search routes. An author in the text overrides one in `more`. */
 export function queryFor(text: string, more: QueryValues): Readonly<Record<string, string>> {
   const { words, days, author } = parseSearch(text, Date.now())
   const dates = { from: days?.from, to: days?.to, dated: days?.text }
-  return { ...given(more), ...given({ q: words.join(' '), author, ...dates }) }
+  return { ...givenValues(more), ...givenValues({ q: words.join(' '), author, ...dates }) }
 }
 
 export function useSearch(
@@ -42,7 +41,7 @@ export function useSearch(
   version: number | string = 0,
 ): SearchResult {
   const { text = '', limit = 1, order, cursor, stepsMax } = request ?? {}
-  const filters = given(request?.filters ?? {})
+  const filters = givenValues(request?.filters ?? {})
   const query = queryFor(text, { ...filters, order, cursor })
   const { steps, isCurrent, isRunning, failure } = useSteps<SearchAnswer>(
     request && { route: '/search', query },
@@ -50,10 +49,8 @@ export function useSearch(
   )
   // An id is looked up directly: its change comes first and at once, however old it is.
   const { id } = parseSearch(text, Date.now())
-  const byId = id !== undefined && cursor === undefined && { ...filters, id, limit: String(limit) }
-  const named = useAnswer<ChangesView>(
-    byId ? `/changes?${new URLSearchParams(byId).toString()}` : null,
-  )
+  const byId = id !== undefined && cursor === undefined && { ...filters, id, limit }
+  const named = useAnswer<ChangesView>(byId ? routeWith('/changes', byId) : null)
   const isNaming = byId !== false && named.kind === 'waiting'
   const answers = [...(named.kind === 'ready' ? [named.value] : []), ...steps]
   const rows = answers.flatMap(({ changes }) => changes.map((row) => [row.changeId, row] as const))
@@ -65,9 +62,4 @@ export function useSearch(
     isRunning: isRunning || isNaming,
     failure,
   }
-}
-
-function given(all: QueryValues): Record<string, string> {
-  const entries = Object.entries(all).filter(([, value]) => value !== undefined && value !== '')
-  return Object.fromEntries(entries.map(([name, value]) => [name, String(value)]))
 }

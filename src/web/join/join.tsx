@@ -1,11 +1,14 @@
 /** The view behind an invitation's link. Each step follows from the open key and the log, so a reload loses nothing. */
 import { useRef } from 'preact/hooks'
+import { computeClusterId } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
 import {
   decodeInvitation,
   isForHuman,
   type MemberInvitation,
 } from '../../client/invitations/index.js'
 import { shortCode } from '../../signing/index.js'
+import { fetchBytes } from '../http.js'
 import { Acknowledge } from '../keys/acknowledge.js'
 import { useKeyObstacle } from '../keys/can-sign.js'
 import { useKeyStatus } from '../keys/key-status.js'
@@ -16,8 +19,7 @@ import { Facts } from '../parts/table.js'
 import { Age, useNow } from '../parts/time.js'
 import { linkTo } from '../routes.js'
 import { useLive, type StatusView } from '../store.js'
-import { useSettled } from '../values/node-values.js'
-import { requireCluster } from './cluster-check.js'
+import { useSettled, valueIn } from '../values/node-values.js'
 import { HandIn } from './hand-in.js'
 import { NewKey } from './new-key.js'
 
@@ -58,6 +60,17 @@ function Checked({ token, status }: { readonly token: string; readonly status: S
         )
       }
     </Answered>
+  )
+}
+
+/** Hashes the node's genesis file, before any key is made. `claimed` is the id in the node's status. */
+async function requireCluster(invited: string, claimed: string): Promise<void> {
+  const found = computeClusterId(new Uint8Array(valueIn(await fetchBytes('/genesis'))))
+  const other = [found, claimed].find((id) => id !== invited)
+  if (other === undefined) return
+  throw new CountersignError(
+    'WRONG_CLUSTER',
+    `This page belongs to another cluster than the invitation: its short code is ${shortCode(other)}, not ${shortCode(invited)}. Nothing was created. Ask for a new link.`,
   )
 }
 

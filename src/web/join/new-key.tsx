@@ -1,5 +1,4 @@
 /** The first step of joining: a passkey where one can work, otherwise a key that stays in this browser. */
-import { useState } from 'preact/hooks'
 import { CountersignError } from '../../base/errors.js'
 import type { Terms } from '../../client/invitations/index.js'
 import { makeKey } from '../keys/key-files.js'
@@ -10,10 +9,10 @@ import { keepSigner, takeSigner, type Signer } from '../keys/signer.js'
 import { pageOf } from '../nodes/other-pages.js'
 import { Notice, Panel } from '../parts/layout.js'
 import type { StatusView } from '../store.js'
+import { useAttempt } from '../values/node-values.js'
 
 export function NewKey({ terms, status }: { readonly terms: Terms; readonly status: StatusView }) {
-  const [why, setWhy] = useState<string | null>(null)
-  const [isBusy, setBusy] = useState(false)
+  const { attempt, isBusy, failure } = useAttempt()
   const holder = { person: terms.id, clusterId: terms.clusterId }
   const withPasskey = async (): Promise<Signer> => {
     const here = new URL(location.href)
@@ -31,25 +30,20 @@ export function NewKey({ terms, status }: { readonly terms: Terms; readonly stat
     })
     return { ...holder, ...key, isMadeHere: true }
   }
-  const create = async (make: () => Promise<Signer>): Promise<void> => {
-    setBusy(true)
-    setWhy(null)
-    try {
+  const create = (make: () => Promise<Signer>) => (): void => {
+    attempt(async () => {
       const signer = await make()
       await keepSigner(signer)
       takeSigner(signer)
-    } catch (thrown) {
-      setWhy(CountersignError.from(thrown).message)
-      setBusy(false)
-    }
+    })
   }
   const obstacle = passkeyObstacle(status)
-  const offersBrowserKey = obstacle !== null || why !== null
+  const offersBrowserKey = obstacle !== null || failure !== null
   return (
     <Panel title="Create your key">
       <div class="stack">
         {obstacle ?? <p>Your device asks twice: to create the passkey, and to sign the request.</p>}
-        {why !== null && <Notice tone="bad">{why}</Notice>}
+        {failure !== null && <Notice tone="bad">{failure.message}</Notice>}
         {offersBrowserKey && (
           <p class="quiet">
             A browser key works without a passkey. It cannot leave this browser, and is lost with
@@ -58,12 +52,7 @@ export function NewKey({ terms, status }: { readonly terms: Terms; readonly stat
         )}
         <p class="buttons">
           {obstacle === null && (
-            <button
-              type="button"
-              class="first"
-              disabled={isBusy}
-              onClick={() => void create(withPasskey)}
-            >
+            <button type="button" class="first" disabled={isBusy} onClick={create(withPasskey)}>
               Join with a passkey
             </button>
           )}
@@ -72,7 +61,7 @@ export function NewKey({ terms, status }: { readonly terms: Terms; readonly stat
               type="button"
               class={obstacle === null ? undefined : 'first'}
               disabled={isBusy}
-              onClick={() => void create(withBrowserKey)}
+              onClick={create(withBrowserKey)}
             >
               Join with a browser key
             </button>

@@ -1,21 +1,23 @@
 import { useState } from 'preact/hooks'
+import { escapeLine } from '../../client/review/index.js'
 import { keyKindText } from '../../describe/index.js'
-import { shortCode } from '../../signing/index.js'
 import type { KeyStanding } from '../../queries/index.js'
-import type { Failure } from '../http.js'
+import { shortCode } from '../../signing/index.js'
 import { FailureNote } from '../parts/answered.js'
 import { Badge, Id } from '../parts/badge.js'
 import { Notice, Panel } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'
-import { Age } from '../parts/time.js'
+import { Age, Time } from '../parts/time.js'
 import { linkTo } from '../routes.js'
 import { saveFile } from '../save-file.js'
+import { currentAudience } from '../store.js'
+import { useAttempt } from '../values/node-values.js'
 import { Acknowledge } from './acknowledge.js'
 import { useKeyObstacle } from './can-sign.js'
 import { keyRequestOf } from './key-request.js'
 import { useKeyStatus } from './key-status.js'
-import { UnlockReading } from './passkey-reading.js'
-import { failureOf, forgetSigner, keepSigner, takeSigner, type Signer } from './signer.js'
+import { unlockReading } from './read-token.js'
+import { forgetSigner, keepSigner, takeSigner, type Signer } from './signer.js'
 
 export function HeldKey({ signer }: { readonly signer: Signer }) {
   const status = useKeyStatus()
@@ -109,23 +111,49 @@ function KeyState({ of: key }: { readonly of: KeyStanding | undefined }) {
   }
 }
 
+/** A button that signs a read token, since a passkey cannot sign without the user's touch. */
+function UnlockReading({ signer }: { readonly signer: Signer }) {
+  const [untilMs, setUntil] = useState<number | null>(null)
+  const { attempt, failure } = useAttempt()
+  return (
+    <Panel title="Restricted values">
+      <div class="stack">
+        <p role="status">
+          {untilMs === null ? (
+            'One touch shows the values and changes that only named people may read, for a few minutes.'
+          ) : (
+            <>
+              Restricted values are shown until <Time ms={untilMs} isShort />.
+            </>
+          )}
+        </p>
+        <p class="quiet small">
+          It lets servers with the audience {escapeLine(currentAudience())} answer as they would to{' '}
+          {signer.person}.
+        </p>
+        {failure !== null && <FailureNote failure={failure} />}
+        <p class="buttons">
+          <button type="button" onClick={() => attempt(() => unlockReading(signer).then(setUntil))}>
+            Show restricted values
+          </button>
+        </p>
+      </div>
+    </Panel>
+  )
+}
+
 function Register({ signer }: { readonly signer: Signer }) {
   const { person } = signer
   const file = `${person}.key-request.json`
-  const [failure, setFailure] = useState<Failure | null>(null)
+  const { attempt, failure } = useAttempt()
   const save = async (): Promise<void> => {
-    setFailure(null)
-    try {
-      saveFile(file, `${JSON.stringify(await keyRequestOf(signer), null, 2)}\n`)
-    } catch (thrown) {
-      setFailure(failureOf(thrown))
-    }
+    saveFile(file, `${JSON.stringify(await keyRequestOf(signer), null, 2)}\n`)
   }
   return (
     <Panel title="Register the key">
       <ol class="key-steps">
         <li>
-          <button type="button" class="plain" onClick={() => void save()}>
+          <button type="button" class="plain" onClick={() => attempt(save)}>
             Save the request
           </button>
           . It contains no secret.

@@ -23,7 +23,7 @@ export interface OwnKey {
   readonly sealedFile?: string
 }
 
-export type ReadKey =
+type ReadKey =
   | { readonly kind: 'key'; readonly key: OwnKey }
   | { readonly kind: 'locked' }
   | { readonly kind: 'refused'; readonly why: string }

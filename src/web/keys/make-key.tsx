@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { Field, Notice, Panel } from '../parts/layout.js'
+import { Field, Notice, Panel, submitTo } from '../parts/layout.js'
 import { makeKey } from './key-files.js'
 import { keepSigner, takeSigner } from './signer.js'
 
@@ -29,13 +29,7 @@ export function MakeKey({ clusterId }: { readonly clusterId: string }) {
   }
   return (
     <Panel title="Create a new key">
-      <form
-        class="stack"
-        onSubmit={(event) => {
-          event.preventDefault()
-          void make(new FormData(event.currentTarget))
-        }}
-      >
+      <form class="stack" onSubmit={submitTo(make)}>
         <p class="quiet">It is created in this browser. A colleague has to register it.</p>
         <Field label="Your id in the cluster">
           <input

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { shortId } from '../../base/short-id.js'
 import { fetchJson } from '../http.js'
-import { Field, Notice, Panel } from '../parts/layout.js'
+import { Field, Notice, Panel, submitTo } from '../parts/layout.js'
 import { readKeyFile, type OwnKey } from './key-files.js'
 import { registrationOf } from './key-status.js'
 import { keepSigner, takeSigner } from './signer.js'
@@ -36,13 +36,10 @@ export function OpenKeyFile({ clusterId }: { readonly clusterId: string }) {
     <Panel title="Open a key file">
       <form
         class="stack"
-        onSubmit={(event) => {
-          event.preventDefault()
+        onSubmit={submitTo((given) => {
           setOpening(true)
-          void open(new FormData(event.currentTarget)).finally(() => {
-            setOpening(false)
-          })
-        }}
+          void open(given).finally(() => setOpening(false))
+        })}
       >
         <p class="quiet">
           Choose the file that <code>countersign key new</code> wrote, or that another browser

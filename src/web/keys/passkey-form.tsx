@@ -4,8 +4,9 @@ import { CountersignError } from '../../base/errors.js'
 import { copyKeyDescription } from '../../signing/index.js'
 import { fetchJson } from '../http.js'
 import { pageOf } from '../nodes/other-pages.js'
-import { Field, Notice, Panel } from '../parts/layout.js'
+import { Field, Notice, Panel, submitTo } from '../parts/layout.js'
 import { useLive, type StatusView } from '../store.js'
+import { useAttempt } from '../values/node-values.js'
 import { byName, otherOrigins, scopeOf, takesPasskeys } from './passkey-origins.js'
 import { createPasskey, decoded, pickPasskey, type Passkey } from './passkey.js'
 import { keepSigner, takeSigner } from './signer.js'
@@ -45,8 +46,7 @@ export function passkeyObstacle({ cluster: { featureLevel } }: StatusView) {
 function PasskeyForm({ status: { cluster, peers } }: { readonly status: StatusView }) {
   const here = new URL(location.href)
   const [others, setOthers] = useState<string | null>(null)
-  const [why, setWhy] = useState<string | null>(null)
-  const [isWaiting, setWaiting] = useState(false)
+  const { attempt, isBusy, failure } = useAttempt()
   const pages = peers.flatMap((peer) => pageOf(peer, here) ?? [])
   const addresses = others ?? otherOrigins(here, pages).join('\n')
   const create = (person: string): Promise<Passkey> => {
@@ -57,25 +57,17 @@ function PasskeyForm({ status: { cluster, peers } }: { readonly status: StatusVi
   const take = async (given: FormData): Promise<void> => {
     const person = given.get('person')
     if (typeof person !== 'string') return
-    setWhy(null)
-    setWaiting(true)
-    try {
-      const passkey = await (given.has('create') ? create(person) : registeredPasskey(person))
-      const signer = { person, keyId: decoded(passkey).keyId, clusterId: cluster.id, passkey }
-      await keepSigner(signer)
-      takeSigner(signer)
-    } catch (thrown) {
-      setWhy(CountersignError.from(thrown).message)
-      setWaiting(false)
-    }
+    const passkey = await (given.has('create') ? create(person) : registeredPasskey(person))
+    const signer = { person, keyId: decoded(passkey).keyId, clusterId: cluster.id, passkey }
+    await keepSigner(signer)
+    takeSigner(signer)
   }
   return (
     <form
       class="stack"
-      onSubmit={(event) => {
-        event.preventDefault()
-        if (!isWaiting) void take(new FormData(event.currentTarget, event.submitter))
-      }}
+      onSubmit={submitTo((given) => {
+        if (!isBusy) attempt(() => take(given))
+      })}
     >
       <p class="quiet">You sign with a touch. A colleague has to register a new passkey.</p>
       <Field label="Your id">
@@ -99,7 +91,7 @@ function PasskeyForm({ status: { cluster, peers } }: { readonly status: StatusVi
           onInput={(event) => setOthers(event.currentTarget.value)}
         />
       </Field>
-      {why !== null && <Notice tone="bad">{why}</Notice>}
+      {failure !== null && <Notice tone="bad">{failure.message}</Notice>}
       <p class="buttons">
         <button type="submit">Use my passkey</button>
         <button type="submit" name="create">

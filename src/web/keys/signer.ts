@@ -1,10 +1,9 @@
 /** The key that this browser signs with. No script can read the private key. */
 import { featureLevelMax } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
 import type { Composed } from '../../client/in-browser.js'
 import type { PreviewAnswer } from '../../server/admin/index.js'
 import { envelopeToJson, pae, previewBytes, toBase64, type Json } from '../../signing/index.js'
-import { fetchJson, type Failure, type Settled } from '../http.js'
+import { failureOf, fetchJson, type Settled } from '../http.js'
 import { createState } from '../state.js'
 import { currentFeatureLevel } from '../store.js'
 import { signWithPasskey, type Passkey } from './passkey.js'
@@ -141,9 +140,4 @@ async function post<T>(
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ envelope, detached: detached.map(toBase64) }),
   })
-}
-
-export function failureOf(thrown: unknown): Failure {
-  const { code, message } = CountersignError.from(thrown)
-  return { code, message, retryable: false }
 }

@@ -27,11 +27,7 @@ export function Answered<T>({
 }) {
   switch (answer.kind) {
     case 'waiting':
-      return (
-        <p class="empty" aria-busy="true">
-          Loading …
-        </p>
-      )
+      return <Loading />
     case 'failed':
       return <FailureNote failure={answer.failure} />
     case 'ready':
@@ -41,4 +37,12 @@ export function Answered<T>({
 
 export function Empty({ children }: { readonly children: ComponentChildren }) {
   return <p class="empty">{children}</p>
+}
+
+export function Loading({ text = 'Loading …' }: { readonly text?: string | undefined }) {
+  return (
+    <p class="empty" aria-busy="true">
+      {text}
+    </p>
+  )
 }

@@ -63,6 +63,16 @@ export function Notice({
   )
 }
 
+/** Returns a form's submit handler, which keeps the browser from sending the form. */
+export function submitTo(
+  take: (given: FormData) => unknown,
+): (event: SubmitEvent & { readonly currentTarget: HTMLFormElement }) => void {
+  return (event) => {
+    event.preventDefault()
+    take(new FormData(event.currentTarget, event.submitter))
+  }
+}
+
 export function Field({
   label,
   hint,

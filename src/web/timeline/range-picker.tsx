@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import type { Period } from '../../queries/index.js'
-import { Field } from '../parts/layout.js'
+import { Field, submitTo } from '../parts/layout.js'
 import { fixed, presets, type Choice } from './range.js'
 
 /** Parameters of the address. Undefined removes one. */
@@ -81,10 +81,9 @@ function RangeForm({ first, go }: { readonly first: Period; readonly go: (edit: 
   return (
     <form
       class="timeline-form"
-      onSubmit={(event) => {
-        event.preventDefault()
+      onSubmit={submitTo(() => {
         if (from < to) go(fixed({ from, to }))
-      }}
+      })}
     >
       <Field label="From">{input('from')}</Field>
       <Field label="To" problem={from >= to ? 'Choose an end that is after the start.' : null}>

@@ -3,7 +3,7 @@ import { upperMedianOf } from '../../base/numbers.js'
 import type { TimelineSeries } from '../../server/admin/index.js'
 import type { Period } from '../../queries/index.js'
 
-export interface Spike extends Period {
+interface Spike extends Period {
   readonly worst: number
 }
 

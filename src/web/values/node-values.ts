@@ -1,23 +1,19 @@
 /** Adapts the node's HTTP routes to the client's `get` and `history`, so that the page can reuse client code. */
 import { useEffect, useState } from 'preact/hooks'
 import { CountersignError } from '../../base/errors.js'
+import type { VersionSource } from '../../client/in-browser.js'
 import type { CountersignClient, Read } from '../../client/index.js'
-import type { CurrentAnswer, HistoryAnswer, ValuesAnswer } from '../../server/admin/index.js'
 import type { EntryView } from '../../queries/index.js'
-import { fetchJson, type Answer, type Failure, type Settled } from '../http.js'
+import type {
+  ChangesView,
+  CurrentAnswer,
+  HistoryAnswer,
+  ValuesAnswer,
+} from '../../server/admin/index.js'
+import { failureOf, fetchJson, type Answer, type Failure, type Settled } from '../http.js'
 import { useSigner } from '../keys/signer.js'
+import { routeWith } from '../routes.js'
 import { useLive } from '../store.js'
-
-/** Undefined and empty parameters are left out. */
-export function routeWith(
-  route: string,
-  query: Readonly<Record<string, string | number | undefined>>,
-): string {
-  const given = Object.entries(query).flatMap(([name, value]) =>
-    value === undefined || value === '' ? [] : [[name, String(value)]],
-  )
-  return `${route}?${new URLSearchParams(given).toString()}`
-}
 
 export const nodeValues: Pick<CountersignClient, 'get' | 'history'> = {
   async get(path) {
@@ -32,6 +28,17 @@ export const nodeValues: Pick<CountersignClient, 'get' | 'history'> = {
     const { writes, revision } = valueIn(await fetchJson<HistoryAnswer>(route))
     return { value: writes, revision }
   },
+}
+
+export async function listChanges({
+  prefix,
+  limit,
+  states,
+}: Parameters<VersionSource['listChanges']>[0]): Promise<{
+  readonly value: ChangesView['changes']
+}> {
+  const route = routeWith('/changes', { prefix, limit, state: states?.join().toLowerCase() })
+  return { value: valueIn(await fetchJson<ChangesView>(route)).changes }
 }
 
 /** Lists a small folder without its subfolders. The listing shortens values, so each one is read by itself. */
@@ -67,9 +74,10 @@ export async function settle<T>(work: () => Promise<T>): Promise<Settled<T>> {
   try {
     return { kind: 'ready', value: await work() }
   } catch (thrown) {
-    if (thrown instanceof Failed) return { kind: 'failed', failure: thrown.failure }
-    const { code, message } = CountersignError.from(thrown)
-    return { kind: 'failed', failure: { code, message, retryable: false } }
+    return {
+      kind: 'failed',
+      failure: thrown instanceof Failed ? thrown.failure : failureOf(thrown),
+    }
   }
 }
 
@@ -86,6 +94,24 @@ export function useSettled<T>(work: () => Promise<T>, version: string): Answer<T
     }
   }, [version])
   return answer
+}
+
+/** Runs work when the user asks for it, and keeps the failure of the last attempt. */
+export function useAttempt(): {
+  readonly attempt: (work: () => Promise<unknown>) => void
+  readonly isBusy: boolean
+  readonly failure: Failure | null
+} {
+  const [last, setLast] = useState<Answer<unknown>>()
+  const attempt = (work: () => Promise<unknown>): void => {
+    setLast({ kind: 'waiting' })
+    void settle(work).then(setLast)
+  }
+  return {
+    attempt,
+    isBusy: last?.kind === 'waiting',
+    failure: last?.kind === 'failed' ? last.failure : null,
+  }
 }
 
 /** Returns a version for `useAnswer` that changes when a value may have changed or another key is opened. */

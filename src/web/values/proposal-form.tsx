@@ -8,7 +8,7 @@ import type { Settled } from '../http.js'
 import { CannotSign, useObstacles } from '../keys/can-sign.js'
 import { useSigner, type Signer } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
-import { Field, Notice } from '../parts/layout.js'
+import { Field, Notice, submitTo } from '../parts/layout.js'
 import { useLive } from '../store.js'
 import { EditFields } from './edit-fields.js'
 import { newEdit, problemsOf, type Edit } from './edits.js'
@@ -88,14 +88,7 @@ export function ProposalForm({
   const isReady = outcome?.kind === 'ready' && outcome.value.answer.result.kind === 'accepted'
   return (
     <div class="propose">
-      <form
-        class="panel stack"
-        inert={isSigning}
-        onSubmit={(event) => {
-          event.preventDefault()
-          void ask()
-        }}
-      >
+      <form class="panel stack" inert={isSigning} onSubmit={submitTo(ask)}>
         <CannotSign
           obstacle={obstacle}
           to="propose. What you type here, except secrets, is kept until you come back"

@@ -11,8 +11,8 @@ import { useSigner } from '../keys/signer.js'
 import { Answered } from '../parts/answered.js'
 import { StateBadge } from '../parts/badge.js'
 import { PageHeader } from '../parts/layout.js'
-import { UserText } from '../parts/user-text.js'
-import { linkTo, type Query } from '../routes.js'
+import { TitleLink } from '../parts/user-text.js'
+import type { Query } from '../routes.js'
 import { useLive } from '../store.js'
 import { editOf, newEdit, putOf, type Edit } from './edits.js'
 import { nodeValues, useSettled, valueIn } from './node-values.js'
@@ -74,11 +74,7 @@ function Source({
   change: { changeId, title, state, revision },
   isRevised,
 }: Pick<OpenedChange, 'change'> & { readonly isRevised: boolean }) {
-  const link = (
-    <a href={linkTo(['changes', changeId])}>
-      <UserText of={title} />
-    </a>
-  )
+  const link = <TitleLink of={{ changeId, title }} />
   return isRevised ? (
     <span>
       Revision {revision + 1} of {link}. It keeps the stages and other conditions, and needs new

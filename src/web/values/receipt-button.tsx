@@ -1,21 +1,22 @@
 /** Saves the receipt of a change byte for byte, for `countersign audit verify`. */
-import { useState } from 'preact/hooks'
 import { shortId } from '../../base/short-id.js'
-import { fetchBytes, type Failure } from '../http.js'
+import { fetchBytes } from '../http.js'
 import { FailureNote } from '../parts/answered.js'
 import { saveFile } from '../save-file.js'
+import { useAttempt, valueIn } from './node-values.js'
 
 export function ReceiptButton({ changeId }: { readonly changeId: string }) {
-  const [failure, setFailure] = useState<Failure | null>(null)
+  const { attempt, failure } = useAttempt()
   // A plain link would save an error response as if it were the receipt.
   const save = async (): Promise<void> => {
-    const answer = await fetchBytes(`/receipts/${changeId}`)
-    setFailure(answer.kind === 'failed' ? answer.failure : null)
-    if (answer.kind === 'ready') saveFile(`${shortId(changeId)}.receipt.json`, answer.value)
+    saveFile(
+      `${shortId(changeId)}.receipt.json`,
+      valueIn(await fetchBytes(`/receipts/${changeId}`)),
+    )
   }
   return (
     <>
-      <button type="button" class="plain" onClick={() => void save()}>
+      <button type="button" class="plain" onClick={() => attempt(save)}>
         Download receipt
       </button>
       {failure !== null && <FailureNote failure={failure} />}

@@ -27,7 +27,7 @@ import { CannotSign, isStuckBy, Unconfirmed, useObstacles } from '../keys/can-si
 import type { Obstacle } from '../keys/obstacles.js'
 import { useSigner, type Signer } from '../keys/signer.js'
 import { Answered, FailureNote } from '../parts/answered.js'
-import { Field, Notice, PageHeader, Panel } from '../parts/layout.js'
+import { Field, Notice, PageHeader, Panel, submitTo } from '../parts/layout.js'
 import { momentText } from '../parts/moments.js'
 import { Age } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
@@ -49,7 +49,7 @@ export function Rollback({ query }: { readonly query: Query }) {
   return (
     <>
       <PageHeader title="Roll back">
-        {found?.kind === 'opened' && (
+        {found?.kind === 'ready' && (
           <a href={linkTo(['changes', changeId])}>
             <UserText of={found.value.opened.body.title} />
           </a>
@@ -58,8 +58,8 @@ export function Rollback({ query }: { readonly query: Query }) {
       <Answered answer={answer}>
         {() => (
           <>
-            {found?.kind === 'refused' && <FailureNote failure={found.failure} />}
-            {found?.kind === 'opened' && (
+            {found?.kind === 'failed' && <FailureNote failure={found.failure} />}
+            {found?.kind === 'ready' && (
               <Ways shown={found.value} signer={signer} isProposed={'propose' in query} />
             )}
           </>
@@ -201,13 +201,7 @@ function Ask({
     setStep(signed.kind === 'failed' ? 'asked' : signed.kind)
   }
   return (
-    <form
-      class="stack"
-      onSubmit={(event) => {
-        event.preventDefault()
-        void sign()
-      }}
-    >
+    <form class="stack" onSubmit={submitTo(sign)}>
       <p>
         <strong>{text}</strong>
       </p>

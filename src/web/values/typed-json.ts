@@ -2,7 +2,7 @@
 import { numberIn } from '../../base/numbers.js'
 import type { Json } from '../../signing/index.js'
 
-export type TypedJson =
+type TypedJson =
   { readonly kind: 'ok'; readonly value: Json } | { readonly kind: 'refused'; readonly why: string }
 
 /** Matches a string (with its colon if it is a name), a number or a brace in valid JSON. */

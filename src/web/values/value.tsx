@@ -10,11 +10,11 @@ import { Answered, Empty } from '../parts/answered.js'
 import { Notice, PageHeader, Panel } from '../parts/layout.js'
 import { Age } from '../parts/time.js'
 import { Units } from '../parts/units.js'
-import { UserText } from '../parts/user-text.js'
+import { TitleLink } from '../parts/user-text.js'
 import { ValueDiff } from '../parts/value-diff.js'
-import { linkTo, type Query } from '../routes.js'
+import { linkTo, routeWith, type Query } from '../routes.js'
 import { FreezeNotice } from '../timeline/freezes.js'
-import { routeWith, useValuesVersion } from './node-values.js'
+import { useValuesVersion } from './node-values.js'
 import { PathTrail } from './path-trail.js'
 import { ReceiptButton } from './receipt-button.js'
 
@@ -132,10 +132,7 @@ function Proposed({ path, version }: { readonly path: string; readonly version: 
     <Notice>
       {changes.map(({ changeId, title, author, openedAtMs }) => (
         <p key={changeId}>
-          {escapeLine(author)} proposed{' '}
-          <a href={linkTo(['changes', changeId])}>
-            <UserText of={title} />
-          </a>{' '}
+          {escapeLine(author)} proposed <TitleLink of={{ changeId, title }} />{' '}
           <Age ms={openedAtMs} />. It is not active yet.
         </p>
       ))}
@@ -188,11 +185,7 @@ function Write({
     <li>
       <div class="value-write">
         <h3>
-          {isOfChange && (
-            <a href={linkTo(['changes', changeId])}>
-              <UserText of={title} />
-            </a>
-          )}
+          {isOfChange && <TitleLink of={{ changeId, title }} />}
           {!isOfChange && (changeId === '' ? 'Set at genesis' : 'Written by a restore')}
         </h3>
         <p class="quiet">

@@ -10,9 +10,9 @@ import { Answered, Empty } from '../parts/answered.js'
 import { PageHeader } from '../parts/layout.js'
 import { Table, type Column } from '../parts/table.js'
 import { Age } from '../parts/time.js'
-import { linkTo, type Query } from '../routes.js'
+import { linkTo, routeWith, type Query } from '../routes.js'
 import { covers, FreezeNotice, useFreezes } from '../timeline/freezes.js'
-import { routeWith, useValuesVersion } from './node-values.js'
+import { useValuesVersion } from './node-values.js'
 import { PathTrail } from './path-trail.js'
 
 const pageLength = 50

@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import { shortId } from '../../base/short-id.js'
 import { escapeLine } from '../../client/review/index.js'
 import { callWorker } from '../audit-log/call-worker.js'
@@ -17,6 +17,7 @@ import { Time } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive, type ChangeRow } from '../store.js'
+import { useSettled, valueIn } from '../values/node-values.js'
 
 export interface LeafPosition {
   readonly filter: LeafFilter
@@ -79,20 +80,12 @@ function useLeaves(
   { size, root }: LogCheck,
   { filter, before, leaf }: LeafPosition,
 ): Answer<FoundLeaves> {
-  const [answer, setAnswer] = useState<Answer<FoundLeaves>>({ kind: 'waiting' })
-  const { change, person, type } = filter
-  useEffect(() => {
-    let isCurrent = true
-    const from = leaf === null ? before : Math.min(size, leaf + pageLength / 2)
-    const query = { size, root, before: from ?? size, limit: pageLength, filter }
-    void callWorker('leaves', query).then((next) => {
-      if (isCurrent) setAnswer(next)
-    })
-    return () => {
-      isCurrent = false
-    }
-  }, [root, before, leaf, change, person, type])
-  return answer
+  const from = leaf === null ? before : Math.min(size, leaf + pageLength / 2)
+  const query = { size, root, before: from ?? size, limit: pageLength, filter }
+  return useSettled(
+    async () => valueIn(await callWorker('leaves', query)),
+    JSON.stringify([root, before, leaf, filter]),
+  )
 }
 
 function summaryOf({ leaves, keptFrom }: FoundLeaves): string {

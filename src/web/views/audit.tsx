@@ -1,7 +1,6 @@
 /** The audit log of the cluster, which this browser verifies while it shows it. */
 import { useEffect, useState } from 'preact/hooks'
-import { leafTypes } from '../../audit/index.js'
-import { leafTypeText } from '../audit-log/leaf-types.js'
+import { leafTypes, type LeafType } from '../../audit/index.js'
 import { plainWords } from '../../client/review/index.js'
 import { callWorker } from '../audit-log/call-worker.js'
 import type { LogCheck } from '../audit-log/check-log.js'
@@ -15,7 +14,7 @@ import {
 } from '../audit-log/watched-log.js'
 import { Answered } from '../parts/answered.js'
 import { Badge, type Tone } from '../parts/badge.js'
-import { PageHeader } from '../parts/layout.js'
+import { PageHeader, submitTo } from '../parts/layout.js'
 import { Age } from '../parts/time.js'
 import { linkTo, type Query } from '../routes.js'
 import { useLive } from '../store.js'
@@ -85,11 +84,9 @@ function Filter({ position, size }: { readonly position: LeafPosition; readonly 
       class="filter"
       role="search"
       key={JSON.stringify(position)}
-      onSubmit={(event) => {
-        event.preventDefault()
-        const given = Object.fromEntries(new FormData(event.currentTarget)) as Query
-        location.hash = linkTo(['audit'], given)
-      }}
+      onSubmit={submitTo((given) => {
+        location.hash = linkTo(['audit'], Object.fromEntries(given) as Query)
+      })}
     >
       <label>
         Change <input name="change" defaultValue={filter.change} placeholder="id" size={10} />
@@ -125,6 +122,21 @@ function Filter({ position, size }: { readonly position: LeafPosition; readonly 
       <button type="submit">Show</button>
     </form>
   )
+}
+
+const plainNames: Partial<Record<LeafType, string>> = {
+  stood: 'initial state',
+  risk: 'risk report',
+  state: 'state changed',
+  tallied: 'stage report',
+  selected: 'units selected',
+  node_judged: 'node health report',
+  tick: 'time confirmed',
+}
+
+/** The name of a leaf's type for people. The address and the exports keep the recorded name. */
+function leafTypeText(type: LeafType): string {
+  return plainNames[type] ?? type.replaceAll('_', ' ')
 }
 
 /** Shows the browser's checks of the log: who signed it, and whether it was only appended to. */
@@ -263,11 +275,10 @@ function TrustForm({ pinned }: { readonly pinned: Pinned | null }) {
         </label>
       </p>
       <form
-        onSubmit={(event) => {
-          event.preventDefault()
-          const text = new FormData(event.currentTarget).get('text')
+        onSubmit={submitTo((given) => {
+          const text = given.get('text')
           if (typeof text === 'string') void take('the pasted text', text)
-        }}
+        })}
       >
         <label for="trust-text">Or paste the text</label>
         <textarea id="trust-text" name="text" rows={4} spellcheck={false} />

@@ -84,7 +84,7 @@ function CheckedChange({
     () => openAnswer(answer, { changeId, clusterId }),
     [answer, changeId, clusterId],
   )
-  if (opened.kind === 'opened') return <HeldRevision latest={opened.value} />
+  if (opened.kind === 'ready') return <HeldRevision latest={opened.value} />
   return (
     <>
       <h1>This change failed verification</h1>

@@ -4,7 +4,7 @@ import { ChangeTable, decided, opened } from '../changes/change-table.js'
 import { Pages } from '../find/pages.js'
 import { Filter, SearchField } from '../find/search-field.js'
 import { useSearch, type SearchResult } from '../find/search.js'
-import { Empty, FailureNote } from '../parts/answered.js'
+import { Empty, FailureNote, Loading } from '../parts/answered.js'
 import { PageHeader } from '../parts/layout.js'
 import { linkTo, type Query } from '../routes.js'
 import { useLive } from '../store.js'
@@ -112,13 +112,8 @@ function Progress({
 }) {
   const count = searched.toLocaleString('en')
   if (failure !== null || changes.length >= rowsOfPage) return null
-  if (isRunning) {
-    return (
-      <p class="empty" aria-busy="true">
-        {searched === 0 ? 'Loading …' : `Searching … ${count} changes so far.`}
-      </p>
-    )
-  }
+  if (isRunning)
+    return <Loading text={searched === 0 ? undefined : `Searching … ${count} changes so far.`} />
   if (next !== null) return <Empty>Searched {count} changes. “Older” goes on from there.</Empty>
   if (changes.length > 0) return null
   if (!isAnyThere) return <Empty>Nothing has been proposed yet.</Empty>

@@ -1,8 +1,10 @@
 import {
   deploymentsPrefix,
   readReference,
+  releaseRows,
   shortCommit,
   shortDigest,
+  type TargetReleases,
 } from '../../client/deployments/index.js'
 import type { RecordedDeployment } from '../../client/deployments/index.js'
 import { escapeLine } from '../../client/review/index.js'
@@ -12,7 +14,7 @@ import { Filter, SearchField } from '../find/search-field.js'
 import { Pages } from '../find/pages.js'
 import { queryFor, useSearch } from '../find/search.js'
 import { useSteps } from '../find/steps.js'
-import { Empty, FailureNote } from '../parts/answered.js'
+import { Empty, FailureNote, Loading } from '../parts/answered.js'
 import { Badge } from '../parts/badge.js'
 import { PageHeader, Panel } from '../parts/layout.js'
 import { Table, type Column } from '../parts/table.js'
@@ -20,7 +22,6 @@ import { Age } from '../parts/time.js'
 import { linkTo, type Query } from '../routes.js'
 import { useLive, type Live } from '../store.js'
 import { ReceiptButton } from '../values/receipt-button.js'
-import { Releases } from './releases.js'
 
 const rowsOfPage = 30
 const waitingShown = 5
@@ -179,13 +180,7 @@ function Nothing({
   readonly isEnd: boolean
   readonly isFiltered: boolean
 }) {
-  if (isRunning) {
-    return (
-      <p class="empty" aria-busy="true">
-        Loading …
-      </p>
-    )
-  }
+  if (isRunning) return <Loading />
   if (!isEnd) return <Empty>None among the latest changes. “Older” goes on from there.</Empty>
   if (isFiltered) return <Empty>No approved deployment matches.</Empty>
   return (
@@ -195,3 +190,56 @@ function Nothing({
     </Empty>
   )
 }
+
+type Release = ReturnType<typeof releaseRows>[number]
+
+/** The current and the previous release of each target. */
+function Releases({
+  releases,
+  hasMore,
+}: {
+  readonly releases: readonly TargetReleases[]
+  readonly hasMore: boolean
+}) {
+  if (releases.length === 0) return null
+  return (
+    <Panel title="Releases">
+      <Table
+        label="Releases"
+        columns={releaseColumns}
+        rows={releaseRows(releases)}
+        keyOf={releaseKey}
+      />
+      {hasMore && <p class="quiet">There may be more targets. Choose one to see its releases.</p>}
+    </Panel>
+  )
+}
+
+const releaseKey = ({ target, which }: Release): string => `${target} ${which}`
+
+const releaseColumns: readonly Column<Release>[] = [
+  {
+    title: 'Target',
+    of: ({ target }) => <a href={linkTo(['deployments'], { target })}>{escapeLine(target)}</a>,
+  },
+  {
+    title: 'Release',
+    of: ({ changeId, which, digest }) => (
+      <span>
+        <a href={linkTo(['changes', changeId])}>{which}</a>{' '}
+        <code title={digest}>{shortDigest(digest)}</code>
+      </span>
+    ),
+  },
+  {
+    title: 'Commit',
+    of: ({ source: { commit = '' } }) => <code>{escapeLine(shortCommit(commit))}</code>,
+  },
+  { title: 'Approved by', of: ({ approvers }) => <Signatures signed={approvers} missing={[]} /> },
+  { title: 'When', of: ({ at }) => <Age ms={at} /> },
+  {
+    title: 'State',
+    of: ({ state }) =>
+      state === 'active' ? <Badge tone="good">{state}</Badge> : <Badge>{state}</Badge>,
+  },
+]

@@ -16,7 +16,7 @@ import { plainReason } from '../../client/review/index.js'
 import { makeEvidence, type MadeEvidence } from '../audit-log/make-evidence.js'
 import type { Failure } from '../http.js'
 import { FailureNote } from '../parts/answered.js'
-import { Field, Notice, PageHeader, Panel } from '../parts/layout.js'
+import { Field, Notice, PageHeader, Panel, submitTo } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'
 import { linkTo, type Query } from '../routes.js'
 import { saveFile } from '../save-file.js'
@@ -71,10 +71,7 @@ export function Evidence({ query }: { readonly query: Query }) {
         <form
           class="panel stack"
           onInput={stop}
-          onSubmit={(event) => {
-            event.preventDefault()
-            void start(Object.fromEntries(new FormData(event.currentTarget)) as Query)
-          }}
+          onSubmit={submitTo((given) => start(Object.fromEntries(given) as Query))}
         >
           <ScopeFields query={query} />
           <div class="buttons">

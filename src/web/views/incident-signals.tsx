@@ -6,8 +6,7 @@ import { Id } from '../parts/badge.js'
 import { Plot, type Plotted } from '../parts/plot.js'
 import { figure, summaryOf, type Series, type Mark } from '../parts/signal-series.js'
 import { Time } from '../parts/time.js'
-import { UserText } from '../parts/user-text.js'
-import { linkTo } from '../routes.js'
+import { TitleLink } from '../parts/user-text.js'
 
 interface Shown {
   readonly title: string
@@ -44,10 +43,7 @@ export function Signals({
         {around.wentLive.map(({ changeId, title, at }, i) => (
           <li key={changeId} class={changeId === incident.changeId ? 'blamed' : undefined}>
             <span class="number">{i + 1}</span> <Time ms={at} />{' '}
-            <a href={linkTo(['changes', changeId])}>
-              <UserText of={title} />
-            </a>{' '}
-            <Id of={changeId} />
+            <TitleLink of={{ changeId, title }} /> <Id of={changeId} />
             {changeId === incident.changeId && ' – this one'}
           </li>
         ))}

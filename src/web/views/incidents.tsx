@@ -7,7 +7,7 @@ import { Answered, Empty } from '../parts/answered.js'
 import { PageHeader } from '../parts/layout.js'
 import { Table, type Column } from '../parts/table.js'
 import { Age } from '../parts/time.js'
-import { UserText } from '../parts/user-text.js'
+import { TitleLink } from '../parts/user-text.js'
 import { linkTo, type Query } from '../routes.js'
 import { IncidentBadge, useIncidentsVersion } from './incident.js'
 
@@ -21,9 +21,7 @@ const columns: readonly Column<IncidentSummary>[] = [
     title: 'Change',
     of: ({ changeId, title }) => (
       <span class="changes-title">
-        <a href={linkTo(['incidents', changeId])}>
-          <UserText of={title} />
-        </a>
+        <TitleLink of={{ changeId, title }} to="incidents" />
       </span>
     ),
   },

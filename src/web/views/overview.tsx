@@ -11,7 +11,7 @@ import { ClusterPanel } from '../nodes/cluster-panel.js'
 import { Answered, Empty, FailureNote } from '../parts/answered.js'
 import { Panel } from '../parts/layout.js'
 import { onDemand } from '../parts/on-demand.js'
-import { linkTo, type Query } from '../routes.js'
+import { linkTo, routeWith, type Query } from '../routes.js'
 import { useLive } from '../store.js'
 import { FreezeNotice } from '../timeline/freezes.js'
 
@@ -27,13 +27,12 @@ export function Overview({ query }: { readonly query: Query }) {
   const version = useLive(({ nodeState }) => nodeState?.version) ?? 0
   const signer = useSigner()
   const isAll = query['show'] === 'all'
-  const asked = new URLSearchParams({
-    limit: String(isAll ? waitingShownMax : waitingShown),
-    ...(signer !== null && { person: signer.person }),
-  })
   // A deadline can pass while `version` stays the same, so also refetch when log time advances.
   const waiting = useAnswer<WaitingAnswer>(
-    `/waiting?${asked.toString()}`,
+    routeWith('/waiting', {
+      limit: isAll ? waitingShownMax : waitingShown,
+      person: signer?.person,
+    }),
     `${version} ${status?.logTimeMs ?? 0}`,
   )
   const recent = useSearch({ text: '', order: 'decided', limit: decidedShown }, version)
