@@ -111,7 +111,7 @@ await t.test('the stages that the rules require are filled in, and shown', async
   await page.getByLabel('New value').fill('40')
   await page.getByLabel('Title').fill('More connections')
   await preview(page)
-  await page.getByText('First 10 % of the units for 5m').waitFor()
+  await page.getByText(/^First to\s*10 % of the units for 5m$/).waitFor()
   t.same((await propose(page, harness)).rollout?.plan, stages)
 })
 
