@@ -230,7 +230,7 @@ export class ClusterNode implements NodePort {
     const { peers } = this.#options
     return {
       ids: () => peers.links().map(({ id }) => id),
-      send: (to, delivered) => peers.sendDelivered(to, delivered),
+      send: (to, delivered) => peers.sendFrame(to, { kind: 'delivered', ...delivered }),
       listen: (listener) => {
         this.#deliveredListener = listener
       },

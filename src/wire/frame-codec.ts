@@ -142,8 +142,10 @@ const mark = message(() => peer.Delivered.Mark, { key: shortText, atMs: uint64 }
 /** Every frame but `messages`. All entries and heartbeats travel in that one, and it is faster by hand. */
 const otherFrame = oneOf(() => peer.Frame, 'frame', 'The frame', {
   hello: under('hello', hello),
+  /** For log time. A peer answers only if its log has reached `lastIndex`. */
   stampRequest: message(() => peer.StampRequest, { id: uint64, lastIndex: uint64 }, 'stampRequest'),
   stamp: message(() => peer.Stamp, { id: uint64, envelope: named('The stamp', envelope) }, 'stamp'),
+  /** For the audit log's tree with `size` leaves. */
   cosignRequest: message(() => peer.CosignRequest, { size: uint64 }, 'cosignRequest'),
   cosignature,
   consumers: message(() => peer.Consumers, {

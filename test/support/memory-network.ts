@@ -74,58 +74,18 @@ export class MemoryNetwork {
           events.frame(nodeId, { kind: 'messages', messages })
         })
       },
-      requestStamp: (to, request) => {
+      sendFrame: (to, frame) => {
         this.#deliver(nodeId, to, ({ events }) => {
-          events.frame(nodeId, { kind: 'stampRequest', ...request })
+          events.frame(nodeId, frame)
         })
-      },
-      sendStamp: (to, stamp) => {
-        this.#deliver(nodeId, to, ({ events }) => {
-          events.frame(nodeId, { kind: 'stamp', ...stamp })
-        })
-      },
-      requestCosignature: (to, size) => {
-        this.#deliver(nodeId, to, ({ events }) => {
-          events.frame(nodeId, { kind: 'cosignRequest', size })
-        })
-      },
-      sendCosignature: (to, signed) => {
-        this.#deliver(nodeId, to, ({ events }) => {
-          events.frame(nodeId, { kind: 'cosignature', ...signed })
-        })
-      },
-      sendConsumers: (to, consumers) => {
-        this.#deliver(nodeId, to, ({ events }) => {
-          events.frame(nodeId, { kind: 'consumers', consumers })
-        })
-      },
-      sendVitals: (to, report) => {
-        this.#deliver(nodeId, to, ({ events }) => {
-          events.frame(nodeId, { kind: 'vitals', report })
-        })
-      },
-      sendDiskReport: (to, report) => {
-        this.#deliver(nodeId, to, ({ events }) => {
-          events.frame(nodeId, { kind: 'diskReport', report })
-        })
+        return this.#link(to).connected
       },
       leave: () => undefined,
-      sendStatement: (to, { envelope, detached }) => {
-        this.#deliver(nodeId, to, ({ events }) => {
-          events.frame(nodeId, { kind: 'statement', envelope, detached })
-        })
-      },
       sendReports: (to, passed) => {
         this.#deliver(nodeId, to, ({ events }) => {
           events.frame(nodeId, { kind: 'reports', ...passed })
         })
         return true
-      },
-      sendDelivered: (to, delivered) => {
-        this.#deliver(nodeId, to, ({ events }) => {
-          events.frame(nodeId, { kind: 'delivered', ...delivered })
-        })
-        return this.#link(to).connected
       },
       links: () => others().map((id) => this.#link(id)),
       stop: () => {

@@ -19,7 +19,7 @@ const countsForMs = 3 * reportEveryMs
 export const consumersMax = 500
 
 interface ConsumersOptions {
-  readonly peers: Pick<Peers, 'sendConsumers'>
+  readonly peers: Pick<Peers, 'sendFrame'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'after'>
   readonly leadership: () => Pick<LeadershipTracker, 'leads' | 'leader'>
   readonly watching: () => readonly Consumer[]
@@ -68,7 +68,7 @@ export class Consumers {
     const { leads, leader } = this.#options.leadership()
     if (leads || leader === null) return
     const all = this.#options.watching().slice(0, consumersMax)
-    if (all.length > 0) this.#options.peers.sendConsumers(leader, all)
+    if (all.length > 0) this.#options.peers.sendFrame(leader, { kind: 'consumers', consumers: all })
   }
 }
 

@@ -49,7 +49,7 @@ export class NodeAudit {
     })
     const ask = (to: NodeId, size: number): void => {
       if (to === nodeId) this.cosignatureRequested(nodeId, size)
-      else peers.requestCosignature(to, size)
+      else peers.sendFrame(to, { kind: 'cosignRequest', size })
     }
     this.#cosignatures = new Cosignatures({ ...options, request: ask })
     const cosignatures = this.#cosignatures
@@ -137,7 +137,7 @@ export class NodeAudit {
     const others = isNew ? machine.membership().nodes.map(({ id }) => id) : []
     for (const to of new Set([asker, ...others])) {
       if (to === identity.nodeId) this.cosignatureReceived(to, signed)
-      else peers.sendCosignature(to, signed)
+      else peers.sendFrame(to, { kind: 'cosignature', ...signed })
     }
   }
 

@@ -11,7 +11,7 @@ import { mayTickMatter, type TimedPending } from '../../queries/index.js'
 import type { Command, MachineEvent } from '../../state-machine/index.js'
 import type { Leadership, NodeId } from '../../raft/index.js'
 import { payloadType, signBody, type Envelope, type Signer } from '../../signing/index.js'
-import type { Clock } from '../ports/index.js'
+import type { Clock, Peers } from '../ports/index.js'
 import type { FaultPoint } from './rare-sites.js'
 import { StampRound } from './stamps.js'
 
@@ -62,8 +62,7 @@ interface LogClockPorts {
   readonly signer: Signer
   /** Raw public node keys of the voters in the applied state. Only their stamps count in a Tick. */
   readonly nodeKeys: () => ReadonlyMap<NodeId, Uint8Array>
-  readonly requestStamp: (to: NodeId, request: { id: number; lastIndex: number }) => void
-  readonly sendStamp: (to: NodeId, stamp: { id: number; envelope: Envelope }) => void
+  readonly peers: Pick<Peers, 'sendFrame'>
   readonly lastIndex: () => number
   /** True if this node has applied everything it knows to be committed. */
   readonly isCaughtUp: () => boolean
@@ -171,7 +170,7 @@ export class LogClock {
   stampRequested(from: NodeId, request: { readonly id: number; readonly lastIndex: number }): void {
     // A log that has not reached the last Tick cannot prove that the stamp was made after it.
     if (this.#stopped || this.#ports.lastIndex() < request.lastIndex) return
-    this.#ports.sendStamp(from, { id: request.id, envelope: this.#ownStamp() })
+    this.#ports.peers.sendFrame(from, { kind: 'stamp', id: request.id, envelope: this.#ownStamp() })
   }
 
   stampReceived(from: NodeId, stamp: { readonly id: number; readonly envelope: Envelope }): void {
@@ -258,7 +257,7 @@ export class LogClock {
   }
 
   #requestStamps(logTime: number): StampRound {
-    const { nodeId, clusterId, requestStamp, machine } = this.#ports
+    const { nodeId, clusterId, peers, machine } = this.#ports
     const nodeKeys = this.#ports.nodeKeys()
     const { lastTickIndex } = machine
     const { featureLevel } = machine.status()
@@ -268,7 +267,8 @@ export class LogClock {
     const needed = Math.floor(nodeKeys.size / 2) + (nodeKeys.has(nodeId) ? 0 : 1)
     const rules = { clusterId, nodeKeys, featureLevel, logTime, lastTickIndex }
     const round = new StampRound(this.#lastRoundId, needed, rules)
-    for (const to of others) requestStamp(to, { id: round.id, lastIndex: lastTickIndex })
+    const request = { kind: 'stampRequest', id: round.id, lastIndex: lastTickIndex } as const
+    for (const to of others) peers.sendFrame(to, request)
     return round
   }
 

@@ -316,12 +316,7 @@ function createNodeLogClock(parts: NodeLogClockParts): LogClock {
     clusterId: identity.clusterId,
     signer: nodeKey,
     nodeKeys: () => voterKeys(machine),
-    requestStamp: (to, request) => {
-      peers.requestStamp(to, request)
-    },
-    sendStamp: (to, stamp) => {
-      peers.sendStamp(to, stamp)
-    },
+    peers,
     lastIndex: () => raft.status().lastIndex,
     isCaughtUp: () => appliedIndex() >= raft.status().commitIndex,
     hasAppliedEarlierTerms: () => appliedIndex() >= leadership.termStart,

@@ -6,7 +6,7 @@ import type { StatementRelay } from '../incidents/own-service.js'
 import type { IdentityWatch } from '../membership/identity-watch.js'
 import { findCommittedConflict } from '../membership/other-history.js'
 import { Replacement } from '../membership/replaced.js'
-import type { DeliveredNotices, PassedReports, PeerEvents, PeerFrame } from '../ports/index.js'
+import type { ControlFrame, DeliveredNotices, PassedReports, PeerEvents } from '../ports/index.js'
 import { answerFetch, servedLogOf } from '../recovery/peer-answers.js'
 import type { NodeEngine } from './node-engine.js'
 
@@ -104,7 +104,7 @@ function handleControlFrame(
     deliveredReceived,
   }: PeerEventsParts,
   from: NodeId,
-  frame: Exclude<PeerFrame, { kind: 'messages' }>,
+  frame: ControlFrame,
 ): void {
   const { logClock, audit } = engine
   switch (frame.kind) {

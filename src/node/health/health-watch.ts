@@ -33,7 +33,7 @@ const everyMs = 1_000
 interface HealthWatchOptions {
   readonly nodeId: NodeId
   readonly raft: { status(): RaftStatus }
-  readonly peers: Pick<Peers, 'sendVitals' | 'links'>
+  readonly peers: Pick<Peers, 'sendFrame' | 'links'>
   readonly disk: Pick<DiskLatency, 'usualMs'>
   readonly clock: Clock
   readonly clocks: Pick<ClockWatch, 'clock' | 'shown' | 'examine'>

@@ -12,7 +12,7 @@ const sentKept = 16
 
 interface VitalsExchangeOptions {
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>
-  readonly peers: Pick<Peers, 'sendVitals'>
+  readonly peers: Pick<Peers, 'sendFrame'>
   readonly tripTook: (peer: NodeId, ms: number) => void
   readonly clockShown: (peer: NodeId, sample: ClockSample) => void
 }
@@ -36,13 +36,14 @@ export class VitalsExchange {
     this.#sentAt.delete(this.#lastId - sentKept)
     for (const peer of others) {
       const received = this.#lastReceived.get(peer)
-      this.#options.peers.sendVitals(peer, {
+      const report = {
         id: this.#lastId,
         answeredId: received?.id ?? 0,
         heldMs: received === undefined ? 0 : Math.round(now.monotonicMs - received.atMs),
         wallMs: Math.max(0, Math.round(now.wallMs)),
         vitals,
-      })
+      }
+      this.#options.peers.sendFrame(peer, { kind: 'vitals', report })
     }
   }
 

@@ -159,7 +159,7 @@ function isSame<Topic extends AnyTopic<Topic>>(a: Topic, b: Topic): boolean {
 }
 
 interface StatementRelayOptions {
-  readonly peers: Pick<Peers, 'sendStatement'>
+  readonly peers: Pick<Peers, 'sendFrame'>
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly log: Pick<Logger, 'debug'>
   readonly leadership: () => Pick<LeadershipTracker, 'leads' | 'leader'>
@@ -181,7 +181,9 @@ export class StatementRelay {
   pass(statement: Statement): void {
     const { leads, leader } = this.#options.leadership()
     if (leads) this.#submit(statement)
-    else if (leader !== null) this.#options.peers.sendStatement(leader, statement)
+    else if (leader !== null) {
+      this.#options.peers.sendFrame(leader, { ...statement, kind: 'statement' })
+    }
   }
 
   received(from: NodeId, statement: Statement): void {

@@ -33,7 +33,7 @@ const partingPollsMax = 12
 
 interface IdentityWatchOptions {
   readonly nodeId: NodeId
-  readonly peers: Pick<Peers, 'sendDiskReport' | 'links'>
+  readonly peers: Pick<Peers, 'sendFrame' | 'links'>
   /** Returns null if the log store does not count its writes. */
   readonly written: () => WrittenLog | null
   readonly members: () => readonly { readonly id: NodeId; readonly incarnation: string }[]
@@ -122,11 +122,8 @@ export class IdentityWatch {
   sendDiskReport(peer: NodeId): void {
     const written = this.#options.written()
     if (written === null) return
-    this.#options.peers.sendDiskReport(peer, {
-      ...written,
-      start: this.#start,
-      setBack: this.#setBack.all,
-    })
+    const report = { ...written, start: this.#start, setBack: this.#setBack.all }
+    this.#options.peers.sendFrame(peer, { kind: 'diskReport', report })
     this.#reportedIndex = written.lastIndex
     this.#countVoters()
   }

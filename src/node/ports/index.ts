@@ -38,6 +38,7 @@ export type {
   OwnClockFacts,
   ClockTrust,
   Consumer,
+  ControlFrame,
   CopySeen,
   Defer,
   KnownMembers,

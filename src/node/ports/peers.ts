@@ -8,8 +8,6 @@ import type {
   RestoreOutcome,
   RestoreNotice,
   Hello,
-  DiskReport,
-  VitalsReport,
   FetchQuery,
 } from '../../wire/index.js'
 
@@ -54,6 +52,8 @@ export interface Consumer {
 
 /** A frame between nodes, excluding those that the transport handles itself. */
 export type PeerFrame = Exclude<Frame, { readonly kind: 'hello' | 'rollCall' | 'present' }>
+
+export type ControlFrame = Exclude<PeerFrame, { readonly kind: 'messages' }>
 
 export interface PeerEvents {
   /** A frame from an authenticated peer, in the order sent. One frame holds the Raft messages of one output batch. */
@@ -116,22 +116,21 @@ export interface Statement {
 /** Reports of units that one node passes to another, and the signers of those that it has turned away. */
 export type PassedReports = Omit<Extract<Frame, { readonly kind: 'reports' }>, 'kind'>
 
-export interface PeerReports {
+/** One kind of message between the nodes, for a part that starts after the node. */
+interface PeerChannel<Content> {
   ids(): readonly NodeId[]
-  readonly send: Peers['sendReports']
+  /** Returns false if it should be tried again later. */
+  readonly send: (to: NodeId, content: Content) => boolean
   /** Replaces the listener. */
-  listen(listener: (from: NodeId, passed: PassedReports) => void): void
+  listen(listener: (from: NodeId, content: Content) => void): void
 }
+
+export type PeerReports = PeerChannel<PassedReports>
 
 /** What one node tells another about the webhook notices that need not be sent again. */
 export type DeliveredNotices = Omit<Extract<Frame, { readonly kind: 'delivered' }>, 'kind'>
 
-export interface PeerNotices {
-  ids(): readonly NodeId[]
-  readonly send: Peers['sendDelivered']
-  /** Replaces the listener. */
-  listen(listener: (from: NodeId, delivered: DeliveredNotices) => void): void
-}
+export type PeerNotices = PeerChannel<DeliveredNotices>
 
 export interface LeaderInfo {
   /** True if this node was the leader and handled the request. If false, ask `leader`. */
@@ -184,21 +183,10 @@ export interface PeerLink {
 export interface Peers {
   start(events: PeerEvents): Promise<void>
   send(to: NodeId, messages: readonly Message[]): void
-  /** Requests a stamp for log time. A peer answers only if its log has reached `lastIndex`. */
-  requestStamp(to: NodeId, request: { readonly id: number; readonly lastIndex: number }): void
-  sendStamp(to: NodeId, stamp: { readonly id: number; readonly envelope: Envelope }): void
-  /** Requests a cosignature of the audit log's tree with `size` leaves. */
-  requestCosignature(to: NodeId, size: number): void
-  sendCosignature(to: NodeId, signed: SignedRoot): void
-  /** This and the next three messages may be dropped silently. */
-  sendVitals(to: NodeId, report: VitalsReport): void
-  sendDiskReport(to: NodeId, report: DiskReport): void
-  sendConsumers(to: NodeId, consumers: readonly Consumer[]): void
-  sendStatement(to: NodeId, statement: Statement): void
+  /** Returns false if the peer is down or too old for the frame. A frame that is sent may still be dropped silently. */
+  sendFrame(to: NodeId, frame: Exclude<ControlFrame, { readonly kind: 'reports' }>): boolean
   /** Returns false if the stream is busy. Reports for a peer that is down or too old for them are dropped. */
   sendReports(to: NodeId, passed: PassedReports): boolean
-  /** Returns false if the peer is down or too old for it. It may also be dropped silently. */
-  sendDelivered(to: NodeId, delivered: DeliveredNotices): boolean
   /** Sets the nodes to dial and accept. May be called before `start`. */
   setMembers(known: KnownMembers): void
   /**

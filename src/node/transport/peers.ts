@@ -3,12 +3,19 @@
  * it dialled. So each direction is FIFO, and every node detects a dead peer by itself. The set of peers can change at
  * run time.
  */
-import { hasFeature, type Feature } from '../../approval/index.js'
+import { hasFeature } from '../../approval/index.js'
 import type { Message, NodeId } from '../../raft/index.js'
-import type { KnownMembers, PeerEvents, PeerLink, PeerMember, Peers } from '../ports/index.js'
+import type {
+  ControlFrame,
+  KnownMembers,
+  PeerEvents,
+  PeerLink,
+  PeerMember,
+  Peers,
+} from '../ports/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
-import type { Frame } from '../../wire/index.js'
+import type { Hello } from '../../wire/index.js'
 import { Acceptor, type AcceptorCounters, type AcceptorEvents } from './acceptor.js'
 import { Dialer } from './dialer.js'
 import { fetchFrom } from './calls.js'
@@ -22,6 +29,20 @@ export interface GrpcPeers extends Peers {
   /** The actual port, for callers that listen on port 0. */
   listeningPort(): number
   counters(): AcceptorCounters
+}
+
+/** Which peers may be sent each frame. An older build closes the stream on one that it does not know. */
+const isKnownTo: Readonly<Record<ControlFrame['kind'], (peer: Hello) => boolean>> = {
+  stampRequest: () => true,
+  stamp: () => true,
+  cosignRequest: (peer) => hasFeature(peer.featureLevelMax, 'auditLog'),
+  cosignature: (peer) => hasFeature(peer.featureLevelMax, 'auditLog'),
+  consumers: (peer) => hasFeature(peer.featureLevelMax, 'automaticRollback'),
+  statement: (peer) => hasFeature(peer.featureLevelMax, 'automaticRollback'),
+  reports: (peer) => hasFeature(peer.featureLevelMax, 'unitReports'),
+  vitals: (peer) => peer.protocolMax >= 2,
+  diskReport: (peer) => peer.protocolMax >= 3,
+  delivered: (peer) => peer.protocolMax >= 4,
 }
 
 /** Throws CONFIG_INVALID for an unusable address or key material. */
@@ -113,11 +134,12 @@ export function createPeers(options: PeersOptions): GrpcPeers {
     leaving.set(id, setTimeout(leave, timing.removedGraceMs))
   }
 
-  /** Sends only to a peer that supports the feature. An older build closes the stream on an unknown frame. */
-  function sendIfSupported(feature: Feature, to: NodeId, frame: Frame): void {
+  function sendFrame(to: NodeId, frame: ControlFrame): boolean {
     const dialer = dialers.get(to)
-    const level = dialer?.link().hello?.featureLevelMax ?? 0
-    if (hasFeature(level, feature)) dialer?.outbox?.sendFrame(frame)
+    const hello = dialer?.link().hello
+    if (!dialer?.outbox || !hello || !isKnownTo[frame.kind](hello)) return false
+    dialer.outbox.sendFrame(frame)
+    return true
   }
 
   return {
@@ -126,44 +148,11 @@ export function createPeers(options: PeersOptions): GrpcPeers {
     send(to: NodeId, messages: readonly Message[]) {
       dialers.get(to)?.outbox?.send(messages)
     },
-    requestStamp(to, request) {
-      dialers.get(to)?.outbox?.sendFrame({ kind: 'stampRequest', ...request })
-    },
-    sendStamp(to, stamp) {
-      dialers.get(to)?.outbox?.sendFrame({ kind: 'stamp', ...stamp })
-    },
-    requestCosignature(to, size) {
-      sendIfSupported('auditLog', to, { kind: 'cosignRequest', size })
-    },
-    sendCosignature(to, signed) {
-      sendIfSupported('auditLog', to, { kind: 'cosignature', ...signed })
-    },
-    sendConsumers(to, consumers) {
-      sendIfSupported('automaticRollback', to, { kind: 'consumers', consumers })
-    },
-    sendStatement(to, { envelope, detached }) {
-      sendIfSupported('automaticRollback', to, { kind: 'statement', envelope, detached })
-    },
+    sendFrame,
     sendReports(to, passed) {
       if (dialers.get(to)?.outbox?.isBusy === true) return false
-      sendIfSupported('unitReports', to, { kind: 'reports', ...passed })
+      sendFrame(to, { kind: 'reports', ...passed })
       return true
-    },
-    sendVitals(to, report) {
-      const dialer = dialers.get(to)
-      if ((dialer?.link().hello?.protocolMax ?? 0) >= 2)
-        dialer?.outbox?.sendFrame({ kind: 'vitals', report })
-    },
-    sendDiskReport(to, report) {
-      const dialer = dialers.get(to)
-      if ((dialer?.link().hello?.protocolMax ?? 0) >= 3)
-        dialer?.outbox?.sendFrame({ kind: 'diskReport', report })
-    },
-    sendDelivered(to, delivered) {
-      const dialer = dialers.get(to)
-      const outbox = (dialer?.link().hello?.protocolMax ?? 0) >= 4 ? dialer?.outbox : null
-      outbox?.sendFrame({ kind: 'delivered', ...delivered })
-      return outbox != null
     },
     leave() {
       presence.leave()

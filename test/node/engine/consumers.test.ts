@@ -10,7 +10,12 @@ function nodeOf(leader: string | null, watching: readonly Consumer[]) {
   const clock = new ManualClock()
   const sent: [string, readonly Consumer[]][] = []
   const consumers = new Consumers({
-    peers: { sendConsumers: (to, all) => sent.push([to, all]) },
+    peers: {
+      sendFrame: (to, frame) => {
+        if (frame.kind === 'consumers') sent.push([to, frame.consumers])
+        return true
+      },
+    },
     clock,
     leadership: () => ({ leads: leader === 'self', leader }),
     watching: () => watching,

@@ -71,15 +71,20 @@ class Fixture {
       clusterId,
       signer,
       nodeKeys: () => nodeKeys,
-      requestStamp: (to, request) => {
-        this.requests.push({ to, ...request })
-        if (!this.answering.includes(to)) return
-        const envelope = this.stampOf(to)
-        this.clock.after(1, () => {
-          this.logClock.stampReceived(to, { id: request.id, envelope })
-        })
+      peers: {
+        sendFrame: (to, frame) => {
+          if (frame.kind === 'stamp') this.sent.push(frame.envelope)
+          if (frame.kind !== 'stampRequest') return true
+          const { id, lastIndex } = frame
+          this.requests.push({ to, id, lastIndex })
+          if (!this.answering.includes(to)) return true
+          const envelope = this.stampOf(to)
+          this.clock.after(1, () => {
+            this.logClock.stampReceived(to, { id, envelope })
+          })
+          return true
+        },
       },
-      sendStamp: (_to, stamp) => this.sent.push(stamp.envelope),
       lastIndex: () => 10,
       isCaughtUp: () => true,
       hasLegacyPeer: () => this.hasLegacyPeer,

@@ -27,9 +27,10 @@ function clusterOf(skews: Readonly<Record<string, number>>) {
       const exchange: VitalsExchange = new VitalsExchange({
         clock,
         peers: {
-          sendVitals: (to, told) => {
-            if (silent.has(id) || silent.has(to)) return
-            nodes.get(to)?.exchange.received(id, told)
+          sendFrame: (to, frame) => {
+            if (frame.kind !== 'vitals' || silent.has(id) || silent.has(to)) return false
+            nodes.get(to)?.exchange.received(id, frame.report)
+            return true
           },
         },
         tripTook: () => undefined,

@@ -36,7 +36,7 @@ function watched(protocolMax: number) {
           hello: { protocolMax } as PeerHello,
         },
       ],
-      sendVitals: () => undefined,
+      sendFrame: () => true,
     },
     disk: { usualMs: () => diskMs },
     push: (event) => events.push(event),

@@ -17,7 +17,12 @@ await t.test('two nodes learn the way there and back, and how their clocks diffe
   const create = (self: string, skewMs: number) =>
     new VitalsExchange({
       clock: { monotonicMs: () => nowMs + skewMs, wallMs: () => 5_000_000 + nowMs - skewMs },
-      peers: { sendVitals: (_to, told) => onWay.push([self, told]) },
+      peers: {
+        sendFrame: (_to, frame) => {
+          if (frame.kind === 'vitals') onWay.push([self, frame.report])
+          return true
+        },
+      },
       tripTook: (peer, ms) => trips.push([peer, ms]),
       clockShown: (_peer, word) => words.push(word),
     })

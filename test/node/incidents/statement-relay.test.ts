@@ -25,7 +25,12 @@ function setupOf(leader: string | null, answered: () => Promise<void> = () => Pr
   const sent: string[] = []
   const relay = new StatementRelay({
     clock,
-    peers: { sendStatement: (to) => sent.push(to) },
+    peers: {
+      sendFrame: (to) => {
+        sent.push(to)
+        return true
+      },
+    },
     log: { debug: () => undefined },
     leadership: () => ({ leads: leader === 'node-1', leader }),
     submit: (command) => {

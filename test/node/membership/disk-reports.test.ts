@@ -12,7 +12,10 @@ function started(voters: readonly string[]) {
   const watch = new IdentityWatch({
     ...{ nodeId: 'a', clock, log: pino({ level: 'silent' }) },
     peers: {
-      sendDiskReport: () => (seen.reports += 1),
+      sendFrame: () => {
+        seen.reports += 1
+        return true
+      },
       links: () =>
         [...connected].map((id) => ({
           ...{ id, address: id, connected: true },

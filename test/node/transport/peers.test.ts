@@ -96,22 +96,22 @@ await t.test('a drain is one frame; what it says and who says it arrive whole', 
   t.strictSame(b.seen.received, drain)
   t.strictSame(b.seen.drains, [3])
 
-  a.peers.requestStamp('node-2', { id: 5, lastIndex: 70 })
+  a.peers.sendFrame('node-2', { kind: 'stampRequest', id: 5, lastIndex: 70 })
   await b.seen.until(() => b.seen.stampRequests.length === 1)
   t.strictSame(b.seen.stampRequests, [{ from: 'node-1', id: 5, lastIndex: 70 }])
   await b.seen.until(() => b.seen.hellos.has('node-1'))
-  b.peers.sendStamp('node-1', { id: 5, envelope: stamped })
+  b.peers.sendFrame('node-1', { kind: 'stamp', id: 5, envelope: stamped })
   await a.seen.until(() => a.seen.stamps.length === 1)
   t.strictSame(a.seen.stamps, [{ from: 'node-2', id: 5, envelope: stamped }])
 
-  a.peers.requestCosignature('node-2', 4000)
+  a.peers.sendFrame('node-2', { kind: 'cosignRequest', size: 4000 })
   await b.seen.until(() => b.seen.cosignRequests.length === 1)
   t.strictSame(b.seen.cosignRequests, [{ from: 'node-1', size: 4000 }])
   const signed = {
     ...{ size: 4000, root: new Uint8Array(32).fill(7) },
     ...{ signature: new Uint8Array(72), logSignature: new Uint8Array(64).fill(8) },
   }
-  b.peers.sendCosignature('node-1', signed)
+  b.peers.sendFrame('node-1', { kind: 'cosignature', ...signed })
   await a.seen.until(() => a.seen.cosignatures.length === 1)
   t.strictSame(a.seen.cosignatures, [{ from: 'node-2', ...signed }])
 
@@ -126,10 +126,10 @@ await t.test('an older build is not asked for what it does not know', async (t) 
   const a = await startPeers(t, first)
   const b = await startPeers(t, { ...second, featureLevelMax: 2 })
   await a.seen.until(() => a.seen.hellos.has('node-2'))
-  a.peers.requestCosignature('node-2', 1)
-  a.peers.sendStatement('node-2', { envelope: stamped, detached: [] })
+  a.peers.sendFrame('node-2', { kind: 'cosignRequest', size: 1 })
+  a.peers.sendFrame('node-2', { kind: 'statement', envelope: stamped, detached: [] })
   a.peers.sendReports('node-2', { envelopes: [stamped], missed: [] })
-  a.peers.requestStamp('node-2', { id: 1, lastIndex: 0 })
+  a.peers.sendFrame('node-2', { kind: 'stampRequest', id: 1, lastIndex: 0 })
   await b.seen.until(() => b.seen.stampRequests.length === 1)
   t.same(b.seen.cosignRequests, [])
   t.same(b.seen.reports, [])
@@ -140,10 +140,10 @@ await t.test('a connected peer hears which notices were delivered', async (t) =>
   const [first, second] = await pairOf()
   const a = await startPeers(t, first)
   const told = { marks: [{ key: 'k', atMs: 1 }], asks: false, answers: false }
-  t.notOk(a.peers.sendDelivered('node-2', told))
+  t.notOk(a.peers.sendFrame('node-2', { kind: 'delivered', ...told }))
   const b = await startPeers(t, second)
   await a.seen.until(() => a.seen.hellos.has('node-2'))
-  t.ok(a.peers.sendDelivered('node-2', told))
+  t.ok(a.peers.sendFrame('node-2', { kind: 'delivered', ...told }))
   await b.seen.until(() => b.seen.delivered.length === 1)
   t.strictSame(b.seen.delivered, [{ from: 'node-1', keys: ['k'] }])
 })
@@ -164,11 +164,11 @@ await t.test('what a service has signed goes to builds that know what to do with
   const b = await startPeers(t, { ...second, featureLevelMax: 6 })
   await a.seen.until(() => a.seen.hellos.has('node-2'))
   const statement = { envelope: stamped, detached: [new Uint8Array([1]), new Uint8Array([2, 3])] }
-  a.peers.sendStatement('node-2', statement)
+  a.peers.sendFrame('node-2', { kind: 'statement', ...statement })
   await b.seen.until(() => b.seen.statements.length === 1)
   t.strictSame(b.seen.statements, [{ from: 'node-1', ...statement }])
   const consumers = [{ name: 'shop', prefix: '/prod/' }]
-  a.peers.sendConsumers('node-2', consumers)
+  a.peers.sendFrame('node-2', { kind: 'consumers', consumers })
   await b.seen.until(() => b.seen.consumers.length === 1)
   t.strictSame(b.seen.consumers, [{ from: 'node-1', consumers }])
 })
@@ -181,7 +181,7 @@ await t.test('nodes tell each other how they fare', async (t) => {
   const links = [{ peer: 'node-2', roundTripMs: null, silentMs: 12, breaks: 1 }]
   const vitals = { diskMs: 4, pausedMs: 0, links }
   const told = { id: 3, answeredId: 0, heldMs: 0, wallMs: 1_700_000_000_000, vitals }
-  a.peers.sendVitals('node-2', told)
+  a.peers.sendFrame('node-2', { kind: 'vitals', report: told })
   await b.seen.until(() => b.seen.vitals.length === 1)
   t.strictSame(b.seen.vitals, [{ from: 'node-1', told }])
 })

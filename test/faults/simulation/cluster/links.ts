@@ -85,49 +85,15 @@ export class Links {
           at.events.frame(self, { kind: 'messages', messages })
         })
       },
-      requestStamp: (to, request) => {
-        this.post(self, to, 'stamp?', (at) => {
-          at.events.frame(self, { kind: 'stampRequest', ...request })
+      sendFrame: (to, frame) => {
+        if (frame.kind === 'delivered') return false
+        if (frame.kind === 'cosignature') this.observer.cosigned(self, frame)
+        this.post(self, to, frame.kind, (at) => {
+          at.events.frame(self, frame)
         })
-      },
-      sendStamp: (to, stamp) => {
-        this.post(self, to, 'stamp', (at) => {
-          at.events.frame(self, { kind: 'stamp', ...stamp })
-        })
-      },
-      requestCosignature: (to, size) => {
-        this.post(self, to, 'cosignature?', (at) => {
-          at.events.frame(self, { kind: 'cosignRequest', size })
-        })
-      },
-      sendCosignature: (to, signed) => {
-        this.observer.cosigned(self, signed)
-        this.post(self, to, 'cosignature', (at) => {
-          at.events.frame(self, { kind: 'cosignature', ...signed })
-        })
-      },
-      sendConsumers: (to, consumers) => {
-        this.post(self, to, 'consumers', (at) => {
-          at.events.frame(self, { kind: 'consumers', consumers })
-        })
-      },
-      sendVitals: (to, report) => {
-        this.post(self, to, 'vitals', (at) => {
-          at.events.frame(self, { kind: 'vitals', report })
-        })
-      },
-      sendDiskReport: (to, report) => {
-        this.post(self, to, 'stand', (at) => {
-          at.events.frame(self, { kind: 'diskReport', report })
-        })
+        return true
       },
       leave: () => undefined,
-      sendStatement: (to, { envelope, detached }) => {
-        this.post(self, to, 'statement', (at) => {
-          at.events.frame(self, { kind: 'statement', envelope, detached })
-        })
-      },
-      sendDelivered: () => false,
       sendReports: (to, passed) => {
         this.post(self, to, 'statement', (at) => {
           at.events.frame(self, { kind: 'reports', ...passed })

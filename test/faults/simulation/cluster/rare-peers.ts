@@ -17,6 +17,13 @@ const lossOf: Readonly<Record<Message['kind'], RarePath>> = {
   heartbeatReply: 'peers: a reply is lost',
 }
 
+const frameLossOf: Readonly<Partial<Record<PeerFrame['kind'], RarePath>>> = {
+  stampRequest: 'peers: a request for a stamp is lost',
+  stamp: 'peers: a stamp is lost',
+  cosignRequest: 'peers: a request for a cosignature is lost',
+  cosignature: 'peers: a cosignature is lost',
+}
+
 export function withRarePaths(
   peers: Peers,
   chance: Chance,
@@ -35,34 +42,13 @@ export function withRarePaths(
       }
       if (chance('peers: a frame is sent twice')) peers.send(to, left)
     },
-    requestStamp: (to, request) => {
-      if (!chance('peers: a request for a stamp is lost')) peers.requestStamp(to, request)
-    },
-    sendStamp: (to, stamp) => {
-      if (!chance('peers: a stamp is lost')) peers.sendStamp(to, stamp)
-    },
-    requestCosignature: (to, size) => {
-      if (!chance('peers: a request for a cosignature is lost')) peers.requestCosignature(to, size)
-    },
-    sendCosignature: (to, signed) => {
-      if (!chance('peers: a cosignature is lost')) peers.sendCosignature(to, signed)
-    },
-    sendConsumers: (to, consumers) => {
-      peers.sendConsumers(to, consumers)
-    },
-    sendVitals: (to, told) => {
-      peers.sendVitals(to, told)
-    },
-    sendDiskReport: (to, stand) => {
-      peers.sendDiskReport(to, stand)
+    sendFrame: (to, frame) => {
+      const loss = frameLossOf[frame.kind]
+      return (loss !== undefined && chance(loss)) || peers.sendFrame(to, frame)
     },
     leave: () => {
       peers.leave()
     },
-    sendStatement: (to, statement) => {
-      peers.sendStatement(to, statement)
-    },
-    sendDelivered: (to, delivered) => peers.sendDelivered(to, delivered),
     sendReports: (to, passed) => peers.sendReports(to, passed),
     setMembers: (known) => {
       if (!chance('peers: members are told late')) {

@@ -202,11 +202,10 @@ function silent(peers: Peers, { context, name }: NodeParts): Peers {
     send: (_to, messages) => {
       says(messages.map(({ kind }) => kind).join())
     },
-    sendStamp: () => {
-      says('stamp')
-    },
-    sendCosignature: () => {
-      says('cosignature')
+    sendFrame: (to, frame) => {
+      if (frame.kind !== 'stamp' && frame.kind !== 'cosignature') return peers.sendFrame(to, frame)
+      says(frame.kind)
+      return false
     },
   }
 }

@@ -74,13 +74,15 @@ export class WatchedNode {
       ...{ nodeId: node.id, clock, clocks, log, disk, pace, raft },
       peers: {
         links: () => [...all.keys()].filter((id) => id !== node.id).map(linkTo),
-        sendVitals: (to, told) => {
+        sendFrame: (to, frame) => {
+          if (frame.kind !== 'vitals') return false
           network.carry(node.id, to, () => {
             const peer = all.get(to)
             peer?.enter(() => {
-              peer.watch.vitalsReceived(node.id, told)
+              peer.watch.vitalsReceived(node.id, frame.report)
             })
           })
+          return true
         },
       },
       isolated: () => [],
