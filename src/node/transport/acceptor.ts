@@ -19,10 +19,9 @@ import {
   type TransferReply,
 } from './calls.js'
 import { InboundStream, type Call } from './inbound-stream.js'
-import { admitOne, type Admission, type OwnPresence } from './one-identity.js'
-import type { PeersOptions, TransportTiming } from './options.js'
+import { admitOne, type Admission } from './one-identity.js'
 import type { OwnAddress } from './own-address.js'
-import type { MemberList } from './peer-identity.js'
+import type { Endpoint } from './peer-identity.js'
 
 export interface AcceptorEvents {
   readonly peer: PeerEvents
@@ -42,10 +41,7 @@ export interface AcceptorCounters {
 }
 
 export class Acceptor {
-  readonly #options: PeersOptions
-  readonly #timing: TransportTiming
-  readonly #memberList: MemberList
-  readonly #presence: OwnPresence
+  readonly #own: Endpoint
   readonly #ownAddress: OwnAddress
   readonly #fetches = new FetchService()
   readonly #events: AcceptorEvents
@@ -59,19 +55,10 @@ export class Acceptor {
   #hellosRefused = 0
   #framesRefused = 0
 
-  constructor(
-    options: PeersOptions,
-    timing: TransportTiming,
-    memberList: MemberList,
-    events: AcceptorEvents,
-    presence: OwnPresence,
-    ownAddress: OwnAddress,
-  ) {
-    this.#options = options
-    this.#timing = timing
-    this.#presence = presence
+  constructor(own: Endpoint, events: AcceptorEvents, ownAddress: OwnAddress) {
+    const { options, timing } = own
+    this.#own = own
     this.#ownAddress = ownAddress
-    this.#memberList = memberList
     this.#events = events
     this.#server = new Server({
       ...channelOptions,
@@ -129,8 +116,8 @@ export class Acceptor {
   dismissStrangers(isSpared: (peer: NodeId) => boolean): void {
     for (const stream of [...this.#streams.values()]) {
       const { peer } = stream
-      if (peer === null || this.#memberList.admits(peer) || isSpared(peer.id)) continue
-      const isRemoved = this.#memberList.isRemoved(peer)
+      if (peer === null || this.#own.memberList.admits(peer) || isSpared(peer.id)) continue
+      const isRemoved = this.#own.memberList.isRemoved(peer)
       const message = isRemoved
         ? `${peer.id} was removed from the cluster. Its id cannot be used again.`
         : `${peer.id} is no longer the member with that id.`
@@ -148,7 +135,7 @@ export class Acceptor {
   }
 
   #newInjector(): ConnectionInjector {
-    const { ca, certificate, key } = this.#options.tls
+    const { ca, certificate, key } = this.#own.options.tls
     const pair = { cert_chain: Buffer.from(certificate), private_key: Buffer.from(key) }
     return this.#server.createConnectionInjector(
       ServerCredentials.createSsl(Buffer.from(ca), [pair], true),
@@ -158,34 +145,31 @@ export class Acceptor {
   #exchange(call: Call): void {
     // Read the address now, because it is unavailable after a reset.
     const remote = call.getPeer()
-    const stream: InboundStream = new InboundStream(
-      ...([call, this.#options, this.#memberList, this.#presence] as const),
-      {
-        node: this.#events.peer,
-        arrives: (peer) => this.#admit(peer.id, stream),
-        identified: (peer, hello) => {
-          this.#guard.admit(remote)
-          this.#streams.get(peer.id)?.replace()
-          this.#streams.set(peer.id, stream)
-          this.#events.arrived(peer.id, hello)
-        },
-        ended: (peer, why) => {
-          this.#guard.dismiss(remote)
-          if (why !== null) this.#count(why, remote)
-          if (peer === null || this.#streams.get(peer.id) !== stream) return
-          this.#streams.delete(peer.id)
-          this.#events.left(peer.id)
-        },
+    const stream: InboundStream = new InboundStream(call, this.#own, {
+      node: this.#events.peer,
+      arrives: (peer) => this.#admit(peer.id, stream),
+      identified: (peer, hello) => {
+        this.#guard.admit(remote)
+        this.#streams.get(peer.id)?.replace()
+        this.#streams.set(peer.id, stream)
+        this.#events.arrived(peer.id, hello)
       },
-    )
+      ended: (peer, why) => {
+        this.#guard.dismiss(remote)
+        if (why !== null) this.#count(why, remote)
+        if (peer === null || this.#streams.get(peer.id) !== stream) return
+        this.#streams.delete(peer.id)
+        this.#events.left(peer.id)
+      },
+    })
     stream.start()
   }
 
   async #admit(node: NodeId, newcomer: InboundStream): Promise<Admission> {
-    if (node === this.#options.nodeId) return this.#ownAddress.arrives(newcomer)
+    if (node === this.#own.options.nodeId) return this.#ownAddress.arrives(newcomer)
     const ports = {
       nowMs: () => performance.now(),
-      rollCallMs: this.#timing.rollCallMs,
+      rollCallMs: this.#own.timing.rollCallMs,
       connected: (id: NodeId) => this.#streams.get(id),
       copied: (id: NodeId, address: string) => {
         this.#events.peer.copySeen({ node: id, address })
@@ -197,8 +181,7 @@ export class Acceptor {
   #fetch(call: FetchCall): void {
     const remote = call.getPeer()
     const served = this.#fetches.serve(call, {
-      options: this.#options,
-      memberList: this.#memberList,
+      ...this.#own,
       answers: (from, query) => this.#events.peer.fetched(from, query),
       identified: () => {
         this.#guard.admit(remote)
@@ -213,8 +196,7 @@ export class Acceptor {
   #transfer(call: TransferCall, reply: TransferReply): void {
     const remote = call.getPeer()
     const served = serveTransfer(call, reply, {
-      options: this.#options,
-      memberList: this.#memberList,
+      ...this.#own,
       transfer: (to) => this.#events.peer.transferRequested(to),
       identified: () => {
         this.#guard.admit(remote)
@@ -229,6 +211,6 @@ export class Acceptor {
     if (why.code === 'PEER_REFUSED' || why.code === 'NODE_REMOVED') this.#hellosRefused += 1
     else if (why.code === 'MALFORMED_REQUEST') this.#framesRefused += 1
     const facts = { remote, code: why.code, reason: why.message }
-    this.#options.log?.warn(facts, 'peer stream refused')
+    this.#own.options.log?.warn(facts, 'peer stream refused')
   }
 }

@@ -33,16 +33,10 @@ import {
   type TransferOutcome,
   type FetchQuery,
 } from '../../wire/index.js'
-import type { LeaderInfo } from '../ports/index.js'
+import type { LeaderInfo, PeerMember } from '../ports/index.js'
 import { asBytes, openClient, refusalOf, refusalStatus } from './channel.js'
-import {
-  defaultTiming,
-  type KnownPeer,
-  type PeersOptions,
-  type CallerIdentity,
-  type TransportTiming,
-} from './options.js'
-import { certificateNames, ownHello, type MemberList } from './peer-identity.js'
+import { defaultTiming, type PeersOptions, type CallerIdentity } from './options.js'
+import { certificateNames, ownHello, type Endpoint, type MemberList } from './peer-identity.js'
 
 /** Concurrent fetches that this node serves. */
 export const fetchesMax = 4
@@ -56,10 +50,8 @@ type Answers = ClientReadableStream<Uint8Array>
  * The fetch fails if the peer sends nothing for a while.
  */
 export async function* fetchFrom(
-  options: PeersOptions,
-  timing: TransportTiming,
-  memberList: MemberList,
-  peer: KnownPeer,
+  { options, timing, memberList }: Endpoint,
+  peer: PeerMember,
   wanted: FetchQuery,
 ): AsyncGenerator<FetchAnswer> {
   const address = parseAddress(peer.address)
@@ -118,7 +110,7 @@ class StallTimer {
 
 function identify(
   memberList: MemberList,
-  peer: KnownPeer,
+  peer: PeerMember,
   stream: Answers,
   answer: FetchAnswer,
 ): void {
@@ -138,9 +130,7 @@ function isServiceError(thrown: unknown): thrown is ServiceError {
 
 export type FetchCall = ServerWritableStream<Uint8Array, Uint8Array>
 
-interface FetchServiceOptions {
-  readonly options: PeersOptions
-  readonly memberList: MemberList
+interface FetchServiceOptions extends Endpoint {
   readonly answers: (from: NodeId, query: FetchQuery) => AsyncIterable<FetchAnswer>
   /** Called when the caller is authenticated. */
   readonly identified: () => void
@@ -264,9 +254,7 @@ async function callOnce(
 export type TransferCall = ServerUnaryCall<Uint8Array, Uint8Array>
 export type TransferReply = sendUnaryData<Uint8Array>
 
-interface TransferServiceParts {
-  readonly options: PeersOptions
-  readonly memberList: MemberList
+interface TransferServiceParts extends Endpoint {
   readonly transfer: (to: NodeId | null) => Promise<LeaderInfo>
   /** Called when the caller is authenticated. */
   readonly identified: () => void

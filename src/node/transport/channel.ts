@@ -11,12 +11,12 @@ import type { HostPort } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
 import { messageBytesMax } from '../../wire/index.js'
 import { certificateName } from './peer-identity.js'
-import type { KnownPeer, PeersOptions, TransportTiming } from './options.js'
+import type { PeersOptions, TransportTiming } from './options.js'
 
 export function openClient(
   options: Pick<PeersOptions, 'tls'>,
   timing: TransportTiming,
-  peer: Pick<KnownPeer, 'id'>,
+  peer: { readonly id: string },
   address: HostPort,
 ): Client {
   const { ca, certificate, key } = options.tls

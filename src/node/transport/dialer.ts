@@ -4,15 +4,13 @@
  * one that this peer was its leader.
  */
 import { CountersignError } from '../../base/errors.js'
-import type { PeerEvents, PeerLink } from '../ports/index.js'
+import type { PeerEvents, PeerLink, PeerMember } from '../ports/index.js'
 import type { Hello } from '../../wire/index.js'
 import { Backoff } from '../../base/backoff.js'
-import type { KnownPeer, PeersOptions, TransportTiming } from './options.js'
 import { OutboundStream, type Outbox } from './outbound-stream.js'
-import type { OwnPresence } from './one-identity.js'
 import { parseAddress, type HostPort } from '../../base/address.js'
 import { PeerCertificate, probe, shownCertificate, tlsFailure, type Probe } from './probe.js'
-import type { MemberList } from './peer-identity.js'
+import type { Endpoint } from './peer-identity.js'
 
 /** A stream that lasted this long resets the backoff. */
 const steadyAfterMs = 1000
@@ -20,11 +18,8 @@ const steadyAfterMs = 1000
 const recheckMs = 10_000
 
 export class Dialer {
-  readonly #options: PeersOptions
-  readonly #timing: TransportTiming
-  readonly #memberList: MemberList
-  readonly #presence: OwnPresence
-  readonly #peer: KnownPeer
+  readonly #own: Endpoint
+  readonly #peer: PeerMember
   readonly #address: HostPort
   readonly #events: PeerEvents
   readonly #backoff: Backoff
@@ -39,14 +34,7 @@ export class Dialer {
   #lastError: string | null = null
   #diagnosedAtMs = Number.NEGATIVE_INFINITY
 
-  constructor(
-    options: PeersOptions,
-    timing: TransportTiming,
-    memberList: MemberList,
-    presence: OwnPresence,
-    peer: KnownPeer,
-    events: PeerEvents,
-  ) {
+  constructor(own: Endpoint, peer: PeerMember, events: PeerEvents) {
     const address = parseAddress(peer.address)
     if (address === null) {
       throw new CountersignError(
@@ -54,10 +42,8 @@ export class Dialer {
         `The peer address "${peer.address}" is not valid.`,
       )
     }
-    this.#options = options
-    this.#timing = timing
-    this.#memberList = memberList
-    this.#presence = presence
+    const { options, timing } = own
+    this.#own = own
     this.#peer = peer
     this.#address = address
     this.#events = events
@@ -72,7 +58,7 @@ export class Dialer {
     })
   }
 
-  get peer(): KnownPeer {
+  get peer(): PeerMember {
     return this.#peer
   }
 
@@ -120,7 +106,7 @@ export class Dialer {
   }
 
   async #dial(): Promise<void> {
-    this.#probe = probe(this.#address, this.#timing.helloTimeoutMs)
+    this.#probe = probe(this.#address, this.#own.timing.helloTimeoutMs)
     const outcome = await this.#probe.result
     this.#probe = null
     if (this.#stopped) return
@@ -135,20 +121,18 @@ export class Dialer {
   }
 
   #open(): void {
-    const [memberList, peer] = [this.#memberList, this.#peer]
-    const timing = { ...this.#timing, helloTimeoutMs: this.#helloTimeoutMs }
-    const whom = [memberList, this.#presence, peer, this.#address] as const
-    const stream = new OutboundStream(this.#options, timing, ...whom, {
+    const timing = { ...this.#own.timing, helloTimeoutMs: this.#helloTimeoutMs }
+    const stream = new OutboundStream({ ...this.#own, timing }, this.#peer, this.#address, {
       connected: (hello, certificate) => {
         this.#certificate.seen(certificate)
         this.#hello = hello
         this.#lastError = null
-        this.#helloTimeoutMs = this.#timing.helloTimeoutMs
-        this.#options.log?.info({ peer: this.#peer.id }, 'connected to peer')
+        this.#helloTimeoutMs = this.#own.timing.helloTimeoutMs
+        this.#own.options.log?.info({ peer: this.#peer.id }, 'connected to peer')
         this.#events.connected(this.#peer.id, hello)
       },
       copySeen: (address) => {
-        this.#events.copySeen({ node: this.#options.nodeId, address })
+        this.#events.copySeen({ node: this.#own.options.nodeId, address })
       },
       ended: (error, openMs) => {
         this.#stream = null
@@ -161,9 +145,9 @@ export class Dialer {
           return
         }
         // Do not redial while stopping, which could disturb this node's next process.
-        if (this.#presence.isLeaving) return
+        if (this.#own.presence.isLeaving) return
         if (openMs === null) {
-          const { helloTimeoutMaxMs } = this.#timing
+          const { helloTimeoutMaxMs } = this.#own.timing
           this.#helloTimeoutMs = Math.min(2 * this.#helloTimeoutMs, helloTimeoutMaxMs)
           this.#retryLater()
           return
@@ -191,9 +175,9 @@ export class Dialer {
     const now = performance.now()
     if (this.#lastError !== null && now - this.#diagnosedAtMs < recheckMs) return
     this.#diagnosedAtMs = now
-    const { helloTimeoutMs } = this.#timing
+    const { helloTimeoutMs } = this.#own.timing
     await this.#certificate.refresh()
-    const why = await tlsFailure(this.#options, this.#peer, this.#address, helloTimeoutMs)
+    const why = await tlsFailure(this.#own.options, this.#peer, this.#address, helloTimeoutMs)
     if (this.#stopped || this.outbox !== null) return
     // Strip the timestamp from gRPC's message, or each attempt would look like a new reason.
     const message = why ?? error.message.replace(/ \(\d{4}-[^)]*Z\)/, '')
@@ -204,13 +188,13 @@ export class Dialer {
   #note(error: CountersignError): void {
     if (this.#lastError !== error.message) {
       const facts = { peer: this.#peer.id, code: error.code, reason: error.message }
-      this.#options.log?.warn(facts, 'no peer stream: cannot connect')
+      this.#own.options.log?.warn(facts, 'no peer stream: cannot connect')
     }
     this.#lastError = error.message
   }
 }
 
 /** True if the peer reports this node as removed. The same code, raised here for a removed peer, names that peer. */
-function saysThatWeAreRemoved({ code, details }: CountersignError, peer: KnownPeer): boolean {
+function saysThatWeAreRemoved({ code, details }: CountersignError, peer: PeerMember): boolean {
   return code === 'NODE_REMOVED' && details['nodeId'] !== peer.id
 }

@@ -1,15 +1,13 @@
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import { CountersignError } from '../../base/errors.js'
-import type { PeerEvents } from '../ports/index.js'
+import type { PeerEvents, PeerMember } from '../ports/index.js'
 import { decodeFrame, encodeFrame, type Frame, type Hello } from '../../wire/index.js'
 import { refusalStatus } from './channel.js'
-import { certificateNames, ownHello, type MemberList } from './peer-identity.js'
-import type { KnownPeer, PeersOptions } from './options.js'
+import { certificateNames, ownHello, type Endpoint } from './peer-identity.js'
 import {
   knownRun,
   type Admission,
   type KnownRun,
-  type OwnPresence,
   type Presence,
   type PeerProcess,
 } from './one-identity.js'
@@ -19,19 +17,17 @@ export type Call = ServerDuplexStream<Uint8Array, Uint8Array>
 interface InboundEvents {
   readonly node: Pick<PeerEvents, 'frame'>
   /** Decides on admission. Meanwhile the peer waits for this node's Hello and sends nothing. */
-  arrives(peer: KnownPeer): Promise<Admission>
-  identified(peer: KnownPeer, hello: Hello): void
+  arrives(peer: PeerMember): Promise<Admission>
+  identified(peer: PeerMember, hello: Hello): void
   /** Called once. `why` is null unless the peer was at fault. */
-  ended(peer: KnownPeer | null, why: CountersignError | null): void
+  ended(peer: PeerMember | null, why: CountersignError | null): void
 }
 
 export class InboundStream {
   readonly #call: Call
-  readonly #options: PeersOptions
-  readonly #memberList: MemberList
-  readonly #presence: OwnPresence
+  readonly #own: Endpoint
   readonly #events: InboundEvents
-  #peer: KnownPeer | null = null
+  #peer: PeerMember | null = null
   #isIdentified = false
   #run: KnownRun | null = null
   /** Callbacks waiting for the answer to a roll call. */
@@ -40,17 +36,9 @@ export class InboundStream {
   /** The host that the peer dials from. */
   readonly address: string
 
-  constructor(
-    call: Call,
-    options: PeersOptions,
-    memberList: MemberList,
-    presence: OwnPresence,
-    events: InboundEvents,
-  ) {
+  constructor(call: Call, own: Endpoint, events: InboundEvents) {
     this.#call = call
-    this.#options = options
-    this.#memberList = memberList
-    this.#presence = presence
+    this.#own = own
     this.#events = events
     // Read the address now, because it is unavailable after a reset. It is `host:port`, and a dual-stack socket reports
     // IPv4 in IPv6 form.
@@ -78,7 +66,7 @@ export class InboundStream {
     this.#end(null, why)
   }
 
-  get peer(): KnownPeer | null {
+  get peer(): PeerMember | null {
     return this.#peer
   }
 
@@ -139,10 +127,10 @@ export class InboundStream {
     const { sslPeerCertificate } = this.#call.getAuthContext()
     const names = certificateNames(sslPeerCertificate?.subjectaltname)
     const claimed = { hello: frame.hello, certificateNames: names }
-    const isOwn = frame.hello.nodeId === this.#options.nodeId
+    const isOwn = frame.hello.nodeId === this.#own.options.nodeId
     const identified = isOwn
-      ? this.#memberList.identifyOwn(claimed)
-      : this.#memberList.identify(null, claimed)
+      ? this.#own.memberList.identifyOwn(claimed)
+      : this.#own.memberList.identify(null, claimed)
     if (identified.kind === 'refused') {
       this.#refuse(identified.error)
       return
@@ -158,16 +146,16 @@ export class InboundStream {
     }
     if (admission.kind === 'admitted') this.#peer = identified.peer
     const hello = {
-      ...ownHello(this.#options, this.#memberList.ownAddress),
-      run: this.#presence.run.next(),
+      ...ownHello(this.#own.options, this.#own.memberList.ownAddress),
+      run: this.#own.presence.run.next(),
     }
     this.#call.write(encodeFrame({ kind: 'hello', hello }))
     if (admission.kind === 'admitted') this.#events.identified(identified.peer, frame.hello)
   }
 
-  #receiveFrom(peer: KnownPeer, frame: Exclude<Frame, { kind: 'hello' }>): void {
+  #receiveFrom(peer: PeerMember, frame: Exclude<Frame, { kind: 'hello' }>): void {
     if (frame.kind === 'messages') {
-      const { nodeId } = this.#options
+      const { nodeId } = this.#own.options
       if (frame.messages.some((message) => message.from !== peer.id || message.to !== nodeId)) {
         const why = 'The sender or receiver of a message does not match the stream.'
         this.#refuse(new CountersignError('MALFORMED_REQUEST', why))

@@ -1,3 +1,3 @@
-export { createPeers, type GrpcPeers } from './peers.js'
+export { createPeers } from './peers.js'
 export { askForTransfer, showRestore } from './calls.js'
-export type { KnownPeer, PeersOptions, TransportTiming } from './options.js'
+export type { PeersOptions } from './options.js'

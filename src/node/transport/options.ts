@@ -14,7 +14,7 @@ export interface PeersOptions {
   /** host:port to listen on. Port 0 picks a free one; see {@link GrpcPeers.listeningPort}. */
   readonly listen: string
   /** The other nodes at startup, with their incarnations from genesis or the log. */
-  readonly peers: readonly KnownPeer[]
+  readonly peers: readonly PeerMember[]
   /** PEM. The certificate carries the DNS name `<nodeId>.node`. */
   readonly tls: PeerIdentity
   /** A stream that accepts no data for this long is closed. */
@@ -26,8 +26,6 @@ export interface PeersOptions {
   /** Default: this process's identity. */
   readonly process?: OwnRun
 }
-
-export type KnownPeer = PeerMember
 
 /** TLS material in PEM. The fields are read again for each connection. */
 export interface PeerIdentity {

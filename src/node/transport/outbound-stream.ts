@@ -13,9 +13,8 @@ import {
   type Hello,
 } from '../../wire/index.js'
 import { asBytes, openClient, refusalOf } from './channel.js'
-import { certificateNames, ownHello, type MemberList } from './peer-identity.js'
-import type { KnownPeer, PeersOptions, TransportTiming } from './options.js'
-import type { OwnPresence } from './one-identity.js'
+import { certificateNames, ownHello, type Endpoint } from './peer-identity.js'
+import type { PeerMember } from '../ports/index.js'
 
 /** Frames and bytes that a stream may hold unflushed before messages queue. */
 const unflushedFramesMax = 16
@@ -36,13 +35,10 @@ interface OutboundEvents {
 }
 
 export class OutboundStream {
-  readonly #options: PeersOptions
-  readonly #memberList: MemberList
-  readonly #presence: OwnPresence
-  readonly #peer: KnownPeer
+  readonly #own: Endpoint
+  readonly #peer: PeerMember
   readonly #events: OutboundEvents
   readonly #client: Client
-  readonly #timing: TransportTiming
   #stream: Stream | null = null
   #helloTimer: NodeJS.Timeout | null = null
   #openSince: number | null = null
@@ -50,22 +46,11 @@ export class OutboundStream {
   /** Null until Hello has passed both ways. */
   outbox: Outbox | null = null
 
-  constructor(
-    options: PeersOptions,
-    timing: TransportTiming,
-    memberList: MemberList,
-    presence: OwnPresence,
-    peer: KnownPeer,
-    address: HostPort,
-    events: OutboundEvents,
-  ) {
-    this.#options = options
-    this.#timing = timing
-    this.#memberList = memberList
-    this.#presence = presence
+  constructor(own: Endpoint, peer: PeerMember, address: HostPort, events: OutboundEvents) {
+    this.#own = own
     this.#peer = peer
     this.#events = events
-    this.#client = openClient(options, timing, peer, address)
+    this.#client = openClient(own.options, own.timing, peer, address)
   }
 
   start(): void {
@@ -73,7 +58,7 @@ export class OutboundStream {
     this.#stream = stream
     this.#helloTimer = setTimeout(() => {
       this.#end(new CountersignError('UNREACHABLE', 'The peer did not send Hello in time.'))
-    }, this.#timing.helloTimeoutMs)
+    }, this.#own.timing.helloTimeoutMs)
     stream.on('data', (bytes: Uint8Array) => {
       this.#receive(bytes)
     })
@@ -83,8 +68,8 @@ export class OutboundStream {
     stream.on('end', () => {
       this.#end(new CountersignError('UNREACHABLE', 'The peer closed the stream.'))
     })
-    const hello = ownHello(this.#options, this.#memberList.ownAddress)
-    const run = this.#presence.run.next()
+    const hello = ownHello(this.#own.options, this.#own.memberList.ownAddress)
+    const run = this.#own.presence.run.next()
     stream.write(encodeFrame({ kind: 'hello', hello: { ...hello, run } }))
   }
 
@@ -102,9 +87,9 @@ export class OutboundStream {
       return
     }
     if (frame.kind === 'rollCall' && this.outbox !== null) {
-      this.#stream?.write(encodeFrame({ kind: 'present', leaving: this.#presence.isLeaving }))
+      this.#stream?.write(encodeFrame({ kind: 'present', leaving: this.#own.presence.isLeaving }))
       const { runId, address } = frame
-      const isCopy = runId !== this.#presence.run.id && !this.#presence.isLeaving
+      const isCopy = runId !== this.#own.presence.run.id && !this.#own.presence.isLeaving
       if (isCopy) this.#events.copySeen?.(address)
       return
     }
@@ -117,7 +102,7 @@ export class OutboundStream {
     const certificate = this.#stream?.getAuthContext()?.sslPeerCertificate
     const names = certificate?.subjectaltname
     const claimed = { hello, certificateNames: certificateNames(names) }
-    const identified = this.#memberList.identify(this.#peer, claimed)
+    const identified = this.#own.memberList.identify(this.#peer, claimed)
     if (identified.kind === 'refused') {
       this.#end(identified.error)
       return
@@ -131,7 +116,7 @@ export class OutboundStream {
       stuck: (why) => {
         this.#end(new CountersignError('BUSY', `The stream was closed: ${why}.`))
       },
-      stuckAfterMs: this.#options.electionTimeoutMs,
+      stuckAfterMs: this.#own.options.electionTimeoutMs,
     })
     this.#events.connected(hello, certificate?.raw)
   }

@@ -5,61 +5,46 @@
  */
 import { CountersignError } from '../../base/errors.js'
 import type { PeerEvents } from '../ports/index.js'
-import {
-  copiedError,
-  isYounger,
-  type Admission,
-  type OwnPresence,
-  type PeerProcess,
-} from './one-identity.js'
-import type { PeersOptions, TransportTiming } from './options.js'
+import { copiedError, isYounger, type Admission, type PeerProcess } from './one-identity.js'
 import { OutboundStream } from './outbound-stream.js'
 import { parseAddress } from '../../base/address.js'
 import { probe } from './probe.js'
-import { MemberList } from './peer-identity.js'
+import { MemberList, type Endpoint } from './peer-identity.js'
 
 /** The most checks skipped in a row while a peer is connected. A TLS handshake costs as much as seconds of idling. */
 const skippedWhileSeenMax = 5
 
 export class OwnAddress {
-  readonly #options: PeersOptions
-  readonly #timing: TransportTiming
-  readonly #memberList: MemberList
-  readonly #presence: OwnPresence
+  readonly #own: Endpoint
   readonly #events: Pick<PeerEvents, 'copySeen' | 'displaced'>
   #timer: NodeJS.Timeout | null = null
   #stream: OutboundStream | null = null
   #isStopped = false
 
-  constructor(
-    options: PeersOptions,
-    timing: TransportTiming,
-    memberList: MemberList,
-    presence: OwnPresence,
-    events: Pick<PeerEvents, 'copySeen' | 'displaced'>,
-  ) {
-    this.#options = options
-    this.#timing = { ...timing, helloTimeoutMs: timing.rollCallMs }
-    this.#memberList = memberList
-    this.#presence = presence
+  constructor(own: Endpoint, events: Pick<PeerEvents, 'copySeen' | 'displaced'>) {
+    this.#own = own
     this.#events = events
   }
 
   /** Checks once. Rejects with NODE_COPIED if this process must stop. */
   async ask(): Promise<void> {
-    const { nodeId: id, incarnation } = this.#options
-    const address = parseAddress(this.#memberList.ownAddress)
+    const { nodeId: id, incarnation } = this.#own.options
+    const address = parseAddress(this.#own.memberList.ownAddress)
     if (address === null) return
-    if ((await probe(address, this.#timing.rollCallMs).result) !== 'open' || this.#isStopped) return
-    const self = { id, incarnation, address: this.#memberList.ownAddress }
-    const onlySelf = new MemberList({ ...this.#options, peers: [self] })
+    if ((await probe(address, this.#own.timing.rollCallMs).result) !== 'open' || this.#isStopped)
+      return
+    const self = { id, incarnation, address: this.#own.memberList.ownAddress }
+    const onlySelf = new MemberList({ ...this.#own.options, peers: [self] })
+    const timing = { ...this.#own.timing, helloTimeoutMs: this.#own.timing.rollCallMs }
     const why = await new Promise<CountersignError | null>((resolve) => {
       const stream = new OutboundStream(
-        ...([this.#options, this.#timing, onlySelf, this.#presence, self, address] as const),
+        { ...this.#own, timing, memberList: onlySelf },
+        self,
+        address,
         {
           connected: ({ run }) => {
             // If this process is the older one, this is its only way to learn of the copy.
-            if (run?.id !== this.#presence.run.id) {
+            if (run?.id !== this.#own.presence.run.id) {
               this.#events.copySeen({ node: id, address: self.address })
             }
             stream.close()
@@ -89,7 +74,7 @@ export class OwnAddress {
           if (!this.#isStopped) this.#events.displaced(CountersignError.from(thrown))
         },
       )
-    }, this.#timing.ownAddressMs)
+    }, this.#own.timing.ownAddressMs)
   }
 
   stop(): void {
@@ -100,17 +85,17 @@ export class OwnAddress {
 
   /** Handles a stream that claims to be this node. Usually it comes from this process's own check. */
   arrives(newcomer: PeerProcess): Admission {
-    const { nodeId } = this.#options
+    const { nodeId } = this.#own.options
     const nowMs = performance.now()
-    const own = this.#presence.run.known(nowMs)
+    const own = this.#own.presence.run.known(nowMs)
     if (newcomer.run?.id === own.id) return { kind: 'greeted' }
-    if (this.#presence.isLeaving) {
+    if (this.#own.presence.isLeaving) {
       const error = new CountersignError('NODE_STOPPING', `${nodeId} is shutting down.`)
       return { kind: 'refused', error }
     }
     this.#events.copySeen({ node: nodeId, address: newcomer.address })
     if (isYounger(newcomer.run, own)) {
-      const elder = { run: own, address: this.#memberList.ownAddress }
+      const elder = { run: own, address: this.#own.memberList.ownAddress }
       return { kind: 'refused', error: copiedError(nodeId, elder, nowMs) }
     }
     this.#events.displaced(copiedError(nodeId, newcomer, nowMs))

@@ -3,7 +3,21 @@ import { CountersignError } from '../../base/errors.js'
 import type { NodeId } from '../../raft/index.js'
 import type { Hello } from '../../wire/index.js'
 import type { KnownMembers, PeerMember } from '../ports/index.js'
-import { protocol, type KnownPeer, type PeersOptions, type CallerIdentity } from './options.js'
+import type { OwnPresence } from './one-identity.js'
+import {
+  protocol,
+  type PeersOptions,
+  type CallerIdentity,
+  type TransportTiming,
+} from './options.js'
+
+/** What all connections of one node share. */
+export interface Endpoint {
+  readonly options: PeersOptions
+  readonly timing: TransportTiming
+  readonly memberList: MemberList
+  readonly presence: OwnPresence
+}
 
 /** Returns the DNS name in a node's certificate, which TLS verifies as the host name. */
 export function certificateName(nodeId: string): string {
@@ -33,14 +47,14 @@ interface ClaimedIdentity {
 
 export interface IdentityRules {
   readonly clusterId: string
-  readonly peers: readonly KnownPeer[]
+  readonly peers: readonly PeerMember[]
   /** Ids of removed nodes, which are never used again. */
   readonly removed?: readonly NodeId[]
   /** Accepts any certificate of the cluster's CA, as a joining node must. */
   readonly anyone?: boolean
 }
 
-type Identified = { readonly kind: 'peer'; readonly peer: KnownPeer } | PeerRefused
+type Identified = { readonly kind: 'peer'; readonly peer: PeerMember } | PeerRefused
 
 /**
  * Returns the known peer, or a refusal with the field that differs and both values. `expected` is the peer that was
@@ -49,7 +63,7 @@ type Identified = { readonly kind: 'peer'; readonly peer: KnownPeer } | PeerRefu
  */
 export function identifyPeer(
   rules: IdentityRules,
-  expected: KnownPeer | null,
+  expected: PeerMember | null,
   claimed: ClaimedIdentity,
 ): Identified {
   const { hello, certificateNames } = claimed
@@ -157,7 +171,7 @@ export class MemberList {
   }
 
   /** True if a peer that was authenticated earlier is still allowed. */
-  admits(peer: KnownPeer): boolean {
+  admits(peer: PeerMember): boolean {
     const { members, anyone } = this.#known
     const member = members.find(({ id }) => id === peer.id)
     return member === undefined
@@ -165,7 +179,7 @@ export class MemberList {
       : member.incarnation === peer.incarnation
   }
 
-  isRemoved({ id }: Pick<KnownPeer, 'id'>): boolean {
+  isRemoved({ id }: Pick<PeerMember, 'id'>): boolean {
     return this.#known.removed.includes(id)
   }
 
@@ -186,7 +200,7 @@ export class MemberList {
   }
 
   /** `expected` is the peer that was dialled; null on the accepting side. */
-  identify(expected: KnownPeer | null, claimed: ClaimedIdentity): Identified {
+  identify(expected: PeerMember | null, claimed: ClaimedIdentity): Identified {
     const { members, removed, anyone } = this.#known
     const rules = { ...this.#options, peers: members, removed, anyone }
     return identifyPeer(rules, expected, claimed)

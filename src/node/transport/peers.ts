@@ -50,6 +50,7 @@ export function createPeers(options: PeersOptions): GrpcPeers {
   const timing: TransportTiming = { ...defaultTiming, ...options.timing }
   const memberList = new MemberList(options)
   const presence = new OwnPresence(options.process ?? ownRun)
+  const endpoint = { options, timing, memberList, presence }
   const dialers = new Map<NodeId, Dialer>()
   const leaving = new Map<NodeId, NodeJS.Timeout>()
   let acceptor: Acceptor | null = null
@@ -59,7 +60,7 @@ export function createPeers(options: PeersOptions): GrpcPeers {
   async function start(events: PeerEvents): Promise<void> {
     invariant(acceptor === null, 'The peer transport is started once.')
     for (const peer of memberList.members) addDialer(peer, events)
-    ownAddress = new OwnAddress(options, timing, memberList, presence, events)
+    ownAddress = new OwnAddress(endpoint, events)
     acceptor = createAcceptor(events, ownAddress)
     await ownAddress.ask()
     await acceptor.listen()
@@ -84,7 +85,7 @@ export function createPeers(options: PeersOptions): GrpcPeers {
           dialers.get(peer)?.hurry()
         },
       }
-      return new Acceptor(options, timing, memberList, acceptorEvents, presence, own)
+      return new Acceptor(endpoint, acceptorEvents, own)
     } catch (cause) {
       const message = 'The TLS key, certificate or CA of the peer port cannot be used.'
       throw new CountersignError('CONFIG_INVALID', message, { cause })
@@ -92,7 +93,7 @@ export function createPeers(options: PeersOptions): GrpcPeers {
   }
 
   function addDialer(peer: PeerMember, events: PeerEvents): Dialer {
-    const dialer = new Dialer(options, timing, memberList, presence, peer, events)
+    const dialer = new Dialer(endpoint, peer, events)
     dialers.set(peer.id, dialer)
     return dialer
   }
@@ -162,7 +163,7 @@ export function createPeers(options: PeersOptions): GrpcPeers {
       if (peer === undefined) {
         throw new CountersignError('UNREACHABLE', `${from} is not a known member.`)
       }
-      return fetchFrom(options, timing, memberList, peer, query)
+      return fetchFrom(endpoint, peer, query)
     },
     links(): readonly PeerLink[] {
       return [...dialers.values()].map((dialer) => {

@@ -15,7 +15,7 @@ import {
   type CertificateSummary,
 } from '../../base/certificates.js'
 import { tlsHandshake } from '../../base/tls-handshake.js'
-import type { KnownPeer, PeerIdentity, PeersOptions } from './options.js'
+import type { PeerIdentity, PeersOptions } from './options.js'
 import { certificateName } from './peer-identity.js'
 
 type ProbeResult = 'open' | 'refused' | 'silent'
@@ -118,7 +118,7 @@ const verdictMs = 500
  */
 export function tlsFailure(
   { tls }: Pick<PeersOptions, 'tls'>,
-  peer: Pick<KnownPeer, 'id'>,
+  peer: { readonly id: string },
   { host, port }: HostPort,
   waitMs: number,
 ): Promise<string | null> {

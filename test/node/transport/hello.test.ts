@@ -1,10 +1,11 @@
 import t from 'tap'
 import { certificateNames, identifyPeer } from '../../../src/node/transport/peer-identity.js'
-import type { KnownPeer, PeersOptions } from '../../../src/node/transport/index.js'
+import type { PeerMember } from '../../../src/node/ports/index.js'
+import type { PeersOptions } from '../../../src/node/transport/options.js'
 import type { Hello } from '../../../src/wire/index.js'
 
-const second: KnownPeer = { id: 'node-2', address: 'b:1', incarnation: 'two' }
-const third: KnownPeer = { id: 'node-3', address: 'c:1', incarnation: 'three' }
+const second: PeerMember = { id: 'node-2', address: 'b:1', incarnation: 'two' }
+const third: PeerMember = { id: 'node-3', address: 'c:1', incarnation: 'three' }
 const options: PeersOptions = {
   clusterId: 'cluster',
   nodeId: 'node-1',
@@ -39,7 +40,7 @@ await t.test('a known peer, dialled or not', (t) => {
 })
 
 await t.test('each field that may not fit is named, with both sides', (t) => {
-  const rows: [string, KnownPeer | null, Partial<Hello>, readonly string[], object][] = [
+  const rows: [string, PeerMember | null, Partial<Hello>, readonly string[], object][] = [
     ['cluster', null, { clusterId: 'x' }, names, { field: 'clusterId', ours: 'cluster' }],
     ['unknown node', null, { nodeId: 'node-9' }, names, { field: 'nodeId', theirs: 'node-9' }],
     ['another than was dialled', third, {}, names, { field: 'nodeId', ours: 'node-3' }],

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import net from 'node:net'
 import { Client, credentials, type ClientDuplexStream, type ServiceError } from '@grpc/grpc-js'
 import t, { type Test } from 'tap'
-import type { PeersOptions, TransportTiming } from '../../../src/node/transport/index.js'
+import type { PeersOptions, TransportTiming } from '../../../src/node/transport/options.js'
 import { exchange, encodeFrame, type Frame, messageBytesMax } from '../../../src/wire/index.js'
 import { at, eventually, group, heartbeat, patient, startPeers, type Started } from './nodes.js'
 

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import type { PeersOptions } from '../../../src/node/transport/index.js'
+import type { PeersOptions } from '../../../src/node/transport/options.js'
 import { repositoryRoot } from '../../support/repository.js'
 import { at, group, patient, startPeers } from './nodes.js'
 

@@ -28,11 +28,8 @@ import type {
   VitalsReport,
   FetchQuery,
 } from '../../../src/wire/index.js'
-import {
-  createPeers,
-  type GrpcPeers,
-  type PeersOptions,
-} from '../../../src/node/transport/index.js'
+import { createPeers, type GrpcPeers } from '../../../src/node/transport/peers.js'
+import type { PeersOptions } from '../../../src/node/transport/options.js'
 
 export const clusterId = 'c1'.repeat(32)
 
