@@ -7,9 +7,9 @@ import type { SnapshotMeta } from '../raft/index.js'
 import { compareCodeUnits, sha256 } from '../signing/index.js'
 import type { AuditLeaf } from './audit-log/audit-log-store.js'
 import { systemDisk } from './disk.js'
-import { diskFull, openFailure, writeFailure } from './failure.js'
+import { diskFull, openFailure } from './failure.js'
 import { openSnapshotStore } from './snapshots/file-snapshot-store.js'
-import { replaceFile, systemFiles } from './files.js'
+import { systemFiles } from './files.js'
 import { dataFiles, raftKeys } from './keys.js'
 import { GuardFile } from './level-log-store.js'
 import { openAuditLog } from './audit-log/stored-audit-log.js'
@@ -22,6 +22,7 @@ import {
   type HardStateRecord,
   type Identity,
 } from './record.js'
+import { keepText } from './small-files.js'
 import type { SnapshotRecord } from './snapshots/snapshot-file.js'
 
 /**
@@ -163,14 +164,7 @@ export async function endDataDirectory(
   epoch: number,
   nodes: readonly string[],
 ): Promise<void> {
-  const file = join(directory, dataFiles.ended)
-  const text = markOf({ epoch, nodes })
-  try {
-    await replaceFile(file, new TextEncoder().encode(text), systemFiles)
-    await systemFiles.syncDirectory(directory)
-  } catch (thrown) {
-    throw writeFailure(file, thrown)
-  }
+  await keepText(join(directory, dataFiles.ended), markOf({ epoch, nodes }))
 }
 
 /** The restore that replaced a data directory. */

@@ -1,24 +1,17 @@
 /** Stores which notices were delivered. An unreadable file counts as empty, because that only repeats notices. */
 import { join } from 'node:path'
 import { writeFailure } from './failure.js'
-import { readWhole, replaceFile, systemFiles } from './files.js'
+import { replaceFile, systemFiles } from './files.js'
 import { dataFiles } from './keys.js'
-
-const bytesMax = 1024 * 1024
+import { readList } from './small-files.js'
 
 interface Mark {
   readonly key: string
   readonly atMs: number
 }
 
-export async function readDelivered(directory: string): Promise<readonly Mark[]> {
-  try {
-    const bytes = await readWhole(join(directory, dataFiles.delivered), bytesMax, systemFiles)
-    const marks: unknown = JSON.parse(bytes?.toString() ?? '[]')
-    return Array.isArray(marks) ? marks.filter(isMark) : []
-  } catch {
-    return []
-  }
+export function readDelivered(directory: string): Promise<readonly Mark[]> {
+  return readList(join(directory, dataFiles.delivered), isMark)
 }
 
 export async function keepDelivered(directory: string, marks: readonly Mark[]): Promise<void> {

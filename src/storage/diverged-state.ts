@@ -16,8 +16,9 @@
 import { join } from 'node:path'
 import { CountersignError } from '../base/errors.js'
 import { guarded, openFailure, writeFailure } from './failure.js'
-import { readWhole, replaceFile, systemFiles, type Files } from './files.js'
+import { readWhole, systemFiles, type Files } from './files.js'
 import { dataFiles } from './keys.js'
+import { keepText } from './small-files.js'
 
 const evidenceName = 'diverged.json'
 const asideFolder = 'diverged'
@@ -41,12 +42,7 @@ export async function keepEvidence(
   files: Files = systemFiles,
 ): Promise<string> {
   const path = join(directory, evidenceName)
-  try {
-    await replaceFile(path, Buffer.from(`${JSON.stringify(evidence, null, 2)}\n`), files)
-    await files.syncDirectory(directory)
-  } catch (thrown) {
-    throw writeFailure(path, thrown)
-  }
+  await keepText(path, `${JSON.stringify(evidence, null, 2)}\n`, files)
   return path
 }
 

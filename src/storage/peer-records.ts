@@ -3,11 +3,8 @@
  * them, so an unreadable file counts as empty.
  */
 import { join } from 'node:path'
-import { writeFailure } from './failure.js'
-import { readWhole, replaceFile, systemFiles, type Files } from './files.js'
 import { dataFiles } from './keys.js'
-
-const bytesMax = 1024 * 1024
+import { keepText, readList } from './small-files.js'
 
 interface PeerRecord {
   readonly node: string
@@ -29,40 +26,28 @@ export interface PeerDiskRecord extends PeerRecord {
   readonly writes: number
 }
 
-export function readSetBack(
-  directory: string,
-  files: Files = systemFiles,
-): Promise<readonly SetBackRecord[]> {
-  return read<SetBackRecord>(join(directory, dataFiles.setBack), ['noticedMs'], files)
+export function readSetBack(directory: string): Promise<readonly SetBackRecord[]> {
+  return read<SetBackRecord>(join(directory, dataFiles.setBack), ['noticedMs'])
 }
 
-export function keepSetBack(
-  directory: string,
-  records: readonly SetBackRecord[],
-  files: Files = systemFiles,
-): Promise<void> {
-  return keep(directory, dataFiles.setBack, records, files)
+export function keepSetBack(directory: string, records: readonly SetBackRecord[]): Promise<void> {
+  return keep(directory, dataFiles.setBack, records)
 }
 
-export function readPeerDisks(
-  directory: string,
-  files: Files = systemFiles,
-): Promise<readonly PeerDiskRecord[]> {
-  return read<PeerDiskRecord>(join(directory, dataFiles.peerDisks), ['startedMs', 'writes'], files)
+export function readPeerDisks(directory: string): Promise<readonly PeerDiskRecord[]> {
+  return read<PeerDiskRecord>(join(directory, dataFiles.peerDisks), ['startedMs', 'writes'])
 }
 
 export function keepPeerDisks(
   directory: string,
   records: readonly PeerDiskRecord[],
-  files: Files = systemFiles,
 ): Promise<void> {
-  return keep(directory, dataFiles.peerDisks, records, files)
+  return keep(directory, dataFiles.peerDisks, records)
 }
 
-async function read<Kept extends PeerRecord>(
+function read<Kept extends PeerRecord>(
   path: string,
   numbers: readonly (keyof Kept)[],
-  files: Files,
 ): Promise<readonly Kept[]> {
   const isRecord = (record: unknown): record is Kept => {
     const fields = (record ?? {}) as Partial<Kept>
@@ -70,26 +55,9 @@ async function read<Kept extends PeerRecord>(
     const isNamed = typeof fields.node === 'string' && typeof fields.incarnation === 'string'
     return isNamed && all.every((number) => Number.isSafeInteger(number))
   }
-  try {
-    const bytes = await readWhole(path, bytesMax, files)
-    const records: unknown = JSON.parse(bytes?.toString() ?? '[]')
-    return Array.isArray(records) ? records.filter(isRecord) : []
-  } catch {
-    return []
-  }
+  return readList(path, isRecord)
 }
 
-async function keep(
-  directory: string,
-  name: string,
-  records: readonly PeerRecord[],
-  files: Files,
-): Promise<void> {
-  const path = join(directory, name)
-  try {
-    await replaceFile(path, Buffer.from(`${JSON.stringify(records, null, 2)}\n`), files)
-    await files.syncDirectory(directory)
-  } catch (thrown) {
-    throw writeFailure(path, thrown)
-  }
+function keep(directory: string, name: string, records: readonly PeerRecord[]): Promise<void> {
+  return keepText(join(directory, name), `${JSON.stringify(records, null, 2)}\n`)
 }
