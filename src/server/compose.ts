@@ -23,9 +23,7 @@ export async function composeNode(options: StartOptions): Promise<RunningNode> {
   const parts = await readParts(options)
   const examined = await examineOwnStores(parts)
   const { certificates } = parts
-  stopOrder.set('certificates', () => {
-    certificates.stop()
-  })
+  stopOrder.set('certificates', certificates)
   certificates.start()
   try {
     const stores = await repairUntilSound(parts, examined, options.stop)

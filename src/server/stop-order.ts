@@ -25,8 +25,11 @@ export class StopOrder {
   }
 
   /** Registers how to stop a part. Call it as soon as the part exists. */
-  set(part: Part, ...stops: readonly Stop[]): void {
-    this.#stops.set(part, stops)
+  set(part: Part, ...stops: readonly (Stop | { stop: Stop })[]): void {
+    this.#stops.set(
+      part,
+      stops.map((each) => ('stop' in each ? () => each.stop() : each)),
+    )
   }
 
   /** Call this when another part has taken over stopping it. */

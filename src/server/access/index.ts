@@ -7,7 +7,7 @@ export {
   refusedBecause,
   type ReaderIdentity,
 } from './callers.js'
-export { RateLimit, type Allowance } from '../../base/rate-limit.js'
+export { RateLimit } from '../../base/rate-limit.js'
 export { isNoise } from './noise.js'
 export {
   configFor,

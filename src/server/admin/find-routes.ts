@@ -5,7 +5,7 @@ import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { ChangeSearch, RolledBack } from '../../queries/index.js'
 import type { NodeReads } from '../access/index.js'
-import { admit, readFor, type RouteRow } from '../http/index.js'
+import { admit, readFor, withQuery, type RouteRow } from '../http/index.js'
 import { readInTurns } from '../reading/index.js'
 import { behindOf, changeFilters, cursorOf, cursorSchema, statesIn } from './change-filters.js'
 import { changeRows, searchInSteps, type ChangeRow } from './changes-view.js'
@@ -61,10 +61,6 @@ interface SearchQuery {
   readonly cursor?: string
 }
 
-const queryOf = (properties: object) => ({
-  schema: { querystring: { type: 'object', additionalProperties: false, properties } },
-})
-
 const moment = { type: 'integer', minimum: 0, maximum: Number.MAX_SAFE_INTEGER } as const
 
 const searching = {
@@ -84,7 +80,7 @@ export function addFindRoutes(
 ): void {
   server.get<{ Querystring: SearchQuery }>(
     '/search',
-    queryOf({
+    withQuery({
       ...changeFilters,
       ...searching,
       order: { type: 'string', enum: ['opened', 'decided'] },
@@ -102,13 +98,16 @@ export function addFindRoutes(
   )
   server.get<{ Querystring: { person?: string; limit: number } }>(
     '/waiting',
-    queryOf({ limit: changeFilters.limit, person: changeFilters.author }),
+    withQuery({ limit: changeFilters.limit, person: changeFilters.author }),
     (request, reply) =>
       waitingView(readerOf(request), { ...request.query, ...readFor(reply) }, clock().nowMs),
   )
   server.get<{ Querystring: { path?: string; change?: string } }>(
     '/rollbacks',
-    queryOf({ path: changeFilters.prefix, change: { type: 'string', pattern: '^[0-9a-f]{32}$' } }),
+    withQuery({
+      path: changeFilters.prefix,
+      change: { type: 'string', pattern: '^[0-9a-f]{32}$' },
+    }),
     async (request): Promise<RollbacksAnswer> => {
       const { node } = readerOf(request)
       const { change, ...where } = request.query
@@ -132,7 +131,7 @@ export function addDeploymentsRoute(
   const target = { type: 'string', maxLength: deploymentLimits.targetBytesMax } as const
   server.get<{ Querystring: SearchQuery & { readonly target?: string } }>(
     '/deployments',
-    queryOf({ ...searching, target }),
+    withQuery({ ...searching, target }),
     async (request, reply): Promise<DeploymentsAnswer> => {
       admit(request, callers)
       const { node } = readerOf(request)

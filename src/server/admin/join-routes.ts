@@ -1,7 +1,7 @@
 /** The mailbox of requests to join, for the page. */
 import type { FastifyInstance } from 'fastify'
 import type { SignedRequest } from '../../client/invitations/index.js'
-import type { RouteRow } from '../http/index.js'
+import { withQuery, type RouteRow } from '../http/index.js'
 import { requestTextMax, type Mailbox, type RequestsQuery } from '../invitations/index.js'
 import { senderChecks, type MessagesPort } from './signing-routes.js'
 
@@ -19,11 +19,7 @@ export const joinRoutes: readonly RouteRow[] = [
 ]
 
 const id = { type: 'string', pattern: '^[a-z0-9][a-z0-9-]{0,62}$' } as const
-const querystring = {
-  type: 'object',
-  additionalProperties: false,
-  properties: { person: id, id },
-} as const
+const parameters = { person: id, id } as const
 
 /** Without `port`, the list is empty. Only callers that may send signed messages can hand a request in. */
 export function addJoinRoutes(
@@ -33,7 +29,7 @@ export function addJoinRoutes(
 ): void {
   server.get<{ Querystring: RequestsQuery }>(
     '/join-requests',
-    { schema: { querystring } },
+    withQuery(parameters),
     async ({ query }) => ({ requests: (await port?.mailbox.list(query)) ?? [] }),
   )
   if (port === undefined || messages === undefined) return

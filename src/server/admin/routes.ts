@@ -9,7 +9,7 @@ import type {
   SignalsPort,
 } from '../../node/ports/index.js'
 import type { NodeReads } from '../access/index.js'
-import { answerError, readFor, securityHeaders, type RouteRow } from '../http/index.js'
+import { answerError, readFor, securityHeaders, withQuery, type RouteRow } from '../http/index.js'
 import { incidentsPage, readInTurns } from '../reading/index.js'
 import { changeFilters, statesIn } from './change-filters.js'
 import { changesView, type ChangesView } from './changes-view.js'
@@ -164,20 +164,12 @@ export const routes: readonly RouteRow[] = [
 ]
 
 const changesQuery = {
-  type: 'object',
-  additionalProperties: false,
-  properties: {
-    ...changeFilters,
-    before: { type: 'integer', minimum: 1, maximum: Number.MAX_SAFE_INTEGER },
-    id: { type: 'string', pattern: '^[0-9a-f]{4,32}$' },
-  },
+  ...changeFilters,
+  before: { type: 'integer', minimum: 1, maximum: Number.MAX_SAFE_INTEGER },
+  id: { type: 'string', pattern: '^[0-9a-f]{4,32}$' },
 } as const
 
-const incidentsQuery = {
-  type: 'object',
-  additionalProperties: false,
-  properties: { limit: changesQuery.properties.limit, before: changesQuery.properties.before },
-} as const
+const incidentsQuery = { limit: changesQuery.limit, before: changesQuery.before } as const
 
 export const changeParams = {
   type: 'object',
@@ -209,14 +201,12 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
     return answerError(reply, new CountersignError('NODE_STARTING', message))
   })
   server.get('/status', () => statusView(node.status(), clock(), { signals, response }))
-  server.get<{ Querystring: ChangesQuery }>(
-    '/changes',
-    { schema: { querystring: changesQuery } },
-    (request, reply) => readChanges(readerOf(request).node, filterOf(node, request.query), reply),
+  server.get<{ Querystring: ChangesQuery }>('/changes', withQuery(changesQuery), (request, reply) =>
+    readChanges(readerOf(request).node, filterOf(node, request.query), reply),
   )
   server.get<{ Querystring: Pick<ChangesQuery, 'limit' | 'before'> }>(
     '/incidents',
-    { schema: { querystring: incidentsQuery } },
+    withQuery(incidentsQuery),
     async (request, reply) => {
       const { query } = request
       const { value, firstRevision: revision } = await readInTurns(

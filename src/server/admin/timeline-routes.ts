@@ -5,7 +5,7 @@ import type { Steps } from '../../base/steps.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads, NodeFailure, SignalFacts, SignalsPort } from '../../node/ports/index.js'
 import type { FreezeSpan, Period, TimelineEvents } from '../../queries/index.js'
-import { isAdmitted, readFor, type RouteRow } from '../http/index.js'
+import { isAdmitted, readFor, withQuery, type RouteRow } from '../http/index.js'
 import { readInTurns } from '../reading/index.js'
 import { changeRows } from './changes-view.js'
 import {
@@ -75,17 +75,13 @@ interface TimelineRequest {
 /** The last moment that a `Date` can hold. */
 const moment = { type: 'integer', minimum: 0, maximum: 8.64e15 } as const
 
-const querystring = {
-  type: 'object',
-  additionalProperties: false,
-  properties: {
-    last: { ...moment, minimum: 1, default: 3_600_000 },
-    from: moment,
-    to: moment,
-    limit: { type: 'integer', minimum: 1, maximum: timelineEventsMax, default: timelineEventsMax },
-    signal: { type: 'string', maxLength: 100 },
-    only: { type: 'string', enum: ['events'] },
-  },
+const parameters = {
+  last: { ...moment, minimum: 1, default: 3_600_000 },
+  from: moment,
+  to: moment,
+  limit: { type: 'integer', minimum: 1, maximum: timelineEventsMax, default: timelineEventsMax },
+  signal: { type: 'string', maxLength: 100 },
+  only: { type: 'string', enum: ['events'] },
 } as const
 
 interface TimelineParts {
@@ -106,7 +102,7 @@ export function addTimelineRoutes(
   }
   server.get<{ Querystring: TimelineRequest }>(
     '/timeline',
-    { schema: { querystring } },
+    withQuery(parameters),
     async (request, reply): Promise<TimelineAnswer> => {
       const { node } = readers.of(request)
       const { limit, signal, only } = request.query

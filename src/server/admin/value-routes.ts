@@ -6,7 +6,7 @@ import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { EntryView, HistoryView } from '../../queries/index.js'
 import type { NodeReads } from '../access/index.js'
-import { admit, Encoded, readFor, sendJson } from '../http/index.js'
+import { admit, Encoded, readFor, sendJson, withQuery } from '../http/index.js'
 import { readInTurns, valueAt } from '../reading/index.js'
 import { historyBytesMax, searchTextMax, valuesListedMax, writesListedMax } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
@@ -30,15 +30,11 @@ export interface HistoryAnswer {
 const pathSchema = { type: 'string', minLength: 1, maxLength: limits.pathBytesMax + 1 } as const
 
 const listQuery = {
-  type: 'object',
-  additionalProperties: false,
-  properties: {
-    prefix: { ...pathSchema, default: '/' },
-    q: { type: 'string', maxLength: searchTextMax, default: '' },
-    in: { enum: ['paths', 'values'], default: 'paths' },
-    after: pathSchema,
-    limit: { type: 'integer', minimum: 1, maximum: valuesListedMax, default: 50 },
-  },
+  prefix: { ...pathSchema, default: '/' },
+  q: { type: 'string', maxLength: searchTextMax, default: '' },
+  in: { enum: ['paths', 'values'], default: 'paths' },
+  after: pathSchema,
+  limit: { type: 'integer', minimum: 1, maximum: valuesListedMax, default: 50 },
 } as const
 
 interface ListQuery {
@@ -49,20 +45,10 @@ interface ListQuery {
   readonly limit: number
 }
 
-const currentQuery = {
-  type: 'object',
-  additionalProperties: false,
-  required: ['path'],
-  properties: { path: pathSchema },
-} as const
-
 const historyQuery = {
-  ...currentQuery,
-  properties: {
-    path: pathSchema,
-    before: { type: 'integer', minimum: 1, maximum: Number.MAX_SAFE_INTEGER },
-    limit: { type: 'integer', minimum: 1, maximum: writesListedMax, default: 20 },
-  },
+  path: pathSchema,
+  before: { type: 'integer', minimum: 1, maximum: Number.MAX_SAFE_INTEGER },
+  limit: { type: 'integer', minimum: 1, maximum: writesListedMax, default: 20 },
 } as const
 
 interface HistoryQuery {
@@ -83,7 +69,7 @@ export function addValueRoutes(
 
   server.get<{ Querystring: ListQuery }>(
     '/values',
-    { schema: { querystring: listQuery } },
+    withQuery(listQuery),
     async (request, reply): Promise<ValuesAnswer> => {
       const node = admitted(request)
       const { q, in: within, prefix: given, ...page } = request.query
@@ -104,7 +90,7 @@ export function addValueRoutes(
 
   server.get<{ Querystring: { readonly path: string } }>(
     '/values/current',
-    { schema: { querystring: currentQuery } },
+    withQuery({ path: pathSchema }, ['path']),
     async (request, reply): Promise<CurrentAnswer> => {
       const node = admitted(request)
       const path = requirePath(request.query.path)
@@ -119,7 +105,7 @@ export function addValueRoutes(
 
   server.get<{ Querystring: HistoryQuery }>(
     '/values/history',
-    { schema: { querystring: historyQuery } },
+    withQuery(historyQuery, ['path']),
     async (request, reply) => {
       const node = admitted(request)
       const { limit, before = Number.MAX_SAFE_INTEGER } = request.query

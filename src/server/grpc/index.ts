@@ -1,4 +1,3 @@
 export { startApi, startConfigApi, type Api, type ServerIdentity } from './server.js'
 export { defaultLimits, type ApiLimits } from './limits.js'
 export { fittingShare, openFilesMax } from './connections.js'
-export type { Logger } from './handlers.js'

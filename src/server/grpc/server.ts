@@ -86,8 +86,6 @@ export interface PortOptions {
   readonly tracing?: Tracing
   /** If absent, reports of units are refused. */
   readonly reports?: ReportIntake | undefined
-  /** Default true. */
-  readonly reflection?: boolean
 }
 
 /** A certificate and key in PEM. The fields are read again after each renewal. */
@@ -231,7 +229,7 @@ async function serve(
   const { isLeader } = options
   const isReady = (): boolean => source.status().ready
   const health = addHealth(server, { services, isReady, ...(isLeader && { isLeader }) })
-  if (options.reflection !== false && !addReflection(server, services)) {
+  if (!addReflection(server, services)) {
     logger.warn({}, 'reflection is off: this build has no proto files')
   }
   try {

@@ -10,6 +10,7 @@ export {
   fromThrown,
   listenOn,
   securityHeaders,
+  withQuery,
   type ErrorAnswer,
   type RouteRow,
 } from './server.js'

@@ -25,6 +25,12 @@ export interface RouteRow {
   readonly what: string
 }
 
+/** Returns the options of a route whose query has these parameters and no others. */
+export function withQuery(properties: object, required?: readonly string[]) {
+  const querystring = { type: 'object', additionalProperties: false, properties }
+  return { schema: { querystring: { ...querystring, ...(required && { required }) } } }
+}
+
 /** The response to an unknown route lists `routes`. */
 export function addFailures(
   server: FastifyInstance,

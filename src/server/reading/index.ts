@@ -3,11 +3,4 @@ export { differenceOf } from './differences.js'
 export { changesPage, entriesPage, incidentsPage, rowsOf, valueAt } from './lists.js'
 export type { Ranked } from './urgency.js'
 export { rankWaiting, type WaitingReader } from './waiting.js'
-export {
-  readForAll,
-  readInTurns,
-  readPaced,
-  readWhenDue,
-  type Caller,
-  type Reading,
-} from './read-in-turns.js'
+export { readForAll, readInTurns, readPaced, readWhenDue, type Caller } from './read-in-turns.js'

@@ -73,7 +73,7 @@ export async function startEngine(
   const analysis = new AnalysisThread(version)
   stopOrder.set('analysis', () => analysis.close())
   const ownClock = await startOwnClock(await clockMemoryIn(config.dataDirectory), log)
-  stopOrder.set('ownClock', () => ownClock.stop())
+  stopOrder.set('ownClock', ownClock)
   const { clock } = ownClock
   const setBackRecord = await openSetBackRecord(parts)
   stopOrder.set('setBackRecord', () => setBackRecord.written())
@@ -121,7 +121,7 @@ export async function startEngine(
       else parts.failed(thrown)
     },
   })
-  stopOrder.set('node', () => node.stop())
+  stopOrder.set('node', node)
   // From here on, the node closes the stores.
   stopOrder.release('stores')
   await keepFeatureLevel(parts, node, machine)
@@ -214,7 +214,7 @@ async function startTracingOf(
       else log.warn({ url, problem }, 'dropping spans: the trace collector does not accept them')
     },
   })
-  stopOrder.set('tracing', () => tracing.stop())
+  stopOrder.set('tracing', tracing)
   return tracing
 }
 

@@ -61,7 +61,7 @@ export async function startPorts(
     tls: certificates.identity,
     logger: partLog(log, 'grpc', 'api'),
   })
-  stopOrder.set('api', () => api.stop())
+  stopOrder.set('api', api)
 
   // The HTTP server is slow to load, so it is imported only after the client port is open.
   const { startStatus } = await import('../admin/index.js')

@@ -39,7 +39,7 @@ export async function startWatching(
   const ports = { node, log, clock: node.clock, random: { next: Math.random } }
 
   const signals = new Signals({ ...ports, sources })
-  stopOrder.set('signals', () => signals.stop())
+  stopOrder.set('signals', signals)
   await signals.start()
 
   const notifier = new Notifier({
@@ -52,7 +52,7 @@ export async function startWatching(
     },
     sources: noticeSources,
   })
-  stopOrder.set('notifier', () => notifier.stop())
+  stopOrder.set('notifier', notifier)
   notifier.start()
 
   const replacedNodes = new ReplacedNodes({
@@ -62,9 +62,7 @@ export async function startWatching(
     leads: () => node.status().raft.role === 'leader',
     show: (to, shown) => showRestore({ tls: certificates.identity }, to, shown, 3000),
   })
-  stopOrder.set('replacedNodes', () => {
-    replacedNodes.stop()
-  })
+  stopOrder.set('replacedNodes', replacedNodes)
   replacedNodes.start()
 
   const units = await startUnits(parts, engine, stopOrder)
@@ -85,9 +83,7 @@ async function startUnits(
     key: await readServiceKey(config, 'detector'),
   })
   const endRounds = inRounds(node.clock, reportTickMs, () => void units.tick())
-  stopOrder.set('units', endRounds, () => {
-    units.stop()
-  })
+  stopOrder.set('units', endRounds, units)
   return units
 }
 
@@ -120,18 +116,7 @@ async function startDetector(
     isInTouch: () => node.status().raft.leader !== null,
     isSignalGood: (name) => responder.isSignalGood(name),
   })
-  stopOrder.set(
-    'detector',
-    () => {
-      responder.stop()
-    },
-    () => {
-      healer.stop()
-    },
-    () => {
-      unitResponder.stop()
-    },
-  )
+  stopOrder.set('detector', responder, healer, unitResponder)
   responder.start()
   healer.start()
   unitResponder.start()
@@ -160,7 +145,7 @@ export function startScrub(
     },
     everyHours: config.scrub.everyHours,
   })
-  stopOrder.set('scrub', () => scrub.stop())
+  stopOrder.set('scrub', scrub)
   scrub.start()
   // Stop the node even if only a read found the damage and no entry is being applied.
   stateStore.onDistrusted(failed)
