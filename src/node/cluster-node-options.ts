@@ -7,6 +7,7 @@ import type { RiskReport, Subject } from '../risk/index.js'
 import type { Signer, Verify } from '../signing/index.js'
 import type {
   AuditLogStore,
+  Identity,
   LogStore,
   PeerDiskRecord,
   SetBackRecord,
@@ -31,11 +32,7 @@ import type { AppliedSince, SnapshotThresholds } from './snapshots/snapshot-make
 import type { WitnessLink } from './certification/witness-link.js'
 
 export interface ClusterNodeOptions {
-  readonly identity: {
-    readonly nodeId: NodeId
-    readonly clusterId: string
-    readonly incarnation: string
-  }
+  readonly identity: Identity
   readonly version: string
   readonly clientAddress: string
   readonly raft: Raft

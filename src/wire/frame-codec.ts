@@ -131,7 +131,9 @@ const cosignature = message(
   {
     size: uint64,
     root: exactBytes(32),
+    /** Timestamp and signature: the part of a C2SP cosignature after the key id. */
     signature: exactBytes(72),
+    /** The checkpoint's signature by the log key; null from older builds. */
     logSignature: orNull(exactBytes(64)),
   },
   'cosignature',

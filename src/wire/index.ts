@@ -23,7 +23,7 @@ export {
   encodeRestoreNotice,
   encodeTransferAnswer,
   encodeTransferRequest,
-  exchange,
+  exchangePath,
   fetchPath,
   showRestorePath,
   transferPath,

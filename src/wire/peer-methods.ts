@@ -1,6 +1,5 @@
 import { decodeCanonical, encodeCanonical, type Json } from '../signing/index.js'
 import { answer, as, custom, flag, named, orNull, request } from './api/message.js'
-import { decodeFrame, encodeFrame, type Frame } from './frame-codec.js'
 import { sender, shortText, term } from './peer-fields.js'
 import { countersign, decodeBytes, encodeView, malformed } from './protobuf.js'
 
@@ -14,18 +13,10 @@ export const transferPath = '/countersign.peer.v1.Peer/TransferLeadership'
 export const showRestorePath = '/countersign.peer.v1.Peer/ShowRestore'
 
 /**
- * The transport decodes incoming frames itself. A bad frame then closes its stream with a clear error and is counted,
- * instead of failing inside grpc-js.
+ * The stream of frames (frame-codec.ts). The transport decodes incoming frames itself. A bad frame then closes its
+ * stream with a clear error and is counted, instead of failing inside grpc-js.
  */
-export const exchange = {
-  path: '/countersign.peer.v1.Peer/Exchange',
-  encode: encodeFrame,
-  decode: decodeFrame,
-} as const satisfies {
-  readonly path: string
-  readonly encode: (frame: Frame) => Uint8Array
-  readonly decode: (bytes: Uint8Array) => Frame
-}
+export const exchangePath = '/countersign.peer.v1.Peer/Exchange'
 
 const peer = countersign.peer.v1
 

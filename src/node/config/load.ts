@@ -1,5 +1,5 @@
 /**
- * Loads a node's configuration. Precedence: defaults < file < environment < flags. The result has absolute paths, is
+ * Loads a node's configuration. Precedence: defaults < file < environment. The result has absolute paths, is
  * validated as a whole, and is frozen.
  */
 import { readFile } from 'node:fs/promises'
@@ -24,8 +24,6 @@ interface ConfigSources {
   /** The JSON file. Relative paths in it are resolved against its folder. */
   readonly file: string
   readonly environment?: Readonly<Record<string, string | undefined>>
-  /** Values as text, by dotted key: `{'raft.tickMs': '5'}`. */
-  readonly flags?: Readonly<Record<string, string>>
 }
 
 /** Throws CONFIG_INVALID, naming the key and the fix. */
@@ -38,10 +36,6 @@ export async function loadNodeConfig(sources: ConfigSources): Promise<NodeConfig
     // An environment file saved on Windows leaves a carriage return at the end of each value.
     if (key !== undefined && text !== undefined) given.set(key, parse(key, text.trim(), name))
     else refuseMisspelt(name, [...environmentNames.keys()])
-  }
-  for (const [flag, text] of Object.entries(sources.flags ?? {})) {
-    const key = knownKey(flag)
-    given.set(key, parse(key, text, flag))
   }
   return finish(given, dirname(resolve(sources.file)), environment)
 }

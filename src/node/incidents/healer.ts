@@ -3,7 +3,6 @@
  * a node is isolated or replaced: it counts the reports, under the autopilot settings that people approved.
  */
 import { randomBytes } from 'node:crypto'
-import type { Logger } from 'pino'
 import {
   features,
   type LearnedAction,
@@ -11,13 +10,13 @@ import {
   type Outcome,
 } from '../../approval/index.js'
 import type { NodeHealth } from '../../incidents/index.js'
-import { encodeDetached, type Json, type Signer } from '../../signing/index.js'
-import type { HealingView, IsolatedNodeView, Machine } from '../../queries/index.js'
+import { encodeDetached, type Json } from '../../signing/index.js'
+import type { HealingView, IsolatedNodeView } from '../../queries/index.js'
 import { isMajorityHealthy, type MachineEvent } from '../../state-machine/index.js'
 import { inRounds } from '../clock.js'
 import { logTimeBehindMaxMs } from './limits.js'
-import { OwnService, PendingStatements } from './own-service.js'
-import type { Clock, HealthPort, NodePort, Statement, Subscription } from '../ports/index.js'
+import { OwnService, PendingStatements, type DetectorOptions } from './own-service.js'
+import type { HealthPort, NodePort, Subscription } from '../ports/index.js'
 
 const checkEveryMs = 1000
 const ppm = 1_000_000
@@ -30,21 +29,9 @@ interface Topic {
   readonly caughtUp: string
 }
 
-interface HealerOptions {
-  readonly nodeId: string
-  readonly clusterId: string
-  readonly key: Signer
-  /** In `watch` mode, reports are only logged, not signed. */
-  readonly mode: 'act' | 'watch'
-  readonly machine: Pick<Machine, 'reads' | 'status'>
-  readonly node: Pick<NodePort, 'onApplied' | 'status'> & {
-    readonly health: HealthPort
-    pass(statement: Statement): void
-  }
-  /** How long a node's report counts in this cluster. */
-  readonly agreementMs: number
-  readonly clock: Clock
-  readonly log: Pick<Logger, 'info' | 'warn'>
+interface HealerOptions extends DetectorOptions {
+  readonly node: DetectorOptions['node'] &
+    Pick<NodePort, 'status'> & { readonly health: HealthPort }
 }
 
 export class Healer {

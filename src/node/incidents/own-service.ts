@@ -19,7 +19,7 @@ import type { Command, CommandResult } from '../../state-machine/index.js'
 import type { NodeConfig } from '../config/index.js'
 import type { LeadershipTracker } from '../engine/leadership.js'
 import { readKey } from '../membership/identity.js'
-import type { Clock, Peers, Statement } from '../ports/index.js'
+import type { Clock, NodePort, Peers, Statement } from '../ports/index.js'
 import { statementBytesMax, statementsInWindowMax, statementWindowMs } from './limits.js'
 
 /** Lifetime of a signed message. By then an uncommitted one has been signed again. */
@@ -31,6 +31,18 @@ interface OwnServiceOptions {
   readonly machine: Pick<Machine, 'reads' | 'status'>
   readonly clock: Pick<Clock, 'wallMs'>
   readonly log: Pick<Logger, 'warn'>
+}
+
+/** What the parts of a node's detector share. */
+export interface DetectorOptions extends OwnServiceOptions {
+  readonly nodeId: string
+  /** In `watch` mode, what would blame a change or a node is only logged, not signed. */
+  readonly mode: 'act' | 'watch'
+  readonly node: Pick<NodePort, 'onApplied'> & { pass(statement: Statement): void }
+  /** How long the report of a node counts in this cluster. */
+  readonly agreementMs: number
+  readonly clock: Clock
+  readonly log: Pick<Logger, 'info' | 'warn'>
 }
 
 type SignedCommand = Extract<Command, { kind: 'submit' }>

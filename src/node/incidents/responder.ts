@@ -3,24 +3,19 @@
  * goes bad and a change is to blame. The state machine decides what follows: it counts the reports, and uses the
  * rollback that people approved with the change.
  */
-import type { Logger } from 'pino'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import { features } from '../../approval/index.js'
 import type { LiveChange, Machine } from '../../queries/index.js'
 import type { MachineEvent } from '../../state-machine/index.js'
 import { chooseAction, type SignalAlert } from '../../incidents/index.js'
-import type { Signer } from '../../signing/index.js'
 import { inRounds } from '../clock.js'
-import { OwnService, PendingStatements } from './own-service.js'
+import { OwnService, PendingStatements, type DetectorOptions } from './own-service.js'
 import type {
-  Clock,
-  NodePort,
   ResponseFacts,
   ResponsePort,
   SignalFinding,
   SignalsPort,
-  Statement,
   Subscription,
 } from '../ports/index.js'
 import { CanaryWatch, samplesBefore, SignalWatches, type BadSignal } from './signal-watches.js'
@@ -44,19 +39,8 @@ interface Topic {
   readonly signal: string
 }
 
-interface ResponderOptions {
-  readonly nodeId: string
-  readonly clusterId: string
-  readonly key: Signer
-  /** In `watch` mode, reports are only logged, not signed. */
-  readonly mode: 'act' | 'watch'
-  readonly machine: Pick<Machine, 'reads' | 'status'>
-  readonly node: Pick<NodePort, 'onApplied'> & { pass(statement: Statement): void }
+interface ResponderOptions extends DetectorOptions {
   readonly signals: Pick<SignalsPort, 'list' | 'samplesOf' | 'onSample' | 'roundsOf' | 'readerOf'>
-  /** How long the report of a node counts in this cluster. */
-  readonly agreementMs: number
-  readonly clock: Clock
-  readonly log: Pick<Logger, 'info' | 'warn'>
 }
 
 interface Situation {

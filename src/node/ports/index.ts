@@ -74,7 +74,6 @@ export type {
   MemberFacts,
   MisplacedNode,
   NodeStatus,
-  Outcome,
   ProposalsRefused,
   RepairFacts,
   ResponseFacts,
@@ -86,11 +85,9 @@ export type {
   SourceFacts,
   TakenSample,
   Tracing,
+  UnitsPort,
   WebhookFacts,
 } from './status.js'
-
-export type { UnitsPort } from './units.js'
-export type { CheckedClock, NodeHealth } from '../../incidents/index.js'
 
 /** Called with the events of each applied entry, in log order. */
 export type AppliedListener = (applied: {

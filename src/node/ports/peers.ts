@@ -1,7 +1,6 @@
 import type { CertificateSummary } from '../../base/certificates.js'
 import type { CountersignError } from '../../base/errors.js'
-import type { Message, NodeId, Term } from '../../raft/index.js'
-import type { Envelope } from '../../signing/index.js'
+import type { Message, NodeId } from '../../raft/index.js'
 import type {
   FetchAnswer,
   Frame,
@@ -9,6 +8,7 @@ import type {
   RestoreNotice,
   Hello,
   FetchQuery,
+  TransferOutcome,
 } from '../../wire/index.js'
 
 export interface Clock {
@@ -55,6 +55,8 @@ export type PeerFrame = Exclude<Frame, { readonly kind: 'hello' | 'rollCall' | '
 
 export type ControlFrame = Exclude<PeerFrame, { readonly kind: 'messages' }>
 
+type Content<Kind extends Frame['kind']> = Omit<Extract<Frame, { readonly kind: Kind }>, 'kind'>
+
 export interface PeerEvents {
   /** A frame from an authenticated peer, in the order sent. One frame holds the Raft messages of one output batch. */
   frame(from: NodeId, frame: PeerFrame): void
@@ -98,49 +100,31 @@ export interface NodeCopy extends CopySeen {
 }
 
 /** A node's root of the audit log at one size, signed with its two audit keys. */
-export interface SignedRoot {
-  readonly size: number
-  readonly root: Uint8Array
-  /** Timestamp and signature: the part of a C2SP cosignature after the key id. */
-  readonly signature: Uint8Array
-  /** The checkpoint's signature by the log key; null from older builds. */
-  readonly logSignature: Uint8Array | null
-}
+export type SignedRoot = Content<'cosignature'>
 
 /** A message signed by a node's analyser or detector, with the attachments that it names by digest. */
-export interface Statement {
-  readonly envelope: Envelope
-  readonly detached: readonly Uint8Array[]
-}
+export type Statement = Content<'statement'>
 
 /** Reports of units that one node passes to another, and the signers of those that it has turned away. */
-export type PassedReports = Omit<Extract<Frame, { readonly kind: 'reports' }>, 'kind'>
+export type PassedReports = Content<'reports'>
 
 /** One kind of message between the nodes, for a part that starts after the node. */
-interface PeerChannel<Content> {
+interface PeerChannel<Sent> {
   ids(): readonly NodeId[]
   /** Returns false if it should be tried again later. */
-  readonly send: (to: NodeId, content: Content) => boolean
+  readonly send: (to: NodeId, content: Sent) => boolean
   /** Replaces the listener. */
-  listen(listener: (from: NodeId, content: Content) => void): void
+  listen(listener: (from: NodeId, content: Sent) => void): void
 }
 
 export type PeerReports = PeerChannel<PassedReports>
 
 /** What one node tells another about the webhook notices that need not be sent again. */
-export type DeliveredNotices = Omit<Extract<Frame, { readonly kind: 'delivered' }>, 'kind'>
+export type DeliveredNotices = Content<'delivered'>
 
 export type PeerNotices = PeerChannel<DeliveredNotices>
 
-export interface LeaderInfo {
-  /** True if this node was the leader and handled the request. If false, ask `leader`. */
-  readonly asked: boolean
-  /** The current leader; null if unknown. */
-  readonly leader: NodeId | null
-  readonly term: Term
-  /** The leader's peer address (host:port). */
-  readonly address: string | null
-}
+export type LeaderInfo = Omit<TransferOutcome, 'hello'>
 
 export interface PeerMember {
   readonly id: NodeId

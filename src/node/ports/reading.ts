@@ -1,20 +1,7 @@
-import type { ChangeState, Reader } from '../../approval/index.js'
+import type { Reader } from '../../approval/index.js'
 import type { NodeId } from '../../raft/index.js'
-import type {
-  ChangeSummary,
-  EntryView,
-  HealingView,
-  HistoryView,
-  IncidentSummary,
-  IncidentView,
-  LiveChange,
-  MachineReads,
-  MachineStatus,
-  Milestones,
-  PreviewView,
-  Viewer,
-} from '../../queries/index.js'
-import type { Command, WrittenPath } from '../../state-machine/index.js'
+import type { MachineReads, MachineStatus } from '../../queries/index.js'
+import type { WrittenPath } from '../../state-machine/index.js'
 
 export interface WatchBatch {
   /** Log index of the activation, or of the rollout stage that reached the reader. Resume after it. */
@@ -50,23 +37,25 @@ export interface WatchRequest {
   readonly isProven?: boolean
 }
 
-export interface ChangeFilter {
-  readonly states?: readonly ChangeState[]
-  /** Only changes that touch this path or a path under it. */
-  readonly prefix?: string
-  readonly author?: string
-  readonly idPrefix?: string
-  readonly limit: number
-  /** Results are newest first. Continue with changes opened before this log index. */
-  readonly before?: number
-}
+export type ChangeFilter = Parameters<MachineReads['changes']>[0]
 
 export type Consistency = 'linearizable' | 'local'
 
 /** Queries on this node's applied state. */
 export interface ConfigReads extends Pick<
   MachineReads,
+  | 'get'
+  | 'list'
+  | 'history'
   | 'paths'
+  | 'pathsOf'
+  | 'milestones'
+  | 'changes'
+  | 'live'
+  | 'incidents'
+  | 'incident'
+  | 'healing'
+  | 'preview'
   | 'touched'
   | 'change'
   | 'firstWrites'
@@ -82,26 +71,6 @@ export interface ConfigReads extends Pick<
 > {
   /** Set for a caller who may list changes but not read values. Rows then have no line of difference. */
   readonly hidesValues?: true
-  get(path: string, viewer?: Viewer): EntryView | undefined
-  list(
-    prefix: string,
-    page: { readonly limit: number; readonly after?: string },
-    viewer?: Viewer,
-  ): readonly EntryView[]
-  history(
-    path: string,
-    page: { readonly limit: number; readonly before?: number },
-  ): readonly HistoryView[]
-  /** Returns the paths that any revision of the change would write; empty for an unknown change. */
-  pathsOf(changeId: string): readonly string[]
-  /** Empty for an unknown change. */
-  milestones(changeId: string): Milestones
-  changes(filter: ChangeFilter): readonly ChangeSummary[]
-  live(): readonly LiveChange[]
-  incidents(page: { readonly limit: number; readonly before?: number }): readonly IncidentSummary[]
-  healing(): HealingView
-  incident(changeId: string): IncidentView | undefined
-  preview(command: Command): PreviewView
   status(): MachineStatus
 }
 

@@ -2,6 +2,7 @@ import type { Reader, Signal, SignalSource } from '../../approval/index.js'
 import type { KnownCertificate } from '../../base/certificates.js'
 import type {
   CheckedClock,
+  KnownUnit,
   NodeHealth,
   Round,
   Sample,
@@ -10,6 +11,7 @@ import type {
 import type { NodeId, RaftStatus } from '../../raft/index.js'
 import type { Envelope } from '../../signing/index.js'
 import type { MachineStatus } from '../../queries/index.js'
+import type { SampleOutcome, SetBackReport } from '../../wire/index.js'
 import type { NodeCopy, OwnClockFacts, PeerLink } from './peers.js'
 import type { AuditLogFacts, WitnessFacts } from './reading.js'
 
@@ -113,15 +115,6 @@ export interface CertificateFacts extends KnownCertificate {
   readonly problem: string | null
 }
 
-interface SetBackFacts {
-  readonly node: NodeId
-  /** The end of its log before its disk was reverted to an older copy. */
-  readonly lastTerm: number
-  readonly lastIndex: number
-  /** Wall time of the node that noticed it, in milliseconds since the epoch. */
-  readonly noticedMs: number
-}
-
 export interface NodeStatus {
   readonly nodeId: NodeId
   readonly incarnation: string
@@ -155,7 +148,7 @@ export interface NodeStatus {
   readonly measuredLinks: readonly MeasuredLink[]
   readonly clocks: ClockFacts
   /** Members that run on an older copy of their disk, until they are replaced. */
-  readonly setBack: readonly SetBackFacts[]
+  readonly setBack: readonly Omit<SetBackReport, 'incarnation'>[]
   /** Copied nodes seen in the last few minutes. */
   readonly copies: readonly NodeCopy[]
   /** How often this node has handed over leadership because it was unhealthy or isolated, since it started. */
@@ -230,12 +223,6 @@ export interface SignalFacts {
   readonly sources: readonly SourceFacts[]
 }
 
-/**
- * What happened to a posted sample. `old`: not newer than the last one. `soon`: less than half an interval after it.
- * `untimely`: too far from the node's clock.
- */
-export type Outcome = 'taken' | 'old' | 'soon' | 'untimely'
-
 export interface TakenSample {
   readonly signal: Signal
   readonly source: string
@@ -260,7 +247,7 @@ export interface SignalsPort {
   /** Calls `listener` for every sample accepted from now on, in order for each source. */
   onSample(listener: (taken: TakenSample) => void): { close(): void }
   /** Returns each sample's outcome. Rejects on a bad message or signer, and with UNKNOWN_SIGNAL or NOT_A_POSTER. */
-  post(envelope: Envelope): Promise<readonly Outcome[]>
+  post(envelope: Envelope): Promise<readonly SampleOutcome[]>
   /** Returns null for an unknown token. */
   exporter(token: string): Exporter | null
 }
@@ -296,6 +283,14 @@ export interface ResponseFacts {
 
 export interface ResponsePort {
   facts(): ResponseFacts
+}
+
+/** What this node has heard of the units that read the configuration. */
+export interface UnitsPort {
+  /** Returns the same array until something is heard or changes. */
+  units(): readonly KnownUnit[]
+  /** False while units may be missing because the node has just started. Conclude nothing until then. */
+  isComplete(): boolean
 }
 
 /** Records how long the stages of a request take. A node has none while tracing is off. */

@@ -16,7 +16,8 @@ import {
   samplesKeptMax,
   unitsOfSourceMax,
 } from './limits.js'
-import type { Outcome, SignalFacts, SourceFacts } from '../ports/status.js'
+import type { SignalFacts, SourceFacts } from '../ports/status.js'
+import type { SampleOutcome } from '../../wire/index.js'
 
 export class Feed {
   readonly source: SignalSource
@@ -37,7 +38,7 @@ export class Feed {
     this.#sinceMs = nowMs
   }
 
-  offer(sample: Sample, nowMs: number): Outcome {
+  offer(sample: Sample, nowMs: number): SampleOutcome {
     const last = this.#series.last()
     const outcome = timeliness(sample, last, { intervalMs: this.intervalMs, nowMs })
     if (outcome !== 'taken') return outcome
@@ -237,7 +238,7 @@ export class UnitRounds {
     reader: Reader,
     { at, value }: Sample,
     nowMs: number,
-  ): { readonly outcome: Outcome; readonly round: UnitRound | null } {
+  ): { readonly outcome: SampleOutcome; readonly round: UnitRound | null } {
     const last = this.#latest.get(reader.unit) ?? null
     const outcome = timeliness({ at, value }, last, { intervalMs: this.#intervalMs, nowMs })
     if (outcome !== 'taken') return { outcome, round: null }
@@ -340,7 +341,7 @@ function timeliness(
   sample: Sample,
   last: Pick<Sample, 'at'> | null,
   { intervalMs, nowMs }: { readonly intervalMs: number; readonly nowMs: number },
-): Outcome {
+): SampleOutcome {
   const oldest = nowMs - missingIntervals * intervalMs - sampleBehindMsMax
   if (isAhead(sample, nowMs) || sample.at < oldest) return 'untimely'
   // If the node's clock was set back, a last sample from the future would block all new ones.

@@ -29,7 +29,8 @@ import type { ConfiguredSources } from './configured-sources.js'
 import { factsOf, watchSignal, type Feed, type UnitRound, type WatchedSignal } from './feed.js'
 import { missingIntervals, signalsMax, unitsMax } from './limits.js'
 import { MetricReader, UnitReaders } from './metric-reader.js'
-import type { Exporter, Outcome, SignalFacts, SignalsPort, TakenSample } from '../ports/status.js'
+import type { Exporter, SignalFacts, SignalsPort, TakenSample } from '../ports/status.js'
+import type { SampleOutcome } from '../../wire/index.js'
 import { Pull, type PulledValue } from './prometheus.js'
 
 const prefix = '/sys/signals/'
@@ -117,7 +118,7 @@ export class Signals implements SignalsPort {
     return { close: () => this.#listeners.delete(listener) }
   }
 
-  async post(envelope: Envelope): Promise<readonly Outcome[]> {
+  async post(envelope: Envelope): Promise<readonly SampleOutcome[]> {
     const { node } = this.#options
     const { clusterId } = node.status().machine
     const { value: body } = await node.read('local', (reads) =>
@@ -255,7 +256,7 @@ export class Signals implements SignalsPort {
     signal: Signal,
     feed: Feed,
     value: Exclude<PulledValue, { readonly kind: 'problem' }>,
-  ): Outcome {
+  ): SampleOutcome {
     switch (value.kind) {
       case 'same':
         return 'old'
@@ -266,7 +267,7 @@ export class Signals implements SignalsPort {
     }
   }
 
-  #offer(signal: Signal, feed: Feed, sample: Sample): Outcome {
+  #offer(signal: Signal, feed: Feed, sample: Sample): SampleOutcome {
     const outcome = feed.offer(sample, this.#nowMs())
     if (outcome === 'taken') {
       const taken = { signal, source: feed.source.id, sample }
@@ -276,7 +277,7 @@ export class Signals implements SignalsPort {
     return outcome
   }
 
-  #offerOfUnit(signal: Signal, feed: Feed, reader: Reader, sample: Sample): Outcome {
+  #offerOfUnit(signal: Signal, feed: Feed, reader: Reader, sample: Sample): SampleOutcome {
     const added = feed.units?.add(reader, sample, this.#nowMs())
     if (added === undefined) return 'untimely'
     if (added.round !== null) {
@@ -287,7 +288,7 @@ export class Signals implements SignalsPort {
   }
 
   /** The signal's value is the total of all units. */
-  #offerRound(signal: Signal, feed: Feed, round: UnitRound): Outcome {
+  #offerRound(signal: Signal, feed: Feed, round: UnitRound): SampleOutcome {
     const value = feed.units?.total(round) ?? Number.NaN
     const outcome = this.#offer(signal, feed, { at: round.at, value })
     if (outcome === 'taken') feed.units?.keep(round)

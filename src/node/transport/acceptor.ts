@@ -7,7 +7,13 @@ import { toBuffer } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import type { NodeId } from '../../raft/index.js'
 import type { PeerEvents } from '../ports/index.js'
-import { exchange, fetchPath, showRestorePath, transferPath, type Hello } from '../../wire/index.js'
+import {
+  exchangePath,
+  fetchPath,
+  showRestorePath,
+  transferPath,
+  type Hello,
+} from '../../wire/index.js'
 import { asBytes, channelOptions } from './channel.js'
 import { ConnectionGuard } from './connection-guard.js'
 import {
@@ -68,7 +74,7 @@ export class Acceptor {
       'grpc.keepalive_time_ms': 5 * timing.keepaliveMs,
       'grpc.keepalive_timeout_ms': timing.keepaliveMs,
     })
-    this.#server.register(exchange.path, this.#exchange.bind(this), toBuffer, asBytes, 'bidi')
+    this.#server.register(exchangePath, this.#exchange.bind(this), toBuffer, asBytes, 'bidi')
     const fetch = this.#fetch.bind(this)
     this.#server.register(fetchPath, fetch, toBuffer, asBytes, 'serverStream')
     this.#server.register(transferPath, this.#transfer.bind(this), toBuffer, asBytes, 'unary')

@@ -6,7 +6,7 @@ import type { Message } from '../../raft/index.js'
 import {
   decodeFrame,
   encodeFrame,
-  exchange,
+  exchangePath,
   frameBytesTarget,
   frameMessagesMax,
   type Frame,
@@ -54,7 +54,7 @@ export class OutboundStream {
   }
 
   start(): void {
-    const stream: Stream = this.#client.makeBidiStreamRequest(exchange.path, toBuffer, asBytes)
+    const stream: Stream = this.#client.makeBidiStreamRequest(exchangePath, toBuffer, asBytes)
     this.#stream = stream
     this.#helloTimer = setTimeout(() => {
       this.#end(new CountersignError('UNREACHABLE', 'The peer did not send Hello in time.'))

@@ -3,18 +3,16 @@
  * and the detections that ask for a rollback. The state machine counts them.
  */
 import { randomBytes } from 'node:crypto'
-import type { Logger } from 'pino'
 import { features, unitReportsTrigger, type Hex16 } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import type { Turns } from '../../base/turns.js'
 import { firstHarmOf, firstOf, stragglerOf, type Failure } from '../../incidents/index.js'
-import { encodeDetached, messageDigest, type Signer } from '../../signing/index.js'
-import type { Machine } from '../../queries/index.js'
+import { encodeDetached, messageDigest } from '../../signing/index.js'
 import type { MachineEvent } from '../../state-machine/index.js'
 import { inRounds } from '../clock.js'
 import { logTimeBehindMaxMs } from '../incidents/limits.js'
-import { OwnService } from '../incidents/own-service.js'
-import type { Clock, NodePort, Statement, Subscription, UnitsPort } from '../ports/index.js'
+import { OwnService, type DetectorOptions } from '../incidents/own-service.js'
+import type { Statement, Subscription, UnitsPort } from '../ports/index.js'
 import { Conclusions, type Situation, type Tally } from './conclusions.js'
 import { RecentChanges, type RecentChange } from './recent-changes.js'
 
@@ -31,24 +29,14 @@ const talliesInRoundMax = 2
 const selectGap = { first: 1 / 64, longest: 1 / 4 }
 const certainPpm = 1_000_000
 
-export interface UnitResponderOptions {
-  readonly nodeId: string
-  readonly clusterId: string
-  readonly key: Signer
-  /** In `watch` mode, a failure is only logged. Tallies are signed, or no stage could pass. */
-  readonly mode: 'act' | 'watch'
-  readonly machine: Pick<Machine, 'reads' | 'status'>
-  readonly node: Pick<NodePort, 'onApplied'> & { pass(statement: Statement): void }
+/** Tallies are signed in `watch` mode too, or no stage could pass. */
+interface UnitResponderOptions extends DetectorOptions {
   readonly units: UnitsPort
   /** False while this node knows no leader. Silence may then be its own. */
   readonly isInTouch: () => boolean
   /** True if the signal has data, and this node sees no problem in it. */
   readonly isSignalGood: (name: string) => boolean
-  /** How long the report of a node counts in this cluster. */
-  readonly agreementMs: number
-  readonly clock: Clock
   readonly turns: Pick<Turns, 'run'>
-  readonly log: Pick<Logger, 'info' | 'warn'>
 }
 
 /** A statement that is resent for as long as the node would sign it again. */

@@ -93,32 +93,22 @@ export function list<Value, Wire>({
 
 // ---- absent values ------------------------------------------------------------------------------
 
-/** The member is omitted if the field is absent, 0, false or empty. */
-export function optional<Value, Wire>({
-  toWire,
-  fromWire,
-  isSame = never,
-}: Kind<Value, Wire>): Kind<Value | undefined, Wire> {
+/** The member is omitted if `isOmitted` holds for the field. By default: if it is absent, 0, false or empty. */
+export function optional<Value, Wire>(
+  { toWire, fromWire, isSame = never }: Kind<Value, Wire>,
+  isOmitted: (wire: unknown) => boolean = isEmpty,
+): Kind<Value | undefined, Wire> {
   return {
     isOptional: true,
     isSame,
     toWire: (value) => (isSame() ? same(value) : value === undefined ? null : toWire(value)),
-    fromWire: (wire, name) => (isEmpty(wire) ? undefined : fromWire(wire, name)),
+    fromWire: (wire, name) => (isOmitted(wire) ? undefined : fromWire(wire, name)),
   }
 }
 
 /** Like {@link optional}, for a field that is `optional` in the .proto, where 0 is a value. */
-export function explicit<Value, Wire>({
-  toWire,
-  fromWire,
-  isSame = never,
-}: Kind<Value, Wire>): Kind<Value | undefined, Wire> {
-  return {
-    isOptional: true,
-    isSame,
-    toWire: (value) => (isSame() ? same(value) : value === undefined ? null : toWire(value)),
-    fromWire: (wire, name) => (isAbsent(wire) ? undefined : fromWire(wire, name)),
-  }
+export function explicit<Value, Wire>(kind: Kind<Value, Wire>): Kind<Value | undefined, Wire> {
+  return optional(kind, isAbsent)
 }
 
 /** The member is null if the field is absent, 0, false or empty. */

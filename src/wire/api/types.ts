@@ -232,5 +232,8 @@ export interface SourceStatusView {
   readonly samples: readonly { readonly at: number; readonly value: number }[]
 }
 
-/** What happened to a posted sample. */
+/**
+ * What happened to a posted sample. `old`: not newer than the last one. `soon`: less than half an interval after it.
+ * `untimely`: too far from the node's clock.
+ */
 export type SampleOutcome = 'taken' | 'old' | 'soon' | 'untimely'

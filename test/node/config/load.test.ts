@@ -50,15 +50,15 @@ await t.test('an empty path does not stand for the folder of the file', async (t
   })
 })
 
-await t.test('file < environment < flags', async (t) => {
+await t.test('file < environment', async (t) => {
   const file = await fileOf({ ...least, raft: { tickMs: 20, heartbeatTicks: 11 } })
   const environment = { COUNTERSIGN_RAFT_TICK_MS: '30', COUNTERSIGN_LOG_PRETTY: 'true' }
-  const config = await loadNodeConfig({ file, environment, flags: { 'raft.tickMs': '40' } })
-  t.equal(config.raft.tickMs, 40)
+  const config = await loadNodeConfig({ file, environment })
+  t.equal(config.raft.tickMs, 30)
   t.equal(config.raft.heartbeatTicks, 11)
   t.equal(config.log.pretty, true)
-  const without = await loadNodeConfig({ file, environment })
-  t.equal(without.raft.tickMs, 30)
+  const without = await loadNodeConfig({ file })
+  t.equal(without.raft.tickMs, 20)
 })
 
 await t.test('advertise.client follows what listen.client really is', async (t) => {

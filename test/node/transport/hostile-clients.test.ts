@@ -3,7 +3,7 @@ import net from 'node:net'
 import { Client, credentials, type ClientDuplexStream, type ServiceError } from '@grpc/grpc-js'
 import t, { type Test } from 'tap'
 import type { PeersOptions, TransportTiming } from '../../../src/node/transport/options.js'
-import { exchange, encodeFrame, type Frame, messageBytesMax } from '../../../src/wire/index.js'
+import { exchangePath, encodeFrame, type Frame, messageBytesMax } from '../../../src/wire/index.js'
 import { at, eventually, group, heartbeat, patient, startPeers, type Started } from './nodes.js'
 
 /** Long enough for a busy machine to say Hello; what never says it is waited for. */
@@ -46,7 +46,7 @@ function openStream(t: Test, { own, stolen }: Setup): Stream {
     client.close()
   })
   const stream: Stream = client.makeBidiStreamRequest(
-    exchange.path,
+    exchangePath,
     (bytes: Uint8Array) => Buffer.from(bytes),
     (bytes: Buffer) => bytes,
   )
