@@ -5,6 +5,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect, type CountersignClient } from '../../src/client/index.js'
+import { waitWhileOverloaded } from './back-pressure.js'
 import type { ChaosCluster } from './chaos-cluster.js'
 import { makeChange, readPath, type ChangeContext } from './change.js'
 import type { Keys } from './keys.js'
@@ -73,6 +74,7 @@ export class DirectClients {
           await makeChange(context, this.#freshKey(random), recorder.newValue())
         }
         await delay(restMs[kind])
+        await waitWhileOverloaded(this.#stop.signal)
       }
     } finally {
       client?.close()

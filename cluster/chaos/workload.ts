@@ -1,6 +1,7 @@
 /** Clients that continuously make changes, and make linearizable reads of paths and changes. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '../../src/client/index.js'
+import { waitWhileOverloaded } from './back-pressure.js'
 import type { ChaosCluster } from './chaos-cluster.js'
 import { makeChange, readChange, readPath, type ChangeContext } from './change.js'
 import { clientsMax, type Keys } from './keys.js'
@@ -49,7 +50,10 @@ export class Workload {
     const client = connect({ addresses, ca, deadlineMs })
     const context = { name, client, people, recorder, random }
     try {
-      while (!this.#stop.signal.aborted) await this.#act(context)
+      while (!this.#stop.signal.aborted) {
+        await this.#act(context)
+        await waitWhileOverloaded(this.#stop.signal)
+      }
     } finally {
       client.close()
     }
