@@ -56,41 +56,42 @@ function simulation(level, seeds, twice, more) {
 // prettier-ignore
 export const steps = [
   { name: 'check', npm: 'run check', seconds: 330, ...background, always: true },
-  { name: 'docs', npm: 'run docs', seconds: 40, ...background,
+  { name: 'docs', npm: 'run docs', seconds: 30, ...background,
     paths: ['docs/', 'README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'scripts/docs/', 'src/client/'] },
-  { name: 'alerts', npm: 'run check:alerts', seconds: 2, ...background, tools: ['prometheus'],
+  { name: 'alerts', npm: 'run check:alerts', seconds: 5, ...background, tools: ['prometheus'],
     paths: ['cluster/monitoring/'] },
 
   // The quick tests include the recorded logs.
-  { name: 'quick tests', npm: 'test', seconds: 330, ...wholeMachine, tools: ['ssh', 'prometheus', 'tofu'],
+  { name: 'quick tests', npm: 'test', seconds: 300, ...wholeMachine, tools: ['ssh', 'prometheus', 'tofu'],
     always: true, partOf: 'all tests' },
-  { name: 'all tests', npm: 'run test:all', seconds: 1400, ...wholeMachine,
+  { name: 'all tests', npm: 'run test:all', seconds: 1170, ...wholeMachine,
     tools: ['ssh', 'prometheus', 'tofu', 'yaml', 'java', 'strace', 'systemd'] },
-  slowTests('rules and proofs', 50, under('test', 'signing/ audit/'), { ...background,
+  slowTests('rules and proofs', 25, under('test', 'signing/ audit/'), { ...background,
     paths: under('src', 'signing/ audit/') }),
-  slowTests('the state machine', 80, ['test/state-machine/'], { ...background, paths: rules }),
-  slowTests('Raft and the simulator', 120, under('test', 'raft/ faults/simulation/'), { ...background,
+  slowTests('the state machine', 55, under('test', 'state-machine/ queries/'), { ...background,
+    paths: [...rules, ...under('src', 'queries/ describe/ risk/')] }),
+  slowTests('Raft and the simulator', 55, under('test', 'raft/ faults/simulation/'), { ...background,
     paths: [...raft, 'src/state-machine/', ...rollouts] }),
-  slowTests('the formal model', 30, ['test/faults/formal/'], { paths: ['src/raft/'] }),
-  slowTests('parsers', 30, under('test', 'formats/ faults/fuzz/'), { tools: ['yaml', 'java'],
+  slowTests('the formal model', 15, ['test/faults/formal/'], { paths: ['src/raft/'] }),
+  slowTests('parsers', 15, under('test', 'formats/ faults/fuzz/'), { tools: ['yaml', 'java'],
     paths: under('src', 'formats/ wire/ signing/') }),
-  slowTests('incidents', 60, ['test/incidents/', ...processes('response signals')], { paths: rollouts }),
-  slowTests('storage', 70, ['test/storage/'], { paths: ['src/storage/'] }),
-  slowTests('the node', 70, ['test/node/'], { paths: under('src', 'node/ risk/') }),
-  slowTests('the server', 50, ['test/server/', ...processes('tracing')], { paths: under('src', 'server/ wire/') }),
-  slowTests('the client', 20, ['test/client/'], { paths: ['src/client/'] }),
-  slowTests('the command line', 80, ['test/cli/'], { paths: under('src', 'cli/ client/ provisioning/') }),
-  slowTests('daemons', 110, ['test/daemons/', ...processes('edge exec witness deployments')], {
+  slowTests('incidents', 20, ['test/incidents/', ...processes('response signals')], { paths: rollouts }),
+  slowTests('storage', 30, ['test/storage/'], { paths: ['src/storage/'] }),
+  slowTests('the node', 45, ['test/node/'], { paths: under('src', 'node/ risk/ queries/') }),
+  slowTests('the server', 25, ['test/server/', ...processes('tracing')], { paths: under('src', 'server/ wire/ queries/') }),
+  slowTests('the client', 15, ['test/client/'], { paths: under('src', 'client/ describe/') }),
+  slowTests('the command line', 50, ['test/cli/'], { paths: under('src', 'cli/ client/ describe/ provisioning/') }),
+  slowTests('daemons', 100, ['test/daemons/', ...processes('edge exec witness deployments')], {
     paths: [...gate, ...under('src', 'daemons/ cli/daemons/ client/config/')] }),
-  slowTests('founding', 110, processes('founding certificates identity own-node-keys federation'), {
-    paths: under('src', 'provisioning/ cli/init/ cli/join/ cli/certificates/ cli/federation/ client/federation/') }),
-  slowTests('backups', 100, processes('backup restore pruned-log downgrade'), {
+  slowTests('founding', 155, processes('founding invitations certificates identity own-node-keys federation'), {
+    paths: under('src', 'provisioning/ server/invitations/ cli/init/ cli/join/ cli/certificates/ cli/federation/') }),
+  slowTests('backups', 70, processes('backup restore pruned-log downgrade'), {
     paths: under('src', 'cli/backup/ provisioning/restore/ state-machine/epoch/ node/snapshots/ storage/') }),
-  slowTests('failing nodes', 90, processes('clock disk-full kill-loop'), { paths: node }),
-  slowTests('deployment files', 60, processes('compose manifests systemd native-modules'), {
+  slowTests('failing nodes', 40, processes('clock disk-full kill-loop'), { paths: node }),
+  slowTests('deployment files', 15, processes('compose manifests systemd native-modules'), {
     tools: ['strace', 'systemd'],
     paths: ['docker-compose.yml', 'scripts/build/', ...under('cluster', 'Dockerfile kubernetes/ systemd/')] }),
-  slowTests('chaos and attacks', 40, ['test/system/cluster/', ...processes('attack chaos')], {
+  slowTests('chaos and attacks', 25, ['test/system/cluster/', ...processes('attack chaos')], {
     paths: under('cluster', 'chaos/ attack/ harness/') }),
 
   { name: 'page', npm: 'run test:page', seconds: 240, ...wholeMachine, tools: ['chromium', 'nginx'], always: true },

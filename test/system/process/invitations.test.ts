@@ -1,3 +1,4 @@
+// @slow
 /** People, programs, a second key and a node join a cluster of real nodes, each from a home folder of their own. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
