@@ -42,7 +42,7 @@ const processes = (names) => under('test/system/process', names)
 /** Exit code 2 means that this machine cannot inject the fault. That is neither a pass nor a failure. */
 function nemesis(name, more) {
   const npm = `run chaos -- --seconds 10 --nemesis ${name}`
-  return { name: `chaos ${name}`, npm, seconds: 35, cores: 1, notExercisedCode: 2, ...more }
+  return { name: `chaos ${name}`, npm, seconds: 30, cores: 1, notExercisedCode: 2, ...more }
 }
 
 const nemeses = (names) => under('cluster/chaos/nemeses', names)
@@ -87,7 +87,7 @@ export const steps = [
     paths: under('src', 'provisioning/ server/invitations/ cli/init/ cli/join/ cli/certificates/ cli/federation/') }),
   slowTests('backups', 70, processes('backup restore pruned-log downgrade'), {
     paths: under('src', 'cli/backup/ provisioning/restore/ state-machine/epoch/ node/snapshots/ storage/') }),
-  slowTests('failing nodes', 40, processes('clock disk-full kill-loop'), { paths: node }),
+  slowTests('failing nodes', 50, processes('clock disk-full kill-loop power-cut'), { paths: node }),
   slowTests('deployment files', 15, processes('compose manifests systemd native-modules'), {
     tools: ['strace', 'systemd'],
     paths: ['docker-compose.yml', 'scripts/build/', ...under('cluster', 'Dockerfile kubernetes/ systemd/')] }),
@@ -107,16 +107,16 @@ export const steps = [
   { name: 'package', npm: 'run test:install', seconds: 160, cores: 1, usesRegistry: true,
     paths: ['package.json', 'package-lock.json', 'scripts/build/', 'scripts/run.js', 'test/system/install/'] },
 
-  { name: 'demo', npm: 'run demo', seconds: 25, ...stableLeader, always: true },
+  { name: 'demo', npm: 'run demo', seconds: 20, ...stableLeader, always: true },
   { name: 'incident demo', npm: 'run incident-demo', seconds: 40, cores: 1, tools: ['prometheus'],
     paths: [...rollouts, 'cluster/demos/incident/'] },
-  { name: 'deploy demo', npm: 'run deploy-demo', seconds: 80, ...stableLeader,
+  { name: 'deploy demo', npm: 'run deploy-demo', seconds: 40, ...stableLeader,
     tools: ['kubernetes', 'ssh', 'prometheus'],
     paths: [...gate, 'src/daemons/file-agent/', 'cluster/demos/deploy/'] },
   { name: 'outages', seconds: 90, ...stableLeader,
     npm: 'run outages -- --only blank-field,health-check,removed-minimum --harmless 2 --staged-only --heartbeat-ms 6000',
     paths: [...rollouts, 'src/state-machine/stages/', 'src/client/unit/', 'cluster/outages/'] },
-  { name: 'attacks', npm: 'run attack', seconds: 180, ...stableLeader,
+  { name: 'attacks', npm: 'run attack', seconds: 135, ...stableLeader,
     paths: [...rules, 'src/client/proofs.ts', 'src/daemons/witness/', 'cluster/attack/'] },
 
   // test/system/process/chaos.test.ts makes the same run, and also checks its report.
@@ -143,7 +143,7 @@ export const steps = [
 
   // The quick tests run every scenario, so this step tests only the program.
   { name: 'one scenario', npm: 'run scenario -- 18', seconds: 3, ...background, paths: ['test/faults/scenarios/'] },
-  { name: 'state search', seconds: 90, ...background,
+  { name: 'state search', seconds: 20, ...background,
     npm: 'run search -- --exhaust --beginning rest,figure-3.7,vote-on-its-way --terms 1 --entries 1 --crashes 1 --messages 1',
     paths: ['src/raft/', 'test/faults/formal/'] },
   { name: 'crash points', npm: 'run crash-points', seconds: 90, ...background,

@@ -62,7 +62,7 @@ const rows = [
   { folders: ['system/cluster'], cores: 0.6 },
   { folders: ['faults/formal'], cores: 1 },
   { folders: ['system/install'], parts: Infinity, cores: 1 },
-  { folders: ['web'], parts: 3, cores: 0.65, fileSeconds: 6 },
+  { folders: ['web'], parts: 4, cores: 0.5, fileSeconds: 6 },
   { folders: ['faults/simulation', 'faults/scenarios'], ...computing, fileSeconds: 10 },
   { folders: ['state-machine', 'queries'], ...computing },
   { folders: ['audit', 'signing', 'faults/fuzz', 'system/clients'], ...computing },
