@@ -26,7 +26,7 @@ export const corePaths = [...rules, 'src/base/', ...node]
 
 /** `npm test` shares out the cores among its own processes. */
 const wholeMachine = { cores: Infinity }
-/** These steps need a stable leader. On two cores only background steps fit beside them. */
+/** These steps need a stable leader. On two cores only background steps and those that mostly wait fit beside them. */
 const stableLeader = { cores: 1.5 }
 const background = { cores: 1, isBackground: true }
 
@@ -42,7 +42,7 @@ const processes = (names) => under('test/system/process', names)
 /** Exit code 2 means that this machine cannot inject the fault. That is neither a pass nor a failure. */
 function nemesis(name, more) {
   const npm = `run chaos -- --seconds 10 --nemesis ${name}`
-  return { name: `chaos ${name}`, npm, seconds: 30, cores: 1, notExercisedCode: 2, ...more }
+  return { name: `chaos ${name}`, npm, seconds: 25, cores: 1, notExercisedCode: 2, ...more }
 }
 
 const nemeses = (names) => under('cluster/chaos/nemeses', names)
@@ -94,14 +94,14 @@ export const steps = [
   slowTests('chaos and attacks', 25, ['test/system/cluster/', ...processes('attack chaos')], {
     paths: under('cluster', 'chaos/ attack/ harness/') }),
 
-  { name: 'page', npm: 'run test:page', seconds: 240, ...wholeMachine, tools: ['chromium', 'nginx'], always: true },
-  { name: 'Python client', npm: 'run test:python', seconds: 50, cores: 1, tools: ['python', 'protoc', 'ssh'],
+  { name: 'page', npm: 'run test:page', seconds: 270, ...wholeMachine, tools: ['chromium', 'nginx'], always: true },
+  { name: 'Python client', npm: 'run test:python', seconds: 45, cores: 0.5, tools: ['python', 'protoc', 'ssh'],
     always: true },
-  { name: 'Go client', npm: 'run test:go', seconds: 90, cores: 1, tools: ['go', 'protoc'], always: true },
-  { name: 'Kubernetes', npm: 'run test:kubernetes', seconds: 120, cores: 1, tools: ['kubernetes'],
+  { name: 'Go client', npm: 'run test:go', seconds: 50, cores: 1, tools: ['go', 'protoc'], always: true },
+  { name: 'Kubernetes', npm: 'run test:kubernetes', seconds: 50, cores: 0.5, tools: ['kubernetes'],
     paths: ['src/daemons/admission/', 'src/daemons/file-agent/', 'src/client/deployments/', 'cluster/kubernetes/',
       'cluster/harness/kubernetes-api.ts', 'cluster/harness/admission-webhook.ts', 'test/system/kubernetes/'] },
-  { name: 'Gitea', npm: 'run test:gitea', seconds: 70, cores: 1, tools: ['gitea'],
+  { name: 'Gitea', npm: 'run test:gitea', seconds: 20, cores: 1, tools: ['gitea'],
     paths: ['src/client/forge/', 'src/client/import/', 'src/cli/settings/pull-request', 'cluster/pipelines/',
       'cluster/harness/gitea.ts', 'test/system/gitea/'] },
   { name: 'package', npm: 'run test:install', seconds: 160, cores: 1, usesRegistry: true,
@@ -136,13 +136,13 @@ export const steps = [
     paths: ['src/wire/', 'src/approval/bodies/features.ts', 'cluster/chaos/builds.ts', ...nemeses('versions.ts')] }),
 
   // Most seeds simulate only the Raft core, which is faster.
-  simulation('core', 95, 15, { seconds: 50, always: true, partOf: '570 core seeds' }),
+  simulation('core', 95, 15, { seconds: 30, always: true, partOf: '570 core seeds' }),
   simulation('cluster', 5, 1, { seconds: 35, always: true, partOf: '30 cluster seeds' }),
-  simulation('core', 570, 90, { seconds: 290 }),
+  simulation('core', 570, 90, { seconds: 185 }),
   simulation('cluster', 30, 5, { seconds: 190 }),
 
   // The quick tests run every scenario, so this step tests only the program.
-  { name: 'one scenario', npm: 'run scenario -- 18', seconds: 3, ...background, paths: ['test/faults/scenarios/'] },
+  { name: 'one scenario', npm: 'run scenario -- 18', seconds: 2, ...background, paths: ['test/faults/scenarios/'] },
   { name: 'state search', seconds: 20, ...background,
     npm: 'run search -- --exhaust --beginning rest,figure-3.7,vote-on-its-way --terms 1 --entries 1 --crashes 1 --messages 1',
     paths: ['src/raft/', 'test/faults/formal/'] },
