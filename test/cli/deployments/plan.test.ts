@@ -83,9 +83,14 @@ await t.test('what cannot be summarized is refused, and nothing of it is printed
   t.equal((await gate('c.bin', ...saying('create', deploymentLimits.planLinesMax))).exit, 15)
 })
 
-const tofu = [path.join(process.env['KUBERNETES_BIN'] ?? '', 'tofu'), 'tofu'].find(
-  (program) => spawnSync(program, ['version']).status === 0,
-)
+// The command under test has no PATH, so it needs the program's full path.
+const folders = [
+  process.env['KUBERNETES_BIN'],
+  ...(process.env['PATH'] ?? '').split(path.delimiter),
+]
+const tofu = folders
+  .flatMap((folder) => (folder ? path.resolve(folder, 'tofu') : []))
+  .find((program) => spawnSync(program, ['version']).status === 0)
 const skip = tofu === undefined ? 'needs tofu' : false
 
 await t.test('a real plan shows what it destroys, and no value', { skip }, async (t) => {
