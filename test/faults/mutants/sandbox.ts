@@ -22,6 +22,7 @@ import { mutate, type Mutant } from './mutant.js'
 const folders = [
   'src',
   'cluster/chaos/linearizability',
+  'cluster/harness',
   'test/faults/scenarios',
   'test/faults/simulation',
   'test/faults/mutants',
