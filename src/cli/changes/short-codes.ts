@@ -1,5 +1,5 @@
 /** The `--code` option, which ties a signature to content that was reviewed elsewhere. */
-import { CountersignError } from '../../base/errors.js'
+import type { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { openRevision } from '../../client/index.js'

@@ -1,6 +1,6 @@
 /** Takes a request to join from the nodes' mailboxes. No node is believed: each request is verified here. */
 import type { PersonKey } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
+import type { CountersignError } from '../../base/errors.js'
 import { badInput, failure, ignoring } from '../../base/failures.js'
 import { membersOf, textOf } from '../../base/unknown-json.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'

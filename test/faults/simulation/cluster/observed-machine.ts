@@ -66,8 +66,8 @@ export function observeMachine(machine: Machine, observed: Observed): void {
     if (featureLevel > build) throw tooOld(featureLevel, build)
   }
   const check = machine.check.bind(machine)
-  machine.check = (command, verify, builds = []) => {
-    const told = builds.map((one) =>
+  machine.check = (command, verify, builds) => {
+    const told = (builds ?? []).map((one) =>
       one.id === observed.nodeId ? { ...one, featureLevelMax: build } : one,
     )
     const found = check(command, verify, observed.ignoresMemberLevels ? [] : told)
