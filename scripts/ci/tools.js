@@ -15,7 +15,7 @@ export const tools = {
   java: { probe: 'command -v javac', debian: 'default-jdk-headless' },
   yaml: { probe: '/usr/bin/python3 -c "import yaml"', debian: 'python3-yaml' },
   protoc: { probe: 'command -v protoc', debian: 'protobuf-compiler' },
-  chromium: { probe: 'command -v chromium chromium-browser google-chrome', debian: 'chromium' },
+  chromium: { probe: 'command -v chromium-headless-shell', debian: 'chromium-headless-shell' },
   python: {
     probe:
       '/usr/bin/python3 -c "import bcrypt, cryptography, google.protobuf, grpc, setuptools, wheel, pip"',

@@ -1,7 +1,14 @@
 import { accessSync, constants } from 'node:fs'
 import path from 'node:path'
 
-const names = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable']
+// The headless shell comes first. The whole browser renders its own address bar for each test, which costs more than the test.
+const names = [
+  'chromium-headless-shell',
+  'chromium',
+  'chromium-browser',
+  'google-chrome',
+  'google-chrome-stable',
+]
 
 function isExecutable(file) {
   try {
@@ -21,7 +28,7 @@ export function findChromium() {
   )
   if (found !== undefined) return found
   console.error(
-    'This needs Chromium. On Debian: apt-get install chromium. Elsewhere: install Chromium ' +
+    'This needs Chromium. On Debian: apt-get install chromium-headless-shell. Elsewhere: install Chromium ' +
       'or Chrome and name its program in CHROMIUM_PATH.',
   )
   process.exit(1)
