@@ -55,8 +55,9 @@ function simulation(level, seeds, twice, more) {
 
 // prettier-ignore
 export const steps = [
-  { name: 'check', npm: 'run check', seconds: 330, ...background, always: true },
-  { name: 'docs', npm: 'run docs', seconds: 30, ...background,
+  // The linter is one long process. In the background it would get little time, and end long after all others.
+  { name: 'check', npm: 'run check', seconds: 450, ...wholeMachine, always: true },
+  { name: 'docs', npm: 'run docs', seconds: 20, ...background,
     paths: ['docs/', 'README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'scripts/docs/', 'src/client/'] },
   { name: 'alerts', npm: 'run check:alerts', seconds: 5, ...background, tools: ['prometheus'],
     paths: ['cluster/monitoring/'] },
@@ -64,7 +65,7 @@ export const steps = [
   // The quick tests include the recorded logs.
   { name: 'quick tests', npm: 'test', seconds: 300, ...wholeMachine, tools: ['ssh', 'prometheus', 'tofu'],
     always: true, partOf: 'all tests' },
-  { name: 'all tests', npm: 'run test:all', seconds: 1170, ...wholeMachine,
+  { name: 'all tests', npm: 'run test:all', seconds: 1230, ...wholeMachine,
     tools: ['ssh', 'prometheus', 'tofu', 'yaml', 'java', 'strace', 'systemd'] },
   slowTests('rules and proofs', 25, under('test', 'signing/ audit/'), { ...background,
     paths: under('src', 'signing/ audit/') }),
@@ -94,10 +95,11 @@ export const steps = [
   slowTests('chaos and attacks', 25, ['test/system/cluster/', ...processes('attack chaos')], {
     paths: under('cluster', 'chaos/ attack/ harness/') }),
 
-  { name: 'page', npm: 'run test:page', seconds: 270, ...wholeMachine, tools: ['chromium', 'nginx'], always: true },
+  // A run reports only half of this, because nobody waits for the browser's own processes.
+  { name: 'page', npm: 'run test:page', seconds: 410, ...wholeMachine, tools: ['chromium', 'nginx'], always: true },
   { name: 'Python client', npm: 'run test:python', seconds: 45, cores: 0.5, tools: ['python', 'protoc', 'ssh'],
     always: true },
-  { name: 'Go client', npm: 'run test:go', seconds: 50, cores: 1, tools: ['go', 'protoc'], always: true },
+  { name: 'Go client', npm: 'run test:go', seconds: 35, cores: 1, tools: ['go', 'protoc'], always: true },
   { name: 'Kubernetes', npm: 'run test:kubernetes', seconds: 50, cores: 0.5, tools: ['kubernetes'],
     paths: ['src/daemons/admission/', 'src/daemons/file-agent/', 'src/client/deployments/', 'cluster/kubernetes/',
       'cluster/harness/kubernetes-api.ts', 'cluster/harness/admission-webhook.ts', 'test/system/kubernetes/'] },
@@ -108,15 +110,15 @@ export const steps = [
     paths: ['package.json', 'package-lock.json', 'scripts/build/', 'scripts/run.js', 'test/system/install/'] },
 
   { name: 'demo', npm: 'run demo', seconds: 20, ...stableLeader, always: true },
-  { name: 'incident demo', npm: 'run incident-demo', seconds: 40, cores: 1, tools: ['prometheus'],
+  { name: 'incident demo', npm: 'run incident-demo', seconds: 20, cores: 1, tools: ['prometheus'],
     paths: [...rollouts, 'cluster/demos/incident/'] },
-  { name: 'deploy demo', npm: 'run deploy-demo', seconds: 40, ...stableLeader,
+  { name: 'deploy demo', npm: 'run deploy-demo', seconds: 30, ...stableLeader,
     tools: ['kubernetes', 'ssh', 'prometheus'],
     paths: [...gate, 'src/daemons/file-agent/', 'cluster/demos/deploy/'] },
   { name: 'outages', seconds: 90, ...stableLeader,
     npm: 'run outages -- --only blank-field,health-check,removed-minimum --harmless 2 --staged-only --heartbeat-ms 6000',
     paths: [...rollouts, 'src/state-machine/stages/', 'src/client/unit/', 'cluster/outages/'] },
-  { name: 'attacks', npm: 'run attack', seconds: 135, ...stableLeader,
+  { name: 'attacks', npm: 'run attack', seconds: 110, ...stableLeader,
     paths: [...rules, 'src/client/proofs.ts', 'src/daemons/witness/', 'cluster/attack/'] },
 
   // test/system/process/chaos.test.ts makes the same run, and also checks its report.
@@ -130,9 +132,10 @@ export const steps = [
   nemesis('disk-full', { paths: ['src/storage/', ...nemeses('disks.ts small-disk.ts')] }),
   nemesis('log-disk-full', { paths: ['src/server/log-output.ts', ...nemeses('outputs.ts small-disk.ts')] }),
   nemesis('clock-jump', { paths: ['src/state-machine/log-time.ts', ...nemeses('clocks.ts')] }),
-  nemesis('membership', { paths: ['src/raft/membership/', 'src/node/membership/', ...nemeses('membership.ts')] }),
+  nemesis('membership', { seconds: 70,
+    paths: ['src/raft/membership/', 'src/node/membership/', ...nemeses('membership.ts')] }),
   nemesis('expired-certificate', { paths: ['src/node/transport/', ...nemeses('certificates.ts')] }),
-  nemesis('mixed-version', { seconds: 80, ...stableLeader,
+  nemesis('mixed-version', { seconds: 95, ...stableLeader,
     paths: ['src/wire/', 'src/approval/bodies/features.ts', 'cluster/chaos/builds.ts', ...nemeses('versions.ts')] }),
 
   // Most seeds simulate only the Raft core, which is faster.
@@ -143,16 +146,16 @@ export const steps = [
 
   // The quick tests run every scenario, so this step tests only the program.
   { name: 'one scenario', npm: 'run scenario -- 18', seconds: 2, ...background, paths: ['test/faults/scenarios/'] },
-  { name: 'state search', seconds: 20, ...background,
+  { name: 'state search', seconds: 15, ...background,
     npm: 'run search -- --exhaust --beginning rest,figure-3.7,vote-on-its-way --terms 1 --entries 1 --crashes 1 --messages 1',
     paths: ['src/raft/', 'test/faults/formal/'] },
-  { name: 'crash points', npm: 'run crash-points', seconds: 90, ...background,
+  { name: 'crash points', npm: 'run crash-points', seconds: 70, ...background,
     paths: ['src/storage/', 'test/storage/crash-'] },
-  { name: 'corruption sweep', npm: 'run corruption-sweep', seconds: 40, ...background,
+  { name: 'corruption sweep', npm: 'run corruption-sweep', seconds: 8, ...background,
     paths: ['src/storage/', 'test/storage/corruption'] },
   // These two give their own processes time limits, so they cannot wait in the background.
-  { name: 'formal model', npm: 'run formal -- --traces 200 --steps 40', seconds: 120, cores: 1,
+  { name: 'formal model', npm: 'run formal -- --traces 200 --steps 40', seconds: 70, cores: 1,
     paths: ['src/raft/', 'test/faults/formal/'] },
-  { name: 'mutants', npm: 'run mutants -- --ten --seeds 0 --jobs 1', seconds: 70, cores: 1,
+  { name: 'mutants', npm: 'run mutants -- --ten --seeds 0 --jobs 1', seconds: 35, cores: 1,
     paths: [...raft, 'test/faults/mutants/', 'test/faults/scenarios/'] },
 ]
