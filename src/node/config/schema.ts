@@ -72,7 +72,7 @@ const memberSchema = {
   required: ['id', 'address', 'incarnation', 'nodeKey'],
   properties: {
     id: { type: 'string', pattern: nodeName },
-    /** Of the peer protocol. */
+    /** The address of the peer protocol. */
     address: { type: 'string', pattern: address },
     incarnation: { type: 'string', pattern: incarnation },
     /** SPKI DER in base64. */
@@ -98,7 +98,7 @@ const sourceSchema = {
   required: ['source'],
   properties: {
     source: { type: 'string', pattern: nodeName },
-    /** Of a Prometheus. If absent, exporters push to this node. */
+    /** The URL of a Prometheus. If absent, exporters push to this node. */
     url: { type: 'string', pattern: baseUrl },
     user: { type: 'string', pattern: '^[^:]+$' },
     secretFile: { type: 'string', minLength: 1 },

@@ -73,7 +73,7 @@ export const incidentBeforeMs = 300_000
 export const incidentAfterMs = 300_000
 /** Recent changes that are searched for activations during an incident. Each one is expensive to evaluate. */
 export const incidentChangesScannedMax = 50
-/** Of `/timeline`: events with a line of difference, activations that are examined, and sources of signals. */
+/** The work of one `/timeline`: events with a line of difference, activations that are examined, and sources of signals. */
 export const timelineDifferencesMax = 20
 export const timelineExaminedMax = 2000
 export const timelineSeriesMax = 8

@@ -10,9 +10,9 @@ import { LargeAnswers, type Caller } from './large-answers.js'
 const smallAnswerBytesMax = 256 * 1024
 /** Large answers that are being made or sent at one time. Exceeded: the next one waits. */
 export const largeAnswersMax = 32
-/** Of these, for one host. Many readers may sit behind one proxy. Exceeded: the next one waits. */
+/** Large answers at one time, for one host. Many readers may sit behind one proxy. Exceeded: the next one waits. */
 const largeAnswersPerHostMax = 24
-/** Of these, for one connection. Exceeded: the next one waits. */
+/** Large answers at one time, for one connection. Exceeded: the next one waits. */
 const largeAnswersPerConnectionMax = 2
 /** Time to take a large answer while others wait. Exceeded: the connection is closed. */
 const largeAnswerStallMs = 10_000
