@@ -12,7 +12,7 @@ import (
 // refused: it may change what a message means, so nothing with one is approved or called valid.
 
 const (
-	featureLevelMax = 14
+	featureLevelMax = 15
 	// A cluster that was founded at this level has never made a receipt without its lineage.
 	levelOfLineage = 11
 

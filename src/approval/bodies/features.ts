@@ -17,7 +17,7 @@ export const featureLevelPath = '/sys/cluster/featureLevel'
 /** A write to this path resets log time (the cluster's agreed clock) to the earlier time that it holds. */
 export const clockPath = '/sys/cluster/clock'
 
-export const featureLevelMax = 14
+export const featureLevelMax = 15
 
 /** The level that introduces each feature. A released level never changes. */
 export const features = {
@@ -83,6 +83,10 @@ export const features = {
   otherClientData: 14,
   /** A window can be in a time zone with daylight saving time. */
   zones: 14,
+  /** Every write and every message is checked against the rules, freezes and scopes of that moment. */
+  authorities: 15,
+  /** Rules and freezes judge all settings that a write changes for readers, and not only its path. */
+  effects: 15,
 } as const
 
 export type Feature = keyof typeof features
