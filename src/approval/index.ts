@@ -196,5 +196,15 @@ export {
   type Layout,
   type Quote,
 } from './layouts/layout.js'
+export {
+  boundMark,
+  isAmbiguousName,
+  layoutPathsOver,
+  LayoutPlace,
+  looksLikeOtherType,
+  looksWhole,
+  placeOf,
+  type Layouts,
+} from './layouts/place.js'
 export { nameOfSegment, pathOfName, segmentsOfName } from './layouts/names.js'
 export { votersOf } from './documents/node.js'

@@ -1,13 +1,17 @@
 /** Makes the smallest layout that gives a file back as it was written. */
 import {
+  boundMark,
   inOrder,
+  isAmbiguousName,
+  LayoutPlace,
+  looksLikeOtherType,
+  looksWhole,
   nameOfSegment,
   segmentsOfName,
   type Layout,
   type Quote,
 } from '../../approval/index.js'
 import type { Json } from '../../signing/index.js'
-import { isAmbiguousName, LayoutPlace, looksLikeOtherType, looksWhole } from './layout-place.js'
 import { isRawMap, Plain, type RawValue } from './raw-value.js'
 import { spellingOf, type Spelling } from './spelling.js'
 
@@ -24,11 +28,16 @@ export interface Placed {
   readonly isTyped: boolean
 }
 
+type Places = Pick<LayoutPlace, 'exact' | 'general'>
+
 /** What was found at the places that share a general place, by exact place. */
 type Found<Kind> = Map<string, Map<string, Kind>>
 
-/** `kept` is an earlier layout. What it says about names that are not in `values` stays. */
-export function makeLayout(values: readonly Placed[], kept?: Layout): Layout {
+/**
+ * `kept` is an earlier layout. What it says about names that are not in `values` stays. With `bindsMarks`, a mark that
+ * changes a type holds only for the value that the file has.
+ */
+export function makeLayout(values: readonly Placed[], kept?: Layout, bindsMarks = false): Layout {
   const folders = new Map<string, Set<string>>()
   const mappings: Found<readonly string[]> = new Map()
   const strings: Found<boolean> = new Map()
@@ -81,12 +90,18 @@ export function makeLayout(values: readonly Placed[], kept?: Layout): Layout {
     if (spelling?.quote !== undefined) quotes.set(place.exact, spelling.quote)
   }
 
+  function markAt(place: Places, value: string | number): Places {
+    if (!bindsMarks) return place
+    return { exact: boundMark(place.exact, value), general: boundMark(place.general, value) }
+  }
+
   function visit(written: RawValue, value: Json, place: LayoutPlace, isTyped: boolean): void {
     const text = isTyped && written instanceof Plain ? written.text : undefined
     if (typeof value === 'string') {
-      if (looksLikeOtherType(value)) note(strings, place, text !== undefined)
+      if (looksLikeOtherType(value)) note(strings, markAt(place, value), text !== undefined)
     } else if (typeof value === 'number') {
-      if (looksWhole(value)) note(numbers, place, /^[-+]?[\d_]+[.e]/i.test(text ?? ''))
+      if (looksWhole(value))
+        note(numbers, markAt(place, value), /^[-+]?[\d_]+[.e]/i.test(text ?? ''))
     } else if (isRawMap(written)) {
       note(mappings, place, [...written.keys()])
       const members = new Map<string, Json>(Object.entries(value ?? {}))
@@ -103,7 +118,7 @@ export function makeLayout(values: readonly Placed[], kept?: Layout): Layout {
   }
 }
 
-function note<Kind>(found: Found<Kind>, { general, exact }: LayoutPlace, what: Kind): void {
+function note<Kind>(found: Found<Kind>, { general, exact }: Places, what: Kind): void {
   found.set(general, (found.get(general) ?? new Map<string, Kind>()).set(exact, what))
 }
 

@@ -12,7 +12,7 @@ import {
   type YAMLMap,
 } from 'yaml'
 import { depthMax, documentBytesMax } from '../documents/read-text.js'
-import { isAmbiguousName } from './layout-place.js'
+import { isAmbiguousName } from '../../approval/index.js'
 import { findLookAlike } from './look-alikes.js'
 import {
   ParseError,

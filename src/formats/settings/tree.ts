@@ -4,18 +4,26 @@
  */
 import {
   inOrder,
+  isAmbiguousName,
   isLayoutPath,
   layoutPathOf,
+  layoutPathsOver,
+  LayoutPlace,
+  looksLikeOtherType,
+  looksWhole,
   nameOfSegment,
   parseLayout,
+  placeOf,
   segmentsOfName,
   type Layout,
+  type Layouts,
 } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
 import type { Json } from '../../signing/index.js'
-import { LayoutPlace } from './layout-place.js'
 import { isRawMap, Plain, type RawMap, type RawValue } from './raw-value.js'
-import { setMember } from './spelling.js'
+import { setMember, type Spelling } from './spelling.js'
+
+export { layoutPathsOver }
 
 type Values = Iterable<readonly [path: string, value: Json]>
 
@@ -25,7 +33,6 @@ interface Branch {
   value?: Json
 }
 
-type Layouts = ReadonlyMap<string, Layout>
 type LeafOf = (value: Json, place: LayoutPlace) => RawValue
 
 /** Returns the values under `prefix`, which ends in "/". `values` may have other paths, such as layouts above it. */
@@ -57,14 +64,6 @@ export function treeAt(path: string, values: Values): RawValue | undefined {
   return found === undefined ? undefined : laidOut(found, placeOf(path, layouts))
 }
 
-/** The paths of the layouts that can apply to a path or prefix as a whole, the nearest first. */
-export function layoutPathsOver(pathOrPrefix: string): readonly string[] {
-  const segments = pathOrPrefix.replace(/\/$/, '').split('/')
-  return segments.map((_, up) =>
-    layoutPathOf(`${segments.slice(0, segments.length - up).join('/')}/`),
-  )
-}
-
 /** Returns plain data with the stored types. An object puts names such as "10" first, whatever the tree's order. */
 export function jsonOf(tree: RawValue): Json {
   if (tree instanceof Plain) return tree.value
@@ -91,22 +90,6 @@ function branchAt(top: Branch, relative: string): Branch {
   return branch
 }
 
-/** Finds the place of `path` in the nearest layout at or above it. */
-function placeOf(path: string, layouts: Layouts): LayoutPlace {
-  const over = layoutPathsOver(path)
-  const up = over.findIndex((each) => layouts.has(each))
-  let place = new LayoutPlace(layouts.get(over[up] ?? ''))
-  let rest = up > 0 ? path.split('/').slice(-up) : []
-  while (rest.length > 0) {
-    const listed = listedIn(place).find(({ segments }) =>
-      segments.every((each, at) => each === rest[at]),
-    )
-    place = place.member(listed?.name ?? nameOfSegment(rest[0] ?? ''))
-    rest = rest.slice(listed?.segments.length ?? 1)
-  }
-  return place
-}
-
 /** The names with the most segments come first, so that `a/b` is taken out of the folder `a` before `a` is. */
 function listedIn(
   place: LayoutPlace,
@@ -122,13 +105,23 @@ function folderOf(folder: Branch, place: LayoutPlace, layouts: Layouts, leafOf: 
     const branch = takeOut(folder, segments)
     if (branch !== undefined) named.set(name, branch)
   }
-  for (const [segment, branch] of folder.children) named.set(nameOfSegment(segment), branch)
+  for (const [segment, branch] of folder.children) {
+    const name = nameOfSegment(segment)
+    const other = named.get(name)
+    if (other !== undefined) {
+      throw badInput(
+        `${other.path} and ${branch.path} both have the name ${name}.`,
+        'Rename or delete one of the two.',
+      )
+    }
+    named.set(name, branch)
+  }
   const tree = new Map<string, RawValue>()
   for (const name of inOrder(named.keys(), place.order)) {
     const branch = named.get(name)
     if (branch === undefined) continue
     const inner = place.member(name)
-    setMember(tree, name, contentOf(branch, inner, layouts, leafOf), inner.spelling(name))
+    setMember(tree, name, contentOf(branch, inner, layouts, leafOf), spellingAt(inner, name))
   }
   return tree
 }
@@ -162,8 +155,14 @@ function contentOf(
 }
 
 export function laidOut(value: Json, place: LayoutPlace): RawValue {
-  if (typeof value === 'string') return place.text(value)
-  if (typeof value === 'number') return place.number(value)
+  if (typeof value === 'string') {
+    const isBare = place.mark('bare', value) !== undefined && looksLikeOtherType(value)
+    return isBare ? new Plain(value, value) : value
+  }
+  if (typeof value === 'number') {
+    const isFloat = place.mark('float', value) !== undefined && looksWhole(value)
+    return new Plain(isFloat ? `${value}.0` : String(value), value)
+  }
   if (typeof value !== 'object' || value === null) return value
   if (Array.isArray(value)) {
     return (value as readonly Json[]).map((item, index) => laidOut(item, place.item(index)))
@@ -172,7 +171,15 @@ export function laidOut(value: Json, place: LayoutPlace): RawValue {
   const tree = new Map<string, RawValue>()
   for (const name of inOrder(members.keys(), place.order)) {
     const inner = place.member(name)
-    setMember(tree, name, laidOut(members.get(name) ?? null, inner), inner.spelling(name))
+    setMember(tree, name, laidOut(members.get(name) ?? null, inner), spellingAt(inner, name))
   }
   return tree
+}
+
+/** The spelling of the member at this place, whose name is `name`. */
+function spellingAt(place: LayoutPlace, name: string): Spelling | undefined {
+  const quote = place.layout.quotes.get(place.exact)
+  const isBareName = place.mark('bareNames') !== undefined && isAmbiguousName(name)
+  if (!isBareName && quote === undefined) return undefined
+  return { ...(isBareName && { isBareName }), ...(quote !== undefined && { quote }) }
 }

@@ -1,0 +1,125 @@
+/** What layouts make of values for the reader of one folder: their names, their order and their spelling. */
+import { isLayoutPath } from '../../approval/layout-path.js'
+import { parseLayout, type Layout } from '../../approval/layouts/layout.js'
+import {
+  isAmbiguousName,
+  LayoutPlace,
+  looksLikeOtherType,
+  looksWhole,
+  placeOf,
+  stepsTo,
+  type Layouts,
+} from '../../approval/layouts/place.js'
+import type { Json } from '../../signing/index.js'
+import type { DocumentEdit } from '../describe.js'
+
+export type Values = ReadonlyMap<string, Json>
+export type MarkField = Exclude<keyof Layout, 'order'>
+
+interface Spot {
+  /** The path of a value or a folder. */
+  readonly path: string
+  /** Where it is inside that value. */
+  readonly inside: LayoutPlace
+  /** Where it is in its layout. */
+  readonly place: LayoutPlace
+}
+
+export interface Mapping extends Spot {
+  readonly names: Set<string>
+}
+
+/** A name or a scalar that a mark of `field` would change. */
+export interface Markable extends Spot {
+  readonly field: MarkField
+  readonly mark: string | undefined
+}
+
+const top = new LayoutPlace()
+
+export class Delivery {
+  /** The names that lead from the folder to each path. */
+  readonly names = new Map<string, readonly string[]>()
+  readonly mappings = new Map<string, Mapping>()
+  readonly markables = new Map<string, Markable>()
+
+  constructor(folder: string, paths: readonly string[], values: Values, layouts: Layouts) {
+    const start = placeOf(folder, layouts)
+    for (const path of paths) {
+      const value = values.get(path)
+      if (value === undefined) continue
+      const steps = stepsTo(path, folder, start, layouts)
+      for (const step of steps) {
+        const { name, place } = step
+        const member = { path: step.path, inside: top, place: place.member(name) }
+        const isText = step.path === path && typeof value === 'string'
+        this.#addMember({ path: step.folder || '/', inside: top, place }, name, member, isText)
+      }
+      this.names.set(
+        path,
+        steps.map(({ name }) => name),
+      )
+      this.#addValue({ path, inside: top, place: steps.at(-1)?.inner ?? start }, value)
+    }
+  }
+
+  #addValue(spot: Spot, value: Json): void {
+    const { path, inside, place } = spot
+    if (typeof value === 'string') {
+      if (looksLikeOtherType(value)) this.#addMarkable(spot, 'bare', place.mark('bare', value))
+    } else if (typeof value === 'number') {
+      if (looksWhole(value)) this.#addMarkable(spot, 'float', place.mark('float', value))
+    } else if (Array.isArray(value)) {
+      for (const [index, item] of (value as readonly Json[]).entries()) {
+        this.#addValue({ path, inside: inside.item(index), place: place.item(index) }, item)
+      }
+    } else if (typeof value === 'object' && value !== null) {
+      for (const [name, item] of Object.entries(value)) {
+        const member = { path, inside: inside.member(name), place: place.member(name) }
+        this.#addMember(spot, name, member, typeof item === 'string')
+        this.#addValue(member, item)
+      }
+    }
+  }
+
+  #addMember(parent: Spot, name: string, member: Spot, isText: boolean): void {
+    const key = keyOf(parent)
+    const mapping = this.mappings.get(key) ?? { ...parent, names: new Set<string>() }
+    this.mappings.set(key, mapping)
+    mapping.names.add(name)
+    const { layout, exact } = member.place
+    if (isText) this.#addMarkable(member, 'quotes', layout.quotes.has(exact) ? exact : undefined)
+    if (isAmbiguousName(name))
+      this.#addMarkable(member, 'bareNames', member.place.mark('bareNames'))
+  }
+
+  #addMarkable(spot: Spot, field: MarkField, mark: string | undefined): void {
+    this.markables.set(`${field} ${keyOf(spot)}`, { ...spot, field, mark })
+  }
+}
+
+const keyOf = ({ path, inside }: Spot): string => `${path} ${inside.exact}`
+
+/** Readers ignore a malformed layout. */
+export function layoutsIn(values: Values): Layouts {
+  const layouts = new Map<string, Layout>()
+  for (const [path, value] of values) {
+    const layout = isLayoutPath(path) ? parseLayout(value) : undefined
+    if (layout !== undefined) layouts.set(path, layout)
+  }
+  return layouts
+}
+
+/** Returns the values with one side of these edits. */
+export function withSide(
+  values: Values,
+  edits: readonly DocumentEdit[],
+  side: 'before' | 'after',
+): Values {
+  const result = new Map(values)
+  for (const { path, [side]: value } of edits) {
+    if (value === undefined) result.delete(path)
+    else result.set(path, value)
+  }
+  return result
+}
