@@ -15,6 +15,8 @@ const (
 	featureLevelMax = 15
 	// A cluster that was founded at this level has never made a receipt without its lineage.
 	levelOfLineage = 11
+	// In a cluster that was founded at this level or later, a rule grants a rollback only for the paths that it matches.
+	levelOfAuthorities = 15
 
 	bodyBytesMax  = 40 * 1024
 	idPattern     = `[a-z0-9][a-z0-9-]{0,62}`
@@ -352,7 +354,7 @@ var (
 	placedLeaf = fields{"leaf": anyObject, "index": count, "path": listOf(base64Of(32, 32), 0, 64)}
 
 	stepsForm = listOf(either(
-		record(fields{"revision": envelopeForm, "approvals": listOf(envelopeForm, 0, unbounded), "risk?": envelopeForm}),
+		record(fields{"revision": envelopeForm, "approvals": listOf(envelopeForm, 0, unbounded), "risk?": envelopeForm, "reached?": listOf(anyText, 0, unbounded)}),
 		record(fields{"rollback": anyText, "paths": listOf(anyText, 0, unbounded)}),
 	), 0, unbounded)
 	saltsForm = openRecord(nil, func(salts object) bool {
@@ -369,7 +371,10 @@ var (
 		"genesis":    anyObject,
 		"epoch?":     anyObject,
 		"members":    listOf(record(activation), 0, unbounded),
-		"lineage?":   record(fields{"before": stepsForm, "after": stepsForm, "ratifications": listOf(envelopeForm, 0, unbounded), "salts": saltsForm}),
+		"lineage?": record(fields{
+			"before": stepsForm, "after": stepsForm, "ratifications": listOf(envelopeForm, 0, unbounded),
+			"reached?": listOf(anyText, 0, unbounded), "salts": saltsForm,
+		}),
 	}))
 	activationLeaf = leafOf("activated", fields{
 		"revision": positive, "riskDigest": hex32OrNone, "tier": oneOf("none", "low", "medium", "high"),

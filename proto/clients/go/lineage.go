@@ -15,11 +15,12 @@ import (
 // does not hold is PROOF_INVALID. Where all hold and do not suffice, one may be missing: PROOF_UNDECIDED.
 func proveLineage(file object, clusterID string, restored object, ratifiedBy []string) error {
 	given, genesis := file.object("lineage"), file.object("genesis")
-	l := &lineage{state: newLineageState(genesis), floor: genesis.object("floor"), clusterID: clusterID}
+	l := &lineage{state: newLineageState(genesis), floor: genesis.object("floor"), foundingLevel: genesis.number("featureLevel"), clusterID: clusterID}
 	if err := l.takeSteps(given.objects("before")); err != nil {
 		return err
 	}
-	change, err := l.takeChange(file)
+	named := mapped(file.objects("rules"), func(each object) string { return each.text("policy") + "/" + each.object("rule").text("id") })
+	change, err := l.takeChange(file, named)
 	if err != nil {
 		return err
 	}
@@ -29,15 +30,16 @@ func proveLineage(file object, clusterID string, restored object, ratifiedBy []s
 	if err := l.takeSteps(given.objects("after")); err != nil || len(ratifiedBy) == 0 {
 		return err
 	}
-	return l.checkRatified(change, given.objects("ratifications"), ratifiedBy)
+	return l.checkRatified(change, given, ratifiedBy)
 }
 
 // lineage leaves out what depends on time, which is the word of the nodes.
 type lineage struct {
-	state      *lineageState
-	floor      object
-	clusterID  string
-	stepsTaken int
+	state         *lineageState
+	floor         object
+	foundingLevel uint64
+	clusterID     string
+	stepsTaken    int
 }
 
 // boundChange is a revision with the rules that its decisions must meet.
@@ -53,7 +55,7 @@ func (l *lineage) takeSteps(steps []object) (err error) {
 		if step.has("rollback") {
 			err = l.state.takeRollback(step.text("rollback"), step.texts("paths"))
 		} else {
-			_, err = l.takeChange(step)
+			_, err = l.takeChange(step, step.texts("reached"))
 		}
 		if fault := new(Error); errors.As(err, &fault) {
 			return invalid("Step %d of the lineage does not hold. %s", l.stepsTaken, fault.Message)
@@ -62,7 +64,7 @@ func (l *lineage) takeSteps(steps []object) (err error) {
 	return nil
 }
 
-func (l *lineage) takeChange(step object) (change boundChange, err error) {
+func (l *lineage) takeChange(step object, reached []string) (change boundChange, err error) {
 	revision := envelopeIn(step.object("revision"))
 	proposal := bodyOf(revision, "propose")
 	switch {
@@ -79,7 +81,7 @@ func (l *lineage) takeChange(step object) (change boundChange, err error) {
 		return change, err
 	}
 	change.proposal, change.contentDigest = proposal, digestOf(revision)
-	change.rules, change.rulesDigest = effectiveRules(l.state.policies(), proposal)
+	change.rules, change.rulesDigest = effectiveRules(l.state.policies(), proposal, reached)
 	// Nodes hold the keys of their detectors. As the author, one of those would spare them a person.
 	if !admitsAuthor(change.rules, proposal, l.state) {
 		return change, undecided("No approved policy lets %s propose this change.", author)
@@ -93,8 +95,10 @@ func (l *lineage) takeChange(step object) (change boundChange, err error) {
 		return change, undecided("The quorum is not reached by the approved groups and rules.")
 	}
 	// A rollback brings nothing new, not by a plan of its own either.
-	mayPlan := proposal.text("kind") != "rollback" || !proposal.object("rollback").has("ops")
-	return change, l.state.takeChange(proposal, mayPlan && coversRollback(change.rules, proposal))
+	if proposal.text("kind") == "rollback" && proposal.object("rollback").has("ops") {
+		return change, l.state.takeChange(proposal, nil)
+	}
+	return change, l.state.takeChange(proposal, grantedPaths(change.rules, proposal, l.foundingLevel))
 }
 
 // checkRestored lets the nodes say that a change was rolled back, but not make up the values that came back.
@@ -123,10 +127,10 @@ func (l *lineage) checkRestored(proposal, restored, salts object) error {
 	return nil
 }
 
-func (l *lineage) checkRatified(change boundChange, ratifications []object, ratifiedBy []string) error {
-	binding, rulesDigest := effectiveRules(l.state.policies(), change.proposal)
+func (l *lineage) checkRatified(change boundChange, given object, ratifiedBy []string) error {
+	binding, rulesDigest := effectiveRules(l.state.policies(), change.proposal, given.texts("reached"))
 	change.rules, change.rulesDigest = ratifyingRules(binding), rulesDigest
-	decisions, err := l.decisions(ratifications, "ratify", change)
+	decisions, err := l.decisions(given.objects("ratifications"), "ratify", change)
 	people, minimum := peopleOf(decisions), minimumApprovals(l.floor, object{"ops": change.proposal["ops"]}, true)
 	switch {
 	case err != nil:

@@ -93,8 +93,8 @@ func (s *lineageState) wasSigned(op object) bool {
 	return s.signed[text] || s.founded.has(path) && text == textOfOp(opAt(path, s.founded))
 }
 
-// takeChange applies a change that has its quorum. It is granted if its rules allow its rollback.
-func (s *lineageState) takeChange(proposal object, isGranted bool) error {
+// takeChange applies a change that has its quorum. granted has the paths whose rollback its rules allow.
+func (s *lineageState) takeChange(proposal object, granted []string) error {
 	changeID, ops, bases := proposal.text("changeId"), proposal.objects("ops"), proposal.objects("base")
 	if _, isTaken := s.changes[changeID]; isTaken {
 		return undecided("The change is there twice.")
@@ -120,13 +120,14 @@ func (s *lineageState) takeChange(proposal object, isGranted bool) error {
 			s.bases[path] = named
 		}
 	}
-	if plan := proposal.object("rollback").objects("ops"); isGranted && len(plan) > 0 {
-		ops, undo = append(ops, plan...), plan
+	isCovered := func(op object) bool { return contains(granted, op.text("path")) }
+	if plan := proposal.object("rollback").objects("ops"); len(plan) > 0 {
+		ops, undo = append(ops, filtered(plan, isCovered)...), plan
 	}
 	for _, op := range ops {
 		s.signed[textOfOp(op)] = true
 	}
-	s.changes[changeID] = takenChange{isGranted, undo}
+	s.changes[changeID] = takenChange{len(granted) > 0, filtered(undo, isCovered)}
 	return nil
 }
 

@@ -61,6 +61,15 @@ func mapped[T, U any](list []T, convert func(T) U) []U {
 	return converted
 }
 
+func filtered[T any](list []T, holds func(T) bool) (kept []T) {
+	for _, each := range list {
+		if holds(each) {
+			kept = append(kept, each)
+		}
+	}
+	return kept
+}
+
 func some[T any](list []T, holds func(T) bool) bool {
 	for _, each := range list {
 		if holds(each) {

@@ -122,3 +122,19 @@ func coversRollback(rules []object, proposal object) bool {
 	return bakes && contains(plans, "inverse") && !contains(plans, "none") &&
 		own.text("plan") != "none" && (!own.has("until") || durationMs(own.text("until")) > 0)
 }
+
+// grantedPaths returns the paths whose rollback was approved with the change. A rule that matches no path can
+// forbid one, but not grant it.
+func grantedPaths(rules []object, proposal object, foundingLevel uint64) []string {
+	paths := proposal.column("ops", "path")
+	matched := filtered(rules, func(rule object) bool { return matchesAny(rule, paths) })
+	switch {
+	case !coversRollback(rules, proposal) || !coversRollback(matched, proposal):
+		return nil
+	case foundingLevel < levelOfAuthorities:
+		return paths
+	}
+	return filtered(paths, func(path string) bool {
+		return some(matched, func(rule object) bool { return rule.has("rollback") && covers(rule.texts("paths"), path) })
+	})
+}

@@ -401,6 +401,7 @@ func (v *verifier) checkRollback() error {
 	placed := v.file.object("takenBack")
 	rollback := placed.object("leaf").object("body")
 	isUnratified := v.proposal.text("kind") == "emergency" && len(rollback.list("counted")) == 0
+	granted := grantedPaths(v.rules, v.proposal, v.file.object("genesis").number("featureLevel"))
 	switch {
 	case placed == nil:
 		return nil
@@ -408,7 +409,7 @@ func (v *verifier) checkRollback() error {
 		return invalid("The leaf of the rollback is not in the log.")
 	case !rollbackLeaf(placed["leaf"]) || !rollback.agrees(v.facts, "changeId", "contentDigest"):
 		return invalid("The leaf is not a rollback of this change.")
-	case !isUnratified && !coversRollback(v.rules, v.proposal):
+	case !isUnratified && len(granted) == 0:
 		return invalid("The approvals did not include a rollback.")
 	}
 	v.rollback = &Rollback{Index: rollback.number("index"), At: time.UnixMilli(int64(rollback.number("at")))}
@@ -417,6 +418,9 @@ func (v *verifier) checkRollback() error {
 		base, planned := withPath(v.proposal.objects("base"), path), withPath(v.proposal.object("rollback").objects("ops"), path)
 		if base == nil {
 			return invalid("The rollback wrote a path that the change did not write.")
+		}
+		if !isUnratified && !contains(granted, path) {
+			return invalid("The approvals did not include a rollback of %s.", path)
 		}
 		revision := base.number("modRevision")
 		if planned != nil {

@@ -4,20 +4,26 @@ import "sort"
 
 // Which rules bind a change, and whom they admit as its author (docs/policies.md). It follows src/approval/rules/.
 
-// effectiveRules returns the rules that bind the change, and their digest.
-func effectiveRules(policies, proposal object) (rules []object, rulesDigest string) {
+// effectiveRules returns the rules that bind the change, and their digest. They are those that match a path, and
+// those of the same kind that reached names. What a change reaches depends on old values, which a verifier does not
+// have. The names need no proof: approvers sign the digest.
+func effectiveRules(policies, proposal object, reached []string) (rules []object, rulesDigest string) {
 	paths, signed := proposal.column("ops", "path"), []any{}
+	isMatched := func(rule object) bool { return matchesAny(rule, paths) }
 	collect := func(kind string) {
 		for _, name := range sortedNames(policies) {
 			own := policies.object(name).objects("rules")
 			sort.Slice(own, func(i, j int) bool { return own[i].text("id") < own[j].text("id") })
 			for _, rule := range own {
 				isOfKind := rule.text("kind") == kind || kind == "ordinary" && !rule.has("kind")
-				if isOfKind && some(paths, func(path string) bool { return covers(rule.texts("paths"), path) }) {
+				if isOfKind && (contains(reached, name+"/"+rule.text("id")) || isMatched(rule)) {
 					bound := boundBy(rule, proposal.object("origin"))
 					rules, signed = append(rules, bound), append(signed, map[string]any{"policy": name, "rule": bound})
 				}
 			}
+		}
+		if !some(rules, isMatched) {
+			rules, signed = nil, []any{}
 		}
 	}
 	kind := proposal.text("kind")
@@ -28,6 +34,10 @@ func effectiveRules(policies, proposal object) (rules []object, rulesDigest stri
 		collect("ordinary")
 	}
 	return rules, digest("rules", encode(signed))
+}
+
+func matchesAny(rule object, paths []string) bool {
+	return some(paths, func(path string) bool { return covers(rule.texts("paths"), path) })
 }
 
 // boundBy returns the rule without its note. For a change from another cluster, the first fitting line of

@@ -1,7 +1,8 @@
 /** Checks what a change wrote: that the signed revision is the one in the leaf, and whether it was rolled back. */
 import { decodeBody } from '../../approval/bodies/decode-body.js'
-import { featureLevelMax } from '../../approval/bodies/features.js'
-import type { EffectiveRule } from '../../approval/documents/types.js'
+import { featureLevelMax, hasFeature } from '../../approval/bodies/features.js'
+import type { EffectiveRule, Genesis } from '../../approval/documents/types.js'
+import { ruleMatches } from '../../approval/rules/effective.js'
 import { decideGrantTerms } from '../../approval/rules/terms.js'
 import type { Hex32, Op, Path, ProposeBody } from '../../approval/types.js'
 import { shortId } from '../../base/short-id.js'
@@ -142,6 +143,7 @@ export function checkRollback(
   placed: IncludedLeaf,
   { facts, body }: ProvenContent,
   rules: readonly EffectiveRule[],
+  genesis: Genesis,
 ): RollbackCheck {
   const { size, root } = proof.checkpoint
   const place = { index: BigInt(placed.index), size, root, path: placed.path }
@@ -156,13 +158,17 @@ export function checkRollback(
   if (!isThis) return not(bad('way-back', 'the leaf is not a rollback of this change'))
   // An unratified emergency is rolled back automatically, without a request.
   const isUnratified = rollback.counted.length === 0 && body.kind === 'emergency'
-  if (!isUnratified && decideGrantTerms(rules, body).kind === 'none') {
+  const granted = grantedPaths(rules, body, genesis)
+  if (!isUnratified && granted.size === 0) {
     return not(bad('way-back', 'the approvals did not include a rollback'))
   }
   const written: ProvenRollback['written'][number][] = []
   for (const { path, previousModRevision } of rollback.written) {
     const base = body.base.find((each) => each.path === path)
     if (base === undefined) return not(bad('way-back', `the change did not write ${path}`))
+    if (!isUnratified && !granted.has(path)) {
+      return not(bad('way-back', `the approvals did not include a rollback of ${path}`))
+    }
     const op = body.rollback?.ops?.find((each) => each.path === path)
     const revision = op === undefined ? base.modRevision : rollback.index
     const content = findWrittenContent(state.records, path, revision)
@@ -182,6 +188,24 @@ export function checkRollback(
     finding: good('way-back', found),
     rollback: { index, at, written },
   }
+}
+
+/**
+ * Returns the paths whose rollback was approved with the change. A rule that matches no path can forbid a rollback, but
+ * cannot grant one. In a cluster that began below feature level 15, one rule may have granted it for all paths.
+ */
+export function grantedPaths(
+  rules: readonly EffectiveRule[],
+  body: ProposeBody,
+  genesis: Genesis,
+): ReadonlySet<Path> {
+  if (decideGrantTerms(rules, body).kind === 'none') return new Set()
+  const paths = body.ops.map(({ path }) => path)
+  const matched = rules.filter(({ rule }) => paths.some((path) => ruleMatches(rule, path)))
+  if (decideGrantTerms(matched, body).kind === 'none') return new Set()
+  if (!hasFeature(genesis, 'authorities')) return new Set(paths)
+  const granting = matched.filter(({ rule }) => rule.rollback?.plan === 'inverse')
+  return new Set(paths.filter((path) => granting.some(({ rule }) => ruleMatches(rule, path))))
 }
 
 interface RollbackFacts {

@@ -7,17 +7,17 @@ import { decodeBody } from '../../approval/bodies/decode-body.js'
 import { featureLevelMax, hasFeature } from '../../approval/bodies/features.js'
 import type { Genesis } from '../../approval/documents/types.js'
 import { epochPath, isInDrill } from '../../approval/recovery.js'
-import { decideGrantTerms } from '../../approval/rules/terms.js'
 import type { Id, Op } from '../../approval/types.js'
 import { encodeCanonical } from '../../signing/canonical-json.js'
 import { detachedDigest, messageDigest } from '../../signing/envelope.js'
 import { sha256OfText } from '../../signing/hash.js'
 import type { Cluster, Trust } from './check-cluster.js'
-import type { ProvenContent, ProvenRollback } from './check-content.js'
+import { grantedPaths, type ProvenContent, type ProvenRollback } from './check-content.js'
+import { decodeRules } from './check-people.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { proveApproved, proveRatified, type Proposal } from './lineage-quorum.js'
 import { LineageState, Unproven } from './lineage-state.js'
-import { emptyLineage, stepJson, type ChangeStep, type LineageStep } from './lineage.js'
+import { emptyLineage, ruleNameOf, stepJson, type ChangeStep, type LineageStep } from './lineage.js'
 import type { Receipt } from './receipt.js'
 
 /** What the verifier relied on for the people, keys, groups and rules in a valid file. */
@@ -74,19 +74,21 @@ function findLineageFault(
   claims: Claims,
   cluster: Cluster,
 ): ReceiptFinding | null {
-  const { before, after, ratifications, salts } = receipt.lineage ?? emptyLineage
+  const { lineage = emptyLineage } = receipt
+  const { before, after, salts } = lineage
+  const reached = (decodeRules(receipt.rules) ?? []).map(ruleNameOf)
   const { facts, body } = claims.content
   const proposal = { body, contentDigest: facts.contentDigest }
-  const { floor } = cluster.genesis
+  const { genesis } = cluster
   try {
     checkSignedEpoch(body, cluster)
     const state = stateAfter(before, cluster)
-    applyChange(state, proposal, receipt, { floor, isVerified: true })
+    applyChange(state, proposal, { ...receipt, reached }, { genesis, isVerified: true })
     if (claims.takenBack !== null) proveRollbackValues(claims.takenBack, proposal, salts, state)
     applySteps(state, after, cluster, before.length)
     if (claims.ratifiedBy.length === 0) return null
-    const authority = { governed: state.governed, floor, isVerified: false }
-    const proven = proveRatified(proposal, ratifications, authority)
+    const authority = { governed: state.governed, floor: genesis.floor, isVerified: false }
+    const proven = proveRatified(proposal, lineage, authority)
     const isSame =
       proven.length === claims.ratifiedBy.length &&
       proven.every((person) => claims.ratifiedBy.includes(person))
@@ -124,11 +126,11 @@ function applySteps(
   cluster: Cluster,
   earlier: number,
 ): void {
-  const { floor } = cluster.genesis
+  const { genesis } = cluster
   for (const [at, step] of steps.entries()) {
     try {
       if ('rollback' in step) state.applyRollback(step)
-      else applyChange(state, expectProposal(step, cluster), step, { floor, isVerified: false })
+      else applyChange(state, expectProposal(step, cluster), step, { genesis, isVerified: false })
     } catch (thrown) {
       if (!(thrown instanceof Unproven)) throw thrown
       throw new BrokenStep(`step ${earlier + at + 1}: ${thrown.message}`)
@@ -140,13 +142,14 @@ function applyChange(
   state: LineageState,
   proposal: Proposal,
   step: ChangeStep,
-  how: { readonly floor: Genesis['floor']; readonly isVerified: boolean },
+  { genesis, isVerified }: { readonly genesis: Genesis; readonly isVerified: boolean },
 ): void {
-  const rules = proveApproved(proposal, step, { ...how, governed: state.governed })
+  const authority = { governed: state.governed, floor: genesis.floor, isVerified }
+  const rules = proveApproved(proposal, step, authority)
   const { body } = proposal
   // A rollback must not introduce new values, not even through its own rollback plan.
   const mayPlan = body.kind !== 'rollback' || body.rollback?.ops === undefined
-  state.applyChange(body, mayPlan && decideGrantTerms(rules, body).kind === 'granted')
+  state.applyChange(body, mayPlan ? grantedPaths(rules, body, genesis) : new Set())
 }
 
 function expectProposal({ revision }: ChangeStep, cluster: Cluster): Proposal {

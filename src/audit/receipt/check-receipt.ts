@@ -117,7 +117,7 @@ export function checkReceipt(
   const ratification =
     content && checkRatification(content.body, stateAtActivation(receipt, content))
   if (ratification !== null) findings.push(ratification.finding)
-  const rollback = checkRollbackIfAny(receipt, content, makeReport(findings).verdict)
+  const rollback = checkRollbackIfAny(receipt, content, cluster, makeReport(findings).verdict)
   if (rollback !== null) findings.push(rollback.finding)
   const undoing = content && checkUndoing(receipt, content)
   if (undoing !== null && !asHistory) findings.push(undoing.finding)
@@ -177,11 +177,12 @@ export function provenSigners(
 function checkRollbackIfAny(
   receipt: Receipt,
   content: ProvenContent | null,
+  { genesis }: Cluster,
   verdict: Verdict,
 ): RollbackCheck | null {
   const { takenBack, rules } = receipt
   if (takenBack === null || content === null || verdict === 'invalid') return null
-  return checkRollback(receipt, takenBack, content, decodeRules(rules) ?? [])
+  return checkRollback(receipt, takenBack, content, decodeRules(rules) ?? [], genesis)
 }
 
 /** Checks a rollback made by another change (ROLLED_BACK, but no rollback leaf). Null if there was none. */

@@ -114,12 +114,15 @@ function expectReceipt(json: Json): Receipt {
 }
 
 function expectLineage(json: Json): Lineage {
-  const of = expectFields(json, 'lineage', ['before', 'after', 'ratifications', 'salts'])
+  const reached = optionalReached(expectObject(json, 'lineage'))
+  const names = ['before', 'after', 'ratifications', 'salts', ...Object.keys(reached)]
+  const of = expectFields(json, 'lineage', names)
   const salts = Object.entries(expectObject(of('salts'), 'lineage.salts'))
   return {
     before: expectList(of('before'), 'lineage.before').map(expectStep),
     after: expectList(of('after'), 'lineage.after').map(expectStep),
     ratifications: expectEnvelopes(of('ratifications'), 'lineage.ratifications'),
+    ...reached,
     salts: Object.fromEntries(
       salts.map(([name, salt]) => [name, expectText(salt, 'lineage.salts')]),
     ),
@@ -135,12 +138,20 @@ function expectStep(json: Json): LineageStep {
     return { rollback: expectText(of('rollback'), at), paths }
   }
   const hasRisk = Object.hasOwn(given, 'risk')
-  const of = expectFields(json, at, ['revision', 'approvals', ...(hasRisk ? ['risk'] : [])])
+  const reached = optionalReached(given)
+  const more = [...(hasRisk ? ['risk'] : []), ...Object.keys(reached)]
+  const of = expectFields(json, at, ['revision', 'approvals', ...more])
   return {
     revision: expectEnvelope(of('revision'), at),
     approvals: expectEnvelopes(of('approvals'), at),
     risk: hasRisk ? expectEnvelope(of('risk'), at) : null,
+    ...reached,
   }
+}
+
+function optionalReached({ reached }: JsonObject): Pick<Lineage, 'reached'> {
+  if (reached === undefined) return {}
+  return { reached: expectList(reached, 'reached').map((name) => expectText(name, 'reached')) }
 }
 
 function expectEnvelopes(json: Json, at: string): readonly Envelope[] {

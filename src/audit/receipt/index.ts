@@ -20,7 +20,7 @@ export {
 } from './check-receipt.js'
 export { readRestore, whyNotTrusted, type RestoreDocument, type RestoreTrust } from './restores.js'
 export { asksForLineage, requiresLineage, type KeysFrom } from './check-lineage.js'
-export { isGoverning, type Lineage, type LineageStep } from './lineage.js'
+export { isGoverning, ruleNameOf, type Lineage, type LineageStep } from './lineage.js'
 export { receiptBytesMax } from './limits.js'
 export {
   renderRestoredState,

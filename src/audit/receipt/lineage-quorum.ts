@@ -9,7 +9,13 @@ import { isSystemPath } from '../../approval/forms/path.js'
 import { isMember, type Governed } from '../../approval/governed.js'
 import { whyNotCounted } from '../../approval/rules/approvals.js'
 import { checkAuthorByRules } from '../../approval/rules/author.js'
-import { boundBy, effectiveRules, rulesDigest } from '../../approval/rules/effective.js'
+import {
+  boundBy,
+  effectiveRules,
+  ruleKindOf,
+  rulesDigest,
+  rulesThatBind,
+} from '../../approval/rules/effective.js'
 import {
   evaluateQuorum,
   minimumApprovals,
@@ -21,7 +27,7 @@ import type { DecisionBody, Hex32, Id, ProposeBody, Tier } from '../../approval/
 import { messageDigest, type Envelope } from '../../signing/envelope.js'
 import { isSignedWith } from './check-people.js'
 import { Unproven } from './lineage-state.js'
-import { isGoverning, type ChangeStep } from './lineage.js'
+import { isGoverning, ruleNameOf, type ChangeStep, type Lineage } from './lineage.js'
 
 export interface Proposal {
   readonly body: ProposeBody
@@ -38,7 +44,7 @@ export interface Authority {
 /** Checks the author and the approvals, and returns the rules that apply. Throws {@link Unproven}. */
 export function proveApproved(
   proposal: Proposal,
-  { revision, approvals, risk }: ChangeStep,
+  { revision, approvals, risk, reached }: ChangeStep,
   authority: Authority,
 ): readonly EffectiveRule[] {
   const { body } = proposal
@@ -48,7 +54,7 @@ export function proveApproved(
   checkSigner(revision, body.person, authority)
   const author = governed.person(body.person)
   if (author?.status !== 'active') throw new Unproven(`${body.person} is not an active person`)
-  const rules = matchBindingRules(body, governed)
+  const rules = findBindingRules(body, governed, reached)
   // Nodes hold the anomaly detectors' keys. If a detector could be the author, nodes could forge that role.
   const refused = checkAuthorByRules({
     rules,
@@ -69,11 +75,11 @@ export function proveApproved(
 /** Returns the people who ratified the emergency. Throws {@link Unproven}. */
 export function proveRatified(
   proposal: Proposal,
-  ratifications: readonly Envelope[],
+  { ratifications, reached }: Lineage,
   authority: Authority,
 ): readonly Id[] {
   const { governed, floor } = authority
-  const binding = matchBindingRules(proposal.body, governed)
+  const binding = findBindingRules(proposal.body, governed, reached)
   const rules = ratifyingRules(binding)
   const asked: ExpectedDecision = { word: 'ratify', rules, rulesDigest: rulesDigest(binding) }
   const decisions = ratifications.map((each) => verifyDecision(each, proposal, asked, authority))
@@ -97,12 +103,27 @@ function checkKindFitsPaths({ kind, ops, origin }: ProposeBody): void {
   if (wrong !== undefined) throw new Unproven(`a change of this kind cannot write ${wrong.path}`)
 }
 
-function matchBindingRules(
+/**
+ * Returns the rules that match a path, and those of the same kind that `reached` names. What a change reaches depends on
+ * old values, which a verifier does not have. The names need no proof: approvers sign the digest of the result.
+ */
+function findBindingRules(
   { kind, ops, origin }: ProposeBody,
   governed: Governed,
+  reached: readonly string[] = [],
 ): readonly EffectiveRule[] {
-  const paths = ops.map(({ path }) => path)
-  return effectiveRules(governed, { kind, paths }).map((rule) => boundBy(rule, origin))
+  const matched = effectiveRules(governed, { kind, paths: ops.map(({ path }) => path) })
+  const kinds = new Set(matched.map(({ rule }) => ruleKindOf(rule)))
+  const names = new Set([...matched.map(ruleNameOf), ...reached])
+  const named = new Map<Id, readonly EffectiveRule[]>()
+  for (const { name: policy, document } of governed.policies()) {
+    const rules = document.rules.map((rule) => ({ policy, rule }))
+    named.set(
+      policy,
+      rules.filter((one) => kinds.has(ruleKindOf(one.rule)) && names.has(ruleNameOf(one))),
+    )
+  }
+  return rulesThatBind(kind, named).map((rule) => boundBy(rule, origin))
 }
 
 function checkSigner(envelope: Envelope, person: Id, { governed, isVerified }: Authority): void {

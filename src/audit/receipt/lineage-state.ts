@@ -71,8 +71,8 @@ export class LineageState {
     return value !== undefined && opText({ action: 'put', path: op.path, value }) === text
   }
 
-  /** Applies an approved change. `isGranted` says whether its rules allow a rollback. Throws {@link Unproven}. */
-  applyChange(body: ProposeBody, isGranted: boolean): void {
+  /** Applies an approved change. `granted` has the paths whose rollback its rules allow. Throws {@link Unproven}. */
+  applyChange(body: ProposeBody, granted: ReadonlySet<Path>): void {
     const { changeId, ops, base, rollback } = body
     const { states, signed, changes } = this.#added
     if (changes.has(changeId)) throw new Unproven('the change is there twice')
@@ -93,10 +93,11 @@ export class LineageState {
       states.set(op.path, { op, writer: changeId, base: Math.max(last, named) })
     }
     this.#write(governing)
-    const plan = isGranted ? rollback?.ops : undefined
+    const isCovered = ({ path }: Op): boolean => granted.has(path)
+    const plan = rollback?.ops?.filter(isCovered)
     for (const op of [...ops, ...(plan ?? [])]) signed.add(opText(op))
-    const undo = new Map((plan ?? previous).map((op) => [op.path, op]))
-    changes.set(changeId, { isGranted, undo })
+    const undo = new Map((plan ?? previous.filter(isCovered)).map((op) => [op.path, op]))
+    changes.set(changeId, { isGranted: granted.size > 0, undo })
   }
 
   /** Throws {@link Unproven}. */

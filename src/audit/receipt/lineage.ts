@@ -2,6 +2,7 @@
  * The approved changes since genesis that introduced a receipt's people, keys, groups and rules
  * (docs/receipts.md#lineage). A lineage contains only what people have signed.
  */
+import type { EffectiveRule } from '../../approval/documents/types.js'
 import type { Hex16, Hex32, Path } from '../../approval/types.js'
 import { envelopeToJson, type Envelope } from '../../signing/envelope.js'
 import type { JsonObject } from '../../signing/json.js'
@@ -11,6 +12,8 @@ export interface ChangeStep {
   readonly approvals: readonly Envelope[]
   /** The risk report that the approvals refer to, if one counted. */
   readonly risk: Envelope | null
+  /** The names of the rules that bound the change although they match none of its paths. */
+  readonly reached?: readonly string[]
 }
 
 /** Says that an earlier step was rolled back at these paths, as approved in advance. */
@@ -27,6 +30,8 @@ export interface Lineage {
   /** The steps between an emergency change and its ratification. */
   readonly after: readonly LineageStep[]
   readonly ratifications: readonly Envelope[]
+  /** The same as in a step, for the ratifications. */
+  readonly reached?: readonly string[]
   /** The salts of the restored values that changes name only by a salted digest, keyed by that digest. */
   readonly salts: Readonly<Record<Hex32, string>>
 }
@@ -34,11 +39,12 @@ export interface Lineage {
 /** The lineage of a receipt that has no such field, and so relies on genesis alone. */
 export const emptyLineage: Lineage = { before: [], after: [], ratifications: [], salts: {} }
 
-export function lineageJson({ before, after, ratifications, salts }: Lineage): JsonObject {
+export function lineageJson({ before, after, ratifications, reached, salts }: Lineage): JsonObject {
   return {
     before: before.map(stepJson),
     after: after.map(stepJson),
     ratifications: ratifications.map(envelopeToJson),
+    ...(reached && { reached }),
     salts,
   }
 }
@@ -49,7 +55,12 @@ export function stepJson(step: LineageStep): JsonObject {
     revision: envelopeToJson(step.revision),
     approvals: step.approvals.map(envelopeToJson),
     ...(step.risk !== null && { risk: envelopeToJson(step.risk) }),
+    ...(step.reached && { reached: step.reached }),
   }
+}
+
+export function ruleNameOf({ policy, rule }: EffectiveRule): string {
+  return `${policy}/${rule.id}`
 }
 
 const governingPrefixes = ['/sys/people/', '/sys/keys/', '/sys/groups/', '/sys/policies/']

@@ -10,6 +10,7 @@ import {
   rulesThatBind,
   boundBy,
   ratifyingRules,
+  ruleMatches,
   requiredGroups,
   type EffectiveRule,
   type Hex32,
@@ -17,8 +18,14 @@ import {
   type Path,
   type ProposeBody,
   type Revision,
+  type Rule,
 } from '../../approval/index.js'
-import { isGoverning, type Lineage, type LineageStep } from '../../audit/receipt/index.js'
+import {
+  isGoverning,
+  ruleNameOf,
+  type Lineage,
+  type LineageStep,
+} from '../../audit/receipt/index.js'
 import { invariant } from '../../base/invariant.js'
 import { compareCodeUnits, decodeDetached, detachedDigest } from '../../signing/index.js'
 import { decodeStoredRevision } from '../../state-machine/apply-context.js'
@@ -88,6 +95,7 @@ class LineageFinder {
       before: steps.flatMap(([position, step]) => (position < own ? [step] : [])),
       after: steps.flatMap(([position, step]) => (position > own ? [step] : [])),
       ratifications: signedBy(this.#state, change.changeId, ratified?.by ?? []),
+      ...(ratified && this.#reached(change, ratified.by)),
       salts: Object.fromEntries(salts),
     }
   }
@@ -111,7 +119,24 @@ class LineageFinder {
       revision: this.#revisionOf(activation).envelope,
       approvals: signedBy(this.#state, activation.changeId, activation.counted),
       risk: riskOf(this.#state, activation),
+      ...this.#reached(activation, activation.counted),
     }
+  }
+
+  /** Names the rules that these people signed under, and that a verifier cannot find by the change's paths. */
+  #reached(
+    { changeId }: Pick<Activation, 'changeId'>,
+    [first]: readonly CountedApproval[],
+  ): Pick<Lineage, 'reached'> {
+    const { changes, decisionIndex, rules } = this.#state
+    const row = decisionIndex.of(changeId).find((one) => one.messageDigest === first?.messageDigest)
+    // Older feature levels did not store all rules, but there every rule matched a path.
+    const text = (row && rules.get(row.rulesDigest)?.text) ?? '[]'
+    const paths = changes.get(changeId)?.paths ?? []
+    const reached = (JSON.parse(text) as readonly EffectiveRule[])
+      .filter(({ rule }) => !paths.some((path) => ruleMatches(rule, path)))
+      .map(ruleNameOf)
+    return reached.length === 0 ? {} : { reached }
   }
 
   /** A verifier rolls back to the version that it had before the change, so it needs exactly that version. */
@@ -149,7 +174,7 @@ class LineageFinder {
     const authors = body.sponsor === undefined ? [body.person] : [body.person, body.sponsor]
     const approvers = counted.map(({ person }) => person)
     const keys = [body.keyId, ...counted.map(({ keyId }) => keyId)]
-    const { rules, needs } = this.#rulesAt(body, at)
+    const { rules, needs } = this.#rulesAt(body, at, this.#reached(change, counted))
     const approving = requiredGroups([...rules, ...ratifyingRules(rules)], 'high')
     const proposing = new Set(rules.flatMap(({ rule }) => rule.propose?.groups ?? []))
     return [
@@ -167,6 +192,7 @@ class LineageFinder {
   #rulesAt(
     { kind, ops, origin }: ProposeBody,
     at: Position,
+    { reached = [] }: Pick<Lineage, 'reached'>,
   ): { readonly rules: readonly EffectiveRule[]; readonly needs: readonly Position[] } {
     const scope = { kind, paths: ops.map(({ path }) => path) }
     const matched = new Map<Id, readonly EffectiveRule[]>()
@@ -174,7 +200,9 @@ class LineageFinder {
       const spans = this.#history.rules(name, at)
       const document = { format: 1, rules: spans.flatMap(({ rule }) => rule ?? []) } as const
       const everMatched = new Set(matchPolicy({ name, document }, scope).map(({ rule }) => rule))
-      const matching = spans.filter(({ rule }) => rule !== null && everMatched.has(rule))
+      const binds = (rule: Rule): boolean =>
+        everMatched.has(rule) || reached.includes(ruleNameOf({ policy: name, rule }))
+      const matching = spans.filter(({ rule }) => rule !== null && binds(rule))
       const inForce = matching.flatMap((span) => (hasEnded(span, at) ? [] : (span.rule ?? [])))
       matched.set(
         name,

@@ -16,6 +16,8 @@ from ._shapes import (
 FEATURE_LEVEL_MAX = 15
 #: A cluster that was founded at this level has never made a receipt without its lineage.
 LEVEL_OF_LINEAGE = 11
+#: In a cluster that was founded at this level or later, a rule grants a rollback only for the paths that it matches.
+LEVEL_OF_AUTHORITIES = 15
 EPOCH_PATH = '/sys/cluster/epoch'
 _BODY_BYTES_MAX = 40 * 1024
 
@@ -358,7 +360,7 @@ _envelope = record({
 _activation = {'leaf': _object, 'proof': text(), 'revision': _envelope, 'parts': list_of(base64_of(), 0)}
 _placed_leaf = {'leaf': _object, 'index': integer(), 'path': list_of(base64_of(32, 32), 0, 64)}
 _steps = list_of(either(
-    record({'revision': _envelope, 'approvals': list_of(_envelope, 0), 'risk?': _envelope}),
+    record({'revision': _envelope, 'approvals': list_of(_envelope, 0), 'risk?': _envelope, 'reached?': list_of(text(), 0)}),
     record({'rollback': text(), 'paths': list_of(text(), 0)}),
 ), 0)
 _salts = record({}, lambda salts: all(map(text(), salts.values())), is_open=True)
@@ -382,7 +384,9 @@ receipt = record({
     'genesis': _object,
     'epoch?': _object,
     'members': list_of(record(_activation), 0),
-    'lineage?': record({'before': _steps, 'after': _steps, 'ratifications': list_of(_envelope, 0), 'salts': _salts}),
+    'lineage?': record({
+        'before': _steps, 'after': _steps, 'ratifications': list_of(_envelope, 0), 'reached?': list_of(text(), 0), 'salts': _salts,
+    }),
 })
 
 stored_content = either(

@@ -11,7 +11,7 @@ from ._envelope import Envelope, digest
 from ._errors import CountersignError
 from ._keys import is_device_bound, is_signed_by
 from ._lineage_state import LineageState, is_governing, proven
-from ._quorum import covers_rollback, has_quorum, minimum_approvals, seat_groups
+from ._quorum import granted_paths, has_quorum, minimum_approvals, seat_groups
 from ._rules import admits_author, effective_rules, is_active_human, ratifying_rules
 
 _EMPTY = {'before': [], 'after': [], 'ratifications': [], 'salts': {}}
@@ -25,11 +25,12 @@ def check_lineage(file: dict[str, Any], cluster_id: str, restored: dict[str, Any
     lineage = file.get('lineage', _EMPTY)
     verifier = _Verifier(file['genesis'], cluster_id)
     verifier.take_steps(lineage['before'], 1)
-    proposal = verifier.take_change(file)
+    named = [f"{each['policy']}/{each['rule']['id']}" for each in file['rules']]
+    proposal = verifier.take_change({**file, 'reached': named})
     verifier.check_restored(proposal, restored, lineage['salts'])
     verifier.take_steps(lineage['after'], 1 + len(lineage['before']))
     if ratified_by:
-        ratifiers = verifier.ratifiers(proposal, Envelope.from_dsse(file['revision']), lineage['ratifications'])
+        ratifiers = verifier.ratifiers(proposal, Envelope.from_dsse(file['revision']), lineage)
         proven(sorted(ratifiers) == sorted(ratified_by), 'Other people ratified the change than the nodes say.')
 
 
@@ -39,6 +40,7 @@ class _Verifier:
     def __init__(self, genesis: dict[str, Any], cluster_id: str):
         self._state = LineageState(genesis)
         self._floor = genesis['floor']
+        self._founding_level = genesis['featureLevel']
         self._cluster_id = cluster_id
 
     def take_steps(self, steps: list[dict[str, Any]], first: int) -> None:
@@ -62,7 +64,7 @@ class _Verifier:
         governs = any(is_governing(op['path']) for op in proposal['ops'])
         proven(not governs or 'origin' not in proposal, 'A change from another cluster cannot write who governs.')
         self._signing_key(revision, proposal['person'])
-        rules, rules_digest = self._rules(proposal)
+        rules, rules_digest = self._rules(proposal, step.get('reached', []))
         # Nodes hold the keys of their detectors. As the author, one of those would spare them a person.
         is_admitted = admits_author(rules, proposal, state.person, state.members)
         proven(is_admitted, f"No approved policy lets {proposal['person']} propose this change.")
@@ -71,7 +73,7 @@ class _Verifier:
         self._check_quorum(approvals, rules, _tier_of(step, approvals), minimum)
         # A rollback brings nothing new, not by a plan of its own either.
         may_plan = proposal['kind'] != 'rollback' or 'ops' not in proposal.get('rollback', {})
-        state.take_change(proposal, may_plan and covers_rollback(rules, proposal))
+        state.take_change(proposal, granted_paths(rules, proposal, self._founding_level) if may_plan else set())
         return proposal
 
     def check_restored(self, proposal: dict[str, Any], restored: dict[str, Any], salts: dict[str, str]) -> None:
@@ -84,15 +86,15 @@ class _Verifier:
             op = _op_of(path, content, salts)
             proven(op and self._state.was_signed(op), f'No approved change has the value that the rollback wrote at {path}.')
 
-    def ratifiers(self, proposal: dict[str, Any], revision: Envelope, ratifications: list[Any]) -> list[str]:
-        binding, rules_digest = self._rules(proposal)
+    def ratifiers(self, proposal: dict[str, Any], revision: Envelope, lineage: dict[str, Any]) -> list[str]:
+        binding, rules_digest = self._rules(proposal, lineage.get('reached', []))
         rules = ratifying_rules(binding)
-        decisions = self._decisions(ratifications, 'ratify', proposal, revision, rules, rules_digest)
+        decisions = self._decisions(lineage['ratifications'], 'ratify', proposal, revision, rules, rules_digest)
         self._check_quorum(decisions, rules, 'low', minimum_approvals(self._floor, {**proposal, 'kind': 'config'}, True))
         return [each['person'] for each in decisions]
 
-    def _rules(self, proposal: dict[str, Any]) -> tuple[list[dict[str, Any]], str]:
-        effective = effective_rules(self._state.policies(), proposal)
+    def _rules(self, proposal: dict[str, Any], reached: list[str]) -> tuple[list[dict[str, Any]], str]:
+        effective = effective_rules(self._state.policies(), proposal, set(reached))
         return [each['rule'] for each in effective], digest('rules', canonical_json(effective))
 
     def _signing_key(self, envelope: Envelope, person: str) -> dict[str, Any]:

@@ -62,11 +62,11 @@ class LineageState:
         path, text = op['path'], _text_of(op)
         return text in self._signed or (path in self._founded and text == _text_of(_op_at(path, self._founded)))
 
-    def take_change(self, proposal: dict[str, Any], is_granted: bool) -> None:
-        """Applies a change that has its quorum. `is_granted`: its rules allow its rollback."""
+    def take_change(self, proposal: dict[str, Any], granted: set[str]) -> None:
+        """Applies a change that has its quorum. `granted` has the paths whose rollback its rules allow."""
         change_id = proposal['changeId']
         proven(change_id not in self._undo, 'The change is there twice.')
-        undo = {}
+        undo = []
         for op, base in zip(proposal['ops'], proposal['base']):
             path, named = op['path'], base['modRevision']
             if not is_governing(path):
@@ -77,12 +77,12 @@ class LineageState:
             # Rules for rollbacks may ask for other people than those who govern, so a rollback brings nothing new.
             stood_before = self.was_signed(op) or (op['action'] == 'delete' and path not in self._founded)
             proven(proposal['kind'] != 'rollback' or stood_before, f'The rollback writes what never stood at {path}.')
-            undo[path] = _op_at(path, self._documents)
+            undo.append(_op_at(path, self._documents))
             self._write(op)
             self._writers[path], self._bases[path] = change_id, max(last, named)
-        plan = proposal.get('rollback', {}).get('ops', []) if is_granted else []
-        self._signed.update(map(_text_of, proposal['ops'] + plan))
-        self._undo[change_id] = ({op['path']: op for op in plan} or undo) if is_granted else None
+        plan = proposal.get('rollback', {}).get('ops', [])
+        self._signed.update(map(_text_of, proposal['ops'] + [op for op in plan if op['path'] in granted]))
+        self._undo[change_id] = {op['path']: op for op in plan or undo if op['path'] in granted} if granted else None
 
     def take_rollback(self, change_id: str, paths: list[str]) -> None:
         undo: Any = self._undo.get(change_id)

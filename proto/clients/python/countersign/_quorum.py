@@ -3,7 +3,7 @@ import re
 from collections.abc import Callable
 from typing import Any
 
-from ._forms import duration_ms, kind_of
+from ._forms import LEVEL_OF_AUTHORITIES, duration_ms, kind_of
 
 _TIERS_UP_TO = {'low': (), 'medium': ('medium',), 'high': ('medium', 'high')}
 
@@ -34,7 +34,18 @@ def minimum_approvals(floor: dict[str, Any], proposal: dict[str, Any], is_by_hum
     return 1 if is_low_risk and is_by_human else floor['config']
 
 
-def covers_rollback(rules: list[dict[str, Any]], proposal: dict[str, Any]) -> bool:
+def granted_paths(rules: list[dict[str, Any]], proposal: dict[str, Any], founding_level: int) -> set[str]:
+    """The paths whose rollback was approved with the change. A rule that matches no path can forbid one, but not grant it."""
+    paths = {op['path'] for op in proposal['ops']}
+    matched = [rule for rule in rules if any(covers(rule['paths'], path) for path in paths)]
+    if not _covers_rollback(rules, proposal) or not _covers_rollback(matched, proposal):
+        return set()
+    if founding_level < LEVEL_OF_AUTHORITIES:
+        return paths
+    return {path for path in paths if any('rollback' in rule and covers(rule['paths'], path) for rule in matched)}
+
+
+def _covers_rollback(rules: list[dict[str, Any]], proposal: dict[str, Any]) -> bool:
     """Whether the approvals of a change also approved its rollback (docs/approval-features.md#rollback)."""
     own = proposal.get('rollback', {})
     bakes = [rule['bake']['for'] for rule in rules if 'bake' in rule]
@@ -77,3 +88,7 @@ def matches(glob: str, path: str) -> bool:
     segments = glob.split('/')[1:]
     pattern = ''.join('(/[^/]+)*' if each == '**' else '/' + re.escape(each).replace(r'\*', '[^/]*') for each in segments)
     return re.fullmatch(pattern, path) is not None
+
+
+def covers(globs: list[str], path: str) -> bool:
+    return any(matches(glob, path) for glob in globs)

@@ -13,7 +13,7 @@ from ._keys import is_device_bound, is_signed_by
 from ._lineage import check_lineage
 from ._log import Proof, map_holds
 from ._past_state import PastState, member
-from ._quorum import covers_rollback, has_quorum, minimum_approvals
+from ._quorum import granted_paths, has_quorum, minimum_approvals
 from ._shapes import list_of, record
 from ._values import DELETED, Sealed, open_parts, writes_of
 
@@ -91,7 +91,8 @@ def verify_receipt(receipt: bytes, cluster_id: str, *, require_lineage: bool = F
     ratified_by = _ratified_by(proposal, past)
     rollback, undone_by, restored = None, None, {}
     if 'takenBack' in file:
-        undoing, restored = _check_rollback(file['takenBack'], proof, facts, proposal, rules, past)
+        granted = granted_paths(rules, proposal, file['genesis']['featureLevel'])
+        undoing, restored = _check_rollback(file['takenBack'], proof, facts, proposal, granted, past)
         rollback = Rollback(undoing['index'], undoing['at'], {path: _value_of(each) for path, each in restored.items()})
     elif past.change(proposal['changeId']).get('state') == 'ROLLED_BACK':
         undone_by = _undone_by(proposal['changeId'], past)
@@ -257,7 +258,7 @@ def _ratified_by(proposal: dict[str, Any], past: PastState) -> list[str]:
 
 
 def _check_rollback(
-    placed: dict[str, Any], proof: Proof, facts: dict[str, Any], proposal: dict[str, Any], rules: list[Any], past: PastState,
+    placed: dict[str, Any], proof: Proof, facts: dict[str, Any], proposal: dict[str, Any], granted: set[str], past: PastState,
 ) -> tuple[dict[str, Any], dict[str, Any]]:
     """The facts of the rollback, and the contents that it wrote, by path."""
     leaf = placed['leaf']
@@ -266,12 +267,13 @@ def _check_rollback(
     _valid(is_this, 'The leaf is not a rollback of this change.')
     rollback = leaf['body']
     is_unratified = proposal['kind'] == 'emergency' and not rollback['counted']
-    _valid(is_unratified or covers_rollback(rules, proposal), 'The approvals did not include a rollback.')
+    _valid(is_unratified or granted, 'The approvals did not include a rollback.')
     base = {each['path']: each['modRevision'] for each in proposal['base']}
     planned = {op['path']: op for op in proposal.get('rollback', {}).get('ops', ())}
     restored = {}
     for path in (each['path'] for each in rollback['written']):
         _valid(path in base, 'The rollback wrote a path that the change did not write.')
+        _valid(is_unratified or path in granted, f'The approvals did not include a rollback of {path}.')
         content = past.content(path, rollback['index'] if path in planned else base[path])
         _valid(path not in planned or _is_written_by(planned[path], content), f'{path} got another value than the change names.')
         restored[path] = content

@@ -3,20 +3,26 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from ._forms import duration_ms
-from ._quorum import matches
+from ._quorum import covers
 
 
-def effective_rules(policies: Mapping[str, Any], proposal: dict[str, Any]) -> list[dict[str, Any]]:
-    """Entries of `policy` and `rule`, in the form and order that the rules digest covers."""
-    paths = [op['path'] for op in proposal['ops']]
+def effective_rules(policies: Mapping[str, Any], proposal: dict[str, Any], reached: set[str]) -> list[dict[str, Any]]:
+    """Entries of `policy` and `rule`, in the form and order that the rules digest covers.
+
+    They are the rules that match a path, and those of the same kind that `reached` names. What a change reaches depends
+    on old values, which a verifier does not have. The names need no proof: approvers sign the digest of the result.
+    """
+    def is_matched(rule: dict[str, Any]) -> bool:
+        return any(covers(rule['paths'], op['path']) for op in proposal['ops'])
 
     def of_kind(kind: str) -> list[dict[str, Any]]:
-        return [
+        found = [
             {'policy': name, 'rule': _bound(rule, proposal.get('origin'))}
             for name in sorted(policies)
             for rule in sorted(policies[name]['rules'], key=lambda each: each['id'])
-            if rule.get('kind', 'ordinary') == kind and any(_covers(rule['paths'], path) for path in paths)
+            if rule.get('kind', 'ordinary') == kind and (f"{name}/{rule['id']}" in reached or is_matched(rule))
         ]
+        return found if any(is_matched(each['rule']) for each in found) else []
 
     if proposal['kind'] == 'emergency':
         return of_kind('emergency')
@@ -43,7 +49,7 @@ def admits_author(
         if author['kind'] == 'agent':
             responsible = person(proposal.get('sponsor', ''))
             is_sponsored = propose.get('agents') == 'sponsored' and is_active_human(responsible)
-            if not is_sponsored or not _covers(author.get('scope', ()), path):
+            if not is_sponsored or not covers(author.get('scope', ()), path):
                 return False
         # A service proposes only what another cluster has approved.
         if author['kind'] == 'service' and 'origin' not in proposal:
@@ -51,7 +57,7 @@ def admits_author(
         return any(responsible['id'] in members(group) for group in propose['groups'])
 
     def is_open(path: str) -> bool:
-        opening = [rule['propose'] for rule in rules if 'propose' in rule and _covers(rule['paths'], path)]
+        opening = [rule['propose'] for rule in rules if 'propose' in rule and covers(rule['paths'], path)]
         return bool(opening) and all(admits(propose, path) for propose in opening)
 
     return author.get('status') == 'active' and all(is_open(op['path']) for op in proposal['ops'])
@@ -68,7 +74,3 @@ def _bound(rule: dict[str, Any], origin: dict[str, Any] | None) -> dict[str, Any
         if origin and line['from'] == origin['from'] and duration_ms(line['stood']) <= duration_ms(origin['stood']):
             return {**signed, 'need': line['need'], 'origins': [line]}
     return signed
-
-
-def _covers(globs: list[str], path: str) -> bool:
-    return any(matches(glob, path) for glob in globs)
