@@ -21,6 +21,7 @@ import { ratificationText } from '../present/state.js'
 import { rolloutText } from '../present/rollout.js'
 import { plainJson } from '../present/plain-json.js'
 import { distanceText, timeText } from '../../base/time-text.js'
+import { findLevelGains, levelGainLines } from './level-gains.js'
 
 interface Answer {
   readonly address: string
@@ -55,6 +56,9 @@ export function define(command: Command, open: OpenSession): void {
     const names = new Map((await clusterIfThere())?.nodes.map(({ client, id }) => [client, id]))
     const addresses = reached.map(({ address }) => address)
     const badSignals = await badSignalsOf(client, addresses, eachNodeMs)
+    const raise = findLevelGains(
+      Math.max(...reached.map(({ status }) => status?.featureLevel ?? 0)),
+    )
     output.result(
       {
         nodes: answers.map(({ address, status, error }) => ({
@@ -64,10 +68,12 @@ export function define(command: Command, open: OpenSession): void {
         })),
         agreement: agreement(reached.flatMap(({ status }) => status ?? [])),
         ...(badSignals.length > 0 && { badSignals }),
+        ...(raise && { raise }),
       },
       () => [
         ...humanLines(answers, names, output.style, environment.wallMs()),
         ...badSignals.map((bad) => output.style.red(badSignalLine(bad, environment.wallMs()))),
+        ...(raise ? levelGainLines(raise) : []),
       ],
     )
   })

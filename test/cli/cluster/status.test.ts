@@ -1,6 +1,7 @@
 /** `status` at a terminal of 80 columns, also when nodes are down. */
 import path from 'node:path'
 import t from 'tap'
+import { featureLevelMax } from '../../../src/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { StatusView } from '../../../src/client/index.js'
 import { loneMachine } from '../lone-machine.js'
@@ -12,6 +13,7 @@ const lone = await loneMachine(path.join(workingDirectory, '.countersign'))
 const addresses = [1, 2, 3].map((number) => `127.0.41.${number}:7200`)
 
 let joined: readonly string[] = []
+let featureLevel: number = featureLevelMax
 
 /** A node without a role does not answer. */
 function statusWith(...roles: readonly StatusView['role'][]) {
@@ -24,7 +26,7 @@ function statusWith(...roles: readonly StatusView['role'][]) {
     return Promise.resolve({
       ...lone.machine.status(),
       ...{ nodeId, role, term: 2, ready: true, clusterName: 'example', auditLog: null },
-      ...{ members, peers: [], misplaced: [], certificates: [] },
+      ...{ featureLevel, members, peers: [], misplaced: [], certificates: [] },
       ...{ setBack: [], copies: [], voters: ['node-1', 'node-2', 'node-3'] },
     } as unknown as StatusView)
   }
@@ -75,4 +77,15 @@ await t.test('a member that cluster.json lacks is named, with what to do', async
     (await statusWith('leader', 'follower')).stdout,
     /cluster\.json lacks, and that were not asked: node-4\n {2}They are listed by themselves/,
   )
+})
+
+await t.test('only a cluster below the newest level is told what it would gain', async (t) => {
+  t.teardown(() => {
+    featureLevel = featureLevelMax
+  })
+  t.notMatch((await statusWith('leader')).stdout, 'Raising')
+  featureLevel = 13
+  const { stdout } = await statusWith('leader')
+  t.match(stdout, /adds:\n +14 +comments and tickets\n +15 +security: /)
+  t.match(stdout, `countersign propose --set /sys/cluster/featureLevel=${featureLevelMax} --title`)
 })
