@@ -731,6 +731,7 @@ const governing: CommandRows = {
       "invite pipeline --kind agent --sponsor alice --scope '/deployments/**' --as alice",
       'invite shop --sealed --as alice',
       'invite --read-only',
+      'invite erin --withdraw --as alice',
       'invite --node node-4 --as alice',
     ],
     learnsNodes: 'first',

@@ -279,6 +279,11 @@ export function connect(options: ConnectOptions): CountersignClient {
           .page,
       members: (address, callOptions) =>
         ask(invitationsMethods.getFiles, { onlyAddresses: true }, address, callOptions),
+      async record(address, record, callOptions) {
+        await ask(invitationsMethods.record, { json: JSON.stringify(record) }, address, callOptions)
+      },
+      records: async (address, query, callOptions) =>
+        (await ask(invitationsMethods.listRecords, query, address, callOptions)).records,
       async leaveCertificate(address, certificate, callOptions) {
         await ask(invitationsMethods.leaveCertificate, { certificate }, address, callOptions)
       },

@@ -421,6 +421,14 @@ export interface MailboxCalls {
   ): Promise<
     readonly { readonly json: string; readonly inviter: string; readonly isContested: boolean }[]
   >
+  /** Tells one node of an invitation or its withdrawal. */
+  record(address: string, record: object, options?: CallOptions): Promise<void>
+  /** Returns the invitations for this id or by this key as JSON, which the caller must verify. */
+  records(
+    address: string,
+    query: { readonly id?: string; readonly keyId?: string },
+    options?: CallOptions,
+  ): Promise<readonly string[]>
   /** Returns the URL of the node's web page, or an empty text. */
   page(address: string, options?: CallOptions): Promise<string>
   leaveCertificate(address: string, certificate: string, options?: CallOptions): Promise<void>

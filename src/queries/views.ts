@@ -407,6 +407,8 @@ export interface ChangeView extends ChangeSummary {
   /** Set for a staged change, unless it was closed before activation. */
   readonly rollout?: RolloutView
   readonly checks?: readonly CheckView[]
+  /** The people whose key signed one of `revisions` and is now revoked. Only for a change that is open or under review. */
+  readonly revokedSigners?: readonly Id[]
   /** The next `seq` that the person named in the query may use on this change. */
   readonly nextSeq: number
   /** The value of `seen` for a decision on the current revision, from feature level 11 on. */

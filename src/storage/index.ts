@@ -69,5 +69,6 @@ export {
   type PeerDiskRecord,
   type SetBackRecord,
 } from './peer-records.js'
+export { keepInvitations, readInvitations } from './invitations-file.js'
 export { keepDelivered, readDelivered } from './delivered-file.js'
 export type { SnapshotRecord } from './snapshots/snapshot-file.js'

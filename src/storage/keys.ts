@@ -46,6 +46,7 @@ export const dataFiles = {
   setBack: 'set-back.json',
   peerDisks: 'peer-disks.json',
   delivered: 'delivered.json',
+  invitations: 'invitations.json',
 } as const
 
 const entryPrefix = 0x65 // e

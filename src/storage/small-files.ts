@@ -9,9 +9,10 @@ const listBytesMax = 1024 * 1024
 export async function readList<Item>(
   path: string,
   isItem: (item: unknown) => item is Item,
+  bytesMax: number = listBytesMax,
 ): Promise<readonly Item[]> {
   try {
-    const bytes = await readWhole(path, listBytesMax, systemFiles)
+    const bytes = await readWhole(path, bytesMax, systemFiles)
     const items: unknown = JSON.parse(bytes?.toString() ?? '[]')
     return Array.isArray(items) ? items.filter(isItem) : []
   } catch {

@@ -134,6 +134,8 @@ export async function loneMachine(
     mailbox: {
       handIn: () => Promise.reject(new CountersignError('UNREACHABLE', 'no mailbox here')),
       list: () => Promise.resolve([]),
+      record: () => Promise.reject(new CountersignError('UNREACHABLE', 'no mailbox here')),
+      records: () => Promise.resolve([]),
       members: () => Promise.resolve({ members: [], statusPort: 0 }),
       page: () => Promise.resolve(''),
       leaveCertificate: () =>

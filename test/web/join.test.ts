@@ -187,3 +187,22 @@ await t.test('no key is made for an invitation that cannot work here', async (t)
     t.equal(await page.getByRole('button', { name: /^Join/ }).count(), 0, text)
   }
 })
+
+await t.test('a reviewer is told that the key of a proposal is revoked', async (t) => {
+  const proposed = async (line: string): Promise<string> => {
+    const outcome = await stage.countersign(...line.split(' '), '--yes')
+    if (!outcome.ok) throw new Error(outcome.error.message)
+    return String(outcome.result['changeId'])
+  }
+  await stage.countersign('key', 'new', 'zoe')
+  await approve(t, await proposed('person add zoe --group operators --as alice'))
+  await stage.countersign('key', 'ack', '--as', 'zoe', '--yes')
+  const changeId = await proposed('propose --as zoe --title Harmless --set /prod/zoe=1')
+  await approve(t, await proposed('key revoke zoe --as alice'))
+  const desk = await deskOfAlice(t)
+  await desk.goto(`${byAddress}#/changes/${changeId}`)
+  const warning = 'a key of zoe that is now revoked'
+  await desk.getByText(warning).waitFor()
+  await desk.getByRole('button', { name: /^Approve/ }).click()
+  t.match(await desk.getByRole('dialog').innerText(), warning)
+})

@@ -17,15 +17,17 @@ import { proposeRecipient } from '../sealing/invited-recipient.js'
 import type { Session } from '../session.js'
 import { addTextOptions, gather, type TextOptions } from '../shared-options.js'
 import { findInvited } from './invited.js'
-import type { InvitationOptions } from './invitation-subject.js'
+import { invitedId, type InvitationOptions } from './invitation-subject.js'
 import { makeInvitation, showReaderLine } from './make-invitation.js'
 import { proposeNewKey } from './new-key.js'
 import { addProgramOptions } from './program-options.js'
 import { proposePerson } from './person-add.js'
+import { withdrawInvitations } from './withdraw-invitations.js'
 
 interface Options extends TextOptions, InvitationOptions {
   readonly wait: boolean
   readonly readOnly?: true
+  readonly withdraw?: true
   readonly caKey?: string
 }
 
@@ -47,14 +49,15 @@ export function define(command: Command, open: OpenSession): void {
     .option('--for <time>', 'how long the invitation is valid, at most 7d', '1d')
     .option('--page <url>', 'the web page for the link and the QR code (default: that of a node)')
     .option('--no-wait', 'only print the invitation; propose its request later')
+    .option('--withdraw', 'end all invitations for this id, and drop their requests')
   addTextOptions(described)
     .addHelpText('after', remarks)
     .action(async (person: string | undefined, options: Options) => {
       const session = open()
+      const given = command.options.filter(
+        (one) => command.getOptionValueSource(one.attributeName()) === 'cli',
+      )
       if (options.readOnly) {
-        const given = command.options.filter(
-          (one) => command.getOptionValueSource(one.attributeName()) === 'cli',
-        )
         if (person !== undefined || given.length > 1) {
           throw usage(
             '--read-only adds nobody, so it takes no id and no other option.',
@@ -62,6 +65,16 @@ export function define(command: Command, open: OpenSession): void {
           )
         }
         await showReaderLine(session)
+        return
+      }
+      if (options.withdraw) {
+        if (given.some((one) => !['withdraw', 'node'].includes(one.attributeName()))) {
+          throw usage(
+            '--withdraw ends all invitations for one id, so it takes no other option.',
+            'Write it like `countersign invite erin --withdraw`.',
+          )
+        }
+        await withdrawInvitations(session, invitedId(person, options))
         return
       }
       const invitation = await makeInvitation(session, person, options)

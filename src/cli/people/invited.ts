@@ -1,9 +1,8 @@
 /** Takes a request to join from the nodes' mailboxes. No node is believed: each request is verified here. */
-import type { PersonKey } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
-import { badInput, failure, ignoring } from '../../base/failures.js'
+import { badInput, failure } from '../../base/failures.js'
 import { membersOf, textOf } from '../../base/unknown-json.js'
-import { valueOf, type CountersignClient } from '../../client/index.js'
+import type { CountersignClient } from '../../client/index.js'
 import {
   addCommand,
   isSignedBy,
@@ -12,6 +11,7 @@ import {
   type Terms,
 } from '../../client/invitations/index.js'
 import type { Session } from '../session.js'
+import { keyDocument, readRecords } from './invitation-records.js'
 
 export interface RequestChoice {
   /** The short code that the invited person or operator has confirmed. */
@@ -42,9 +42,16 @@ export async function findInvited(
   { code, invitationId, group, replaces }: RequestChoice,
 ): Promise<InvitedRequest | undefined> {
   const client = await session.client()
+  const records = await readRecords(session, { id: subject.id })
+  const isWithdrawn = (id: string): boolean => records.get(id)?.withdrawal !== undefined
+  if (invitationId !== undefined && isWithdrawn(invitationId)) {
+    throw failure('TOKEN_REFUSED', 'The invitation was withdrawn.', 'Make a new one.')
+  }
   const all = (await requestsFor(session, client, subject)).filter(
     (one) =>
-      (invitationId ?? one.invitationId) === one.invitationId && one.terms.replaces === replaces,
+      (invitationId ?? one.invitationId) === one.invitationId &&
+      one.terms.replaces === replaces &&
+      !isWithdrawn(one.invitationId),
   )
   const keyIds = all.map(({ key }) => textOf(membersOf(key)['keyId']))
   const known = await Promise.all(keyIds.map((keyId) => keyDocument(client, keyId)))
@@ -101,15 +108,6 @@ export function openedIn(json: string): readonly OpenedRequest[] {
   } catch {
     return []
   }
-}
-
-async function keyDocument(
-  client: CountersignClient,
-  keyId: string,
-): Promise<PersonKey | undefined> {
-  if (keyId === '') return undefined
-  const found = await client.get(`/sys/keys/${keyId}`).catch(ignoring('UNKNOWN_PATH'))
-  return found && (valueOf(found.value.content) as PersonKey | undefined)
 }
 
 function plainCode(code: string): string {

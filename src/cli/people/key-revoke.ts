@@ -29,11 +29,11 @@ export function define(command: Command, open: OpenSession): void {
           remarks: isLast
             ? [
                 `This is the last key of ${id}. Without a new key, ${id} cannot sign anything.`,
-                `To get a new key: countersign key new --as ${id}, then countersign key add ${id}`,
+                `To give ${id} a new key: countersign invite ${id}`,
               ]
             : [],
           ...(isLast && {
-            otherwise: `Register a new key in the same change: countersign key replace ${id} --key-file <file>`,
+            otherwise: `Register a new key in the same change: countersign invite ${id} --no-wait, then countersign key replace ${id}`,
           }),
           json: { person: id, keyId: key.keyId, isLast },
         }

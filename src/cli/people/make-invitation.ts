@@ -11,6 +11,7 @@ import {
   invitationLink,
   invitedPerson,
   isForHuman,
+  signedTermsOf,
   signInvitation,
   whyMayNotAdd,
   type ClusterPins,
@@ -21,6 +22,7 @@ import { shortCode } from '../../signing/index.js'
 import { readGovernance, readNodes, type Governance } from '../governed-documents.js'
 import type { Session } from '../session.js'
 import { escapeLine, plainStyle } from '../terminal-text.js'
+import { sendRecord } from './invitation-records.js'
 import { invitedId, subjectOf, subjectText, type InvitationOptions } from './invitation-subject.js'
 import { qrLines } from './qr-lines.js'
 import { idleAgentWarning } from './rights.js'
@@ -55,6 +57,12 @@ export async function makeInvitation(
   refuseInviter(found, inviter, { ...offer, keyId: signer.keyId })
   const listed = nodes.filter((node) => node.joined !== true || members.includes(node.id))
   const invitation = await signInvitation(pinsOf(cluster, listed), offer, signer)
+  await sendRecord(session, { terms: signedTermsOf(invitation) }).catch((thrown: unknown) => {
+    const why = escapeLine(CountersignError.from(thrown).message)
+    session.output.warn(
+      `no node has noted the invitation, so it can be withdrawn only once it is used. ${why}`,
+    )
+  })
   const page = !isForHuman(subject)
     ? undefined
     : (options.page ?? (await pageOf(session, client, listed)))

@@ -21,7 +21,11 @@ import {
 } from '../../approval/index.js'
 import { findApprovalGaps } from '../../describe/index.js'
 import type { CountersignClient, ProposedOp } from '../../client/index.js'
-import { evaluateOpenChange, plainWords } from '../../client/review/index.js'
+import {
+  evaluateOpenChange,
+  plainWords,
+  type GovernanceSnapshot,
+} from '../../client/review/index.js'
 import { nearest } from '../../base/nearest.js'
 import { findApprovalGaps as findingsOfGaps, type Finding } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
@@ -36,6 +40,7 @@ import {
   readChanges,
   type AffectedChange,
 } from '../policies/affected-changes.js'
+import { findLeftBehind, leftBehindLines } from './left-behind.js'
 
 export interface IdentityPlan {
   readonly ops: readonly ProposedOp[]
@@ -62,12 +67,15 @@ export async function proposeIdentity(
   const first = await plan(found, genesis)
   const documents = documentsOf(first.ops)
   refuseTooFewApprovers(found, documents, genesis, first.otherwise)
-  const openChanges = await affectedBy(session, client, found, documents, genesis)
+  const after = snapshotAfter(found, documents, genesis)
+  const openChanges = await affectedBy(session, client, after)
+  const leftBehind = await findLeftBehind(session, found.governed, after)
   const { output } = session
   const delay = delayOf(found, documents, genesis)
   if (openChanges.length > 0) {
     output.note('Open changes that this affects:', ...affectedRows(openChanges, output.columns), '')
   }
+  output.note(...leftBehindLines(leftBehind))
   const approvals = approvalsAfter(session, found, documents, genesis)
   // The risk report has the same findings, but it is hidden from people who cannot read every path.
   const isReported = (await client.list('/sys/readers/')).value.length === 0
@@ -90,6 +98,7 @@ export async function proposeIdentity(
     {
       ...first.json,
       openChanges: openChanges.map(affectedJson),
+      leftBehind,
       approvals,
       delay: delay ?? null,
     },
@@ -172,15 +181,11 @@ function refuseTooFewApprovers(
   )
 }
 
-const openMax = 100
-
-async function affectedBy(
-  session: Session,
-  client: CountersignClient,
+function snapshotAfter(
   found: Governance,
   documents: readonly GovernedDocument[],
   genesis: Genesis,
-): Promise<readonly AffectedChange[]> {
+): GovernanceSnapshot {
   const standings = new Map(found.standings)
   for (const document of documents) {
     // A new key cannot approve a change that is already open.
@@ -188,7 +193,16 @@ async function affectedBy(
       standings.set(document.name, { state: 'pending' })
     }
   }
-  const then = { genesis, governed: overlay(found.governed, documents), standings }
+  return { genesis, governed: overlay(found.governed, documents), standings }
+}
+
+const openMax = 100
+
+async function affectedBy(
+  session: Session,
+  client: CountersignClient,
+  then: GovernanceSnapshot,
+): Promise<readonly AffectedChange[]> {
   const open = await readChanges(session, client, { states: openStates, limit: openMax })
   return open
     .map((change): AffectedChange => ({ change, ...evaluateOpenChange(change, then) }))

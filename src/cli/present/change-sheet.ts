@@ -2,6 +2,7 @@ import { isOpen, restoreId } from '../../approval/index.js'
 import { keepsRunningText } from '../../describe/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
+  revokedKeyText,
   rulesText,
   verifiedComment,
   waitsForText,
@@ -54,6 +55,7 @@ export function decisionSheet(found: OpenChange, options: Options): string[] {
     ungrantedPlanLines(reviewed.body, change.wayBack, style),
     // After a rejection, "To undo this" would seem to mean the rejection.
     options.word === 'reject' ? [] : rollbackLines(change.wayBack, { style, nowMs, isStaged }),
+    revokedKeyLines(change, style),
     rollbackWriteLines(found, style),
   ]
   return sections.flatMap((lines) => (lines.length === 0 ? [] : [...lines, '']))
@@ -120,6 +122,7 @@ export function wholeChangeLines(
           ...rollbackLines(change.wayBack, { style, nowMs, isStaged }),
         ]
   const sections = [
+    revokedKeyLines(change, style),
     previousLines(found),
     riskLines(change, style),
     // The checks of an open change are listed with what blocks it.
@@ -138,6 +141,11 @@ export function wholeChangeLines(
     ...lines,
     ...sections.flatMap((section) => titled('', section)),
   ]
+}
+
+function revokedKeyLines(change: ChangeView, style: Style): string[] {
+  const text = revokedKeyText(change)
+  return text === undefined ? [] : [`${style.yellow('warning')}: ${text}`]
 }
 
 function titled(title: string, lines: readonly string[]): string[] {

@@ -13,6 +13,7 @@ export { invitedPerson, isForHuman, programIn, programText } from './program.js'
 export { decodeInvitation, encodeInvitation, invitationLink } from './token.js'
 export { signInvitation } from './invite.js'
 export { proposalOfRequest, servicePath, withRecipient } from './proposal.js'
+export { isWithdrawnBy, openRecord, signWithdrawal, type InvitationRecord } from './record.js'
 export { invitationLimits } from './limits.js'
 export {
   openRequest,

@@ -4,13 +4,15 @@ export const invitationLimits = {
   lifeMsMax: 7 * 86_400_000,
   /** Groups of an invitation. Exceeded: `BODY_INVALID`. */
   groupsMax: 16,
-  /** One request. Exceeded: `TOO_LARGE`. */
+  /** One request, and its invitation. Exceeded: `TOO_LARGE`. */
   requestBytesMax: 16 * 1024,
   /** Different requests with one invitation. Exceeded: `QUOTA_EXCEEDED`. */
   // Two already show a conflict. The third leaves room for the true holder after two wrong ones.
   requestsPerInvitationMax: 3,
   /** Invitations of one person whose requests wait on a node. Exceeded: `QUOTA_EXCEEDED`. */
   invitationsPerInviterMax: 20,
+  /** Unexpired invitations of one key that a node remembers, and as many withdrawals. Exceeded: `QUOTA_EXCEEDED`. */
+  recordsPerKeyMax: 100,
   /** Requests in one list. Exceeded: later ones are left out. */
   listedMax: 200,
 } as const

@@ -120,7 +120,7 @@ function requestBytes(terms: SignedTerms, content: object): Uint8Array {
   }
 }
 
-function termsIn(json: unknown): SignedTerms {
+export function termsIn(json: unknown): SignedTerms {
   const given = membersOf(json)
   const adds = (['person', 'key', 'node', 'recipient'] as const).find(
     (each) => each === given['adds'],

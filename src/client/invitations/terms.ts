@@ -50,10 +50,16 @@ export function invitationIdOf(terms: SignedTerms): string {
 
 /** `key` is the cluster's document of `terms.keyId`. */
 export function isSignedBy(terms: SignedTerms, key: PersonKey): boolean {
-  const [decoded, signature] = [decodePersonKey(key), fromBase64(terms.signature)]
-  if (decoded.kind === 'refused' || decoded.keyId !== terms.keyId || signature === null)
+  return isSignatureOf(key, terms, termsBytes(terms))
+}
+
+export type KeySignature = Pick<SignedTerms, 'keyId' | 'signature'>
+
+export function isSignatureOf(key: PersonKey, given: KeySignature, bytes: Uint8Array): boolean {
+  const [decoded, signature] = [decodePersonKey(key), fromBase64(given.signature)]
+  if (decoded.kind === 'refused' || decoded.keyId !== given.keyId || signature === null)
     return false
-  return verifyStrict(decoded.publicKey, termsBytes(terms), signature)
+  return verifyStrict(decoded.publicKey, bytes, signature)
 }
 
 /** Returns why `author` may not propose the change that the invitation leads to, or null. */

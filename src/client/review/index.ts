@@ -53,6 +53,7 @@ export {
   tookText,
   triggerText,
 } from './incident-texts.js'
+export { revokedKeyText } from './revoked-keys.js'
 export { shownComments } from './shown-comments.js'
 export { shownReport } from './shown-report.js'
 export {

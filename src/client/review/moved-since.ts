@@ -15,7 +15,7 @@ export interface ShownChange {
 }
 
 export interface Move {
-  readonly what: 'content' | 'state' | 'policies' | 'risk' | 'rollback'
+  readonly what: 'content' | 'state' | 'policies' | 'risk' | 'key' | 'rollback'
   /** A sentence, safe to print: `alice changed this while you were reading: 60 -> 525600`. */
   readonly text: string
 }
@@ -39,6 +39,7 @@ export function movedSince(
     // Only an approval is tied to the rules and the risk report.
     isApproval ? policiesMove(shown.change, now.change) : null,
     isApproval ? riskMove(shown.change, now.change) : null,
+    isApproval ? keyMove(shown.change, now.change) : null,
     action === 'rollback' ? rollbackMove(shown.change, now.change) : null,
   ].filter((found) => found !== null)
 }
@@ -66,6 +67,11 @@ function riskMove(shown: ChangeView, now: ChangeView): Move | null {
   const report = now.reports.find(({ counts }) => counts)
   const rating = report === undefined ? 'unknown' : signedRating(report)
   return move('risk', `A risk report arrived while you were reading. The risk is ${rating}.`)
+}
+
+function keyMove(shown: ChangeView, now: ChangeView): Move | null {
+  if ((now.revokedSigners ?? []).length <= (shown.revokedSigners ?? []).length) return null
+  return move('key', 'A key that signed this change was revoked while you were reading.')
 }
 
 /** A rollback skips paths that were written later, so its effect can change. */

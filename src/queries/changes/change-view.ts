@@ -95,6 +95,8 @@ export function changeView(
   const rollout = rolloutView(context, change)
   const lastSeq =
     requester === undefined ? undefined : lastUsedSeq(context.state, changeId, requester)
+  const shown = revisionViews(context, change, revisions === 'all' ? 1 : change.revision)
+  const revokedSigners = findRevokedSigners(context, change, shown)
   const comments = commentViews(context, change)
   const checks = [...checkViews(context, change), ...skippedChecks(context, change)]
   const {
@@ -110,7 +112,7 @@ export function changeView(
     riskDigest: change.risk?.digest ?? 'none',
     tier: activation?.tier ?? (terms.asksRisk ? tier : 'none'),
     reports: reportViews(context, change),
-    revisions: revisionViews(context, change, revisions === 'all' ? 1 : change.revision),
+    revisions: shown,
     decisions: context.state.decisionIndex
       .of(changeId)
       .flatMap((row) => decisionView(context, change, row)),
@@ -127,6 +129,7 @@ export function changeView(
     explanation: explain(context, change),
     ...definedFields({ wayBack, review, rollout }),
     ...(checks.length > 0 && { checks }),
+    ...(revokedSigners.length > 0 && { revokedSigners }),
     nextSeq: (lastSeq ?? 0) + 1,
     ...(change.challenge && { challenge: change.challenge }),
   })
@@ -188,6 +191,18 @@ function revisionViews(
     views.push({ revision, contentDigest, author, index, at, superseded, envelope, detached })
   }
   return views
+}
+
+function findRevokedSigners(
+  context: ReadContext,
+  change: ChangeRow,
+  revisions: readonly RevisionView[],
+): readonly Id[] {
+  if (!isOpen(change) && !isUnderReview(change)) return []
+  const revoked = revisions.filter(
+    ({ envelope }) => context.state.governance.key(envelope.keyId)?.status === 'revoked',
+  )
+  return [...new Set(revoked.map(({ author }) => author))]
 }
 
 function reportViews({ state }: ReadContext, change: ChangeRow): readonly RiskReportView[] {

@@ -34,6 +34,13 @@ export function invitationsService(
         isContested,
       })),
     })),
+    record: unary(context, methods.record, async ({ json }) => {
+      await mailbox.record(parsed(json))
+      return {}
+    }),
+    listRecords: unary(context, methods.listRecords, (query) =>
+      Promise.resolve({ records: mailbox.records(query).map((one) => JSON.stringify(one)) }),
+    ),
     leaveCertificate: unary(context, methods.leaveCertificate, ({ certificate }) => {
       mailbox.leaveCertificate(certificate)
       return Promise.resolve({})

@@ -1,2 +1,4 @@
 /** Requests to join the cluster, which wait outside the log until somebody proposes them. */
 export { Mailbox, requestTextMax, type RequestsQuery } from './mailbox.js'
+export { Register } from './register.js'
+export { repeatWithdrawals } from './repeat-withdrawals.js'

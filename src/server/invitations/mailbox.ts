@@ -3,17 +3,22 @@
  * it waits. A request is never replaced, so the thief of an invitation can only cause a conflict that everybody sees.
  */
 import type { X509Certificate } from 'node:crypto'
-import { openStates, type Person } from '../../approval/index.js'
+import { openStates, type PersonKey } from '../../approval/index.js'
 import { certificatesIn, issuerOf } from '../../base/certificates.js'
 import { CountersignError } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
 import { membersOf, textOf } from '../../base/unknown-json.js'
 import {
   invitationLimits as limits,
+  invitationIdOf,
   isSignedBy,
+  isWithdrawnBy,
+  openRecord,
   openRequest,
   servicePath,
   whyMayNotAdd,
   type HandedIn,
+  type InvitationRecord,
   type JoinRequestRow,
   type OpenedRequest,
   type SignedTerms,
@@ -21,9 +26,11 @@ import {
 import { nodeCode } from '../../client/review/index.js'
 import type { ConfigReads, NodePort } from '../../node/ports/index.js'
 import { governedIn, type GovernedNow } from './governed.js'
+import type { Register } from './register.js'
 
 export interface MailboxOptions {
   readonly node: Pick<NodePort, 'present' | 'read'>
+  readonly register: Register
   readonly wallMs: () => number
   /** Returns the CAs that this node trusts now, in PEM. */
   readonly ca: () => string
@@ -60,7 +67,10 @@ export class Mailbox {
   handIn(json: unknown): HandedIn {
     const request = openRequest(json)
     const governed = governedIn(this.#options.node.present)
-    const { id: inviter } = this.#inviterOf(request.terms, governed)
+    const inviter = this.#checkInviter(request.terms, governed)
+    if (this.#options.register.isWithdrawn(request.invitationId)) {
+      throw refused('TOKEN_REFUSED', 'The invitation was withdrawn.')
+    }
     const same = this.#current(governed).filter((one) => one.invitationId === request.invitationId)
     const own = same.find(({ fingerprint }) => fingerprint === request.fingerprint)
     if (own === undefined) {
@@ -101,6 +111,44 @@ export class Mailbox {
       })
   }
 
+  /** Remembers an invitation or its withdrawal. Whoever could have made an invitation may withdraw it. */
+  async record(json: unknown): Promise<void> {
+    const { node, register } = this.#options
+    const record = openRecord(json)
+    const { terms, withdrawal } = record
+    if (register.isWithdrawn(invitationIdOf(terms))) return
+    const governed = governedIn(node.present)
+    if (withdrawal === undefined) this.#checkInviter(terms, governed)
+    else {
+      // The inviter need not be active: the invitation of a suspended person would work again later.
+      this.#checkTerms(terms, governed)
+      const key = governed.key(withdrawal.keyId)
+      const why =
+        key && isWithdrawnBy(record, key)
+          ? this.#whyMayNotInvite(key, terms, governed)
+          : 'No registered key has signed the withdrawal.'
+      if (why !== null)
+        throw failure('TOKEN_REFUSED', why, 'Ask a member who may invite to withdraw it.')
+    }
+    await register.add(record)
+  }
+
+  /** Includes the invitations that this node knows only from a request. */
+  records({
+    id,
+    keyId,
+  }: {
+    readonly id?: string | undefined
+    readonly keyId?: string | undefined
+  }): readonly InvitationRecord[] {
+    const { node, register } = this.#options
+    const used = this.#current(governedIn(node.present)).map(
+      ({ invitationId, terms }) => [invitationId, { terms }] as const,
+    )
+    const all = new Map<string, InvitationRecord>([...used, ...register.current()])
+    return [...all.values()].filter(({ terms }) => terms.id === id || terms.keyId === keyId)
+  }
+
   /** Needs no signature of the caller: only the CA can make a certificate that fits. */
   leaveCertificate(pem: string): void {
     const certificate = pem.length > limits.requestBytesMax ? undefined : firstIn(pem)
@@ -114,39 +162,58 @@ export class Mailbox {
     for (const one of fitting) one.certificate = certificate.toString()
   }
 
-  #inviterOf(terms: SignedTerms, governed: GovernedNow): Person {
+  /** Returns the inviter's id. */
+  #checkInviter(terms: SignedTerms, governed: GovernedNow): string {
+    const key = this.#checkTerms(terms, governed)
+    const why = this.#whyMayNotInvite(key, terms, governed)
+    if (why !== null) throw refused('TOKEN_REFUSED', why)
+    return key.person
+  }
+
+  /** Returns the key that signed them. */
+  #checkTerms(terms: SignedTerms, governed: GovernedNow): PersonKey {
     const { present } = this.#options.node
     if (terms.clusterId !== present.clusterId()) {
       throw refused('WRONG_CLUSTER', 'The invitation is for another cluster.')
     }
+    if (Buffer.byteLength(JSON.stringify(terms)) > limits.requestBytesMax) {
+      throw refused('TOO_LARGE', `The invitation has more than ${limits.requestBytesMax} bytes.`)
+    }
     const key = governed.key(terms.keyId)
-    const inviter = key && governed.person(key.person)
-    if (key === undefined || inviter === undefined) {
+    if (key === undefined) {
       throw refused('UNKNOWN_KEY', 'The key that signed the invitation is not registered.')
     }
     if (!isSignedBy(terms, key)) {
-      throw refused('BAD_SIGNATURE', `The invitation was not signed by ${inviter.id}.`)
+      throw refused('BAD_SIGNATURE', `The invitation was not signed by ${key.person}.`)
     }
     const leftMs = terms.notAfter - this.#options.wallMs()
     if (leftMs <= 0) throw refused('EXPIRED', 'The invitation has expired.')
     if (leftMs > limits.lifeMsMax + clockSlackMs) {
       throw refused('BODY_INVALID', 'The invitation is valid for more than 7 days.')
     }
-    const isPending = present.get(`/sys/keys/${key.keyId}`, 'tree')?.key?.state === 'pending'
-    if (!isInviterActive(terms, governed) || isPending || !key.uses.includes('propose')) {
-      throw refused('TOKEN_REFUSED', `The key of ${inviter.id} that signed it cannot invite now.`)
-    }
-    if (whyMayNotAdd(governed, inviter, terms) !== null) {
-      throw refused('TOKEN_REFUSED', `${inviter.id} may not propose what the invitation is for.`)
-    }
-    return inviter
+    return key
   }
 
-  /** Drops what has expired, and what was invited with a key that no longer counts. */
+  #whyMayNotInvite(key: PersonKey, terms: SignedTerms, governed: GovernedNow): string | null {
+    const { present } = this.#options.node
+    const person = governed.person(key.person)
+    const isPending = present.get(`/sys/keys/${key.keyId}`, 'tree')?.key?.state === 'pending'
+    const canPropose = key.status === 'active' && !isPending && key.uses.includes('propose')
+    if (person?.status !== 'active' || !canPropose) {
+      return `The key of ${key.person} that signed it cannot invite now.`
+    }
+    if (whyMayNotAdd(governed, person, terms) === null) return null
+    return `${person.id} may not propose what the invitation is for.`
+  }
+
+  /** Drops what has expired or was withdrawn, and what was invited with a key that no longer counts. */
   #current(governed: GovernedNow): readonly Kept[] {
     const nowMs = this.#options.wallMs()
     this.#kept = this.#kept.filter(
-      ({ terms }) => terms.notAfter > nowMs && isInviterActive(terms, governed),
+      ({ terms, invitationId }) =>
+        terms.notAfter > nowMs &&
+        !this.#options.register.isWithdrawn(invitationId) &&
+        isInviterActive(terms, governed),
     )
     return this.#kept
   }

@@ -1,13 +1,14 @@
 import { parseAddress } from '../../base/address.js'
 import { pageUrlOf } from '../../node/config/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
+import { keepInvitations, readInvitations } from '../../storage/index.js'
 import { Callers, RateLimit } from '../access/index.js'
 import type { Engine } from './engine.js'
 import { readExampleKeys } from './example.js'
 import { partLog, type NodeParts } from './parts.js'
 import type { Watching } from './watching.js'
 import { defaultLimits, startApi } from '../grpc/index.js'
-import { Mailbox } from '../invitations/index.js'
+import { Mailbox, Register, repeatWithdrawals } from '../invitations/index.js'
 import type { StopOrder } from '../stop-order.js'
 
 export async function startPorts(
@@ -35,7 +36,12 @@ export async function startPorts(
     ...(tracing && { tracing }),
   }
   const ca = (): string => certificates.identity.ca
-  const mailbox = new Mailbox({ node, wallMs: shared.wallMs, ca })
+  const register = new Register({
+    wallMs: shared.wallMs,
+    saved: await readInvitations(config.dataDirectory),
+    save: (records) => keepInvitations(config.dataDirectory, records),
+  })
+  const mailbox = new Mailbox({ node, register, wallMs: shared.wallMs, ca })
   let genesis: string | undefined
   const files = () => ({
     ca: ca(),
@@ -68,7 +74,17 @@ export async function startPorts(
   const { connect } = await import('../../client/index.js')
   // This client forwards messages signed on the page to the leader, so that any node's page can be used.
   const client = connect({ addresses: [config.advertise.client], ca })
-  stopOrder.set('client', () => {
+  // Requests and withdrawals are repeated, so a node that misses one gets it the next time.
+  const passOn =
+    (call: 'handIn' | 'record') =>
+    (signed: object): void => {
+      for (const { hello } of node.status().links) {
+        const address = hello?.clientAddress
+        if (address === undefined) continue
+        client.mailbox[call](address, signed, { deadlineMs: 2000 }).catch(() => undefined)
+      }
+    }
+  stopOrder.set('client', repeatWithdrawals(register, passOn('record')), () => {
     client.close()
   })
   const leader = client.proposeStream()
@@ -82,17 +98,7 @@ export async function startPorts(
     connectionsMax: connections.status,
     config: config.http.config,
     askNode: (address) => client.status(address, { deadlineMs: 2000 }),
-    join: {
-      mailbox,
-      passOn(request) {
-        for (const { hello } of node.status().links) {
-          const address = hello?.clientAddress
-          if (address === undefined) continue
-          // The page repeats its request, so a node that misses it gets it the next time.
-          client.mailbox.handIn(address, request, { deadlineMs: 2000 }).catch(() => undefined)
-        }
-      },
-    },
+    join: { mailbox, passOn: passOn('handIn') },
     messages: {
       callers: config.http.messages,
       noise: new RateLimit(defaultLimits.noisePerAddress),

@@ -1,4 +1,5 @@
 import { earlierObjections, type ObjectionSource } from '../../client/in-browser.js'
+import { revokedKeyText } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'
@@ -18,7 +19,18 @@ const source: ObjectionSource = {
   },
 }
 
-export function Objections({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
+/** What speaks against signing, apart from the content. */
+export function Objections({ shown }: { readonly shown: OpenedChange }) {
+  const revoked = revokedKeyText(shown.change)
+  return (
+    <>
+      {revoked !== undefined && <Notice tone="warn">{revoked}</Notice>}
+      <EarlierObjections shown={shown} />
+    </>
+  )
+}
+
+function EarlierObjections({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
   const rejected = useLive(({ nodeState }) => nodeState?.status.changes.byState['REJECTED'])
   const answer = useSettled(
     () => earlierObjections(source, change, opened.body),

@@ -308,6 +308,7 @@ export const change = message(() => v1.Change, {
   review: optional(review),
   rollout: optional(rollout),
   checks: optional(list(check)),
+  revokedSigners: optional(list(text)),
   nextSeq: uint64,
   challenge: optional(message(() => v1.Challenge, { size: uint64, root: text })),
 }) satisfies Converts<ChangeView>

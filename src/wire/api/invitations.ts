@@ -40,6 +40,16 @@ export const invitationsMethods = {
     request(() => v1.ListRequestsRequest, { id: optional(text), person: optional(text) }),
     answer(() => v1.ListRequestsResponse, { requests: list(joinRequest) }),
   ),
+  record: unary(
+    'Invitations/Record',
+    request(() => v1.RecordRequest, { json: text }),
+    answer(() => v1.RecordResponse, {}),
+  ),
+  listRecords: unary(
+    'Invitations/ListRecords',
+    request(() => v1.ListRecordsRequest, { id: optional(text), keyId: optional(text) }),
+    answer(() => v1.ListRecordsResponse, { records: texts }),
+  ),
   leaveCertificate: unary(
     'Invitations/LeaveCertificate',
     request(() => v1.LeaveCertificateRequest, { certificate: text }),

@@ -5,6 +5,7 @@ import { movedSince, type ShownChange } from '../../../src/client/review/index.j
 import { startRollout, stagedHarness } from '../../support/state-machine/staged-changes.js'
 import {
   json,
+  keyOf,
   policy,
   rule,
   second,
@@ -96,5 +97,18 @@ await t.test('a stage that was paused cannot be paused again', (t) => {
   t.same(movedSince(before, before, 'pause', String), [])
   t.same(movedSince(before, before, 'rollback', String), [])
   t.match(movedSince(before, before, 'resume', String), [{ what: 'state' }])
+  t.end()
+})
+
+await t.test("the revocation of the author's key stops an approval, and no rejection", (t) => {
+  const harness = new StateMachineHarness({ humans: ['alice', 'bob', 'carol', 'dave'] })
+  const { changeId } = harness.propose({ by: 'dave', set: { '/prod/a': 60 } })
+  const before = shown(harness, changeId)
+  const key = keyOf('dave', { status: 'revoked' })
+  harness.carry({ by: 'alice', set: { [`/sys/keys/${key.keyId}`]: json(key) } }, ['bob', 'carol'])
+  const now = shown(harness, changeId)
+  t.match(movedSince(before, now, 'approve', String), [{ what: 'key' }])
+  t.same(movedSince(before, now, 'reject', String), [])
+  t.same(movedSince(now, now, 'approve', String), [])
   t.end()
 })

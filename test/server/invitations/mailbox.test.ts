@@ -3,14 +3,16 @@ import { generateIdentity } from '../../../src/client/index.js'
 import {
   invitationLimits,
   signInvitation,
+  signedTermsOf,
   signRequest,
+  signWithdrawal,
   type MemberInvitation,
   type SignedRequest,
   type Terms,
 } from '../../../src/client/invitations/index.js'
 import { recipientCode } from '../../../src/client/review/index.js'
 import { makeKeyRequest } from '../../../src/provisioning/index.js'
-import { Mailbox } from '../../../src/server/invitations/index.js'
+import { Mailbox, Register } from '../../../src/server/invitations/index.js'
 import { generateSigner } from '../../../src/signing/key-file.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
 import {
@@ -32,11 +34,19 @@ function setUp() {
   fake.machine = harness.machine
   const present = { ...harness.machine.reads, clusterId: () => clusterId, revision: () => 0 }
   const clock = { nowMs: monday }
-  const mailbox = new Mailbox({
-    node: { present, read: (consistency, query) => fake.read(consistency, query) },
-    wallMs: () => clock.nowMs,
-    ca: () => '',
-  })
+  const disk = { saved: [] as readonly unknown[], isFull: false }
+  const save = (records: readonly unknown[]): Promise<void> => {
+    if (disk.isFull) return Promise.reject(new Error('The disk is full.'))
+    disk.saved = records
+    return Promise.resolve()
+  }
+  const start = (): Mailbox =>
+    new Mailbox({
+      register: new Register({ wallMs: () => clock.nowMs, saved: disk.saved, save }),
+      node: { present, read: (consistency, query) => fake.read(consistency, query) },
+      wallMs: () => clock.nowMs,
+      ca: () => '',
+    })
   const invite = (by: string, terms: Partial<Terms> = {}): Promise<MemberInvitation> =>
     signInvitation(
       { nodes: [], caPins: [], restores: [] },
@@ -48,7 +58,7 @@ function setUp() {
     const key = await makeKeyRequest(holder, generateSigner(), ['approve', 'propose'])
     return signRequest(invitation, { key: { ...key, ...more } })
   }
-  return { harness, mailbox, clock, invite, request }
+  return { harness, mailbox: start(), start, disk, clock, invite, request }
 }
 
 await t.test('only a valid invitation by a person who may propose opens the mailbox', async (t) => {
@@ -140,4 +150,59 @@ await t.test('two keys for the sealed values of a service contest each other', a
   const set = { '/sys/services/shop': { name: 'shop', reads: [], calls: [], recipient } }
   harness.carry({ by: 'alice', kind: 'policy', set }, ['bob', 'carol'])
   t.same(await mailbox.list({}), [], 'the invitation is used up')
+})
+
+await t.test('a withdrawal drops the requests, and lasts as long as the invitation', async (t) => {
+  const { mailbox, start, disk, clock, invite, request } = setUp()
+  const signed = await request(await invite('alice'))
+  const { terms } = signed
+  mailbox.handIn(signed)
+  t.same(mailbox.records({ keyId: terms.keyId }), [{ terms }], 'it is known from its request')
+  const withdrawn = await signWithdrawal(terms, signerOf('bob'))
+  disk.isFull = true
+  await t.rejects(mailbox.record(withdrawn), /disk is full/)
+  disk.isFull = false
+  await Promise.all([mailbox.record(withdrawn), mailbox.record({ terms })])
+  t.same(await mailbox.list({ id: 'erin' }), [])
+  disk.saved = [{ terms: 'damaged' }, ...disk.saved]
+  for (const one of [mailbox, start()]) t.throws(() => one.handIn(signed), /was withdrawn/)
+  t.same(mailbox.handIn(await request(await invite('alice'))), { rivals: [] }, 'a new one works')
+  clock.nowMs += day
+  t.same(mailbox.records({ id: 'erin' }), [])
+})
+
+await t.test('only a person who could have invited can withdraw', async (t) => {
+  const { harness, mailbox, invite } = setUp()
+  const [terms, ofDave] = [
+    signedTermsOf(await invite('alice')),
+    signedTermsOf(await invite('dave')),
+  ]
+  const key = keyOf('dave', { status: 'revoked' })
+  harness.carry({ by: 'alice', set: { [`/sys/keys/${key.keyId}`]: json(key) } }, ['bob', 'carol'])
+  const real = await signWithdrawal(ofDave, signerOf('bob'))
+  const cases: readonly (readonly [string, unknown])[] = [
+    ['BODY_INVALID', null],
+    ['TOO_LARGE', { terms: { ...terms, holder: 'x'.repeat(invitationLimits.requestBytesMax) } }],
+    ['BAD_SIGNATURE', await signWithdrawal({ ...terms, id: 'zoe' }, signerOf('bob'))],
+    ['TOKEN_REFUSED', { terms, withdrawal: null }],
+    ['TOKEN_REFUSED', { ...real, terms }],
+    ['TOKEN_REFUSED', { terms: ofDave }],
+    ['TOKEN_REFUSED', await signWithdrawal(terms, signerOf('stranger'))],
+    ['TOKEN_REFUSED', await signWithdrawal(terms, signerOf('agent'))],
+    ['TOKEN_REFUSED', await signWithdrawal(terms, signerOf('dave'))],
+  ]
+  for (const [code, given] of cases) await t.rejects(mailbox.record(given), { code }, code)
+  await mailbox.record(real)
+  t.same(mailbox.records({ id: 'erin' }), [real])
+})
+
+await t.test('the invitations of a key are bounded, and never prevent a withdrawal', async (t) => {
+  const { mailbox, invite } = setUp()
+  for (let n = 0; n < invitationLimits.recordsPerKeyMax; n++) {
+    await mailbox.record({ terms: signedTermsOf(await invite('dave')) })
+  }
+  const terms = signedTermsOf(await invite('dave'))
+  await t.rejects(mailbox.record({ terms }), { code: 'QUOTA_EXCEEDED' })
+  await t.resolves(mailbox.record(await signWithdrawal(terms, signerOf('dave'))))
+  await t.resolves(mailbox.record({ terms: signedTermsOf(await invite('alice')) }))
 })

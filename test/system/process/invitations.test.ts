@@ -313,6 +313,50 @@ await t.test('invite refuses what could not be proposed', async (t) => {
   }
 })
 
+await t.test('a withdrawal ends the waiting on both sides', async (t) => {
+  const inviting = await started((more) => as('alice', 'invite wanda --yes', more), tokenForm)
+  const token = await invite('wanda --group operators')
+  const joining = await started((more) => at('wanda', `join ${token}`, more), codeForm)
+  t.match((await as('agent', 'invite wanda --withdraw')).stderr, 'agent may not propose')
+  t.match(await as('bob', 'invite wanda --withdraw --sealed'), {
+    exit: 2,
+    stderr: 'no other option',
+  })
+  t.match((await as('bob', 'invite wando --withdraw')).stderr, 'knows of an invitation for wando')
+  const { result } = (await as('bob', `invite wanda --withdraw --json ${patiently}`)).json
+  t.same(result, { event: 'withdrawn', id: 'wanda', count: 2, missed: [] })
+  for (const { ended } of [inviting, joining]) t.match((await ended).stderr, 'was withdrawn')
+  t.match((await as('alice', 'person add wanda --yes')).stderr, 'request of wanda is missing')
+  t.match(await as('bob', 'invite wanda --withdraw'), { exit: 0, stdout: 'already withdrawn' })
+})
+
+await t.test('a withdrawal survives restarts, and reaches a node that was down', async (t) => {
+  const token = await invite('xenia')
+  await stage.cluster.node('node-3').stop()
+  await stage.leader()
+  t.match(await as('alice', 'invite xenia --withdraw'), { exit: 0, stderr: 'not confirmed by' })
+  const all = nodes.map(({ id }) => stage.cluster.node(id))
+  await Promise.all(all.slice(0, 2).map((node) => node.stop()))
+  for (const node of all) node.start()
+  await Promise.all(all.map((node) => node.ready()))
+  for (const { client } of nodes) {
+    const records = () => stage.client.mailbox.records(client, { id: 'xenia' }).catch(() => [])
+    await stage.until('the withdrawal', records, (found) => found.join().includes('withdrawal'))
+  }
+  t.match((await at('xenia', `join ${token}`)).stderr, 'The invitation was withdrawn.')
+})
+
+await t.test('revoking a key lists its invitations, and ends them', async (t) => {
+  const { invitation } = (await at('erin', 'invite yves --json')).json.result
+  await at('erin', 'invite zora --json')
+  const joining = await started((more) => at('yves', `join ${String(invitation)}`, more), codeForm)
+  const revoking = await as('alice', `key revoke erin ${patiently}`)
+  for (const id of ['yves', 'zora']) t.match(revoking.stderr, `countersign invite ${id} --withdraw`)
+  await approve(revoking)
+  t.match((await joining.ended).stderr, 'The key of erin that signed it cannot invite now.')
+  t.match((await as('alice', 'person add yves --yes')).stderr, 'request of yves is missing')
+})
+
 await t.test('a node joins, and its analyser and detector with it', async (t) => {
   await at('refused', `join ${await invite('--read-only')}`)
   const inviting = await started((more) => as('alice', 'invite --node own --yes', more), tokenForm)

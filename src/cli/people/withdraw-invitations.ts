@@ -1,0 +1,36 @@
+import { badInput } from '../../base/failures.js'
+import { signWithdrawal } from '../../client/invitations/index.js'
+import type { Session } from '../session.js'
+import { readRecords, sendRecord } from './invitation-records.js'
+import { subjectText } from './invitation-subject.js'
+
+/** Ends every invitation for this person, program or node. It asks nothing first, because a new one is made as quickly. */
+export async function withdrawInvitations(session: Session, id: string): Promise<void> {
+  const { signer } = await session.signer()
+  const records = [...(await readRecords(session, { id })).values()]
+  if (records.length === 0) {
+    throw badInput(
+      `No node that answers knows of an invitation for ${id}.`,
+      'It may have expired. Check the id, and `countersign status`.',
+    )
+  }
+  const open = records
+    .filter(({ withdrawal }) => withdrawal === undefined)
+    .map(({ terms }) => terms)
+  const missed = new Set<string>()
+  for (const terms of open) {
+    for (const at of await sendRecord(session, await signWithdrawal(terms, signer))) missed.add(at)
+  }
+  const { output } = session
+  output.result({ event: 'withdrawn', id, count: open.length, missed: [...missed] }, () =>
+    open.length === 0
+      ? [`Every invitation for ${id} is already withdrawn.`]
+      : open.map((terms) => `Withdrawn: the invitation for ${subjectText(terms)}`),
+  )
+  if (missed.size > 0) {
+    output.warn(`not confirmed by ${[...missed].join(', ')}. The other nodes keep passing it on.`)
+  }
+  output.note(
+    'If a request was already proposed, that change stays. To end it: countersign withdraw CHANGE',
+  )
+}
