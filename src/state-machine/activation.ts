@@ -16,10 +16,11 @@ import { compareCodeUnits } from '../signing/json.js'
 import { isWeakening, setsClock } from './after-state.js'
 import type { ApplyContext } from './apply-context.js'
 import { closeKeys, openKeys } from './audit/log-keys.js'
+import { write, type LaterAuthority } from './authority.js'
 import { outdateChecks } from './checks/outdating.js'
 import { passedChecks } from './checks/standing.js'
 import { setBack } from './set-log-time.js'
-import { changesGovernance, contentAfter, writeOp, type Write } from './state/config-tree.js'
+import { changesGovernance } from './state/config-tree.js'
 import type { Activation, WrittenPath } from './events.js'
 import { checkBase, firstObstacle } from './guard.js'
 import { noteIsolatedByPeople } from './healing/autopilot.js'
@@ -68,24 +69,14 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
   const { state, reader, index } = context
   const { logTime } = state
   const { digest, terms, rules, tier } = reader.binding(change)
-  const verdict = evaluateApprovals(context, change)
-  invariant(verdict.reached, 'A change is activated without its approver quorum.', {
-    changeId: change.changeId,
-  })
+  const { counted } = evaluateApprovals(context, change)
   const weakening = isWeakening(context, change) ? 'yes' : 'no'
   const rollback = decideGrant(context, change)
   const checks = passedChecks(context, change)
   const body = reader.body(change)
   const { stages } = body
-  const parts = reader.parts(change)
-  const written: WrittenPath[] = body.ops.map((op) =>
-    writeOp(state, op, {
-      content: contentAfter(op, parts),
-      index,
-      at: logTime,
-      changeId: change.changeId,
-    }),
-  )
+  const kind = change.kind === 'emergency' ? 'emergency' : 'quorum'
+  const { written } = write(context, { kind, change })
   noteIsolatedByPeople(context, body.ops)
   recordOriginIndex(context, change)
   const activation: Activation = {
@@ -99,7 +90,7 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     riskDigest: terms.asksRisk ? (change.risk?.digest ?? 'none') : 'none',
     tier: terms.asksRisk ? tier : 'none',
     weakening,
-    counted: verdict.counted,
+    counted,
     written: written.map(withoutContent),
     ...(rollback.kind === 'granted' && { grant: rollback.grant }),
     ...(checks.length > 0 && { checks }),
@@ -145,16 +136,14 @@ interface LaterWrites {
  */
 export function writeFor(
   context: ApplyContext,
-  approved: Pick<Activation, 'changeId' | 'revision' | 'contentDigest' | 'rulesDigest'>,
+  authority: LaterAuthority,
   what: Pick<Activation, 'mode' | 'node' | 'counted'>,
-  writes: readonly Write[],
 ): LaterWrites {
   const { state, index } = context
-  const { changeId, revision, contentDigest, rulesDigest } = approved
+  const { changeId, revision, contentDigest } = authority.change
+  const { rulesDigest = '' } = state.activationOf(authority.change) ?? {}
   const at = state.logTime
-  const written = writes.map(({ op, content }) =>
-    writeOp(state, op, { content, index, at, changeId }),
-  )
+  const { ops, written } = write(context, authority)
   const activation: Activation = {
     changeId,
     revision,
@@ -169,7 +158,7 @@ export function writeFor(
     written: written.map(withoutContent),
   }
   const id = storeActivation(context, activation)
-  return { id, activation, written, ops: writes.map(({ op }) => op) }
+  return { id, activation, written, ops }
 }
 
 /** Emits the activation event and applies the consequences of the writes. */
@@ -215,7 +204,11 @@ function storeRules({ state }: ApplyContext, rules: readonly EffectiveRule[], di
 function recheckOpenChanges(context: ApplyContext, written: WriteScope): void {
   const { state, reader } = context
   const overlapping = state.changeIndex.openOn(written.paths)
-  const again = changesGovernance(kindWritten(written)) ? state.changeIndex.open : overlapping
+  // From this level on, an open change may reach more rules than before.
+  const isRaised =
+    written.paths.includes(featureLevelPath) && hasFeature(state.governance, 'effects')
+  const again =
+    isRaised || changesGovernance(kindWritten(written)) ? state.changeIndex.open : overlapping
   // Load all rows first. A disk read interrupts the entry, and its retry would repeat the costly checks.
   for (const changeId of again) {
     const change = state.changes.get(changeId)

@@ -4,6 +4,7 @@ import { isOpen } from '../approval/change-state.js'
 import type { EffectiveRule, Genesis } from '../approval/documents/types.js'
 import { durationMs } from '../approval/forms/duration.js'
 import { limits } from '../approval/limits.js'
+import { Effect, mayHaveMembers } from '../approval/rules/effect.js'
 import {
   boundBy,
   matchPolicies,
@@ -24,7 +25,7 @@ import { decodePart } from './decode-part.js'
 import { isRollingOut } from './state/change-index.js'
 import type { Parts } from './state/config-tree.js'
 import type { MachineEvent } from './events.js'
-import { revisionRowId, type ChangeRow, type RevisionRow } from './state/records.js'
+import { revisionRowId, writeRowId, type ChangeRow, type RevisionRow } from './state/records.js'
 import { checkValues, writesSchemas } from './check-values.js'
 import type { State } from './state/state.js'
 
@@ -73,7 +74,7 @@ export function deriveConstants(genesis: Genesis, clusterId: Hex32): ClusterCons
 }
 
 /** The rules that apply to a change, and their combined terms. */
-export interface BindingRules {
+interface CombinedRules {
   readonly rules: readonly EffectiveRule[]
   readonly digest: Hex32
   readonly terms: Terms
@@ -81,6 +82,10 @@ export interface BindingRules {
   readonly tier: Tier
   /** The groups from which at least one approval is required. */
   readonly groups: readonly Id[]
+}
+
+export interface BindingRules extends CombinedRules {
+  readonly effect: Effect
 }
 
 interface CachedRevision {
@@ -113,7 +118,7 @@ export class ChangeReader {
   private readonly kept = new Map<Hex16, CachedRevision>()
   private readonly knownTerms = new Map<Hex32, { policiesVersion: number; terms: Terms }>()
   /** Most changes fall under the same few rules, so they share a result. The key is {@link bindingKey}. */
-  private shared = { policiesVersion: -1, byName: new Map<string, BindingRules>() }
+  private shared = { policiesVersion: -1, byName: new Map<string, CombinedRules>() }
   private readonly versions = new Map<Path, number>()
 
   constructor(state: State, constants: ClusterConstants) {
@@ -156,11 +161,13 @@ export class ChangeReader {
     const reported = change.risk?.tier
     const isSameTier = kept.binding?.reported === reported
     if (isSameTier && kept.binding?.policiesVersion === policiesVersion) return kept.binding.rules
-    const matched = this.matchAgain(kept)
+    const effect =
+      kept.binding?.rules.effect ?? this.findEffect(kept.body, () => this.parts(change))
+    const matched = this.matchAgain(kept, effect)
     const rules =
       isSameTier && matched === kept.binding?.matched
         ? kept.binding.rules
-        : this.bindMatched(kept.body, matched, reported)
+        : { ...this.bindMatched(kept.body, matched, reported), effect }
     kept.binding = { policiesVersion, reported, matched, rules }
     return rules
   }
@@ -193,17 +200,45 @@ export class ChangeReader {
     return fault
   }
 
-  bindRules(body: ProposeBody): BindingRules {
-    return this.bindMatched(body, matchPolicies(this.state.governance, scopeOf(body)))
+  bindRules(body: ProposeBody, parts: Parts): BindingRules {
+    const effect = this.findEffect(body, () => parts)
+    const matched = matchPolicies(this.state.governance, scopeOf(body, effect))
+    return { ...this.bindMatched(body, matched), effect }
+  }
+
+  /** The old values are those of the signed base, so the effect is the same before and after the activation. */
+  private findEffect({ ops, base, rollback }: ProposeBody, partsOf: () => Parts): Effect {
+    const { governance, writes } = this.state
+    // The effect is cached, so it must not hold on to the large values themselves.
+    let nested: readonly Hex32[] | undefined
+    const isNested = (digest: Hex32): boolean => {
+      nested ??= [...partsOf()].flatMap(([each, value]) => (mayHaveMembers({ value }) ? each : []))
+      return nested.includes(digest)
+    }
+    const hasMembers = (path: Path): boolean => {
+      const { modRevision = 0 } = base.find((one) => one.path === path) ?? {}
+      const before = modRevision === 0 ? undefined : writes.get(writeRowId(path, modRevision))
+      const own = [...ops, ...(rollback?.ops ?? [])].filter((op) => op.path === path)
+      return (
+        mayHaveMembers(before?.content) ||
+        own.some((op) => ('detached' in op ? isNested(op.detached.digest) : mayHaveMembers(op)))
+      )
+    }
+    return new Effect(
+      ops.map(({ path }) => path),
+      governance,
+      hasMembers,
+    )
   }
 
   /** Returns the same object if no policy written since the last match affects the change. */
-  private matchAgain({ body, binding }: CachedRevision): MatchedPolicies {
+  private matchAgain({ body, binding }: CachedRevision, effect: Effect): MatchedPolicies {
     const { governance } = this.state
-    const scope = scopeOf(body)
-    const written =
-      binding === undefined ? undefined : governance.policiesWrittenSince(binding.policiesVersion)
-    if (binding === undefined || written === undefined) return matchPolicies(governance, scope)
+    const scope = scopeOf(body, effect)
+    const written = binding && governance.policiesWrittenSince(binding.policiesVersion)
+    if (binding === undefined || written === undefined || effect.dependsOnAllPolicies) {
+      return matchPolicies(governance, scope)
+    }
     let matched: Map<Id, readonly EffectiveRule[]> | undefined
     for (const name of written) {
       const document = governance.policy(name)
@@ -216,25 +251,27 @@ export class ChangeReader {
     return matched ?? binding.matched
   }
 
-  private bindMatched(body: ProposeBody, matched: MatchedPolicies, reported?: Tier): BindingRules {
+  private bindMatched(body: ProposeBody, matched: MatchedPolicies, reported?: Tier): CombinedRules {
+    const paths = body.ops.map(({ path }) => path)
+    const rules = rulesThatBind(body.kind, matched, paths)
     const hasOwnTerms = (body.origin ?? body.open ?? body.use ?? body.stages) !== undefined
-    if (hasOwnTerms) return this.computeBinding(body, matched, reported)
+    if (hasOwnTerms) return this.computeBinding(body, rules, reported)
     const { policiesVersion } = this.state.governance
     if (this.shared.policiesVersion !== policiesVersion || this.shared.byName.size >= sharedMax) {
       this.shared = { policiesVersion, byName: new Map() }
     }
-    const name = bindingKey(body, matched, reported)
-    const binding = this.shared.byName.get(name) ?? this.computeBinding(body, matched, reported)
+    const name = bindingKey(body, rules, reported)
+    const binding = this.shared.byName.get(name) ?? this.computeBinding(body, rules, reported)
     this.shared.byName.set(name, binding)
     return binding
   }
 
   private computeBinding(
     body: ProposeBody,
-    matched: MatchedPolicies,
+    binding: readonly EffectiveRule[],
     reported?: Tier,
-  ): BindingRules {
-    const rules = rulesThatBind(body.kind, matched).map((one) => boundBy(one, body.origin))
+  ): CombinedRules {
+    const rules = binding.map((one) => boundBy(one, body.origin))
     const terms = combineTerms(rules, this.constants.genesis.defaults, body)
     const tier = terms.asksRisk ? (reported ?? 'high') : 'low'
     return { rules, digest: rulesDigest(rules), terms, tier, groups: requiredGroups(rules, tier) }
@@ -267,11 +304,13 @@ const sharedMax = 64
 const knownTermsMax = 4096
 
 /** The cache key of the binding rules for a change without terms of its own. Ids contain no space or slash. */
-function bindingKey({ kind }: ProposeBody, matched: MatchedPolicies, reported?: Tier): string {
+function bindingKey(
+  { kind }: ProposeBody,
+  rules: readonly EffectiveRule[],
+  reported?: Tier,
+): string {
   let name = `${kind} ${reported ?? 'none'}`
-  for (const rules of matched.values()) {
-    for (const { policy, rule } of rules) name += ` ${policy}/${rule.id}`
-  }
+  for (const { policy, rule } of rules) name += ` ${policy}/${rule.id}`
   return name
 }
 
@@ -286,8 +325,8 @@ export function atTopTier(binding: BindingRules): BindingRules {
   return { ...binding, tier: 'high', groups: requiredGroups(rules, 'high') }
 }
 
-function scopeOf({ kind, ops }: ProposeBody): ChangeScope {
-  return { kind, paths: ops.map(({ path }) => path) }
+function scopeOf({ kind, ops }: ProposeBody, effect: Effect): ChangeScope {
+  return { kind, paths: ops.map(({ path }) => path), effect }
 }
 
 /** Decodes detached parts by digest, and skips those that cannot be decoded. */

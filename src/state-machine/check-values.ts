@@ -12,10 +12,11 @@ import { checkSealed } from '../approval/sealing.js'
 import type { Glob, Op, Path, ProposeBody } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
+import { isObject } from '../base/unknown-json.js'
 import { encodeCanonical } from '../signing/canonical-json.js'
 import { sha256Hex } from '../signing/hash.js'
 import type { Json } from '../signing/json.js'
-import { contentAfter, type Parts } from './state/config-tree.js'
+import { contentAfter, valueIn, type Parts } from './state/config-tree.js'
 import type { EntryContent } from './events.js'
 import type { EntryRow } from './state/records.js'
 import type { State } from './state/state.js'
@@ -140,9 +141,29 @@ function literalPrefix(glob: Glob): string {
 export function checkSealedValues(
   { state }: { readonly state: State },
   { kind, ops, rollback }: ProposeBody,
+  parts: Parts,
 ): Refusal | null {
   if (!hasFeature(state.governance, 'sealing') || kind === 'rollback') return null
-  return checkSealedOps({ state }, [...ops, ...(rollback?.ops ?? [])])
+  const all = [...ops, ...(rollback?.ops ?? [])]
+  return checkSealedOps({ state }, all) ?? checkNotDisguised(state, all, parts)
+}
+
+/** Over HTTP a sealed value is a mapping with these two fields, so readers could not tell such a plain value from it. */
+function checkNotDisguised(
+  { governance }: State,
+  ops: readonly Op[],
+  parts: Parts,
+): Refusal | null {
+  if (!hasFeature(governance, 'effects')) return null
+  for (const op of ops) {
+    const value = valueIn(contentAfter(op, parts))
+    if (!isObject(value)) continue
+    if (typeof value['ciphertext'] !== 'string' || typeof value['keyReference'] !== 'string')
+      continue
+    const message = `The plain value for ${op.path} looks like a sealed one. Propose it as sealed, or rename its fields.`
+    return refusal('SEAL_MISFIT', message, { path: op.path })
+  }
+  return null
 }
 
 export function checkSealedOps(

@@ -72,7 +72,7 @@ export function evaluateApprover(
 export function checkAuthor(
   context: ReadContext,
   body: ProposeBody,
-  { rules }: Pick<BindingRules, 'rules'>,
+  { rules, effect }: BindingRules,
 ): Refusal | null {
   const { governance } = context.state
   const most = limits.rulesPerChangeMax
@@ -98,6 +98,7 @@ export function checkAuthor(
   const refused = checkAuthorByRules({
     rules,
     paths: body.ops.map((op) => op.path),
+    effect,
     author,
     ...definedFields({ sponsor: body.sponsor }),
     isProven: body.origin !== undefined,

@@ -9,7 +9,7 @@ import { firstObstacle } from './guard.js'
 import { closeIfVetoed, closingDetails, reconsider, transition } from './lifecycle.js'
 import type { Admitted } from './admit.js'
 import { evaluateApprover } from './counted-approvals.js'
-import { checkWithdrawer } from './ownership.js'
+import { checkWithdrawer, checkActivator } from './ownership.js'
 import {
   entryOfChangeRowId,
   type Accepted,
@@ -72,7 +72,7 @@ export function withdrawOrActivate(
     checkContentDigest(change, body) ??
     (word === 'withdraw'
       ? checkWithdrawer(context, change, body.person)
-      : checkActivation(context, change))
+      : (checkActivator(context, change, admitted.person) ?? checkActivation(context, change)))
   if (refused !== null) return refuse(refused)
   const row = recordDecision(context, admitted, { word, body, rulesDigest: '', riskDigest: 'none' })
   const touched = markUpdated(context, change)
@@ -134,7 +134,7 @@ function checkRejectOrRevoke(
   )
 }
 
-/** Any active person may request the activation. The conditions in guard.ts decide whether it happens. */
+/** The conditions in guard.ts decide whether a requested activation happens. */
 function checkActivation(context: ApplyContext, change: ChangeRow): Refusal | null {
   if (context.reader.body(change).activate !== 'manual') {
     return refusal('TRANSITION_NOT_ALLOWED', machineText.notManual)

@@ -2,7 +2,9 @@
  * Records a ratification: an approval of an emergency change after it took effect. Once the quorum is reached the
  * review is closed for good, even if it was overdue.
  */
+import { hasFeature } from '../approval/bodies/features.js'
 import { isOpen } from '../approval/change-state.js'
+import { globsOfAll } from '../approval/rules/effective.js'
 import {
   evaluateQuorum,
   minimumRatifiers,
@@ -11,14 +13,12 @@ import {
 } from '../approval/rules/quorum.js'
 import type { DecisionBody, Id, Ms } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
-import { invariant } from '../base/invariant.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../signing/json.js'
-import { oneWayAmong } from './after-state.js'
 import type { ApplyContext, BindingRules, ReadContext } from './apply-context.js'
+import { checkAuthority } from './authority.js'
 import { isUnderReview } from './state/change-index.js'
 import { findChange, storeResult, recordDecision, markUpdated } from './decide.js'
-import { checkMayWrite } from './epoch/earlier-changes.js'
 import type { Admitted } from './admit.js'
 import {
   listCounted,
@@ -27,10 +27,9 @@ import {
   type Approvals,
   type DecisionDigests,
 } from './counted-approvals.js'
-import type { Accepted, ChangeRow, DecisionRow } from './state/records.js'
+import { writeRowId, type Accepted, type ChangeRow, type DecisionRow } from './state/records.js'
 import { refuse, type Refused } from './refused.js'
-import { restoredBy } from './rollback/plan.js'
-import { checkRollbackWrites, rollBack, type Inverse } from './rollback/roll-back.js'
+import { rollBack } from './rollback/roll-back.js'
 
 export function ratify(
   context: ApplyContext,
@@ -102,7 +101,17 @@ export function whyNoRatification(
   change: ChangeRow,
   named: DecisionDigests,
 ): Refusal | null {
-  return whyApprovalFails(context, change, named, ratifyingBinding(context, change))
+  const binding = ratifyingBinding(context, change)
+  return whyApprovalFails(context, change, named, binding) ?? checkRatifiable(context, binding)
+}
+
+/** If a path has lost its emergency rule, the ratifiers of the other paths cannot speak for it. */
+function checkRatifiable({ state }: ReadContext, { rules, effect }: BindingRules): Refusal | null {
+  if (!hasFeature(state.governance, 'authorities')) return null
+  const [path] = effect.pathsOutside(globsOfAll(rules))
+  if (path === undefined) return null
+  const message = `No emergency rule covers ${path} any more, so nobody can ratify it. Propose it as an ordinary change.`
+  return refusal('RULES_CHANGED', message, { path })
 }
 
 export function mayRatify(
@@ -125,14 +134,18 @@ export function endReviews(context: ApplyContext): void {
     const change = state.changes.get(changeId)
     const until = reviewEndOf(change)
     if (change?.review === undefined || until === undefined || until > state.logTime) continue
-    const inverse = invertEmergency(context, change)
-    const conflict =
-      checkMayWrite(state, change) ??
-      checkWhole(context, change) ??
-      checkRollbackWrites(context, change, inverse)
+    // A path has one write for each index. If a later emergency has just lapsed there, this one follows at the next Tick.
+    if (
+      change.paths.some(
+        (path) => state.writes.get(writeRowId(path, context.index))?.restsOn === changeId,
+      )
+    )
+      continue
+    const lapse = { kind: 'lapse', change } as const
+    const conflict = checkAuthority(context, lapse)
     if (conflict === null) {
       const why = machineText.unratified
-      rollBack(context, change, inverse, [], refusal('UNRATIFIED', why, { until }))
+      rollBack(context, lapse, refusal('UNRATIFIED', why, { until }))
     } else {
       const why = machineText.unratifiedAndBlocked({ why: conflict.message })
       const overdue = refusal('UNRATIFIED', why, { until, conflict: conflict.code })
@@ -150,19 +163,4 @@ export function endReviews(context: ApplyContext): void {
 export function reviewEndOf(change: ChangeRow | undefined): Ms | undefined {
   if (change === undefined || !isUnderReview(change) || change.review.overdue) return undefined
   return change.review.until
-}
-
-function invertEmergency(context: ReadContext, change: ChangeRow): Inverse {
-  const activation = context.state.activationOf(change)
-  invariant(activation !== undefined, 'An emergency is under review and was never activated.')
-  const plan = { plan: 'inverse', stays: [] } as const
-  return { activation, restored: restoredBy(context, change, plan, activation.written) }
-}
-
-/** Refuses a partial rollback, because no approver has reviewed the state that it would leave. */
-function checkWhole({ state }: ReadContext, { paths }: ChangeRow): Refusal | null {
-  const oneWay = oneWayAmong(state, paths)
-  if (oneWay.length === 0) return null
-  const message = machineText.oneWay({ list: oneWay.join(', ') })
-  return refusal('ROLLBACK_CONFLICT', message, { paths: oneWay })
 }

@@ -5,14 +5,13 @@
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
-import type { Id, Ms, Path } from '../approval/types.js'
+import type { Ms } from '../approval/types.js'
 import { later } from '../approval/forms/duration.js'
-import { isFrozenBy } from '../approval/rules/effective.js'
 import { ticketRefusal } from '../approval/rules/tickets.js'
 import { nextOpening } from '../approval/rules/windows.js'
-import { compareCodeUnits } from '../signing/json.js'
 import { checkAfterState, isRemoval, isWeakening, setsClock } from './after-state.js'
 import { failedCheckObstacle, pendingCheckObstacle } from './checks/standing.js'
+import { freezeObstacle } from './freezes.js'
 import { runningBakes, type RunningBake } from './running-bakes.js'
 import { evaluateApprovals, missingApprovalsText, riskDeadline } from './counted-approvals.js'
 import type { ChangeRow } from './state/records.js'
@@ -81,31 +80,6 @@ export function earliestActivation(
   const promoted = promotedAt(context, change).at
   const earliest = Math.max(later(from, delay), notBefore, riskUntil, promoted, notBeforeAnyway)
   return nextOpening(rules, earliest) ?? undefined
-}
-
-/** Returns when the freezes that block this change end, or undefined if none does. */
-export function frozenUntil(context: ReadContext, change: ChangeRow): Ms | undefined {
-  let until: Ms | undefined
-  for (const freeze of freezesOver(context, change)) until = Math.max(until ?? 0, freeze.until)
-  return until
-}
-
-/** Returns the freezes that block this change now, each with the first path of the change that it covers. */
-export function freezesOver(
-  { state, reader }: ReadContext,
-  change: ChangeRow,
-): readonly { readonly freeze: Id; readonly path: Path; readonly until: Ms }[] {
-  const found: { freeze: Id; path: Path; until: Ms }[] = []
-  for (const [id, freeze] of state.governance.freezes) {
-    if (!isFrozenBy(freeze, change, state.logTime)) continue
-    const covers = (path: Path): boolean =>
-      isFrozenBy(freeze, { kind: change.kind, paths: [path] }, state.logTime)
-    found.push({ freeze: id, path: change.paths.find(covers) ?? '', until: freeze.until })
-  }
-  // A stolen key could veto the lifting of a freeze, so no freeze blocks a change that only removes rights.
-  if (found.length > 0 && isRemoval(state, reader.body(change))) return []
-  // The order of the index differs between a running node and a restarted one.
-  return found.sort((a, b) => compareCodeUnits(a.freeze, b.freeze))
 }
 
 /** Returns when the bakes (observation periods) on these paths end, or `unknown` if one has not started yet. */
@@ -226,12 +200,6 @@ function timingObstacle(context: ReadContext, change: ChangeRow): Refusal | null
   return next === null
     ? refusal('OUTSIDE_WINDOW', machineText.windowsNeverMeet)
     : refusal('OUTSIDE_WINDOW', machineText.outsideWindow, { next })
-}
-
-function freezeObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
-  const until = frozenUntil(context, change)
-  if (until === undefined) return null
-  return refusal('FROZEN', machineText.frozen, { next: until })
 }
 
 /** Every dependency must be ACTIVE and fully rolled out. */

@@ -1,13 +1,17 @@
 /**
- * Decides who may revise or withdraw a change. Both void its approvals, so the right to do either amounts to a veto.
+ * Decides who may act on a change. Revising and withdrawing void its approvals, so the right to do either amounts to a
+ * veto.
  */
 import { hasFeature } from '../approval/bodies/features.js'
 import type { Person } from '../approval/documents/types.js'
-import { checkAuthorByRules } from '../approval/rules/author.js'
+import { isMember } from '../approval/governed.js'
+import { checkAuthorByRules, pathsOutOfScope } from '../approval/rules/author.js'
 import { whoLosesRights } from '../approval/rules/lost-rights.js'
 import type { Id } from '../approval/types.js'
+import { definedFields } from '../base/defined-fields.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
+import type { Admitted } from './admit.js'
 import type { ReadContext } from './apply-context.js'
 import { authorSetNow } from './counted-approvals.js'
 import type { ChangeRow } from './state/records.js'
@@ -29,13 +33,47 @@ export function checkWithdrawer(context: ReadContext, change: ChangeRow, id: Id)
   return refusal('NOT_AN_AUTHOR', `${id} cannot withdraw this change: ${why}.`)
 }
 
-function whyNotOwner(context: ReadContext, change: ChangeRow, id: Id): string | null {
+/** An agent's scope binds every message about a change, whatever its type. */
+export function checkScope(
+  { state, reader }: ReadContext,
+  { person, message }: Admitted,
+): Refusal | null {
+  if (person.kind !== 'agent' || !hasFeature(state.governance, 'authorities')) return null
+  const change = 'changeId' in message.body ? state.changes.get(message.body.changeId) : undefined
+  if (change === undefined) return null
+  if (pathsOutOfScope(person, reader.binding(change).effect).length === 0) return null
+  return refusal('AUTHOR_NOT_ALLOWED', `The change is outside the scope of ${person.id}.`, {
+    person: person.id,
+  })
+}
+
+/** The moment of an activation is chosen by people who have a say in the change. Below feature level 15, by anyone. */
+export function checkActivator(
+  context: ReadContext,
+  change: ChangeRow,
+  person: Person,
+): Refusal | null {
   const { governance } = context.state
-  // An agent stays among the authors when its sponsor takes the change over, but loses control of it.
-  const isOwner = isHuman(governance.person(id))
+  if (!hasFeature(governance, 'authorities')) return null
+  const { groups } = context.reader.binding(change)
+  const isApprover =
+    isHuman(person) && groups.some((group) => isMember(governance, group, person.id))
+  if (isApprover || isOwner(context, change, person.id) || mayPropose(context, change, person))
+    return null
+  const message = `${person.id} may neither propose nor approve this change, and so cannot activate it.`
+  return refusal('NOT_IN_GROUP', message, { groups })
+}
+
+/** An agent stays among the authors when its sponsor takes the change over, but loses control of it. */
+function isOwner(context: ReadContext, change: ChangeRow, id: Id): boolean {
+  return isHuman(context.state.governance.person(id))
     ? authorSetNow(context, change).has(id)
     : change.author === id
-  if (!isOwner) return `it belongs to ${change.author}`
+}
+
+function whyNotOwner(context: ReadContext, change: ChangeRow, id: Id): string | null {
+  const { governance } = context.state
+  if (!isOwner(context, change, id)) return `it belongs to ${change.author}`
   const { ops } = context.reader.body(change)
   const losesRights = ops.some((op) => whoLosesRights(governance, op).includes(id))
   return losesRights ? `it takes rights away from ${id}` : null
@@ -43,13 +81,26 @@ function whyNotOwner(context: ReadContext, change: ChangeRow, id: Id): string | 
 
 /** The rule for withdrawing below feature level 11: an author, or any human who may propose on these paths. */
 function isAuthorOrProposer(context: ReadContext, change: ChangeRow, id: Id): boolean {
-  const governed = context.state.governance
-  const author = governed.person(id)
-  if (author === undefined) return false
-  if (authorSetNow(context, change).has(id)) return true
-  if (!isHuman(author)) return false
-  const { rules } = context.reader.binding(change)
-  return checkAuthorByRules({ rules, paths: change.paths, author, governed }) === null
+  const person = context.state.governance.person(id)
+  if (person === undefined) return false
+  return (
+    authorSetNow(context, change).has(id) ||
+    (isHuman(person) && mayPropose(context, change, person))
+  )
+}
+
+function mayPropose({ state, reader }: ReadContext, change: ChangeRow, author: Person): boolean {
+  const { rules, effect } = reader.binding(change)
+  const who = { author, ...definedFields({ sponsor: author.sponsor }) }
+  return (
+    checkAuthorByRules({
+      ...who,
+      rules,
+      effect,
+      paths: change.paths,
+      governed: state.governance,
+    }) === null
+  )
 }
 
 function isHuman(person: Person | undefined): boolean {

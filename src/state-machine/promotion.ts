@@ -1,8 +1,12 @@
 /** Holds a change until its values have stood elsewhere (docs/rollouts.md#promote-from-another-environment). */
-import { clockPath } from '../approval/bodies/features.js'
+import { clockPath, hasFeature } from '../approval/bodies/features.js'
 import { isOpen } from '../approval/change-state.js'
 import { durationMs, later } from '../approval/forms/duration.js'
-import { requiredPromotions, type Promotion } from '../approval/rules/promotion.js'
+import {
+  requiredPromotions,
+  findUnpromotable,
+  type Promotion,
+} from '../approval/rules/promotion.js'
 import type { Ms, Path, ProposeBody } from '../approval/types.js'
 import { definedFields } from '../base/defined-fields.js'
 import { refusal, type Refusal } from '../base/errors.js'
@@ -10,6 +14,7 @@ import type { BindingRules, ReadContext } from './apply-context.js'
 import type { EntryContent } from './events.js'
 import { mayRead } from './may-read.js'
 import { isSame } from './rollback/plan.js'
+import { findUnratified } from './rollback/rests-on.js'
 import { undoesRecentChange } from './stages/required.js'
 import { isUnderReview, isUnfinished } from './state/change-index.js'
 import { contentAfter, type Parts } from './state/config-tree.js'
@@ -32,7 +37,7 @@ export function checkPromotion(
 ): Refusal | null {
   if (!isPromoted(state, body, binding)) return null
   const paths = body.ops.map(({ path }) => path)
-  const promotions = requiredPromotions(binding.rules, paths)
+  const promotions = requiredPromotions(binding.rules, paths, binding.effect)
   // The answer would tell the author whether they have guessed a value that they may not read.
   const hidden = promotions.find(({ source }) => !mayRead(state, body.person, source))
   if (hidden !== undefined) {
@@ -48,14 +53,26 @@ export function checkPromotion(
     ({ path, source, fault }) =>
       fault !== undefined && (isInPlan(body, path) || !coming.has(source)),
   )
-  return notPromoted(faults)
+  return notPromoted(faults) ?? checkPromotable(state, body, binding)
+}
+
+function checkPromotable(state: State, body: ProposeBody, binding: BindingRules): Refusal | null {
+  if (!hasFeature(state.governance, 'effects') || !isPromoted(state, body, binding)) return null
+  const found = findUnpromotable(binding.rules, binding.effect)
+  if (found === undefined) return null
+  const { path, to } = found
+  const message = `${path} can change what readers get for ${to}, which takes only promoted values. Write under that prefix, or choose another name.`
+  return refusal('NOT_PROMOTED', message, { path, paths: [], waits: false })
 }
 
 export function promotionObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
-  const { logTime } = context.state
-  const unmet = standings(context, change).filter(({ at = Infinity }) => logTime < at)
+  const { state, reader } = context
+  const unmet = standings(context, change).filter(({ at = Infinity }) => state.logTime < at)
   const faults = unmet.filter(({ fault }) => fault !== undefined)
-  return notPromoted(faults.length > 0 ? faults : unmet)
+  return (
+    checkPromotable(state, reader.body(change), reader.binding(change)) ??
+    notPromoted(faults.length > 0 ? faults : unmet)
+  )
 }
 
 /** Returns when all values have stood long enough. A time that has not begun counts as if it began now. */
@@ -96,7 +113,7 @@ function standings({ state, reader }: ReadContext, change: ChangeRow): readonly 
   const all = compareWithSources(
     state,
     body,
-    requiredPromotions(binding.rules, change.paths),
+    requiredPromotions(binding.rules, change.paths, binding.effect),
     parts,
   )
   if (isOpen(change)) known.set(change.paths, { binding, version, all })
@@ -163,8 +180,9 @@ function whyAbandoned({ changes }: State, write: WriteRow | undefined): string |
 }
 
 /** Returns since when all readers have had the write, or undefined if they have not, or it still needs ratification. */
-function standsSince({ changes }: State, write: WriteRow): Ms | undefined {
-  const writer = changes.get(write.changeId)
+function standsSince(state: State, write: WriteRow): Ms | undefined {
+  if (write.restsOn !== undefined && findUnratified(state, write) !== undefined) return undefined
+  const writer = state.changes.get(write.changeId)
   if (writer?.state !== 'ACTIVE') return write.at
   if (isUnfinished(writer) || isUnderReview(writer)) return undefined
   const { bake, rollout } = writer

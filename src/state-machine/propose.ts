@@ -39,7 +39,7 @@ export function propose(
 ): Accepted | Refused {
   const { state } = context
   const before = state.changes.get(body.changeId)
-  const binding = context.reader.bindRules(body)
+  const binding = context.reader.bindRules(body, admitted.parts)
   const refused =
     checkRevision(context, before, body) ??
     checkAuthor(context, body, binding) ??
@@ -53,7 +53,7 @@ export function propose(
     checkDeletions(context, body.ops) ??
     checkTarget(context, body, admitted.parts) ??
     checkAfterState(context, body, context.verify) ??
-    checkSealedValues(context, body) ??
+    checkSealedValues(context, body, admitted.parts) ??
     checkValues(context, body.ops, () => admitted.parts) ??
     checkPlan(context, body, admitted.parts) ??
     ticketRefusal(binding.rules, body) ??
@@ -107,10 +107,11 @@ function checkRevision(
   return null
 }
 
-/** Check 10 for layouts. A rollback is exempt, because it only restores what an approved change replaced. */
+/** Check 10 for layouts, at feature levels 13 and 14. A rollback only restores what an approved change replaced. */
 function checkLayouts({ state }: ApplyContext, { kind, ops }: ProposeBody): Refusal | null {
   const { governance } = state
-  if (kind === 'rollback' || !hasFeature(governance, 'layouts')) return null
+  const isGuarded = hasFeature(governance, 'layouts') && !hasFeature(governance, 'effects')
+  if (kind === 'rollback' || !isGuarded) return null
   for (const { path } of ops.filter((op) => isLayoutPath(op.path))) {
     const rule = ruleAroundLayout(governance, path, kind === 'emergency' ? kind : 'ordinary')
     if (rule !== undefined) return layoutRefusal(path, rule)

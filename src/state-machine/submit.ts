@@ -13,6 +13,7 @@ import { notAfterAheadMs, type ApplyContext } from './apply-context.js'
 import { checkSeen } from './challenge.js'
 import { reportCheck } from './checks/report.js'
 import { comment } from './comment.js'
+import { checkScope } from './ownership.js'
 import { takeCounter } from './signature-counter.js'
 import { withdrawOrActivate, decide } from './decide.js'
 import { ratify } from './emergency.js'
@@ -35,7 +36,9 @@ export function submit(context: ApplyContext, admitted: Admitted): CommandResult
   const first = findFirstResult(context.state, admitted)
   if (first !== undefined) return repeatedResult(first)
   const fault =
-    checkEntitled(context.state, admitted) ?? checkAndTakeCounter(context.state, admitted)
+    checkEntitled(context.state, admitted) ??
+    checkScope(context, admitted) ??
+    checkAndTakeCounter(context.state, admitted)
   const outcome = fault === null ? dispatch(context, admitted) : refuse(fault)
   const result =
     outcome.kind === 'refused' ? recordRefusal(context, admitted, outcome.refusal) : outcome

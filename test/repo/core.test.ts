@@ -80,8 +80,9 @@ await t.test('values are written only in the ways that docs/core.md lists', asyn
         file.replace('src/state-machine/', ''),
       ),
     )
-  t.same(findCalls(/\.entries\.(put|delete)\(/g), ['state/config-tree.ts', 'state/config-tree.ts'])
-  t.same(findCalls(/(?<!function )\bwriteOp\(/g), [
+  t.same(findCalls(/\.entries\.(put|delete)\(/g), ['authority.ts', 'authority.ts'])
+  t.same(findCalls(/(?<!function )\bwriteOp\(/g), ['authority.ts'])
+  t.same(findCalls(/\bwrite\((context|\{ constants),/g), [
     'activation.ts',
     'activation.ts',
     'epoch/begin-epoch.ts',

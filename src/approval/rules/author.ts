@@ -1,15 +1,18 @@
 /** Decides who may propose a change, and who counts as its author and so cannot approve it. */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { approvalText } from '../../base/refusals/approval-texts.js'
-import { globMatchesSegments, splitPath, parsedGlobs } from '../forms/path.js'
+import { parsedGlobs } from '../forms/path.js'
 import { isActiveHuman, isMember, type Governed } from '../governed.js'
 import type { EffectiveRule, Person } from '../documents/types.js'
 import type { Glob, Id, Path } from '../types.js'
-import { ruleMatches } from './effective.js'
+import { Effect } from './effect.js'
+import { ruleMatches, globsOfAll, ruleKindOf } from './effective.js'
 
 interface AuthorInput {
   readonly rules: readonly EffectiveRule[]
   readonly paths: readonly Path[]
+  /** Without it, only the paths count. */
+  readonly effect?: Effect
   readonly author: Person
   readonly sponsor?: Id
   /** The proposal carries proof from another cluster. */
@@ -18,28 +21,42 @@ interface AuthorInput {
 }
 
 /**
- * Fails with AUTHOR_NOT_ALLOWED unless each path has a rule with `propose`, and all such rules admit the author. The
- * state machine checks an agent's quota.
+ * Fails with AUTHOR_NOT_ALLOWED unless each path has a rule with `propose`, and all such rules that it reaches admit the
+ * author. The state machine checks an agent's quota.
  */
 export function checkAuthorByRules(input: AuthorInput): Refusal | null {
-  for (const path of input.paths) {
-    const opening = input.rules.filter(
-      ({ rule }) => rule.propose !== undefined && ruleMatches(rule, path),
-    )
-    if (opening.length === 0) {
+  const { rules, paths, author, effect = new Effect(paths) } = input
+  const opening = rules
+    .filter(({ rule }) => rule.propose !== undefined)
+    .map((effective) => ({ effective, reached: effect.pathsReaching(effective.rule.paths) }))
+  // Rules of other kinds replace the ordinary ones, so they must cover all that those would have protected.
+  const isReplacing = rules.some(({ rule }) => ruleKindOf(rule) !== 'ordinary')
+  const uncovered = isReplacing ? effect.pathsOutside(globsOfAll(rules)) : []
+  const unscoped = pathsOutOfScope(author, effect)
+  for (const path of paths) {
+    const isOpened = opening.some(({ effective }) => ruleMatches(effective.rule, path))
+    if (!isOpened || uncovered.includes(path)) {
       return refusal('AUTHOR_NOT_ALLOWED', approvalText.noRule({ path }), { path })
     }
-    for (const effective of opening) {
-      const why = whyNotAdmitted(effective, path, input)
-      if (why !== null) return notAllowed(effective, path, why, input.author.id)
+    for (const { effective } of opening.filter(({ reached }) => reached.includes(path))) {
+      const why = whyNotAdmitted(effective, !unscoped.includes(path), input)
+      if (why !== null) return notAllowed(effective, path, why, author.id)
     }
   }
   return null
 }
 
+/** Only agents have a scope. */
+export function pathsOutOfScope(
+  { kind, scope = noGlobs }: Person,
+  effect: Effect,
+): readonly Path[] {
+  return kind === 'agent' ? effect.pathsOutside(parsedGlobs(scope)) : []
+}
+
 function whyNotAdmitted(
   { rule }: EffectiveRule,
-  path: Path,
+  isInScope: boolean,
   { author, sponsor, isProven = false, governed }: AuthorInput,
 ): string | null {
   const groups = rule.propose?.groups ?? []
@@ -53,10 +70,7 @@ function whyNotAdmitted(
       return holdsOne(author.id) ? null : approvalText.notInGroups(outsider(author.id))
     case 'agent': {
       if (rule.propose?.agents !== 'sponsored') return approvalText.noAgents
-      const covered = parsedGlobs(author.scope ?? noGlobs).some((glob) =>
-        globMatchesSegments(glob, splitPath(path)),
-      )
-      if (!covered) return approvalText.outOfScope({ person: author.id })
+      if (!isInScope) return approvalText.outOfScope({ person: author.id })
       if (sponsor === undefined) return approvalText.sponsorMissing
       if (!isActiveHuman(governed.person(sponsor)))
         return approvalText.sponsorInactive({ person: sponsor })

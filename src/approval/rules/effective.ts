@@ -1,5 +1,5 @@
 /**
- * Finds the rules that apply to a change: all rules of the matching kind with a glob that matches one of its paths. All
+ * Finds the rules that apply to a change: all rules of the matching kind with a glob that its effect reaches. All
  * of them must pass, so a narrow rule can only add to a broad one.
  */
 import { canonicalText } from '../../signing/canonical-json.js'
@@ -11,6 +11,7 @@ import type { NamedPolicy } from '../governed.js'
 import type { Freeze } from '../documents/freeze.js'
 import type { EffectiveRule, Rule, RuleKind, RuleOrigin } from '../documents/types.js'
 import type { ChangeKind, Hex32, Id, Ms, Origin, Path } from '../types.js'
+import { Effect } from './effect.js'
 
 interface PoliciesInForce {
   policies(): Iterable<NamedPolicy>
@@ -19,14 +20,18 @@ interface PoliciesInForce {
 export interface ChangeScope {
   readonly kind: ChangeKind
   readonly paths: readonly Path[]
+  /** Without it, only the paths count. */
+  readonly effect?: Effect
 }
+
+const effectOf = ({ paths, effect }: ChangeScope): Effect => effect ?? new Effect(paths)
 
 /** Sorted by policy name and rule id. */
 export function effectiveRules(
   governed: PoliciesInForce,
   scope: ChangeScope,
 ): readonly EffectiveRule[] {
-  return rulesThatBind(scope.kind, matchPolicies(governed, scope))
+  return rulesThatBind(scope.kind, matchPolicies(governed, scope), scope.paths)
 }
 
 /**
@@ -36,10 +41,10 @@ export function effectiveRules(
 export type MatchedPolicies = ReadonlyMap<Id, readonly EffectiveRule[]>
 
 export function matchPolicies(governed: PoliciesInForce, scope: ChangeScope): MatchedPolicies {
-  const names = scope.paths.map(splitPath)
+  const effect = effectOf(scope)
   const matched = new Map<Id, readonly EffectiveRule[]>()
   for (const policy of governed.policies()) {
-    const rules = rulesMatching(policy, scope.kind, names)
+    const rules = rulesMatching(policy, scope.kind, effect)
     if (rules.length > 0) matched.set(policy.name, rules)
   }
   return matched
@@ -47,17 +52,22 @@ export function matchPolicies(governed: PoliciesInForce, scope: ChangeScope): Ma
 
 /** Returns one policy's matching rules of every applicable rule kind, in written order. */
 export function matchPolicy(policy: NamedPolicy, scope: ChangeScope): readonly EffectiveRule[] {
-  return rulesMatching(policy, scope.kind, scope.paths.map(splitPath))
+  return rulesMatching(policy, scope.kind, effectOf(scope))
 }
 
-/** Returns the rules sorted by policy name and rule id, whatever the order of `matched`. */
+/**
+ * Returns the rules sorted by policy name and rule id, whatever the order of `matched`. Pass `paths` if the rules were
+ * matched by an effect: rollback rules replace the ordinary ones only if one of them matches a path itself.
+ */
 export function rulesThatBind(
   kind: ChangeKind,
   matched: MatchedPolicies,
+  paths?: readonly Path[],
 ): readonly EffectiveRule[] {
   const found = [...matched.values()].flat()
   const own = found.filter(({ rule }) => ruleKindOf(rule) === 'rollback')
-  const binding = kind === 'rollback' && own.length > 0 ? own : found.filter(isNoRollback)
+  const hasOwn = own.some(({ rule }) => paths?.some((path) => ruleMatches(rule, path)) ?? true)
+  const binding = kind === 'rollback' && hasOwn ? own : found.filter(isNoRollback)
   return binding.sort(
     (a, b) => compareCodeUnits(a.policy, b.policy) || compareCodeUnits(a.rule.id, b.rule.id),
   )
@@ -70,18 +80,12 @@ function isNoRollback({ rule }: EffectiveRule): boolean {
 function rulesMatching(
   { name, document }: NamedPolicy,
   kind: ChangeKind,
-  names: readonly (readonly string[])[],
+  effect: Effect,
 ): readonly EffectiveRule[] {
   const kinds = ruleKindsOf(kind)
-  const found: EffectiveRule[] = []
-  for (const rule of document.rules) {
-    if (!kinds.includes(ruleKindOf(rule))) continue
-    const globs = globsOf(rule)
-    if (names.some((path) => globs.some((glob) => globMatchesSegments(glob, path)))) {
-      found.push({ policy: name, rule })
-    }
-  }
-  return found
+  return document.rules
+    .filter((rule) => kinds.includes(ruleKindOf(rule)) && effect.reaches(rule.paths))
+    .map((rule) => ({ policy: name, rule }))
 }
 
 /** A rollback falls under the ordinary rules if no rollback rule matches. */
@@ -101,6 +105,10 @@ export function ruleMatches(rule: Rule, path: Path): boolean {
 
 export function globsOf(rule: Rule): readonly ParsedGlob[] {
   return parsedGlobs(rule.paths)
+}
+
+export function globsOfAll(rules: readonly EffectiveRule[]): readonly ParsedGlob[] {
+  return rules.flatMap(({ rule }) => globsOf(rule))
 }
 
 const signedTexts = new WeakMap<Rule, string>()
@@ -157,15 +165,14 @@ export function ruleByOrigin(rule: Rule, origin: RuleOrigin): Rule {
   return bound
 }
 
-/** A freeze covers [from, until) in log time. It never blocks a `freeze` change, so that it can be lifted. */
 export function isFrozenBy(freeze: Freeze, change: ChangeScope, at: Ms): boolean {
-  if (change.kind === 'freeze' || at < freeze.from || at >= freeze.until) return false
-  if (!(freeze.stops ?? ['ordinary']).includes(ruleKindFor(change.kind))) return false
-  const globs = parsedGlobs(freeze.paths)
-  return change.paths.some((path) => {
-    const names = splitPath(path)
-    return globs.some((glob) => globMatchesSegments(glob, names))
-  })
+  return stopsKind(freeze, change.kind, at) && effectOf(change).reaches(freeze.paths)
+}
+
+/** A freeze covers [from, until) in log time. It never blocks a `freeze` change, so that it can be lifted. */
+export function stopsKind(freeze: Freeze, kind: ChangeKind, at: Ms): boolean {
+  if (kind === 'freeze' || at < freeze.from || at >= freeze.until) return false
+  return (freeze.stops ?? ['ordinary']).includes(ruleKindFor(kind))
 }
 
 function ruleKindFor(kind: ChangeKind): RuleKind {

@@ -1,6 +1,7 @@
 /**
  * A layout decides the order and quoting of all values under its prefix. People who may change it under a broad rule could
- * otherwise reorder a table that a narrower rule protects.
+ * otherwise reorder a table that a narrower rule protects. Feature levels 13 and 14 refuse such a layout. Later ones
+ * bind it to the narrower rule (effect.ts).
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import type { EffectiveRule, RuleKind } from '../documents/types.js'

@@ -4,7 +4,7 @@ import type { EffectiveRule, Rule } from '../documents/types.js'
 import { durationMs } from '../forms/duration.js'
 import { isSystemPath } from '../forms/path.js'
 import type { Duration, Label, Path, Stage, Tier } from '../types.js'
-import { ruleMatches } from './effective.js'
+import type { Effect } from './effect.js'
 
 type Plan = readonly Stage[]
 
@@ -19,14 +19,13 @@ export function asksForStages({ stages, risk }: Rule): boolean {
   return (stages ?? risk?.medium?.stages ?? risk?.high?.stages) !== undefined
 }
 
-/** Returns the rules whose stages bind a change of these paths. */
+/** Returns the rules whose stages bind a change with this effect. */
 export function stagingRules(
   rules: readonly EffectiveRule[],
-  paths: readonly Path[],
+  effect: Effect,
 ): readonly EffectiveRule[] {
   return rules.filter(
-    ({ rule }) =>
-      asksForStages(rule) && paths.some((path) => isRolledOut(path) && ruleMatches(rule, path)),
+    ({ rule }) => asksForStages(rule) && effect.pathsReaching(rule.paths).some(isRolledOut),
   )
 }
 

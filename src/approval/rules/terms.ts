@@ -3,7 +3,10 @@ import { durationMs } from '../forms/duration.js'
 import { sortedIds } from '../governed.js'
 import { unitReportsTrigger } from '../stages.js'
 import type { EffectiveRule, Genesis, Line } from '../documents/types.js'
-import type { Duration, Id, Ms, ProposeBody } from '../types.js'
+import type { Duration, Id, Ms, ProposeBody, Path } from '../types.js'
+import type { Effect } from './effect.js'
+import { globsOfAll, ruleMatches } from './effective.js'
+import { requiredPlan } from './required-plan.js'
 
 export interface Terms {
   /** The time to collect approvals. An emergency's `ttl` replaces this and `useMs`. */
@@ -113,8 +116,11 @@ export interface GrantTerms {
   readonly triggers: readonly Id[]
 }
 
-/** Why no rollback is granted. `author`: the proposal declines one. `node`: membership changes never get one. */
-export type WhyNoGrant = 'rules' | 'bake' | 'author' | 'node'
+/**
+ * Why no rollback is granted. `paths`: only some of its paths may be rolled back. `author`: the proposal declines
+ * one. `node`: membership changes never get one.
+ */
+export type WhyNoGrant = 'rules' | 'paths' | 'bake' | 'author' | 'node'
 
 type GrantVerdict =
   | { readonly kind: 'granted'; readonly terms: GrantTerms }
@@ -146,4 +152,30 @@ export function decideGrantTerms(
     new Set([...watch, ...triggers, ...(reports ? [unitReportsTrigger] : [])]),
   )
   return { kind: 'granted', terms: { plan, forMs, by, triggers: named } }
+}
+
+/**
+ * From feature level 15, each path that the rollback writes needs the grant from its own rules. Otherwise the rule for
+ * a sandbox would give a right, or more time, to the other paths of a change.
+ */
+export function decideGrantByPath(
+  { rules, terms, effect }: { rules: readonly EffectiveRule[]; terms: Terms; effect: Effect },
+  body: ProposeBody,
+  stays: readonly Path[],
+): GrantVerdict {
+  const verdict = decideGrantTerms(rules, body, terms)
+  if (verdict.kind === 'none') return verdict
+  const granting = rules.filter(({ rule }) => rule.rollback !== undefined)
+  const uncovered = effect.pathsOutside(globsOfAll(granting))
+  // The author's last stage counts only where the rules name no time, and never for values of the author's own.
+  const ownMs = verdict.terms.plan === 'inverse' ? longest([body.stages?.at(-1)?.bake]) : 0
+  let { forMs } = verdict.terms
+  for (const { path } of body.ops.filter((op) => !stays.includes(op.path))) {
+    const own = rules.filter(({ rule }) => ruleMatches(rule, path))
+    const lastStage = body.stages && requiredPlan(own, 'high')?.at(-1)
+    const ruledMs = longest([...own.map(({ rule }) => rule.bake?.for), lastStage?.bake])
+    forMs = Math.min(forMs, ruledMs > 0 ? ruledMs : ownMs)
+    if (forMs === 0 || uncovered.includes(path)) return { kind: 'none', why: 'paths' }
+  }
+  return { kind: 'granted', terms: { ...verdict.terms, forMs } }
 }

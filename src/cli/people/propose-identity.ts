@@ -20,7 +20,7 @@ import {
   type PersonKey,
 } from '../../approval/index.js'
 import { findApprovalGaps } from '../../describe/index.js'
-import type { CountersignClient, ProposedOp } from '../../client/index.js'
+import { readLevel, type CountersignClient, type ProposedOp } from '../../client/index.js'
 import {
   evaluateOpenChange,
   plainWords,
@@ -67,7 +67,7 @@ export async function proposeIdentity(
   const first = await plan(found, genesis)
   const documents = documentsOf(first.ops)
   refuseTooFewApprovers(found, documents, genesis, first.otherwise)
-  const after = snapshotAfter(found, documents, genesis)
+  const after = snapshotAfter(found, documents, genesis, await readLevel(client))
   const openChanges = await affectedBy(session, client, after)
   const leftBehind = await findLeftBehind(session, found.governed, after)
   const { output } = session
@@ -185,6 +185,7 @@ function snapshotAfter(
   found: Governance,
   documents: readonly GovernedDocument[],
   genesis: Genesis,
+  featureLevel: number,
 ): GovernanceSnapshot {
   const standings = new Map(found.standings)
   for (const document of documents) {
@@ -193,7 +194,7 @@ function snapshotAfter(
       standings.set(document.name, { state: 'pending' })
     }
   }
-  return { genesis, governed: overlay(found.governed, documents), standings }
+  return { genesis, governed: overlay(found.governed, documents), standings, featureLevel }
 }
 
 const openMax = 100

@@ -4,12 +4,14 @@ import {
   isId,
   openStates,
   parseGlob,
+  Effect,
   type Freeze,
   type RuleKind,
 } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { splitList } from '../../base/text.js'
-import type { CountersignClient } from '../../client/index.js'
+import { readPolicies } from '../../client/changes/index.js'
+import { readLevel, type CountersignClient } from '../../client/index.js'
 import type { Json } from '../../signing/index.js'
 import { ticketOption } from '../shared-options.js'
 import type { OpenSession } from '../command-module.js'
@@ -163,7 +165,10 @@ function nameFor(freeze: Freeze, wanted: string | undefined, known: readonly str
 
 async function heldChanges(client: CountersignClient, freeze: Freeze): Promise<readonly string[]> {
   const { value } = await client.listChanges({ states: openStates, limit: 100 })
+  const governed = { ...(await readPolicies(client)), featureLevel: await readLevel(client) }
   return value
-    .filter((change) => isFrozenBy(freeze, change, freeze.from))
+    .filter((change) =>
+      isFrozenBy(freeze, { ...change, effect: new Effect(change.paths, governed) }, freeze.from),
+    )
     .map(({ changeId, title }) => `${shortId(changeId)} ${title}`)
 }

@@ -9,6 +9,7 @@ import {
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { counted } from '../../base/wording.js'
+import { readLevel } from '../../client/index.js'
 import {
   evaluateOpenChange,
   plainWords,
@@ -49,7 +50,8 @@ export function define(command: Command, open: OpenSession): void {
         ...(options.without ?? []).map((person) => withoutPerson(governed, person)),
       ]
       if (documents.length === 0) throw usage('Give a policy file, --delete or --without.')
-      const now: GovernanceSnapshot = { genesis, governed, standings }
+      const featureLevel = await readLevel(client)
+      const now: GovernanceSnapshot = { genesis, governed, standings, featureLevel }
       const then: GovernanceSnapshot = { ...now, governed: overlay(governed, documents) }
       const refused = checkRulesSatisfiable(
         then.governed,

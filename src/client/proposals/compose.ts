@@ -59,13 +59,14 @@ export async function composeProposal(
       'A path looks like /prod/payments/timeout_ms: letters, digits and . _ ~ - in each segment.',
     )
   }
+  const reading = readCurrent(client, paths)
   const [notAfter, current, asserts, accountable, rollback, rules] = await Promise.all([
     client.notAfter(),
-    readCurrent(client, paths),
+    reading,
     assertsOf(client, request),
     accountability(client, request, author.person),
     request.rollback ?? planOfRevocation(client, request),
-    readStagingRules(client, request),
+    readStagingRules(client, request, reading),
   ])
   const { title, dependsOn } = request
   const composeFor = (tier: Tier | undefined) =>

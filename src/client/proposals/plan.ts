@@ -6,11 +6,16 @@ import {
   planText,
   requiredPlan,
   stagingRules,
+  Effect,
+  features,
+  mayHaveMembers,
   type EffectiveRule,
   type Stage,
   type Tier,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { readLevel } from '../raw.js'
+import type { CurrentEntries } from '../signed-content.js'
 import type { CountersignClient } from '../types.js'
 import { readPolicies } from './policies.js'
 import type { ProposalRequest } from './request.js'
@@ -19,16 +24,23 @@ type Plan = readonly Stage[] | undefined
 
 /** Returns the rules that require stages of the request. Emergencies and rollbacks never have any. */
 export async function readStagingRules(
-  client: Partial<Pick<CountersignClient, 'list'>>,
+  client: Pick<CountersignClient, 'get'> & Partial<Pick<CountersignClient, 'list'>>,
   { ops, emergency, target }: ProposalRequest,
+  current: Promise<CurrentEntries>,
 ): Promise<readonly EffectiveRule[]> {
   const paths = ops.map(({ path }) => path)
   const list = client.list?.bind(client)
   if (list === undefined || emergency || target !== undefined || !paths.some(isRolledOut)) return []
-  return stagingRules(
-    effectiveRules(await readPolicies({ list }), { kind: 'config', paths }),
-    paths,
-  )
+  const [governed, { entries }] = await Promise.all([readPolicies({ list }), current])
+  const hasMembers = (path: string): boolean =>
+    [entries.get(path)?.content, ops.find((op) => op.path === path)].some(mayHaveMembers)
+  const rulesAt = (featureLevel: number): readonly EffectiveRule[] => {
+    const effect = new Effect(paths, { ...governed, featureLevel }, hasMembers)
+    return stagingRules(effectiveRules(governed, { kind: 'config', paths, effect }), effect)
+  }
+  // The level rarely matters, and asking for it takes another round trip.
+  const rules = rulesAt(features.effects)
+  return rules.length === rulesAt(features.basics).length ? rules : rulesAt(await readLevel(client))
 }
 
 export function dependsOnTier(rules: readonly EffectiveRule[]): boolean {

@@ -84,6 +84,7 @@ const reasons: Readonly<Record<string, string>> = {
   delay: 'Its rollback plan weakens a rule, and that needs a delay.',
   revocation: 'One person cannot undo a revocation.',
   'one-way': 'All of its paths are one-way.',
+  paths: 'Only some of its paths may be rolled back. Propose those on their own to get one.',
 }
 
 /** The common reasons, which need no explanation: most rules and kinds of change provide no rollback. */

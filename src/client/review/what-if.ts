@@ -14,6 +14,10 @@ import {
   membersOf,
   rulesDigest,
   requiredGroups,
+  Effect,
+  decodeBody,
+  featureLevelMax,
+  mayHaveMembers,
   type EffectiveRule,
   type Genesis,
   type Governed,
@@ -28,13 +32,14 @@ import type { ChangeView, KeyStanding } from '../../queries/index.js'
 export interface GovernanceSnapshot {
   readonly genesis: Genesis
   readonly governed: Governed
+  readonly featureLevel: number
   readonly standings: ReadonlyMap<string, KeyStanding>
 }
 
-type Effect = 'voided' | 'rejected' | 'reopened' | 'approvals-lost' | 'none'
+type Consequence = 'voided' | 'rejected' | 'reopened' | 'approvals-lost' | 'none'
 
 export interface Outlook {
-  readonly effect: Effect
+  readonly effect: Consequence
   readonly why?: Refusal
   /** The people whose approvals would stop counting. */
   readonly lost: readonly Id[]
@@ -103,22 +108,39 @@ export function whyNotPassed(change: ChangeView, snapshot: GovernanceSnapshot): 
 }
 
 interface Binding {
+  readonly effect: Effect
   readonly rules: readonly EffectiveRule[]
   readonly tier: Tier
   readonly groups: readonly Id[]
 }
 
 /** Returns the rules for a change. The tier is `atRisk` if any rule depends on risk, and otherwise low. */
-function bindingOf(change: ChangeView, { governed }: GovernanceSnapshot, atRisk: Tier): Binding {
-  const rules = effectiveRules(governed, change)
+function bindingOf(
+  change: ChangeView,
+  { governed, featureLevel }: GovernanceSnapshot,
+  atRisk: Tier,
+): Binding {
+  const policies = { featureLevel, policies: () => governed.policies() }
+  const effect = new Effect(change.paths, policies, (path) => writesMembers(change, path))
+  const rules = effectiveRules(governed, { ...change, effect })
   const tier = rules.some(({ rule }) => rule.risk !== undefined) ? atRisk : 'low'
-  return { rules, tier, groups: requiredGroups(rules, tier) }
+  return { effect, rules, tier, groups: requiredGroups(rules, tier) }
+}
+
+/** A view has no old values, so a mapping that the change deletes or replaces by a scalar is missed. */
+function writesMembers({ revisions }: ChangeView, path: string): boolean {
+  const envelope = revisions.at(-1)?.envelope
+  const decoded = envelope && decodeBody(envelope, featureLevelMax)
+  if (decoded?.kind !== 'ok' || decoded.signed.word !== 'propose') return false
+  return decoded.signed.body.ops.some(
+    (op) => op.path === path && ('detached' in op || mayHaveMembers(op)),
+  )
 }
 
 function whyNotAdmitted(
   { author: id, sponsor, paths }: ChangeView,
   { governed }: GovernanceSnapshot,
-  { rules }: Binding,
+  { rules, effect }: Binding,
 ): Refusal | null {
   const author = governed.person(id)
   if (author?.status !== 'active') {
@@ -127,6 +149,7 @@ function whyNotAdmitted(
   return checkAuthorByRules({
     rules,
     paths,
+    effect,
     author,
     ...definedFields({ sponsor }),
     governed,

@@ -32,7 +32,8 @@ export function skippedChecks(
   change: ChangeRow,
 ): readonly CheckView[] {
   if (change.kind !== 'emergency' || !(isOpen(change) || isUnderReview(change))) return []
-  const rules = effectiveRules(state.governance, { kind: 'config', paths: change.paths })
+  const { effect } = reader.binding(change)
+  const rules = effectiveRules(state.governance, { kind: 'config', paths: change.paths, effect })
   const checks = requiredChecks(rules, { kind: 'config', ops: reader.body(change).ops })
   return checks.map((check) => ({ ...check, state: 'skipped', results: [] }))
 }

@@ -13,7 +13,7 @@ import {
 } from '../../approval/index.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import type { Activation } from '../../state-machine/events.js'
-import { grantInForce, grantUntil } from '../../state-machine/rollback/roll-back.js'
+import { grantInForce, grantUntil } from '../../state-machine/rollback/grant.js'
 import { holdsOnDelivery } from '../../state-machine/stages/next-stage.js'
 import { deliveryAt } from '../../state-machine/stages/rollout.js'
 import { awaitedReports, selectsUnits } from '../../state-machine/stages/tallies.js'

@@ -29,13 +29,15 @@ import { compareCodeUnits } from '../../signing/index.js'
 import {
   atTopTier,
   extendAuthorSet,
+  decodeParts,
   type BindingRules,
   type ReadContext,
 } from '../../state-machine/apply-context.js'
 import { standing } from '../../state-machine/checks/standing.js'
 import type { Command } from '../../state-machine/commands.js'
 import type { Activation } from '../../state-machine/events.js'
-import { allObstacles, bakesUnder, deadlineOf, freezesOver } from '../../state-machine/guard.js'
+import { freezesOver } from '../../state-machine/freezes.js'
+import { allObstacles, bakesUnder, deadlineOf } from '../../state-machine/guard.js'
 import { mayActivateAt } from '../deadlines.js'
 import {
   eligible,
@@ -282,7 +284,7 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
   if (decoded.kind === 'refused' || decoded.signed.word !== 'propose') return refusal
   const { body } = decoded.signed
   if (isUncovered) return body.kind === 'emergency' ? withoutEmergencyRule(refusal) : refusal
-  const binding = atTopTier(context.reader.bindRules(body))
+  const binding = atTopTier(context.reader.bindRules(body, decodeParts(command.detached)))
   const { able, waiting } = approversOf(context, body, binding)
   const need = Math.max(minimumIn(refusal), ...binding.rules.map(approvalsAtTopTier))
   // Enough keys have passed their cool-off since the refusal, but a retry still gets the first answer.
@@ -335,6 +337,7 @@ function couldPass(
   if (author === undefined || body.revision > 1) return false
   const refused = checkAuthorByRules({
     rules: binding.rules,
+    effect: binding.effect,
     paths: body.ops.map(({ path }) => path),
     author,
     governed: governance,

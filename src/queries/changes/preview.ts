@@ -64,7 +64,11 @@ export function proposalIn(context: ReadContext, command: Command): Proposal | u
     (op) => !('detached' in op) || parts.has(op.detached.digest),
   )
   if (!isWhole) return undefined
-  const safeguards = safeguardsOf(context.state, signed.body, context.reader.bindRules(signed.body))
+  const safeguards = safeguardsOf(
+    context.state,
+    signed.body,
+    context.reader.bindRules(signed.body, parts),
+  )
   return { changeId, title, author, ops, planOps, dependsOn, parts, safeguards }
 }
 
@@ -84,7 +88,7 @@ function subjectOf(
   if (signed?.word === 'propose' && command.kind === 'submit') {
     const { body } = signed
     const parts = decodeParts(command.detached)
-    return { ops: body.ops, parts, binding: context.reader.bindRules(body) }
+    return { ops: body.ops, parts, binding: context.reader.bindRules(body, parts) }
   }
   const change = changeOf(context, signed)
   if (change === undefined) return { ops: [], parts: new Map() }

@@ -2,6 +2,8 @@ import type { Hex16, Id, Ms, Path } from '../../approval/index.js'
 import { isMember, isOpen, possibleApprovers } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { Grant } from '../../state-machine/events.js'
+import { findRollback } from '../../state-machine/rollback/covered.js'
+import { validRequests, grantUntil, groupsOf } from '../../state-machine/rollback/grant.js'
 import { indexOfActivationRowId, type ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
@@ -9,12 +11,6 @@ import { checkSameEpoch } from '../../state-machine/epoch/earlier-changes.js'
 import { refuse } from '../../state-machine/refused.js'
 import { decideGrant, overwrittenPaths } from '../../state-machine/rollback/plan.js'
 import type { RollbackStep, RollbackView } from '../views.js'
-import {
-  validRequests,
-  grantUntil,
-  groupsOf,
-  findRollback,
-} from '../../state-machine/rollback/roll-back.js'
 
 /** Returns undefined for a change that was closed before activation. */
 export function rollbackView(context: ReadContext, change: ChangeRow): RollbackView | undefined {
@@ -31,8 +27,8 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
   const ended = activation.grant && checkSameEpoch(context.state, change)
   const found = ended ? refuse(ended) : findRollback(context, change)
   const why = found.kind === 'refused' ? found.refusal.message : ''
-  const state = found.kind === 'open' ? 'open' : 'closed'
-  const { grant } = activation
+  const state = found.kind === 'covered' ? 'open' : 'closed'
+  const { grant } = found.kind === 'covered' ? found : activation
   if (grant === undefined) return { ...nothing, state, why, first }
   const until = grantUntil(change, grant)
   return {

@@ -1,6 +1,7 @@
 import { deliveredAt, isOpen, type Path, type Stage } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
+import { validRequests } from '../../state-machine/rollback/grant.js'
 import type {
   EntryRollout,
   RolloutState,
@@ -11,7 +12,6 @@ import type {
   RolloutProgress,
   TallyView,
 } from '../views.js'
-import { validRequests } from '../../state-machine/rollback/roll-back.js'
 import { isRollingOut, isUnfinished, stageOf } from '../../state-machine/state/change-index.js'
 import {
   writeRowId,

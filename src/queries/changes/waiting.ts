@@ -9,7 +9,8 @@ import {
   mayRatify,
   ratifyingBinding,
 } from '../../state-machine/emergency.js'
-import { deadlineOf, frozenUntil } from '../../state-machine/guard.js'
+import { frozenUntil } from '../../state-machine/freezes.js'
+import { deadlineOf } from '../../state-machine/guard.js'
 import { mayActivateAt } from '../deadlines.js'
 import { isUnderReview } from '../../state-machine/state/change-index.js'
 import type { ChangeRow, Review } from '../../state-machine/state/records.js'

@@ -9,6 +9,8 @@ import {
 } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { Activation } from '../../state-machine/events.js'
+import { freezePathOf } from '../../state-machine/rollback/covered.js'
+import { grantInForce, grantUntil } from '../../state-machine/rollback/grant.js'
 import {
   activationRowId,
   writeRowId,
@@ -17,9 +19,7 @@ import {
 } from '../../state-machine/state/records.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import type { State } from '../../state-machine/state/state.js'
-import { grantInForce, grantUntil } from '../../state-machine/rollback/roll-back.js'
 import { rollbackView } from '../changes/rollback-view.js'
-import { freezePathOf } from '../../state-machine/rollback/detect.js'
 import {
   lagMsMax,
   type DetectionView,

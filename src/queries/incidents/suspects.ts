@@ -13,8 +13,8 @@ import {
 import type { Json } from '../../signing/index.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import { checkSameEpoch } from '../../state-machine/epoch/earlier-changes.js'
+import { grantInForce, grantUntil } from '../../state-machine/rollback/grant.js'
 import type { SelectionView, StageMove } from '../views.js'
-import { grantInForce, grantUntil } from '../../state-machine/rollback/roll-back.js'
 import { isRollingOut } from '../../state-machine/state/change-index.js'
 import { lastWriter } from '../../state-machine/state/config-tree.js'
 import {

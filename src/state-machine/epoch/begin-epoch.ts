@@ -13,7 +13,6 @@ import {
   beginningFor,
   checkRecovery,
   epochPath,
-  restoreId,
   type RecoverBody,
 } from '../../approval/recovery.js'
 import type { Hex32, Ms, Op } from '../../approval/types.js'
@@ -46,11 +45,11 @@ import {
 } from '../audit/leaves.js'
 import { logOriginOf } from '../audit/log-keys.js'
 import { encodeStateParts } from '../audit/state-parts.js'
+import { write, checkAuthority } from '../authority.js'
 import { transition } from '../lifecycle.js'
 import { approverKey } from '../counted-approvals.js'
-import { findRollback, rollBack } from '../rollback/roll-back.js'
+import { rollBack } from '../rollback/roll-back.js'
 import { setBack } from '../set-log-time.js'
-import { contentAfter, writeOp } from '../state/config-tree.js'
 import { epochRowId } from '../state/records.js'
 import { stateFrom } from '../state/restore.js'
 import type { State } from '../state/state.js'
@@ -218,10 +217,7 @@ function applyRestore(constants: ClusterConstants, state: State, beginning: Begi
   state.setTree({ size: 0, frontier: [], news: 0 })
   const clock = { action: 'put', path: clockPath, value: beginning.logTime } as const
   const ops = [...restoreOps(state, beginning), ...(isSetBack ? [clock] : [])]
-  for (const op of ops) {
-    const written = { content: contentAfter(op, new Map()), index, at: state.logTime }
-    writeOp(state, op, { ...written, changeId: restoreId })
-  }
+  write(context, { kind: 'restore', ops })
   applyGovernanceOps(context, ops)
   state.setMeta({ appliedIndex: index, lastTickIndex: 0 })
 }
@@ -245,8 +241,8 @@ function endRollouts(context: ApplyContext): void {
   for (const changeId of [...state.stageIndex.rollingOut].sort(compareCodeUnits)) {
     const change = state.changes.get(changeId)
     if (change === undefined) continue
-    const found = findRollback(context, change)
-    if (found.kind === 'open') rollBack(context, change, found.rollback, [], reason)
+    const abort = { kind: 'abort', change } as const
+    if (checkAuthority(context, abort) === null) rollBack(context, abort, reason)
   }
 }
 

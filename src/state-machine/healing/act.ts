@@ -10,7 +10,6 @@ import { emitLaterWrites, writeFor } from '../activation.js'
 import { checkAfterState } from '../after-state.js'
 import type { ApplyContext } from '../apply-context.js'
 import type { CountedApproval, HealingMode } from '../events.js'
-import { contentAfter } from '../state/config-tree.js'
 import type { NodeReportRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { isolatedMembers, type AutopilotInForce } from './autopilot.js'
@@ -48,7 +47,7 @@ export function isolate(
   })
   const reason = `Detectors find: ${symptoms.join(', ')}.`
   const others = isolatedMembers(state).filter((one) => one.node !== node)
-  write(
+  carryOut(
     context,
     'isolated',
     node,
@@ -63,7 +62,7 @@ export function release(context: ApplyContext, node: Id, agreement: Agreement): 
   const released = { index, at: state.logTime }
   if (episode !== undefined) state.episodes.put(node, { ...episode, released })
   const others = isolatedMembers(context.state).filter((one) => one.node !== node)
-  write(context, 'released', node, [isolatedListOp(others)], agreement)
+  carryOut(context, 'released', node, [isolatedListOp(others)], agreement)
 }
 
 export function replace(
@@ -84,7 +83,7 @@ export function replace(
     at,
     standby,
   })
-  write(context, 'replaced', node, ops, agreement)
+  carryOut(context, 'replaced', node, ops, agreement)
 }
 
 function isolatedListOp(isolated: readonly IsolatedNode[]): Op {
@@ -92,20 +91,17 @@ function isolatedListOp(isolated: readonly IsolatedNode[]): Op {
   return { action: 'put', path: isolatedPath, value: value as unknown as Json }
 }
 
-function write(
+function carryOut(
   context: ApplyContext,
   mode: HealingMode,
   node: Id,
   ops: readonly Op[],
   { autopilot, by }: Agreement,
 ): void {
-  const { state } = context
-  const { changeId, contentDigest } = autopilot
-  const change = state.changes.get(changeId)
-  const { rulesDigest = '' } = state.activationOf(change) ?? {}
-  const approved = { changeId, contentDigest, rulesDigest, revision: change?.revision ?? 0 }
-  const writes = ops.map((op) => ({ op, content: contentAfter(op, new Map()) }))
-  emitLaterWrites(context, 'node', writeFor(context, approved, { mode, node, counted: by }, writes))
+  const change = context.state.changes.get(autopilot.changeId)
+  invariant(change !== undefined, 'The autopilot was set by no change.')
+  const authority = { kind: 'autopilot', change, by, ops } as const
+  emitLaterWrites(context, 'node', writeFor(context, authority, { mode, node, counted: by }))
 }
 
 /** Returns the ops that promote a standby in place of a dead voter. */

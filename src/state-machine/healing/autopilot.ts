@@ -9,6 +9,7 @@ import {
 import { durationMs, later } from '../../approval/forms/duration.js'
 import type { Hex16, Hex32, Id, Op, Outcome, Revision } from '../../approval/types.js'
 import type { ApplyContext } from '../apply-context.js'
+import type { Grant } from '../events.js'
 import {
   writeRowId,
   type EpisodeRow,
@@ -32,6 +33,11 @@ export function autopilotInForce(state: State): AutopilotInForce | undefined {
   if (document === undefined || change === undefined) return undefined
   const { changeId, contentDigest } = change
   return { document, changeId, contentDigest, since: state.modRevision(autopilotPath) }
+}
+
+/** Who must agree before the autopilot acts, in the form of a grant. */
+export function grantOf({ document }: AutopilotInForce): Pick<Grant, 'by'> {
+  return { by: [{ policy: 'autopilot', rule: 'by', lines: document.by }] }
 }
 
 /** Returns the isolated nodes that are still members, sorted by name. */

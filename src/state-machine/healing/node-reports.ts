@@ -10,11 +10,10 @@ import { machineText } from '../../base/refusals/machine-texts.js'
 import type { Admitted } from '../admit.js'
 import { checkAfterState } from '../after-state.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
-import type { CountedApproval } from '../events.js'
 import { checkDetector, isAutomationOn } from '../rollback/detect.js'
 import { votersOf } from '../../approval/documents/node.js'
 import { refuse, type Refused } from '../refused.js'
-import { filledBy } from '../rollback/roll-back.js'
+import { filledBy } from '../rollback/grant.js'
 import type { Accepted, NodeReportRow } from '../state/records.js'
 import { isolate, release, replace, replacementOps, type Agreement } from './act.js'
 import {
@@ -25,6 +24,7 @@ import {
   learn,
   agreedOutcome,
   availableStandbys,
+  grantOf,
   type AutopilotInForce,
   type BlockedAction,
 } from './autopilot.js'
@@ -64,7 +64,7 @@ export function takeNodeReport(
     ...(outcome && { outcome }),
   })
   const reports = agreeing(context, autopilot, row)
-  const by = isAutomationOn(context) ? filled(context, autopilot, reports) : null
+  const by = isAutomationOn(context) ? filledBy(context, grantOf(autopilot), reports) : null
   if (by !== null) act(context, body, { autopilot, by, reports: [...reports.values()] })
   return { kind: 'accepted', changeId, index }
 }
@@ -191,15 +191,6 @@ function agreeing(
     if (isActive && governance.key(row.keyId)?.status === 'active') reports.set(row.person, row)
   }
   return reports
-}
-
-function filled(
-  context: ReadContext,
-  { document }: AutopilotInForce,
-  reports: ReadonlyMap<Id, NodeReportRow>,
-): readonly CountedApproval[] | null {
-  const by = [{ policy: 'autopilot', rule: 'by', lines: document.by }]
-  return filledBy(context, { by }, reports)
 }
 
 function record(

@@ -5,25 +5,18 @@
 import { hasFeature } from '../../approval/bodies/features.js'
 import type { Person } from '../../approval/documents/types.js'
 import { durationMs, later } from '../../approval/forms/duration.js'
-import { limits } from '../../approval/limits.js'
 import { unitReportsTrigger } from '../../approval/stages.js'
-import type { DetectBody, Hex16, Id, Ms, Path } from '../../approval/types.js'
+import type { DetectBody, Hex16, Id, Ms } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
-import { compareCodeUnits } from '../../signing/json.js'
 import { emitLaterWrites, writeFor } from '../activation.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import { checkContentDigest, findChange, markUpdated } from '../decide.js'
 import type { CountedApproval, Grant } from '../events.js'
 import type { Admitted } from '../admit.js'
-import {
-  validRequests,
-  filledBy,
-  grantInForce,
-  rollBack,
-  findRollback,
-  type FoundGrant,
-} from './roll-back.js'
+import { findRollback, findFreeze } from './covered.js'
+import { validRequests, filledBy, usableGrant, type FoundGrant } from './grant.js'
+import { rollBack } from './roll-back.js'
 import { refuse, type Refused } from '../refused.js'
 import {
   entryOfChangeRowId,
@@ -45,77 +38,35 @@ export function takeDetection(
   const { change } = known
   const mismatch = checkContentDigest(change, body)
   if (mismatch !== null) return refuse(mismatch)
-  const found = grantInForce(context, change)
+  const found = usableGrant(context, change)
   if (found.kind === 'refused') return found
   const fault = checkDetection(context, admitted, body, found) ?? checkNotRepeated(context, body)
   if (fault !== null) return refuse(fault)
-  const effect =
-    body.action === 'rollback' ? planRollback(context, change) : planFreeze(context, change, found)
-  if (effect.kind === 'refused') return effect
+  const covered = (body.action === 'rollback' ? findRollback : findFreeze)(context, change)
+  // During a freeze the report is still recorded, so that people learn of it.
+  if (covered.kind === 'refused' && covered.refusal.code !== 'FROZEN') return covered
   const row = record(context, admitted, body)
   const { changeId, trigger, action, person, node } = row
   context.events.push({ kind: 'detected', changeId, trigger, action, person, node })
   const touched = markUpdated(context, change)
   const by = agreedBy(context, changeId, { grant: found.grant, report: row })
-  if (by !== null) effect.run(touched, by)
+  if (by !== null && covered.kind === 'covered') act(context, action, touched, by)
   const now = state.changes.get(changeId)
   const result: Accepted = { ...row.result, ...(now && { state: now.state }) }
   state.detections.put(entryOfChangeRowId(changeId, index), { ...row, result })
   return result
 }
 
-type Effect =
-  | {
-      readonly kind: 'possible'
-      readonly run: (change: ChangeRow, by: readonly CountedApproval[]) => void
-    }
-  | Refused
-
-function planRollback(context: ApplyContext, change: ChangeRow): Effect {
-  const found = findRollback(context, change)
-  if (found.kind === 'refused') return found
-  return {
-    kind: 'possible',
-    run: (touched, by) => {
-      rollBack(context, touched, found.rollback, by)
-    },
-  }
-}
-
-/**
- * Detectors may freeze the paths of the change's rules that have `freeze`. They ask for it if the change cannot be
- * rolled back, which is not checked here. They can do so once for each change, and the freeze expires. People lift or
- * replace it by a change.
- */
-function planFreeze(context: ApplyContext, change: ChangeRow, { activation }: Granted): Effect {
-  const { state, reader } = context
-  const { changeId } = change
-  const { rules, terms } = reader.binding(change)
-  if (terms.freezeMs === null) {
-    const message = 'No rule of this change lets detectors freeze anything.'
-    return refuse(refusal('NO_GRANT', message, { changeId }))
-  }
-  const path = freezePathOf(changeId)
-  if (state.writeIndex.revisions(path).length > 0) {
-    const message = machineText.frozenAlready({ id: changeId })
-    return refuse(refusal('GRANT_USED', message, { path }))
-  }
-  const globs = rules.flatMap(({ rule }) =>
-    rule.rollback?.plan === 'inverse' && rule.rollback.freeze !== undefined ? rule.paths : [],
-  )
-  const value = {
-    paths: [...new Set(globs)].sort(compareCodeUnits).slice(0, limits.freezeGlobsMax),
-    from: state.logTime,
-    until: later(state.logTime, terms.freezeMs),
-    reason: machineText.freezeReason({ id: changeId }),
-  }
-  const write = { op: { action: 'put', path, value }, content: { kind: 'value', value } } as const
-  return {
-    kind: 'possible',
-    run: (_touched, counted) => {
-      const what = { mode: 'freeze', counted } as const
-      emitLaterWrites(context, 'freeze', writeFor(context, activation, what, [write]))
-    },
+function act(
+  context: ApplyContext,
+  kind: DetectBody['action'],
+  change: ChangeRow,
+  by: readonly CountedApproval[],
+): void {
+  if (kind === 'rollback') rollBack(context, { kind, change, by })
+  else {
+    const done = writeFor(context, { kind, change, by }, { mode: 'freeze', counted: by })
+    emitLaterWrites(context, 'freeze', done)
   }
 }
 
@@ -252,5 +203,3 @@ function sourcesOf({ state }: ReadContext, signal: Id): readonly Id[] {
   if (signal === unitReportsTrigger && hasFeature(state.governance, 'unitReports')) return []
   return state.governance.signals.get(signal)?.sources.map(({ id }) => id) ?? []
 }
-
-export const freezePathOf = (changeId: Hex16): Path => `/sys/freezes/detected-${changeId}`

@@ -7,7 +7,7 @@ import { isDeploymentPath } from '../../approval/deployment-path.js'
 import { decodeDocuments, kindWritten } from '../../approval/documents/registry.js'
 import { isSystemPath } from '../../approval/forms/path.js'
 import { whoLosesRights } from '../../approval/rules/lost-rights.js'
-import { decideGrantTerms, type WhyNoGrant } from '../../approval/rules/terms.js'
+import { decideGrantTerms, decideGrantByPath, type WhyNoGrant } from '../../approval/rules/terms.js'
 import type { Op, Path, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
@@ -18,10 +18,11 @@ import type { BindingRules, ReadContext } from '../apply-context.js'
 import { checkSealedOps, checkValues } from '../check-values.js'
 import type { Activation, EntryContent, Grant } from '../events.js'
 import { refuse, type Refused } from '../refused.js'
-import { isUnfinished } from '../state/change-index.js'
+import { isUnfinished, isUnderReview } from '../state/change-index.js'
 import { contentAfter, lastWriter, type Parts, type Write } from '../state/config-tree.js'
 import { writeRowId, type ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
+import { checkPreviousRolledOut, checkNotLapsed, stillRestsOn } from './rests-on.js'
 
 /**
  * `one-way`: none of its paths can be rolled back. `delay`: its own plan weakens the rules, which needs a delay.
@@ -38,11 +39,8 @@ export function decideGrant(context: ReadContext, change: ChangeRow): GrantOf {
   return grantFor(context, context.reader.body(change), context.reader.binding(change))
 }
 
-function grantFor(
-  context: ReadContext,
-  body: ProposeBody,
-  { rules, terms }: Pick<BindingRules, 'rules' | 'terms'>,
-): GrantOf {
+function grantFor(context: ReadContext, body: ProposeBody, binding: BindingRules): GrantOf {
+  const { rules, terms } = binding
   const { state } = context
   const { kind } = body
   const paths = body.ops.map(({ path }) => path)
@@ -61,8 +59,13 @@ function grantFor(
   const stays = paths.filter(
     (path) => !named.includes(path) || oneWay.includes(path) || revoked.includes(path),
   )
-  if (stays.length < paths.length) return { kind: 'granted', grant: { ...verdict.terms, stays } }
-  return { kind: 'none', why: revoked.length > 0 ? 'revocation' : 'one-way' }
+  if (stays.length === paths.length) {
+    return { kind: 'none', why: revoked.length > 0 ? 'revocation' : 'one-way' }
+  }
+  const isByPath = hasFeature(state.governance, 'authorities')
+  if (isByPath && kind === 'emergency' && stays.length > 0) return { kind: 'none', why: 'paths' }
+  const granted = isByPath ? decideGrantByPath(binding, body, stays) : verdict
+  return granted.kind === 'none' ? granted : { kind: 'granted', grant: { ...granted.terms, stays } }
 }
 
 /**
@@ -173,6 +176,13 @@ export function checkStaged(
   binding: BindingRules,
 ): Refusal | null {
   if (body.stages === undefined) return null
+  // A rollout can last for any time, and its rollback with it. That is safe only for the previous values.
+  const hasOpenPlan = body.stages.length > 1 && body.rollback?.ops !== undefined
+  if (hasOpenPlan && hasFeature(context.state.governance, 'authorities')) {
+    const message =
+      'The rollback of a change with stages must restore the previous values. Leave out the rollback plan.'
+    return refusal('BODY_INVALID', message, { field: 'rollback.plan' })
+  }
   const found = grantFor(context, body, binding)
   if (found.kind === 'none') return cannotStage(whyNot[found.why])
   const stays = [...found.grant.stays, ...deletedTwice(body)]
@@ -190,6 +200,7 @@ function deletedTwice({ ops, rollback }: ProposeBody): readonly Path[] {
 
 const whyNot: Readonly<Record<WhyNoRollback, string>> = {
   rules: machineText.stageRules,
+  paths: machineText.stageRules,
   bake: machineText.stageBake,
   author: machineText.stageAuthor,
   'one-way': machineText.stageOneWay,
@@ -251,8 +262,10 @@ export function checkTarget(
     })
   }
   const paths = ops.map(({ path }) => path)
-  const unfinished = checkPreviousRolledOut(state, activation.written, paths)
-  if (unfinished !== null) return unfinished
+  const unfounded =
+    checkPreviousRolledOut(state, activation.written, paths) ??
+    checkNotLapsed(state, change, activation, paths)
+  if (unfounded !== null) return unfounded
   const left = new Map(activation.written.map((write) => [write.path, write]))
   const overwritten: Path[] = []
   for (const op of ops) {
@@ -272,11 +285,17 @@ export function checkTarget(
     : []
   for (const { path, previousModRevision } of left.values()) {
     const now = state.entries.get(path)?.content
-    if (oneWay.includes(path) || stays.includes(path)) continue
+    const mustGo = mustBeWhole(state, change) && stillRestsOn(state, activation, path)
+    if (!mustGo && (oneWay.includes(path) || stays.includes(path))) continue
     if (isSame(now, contentAt(state, path, previousModRevision))) continue
     return notInverse(machineText.pathLeftOut, path)
   }
   return null
+}
+
+/** A rollback ends the review of an emergency. What it left behind would then stay, although nobody has ratified it. */
+export function mustBeWhole({ governance }: State, change: ChangeRow): boolean {
+  return isUnderReview(change) && hasFeature(governance, 'authorities')
 }
 
 function conflict(state: State, paths: readonly Path[]): Refusal {
@@ -311,24 +330,4 @@ export function overwrittenPaths(state: State, change: ChangeRow): readonly Path
   if (!isUnfinished(change)) return []
   const [first] = change.rollout.moves
   return change.paths.filter((path) => state.writeIndex.lastRevision(path) !== first?.index)
-}
-
-/**
- * Refuses to restore a value that was itself not fully rolled out, because the rollback would give it to all readers.
- */
-export function checkPreviousRolledOut(
-  state: State,
-  written: Activation['written'],
-  paths: readonly Path[],
-): Refusal | null {
-  const unfinished = written.filter(({ path, previousModRevision }) => {
-    if (!paths.includes(path)) return false
-    const below = state.writes.get(writeRowId(path, previousModRevision))
-    const writer = below && state.changes.get(below.changeId)
-    return isUnfinished(writer) && writer.rollout.moves[0]?.index === previousModRevision
-  })
-  if (unfinished.length === 0) return null
-  const names = unfinished.map(({ path }) => path)
-  const message = machineText.previousNotRolledOut({ list: names.join(', ') })
-  return refusal('ROLLBACK_CONFLICT', message, { paths: names.map((path) => ({ path })) })
 }

@@ -7,6 +7,7 @@ import { shortId } from '../../base/short-id.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
+import { stageObstacles, checkMayGoOn, deliverStage } from '../authority.js'
 import {
   checkContentDigest,
   findChange,
@@ -14,11 +15,10 @@ import {
   recordDecision,
   markUpdated,
 } from '../decide.js'
-import { checkMayWrite } from '../epoch/earlier-changes.js'
-import { frozenUntil } from '../guard.js'
+import { frozenUntil } from '../freezes.js'
 import { blamedUntil } from '../rollback/detect.js'
 import type { Admitted } from '../admit.js'
-import { validRequests, checkRequester, filledBy, grantInForce } from '../rollback/roll-back.js'
+import { validRequests, checkRequester, filledBy, usableGrant } from '../rollback/grant.js'
 import { refuse, type Refused } from '../refused.js'
 import { isRollingOut, isUnfinished, stageOf } from '../state/change-index.js'
 import type { Accepted, ChangeRow, Staged } from '../state/records.js'
@@ -29,7 +29,6 @@ import {
   isSelecting,
   pause,
   resume,
-  writtenByStage,
 } from './rollout.js'
 import { agreedSelection, awaitedReports, countingTallies, selectsUnits } from './tallies.js'
 
@@ -56,7 +55,6 @@ export function holdsOn(context: ReadContext, change: Staged): readonly Refusal[
 
 /** Returns what keeps the change from reaching more units, by the next stage or by a selection in this one. */
 export function holdsOnDelivery(context: ReadContext, change: Staged): readonly Refusal[] {
-  const { logTime } = context.state
   const { paused } = change.rollout
   const holds: Refusal[] = []
   const hold = (why: string, next?: Ms): void => {
@@ -69,20 +67,9 @@ export function holdsOnDelivery(context: ReadContext, change: Staged): readonly 
   } else if (paused !== undefined) {
     hold(`It was paused by ${paused.by.join(', ')}.`)
   }
-  const ended = checkMayWrite(context.state, change)
-  if (ended !== null) hold(`No further stage begins. ${ended.message}`)
   const blamed = blamedUntil(context, change.changeId)
   if (blamed !== undefined) hold('A detector has blamed it recently.', blamed)
-  const frozen = frozenUntil(context, change)
-  if (frozen !== undefined) {
-    holds.push(refusal('FROZEN', machineText.frozen, { next: frozen }))
-  }
-  const opening = nextOpening(context.reader.binding(change).rules, logTime)
-  if (opening !== logTime) {
-    const when = opening === null ? undefined : { next: opening }
-    holds.push(refusal('OUTSIDE_WINDOW', machineText.outsideWindow, when))
-  }
-  return holds
+  return [...holds, ...stageObstacles(context, change)]
 }
 
 /**
@@ -92,7 +79,7 @@ export function holdsOnDelivery(context: ReadContext, change: Staged): readonly 
 export function nextStageAt(context: ReadContext, change: Staged): Ms | undefined {
   const { until, paused } = change.rollout
   if (until === undefined || paused !== undefined) return undefined
-  if (checkMayWrite(context.state, change) !== null) return undefined
+  if (checkMayGoOn(context, change) !== null) return undefined
   const from = Math.max(
     ...[until, context.state.logTime],
     blamedUntil(context, change.changeId) ?? 0,
@@ -124,6 +111,7 @@ function beginNext(context: ApplyContext, change: Staged): void {
   const { changeId, rollout } = change
   const at = state.logTime
   const activation = requireStagedActivation(state, change)
+  const written = deliverStage(context, change)
   const { until: _over, ...rest } = rollout
   const { stages } = activation
   const stage = stageOf(rollout) + 1
@@ -146,7 +134,6 @@ function beginNext(context: ApplyContext, change: Staged): void {
     isUnfinished(begun) ? startStageTime(context, begun) : baking(begun, at),
   )
   const delivery = deliveryAt(activation, begun)
-  const written = writtenByStage(state, activation, index)
   context.events.push({ kind: 'staged', changeId, index, at, stage, stages, delivery, written })
 }
 
@@ -179,7 +166,7 @@ export function pauseOrResume(
     const text = isPaused ? machineText.pausedAlready : machineText.notPaused
     return refuse(refusal('TRANSITION_NOT_ALLOWED', text({ id: changeId })))
   }
-  const found = grantInForce(context, change)
+  const found = usableGrant(context, change)
   if (found.kind === 'refused') return found
   const { activation, grant } = found
   const outsider = checkRequester(context, grant, person)

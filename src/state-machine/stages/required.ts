@@ -54,8 +54,7 @@ export function checkRequiredStages(
   binding: BindingRules,
   tier: Tier,
 ): Refusal | null {
-  const paths = body.ops.map(({ path }) => path)
-  const rules = stagingRules(binding.rules, paths)
+  const rules = stagingRules(binding.rules, binding.effect)
   const stages = requiredPlan(rules, tier)
   if (stages === undefined || undoesRecentChange(state, body)) return null
   const why =

@@ -11,6 +11,7 @@ import { canonicalText } from '../../signing/canonical-json.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import type { Admitted } from '../admit.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
+import { deliverStage } from '../authority.js'
 import { checkContentDigest, findChange, markUpdated } from '../decide.js'
 import { checkSameEpoch } from '../epoch/earlier-changes.js'
 import { checkDetector } from '../rollback/detect.js'
@@ -24,7 +25,7 @@ import {
   type TallyRow,
 } from '../state/records.js'
 import { holdsOnDelivery } from './next-stage.js'
-import { deliveryAt, isSelecting, requireStagedActivation, writtenByStage } from './rollout.js'
+import { deliveryAt, isSelecting, requireStagedActivation } from './rollout.js'
 import {
   addsTo,
   agreedSelection,
@@ -224,7 +225,7 @@ function select(context: ApplyContext, change: Staged, row: TallyRow): void {
     stage: row.stage,
     selection,
     delivery: deliveryAt(activation, grown),
-    written: writtenByStage(state, activation, index),
+    written: deliverStage(context, change),
   })
 }
 

@@ -2,7 +2,6 @@ import type { ChangeKind, Hex16, Hex32, Op } from '../../approval/types.js'
 import { invariant } from '../../base/invariant.js'
 import type { Json } from '../../signing/json.js'
 import type { EntryContent, WrittenPath } from '../events.js'
-import { encodeAhead } from './content-rows.js'
 import { writeRowId } from './records.js'
 import type { State } from './state.js'
 
@@ -13,6 +12,8 @@ export type Parts = ReadonlyMap<Hex32, Json>
 export interface Write {
   readonly op: Op
   readonly content: EntryContent | undefined
+  /** The unratified emergency from which a rollback has this content. */
+  readonly restsOn?: Hex16
 }
 
 /** Returns the content of the path after this op, or undefined for a deletion. */
@@ -28,41 +29,6 @@ export function contentAfter(op: Op, parts: Parts): EntryContent | undefined {
 /** Returns undefined for a missing, deleted or sealed value. */
 export function valueIn(content: WrittenPath['content'] | undefined): Json | undefined {
   return content === undefined || !('value' in content) ? undefined : content.value
-}
-
-/**
- * Writes one op. The log index becomes the path's `modRevision`. A path that is created again after a deletion gets a
- * new `createRevision`.
- */
-export function writeOp(
-  state: State,
-  op: Op,
-  written: {
-    readonly content: EntryContent | undefined
-    readonly index: number
-    readonly at: number
-    readonly changeId: Hex16 | ''
-  },
-): WrittenPath {
-  const { content, index, at, changeId } = written
-  const { path } = op
-  const before = state.entries.get(path)
-  encodeAhead(content)
-  const createRevision = before?.createRevision ?? index
-  if (content === undefined) state.entries.delete(path)
-  else {
-    const row = { path, content, createRevision, modRevision: index, changeId }
-    state.entries.put(path, row)
-  }
-  const write = {
-    path,
-    modRevision: index,
-    previousModRevision: before?.modRevision ?? 0,
-    createRevision,
-    content: content ?? ({ kind: 'deleted' } as const),
-  }
-  state.writes.put(writeRowId(path, index), { ...write, at, changeId })
-  return write
 }
 
 /** Returns the change that last wrote or deleted the path. Empty for genesis, and undefined if it was never written. */

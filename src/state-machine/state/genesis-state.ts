@@ -1,10 +1,8 @@
 /** The state at index 0. Genesis is written into the config tree, so that all of it is governed from then on. */
-import type { Genesis } from '../../approval/documents/types.js'
-import { genesisDocuments } from '../../approval/genesis.js'
 import { admitNodes } from '../activation.js'
-import { writeOp } from './config-tree.js'
-import type { ClusterConstants } from '../apply-context.js'
+import { ChangeReader, type ClusterConstants } from '../apply-context.js'
 import { beginLog, commitWithLeaves, type Leaf } from '../audit/leaves.js'
+import { write } from '../authority.js'
 import { State } from './state.js'
 import type { StateWrite } from './record-reader.js'
 
@@ -20,12 +18,13 @@ export interface GenesisState {
 export function genesisState(constants: ClusterConstants): GenesisState {
   const state = new State()
   state.journal.begin()
-  writeGenesis(state, constants.genesis)
+  writeGenesis(state, constants)
   const drafts = beginLog({ state, index: 0, term: 0 }, constants.clusterId)
   return { state, ...commitWithLeaves(constants, state, drafts) }
 }
 
-function writeGenesis(state: State, genesis: Genesis): void {
+function writeGenesis(state: State, constants: ClusterConstants): void {
+  const { genesis } = constants
   state.initialise({
     appliedIndex: 0,
     logTime: genesis.createdAt,
@@ -33,18 +32,8 @@ function writeGenesis(state: State, genesis: Genesis): void {
     refusals: 0,
     noise: 0,
   })
-  for (const [path, value] of genesisDocuments(genesis)) {
-    writeOp(
-      state,
-      { action: 'put', path, value },
-      {
-        content: { kind: 'value', value },
-        index: genesisRevision,
-        at: genesis.createdAt,
-        changeId: '',
-      },
-    )
-  }
+  const reader = new ChangeReader(state, constants)
+  write({ constants, state, reader, index: genesisRevision }, { kind: 'genesis' })
   for (const person of genesis.people) {
     state.people.put(person.id, { registeredAt: genesis.createdAt })
   }

@@ -36,7 +36,7 @@ export class GovernanceIndex implements Governed {
   /** The keys whose `registeredAt` is set by the next Tick. */
   readonly waitingKeys = new Set<Hex32>()
   featureLevel = 0
-  /** Increases with each write of a policy and never decreases, so it can key a cache. */
+  /** Increases with each write of a policy or of the feature level, and never decreases, so it can key a cache. */
   policiesVersion = 0
   /** Like `policiesVersion`, for schemas. */
   schemasVersion = 0
@@ -148,7 +148,14 @@ export class GovernanceIndex implements Governed {
     else if (kind === 'policy') this.notePolicy(name)
     else if (kind === 'schema') this.schemasVersion++
     else if (kind === 'node') this.nodesVersion++
-    else if (kind === 'featureLevel') this.featureLevel = Number(after ?? 0)
+    else if (kind === 'featureLevel') this.noteLevel(Number(after ?? 0))
+  }
+
+  /** The level decides which rules a change reaches, so no earlier match may be reused. */
+  private noteLevel(level: number): void {
+    this.featureLevel = level
+    this.policiesVersion++
+    this.recentPolicies = []
   }
 
   private notePolicy(name: Id): void {

@@ -64,6 +64,8 @@ export interface WriteRow {
   readonly at: Ms
   readonly changeId: Hex16 | ''
   readonly content: EntryContent | { readonly kind: 'deleted' }
+  /** Set if a rollback has brought back what this emergency wrote, before its ratification (feature level 15). */
+  readonly restsOn?: Hex16
 }
 
 /** `change/<changeId>`: the state of a change. Its signed bytes are in revision rows. */

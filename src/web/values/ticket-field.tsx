@@ -7,6 +7,7 @@ import {
   kindOfPath,
   limits,
   ticketRefusal,
+  Effect,
 } from '../../approval/index.js'
 import { readPolicies, type ProposalRequest } from '../../client/in-browser.js'
 import { escapeLine, plainWords } from '../../client/review/index.js'
@@ -24,7 +25,8 @@ export interface TicketNeed {
 
 /** The policies may be unreadable or out of date, so this only advises. The preview says what the nodes require. */
 export function useTicketNeed(draft: Draft, fixed: ProposalRequest): TicketNeed {
-  const isOffered = hasFeature(useFeatureLevel(), 'tickets')
+  const featureLevel = useFeatureLevel()
+  const isOffered = hasFeature(featureLevel, 'tickets')
   const policies = useSettled(
     async () => (isOffered ? readPolicies({ list: (prefix) => listFolder(prefix) }) : null),
     String(isOffered),
@@ -34,7 +36,11 @@ export function useTicketNeed(draft: Draft, fixed: ProposalRequest): TicketNeed 
   const kind = fixed.target ? 'rollback' : draft.isEmergency ? 'emergency' : ordinary
   const rules =
     policies.kind === 'ready' && policies.value !== null
-      ? effectiveRules(policies.value, { kind, paths })
+      ? effectiveRules(policies.value, {
+          kind,
+          paths,
+          effect: new Effect(paths, { ...policies.value, featureLevel }),
+        })
       : []
   const ticket = draft.ticket.trim()
   const missing = ticketRefusal(rules, { kind })

@@ -1,0 +1,64 @@
+/**
+ * Environments and flat files join the segments of a path, so `db/port`, `db.port` and `DB_PORT` can be one setting. A
+ * flat name is what they have in common: the words in lower case, as `<db><port>`. It treats more names as equal than
+ * any one format does, so that the core need not know the formats.
+ */
+import type { Glob, Path } from '../types.js'
+
+/** Includes the escapes of a space, `.`, `/`, `:` and `[` (layouts/names.ts). */
+const separator = /[-./_]|~(?:20|2e|2f|3a|5b)/
+
+/** `]` and the empty name add no word. */
+const splitWords = (text: string): string[] =>
+  text
+    .toLowerCase()
+    .replace(/~5d|~empty/g, '')
+    .split(separator)
+
+export function flattenPath(path: Path): string {
+  return `<${splitWords(path.slice(1)).join('><')}>`
+}
+
+/** The literal texts between the wildcards of a flat glob. A wildcard can span words, as `*` spans `read-replica`. */
+type Pattern = readonly string[]
+
+export interface FlatGlob {
+  readonly whole: Pattern
+  /** Its first word, its first two, and so on. None ends with a folder that is only a wildcard, which any name fits. */
+  readonly beginnings: readonly Pattern[]
+}
+
+const flatLists = new WeakMap<readonly Glob[], readonly FlatGlob[]>()
+
+/** The globs of a decoded document, flattened once for each list. */
+export function flattenGlobs(globs: readonly Glob[]): readonly FlatGlob[] {
+  let flat = flatLists.get(globs)
+  if (flat === undefined) flatLists.set(globs, (flat = globs.map(flattenGlob)))
+  return flat
+}
+
+function flattenGlob(glob: Glob): FlatGlob {
+  const beginnings: Pattern[] = []
+  let text = ''
+  for (const segment of glob.slice(1).split('/')) {
+    for (const word of splitWords(segment)) {
+      text += word === '**' ? '*' : `<${word}>`
+      if (segment !== '*' && segment !== '**') beginnings.push(text.split('*'))
+    }
+  }
+  return { whole: text.replace(/\*+$/, '').split('*'), beginnings }
+}
+
+/** Returns the length of the longest beginning of a flat name that the pattern matches, or -1. */
+export function matchBeginning(pattern: Pattern, name: string): number {
+  const first = pattern[0] ?? ''
+  if (!name.startsWith(first)) return -1
+  let end = first.length
+  for (let at = 1; at < pattern.length; at++) {
+    const text = pattern[at] ?? ''
+    const found = at === pattern.length - 1 ? name.lastIndexOf(text) : name.indexOf(text, end)
+    if (found < end) return -1
+    end = found + text.length
+  }
+  return end
+}

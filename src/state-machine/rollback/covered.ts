@@ -1,0 +1,164 @@
+/** The writes that the approval of an active change still covers now, whoever asks for them (authority.ts). */
+import { hasFeature } from '../../approval/bodies/features.js'
+import { kindWritten } from '../../approval/documents/registry.js'
+import { later } from '../../approval/forms/duration.js'
+import { limits } from '../../approval/limits.js'
+import type { ChangeKind, Path, Hex16 } from '../../approval/types.js'
+import { refusal, type Refusal } from '../../base/errors.js'
+import { invariant } from '../../base/invariant.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
+import { compareCodeUnits } from '../../signing/json.js'
+import { oneWayAmong, checkAfterState } from '../after-state.js'
+import type { ReadContext } from '../apply-context.js'
+import { checkWritten } from '../check-values.js'
+import { checkMayWrite } from '../epoch/earlier-changes.js'
+import type { Activation, Grant } from '../events.js'
+import { freezeObstacle } from '../freezes.js'
+import { refuse, type Refused } from '../refused.js'
+import { isUnderReview, isRollingOut } from '../state/change-index.js'
+import { lastWriter, type Write } from '../state/config-tree.js'
+import type { ChangeRow } from '../state/records.js'
+import type { State } from '../state/state.js'
+import { usableGrant, grantInForce } from './grant.js'
+import { overwrittenPaths, restoredBy } from './plan.js'
+import {
+  checkPreviousRolledOut,
+  checkNotLapsed,
+  withWhatTheyRestOn,
+  stillRestsOn,
+} from './rests-on.js'
+
+interface Writes {
+  readonly kind: 'covered'
+  readonly writes: readonly Write[]
+}
+
+export type Covered = Writes | Refused
+
+export type CoveredByGrant =
+  (Writes & { readonly activation: Activation; readonly grant: Grant }) | Refused
+
+/** The pre-approved rollback. The values of its own plan are new to readers, so every ordinary freeze stops them too. */
+export function findRollback(context: ReadContext, change: ChangeRow): CoveredByGrant {
+  const found = usableGrant(context, change)
+  if (found.kind === 'refused') return found
+  const { activation, grant } = found
+  const undoing = findUndoing(context, change, activation, grant)
+  if (undoing.kind === 'refused') return undoing
+  const own = kindWritten(change)
+  if (hasFeature(context.state.governance, 'authorities') && own !== 'freeze') {
+    const kinds: ChangeKind[] = grant.plan === 'ops' ? ['rollback', own] : ['rollback']
+    const ops = undoing.writes.map(({ op }) => op)
+    const frozen = freezeObstacle(context, change, { kinds, ops })
+    if (frozen !== null) return refuse(frozen)
+  }
+  return { ...undoing, activation, grant }
+}
+
+/**
+ * The end of an emergency that was not ratified in time. No freeze stops it, or the emergency would outlast its approval.
+ * It is whole, because no approver has reviewed the state that a part would leave.
+ */
+export function findLapse(context: ReadContext, change: ChangeRow): Covered {
+  const { state } = context
+  const activation = state.activationOf(change)
+  const isDue = isUnderReview(change) && (change.review.until ?? Infinity) <= state.logTime
+  invariant(activation !== undefined && isDue, 'A change lapses whose review has not run out.')
+  const ended = checkMayWrite(state, change)
+  if (ended !== null) return refuse(ended)
+  const oneWay = oneWayAmong(state, change.paths)
+  if (oneWay.length > 0) {
+    const message = machineText.oneWay({ list: oneWay.join(', ') })
+    return refuse(refusal('ROLLBACK_CONFLICT', message, { paths: oneWay }))
+  }
+  return findUndoing(context, change, activation, { plan: 'inverse', stays: [] })
+}
+
+/** The end of an unfinished rollout at a restore, whose signers sign the resulting state. */
+export function findAbort(context: ReadContext, change: ChangeRow): Covered {
+  invariant(isRollingOut(change), 'A restore undoes a change that has reached everybody.')
+  const found = grantInForce(context, change)
+  return found.kind === 'refused'
+    ? found
+    : findUndoing(context, change, found.activation, found.grant)
+}
+
+function findUndoing(
+  context: ReadContext,
+  change: ChangeRow,
+  activation: Activation,
+  grant: Pick<Grant, 'plan' | 'stays'>,
+): Covered {
+  const { state } = context
+  const over = overwrittenPaths(state, change)
+  const restored = restoredBy(context, change, grant, activation.written).filter(
+    ({ op }) => !over.includes(op.path),
+  )
+  const ops = restored.map(({ op }) => op)
+  const paths = ops.map(({ path }) => path)
+  const isInverse = grant.plan === 'inverse'
+  const conflict =
+    checkUntouched(state, activation, paths) ??
+    checkPreviousRolledOut(state, activation.written, paths) ??
+    (isInverse ? checkNotLapsed(state, change, activation, paths) : null) ??
+    checkAfterState(context, { kind: change.kind, ops }) ??
+    checkWritten(
+      context,
+      restored.map(({ op, content }) => ({ path: op.path, content })),
+    )
+  if (conflict !== null) return refuse(conflict)
+  // Skips deletions of paths that do not exist, which would be writes without a new revision.
+  const moving = restored.filter(({ op, content }) => content ?? state.entries.has(op.path))
+  return {
+    kind: 'covered',
+    writes: isInverse ? withWhatTheyRestOn(state, activation, moving) : moving,
+  }
+}
+
+/** Refuses if a path was written since, because the rollback would undo that write too. */
+function checkUntouched(
+  state: State,
+  activation: Activation,
+  paths: readonly Path[],
+): Refusal | null {
+  const since = paths.filter((path) => !stillRestsOn(state, activation, path))
+  if (since.length === 0) return null
+  return refusal('ROLLBACK_CONFLICT', machineText.writtenSince({ list: since.join(', ') }), {
+    paths: since.map((path) => ({ path, by: lastWriter(state, path) ?? '' })),
+  })
+}
+
+/**
+ * Detectors may freeze the paths of the change's rules that have `freeze`. They ask for it if the change cannot be
+ * rolled back, which is not checked here. They can do so once for each change, and the freeze expires. People lift or
+ * replace it by a change.
+ */
+export function findFreeze(context: ReadContext, change: ChangeRow): CoveredByGrant {
+  const { state, reader } = context
+  const { changeId } = change
+  const found = usableGrant(context, change)
+  if (found.kind === 'refused') return found
+  const { rules, terms } = reader.binding(change)
+  if (terms.freezeMs === null) {
+    const message = 'No rule of this change lets detectors freeze anything.'
+    return refuse(refusal('NO_GRANT', message, { changeId }))
+  }
+  const path = freezePathOf(changeId)
+  if (state.writeIndex.revisions(path).length > 0) {
+    const message = machineText.frozenAlready({ id: changeId })
+    return refuse(refusal('GRANT_USED', message, { path }))
+  }
+  const globs = rules.flatMap(({ rule }) =>
+    rule.rollback?.plan === 'inverse' && rule.rollback.freeze !== undefined ? rule.paths : [],
+  )
+  const value = {
+    paths: [...new Set(globs)].sort(compareCodeUnits).slice(0, limits.freezeGlobsMax),
+    from: state.logTime,
+    until: later(state.logTime, terms.freezeMs),
+    reason: machineText.freezeReason({ id: changeId }),
+  }
+  const write = { op: { action: 'put', path, value }, content: { kind: 'value', value } } as const
+  return { ...found, kind: 'covered', writes: [write] }
+}
+
+export const freezePathOf = (changeId: Hex16): Path => `/sys/freezes/detected-${changeId}`

@@ -1,0 +1,103 @@
+/**
+ * What a value rests on. A rollback brings an earlier value back, and must not give it more than it had: neither more
+ * readers than its stages reached, nor more time than an emergency has without ratification.
+ */
+import { hasFeature } from '../../approval/bodies/features.js'
+import type { Path, Hex16, Revision } from '../../approval/types.js'
+import { refusal, type Refusal } from '../../base/errors.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
+import type { Activation } from '../events.js'
+import { isUnderReview, isUnfinished } from '../state/change-index.js'
+import type { Write } from '../state/config-tree.js'
+import { writeRowId, type WriteRow, type ChangeRow } from '../state/records.js'
+import type { State } from '../state/state.js'
+
+/** Returns the emergency on which a write or deletion rests, unless people have ratified it. */
+export function findUnratified(state: State, write: WriteRow): ChangeRow | undefined {
+  const change = state.changes.get(write.restsOn ?? write.changeId)
+  if (change?.review === undefined || change.review.ratified !== undefined) return undefined
+  // The emergency's own rollback is written under its id too.
+  const isItsValue =
+    write.restsOn !== undefined || state.activationOf(change)?.index === write.modRevision
+  return isItsValue ? change : undefined
+}
+
+/** The same for what the activation replaced at this path, which is what its rollback restores. */
+function findUnratifiedBefore(
+  state: State,
+  { index }: Activation,
+  path: Path,
+): ChangeRow | undefined {
+  if (!hasFeature(state.governance, 'authorities')) return undefined
+  const [revision] = state.writeIndex.revisionsBefore(path, index)
+  const write = revision === undefined ? undefined : state.writes.get(writeRowId(path, revision))
+  return write && findUnratified(state, write)
+}
+
+/** Marks the writes that undo this activation, so that a value from an emergency still lapses with it. */
+export function withWhatTheyRestOn(
+  state: State,
+  undone: Activation,
+  writes: readonly Write[],
+): readonly Write[] {
+  return writes.map((write) => {
+    const emergency = findUnratifiedBefore(state, undone, write.op.path)
+    return emergency === undefined ? write : { ...write, restsOn: emergency.changeId }
+  })
+}
+
+/** The write that kept an overdue emergency from lapsing is undone, so the next Tick tries again. */
+export function retryLapse({ changes }: State, changeId: Hex16, index: Revision): void {
+  const change = changes.get(changeId)
+  if (change?.review?.overdue === undefined) return
+  const { overdue: _overdue, ...review } = change.review
+  changes.put(changeId, { ...change, review, updatedIndex: index })
+}
+
+/**
+ * Refuses to bring back what an emergency wrote whose time is over. A change that must end, because it is unratified
+ * itself or half rolled out, may uncover an overdue emergency. That one then lapses in turn.
+ */
+export function checkNotLapsed(
+  state: State,
+  undone: ChangeRow,
+  activation: Activation,
+  paths: readonly Path[],
+): Refusal | null {
+  const mustEnd = isUnderReview(undone) || isUnfinished(undone)
+  for (const path of paths) {
+    const emergency = findUnratifiedBefore(state, activation, path)
+    if (emergency === undefined) continue
+    if (isUnderReview(emergency) && (mustEnd || emergency.review.overdue === undefined)) continue
+    const by = emergency.changeId
+    const message = `That would bring back what the emergency ${by} did to ${path}, which nobody ratified. Propose it as an ordinary change.`
+    return refusal('ROLLBACK_CONFLICT', message, { paths: [{ path, by }] })
+  }
+  return null
+}
+
+/** Reports whether the path holds what this activation wrote, or holds it again and still rests on it. */
+export function stillRestsOn(state: State, { index, changeId }: Activation, path: Path): boolean {
+  const last = state.writeIndex.lastRevision(path) ?? 0
+  return last === index || state.writes.get(writeRowId(path, last))?.restsOn === changeId
+}
+
+/**
+ * Refuses to restore a value that was itself not fully rolled out, because the rollback would give it to all readers.
+ */
+export function checkPreviousRolledOut(
+  state: State,
+  written: Activation['written'],
+  paths: readonly Path[],
+): Refusal | null {
+  const unfinished = written.filter(({ path, previousModRevision }) => {
+    if (!paths.includes(path)) return false
+    const below = state.writes.get(writeRowId(path, previousModRevision))
+    const writer = below && state.changes.get(below.changeId)
+    return isUnfinished(writer) && writer.rollout.moves[0]?.index === previousModRevision
+  })
+  if (unfinished.length === 0) return null
+  const names = unfinished.map(({ path }) => path)
+  const message = machineText.previousNotRolledOut({ list: names.join(', ') })
+  return refusal('ROLLBACK_CONFLICT', message, { paths: names.map((path) => ({ path })) })
+}

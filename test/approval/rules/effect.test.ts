@@ -1,0 +1,79 @@
+/** What a write reaches, by a table, and against the real writers of flat files. */
+import fc from 'fast-check'
+import t from 'tap'
+import { Effect, mayHaveMembers, pathOfName, type Rule } from '../../../src/approval/index.js'
+import { treeOf } from '../../../src/formats/settings/tree.js'
+import { variablesOf } from '../../../src/formats/settings/write/write-env.js'
+import type { Json } from '../../../src/signing/index.js'
+import { casesOf } from '../../support/property-seed.js'
+import { policy, rule } from '../../support/state-machine/harness.js'
+
+function reaches(glob: string, path: string, value: Json, ...rules: Rule[]): boolean {
+  const governed = {
+    featureLevel: 15,
+    policies: () => [{ name: 'one', document: policy(...rules) }],
+  }
+  return new Effect([path], governed, () => mayHaveMembers({ value })).reaches([glob])
+}
+
+await t.test('a write reaches what a reader can take it for', async (t) => {
+  const rows: readonly (readonly [glob: string, path: string, value: Json, expected: boolean])[] = [
+    ['/p/db/**', '/p/db.port', 1, true],
+    ['/p/db/**', '/p/DB-PORT', 1, true],
+    ['/p/db/**', '/p/db~3Aport', 1, true],
+    ['/p/db/**', '/p/dbx', 1, false],
+    ['/p/db/**', '/p/my-db', 1, false],
+    ['/p/db_port', '/p/db/port', 1, true],
+    ['/p/hosts', '/p/hosts~5B0~5D', 1, true],
+    ['/p/*_password', '/p/db/main/password', 1, true],
+    ['/p/*/password', '/p/read/replica.password', 1, true],
+    ['/p/**/password', '/p/a/b_password', 1, true],
+    ['/p/**/password', '/p/a/passwords', 1, false],
+    ['/p/db/port', '/p/db', { port: 1 }, true],
+    ['/p/db_port', '/p/db', { port: 1 }, true],
+    ['/p/*_port', '/p/db', { port: 1 }, true],
+    ['/p/db/port', '/p/db', 'text', false],
+    ['/p/db/port', '/p/db', null, false],
+    ['/p/*/db/**', '/p/shop', {}, true],
+    ['/p/*/db/**', '/p/shop/hosts', [], false],
+    ['/p/shop/db/**', '/p/shop/~layout', {}, true],
+    ['/p/shop/db/**', '/~layout', {}, true],
+    ['/p/shop', '/p/shop/~layout', {}, true],
+    ['/p/shop-admin/**', '/p/shop/~layout', {}, false],
+    ['/sys/groups/ops', '/sys/groups/ops-eu', {}, false],
+    ['/deployments/shop/**', '/deployments/shop-eu/sha256-00', {}, false],
+  ]
+  for (const [glob, path, value, expected] of rows) {
+    t.equal(reaches(glob, path, value), expected, `${path} = ${JSON.stringify(value)}, ${glob}`)
+  }
+})
+
+await t.test('a folder with a rule of its own is free only of globs that name less', async (t) => {
+  const own = rule('own', ['/p/shop-admin/**'])
+  const path = '/p/shop-admin/db.port'
+  t.notOk(reaches('/p/shop/**', path, 1, own))
+  t.ok(reaches('/p/shop/**', path, 1, { id: 'adds', paths: own.paths }))
+  t.ok(reaches('/p/shop/**', path, 1, { ...own, kind: 'emergency' }))
+  t.ok(reaches('/p/shop/admin/**', path, 1, own))
+  t.ok(reaches('/p/*/db/**', path, 1, own))
+})
+
+await t.test('two writes that give one variable reach the path of each other', async (t) => {
+  const joint = fc.constantFrom('/', '.', '-', '_', ':', ' ', 'member')
+  const spelling = fc.tuple(joint, joint, joint).map((joints) => {
+    const text = joints.reduce((all, each, at) => `${all}${each}w${at}`, 'first')
+    const [outer = '', ...inner] = text.split('member')
+    const value = inner.reduceRight<Json>((member, name) => ({ [name]: member }), 1)
+    return [
+      outer.split('/').reduce((folder, name) => pathOfName(folder, name), '/p'),
+      value,
+    ] as const
+  })
+  const holds = fc.property(spelling, spelling, (one, other) => {
+    const [a, b] = [one, other].map((write) => [...variablesOf(treeOf('/p/', [write]))].join())
+    return a === b && reaches(one[0], ...other)
+  })
+  t.doesNotThrow(() => {
+    fc.assert(holds, { numRuns: casesOf(2000) })
+  })
+})

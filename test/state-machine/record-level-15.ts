@@ -1,0 +1,27 @@
+/**
+ * Records test/fixtures/logs/level-15.ndjson: the stories about authority at level 14, and again after the cluster was
+ * raised. The format and the rules of recording are those of record-level-1.ts.
+ *
+ *   npm run build && node dist/test/state-machine/record-level-15.js
+ */
+import { writeFileSync } from 'node:fs'
+import { pathToFileURL } from 'node:url'
+import { textOfLog } from './record-level-1.js'
+import {
+  authorityHarness,
+  authorityStories,
+  Scene,
+} from '../support/state-machine/authority-stories.js'
+import { approved } from '../support/state-machine/required-rollouts.js'
+
+export function recordLevelFifteen(): string {
+  const harness = authorityHarness(14)
+  for (const [at, { run }] of authorityStories.entries()) run(new Scene(harness, `old${at}`))
+  approved(harness, { set: { '/sys/cluster/featureLevel': 15 } })
+  for (const [at, { run }] of authorityStories.entries()) run(new Scene(harness, `new${at}`))
+  harness.apply(harness.checkpointCommand())
+  return textOfLog(harness)
+}
+
+const isMain = import.meta.url === pathToFileURL(process.argv[1] ?? '').href
+if (isMain) writeFileSync('test/fixtures/logs/level-15.ndjson', recordLevelFifteen())
