@@ -117,12 +117,17 @@ export const earlyActivation: Attack = {
       actors.send('mallory', 'activate', later),
     )
 
+    const foreign = await actors.activate({ '/texts/launch': true }, manual)
+    await record.refused('lets an agent activate outside its scope', 'AUTHOR_NOT_ALLOWED', () =>
+      actors.send('agent', 'activate', foreign),
+    )
+
     const ready = await actors.activate({ '/prod/launch': true }, manual)
     record.action("activates alice's approved change with the key of an agent")
     await actors.send('agent', 'activate', ready)
     record.limit(
       await actors.is(ready, 'ACTIVE'),
-      'any active key picks the moment of a manual change',
+      'anybody who may propose it picks the moment of a manual change',
     )
   },
 }
