@@ -196,7 +196,11 @@ function propagateWrites(context: ApplyContext, written: WriteScope, ops: readon
 }
 
 /** Stores the rules for receipts, because the policies may change later. */
-function storeRules({ state }: ApplyContext, rules: readonly EffectiveRule[], digest: Hex32): void {
+export function storeRules(
+  { state }: ApplyContext,
+  rules: readonly EffectiveRule[],
+  digest: Hex32,
+): void {
   if (!state.rules.has(digest)) state.rules.put(digest, { text: rulesText(rules) })
 }
 

@@ -15,6 +15,7 @@ import type { DecisionBody, Id, Ms } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../signing/json.js'
+import { storeRules } from './activation.js'
 import type { ApplyContext, BindingRules, ReadContext } from './apply-context.js'
 import { checkAuthority } from './authority.js'
 import { isUnderReview } from './state/change-index.js'
@@ -52,6 +53,9 @@ export function ratify(
   if (reached) {
     const ratified = { at: state.logTime, index, by }
     state.changes.put(changeId, { ...touched, review: { ...review, ratified } })
+    if (hasFeature(state.governance, 'effects')) {
+      storeRules(context, context.reader.binding(change).rules, rulesDigest)
+    }
     events.push({ kind: 'ratified', changeId, by: by.map((each) => each.person) })
   }
   return storeResult(context, row)

@@ -30,6 +30,7 @@ import {
 import { isThorough } from '../../support/thorough.js'
 import { bodyOf, forged, type Forgery } from './forged-receipt.js'
 import { forgedLineages, honestLineages } from '../../audit/receipt/lineage-cases.js'
+import { forgedReached, grantedBy, honestReached } from '../../audit/receipt/reached-cases.js'
 import { provenBy, type ReceiptCase } from './receipt-verdict.js'
 import { withOneMoreStep } from './step-cases.js'
 import { wrongForms } from './wrong-forms.js'
@@ -59,7 +60,7 @@ export async function publishedCases(): Promise<readonly ReceiptCase[]> {
 export async function receiptCases(): Promise<readonly ReceiptCase[]> {
   const honest = await honestReceipts()
   const { plain, risky, rolledBack, planned, moved } = honest
-  const lineages = await honestLineages()
+  const lineages = { ...(await honestLineages()), ...(await honestReached()) }
   const drafts = [
     ...Object.values(lineages).flatMap((each) => [...alteredLineage(each)]),
     ...[plain, risky, rolledBack, moved].flatMap((each) => [...altered(each)]),
@@ -80,7 +81,8 @@ export async function receiptCases(): Promise<readonly ReceiptCase[]> {
     ...withoutRollback(rolledBack, honest.undone),
     ...madeUpStandings(risky),
     ...Object.entries(lineages).map(([name, each]) => caseOf(`lineage: ${name}`, each)),
-    ...(await forgedLineages()).map(({ name, receipt, verdict }) =>
+    caseOf('one rule grants for all paths, at an older level', await grantedBy('/prod/a', 14)),
+    ...[...(await forgedLineages()), ...(await forgedReached())].map(({ name, receipt, verdict }) =>
       caseOf(`lineage: ${name}`, receipt, { code: `PROOF_${verdict.toUpperCase()}` }),
     ),
     ...(await withAuthenticators()),
