@@ -28,16 +28,7 @@ export interface FlatGlob {
   readonly beginnings: readonly Pattern[]
 }
 
-const flatLists = new WeakMap<readonly Glob[], readonly FlatGlob[]>()
-
-/** The globs of a decoded document, flattened once for each list. */
-export function flattenGlobs(globs: readonly Glob[]): readonly FlatGlob[] {
-  let flat = flatLists.get(globs)
-  if (flat === undefined) flatLists.set(globs, (flat = globs.map(flattenGlob)))
-  return flat
-}
-
-function flattenGlob(glob: Glob): FlatGlob {
+export function flattenGlob(glob: Glob): FlatGlob {
   const beginnings: Pattern[] = []
   let text = ''
   for (const segment of glob.slice(1).split('/')) {

@@ -7,15 +7,14 @@
  */
 import { hasFeature } from '../bodies/features.js'
 import { deploymentsPrefix } from '../deployment-path.js'
-import type { Rule } from '../documents/types.js'
-import { flattenGlobs, flattenPath, matchBeginning, type FlatGlob } from '../forms/flat-name.js'
+import type { Rule, PolicyDocument } from '../documents/types.js'
+import { flattenPath, matchBeginning, flattenGlob, type FlatGlob } from '../forms/flat-name.js'
 import {
   globMatchesSegments,
   globsOverlap,
-  isAtOrBelow,
   isSystemPath,
-  parsedGlobs,
   splitPath,
+  parseGlob,
   type ParsedGlob,
 } from '../forms/path.js'
 import type { NamedPolicy } from '../governed.js'
@@ -25,6 +24,11 @@ import type { Glob, Path } from '../types.js'
 export interface PoliciesAtLevel {
   readonly featureLevel: number
   policies(): Iterable<NamedPolicy>
+}
+
+interface PreparedGlob {
+  readonly segments: ParsedGlob
+  readonly flat: FlatGlob
 }
 
 interface Written {
@@ -46,6 +50,7 @@ export class Effect {
   /** Set once an answer has depended on which paths have rules of their own, and so on every policy. */
   dependsOnAllPolicies = false
   readonly #written: readonly Written[]
+  readonly #commonStart: string
   readonly #governed: PoliciesAtLevel
   readonly #hasMembers: (path: Path) => boolean
 
@@ -56,17 +61,19 @@ export class Effect {
     hasMembers: (path: Path) => boolean = () => false,
   ) {
     this.#written = paths.map(describeWrite)
+    this.#commonStart = findCommonStart(this.#written.flatMap(({ setting }) => setting?.name ?? []))
     this.#governed = governed
     this.#hasMembers = hasMembers
   }
 
   reaches(globs: readonly Glob[]): boolean {
-    return this.#written.some((written) => this.#reachesAny(written, globs))
+    return prepareGlobs(globs).some((glob) => this.#written.some(this.#testFor(glob)))
   }
 
   /** Returns the written paths through which the change reaches these globs. */
   pathsReaching(globs: readonly Glob[]): readonly Path[] {
-    return this.#written.filter((one) => this.#reachesAny(one, globs)).map(({ path }) => path)
+    const tests = prepareGlobs(globs).map((glob) => this.#testFor(glob))
+    return this.#written.filter((one) => tests.some((test) => test(one))).map(({ path }) => path)
   }
 
   /**
@@ -74,30 +81,35 @@ export class Effect {
    * a part of an ordinary rule that lies wholly outside it.
    */
   pathsOutside(permitted: readonly ParsedGlob[]): readonly Path[] {
-    const rules = this.#ordinaryRules()
+    const beyond = [...this.#governed.policies()]
+      .flatMap(({ document }) => document.rules.filter(isOrdinary))
+      .flatMap(({ paths }) => prepareGlobs(paths))
+      .filter(
+        (glob) => this.#isNear(glob) && !permitted.some((one) => globsOverlap(one, glob.segments)),
+      )
     const isOutside = (written: Written): boolean =>
       !permitted.some((glob) => globMatchesSegments(glob, written.segments)) ||
-      rules.some(({ paths }) =>
-        parsedGlobs(paths).some(
-          (glob, at) =>
-            this.#reaches(written, glob, flattenGlobs(paths)[at]) &&
-            !permitted.some((one) => globsOverlap(one, glob)),
-        ),
-      )
+      beyond.some((glob) => this.#reachesIndirectly(written, glob))
     return this.#written.filter(isOutside).map(({ path }) => path)
   }
 
-  #reachesAny(written: Written, globs: readonly Glob[]): boolean {
-    const flat = flattenGlobs(globs)
-    return parsedGlobs(globs).some((glob, at) => this.#reaches(written, glob, flat[at]))
+  #testFor(glob: PreparedGlob): (written: Written) => boolean {
+    const isNear = this.#isNear(glob)
+    return (written) =>
+      globMatchesSegments(glob.segments, written.segments) ||
+      (isNear && this.#reachesIndirectly(written, glob))
   }
 
-  #reaches({ path, segments, setting }: Written, glob: ParsedGlob, flat?: FlatGlob): boolean {
-    if (globMatchesSegments(glob, segments)) return true
-    if (!setting || !flat || !hasFeature(this.#governed, 'effects')) return false
-    const { name, below, isLayout } = setting
+  /** Most globs begin unlike all names of the change. One comparison then saves one for each path. */
+  #isNear({ flat }: PreparedGlob): boolean {
+    if (!hasFeature(this.#governed, 'effects')) return false
     const start = flat.whole[0] ?? ''
-    if (!name.startsWith(start) && !start.startsWith(name)) return false
+    return start.startsWith(this.#commonStart) || this.#commonStart.startsWith(start)
+  }
+
+  #reachesIndirectly({ path, setting }: Written, { segments: glob, flat }: PreparedGlob): boolean {
+    if (setting === undefined) return false
+    const { name, below, isLayout } = setting
     const matched = matchBeginning(flat.whole, name)
     if (matched >= 0 && matched >= this.#ownNameLength(path)) return true
     if (isLayout) return globsOverlap(glob, below)
@@ -115,23 +127,45 @@ export class Effect {
    */
   #ownNameLength(path: Path): number {
     this.dependsOnAllPolicies = true
-    let longest = 0
-    for (const { paths, propose } of this.#ordinaryRules()) {
-      for (const glob of propose === undefined ? [] : paths) {
-        const own = glob.endsWith('/**') ? glob.slice(0, -3) : glob
-        if (own !== '' && isAtOrBelow(path, own)) {
-          longest = Math.max(longest, flattenPath(own).length)
-        }
-      }
+    const named = [...this.#governed.policies()].map(({ document }) => openedPaths(document))
+    for (let end = path.length; end > 0; end = path.lastIndexOf('/', end - 1)) {
+      const folder = path.slice(0, end)
+      if (named.some((paths) => paths.has(folder))) return flattenPath(folder).length
     }
-    return longest
+    return 0
   }
+}
 
-  #ordinaryRules(): readonly Rule[] {
-    return [...this.#governed.policies()].flatMap(({ document }) =>
-      document.rules.filter(({ kind = 'ordinary' }) => kind === 'ordinary'),
-    )
+const isOrdinary = ({ kind = 'ordinary' }: Rule): boolean => kind === 'ordinary'
+
+/** Decoded documents are immutable, so what follows from them is computed once. */
+const knownGlobs = new WeakMap<readonly Glob[], readonly PreparedGlob[]>()
+const knownOpened = new WeakMap<PolicyDocument, ReadonlySet<Path>>()
+
+function prepareGlobs(globs: readonly Glob[]): readonly PreparedGlob[] {
+  let prepared = knownGlobs.get(globs)
+  if (prepared === undefined) {
+    prepared = globs.map((glob) => ({ segments: parseGlob(glob) ?? [], flat: flattenGlob(glob) }))
+    knownGlobs.set(globs, prepared)
   }
+  return prepared
+}
+
+/** Returns the paths and folders that the ordinary rules with `propose` spell out. */
+function openedPaths(policy: PolicyDocument): ReadonlySet<Path> {
+  let opened = knownOpened.get(policy)
+  if (opened === undefined) {
+    const rules = policy.rules.filter((rule) => isOrdinary(rule) && rule.propose !== undefined)
+    opened = new Set(rules.flatMap(({ paths }) => paths.map((glob) => glob.replace(/\/\*\*$/, ''))))
+    knownOpened.set(policy, opened)
+  }
+  return opened
+}
+
+function findCommonStart(names: readonly string[]): string {
+  let start = names[0] ?? ''
+  for (const name of names) while (!name.startsWith(start)) start = start.slice(0, -1)
+  return start
 }
 
 function describeWrite(path: Path): Written {
