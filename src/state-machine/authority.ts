@@ -200,7 +200,7 @@ const notCovered = refusal('NOT_APPROVED', 'The authority does not cover these w
 /** The log index becomes the path's `modRevision`. A path that is created again gets a new `createRevision`. */
 function writeOp(
   state: State,
-  { op, content, restsOn }: Write,
+  { op, content, restsOn, skips }: Write,
   index: Revision,
   changeId: Hex16 | '',
 ): WrittenPath {
@@ -224,7 +224,7 @@ function writeOp(
     ...written,
     at: state.logTime,
     changeId,
-    ...definedFields({ restsOn }),
+    ...definedFields({ restsOn, skips }),
   })
   if (restsOn !== undefined) retryLapse(state, restsOn, index)
   return written

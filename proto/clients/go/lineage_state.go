@@ -124,6 +124,12 @@ func (s *lineageState) takeChange(proposal object, granted []string) error {
 	if plan := proposal.object("rollback").objects("ops"); len(plan) > 0 {
 		ops, undo = append(ops, filtered(plan, isCovered)...), plan
 	}
+	// The rollback of a staged change deletes what it created, and so does the lapse of an emergency over it.
+	for _, base := range bases {
+		if proposal.has("stages") && base.number("modRevision") == 0 {
+			ops = append(ops, opAt(base.text("path"), object{}))
+		}
+	}
 	for _, op := range ops {
 		s.signed[textOfOp(op)] = true
 	}

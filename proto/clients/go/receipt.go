@@ -423,7 +423,8 @@ func (v *verifier) checkRollback() error {
 			return invalid("The approvals did not include a rollback of %s.", path)
 		}
 		revision := base.number("modRevision")
-		if planned != nil {
+		// An emergency over an unfinished rollout lapses to an earlier value than its base.
+		if planned != nil || isUnratified && v.past.write(path, v.rollback.Index) != nil {
 			revision = v.rollback.Index
 		}
 		content := v.past.content(path, revision)

@@ -171,7 +171,9 @@ export function checkRollback(
     }
     const op = body.rollback?.ops?.find((each) => each.path === path)
     const revision = op === undefined ? base.modRevision : rollback.index
-    const content = findWrittenContent(state.records, path, revision)
+    // An emergency over an unfinished rollout lapses to an earlier value than its base.
+    const lapsedTo = isUnratified ? findWrittenContent(state.records, path, rollback.index) : null
+    const content = lapsedTo ?? findWrittenContent(state.records, path, revision)
     if (content === null) {
       return not(missing('way-back', `the restored value of ${path} is not in the receipt`))
     }

@@ -76,6 +76,10 @@ export class LineageState {
     const { changeId, ops, base, rollback } = body
     const { states, signed, changes } = this.#added
     if (changes.has(changeId)) throw new Unproven('the change is there twice')
+    // The rollback of a staged change deletes what it created, and so does the lapse of an emergency over it.
+    for (const { path, modRevision } of body.stages === undefined ? [] : base) {
+      if (modRevision === 0) signed.add(opText({ action: 'delete', path }))
+    }
     const governing = ops.filter(({ path }) => isGoverning(path))
     const bases = new Map(base.map(({ path, modRevision }) => [path, modRevision]))
     const previous = governing.map(({ path }) => this.#stateAt(path).op)

@@ -207,7 +207,9 @@ function restoredRecords(
   if (back.mode !== 'rollback') return [[`activation/${takenBack}`, back]]
   const before = new Map(written.map((each) => [each.path, each.previousModRevision]))
   return back.written.flatMap(({ path, modRevision }) => {
-    const revision = grant?.plan === 'ops' ? modRevision : (before.get(path) ?? 0)
+    const isOwn =
+      grant?.plan === 'ops' || state.writes.get(writeRowId(path, modRevision))?.skips !== undefined
+    const revision = isOwn ? modRevision : (before.get(path) ?? 0)
     const id = writeRowId(path, revision)
     const row = state.writes.get(id)
     return row === undefined ? [] : [[`write/${id}`, row] as const]

@@ -226,9 +226,14 @@ class LineageFinder {
     const back = this.#state.activations.get(takenBack)
     if (back?.mode !== 'rollback' || back.changeId !== changeId) return []
     return back.written.flatMap(({ path, modRevision }) => {
-      const content = this.#state.writes.get(writeRowId(path, modRevision))?.content
+      const { content, skips = modRevision } =
+        this.#state.writes.get(writeRowId(path, modRevision)) ?? {}
       if (content === undefined) return []
-      const position = this.#signerBefore(path, modRevision + 1)
+      // That the path did not exist before a skipped rollout was signed with that rollout.
+      const position = this.#signerBefore(
+        path,
+        (content.kind === 'deleted' ? skips : modRevision) + 1,
+      )
       return [{ position, digest: content.kind === 'detached' ? content.digest : null }]
     })
   }
@@ -245,7 +250,7 @@ class LineageFinder {
       // A rollback wrote the value, either from the change's own plan or from before the change.
       const { grant, index } = this.#activationAt(change?.activation ?? '')
       if (grant?.plan === 'ops') return change?.activation ?? ''
-      before = index
+      before = row?.skips ?? index
     }
   }
 

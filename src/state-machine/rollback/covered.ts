@@ -20,7 +20,7 @@ import { lastWriter, type Write } from '../state/config-tree.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { usableGrant, grantInForce } from './grant.js'
-import { overwrittenPaths, restoredBy } from './plan.js'
+import { overwrittenPaths, restoredBy, restoredByLapse } from './plan.js'
 import {
   checkPreviousRolledOut,
   checkNotLapsed,
@@ -71,7 +71,8 @@ export function findLapse(context: ReadContext, change: ChangeRow): Covered {
     const message = machineText.oneWay({ list: oneWay.join(', ') })
     return refuse(refusal('ROLLBACK_CONFLICT', message, { paths: oneWay }))
   }
-  return findUndoing(context, change, activation, { plan: 'inverse', stays: [] })
+  const restored = restoredByLapse(context, change, activation)
+  return coverRestored(context, change, activation, withWhatTheyRestOn(state, activation, restored))
 }
 
 /** The end of an unfinished rollout at a restore, whose signers sign the resulting state. */
@@ -87,20 +88,31 @@ function findUndoing(
   context: ReadContext,
   change: ChangeRow,
   activation: Activation,
-  grant: Pick<Grant, 'plan' | 'stays'>,
+  grant: Grant,
 ): Covered {
   const { state } = context
   const over = overwrittenPaths(state, change)
   const restored = restoredBy(context, change, grant, activation.written).filter(
     ({ op }) => !over.includes(op.path),
   )
+  const isInverse = grant.plan === 'inverse'
+  const writes = isInverse ? withWhatTheyRestOn(state, activation, restored) : restored
+  return coverRestored(context, change, activation, writes)
+}
+
+function coverRestored(
+  context: ReadContext,
+  change: ChangeRow,
+  activation: Activation,
+  restored: readonly Write[],
+): Covered {
+  const { state } = context
   const ops = restored.map(({ op }) => op)
   const paths = ops.map(({ path }) => path)
-  const isInverse = grant.plan === 'inverse'
   const conflict =
     checkUntouched(state, activation, paths) ??
-    checkPreviousRolledOut(state, activation.written, paths) ??
-    (isInverse ? checkNotLapsed(state, change, activation, paths) : null) ??
+    checkPreviousRolledOut(state, activation, restored) ??
+    checkNotLapsed(state, change, restored) ??
     checkAfterState(context, { kind: change.kind, ops }) ??
     checkWritten(
       context,
@@ -109,10 +121,7 @@ function findUndoing(
   if (conflict !== null) return refuse(conflict)
   // Skips deletions of paths that do not exist, which would be writes without a new revision.
   const moving = restored.filter(({ op, content }) => content ?? state.entries.has(op.path))
-  return {
-    kind: 'covered',
-    writes: isInverse ? withWhatTheyRestOn(state, activation, moving) : moving,
-  }
+  return { kind: 'covered', writes: moving }
 }
 
 /** Refuses if a path was written since, because the rollback would undo that write too. */

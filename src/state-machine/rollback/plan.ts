@@ -22,7 +22,13 @@ import { isUnfinished, isUnderReview } from '../state/change-index.js'
 import { contentAfter, lastWriter, type Parts, type Write } from '../state/config-tree.js'
 import { writeRowId, type ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
-import { checkPreviousRolledOut, checkNotLapsed, stillRestsOn } from './rests-on.js'
+import {
+  checkPreviousRolledOut,
+  checkNotLapsed,
+  stillRestsOn,
+  withWhatTheyRestOn,
+  findUnfinishedBefore,
+} from './rests-on.js'
 
 /**
  * `one-way`: none of its paths can be rolled back. `delay`: its own plan weakens the rules, which needs a delay.
@@ -143,6 +149,26 @@ export function restoredBy(
     })
 }
 
+/**
+ * Returns the writes that end an emergency. Where it has replaced a value that only some readers had, they all get the
+ * one before that. Otherwise any unfinished rollout would let two people set a value for good.
+ */
+export function restoredByLapse(
+  context: ReadContext,
+  change: ChangeRow,
+  activation: Activation,
+): readonly Write[] {
+  const { state } = context
+  const writes = restoredBy(context, change, { plan: 'inverse', stays: [] }, activation.written)
+  if (!hasFeature(state.governance, 'authorities')) return writes
+  return writes.map((write) => {
+    const staged = findUnfinishedBefore(state, activation, write.op.path)
+    if (staged === undefined) return write
+    const content = contentAt(state, staged.path, staged.previousModRevision)
+    return { op: restoringOp(staged.path, content), content, skips: staged.modRevision }
+  })
+}
+
 /** Returns the content that a write left at its path, or undefined if it left none. */
 function contentAt({ writes }: State, path: Path, modRevision: number): EntryContent | undefined {
   const content = writes.get(writeRowId(path, modRevision))?.content
@@ -261,10 +287,12 @@ export function checkTarget(
       contentDigest: change.contentDigest,
     })
   }
-  const paths = ops.map(({ path }) => path)
+  const writes = ops
+    .filter(({ path }) => change.paths.includes(path))
+    .map((op) => ({ op, content: contentAfter(op, parts) }))
   const unfounded =
-    checkPreviousRolledOut(state, activation.written, paths) ??
-    checkNotLapsed(state, change, activation, paths)
+    checkPreviousRolledOut(state, activation, writes) ??
+    checkNotLapsed(state, change, withWhatTheyRestOn(state, activation, writes))
   if (unfounded !== null) return unfounded
   const left = new Map(activation.written.map((write) => [write.path, write]))
   const overwritten: Path[] = []

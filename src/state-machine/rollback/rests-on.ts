@@ -22,16 +22,18 @@ export function findUnratified(state: State, write: WriteRow): ChangeRow | undef
   return isItsValue ? change : undefined
 }
 
-/** The same for what the activation replaced at this path, which is what its rollback restores. */
-function findUnratifiedBefore(
-  state: State,
-  { index }: Activation,
-  path: Path,
-): ChangeRow | undefined {
-  if (!hasFeature(state.governance, 'authorities')) return undefined
+/** Returns the write or deletion that the one at this index replaced, which is what a rollback restores. */
+function writeBefore(state: State, path: Path, index: Revision): WriteRow | undefined {
   const [revision] = state.writeIndex.revisionsBefore(path, index)
-  const write = revision === undefined ? undefined : state.writes.get(writeRowId(path, revision))
-  return write && findUnratified(state, write)
+  return revision === undefined ? undefined : state.writes.get(writeRowId(path, revision))
+}
+
+function findUnratifiedBefore(state: State, path: Path, index: Revision): ChangeRow | undefined {
+  const write = writeBefore(state, path, index)
+  const emergency = write && findUnratified(state, write)
+  if (emergency?.closed === undefined || emergency.closed.index >= index) return emergency
+  // The emergency's rollback left the path alone, because it had the earlier value anyway.
+  return findUnratifiedBefore(state, path, state.activationOf(emergency)?.index ?? 0)
 }
 
 /** Marks the writes that undo this activation, so that a value from an emergency still lapses with it. */
@@ -40,10 +42,27 @@ export function withWhatTheyRestOn(
   undone: Activation,
   writes: readonly Write[],
 ): readonly Write[] {
+  if (!hasFeature(state.governance, 'authorities')) return writes
   return writes.map((write) => {
-    const emergency = findUnratifiedBefore(state, undone, write.op.path)
+    const emergency = findUnratifiedBefore(state, write.op.path, write.skips ?? undone.index)
     return emergency === undefined ? write : { ...write, restsOn: emergency.changeId }
   })
+}
+
+/** Returns the write that the activation replaced at this path, if its rollout never reached all readers. */
+export function findUnfinishedBefore(
+  state: State,
+  { index }: Activation,
+  path: Path,
+): WriteRow | undefined {
+  const write = writeBefore(state, path, index)
+  // Below feature level 15, a deletion was overlooked.
+  if (write?.content.kind === 'deleted' && !hasFeature(state.governance, 'authorities'))
+    return undefined
+  const writer = write && state.changes.get(write.changeId)
+  return isUnfinished(writer) && writer.rollout.moves[0]?.index === write?.modRevision
+    ? write
+    : undefined
 }
 
 /** The write that kept an overdue emergency from lapsing is undone, so the next Tick tries again. */
@@ -61,15 +80,14 @@ export function retryLapse({ changes }: State, changeId: Hex16, index: Revision)
 export function checkNotLapsed(
   state: State,
   undone: ChangeRow,
-  activation: Activation,
-  paths: readonly Path[],
+  writes: readonly Write[],
 ): Refusal | null {
   const mustEnd = isUnderReview(undone) || isUnfinished(undone)
-  for (const path of paths) {
-    const emergency = findUnratifiedBefore(state, activation, path)
+  for (const { op, restsOn } of writes) {
+    const emergency = restsOn === undefined ? undefined : state.changes.get(restsOn)
     if (emergency === undefined) continue
     if (isUnderReview(emergency) && (mustEnd || emergency.review.overdue === undefined)) continue
-    const by = emergency.changeId
+    const [path, by] = [op.path, emergency.changeId]
     const message = `That would bring back what the emergency ${by} did to ${path}, which nobody ratified. Propose it as an ordinary change.`
     return refusal('ROLLBACK_CONFLICT', message, { paths: [{ path, by }] })
   }
@@ -87,17 +105,13 @@ export function stillRestsOn(state: State, { index, changeId }: Activation, path
  */
 export function checkPreviousRolledOut(
   state: State,
-  written: Activation['written'],
-  paths: readonly Path[],
+  undone: Activation,
+  writes: readonly Write[],
 ): Refusal | null {
-  const unfinished = written.filter(({ path, previousModRevision }) => {
-    if (!paths.includes(path)) return false
-    const below = state.writes.get(writeRowId(path, previousModRevision))
-    const writer = below && state.changes.get(below.changeId)
-    return isUnfinished(writer) && writer.rollout.moves[0]?.index === previousModRevision
-  })
-  if (unfinished.length === 0) return null
-  const names = unfinished.map(({ path }) => path)
+  const names = writes
+    .filter(({ op, skips }) => skips === undefined && findUnfinishedBefore(state, undone, op.path))
+    .map(({ op }) => op.path)
+  if (names.length === 0) return null
   const message = machineText.previousNotRolledOut({ list: names.join(', ') })
   return refusal('ROLLBACK_CONFLICT', message, { paths: names.map((path) => ({ path })) })
 }

@@ -128,6 +128,6 @@ export function writtenByStage(
 export function writtenAt(state: State, path: string, modRevision: Revision): WrittenPath {
   const row = state.writes.get(writeRowId(path, modRevision))
   invariant(row !== undefined, 'An activation names a write that is not kept.', { path })
-  const { at: _at, changeId: _changeId, restsOn: _restsOn, ...written } = row
-  return written
+  const { previousModRevision, createRevision, content } = row
+  return { path, modRevision, previousModRevision, createRevision, content }
 }

@@ -2,18 +2,16 @@ import type { ChangeKind, Hex16, Hex32, Op } from '../../approval/types.js'
 import { invariant } from '../../base/invariant.js'
 import type { Json } from '../../signing/json.js'
 import type { EntryContent, WrittenPath } from '../events.js'
-import { writeRowId } from './records.js'
+import { writeRowId, type WriteRow } from './records.js'
 import type { State } from './state.js'
 
 /** The values of detached parts, by digest. */
 export type Parts = ReadonlyMap<Hex32, Json>
 
 /** An op with the resulting content of its path, which is undefined for a deletion. */
-export interface Write {
+export interface Write extends Pick<WriteRow, 'restsOn' | 'skips'> {
   readonly op: Op
   readonly content: EntryContent | undefined
-  /** The unratified emergency from which a rollback has this content. */
-  readonly restsOn?: Hex16
 }
 
 /** Returns the content of the path after this op, or undefined for a deletion. */

@@ -66,6 +66,8 @@ export interface WriteRow {
   readonly content: EntryContent | { readonly kind: 'deleted' }
   /** Set if a rollback has brought back what this emergency wrote, before its ratification (feature level 15). */
   readonly restsOn?: Hex16
+  /** Set if a lapse has restored the value from before the unfinished rollout at this revision (feature level 15). */
+  readonly skips?: Revision
 }
 
 /** `change/<changeId>`: the state of a change. Its signed bytes are in revision rows. */

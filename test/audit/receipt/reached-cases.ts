@@ -6,6 +6,7 @@ import type { JsonObject } from '../../../src/signing/index.js'
 import { activeEmergency, breakGlass } from '../../support/state-machine/emergencies.js'
 import { day, json, policy, rule } from '../../support/state-machine/harness.js'
 import { quorum, type ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
+import { stages } from '../../support/state-machine/required-rollouts.js'
 import { bodyOf, forged } from '../../system/clients/forged-receipt.js'
 import {
   companyHarness,
@@ -52,6 +53,7 @@ export async function honestReached() {
     restored,
     ratifiedLater: await ratified(),
     lapsed: await late.harness.receipt(late.changeId),
+    ...(await afterSkippedRollout()),
   }
 }
 
@@ -78,6 +80,24 @@ export function lapsedLate() {
   harness.tick(day)
   harness.certify()
   return { harness, changeId }
+}
+
+/** An emergency lapses to the values from before the rollout that it overwrote. A later rollback restores those again. */
+export async function afterSkippedRollout() {
+  const harness = companyHarness({}, 15)
+  harness.carry({ by: 'alice', set: { '/prod/a': 1, '/prod/b': 1 } }, quorum)
+  settle(harness)
+  harness.carry(
+    { by: 'alice', set: { '/prod/a': 2, '/prod/b': null, '/prod/c': 2 }, stages },
+    quorum,
+  )
+  const changeId = activeEmergency(harness, { '/prod/a': 9, '/prod/b': 9, '/prod/c': 9 })
+  settle(harness)
+  harness.tick(day)
+  const skipping = await receiptOf(harness, changeId)
+  const later = harness.carry({ by: 'alice', set: { '/prod/a': 3, '/prod/c': 3 } }, quorum).changeId
+  harness.askRollback('alice', later)
+  return { skipping, afterSkipping: await receiptOf(harness, later) }
 }
 
 const failing =

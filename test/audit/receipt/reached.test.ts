@@ -6,7 +6,13 @@ import { ProvenCursor } from '../../../src/client/proven-cursor.js'
 import { encodeCanonical } from '../../../src/signing/index.js'
 import { json } from '../../support/state-machine/harness.js'
 import { honestLineages } from './lineage-cases.js'
-import { forgedReached, grantedBy, honestReached, lapsedLate } from './reached-cases.js'
+import {
+  forgedReached,
+  grantedBy,
+  honestReached,
+  lapsedLate,
+  afterSkippedRollout,
+} from './reached-cases.js'
 
 function outcome(receipt: Receipt): string {
   const clusterId = receipt.proof.checkpoint.origin.split('/')[1] ?? ''
@@ -52,4 +58,13 @@ await t.test('a proven watch follows an emergency that comes back and then lapse
     const receipt = await harness.receiptBytes(batch.changeId)
     t.equal(cursor.takes({ kind: 'batch', more: false, ...batch, receipt }), true)
   }
+})
+
+await t.test('a lapse over an unfinished rollout proves the values from before that', async (t) => {
+  const { skipping } = await afterSkippedRollout()
+  const clusterId = skipping.proof.checkpoint.origin.split('/')[1] ?? ''
+  const written = [{ value: 1 }, { value: 1 }, { kind: 'deleted' }].map((content) => ({ content }))
+  t.match(checkReceipt(skipping, { kind: 'genesis', clusterId }), {
+    change: { takenBack: { written } },
+  })
 })

@@ -211,6 +211,30 @@ const emergencies: readonly Story[] = [
     at15: 1,
   },
   {
+    name: 'an emergency over an unfinished rollout lapses to the values from before that',
+    run(scene) {
+      scene.rules(all, glass('**'))
+      scene.set({ a: 1, b: 1 })
+      scene.set({ a: 2, b: null, c: 2 }, { stages })
+      scene.emergency({ a: 9, b: 9, c: 9 })
+      scene.harness.tick(6 * minute)
+      return ['a', 'b', 'c'].map((path) => scene.value(path))
+    },
+    at14: [9, 9, 9],
+    at15: [1, 1, null],
+  },
+  {
+    name: 'a value that an undone emergency only repeated can still come back',
+    run(scene) {
+      scene.rules(all, glass('**'))
+      scene.set({ a: 1, b: 1 })
+      scene.undo(scene.emergency({ a: 1, b: 9 }), { b: 1 })
+      return scene.rollBack(scene.set({ a: 2 }))
+    },
+    at14: 'ROLLED_BACK',
+    at15: 'ROLLED_BACK',
+  },
+  {
     name: 'a partial rollback does not end the review of an emergency',
     run(scene) {
       scene.rules(all, { ...glass('**'), ...undoable })
@@ -289,6 +313,16 @@ const grants: readonly Story[] = [
     },
     at14: 'OPEN',
     at15: 'BODY_INVALID',
+  },
+  {
+    name: 'a deletion that was stopped in its first stage does not reach everybody by a rollback',
+    run(scene) {
+      scene.rules(all)
+      scene.set({ a: 1 })
+      return scene.rollBack(scene.undo(scene.set({ a: null }, { stages }), { a: 1 }))
+    },
+    at14: 'ROLLED_BACK',
+    at15: 'ROLLBACK_CONFLICT',
   },
   {
     name: 'a grant follows a stricter policy',

@@ -82,6 +82,9 @@ class LineageState:
             self._writers[path], self._bases[path] = change_id, max(last, named)
         plan = proposal.get('rollback', {}).get('ops', [])
         self._signed.update(map(_text_of, proposal['ops'] + [op for op in plan if op['path'] in granted]))
+        if 'stages' in proposal:
+            # The rollback of a staged change deletes what it created, and so does the lapse of an emergency over it.
+            self._signed.update(_text_of(_op_at(each['path'], {})) for each in proposal['base'] if each['modRevision'] == 0)
         self._undo[change_id] = {op['path']: op for op in plan or undo if op['path'] in granted} if granted else None
 
     def take_rollback(self, change_id: str, paths: list[str]) -> None:

@@ -47,6 +47,9 @@ class PastState:
             return {'kind': 'deleted'}
         return _known(member(self._write(path, revision), 'content'), forms.stored_content, path)
 
+    def has_write(self, path: str, revision: int) -> bool:
+        return self._write(path, revision) is not None
+
     def _document(self, folder: str, name: str, name_field: str, form: Form) -> dict[str, Any]:
         content = member(self._row(folder + name), 'content')
         document = member(content, 'value') if member(content, 'kind') == 'value' else None

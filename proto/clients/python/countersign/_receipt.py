@@ -274,7 +274,9 @@ def _check_rollback(
     for path in (each['path'] for each in rollback['written']):
         _valid(path in base, 'The rollback wrote a path that the change did not write.')
         _valid(is_unratified or path in granted, f'The approvals did not include a rollback of {path}.')
-        content = past.content(path, rollback['index'] if path in planned else base[path])
+        # An emergency over an unfinished rollout lapses to an earlier value than its base.
+        is_own = path in planned or (is_unratified and past.has_write(path, rollback['index']))
+        content = past.content(path, rollback['index'] if is_own else base[path])
         _valid(path not in planned or _is_written_by(planned[path], content), f'{path} got another value than the change names.')
         restored[path] = content
     return rollback, restored
