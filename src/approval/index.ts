@@ -122,6 +122,7 @@ export {
 
 // Paths, globs, ids and durations.
 export {
+  globCovers,
   globMatches,
   globsOverlap,
   globMatchesSegments,
@@ -186,6 +187,7 @@ export {
   type Release,
 } from './release.js'
 export { isPlanSummary, planActions, type PlanAction, type PlanSummary } from './plan-summary.js'
+export { isRestrictedBy, overlapsSome, restrictionsAgainst } from './read-rights.js'
 export { isLayoutPath, layoutPathOf } from './layout-path.js'
 export {
   emptyLayout,

@@ -53,7 +53,7 @@ export { earlierObjections, type ObjectionSource } from './proposals/earlier-obj
 export { requestOfInverse } from './proposals/inverse.js'
 export { requestOf, titleOf, type ProposalRequest } from './proposals/request.js'
 export { fetchPublicFiles, type PublicFiles } from './public-files.js'
-export { composeReadToken, composeReadTokenAsync, type ReadAs } from './read-token.js'
+export { composeReadToken, composeReadTokenAsync, ReadTokens, type ReadAs } from './read-token.js'
 export {
   generateIdentity,
   openSealed,

@@ -1,6 +1,8 @@
 /** Reads the replicated state: views for readers, the input of risk reports, evidence, and replays of the audit log. */
 export type * from './views.js'
 export type * from './incidents/incident-view.js'
+export { ReadFilter, restrictedText } from './access/read-filter.js'
+export { shownByReceipt } from './access/shown-by-receipt.js'
 export type { Difference } from './audit/entry-replay.js'
 export type {
   ActivationEvidence,

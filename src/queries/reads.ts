@@ -18,6 +18,8 @@ import type { Steps } from '../base/steps.js'
 import type { Subject } from '../risk/index.js'
 import { compareCodeUnits, type Json } from '../signing/index.js'
 import type { ClusterConstants, ReadContext } from '../state-machine/apply-context.js'
+import type { ReadFilter } from './access/read-filter.js'
+import { filterFor, refusalForSigner } from './access/state-filters.js'
 import { evidenceOf, type FoundEvidence } from './audit/evidence.js'
 import { changeView, milestonesOf, waitingReviews } from './changes/change-view.js'
 import { pathsOfAll } from '../state-machine/paths-of-all.js'
@@ -114,6 +116,8 @@ export interface MachineReads {
   change(changeId: Hex16, requester?: string, revisions?: 'all' | 'latest'): ChangeView | undefined
   /** Returns the paths of all revisions, because all are kept as signed. Empty for an unknown change. */
   pathsOf(changeId: Hex16): readonly Path[]
+  /** Returns what this person may read now. Null is an anonymous reader. */
+  filterFor(person: Id | null): ReadFilter
   milestones(changeId: Hex16): Milestones
   /** Returns no writes for an unknown change. */
   firstWrites(changeId: Hex16): FirstWrites
@@ -141,7 +145,7 @@ export interface MachineReads {
   /** Returns undefined if the change was neither blamed nor rolled back. */
   incident(changeId: Hex16): IncidentView | undefined
   preview(command: Command): PreviewView
-  /** Returns the command's refusal with help for its sender added. */
+  /** Returns the command's refusal with help for its sender added, and without what they may not read. */
   explained(command: Command, refusal: Refusal): Refusal
   /** Oldest first. */
   openChanges(): readonly OpenListed[]
@@ -188,6 +192,7 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
       const change = current().state.changes.get(changeId)
       return change === undefined ? [] : pathsOfAll(current(), change)
     },
+    filterFor: (person) => filterFor(current, person),
     milestones: (changeId) => {
       const change = current().state.changes.get(changeId)
       return change === undefined ? {} : milestonesOf(current(), change)
@@ -212,7 +217,8 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
     incidents: (page) => listIncidents(current(), page),
     incident: (changeId) => incidentOf(current(), changeId),
     preview: (command) => previewOf(current(), command, attempt),
-    explained: (command, refusal) => explainRefusal(current(), command, refusal),
+    explained: (command, refusal) =>
+      refusalForSigner(current(), command, explainRefusal(current(), command, refusal)),
     openChanges: () => listOpen(current().state),
     reported: (changeId) => reportedOn(current().state, changeId),
     subject: (changeId) =>

@@ -25,6 +25,7 @@ import type { Refusal } from '../base/errors.js'
 import type { Envelope } from '../signing/index.js'
 import type { Activation, EntryContent, MachineEvent } from '../state-machine/events.js'
 import type { CheckSummary, CheckView } from '../state-machine/checks/standing.js'
+import type { ReadFilter } from './access/read-filter.js'
 
 export interface EntryView {
   readonly path: Path
@@ -44,8 +45,8 @@ export type Viewer = Reader | 'tree'
 
 /** The access filter for a read that limits how much it scans, and so must apply the filter itself. */
 export interface Restricted {
-  /** Absent if every path is readable. A change is left out if any of its revisions has a path that is not. */
-  readonly sees?: (path: Path) => boolean
+  /** Absent if every path is readable. */
+  readonly access?: Pick<ReadFilter, 'sees' | 'seesChange'>
 }
 
 /** A value in a staged rollout. A reader whom it has reached sees this `modRevision` as the entry's. */

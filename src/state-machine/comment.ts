@@ -3,6 +3,7 @@
  * `updatedIndex` alone, so nothing that counts approvals or objections can see them.
  */
 import { limits } from '../approval/limits.js'
+import { mayRead } from '../approval/read-rights.js'
 import type { CommentBody } from '../approval/types.js'
 import { definedFields } from '../base/defined-fields.js'
 import { refusal, type Refusal } from '../base/errors.js'
@@ -10,7 +11,6 @@ import { machineText } from '../base/refusals/machine-texts.js'
 import type { Admitted } from './admit.js'
 import { decodeStoredRevision, type ApplyContext, type ReadContext } from './apply-context.js'
 import { findChange } from './decide.js'
-import { mayRead } from './may-read.js'
 import { pathsOfAll } from './paths-of-all.js'
 import { refuse, type Refused } from './refused.js'
 import { entryOfChangeRowId, type Accepted, type ChangeRow } from './state/records.js'
@@ -65,7 +65,7 @@ function checkWriter(
   }
   const { state } = context
   if (state.governance.readers.size === 0) return null
-  if (pathsOfAll(context, change).every((path) => mayRead(state, id, path))) return null
+  if (pathsOfAll(context, change).every((path) => mayRead(state.governance, id, path))) return null
   return refusal('NOT_A_READER', `${id} may not read this change, and so cannot comment on it.`)
 }
 

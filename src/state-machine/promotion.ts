@@ -7,12 +7,12 @@ import {
   findUnpromotable,
   type Promotion,
 } from '../approval/rules/promotion.js'
+import { mayRead } from '../approval/read-rights.js'
 import type { Ms, Path, ProposeBody } from '../approval/types.js'
 import { definedFields } from '../base/defined-fields.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import type { BindingRules, ReadContext } from './apply-context.js'
 import type { EntryContent } from './events.js'
-import { mayRead } from './may-read.js'
 import { isSame } from './rollback/plan.js'
 import { findUnratified } from './rollback/rests-on.js'
 import { undoesRecentChange } from './stages/required.js'
@@ -39,7 +39,7 @@ export function checkPromotion(
   const paths = body.ops.map(({ path }) => path)
   const promotions = requiredPromotions(binding.rules, paths, binding.effect)
   // The answer would tell the author whether they have guessed a value that they may not read.
-  const hidden = promotions.find(({ source }) => !mayRead(state, body.person, source))
+  const hidden = promotions.find(({ source }) => !mayRead(state.governance, body.person, source))
   if (hidden !== undefined) {
     return notPromoted([{ ...hidden, fault: `${body.person} may not read ${hidden.source}.` }])
   }

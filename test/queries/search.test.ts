@@ -143,11 +143,12 @@ await t.test('with ten thousand changes', async (t) => {
   })
   await t.test('where a call stops does not tell what closed changes say', (t) => {
     const sees = (path: string) => path === '/prod/key-0'
+    const access = { sees, seesChange: (id: string) => reads.pathsOf(id).every(sees) }
     const [hit, miss] = ['hay', 'straw'].map((word) =>
-      reads.search({ words: [word], limit: 1, sees }),
+      reads.search({ words: [word], limit: 1, access }),
     )
     t.strictSame(hit, miss)
-    t.strictSame(everything(reads, { limit: 10, sees }).ids, [oldest])
+    t.strictSame(everything(reads, { limit: 10, access }).ids, [oldest])
     t.end()
   })
 })

@@ -1,3 +1,4 @@
+import { View } from '../../src/daemons/edge/view.js'
 import { CountersignError } from '../../src/base/errors.js'
 import type { ChangeState } from '../../src/approval/index.js'
 import type { IncidentSummary } from '../../src/queries/incidents/incident-view.js'
@@ -119,7 +120,8 @@ export class FakeNode implements NodePort {
   failures: NodeStatus['failures'] = []
   refuseClients = (): void => undefined
   readonly present = {
-    ...{ get: () => undefined, list: () => [], pathsOf: () => [], revision: () => 0 },
+    ...{ get: () => undefined, list: () => [], revision: () => 0 },
+    filterFor: (person: string | null) => new View([]).filterFor(person),
     clusterId: () => this.clusterId,
   }
   raft: RaftStatus = leaderRaft

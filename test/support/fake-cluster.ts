@@ -168,7 +168,7 @@ export class FakeNode implements NodePort {
       revision: () => machine.status().appliedIndex,
       get: (path, viewer) => reads.get(path, viewer),
       list: (prefix, page, viewer) => reads.list(prefix, page, viewer),
-      pathsOf: (id) => reads.change(id)?.paths ?? [],
+      filterFor: (person) => reads.filterFor(person),
     }
   }
 

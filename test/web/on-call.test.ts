@@ -218,7 +218,7 @@ await t.test(
     const alice = await arrive(t, 'alice')
     const { changeId: written } = (await stage.client.get('/sys/readers/treasury')).value
     for (const [page, outcome] of [
-      [bob, /The proof would show restricted values/],
+      [bob, /bob is not allowed to read the entries of the audit log/],
       [alice, /Complete under \/prod\/none\//],
     ] as const) {
       await stage.until(
@@ -230,6 +230,9 @@ await t.test(
       await page.getByRole('button', { name: 'Make the evidence' }).click()
       await page.getByText(outcome).waitFor()
     }
+    for (const page of [bob, alice]) await page.goto(new URL('/#/audit', page.url()).href)
+    await bob.getByText(/bob is not allowed to read the entries/).waitFor()
+    await alice.getByText(/This browser has verified that these/).waitFor()
     await alice.getByRole('link', { name: 'Values', exact: true }).click()
     await alice.getByRole('link', { name: limit }).waitFor()
     await picture(alice, 'night-4-values')

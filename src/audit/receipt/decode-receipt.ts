@@ -1,5 +1,4 @@
 /** Decodes receipt files strictly: exactly the expected fields, each in its canonical encoding. */
-import type { Path, ProposeBody } from '../../approval/types.js'
 import { decodeUtf8 } from '../../signing/base64.js'
 import { decodeCanonical } from '../../signing/canonical-json.js'
 import type { Envelope } from '../../signing/envelope.js'
@@ -52,21 +51,6 @@ export function decodeReceiptFile(bytes: Uint8Array): Parsed<ReceiptFile> {
     if (format === receiptFormat) return { kind: 'receipt', receipt: expectReceipt(json) }
     if (format === restoredStateFormat) return { kind: 'stood', stood: expectRestoredState(json) }
     throw new MalformedField(`its format is not ${receiptFormat}`)
-  })
-}
-
-/**
- * Returns the paths written by the earlier changes in a receipt's lineage. The bytes must be trusted. Only a rollback's
- * lineage has changes outside /sys/, so other receipts are not decoded.
- */
-export function pathsInLineage(bytes: Uint8Array): readonly Path[] {
-  if (!Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes('"takenBack"')) return []
-  const decoded = decodeReceiptFile(bytes)
-  if (decoded.kind === 'refused' || decoded.value.kind !== 'receipt') return []
-  return (decoded.value.receipt.lineage?.before ?? []).flatMap((step) => {
-    if ('rollback' in step) return []
-    const body = JSON.parse(new TextDecoder().decode(step.revision.body)) as ProposeBody
-    return body.ops.map(({ path }) => path)
   })
 }
 

@@ -1,12 +1,7 @@
 /** Encodes and verifies receipts, which prove offline that a change took effect. This folder does no I/O. */
 export { dense, renderReceipt, type ProvenActivation, type Receipt } from './receipt.js'
 export { excerptOf, renderExcerpt } from './excerpt.js'
-export {
-  decodeReceiptFile,
-  looksLikeReceipt,
-  pathsInLineage,
-  type ReceiptFile,
-} from './decode-receipt.js'
+export { decodeReceiptFile, looksLikeReceipt, type ReceiptFile } from './decode-receipt.js'
 export { renderPromise, signPromise, type PromisedPosition } from './promise.js'
 export { checkCluster, type Trust } from './check-cluster.js'
 export {

@@ -10,7 +10,7 @@ import {
 } from '../../client/audit-log/index.js'
 import type { ScopeTexts } from '../../client/evidence/index.js'
 import { exportEvidence } from './evidence.js'
-import { newestLogUrl } from './trust.js'
+import { logTokenOf, newestLogUrl } from './trust.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { badInput, usage } from '../../base/failures.js'
@@ -77,7 +77,7 @@ async function write(session: Session, place: string | undefined, options: Optio
     throw usage('With --json the export must go to a file.', 'Add --out <file>.')
   const first = indexIn(options.from ?? '0')
   const log = place ?? (await newestLogUrl(session))
-  const source = await openLogSource(log, resolve)
+  const source = await openLogSource(log, resolve, logTokenOf(session))
   const { size, origin } = source.signed.checkpoint
   const { line } = exportFormats[format]
   const file =
@@ -111,7 +111,10 @@ async function check(session: Session, place: string | undefined, name: string):
     output.progress(`${lines} lines checked`)
   })
   if (place !== undefined) {
-    const chain = await chainAt(await openLogSource(place, resolve), last.index)
+    const chain = await chainAt(
+      await openLogSource(place, resolve, logTokenOf(session)),
+      last.index,
+    )
     if (chain === null) throw altered(name, `leaf ${last.index}: the log has no such leaf`)
     if (chain !== last.chain) throw altered(name, 'its leaves do not match the log')
   }

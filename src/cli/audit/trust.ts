@@ -5,7 +5,12 @@ import { epochPath, logOriginName } from '../../approval/index.js'
 import { parseTrustPolicy, policyOfNodes, type TrustPolicy } from '../../audit/index.js'
 import type { Trust } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { readCurrent, type ClusterDirectory, type CountersignClient } from '../../client/index.js'
+import {
+  readCurrent,
+  ReadTokens,
+  type ClusterDirectory,
+  type CountersignClient,
+} from '../../client/index.js'
 import { readNodes } from '../governed-documents.js'
 import { readBytes, readJsonBytes } from '../../formats/index.js'
 import { usage } from '../../base/failures.js'
@@ -15,6 +20,7 @@ import {
   trustInFolder,
   trustInGenesis,
   withRestores,
+  type LogToken,
 } from '../../client/audit-log/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -110,6 +116,21 @@ export async function newestLogUrl(session: Session): Promise<string> {
   const [newest] = shown.flat().sort((a, b) => Number(b.size - a.size))
   if (newest === undefined) throw lastError
   return newest.url
+}
+
+/**
+ * Whoever gets a token can use it for some minutes. So a server that is no node of the cluster gets one only with `--as`,
+ * and never because of $COUNTERSIGN_AS.
+ */
+export function logTokenOf(session: Session): LogToken {
+  let tokens: Promise<ReadTokens | undefined> | undefined
+  return async (url) => {
+    const { nodes = [] } = (await session.clusterIfThere()) ?? {}
+    const isNode = nodes.some(({ status }) => url.startsWith(`http://${status}/`))
+    if (!isNode && session.options.as === undefined) return undefined
+    tokens ??= session.readAs().then(({ readAs }) => readAs && new ReadTokens(readAs))
+    return (await tokens)?.current(0)
+  }
 }
 
 export function resolveMirror({ directory, resolve }: Session, given: string | undefined): string {

@@ -4,7 +4,7 @@ import { decodeLeaf } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { toHex } from '../../signing/index.js'
 import { logAddress } from '../../client/audit-log/index.js'
-import { readTrustPolicy, type TrustedLog } from '../audit/trust.js'
+import { logTokenOf, readTrustPolicy, type TrustedLog } from '../audit/trust.js'
 import { copyLog, logFolder, writeClusterFiles, type CopiedLog } from '../../provisioning/index.js'
 import { askNodes, dialNode, type BackupTarget } from './backup-target.js'
 import type { OpenSession } from '../command-module.js'
@@ -71,6 +71,7 @@ async function backUp(
   const copied = await copyLog({
     cluster,
     timeoutMs: session.isTimeoutGiven ? session.timeoutMs() : undefined,
+    token: logTokenOf(session),
     dial: (address) => dialNode(session, address),
     wallMs: () => session.environment.wallMs(),
     onProgress: progressLine(session),

@@ -19,6 +19,7 @@ import {
 import { badSignalLine, badSignalsOf } from '../incidents/bad-signals.js'
 import { ratificationText } from '../present/state.js'
 import { rolloutText } from '../present/rollout.js'
+import { openLogWarning } from './open-log.js'
 import { plainJson } from '../present/plain-json.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { findLevelGains, levelGainLines } from './level-gains.js'
@@ -59,6 +60,10 @@ export function define(command: Command, open: OpenSession): void {
     const raise = findLevelGains(
       Math.max(...reached.map(({ status }) => status?.featureLevel ?? 0)),
     )
+    const { nodes = [] } = (await clusterIfThere()) ?? {}
+    const answering = nodes.filter((node) => addresses.includes(node.client))
+    const warning = await openLogWarning(client, answering, eachNodeMs)
+    if (warning !== null) output.warn(escapeLine(warning))
     output.result(
       {
         nodes: answers.map(({ address, status, error }) => ({

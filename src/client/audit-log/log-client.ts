@@ -28,6 +28,9 @@ import {
   refusalBytesMax,
 } from './limits.js'
 
+/** Returns a read token for the log at this address, or undefined if there is none for it. */
+export type LogToken = (url: string) => Promise<string | undefined>
+
 interface LogClientOptions {
   /** The log's URL prefix, without a trailing slash. */
   readonly url: string
@@ -37,6 +40,8 @@ interface LogClientOptions {
   readonly timeoutMs?: number
   /** If true, a request that timed out is not retried, because the caller has other servers to try. */
   readonly isImpatient?: boolean
+  /** It is called only after the server has asked for a token. */
+  readonly token?: LogToken | undefined
 }
 
 type Answer =
@@ -48,6 +53,7 @@ type Answer =
 
 export class LogClient {
   readonly #options: LogClientOptions
+  #needsToken = false
 
   constructor(options: LogClientOptions) {
     this.#options = options
@@ -123,13 +129,26 @@ export class LogClient {
   async #get(path: string, bytesMax: number, isFresh: boolean): Promise<Answer> {
     const { url, wait, signal, isImpatient = false, timeoutMs = answerTimeoutMs } = this.#options
     const where = `${url}/${path}`
+    const hasTriedToken = this.#needsToken
     for (let attempt = 1; ; attempt++) {
+      // Opening a key may wait for its owner, so it is outside the time limit.
+      const token = hasTriedToken ? await this.#options.token?.(url) : undefined
+      const headers = {
+        'user-agent': `countersign/${version()}`,
+        ...(isFresh && { 'cache-control': 'no-cache' }),
+        ...(token !== undefined && { authorization: `Bearer ${token}` }),
+      }
       try {
         return await withTimeout(timeoutMs, signal, (limited) =>
-          this.#once(where, bytesMax, isFresh, limited),
+          this.#once(where, bytesMax, headers, limited),
         )
       } catch (thrown) {
         signal.throwIfAborted()
+        if (thrown instanceof CountersignError) {
+          if (hasTriedToken) throw thrown
+          this.#needsToken = true
+          return this.#get(path, bytesMax, isFresh)
+        }
         const failure = failureOf(where, thrown)
         const isOverdue = isImpatient && isTimeout(thrown)
         if (attempt === attemptsMax || isOverdue || !isRetryable(thrown)) throw failure
@@ -141,19 +160,16 @@ export class LogClient {
   async #once(
     where: string,
     bytesMax: number,
-    isFresh: boolean,
+    headers: Readonly<Record<string, string>>,
     signal: AbortSignal,
   ): Promise<Answer> {
-    const response = await fetch(where, {
-      signal,
-      headers: {
-        'user-agent': `countersign/${version()}`,
-        ...(isFresh && { 'cache-control': 'no-cache' }),
-      },
-    })
+    const response = await fetch(where, { signal, headers })
     if (response.status === 404 || response.status === 410) {
-      const refusal = await readBounded(response.body, refusalBytesMax)
-      return { kind: 'missing', entriesFrom: refusal === null ? 0 : statedStart(refusal) }
+      const start = (await errorIn(response)).details?.entriesFrom
+      return { kind: 'missing', entriesFrom: Number.isSafeInteger(start) ? Number(start) : 0 }
+    }
+    if (response.status === 401 || response.status === 403) {
+      throw refusedReader(where, await errorIn(response)) ?? new BadStatus(response.status)
     }
     if (!response.ok) {
       await response.body?.cancel()
@@ -164,20 +180,33 @@ export class LogClient {
   }
 }
 
-/** Reads the index of the first retained entry from a node's error body. Returns 0 if the body has none. */
-function statedStart(body: Uint8Array): number {
+interface NodeError {
+  readonly code?: unknown
+  readonly message?: unknown
+  /** `entriesFrom` is the index of the first retained entry. */
+  readonly details?: { readonly entriesFrom?: unknown }
+}
+
+async function errorIn(response: Response): Promise<NodeError> {
+  const body = await readBounded(response.body, refusalBytesMax)
+  if (body === null) return {}
   try {
-    const { error } = JSON.parse(new TextDecoder().decode(body)) as Partial<ErrorBody>
-    const start = error?.details?.entriesFrom
-    return Number.isSafeInteger(start) ? Number(start) : 0
+    return (
+      (JSON.parse(new TextDecoder().decode(body)) as { readonly error?: NodeError }).error ?? {}
+    )
   } catch {
     // A server that is not a Countersign node sends its own error page.
-    return 0
+    return {}
   }
 }
 
-interface ErrorBody {
-  readonly error: { readonly details?: { readonly entriesFrom?: unknown } }
+function refusedReader(url: string, { code, message }: NodeError): CountersignError | null {
+  if (code !== 'TOKEN_NEEDED' && code !== 'NOT_A_READER' && code !== 'TOKEN_REFUSED') return null
+  const next =
+    code === 'TOKEN_REFUSED'
+      ? 'Check --audience, and the clock of this machine.'
+      : 'Add --as NAME, with the key of a reader whom every document under /sys/readers/ names.'
+  return new CountersignError(code, String(message), { details: { url, next } })
 }
 
 /** An HTTP error status other than 404 and 410. */

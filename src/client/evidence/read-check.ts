@@ -1,15 +1,8 @@
 /**
  * Refuses a proof with a path that its exporter may not read. Leaves cannot be cut, and the file is made to be handed
- * on. This prevents a mistake and is no barrier: `/tlog/` serves the same leaves to everybody (docs/read-access.md).
+ * on. This prevents a mistake where the leaves come from a mirror, or from a node with an open log (docs/read-access.md).
  */
-import {
-  globMatches,
-  isPath,
-  isSystemPath,
-  parsedGlobs,
-  type Path,
-  type Readers,
-} from '../../approval/index.js'
+import { isPath, isRestrictedBy, type Path, type Readers } from '../../approval/index.js'
 import type { LeafFields } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
@@ -32,9 +25,7 @@ export async function readCheckOf(
   const unchecked = new Set(await access.restrictions())
   return async (leaf) => {
     for (const path of unchecked.size === 0 ? [] : pathsIn(leaf)) {
-      const covering = [...unchecked].filter(({ paths }) =>
-        parsedGlobs(paths).some((glob) => globMatches(glob, path)),
-      )
+      const covering = [...unchecked].filter((readers) => isRestrictedBy([readers], path))
       if (covering.length > 0) await access.read(path).catch(explain)
       // Each document that covers a readable path names the reader.
       for (const readers of covering) unchecked.delete(readers)
@@ -51,7 +42,7 @@ function pathsIn({ body: { cmd, written } }: LeafFields): readonly Path[] {
   return [ops, written]
     .flat()
     .map((write) => (isObject(write) ? write['path'] : undefined))
-    .filter((path): path is Path => typeof path === 'string' && isPath(path) && !isSystemPath(path))
+    .filter((path): path is Path => typeof path === 'string' && isPath(path))
 }
 
 /** The message names no path, because the exporter should not learn that it exists. */

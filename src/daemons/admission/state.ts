@@ -7,7 +7,7 @@ import {
   type NotApproved,
 } from '../../client/deployments/index.js'
 import type { Copy } from '../edge/index.js'
-import { pathsOpenTo } from '../../server/access/index.js'
+import { isActivePerson } from '../../server/access/index.js'
 import { admissionLimits } from './limits.js'
 import { readPolicy, type Policy } from './policy.js'
 import { ReleaseHistory, type Releases } from './release-history.js'
@@ -117,7 +117,10 @@ export class CopyReader {
   /** The copy keeps values from before a path was restricted, but misses later revocations. Do not use them. */
   #mayRead(path: Path): boolean {
     const { copy, reader } = this.#sources
-    this.#isOpen ??= pathsOpenTo(copy.replica.view, reader)
+    const { view } = copy.replica
+    this.#isOpen ??= view.filterFor(
+      reader !== null && isActivePerson(view, reader) ? reader : null,
+    ).sees
     return this.#isOpen(path)
   }
 }

@@ -62,7 +62,7 @@ export class EdgePort implements ConfigPort {
     revision: () => this.#replica.view.revision,
     get: (path, viewer) => this.#replica.view.get(path, viewer),
     list: (prefix, page, viewer) => this.#replica.view.list(prefix, page, viewer),
-    pathsOf: (changeId) => this.#replica.view.pathsOf(changeId),
+    filterFor: (person) => this.#replica.view.filterFor(person),
   }
 
   get watchers(): number {

@@ -3,12 +3,22 @@
  * restore changes it, so no path can disappear without a signature. While a change rolls out, the view also keeps the
  * previous values, for the readers that it has not reached.
  */
-import { deliveredAt, restoreId, type Delivery, type Path } from '../../approval/index.js'
+import {
+  deliveredAt,
+  restoreId,
+  restrictionsAgainst,
+  type Delivery,
+  type Group,
+  type Id,
+  type Path,
+  type Readers,
+} from '../../approval/index.js'
 import { partitionPoint } from '../../base/binary-search.js'
 import {
   isFor,
   Touches,
   progressOf,
+  ReadFilter,
   type Audience,
   type EntryRollout,
   type EntryView,
@@ -57,6 +67,8 @@ export class View {
   readonly #writtenAt = new Map<Path, number>()
   /** The paths that have a value for any reader. */
   readonly #paths = new SortedList<Path>()
+  /** The paths that have lost their value at some time. */
+  readonly #gone = new SortedList<Path>()
   /** All activations and later steps of rollouts, in ascending order of revision. */
   readonly #batches: KeptBatch[] = []
   /** The same activations by every prefix that a watch can name, so that a watch scans only its own. */
@@ -150,7 +162,10 @@ export class View {
       this.#entries.set(entry.path, entry)
       this.#writtenAt.set(entry.path, entry.modRevision)
     }
-    for (const path of gone) this.#writtenAt.set(path, revision)
+    for (const path of gone) {
+      this.#writtenAt.set(path, revision)
+      this.#noteGone(path)
+    }
     const batch: WatchBatch = { revision, at, changeId: restoreId, written, isRestore: true }
     this.#batches.length = 0
     this.#byPrefix.clear()
@@ -195,6 +210,23 @@ export class View {
     const batches = this.#byChange.get(changeId) ?? []
     const since = batches.flatMap(({ written }) => written.map(({ path }) => path))
     return [...(this.#revealedPaths.get(changeId) ?? []), ...since]
+  }
+
+  /** Returns what this person may read now. Null is an anonymous reader. */
+  filterFor(person: Id | null): ReadFilter {
+    const documentIn = (entry: EntryView | undefined): unknown =>
+      entry?.content.kind === 'value' ? entry.content.value : undefined
+    const entries = this.list('/sys/readers/', { limit: Number.MAX_SAFE_INTEGER }, 'tree')
+    const rules = {
+      readers: entries.map(documentIn) as readonly Readers[],
+      group: (name: Id) => documentIn(this.get(`/sys/groups/${name}`, 'tree')) as Group | undefined,
+    }
+    return new ReadFilter(restrictionsAgainst(rules, person), {
+      revision: () => this.revision,
+      writtenFrom: (path) => this.#writtenFrom(path),
+      // An edge shows a change only in its receipt, whose layouts are checked there.
+      shownBy: (changeId) => ({ paths: this.pathsOf(changeId), layouts: [] }),
+    })
   }
 
   /** The log time at which the path got its first value; 0 if that was in genesis, or before a restore. */
@@ -279,9 +311,24 @@ export class View {
     if (delivery === undefined || isEverywhere(delivery)) this.#staged.delete(path)
     else this.#staged.set(path, { write, delivery, before })
     this.touches.note(path)
+    if (write.content.kind === 'deleted') this.#noteGone(path)
     if (wasListed && !this.#isListed(path)) this.#paths.remove(path)
     else if (!wasListed && this.#isListed(path)) this.#paths.add(path)
     return write
+  }
+
+  #noteGone(path: Path): void {
+    if (this.#gone.items[this.#gone.firstAtOrAfter(path)] !== path) this.#gone.add(path)
+  }
+
+  *#writtenFrom(path: Path): Iterable<Path> {
+    if (this.#entries.has(path) || this.#writtenAt.has(path)) yield path
+    const start = `${path}/`
+    for (const list of [this.#paths, this.#gone]) {
+      for (let at = list.firstAtOrAfter(start); list.items[at]?.startsWith(start) === true; at++) {
+        yield list.items[at] as Path
+      }
+    }
   }
 
   #isListed(path: Path): boolean {

@@ -304,6 +304,13 @@ const settings = {
     description:
       'Audience that [reader tokens](read-access.md) must be issued for. Servers that trust each other share it.',
   },
+  'access.auditLog': {
+    type: 'string',
+    enum: ['readers', 'open'],
+    isOptional: true,
+    description:
+      'Who gets the entries of [the audit log](read-access.md#the-audit-log) once a path is restricted. `readers`: those who may read everything. `open`: everybody who reaches `listen.status`. Default: `readers`, or `open` in a cluster that was founded below feature level 15.',
+  },
   'raft.tickMs': {
     type: 'integer',
     default: 10,

@@ -56,7 +56,7 @@ export class Reads {
       revision: () => machine.status().appliedIndex,
       get: (path, viewer) => reads.get(path, viewer),
       list: (prefix, page, viewer) => reads.list(prefix, page, viewer),
-      pathsOf: (changeId) => reads.pathsOf(changeId),
+      filterFor: (person) => reads.filterFor(person),
     }
   }
 

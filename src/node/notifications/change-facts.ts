@@ -17,8 +17,6 @@ export interface NoticeSources {
   readonly escape: (text: string) => string
   /** Returns the difference in one escaped line, or null if that could show a secret. */
   readonly difference: (reads: ConfigReads, change: ChangeSummary) => string | null
-  /** Reports whether a reader without a token may read all these paths. */
-  readonly areOpen: (reads: ConfigReads, paths: readonly string[]) => boolean
 }
 
 export interface ChangeFacts {
@@ -63,7 +61,7 @@ export function factsOf(
 ): Subject | undefined {
   const view = reads.change(changeId, undefined, 'latest')
   if (view === undefined) return undefined
-  const isRestricted = !sources.areOpen(reads, reads.pathsOf(changeId))
+  const isRestricted = !reads.filterFor(null).seesChange(changeId)
   const { risk, hasSecret } = riskOf(view)
   const paths = isRestricted ? [] : view.paths
   const facts: ChangeFacts = {

@@ -49,6 +49,7 @@ export interface ConfigReads extends Pick<
   | 'history'
   | 'paths'
   | 'pathsOf'
+  | 'filterFor'
   | 'milestones'
   | 'changes'
   | 'live'
@@ -86,11 +87,9 @@ export type EntryReads = Pick<ConfigReads, 'get' | 'paths' | 'touched' | 'histor
 export type ReceiptLevel = 'promised' | 'certified' | 'witnessed'
 
 /** Synchronous reads of the local state, which may be stale. Used for access control. */
-export interface PresentState extends Pick<ConfigReads, 'get' | 'list'> {
+export interface PresentState extends Pick<ConfigReads, 'get' | 'list' | 'filterFor'> {
   clusterId(): string
   revision(): number
-  /** Returns the paths of a change; empty for an unknown change. */
-  pathsOf(changeId: string): readonly string[]
 }
 
 export interface ReceiptOptions {

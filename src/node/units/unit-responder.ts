@@ -220,7 +220,12 @@ export class UnitResponder {
         to: Math.ceil(nowMs),
       }
       const stragglers = firstOf(failure.failed.flatMap((one) => stragglerOf(one) ?? []))
-      const found = { node: nodeId, signal: unitReportsTrigger, ...times, why }
+      // Only those who may read all this get the units' reasons.
+      const named = failure.failed.filter(({ unit }) =>
+        stragglers.some((one) => one.unit === unit.unit),
+      )
+      const reads = [...new Set(named.flatMap(({ unit }) => unit.reads))]
+      const found = { node: nodeId, signal: unitReportsTrigger, ...times, why, reads }
       const evidence = encodeDetached(
         { format: 1, ...found, stragglers: stragglers.map((one) => ({ ...one })) },
         randomBytes(16).toString('hex'),

@@ -30,7 +30,7 @@ const linesMax = 256
 const rowsMax = 16
 
 export function scanChanges(state: State, query: ChangeQuery & Restricted): ScannedChanges {
-  const { idPrefix = '', before, sees } = query
+  const { idPrefix = '', before, access } = query
   const alike = idPrefix === '' ? null : fewBeginningWith(state, idPrefix)
   if (alike !== null) {
     const rows = newestFirst(state, alike).filter((row) => row.openedIndex < (before ?? Infinity))
@@ -45,7 +45,7 @@ export function scanChanges(state: State, query: ChangeQuery & Restricted): Scan
   )) {
     const [openedIndex = 0] = place
     const { changeId, paths } = line
-    const isSeen = sees === undefined || paths === null || paths.every(sees)
+    const isSeen = access === undefined || paths === null || paths.every(access.sees)
     if (isSeen && changeId.startsWith(idPrefix) && mayFit(line, query)) {
       found.push({ changeId, openedIndex })
     }

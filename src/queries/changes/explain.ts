@@ -3,18 +3,15 @@ import {
   asksForDeviceBound,
   checkAuthorByRules,
   decodeBody,
-  globMatches,
   isActiveHuman,
   isKeyAdmitted,
   isMember,
   isOpen,
   findAccountOwners,
-  isSystemPath,
   later,
   linesAt,
   matchRules,
   membersOf,
-  parsedGlobs,
   listRequiredApprovals,
   type Id,
   type Ms,
@@ -38,6 +35,7 @@ import type { Command } from '../../state-machine/commands.js'
 import type { Activation } from '../../state-machine/events.js'
 import { freezesOver } from '../../state-machine/freezes.js'
 import { allObstacles, bakesUnder, deadlineOf } from '../../state-machine/guard.js'
+import { filterFor } from '../access/state-filters.js'
 import { mayActivateAt } from '../deadlines.js'
 import {
   eligible,
@@ -149,18 +147,8 @@ function approversLeft(
   const ready = eligible(context, change, binding).filter(
     (person) => !quorum.floor.by.includes(person) && hasReadyKey(person),
   )
-  const restrictions = [...governance.readers.values()].filter(({ paths }) =>
-    parsedGlobs(paths).some((glob) =>
-      context.reader
-        .body(change)
-        .ops.some(({ path }) => !isSystemPath(path) && globMatches(glob, path)),
-    ),
-  )
   const mayRead = (person: Id): boolean =>
-    restrictions.every(
-      ({ people, groups }) =>
-        people.includes(person) || groups.some((group) => isMember(governance, group, person)),
-    )
+    filterFor(() => context, person).seesChange(change.changeId)
   return { candidates: ready.filter(mayRead), cannotRead: ready.filter((one) => !mayRead(one)) }
 }
 

@@ -19,7 +19,6 @@ import {
 } from '../../state-machine/state/change-list.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
 import { milestonesOf } from './change-view.js'
-import { pathsOfAll } from '../../state-machine/paths-of-all.js'
 import type { Restricted } from '../views.js'
 
 export interface ChangeSearch extends Restricted {
@@ -56,7 +55,7 @@ const idDigitsMin = 4
 
 export function searchChanges(context: ReadContext, query: ChangeSearch): FoundChanges {
   const { changeList, changes } = context.state
-  const { limit, behind, sees } = query
+  const { limit, behind, access } = query
   const filter = filterOf(context, query)
   const changeIds: Hex16[] = []
   let [searched, rowsMissed] = [0, 0]
@@ -66,12 +65,12 @@ export function searchChanges(context: ReadContext, query: ChangeSearch): FoundC
       return { changeIds, next, searched }
     // Access is checked first, so that where a call stops reveals nothing about a restricted change.
     const isRead =
-      sees === undefined
+      access === undefined
         ? mayFit(line, filter)
-        : line.paths === null || (line.paths.every(sees) && mayFit(line, filter))
+        : line.paths === null || (line.paths.every(access.sees) && mayFit(line, filter))
     const change = isRead ? changes.get(line.changeId) : undefined
     if (change !== undefined) {
-      const isSeen = sees === undefined || pathsOfAll(context, change).every(sees)
+      const isSeen = access === undefined || access.seesChange(change.changeId)
       if (!isSeen || !mayFit(line, filter) || !fits(context, change, filter)) rowsMissed++
       else if (changeIds.length >= limit) return { changeIds, next, searched }
       else changeIds.push(change.changeId)

@@ -14,7 +14,6 @@ import { deadlineOf } from '../../state-machine/guard.js'
 import { mayActivateAt } from '../deadlines.js'
 import { isUnderReview } from '../../state-machine/state/change-index.js'
 import type { ChangeRow, Review } from '../../state-machine/state/records.js'
-import { pathsOfAll } from '../../state-machine/paths-of-all.js'
 import { openPointsOf, type OpenPoints } from './conversation.js'
 import { candidatesOf, seatViews } from './explain.js'
 import type { Restricted, SeatView } from '../views.js'
@@ -50,13 +49,13 @@ export interface WaitingPage {
 
 export function waitingChanges(
   context: ReadContext,
-  { limit, after = 0, sees }: WaitingQuery,
+  { limit, after = 0, access }: WaitingQuery,
 ): WaitingPage {
   const changes: WaitingChange[] = []
   let looked = 0
   for (const [openedIndex, changeId] of context.state.changeList.movingAfter(after)) {
     const change = context.state.changes.get(changeId)
-    if (change !== undefined && (sees === undefined || pathsOfAll(context, change).every(sees))) {
+    if (change !== undefined && (access === undefined || access.seesChange(changeId))) {
       const wait = waitOf(context, change)
       const isEmergency = change.kind === 'emergency'
       if (wait !== undefined) {

@@ -1,7 +1,6 @@
 import { isAtOrBelow, type Hex16, type Id, type Ms, type Path } from '../../approval/index.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
-import { pathsOfAll } from '../../state-machine/paths-of-all.js'
 import type { Restricted } from '../views.js'
 
 export interface RolledBack {
@@ -28,14 +27,14 @@ export interface RollbackQuery extends Restricted {
 const lookedAtMax = 500
 
 export function latestRollbacks(context: ReadContext, query: RollbackQuery): readonly RolledBack[] {
-  const { limit, since = 0, sees, path } = query
+  const { limit, since = 0, access, path } = query
   const { activations, detectionIndex } = context.state
   const found: RolledBack[] = []
   for (const change of candidates(context, query)) {
     const back = activations.get(change.takenBack ?? '')
     if (back === undefined) continue
     if (back.at < since || found.length >= limit) break
-    if (sees !== undefined && !pathsOfAll(context, change).every(sees)) continue
+    if (access?.seesChange(change.changeId) === false) continue
     if (path !== undefined && !back.written.some((one) => isAtOrBelow(one.path, path))) continue
     const { changeId, title } = change
     const trigger = detectionIndex.of(changeId, 1)[0]?.trigger ?? null

@@ -14,7 +14,6 @@ import {
   writeRowId,
   type ChangeRow,
 } from '../../state-machine/state/records.js'
-import { pathsOfAll } from '../../state-machine/paths-of-all.js'
 import type { Restricted } from '../views.js'
 
 /** Both ends are inclusive. */
@@ -116,7 +115,7 @@ function* collect(
 }
 
 /** Looks each row up afresh, because entries are applied between steps. */
-function* activationsBefore(current: Current, end: Revision, { sees }: Restricted) {
+function* activationsBefore(current: Current, end: Revision, { access }: Restricted) {
   for (let below = activationRowId(end, 0); ;) {
     const { activations } = current().state
     const [id] = activations.idsBelow('', below)
@@ -124,19 +123,19 @@ function* activationsBefore(current: Current, end: Revision, { sees }: Restricte
     if (id === undefined || activation === undefined) return
     below = id
     const event = (): TimelineEvent | undefined => {
-      const change = visibleChange(current(), activation.changeId, sees)
+      const change = visibleChange(current(), activation.changeId, access)
       return change && activationEvent(activation, change)
     }
     yield { at: activation.at, index: activation.index, event }
   }
 }
 
-function* stagesBefore(current: Current, end: Revision, { sees }: Restricted) {
+function* stagesBefore(current: Current, end: Revision, { access }: Restricted) {
   let start = current().state.stageIndex.startBefore(end)
   for (; start !== undefined; start = current().state.stageIndex.startBefore(start)) {
     const { changeId, stage, index, at } = start
     const event = (): TimelineEvent | undefined => {
-      const change = visibleChange(current(), changeId, sees)
+      const change = visibleChange(current(), changeId, access)
       // The index also has each selection of more units within a stage.
       if (change?.rollout?.moves[stage]?.index !== index) return undefined
       const position = { number: stage + 1, of: change.rollout.stages }
@@ -149,12 +148,10 @@ function* stagesBefore(current: Current, end: Revision, { sees }: Restricted) {
 function visibleChange(
   context: ReadContext,
   changeId: Hex16,
-  sees: Restricted['sees'],
+  access: Restricted['access'],
 ): ChangeRow | undefined {
   const change = context.state.changes.get(changeId)
-  return change && (sees === undefined || pathsOfAll(context, change).every(sees))
-    ? change
-    : undefined
+  return change && (access === undefined || access.seesChange(changeId)) ? change : undefined
 }
 
 function activationEvent(activation: Activation, change: ChangeRow): TimelineEvent | undefined {

@@ -22,7 +22,13 @@ import {
 } from '../../describe/index.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
-import { configurationOf, type Edit, type Plan, type Subject } from '../../risk/index.js'
+import {
+  configurationOf,
+  type Edit,
+  type PastChange,
+  type Plan,
+  type Subject,
+} from '../../risk/index.js'
 import type { BindingRules, ReadContext } from '../../state-machine/apply-context.js'
 import {
   changesGovernance,
@@ -32,6 +38,8 @@ import {
 } from '../../state-machine/state/config-tree.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
+import type { ReadFilter } from '../access/read-filter.js'
+import { filterForReadersOf, shownByOps } from '../access/state-filters.js'
 import { overlappingBaking, Footprint, overlappingOpen } from './other-changes.js'
 import { hasOlderChanges, pastChanges } from './past-changes.js'
 import { surroundingsOf } from './surroundings.js'
@@ -113,14 +121,27 @@ function* subjectOf(context: ReadContext, proposal: Proposal): Steps<Subject | u
   const { changeId, title, author, ops, planOps, dependsOn } = proposal
   if ([...ops, ...planOps].every((op) => 'sealed' in op)) return undefined
   const approvals = approvalsAfter(context, ops)
+  // Every reader of the change gets its report, whose findings could quote any input or confirm a guess at it.
+  const filter = filterForReadersOf(context, shownByOps([...ops, ...planOps], proposal.parts))
   const own = { changeId, title, dependsOn, edits: yield* editsOf(state, ops, proposal.parts) }
   const plan = planOps.length > 0 ? yield* planOf(context, proposal) : undefined
-  const footprint = new Footprint(ops.map(({ path }) => path))
-  const open = yield* overlappingOpen(context, own, footprint)
-  const baking = yield* overlappingBaking(state, footprint)
-  const history = yield* pastChanges(state, footprint.paths)
   const written = [...(plan?.edits ?? []), ...own.edits]
-  const { values, limits } = yield* surroundingsOf(state, written, history)
+  // A report on only the open part of a layout could rate the change too low.
+  if (written.some((edit) => openPartOf(edit, filter) !== edit)) return undefined
+  const footprint = new Footprint(ops.map(({ path }) => path))
+  const open = (yield* overlappingOpen(context, own, footprint)).map((other) =>
+    filter.titled(withOpenEdits(other, filter)),
+  )
+  const baking = (yield* overlappingBaking(state, footprint))
+    .map((other) => filter.titled({ ...other, paths: other.paths.filter(filter.sees) }))
+    .filter(({ paths }) => paths.length > 0)
+  const history: PastChange[] = []
+  for (const past of yield* pastChanges(state, footprint.paths)) {
+    const seen = withOpenEdits(past, filter)
+    if (seen.edits.length > 0) history.push(seen)
+    if (!filter.seesAll) yield 0
+  }
+  const { values, limits } = yield* surroundingsOf(state, written, history, filter)
   return {
     ...own,
     ...sealedAmong(ops),
@@ -135,6 +156,25 @@ function* subjectOf(context: ReadContext, proposal: Proposal): Steps<Subject | u
     baking,
     history,
   }
+}
+
+/** Returns the same object if nothing is hidden, because the analysis thread is sent each past change only once. */
+function withOpenEdits<Change extends Pick<Plan, 'edits'>>(
+  change: Change,
+  filter: ReadFilter,
+): Change {
+  if (filter.seesAll) return change
+  const edits = change.edits.flatMap((edit) => openPartOf(edit, filter) ?? [])
+  return change.edits.every((edit, at) => edit === edits[at]) ? change : { ...change, edits }
+}
+
+function openPartOf(edit: Edit, filter: ReadFilter): Edit | undefined {
+  const { path } = edit
+  if (!filter.sees(path)) return undefined
+  const [before, after] = [edit.before, edit.after].map((value) =>
+    value === undefined ? value : filter.value(path, value),
+  )
+  return before === edit.before && after === edit.after ? edit : { path, before, after }
 }
 
 function sealedAmong(ops: readonly Op[]): Pick<Subject, 'sealed'> {

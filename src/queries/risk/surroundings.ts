@@ -2,15 +2,7 @@
  * Collects the part of the configuration that the analysis of one change reads. Its size is bounded, however large the
  * configuration is.
  */
-import {
-  globMatchesSegments,
-  isSystemPath,
-  splitPath,
-  parsedGlobs,
-  type ParsedGlob,
-  type Path,
-  type Revision,
-} from '../../approval/index.js'
+import type { Path, Revision } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import type { Steps } from '../../base/steps.js'
 import {
@@ -24,6 +16,7 @@ import type { Json } from '../../signing/index.js'
 import { Cache } from '../../state-machine/state/cache.js'
 import { valueIn } from '../../state-machine/state/config-tree.js'
 import type { State } from '../../state-machine/state/state.js'
+import type { ReadFilter } from '../access/read-filter.js'
 
 const servicesPrefix = '/sys/services/'
 const schemasPrefix = '/sys/schemas/'
@@ -52,9 +45,10 @@ export function* surroundingsOf(
   state: State,
   edits: readonly Edit[],
   history: readonly PastChange[],
+  filter: ReadFilter,
 ): Steps<Surroundings> {
   const paths = [...new Set(edits.map(({ path }) => path))]
-  const values = new Values(state, edits, yield* restrictedBeyond(state, paths))
+  const values = new Values(state, edits, filter)
   const { writeIndex } = state
   const { limits } = values
   const cut = (limit: InputLimit) => (): void => void limits.add(limit)
@@ -63,9 +57,7 @@ export function* surroundingsOf(
   const services = [...documentsIn(servicesPrefix)]
   yield* values.take(services, weightMax, cut('documents'))
   yield* values.take(documentsIn(schemasPrefix), weightMax, cut('documents'))
-  const amounts = [...first(relatedMax, yield* amountsOfServices(values, services, edits))]
-  values.admitNumbersAt(amounts)
-  yield* values.take(amounts)
+  yield* values.take(first(relatedMax, yield* amountsOfServices(values, services, edits)))
   yield* values.take(first(relatedMax, companionsOf(new Set(paths), history)))
 
   // Documents under /sys/ are checked by their own schemas, not against their neighbours.
@@ -85,22 +77,6 @@ export function* surroundingsOf(
     yield* values.take(some, weightMax / environments.size, cut('environment'))
   }
   return { values: values.byPath, limits }
-}
-
-/**
- * Returns the globs of the restrictions that cover none of these paths. A reader of the change need not be named in
- * them, and gets its report, whose findings could quote such a value or confirm a guess at it.
- */
-function* restrictedBeyond(state: State, paths: readonly Path[]): Steps<readonly ParsedGlob[]> {
-  const written = paths.filter((path) => !isSystemPath(path)).map((path) => splitPath(path))
-  const beyond: ParsedGlob[] = []
-  for (const readers of [...state.governance.readers.values()]) {
-    const globs = parsedGlobs(readers.paths)
-    const covers = written.some((names) => globs.some((glob) => globMatchesSegments(glob, names)))
-    if (!covers) beyond.push(...globs)
-    yield 0
-  }
-  return beyond
 }
 
 /** Returns the paths of the numbers that the load model needs. It runs only if a service or such a number changes. */
@@ -193,24 +169,18 @@ class Values {
   readonly #state: State
   readonly #cache: Cache<Path, CachedValue>
   readonly #seen = new Set<Path>()
-  readonly #restricted: readonly ParsedGlob[]
-  #amounts: ReadonlySet<Path> = new Set()
+  readonly #filter: ReadFilter
 
   /** The written paths keep the values that their edits name, whatever is applied between two steps. */
-  constructor(state: State, edits: readonly Edit[], restricted: readonly ParsedGlob[]) {
+  constructor(state: State, edits: readonly Edit[], filter: ReadFilter) {
     this.#state = state
-    this.#restricted = restricted
+    this.#filter = filter
     this.#cache = caches.get(state) ?? new Cache(cacheBytes)
     caches.set(state, this.#cache)
     for (const { path, before } of edits) {
       this.#seen.add(path)
       if (before !== undefined) this.byPath.set(path, before)
     }
-  }
-
-  /** The load model needs the numbers that a service's description names, even at restricted paths. */
-  admitNumbersAt(paths: readonly Path[]): void {
-    this.#amounts = new Set(paths)
   }
 
   /** Adds the values at these paths until they weigh more than `room`. */
@@ -224,22 +194,15 @@ class Values {
       if (!this.#seen.has(path)) {
         this.#seen.add(path)
         const { value, isDropped, bytes } = this.#read(path)
-        if (value !== undefined && this.#isWithheld(path, value)) this.limits.add('restricted')
+        if (value !== undefined && !this.#filter.sees(path)) this.limits.add('restricted')
         else if (value !== undefined) {
           if (isDropped) this.limits.add('large-values')
-          this.byPath.set(path, value)
+          this.byPath.set(path, this.#filter.value(path, value) ?? null)
         }
         left -= bytes
       }
       yield 0
     }
-  }
-
-  #isWithheld(path: Path, value: Json): boolean {
-    if (this.#restricted.length === 0 || isSystemPath(path)) return false
-    if (this.#amounts.has(path) && typeof value === 'number') return false
-    const names = splitPath(path)
-    return this.#restricted.some((glob) => globMatchesSegments(glob, names))
   }
 
   #read(path: Path): CachedValue {

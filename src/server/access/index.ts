@@ -10,11 +10,11 @@ export {
 export { RateLimit } from '../../base/rate-limit.js'
 export { isNoise } from './noise.js'
 export {
+  admitEverything,
   configFor,
   isActivePerson,
   nodeFor,
-  pathsOpenTo,
-  prefixesOpenTo,
+  publicReads,
   type NodeReads,
   type ReaderPort,
 } from './read-access.js'

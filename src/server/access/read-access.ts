@@ -1,26 +1,15 @@
 /** A node or an edge cache as one reader may see it. Handlers get only this view, so none can bypass the checks. */
 import {
-  restoreId,
-  restoreProofId,
   decodeBody,
   featureLevelMax,
   requiredPromotions,
-  globMatchesSegments,
-  globsOverlap,
-  isSystemPath,
-  splitPath,
-  parsedGlobs,
-  parseGlob,
-  type Group,
   type Id,
-  type ParsedGlob,
   type Path,
   type Person,
-  type Readers,
 } from '../../approval/index.js'
-import { decodeReceiptFile } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
+import { isObject } from '../../base/unknown-json.js'
 import type {
   ConfigPort,
   ConfigReads,
@@ -30,15 +19,31 @@ import type {
   WatchRequest,
   WatchSubscription,
 } from '../../node/ports/index.js'
-import { pathsInLineage } from '../../audit/receipt/index.js'
-import type { ChangeView } from '../../queries/index.js'
+import {
+  shownByReceipt,
+  type DiffView,
+  type PreviewView,
+  type ReadFilter,
+} from '../../queries/index.js'
 import type { Command } from '../../state-machine/index.js'
 import { readWhenDue } from '../reading/index.js'
-import { refusedBecause, type Documents, type NotCounted, type ReaderIdentity } from './callers.js'
+import {
+  everybody,
+  refusedBecause,
+  type Documents,
+  type NotCounted,
+  type ReaderIdentity,
+} from './callers.js'
+import {
+  filteredChange,
+  filteredIncident,
+  filteredObstacles,
+  filteredStatus,
+} from './filtered-views.js'
 
 export interface ReaderPort extends ConfigPort {
-  /** Throws if this reader may not currently read a path that the change wrote. */
-  admitChange(changeId: string): void
+  /** Throws if this reader may not currently read all that the change's receipt shows. */
+  admitReceipt(changeId: string, receipt: Uint8Array): void
   /** `ended` is called if the reader's key or person is deactivated during the watch. No more batches follow. */
   watch(
     request: WatchRequest,
@@ -49,9 +54,8 @@ export interface ReaderPort extends ConfigPort {
 
 export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort {
   const permissions = () => permissionsOf(port.present, reader)
-  const admitChange = (changeId: string): void => {
-    const seen = permissions()
-    if (!seen.seesAll) seen.admitChange(changeId, port.present.pathsOf(changeId))
+  const admitReceipt = (changeId: string, receipt: Uint8Array): void => {
+    permissions().admitChange(changeId, receipt)
   }
   return {
     present: port.present,
@@ -72,39 +76,24 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
           ended(refusedBecause(problem))
           return
         }
-        const { seesAll, sees } = permissions()
+        const { seesAll, sees, entry } = permissions().filter
         if (seesAll) {
           next(batch)
           return
         }
-        const written = batch.written.filter(({ path }) => sees(path))
+        const written = batch.written.filter(({ path }) => sees(path)).map(entry)
         // Pass on the same object if possible, because a shared batch is encoded once for all watchers.
-        if (written.length === batch.written.length) next(batch)
+        if (batch.written.every((write, at) => write === written[at])) next(batch)
         else if (written.length > 0) next({ ...batch, written })
       })
     },
     async receipt(changeId, options) {
       const receipt = await port.receipt(changeId, options)
-      // A receipt contains every value that the change wrote. For a restore the file is a proof of restored values
-      // instead, so the paths in that proof are checked.
-      const restored =
-        changeId === restoreId || changeId === restoreProofId ? restoredPaths(receipt) : null
-      if (restored === null) admitChange(changeId)
-      else permissions().admitChange(changeId, restored)
-      // A rollback's receipt also contains, in full, the earlier changes that wrote the restored values.
-      const seen = permissions()
-      if (!seen.seesAll) seen.admitChange(changeId, pathsInLineage(receipt))
+      admitReceipt(changeId, receipt)
       return receipt
     },
-    admitChange,
+    admitReceipt,
   }
-}
-
-/** Returns the paths in a proof of restored state, or null if the file is no such proof. */
-function restoredPaths(receipt: Uint8Array): readonly Path[] | null {
-  const file = decodeReceiptFile(receipt)
-  if (file.kind === 'refused' || file.value.kind !== 'stood') return null
-  return Object.keys(file.value.stood.records).map((key) => key.slice(key.indexOf('/') + 1))
 }
 
 /** The read-only part of a node. Signed messages bypass it, because their signatures authorize them. */
@@ -118,6 +107,7 @@ export interface NodeReads extends Omit<
 
 export function nodeFor(node: NodePort, reader: ReaderIdentity): NodeReads {
   const config = configFor(node, reader)
+  const permissions = (): ReadPermissions => permissionsOf(node.present, reader)
   return {
     present: node.present,
     watch: (request, next) => config.watch(request, next),
@@ -125,48 +115,55 @@ export function nodeFor(node: NodePort, reader: ReaderIdentity): NodeReads {
     get audit() {
       return node.audit
     },
-    status: () => node.status(),
+    status() {
+      const status = node.status()
+      return { ...status, machine: filteredStatus(status.machine, permissions().filter) }
+    },
     leaderSilent: (clientAddress) => node.leaderSilent(clientAddress),
     read: (consistency, query) =>
-      readWhenDue(node, consistency, (reads: ConfigReads) =>
-        query(readsFor(reads, permissionsOf(node.present, reader))),
-      ),
-    seesAllOf() {
-      const { seesAll, sees, seesAllBelow } = permissionsOf(node.present, reader)
-      return (prefix) =>
-        seesAll || (prefix.endsWith('/') ? seesAllBelow(rootOf(prefix)[0] ?? '/') : sees(prefix))
-    },
+      readWhenDue(node, consistency, (reads: ConfigReads) => query(readsFor(reads, permissions()))),
+    seesAllOf: () => permissions().filter.seesAllOf,
     // A risk report quotes values at other paths, so only unrestricted readers get one.
     previewRisk: (command) =>
-      permissionsOf(node.present, reader).seesAll
-        ? node.previewRisk(command)
-        : Promise.resolve(null),
+      permissions().filter.seesAll ? node.previewRisk(command) : Promise.resolve(null),
   }
 }
 
+/** Throws TOKEN_NEEDED or NOT_A_READER unless this reader may read every path. */
+export function admitEverything(node: NodePort, reader: ReaderIdentity, what: string): void {
+  const { filter, denied } = permissionsOf(node.present, reader)
+  if (!filter.seesAll) throw denied(what, {})
+}
+
+/** Returns the state as a reader without a token sees it. */
+export const publicReads = (reads: ConfigReads): ConfigReads =>
+  readsFor(reads, permissionsOf(reads, everybody))
+
 function entriesFor(reads: EntryReads, permissions: ReadPermissions): EntryReads {
-  if (permissions.seesAll) return reads
+  const { filter: access } = permissions
+  if (access.seesAll) return reads
   return {
     get(path, viewer) {
       permissions.admit([path])
-      return reads.get(path, viewer)
+      const entry = reads.get(path, viewer)
+      return entry && access.entry(entry)
     },
     paths(prefix, page, viewer) {
       permissions.admit(rootOf(prefix))
       // `next` may name a restricted path. That is safe: it is an internal cursor and never part of a response.
       const { paths, next } = reads.paths(prefix, page, viewer)
-      return { paths: paths.filter(permissions.sees), next }
+      return { paths: paths.filter(access.sees), next }
     },
     touched(since) {
       const { mark, names } = reads.touched(since)
       return {
         mark,
-        names: names?.filter((name) => !name.startsWith('/') || permissions.sees(name)) ?? null,
+        names: names?.filter((name) => !name.startsWith('/') || access.sees(name)) ?? null,
       }
     },
     history(path, page) {
       permissions.admit([path])
-      return reads.history(path, page)
+      return reads.history(path, page).map(access.entry).map(access.titled)
     },
   }
 }
@@ -176,12 +173,9 @@ function entriesFor(reads: EntryReads, permissions: ReadPermissions): EntryReads
  * omitted from lists. A change is visible entirely or not at all, because its signed bytes cannot be redacted.
  */
 function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads {
-  if (permissions.seesAll) return reads
-  const isChangeVisible = (changeId: string): boolean =>
-    reads.pathsOf(changeId).every(permissions.sees)
-  const admitChange = (changeId: string): void => {
-    permissions.admitChange(changeId, reads.pathsOf(changeId))
-  }
+  const { filter: access, admitChange } = permissions
+  if (access.seesAll) return reads
+  const isChangeVisible = access.seesChange
   return {
     ...entriesFor(reads, permissions),
     list(prefix, { limit, after }, viewer) {
@@ -190,19 +184,26 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
         page: (from, count) =>
           reads.list(prefix, { limit: count, ...(from !== undefined && { after: from }) }, viewer),
         cursorOf: ({ path }) => path,
-        isVisible: ({ path }) => permissions.sees(path),
-      })
+        isVisible: ({ path }) => access.sees(path),
+      }).map(access.entry)
     },
     change(changeId, asker, revisions) {
       admitChange(changeId)
       const change = reads.change(changeId, asker, revisions)
-      return change && withReadableChecks(change, permissions)
+      return change && filteredChange(change, reads, permissions)
     },
     pathsOf: (changeId) => (isChangeVisible(changeId) ? reads.pathsOf(changeId) : []),
+    filterFor: (person) => reads.filterFor(person),
     milestones: (changeId) => (isChangeVisible(changeId) ? reads.milestones(changeId) : {}),
     firstWrites(changeId) {
       admitChange(changeId)
-      return reads.firstWrites(changeId)
+      const { writes, count } = reads.firstWrites(changeId)
+      const open = writes.map((write) => {
+        const { path, before: content } = write
+        if (content === undefined || content.kind === 'missing') return write
+        return { ...write, before: access.entry({ path, content }).content }
+      })
+      return { writes: open, count }
     },
     changes({ before, ...filter }) {
       return fullPage(filter.limit, before, {
@@ -212,11 +213,11 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
         isVisible: ({ changeId }) => isChangeVisible(changeId),
       })
     },
-    scanChanges: (filter) => reads.scanChanges({ ...filter, sees: permissions.sees }),
-    search: (query) => reads.search({ ...query, sees: permissions.sees }),
-    waiting: (query) => reads.waiting({ ...query, sees: permissions.sees }),
-    rollbacks: (query) => reads.rollbacks({ ...query, sees: permissions.sees }),
-    timeline: (query) => reads.timeline({ ...query, sees: permissions.sees }),
+    scanChanges: (filter) => reads.scanChanges({ ...filter, access }),
+    search: (query) => reads.search({ ...query, access }),
+    waiting: (query) => reads.waiting({ ...query, access }),
+    rollbacks: (query) => reads.rollbacks({ ...query, access }),
+    timeline: (query) => reads.timeline({ ...query, access }),
     freezes: (query) => reads.freezes(query),
     blockedByChecks: () => reads.blockedByChecks(),
     keysOf: (person) => reads.keysOf(person),
@@ -234,35 +235,48 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
       }),
     incident(changeId) {
       admitChange(changeId)
-      return reads.incident(changeId)
+      const incident = reads.incident(changeId)
+      return incident && filteredIncident(incident, access)
     },
     healing: () => reads.healing(),
     preview(command) {
       // A preview reveals the state of the change that the message names, no matter who signed it.
       const changeId = changeNamedIn(command)
       if (changeId !== undefined) admitChange(changeId)
-      const preview = reads.preview(command)
-      const paths = preview.diff.map(({ path }) => path)
-      // A preview also tells whether a promoted value equals the one at its source.
-      permissions.admit([
-        ...paths,
-        ...requiredPromotions(preview.rules, paths).map(({ source }) => source),
-      ])
-      return preview
+      return admittedPreview(reads.preview(command), permissions)
     },
-    status: () => reads.status(),
+    status: () => filteredStatus(reads.status(), access),
   }
 }
 
-/** The text of a check's result may quote any value that the check read, also outside the change. */
-function withReadableChecks(change: ChangeView, { seesAllBelow }: ReadPermissions): ChangeView {
-  const checks = change.checks?.map((check) => ({
-    ...check,
-    results: check.results.map((result) =>
-      result.reads.every(seesAllBelow) ? result : { ...result, detached: [] },
-    ),
-  }))
-  return checks === undefined ? change : { ...change, checks }
+function admittedPreview(preview: PreviewView, permissions: ReadPermissions): PreviewView {
+  const { filter, admit, denied } = permissions
+  const { diff, rules, result } = preview
+  const paths = diff.map(({ path }) => path)
+  // A preview also tells whether a promoted value equals the one at its source.
+  admit([...paths, ...requiredPromotions(rules, paths).map(({ source }) => source)])
+  for (const item of diff) {
+    const { path, before: content } = item
+    // Whoever replaces a layout that they know only in part would drop the rest without noticing.
+    if (content !== undefined && filter.entry({ path, content }).content !== content) {
+      throw denied(`all of ${path}`, { path })
+    }
+    // Previews leave no trace, and a few schemas in a row would find out any value.
+    if (schemaGlobsIn(item).some((glob) => filter.hidesSomeOf(glob))) {
+      throw denied(`all the values that ${path} would check`, { path })
+    }
+  }
+  return {
+    ...filteredObstacles(preview, filter),
+    result:
+      result.kind === 'refused' ? { ...result, refusal: filter.refusal(result.refusal) } : result,
+  }
+}
+
+function schemaGlobsIn({ path, after }: DiffView): readonly string[] {
+  if (!path.startsWith('/sys/schemas/') || after === undefined || after.kind === 'sealed') return []
+  const globs = isObject(after.value) ? after.value['paths'] : undefined
+  return Array.isArray(globs) ? globs.filter((glob) => typeof glob === 'string') : []
 }
 
 function changeNamedIn(command: Command): string | undefined {
@@ -309,49 +323,39 @@ function fullPage<Item, Cursor>(
   return found.filter((item, at) => at < limit || how.cursorOf(item) === cursor)
 }
 
-/**
- * A reader's permissions under the current documents (docs/read-access.md). A path is restricted once a
- * document under `/sys/readers/` covers it, and every such document must then name the reader. `/sys/` is never
- * restricted, because it is needed to verify changes and tokens.
- */
+/** A reader's filter under the current documents, and the refusals that follow from it. */
 interface ReadPermissions {
-  /** True if this reader may read every path. */
-  readonly seesAll: boolean
-  readonly sees: (path: Path) => boolean
-  /** Reports whether this reader may read the path, and every path that could exist below it. */
-  readonly seesAllBelow: (path: Path) => boolean
+  readonly person: Id | null
+  readonly filter: ReadFilter
+  readonly denied: (what: string, details: Readonly<Record<string, string>>) => CountersignError
   /** Throws TOKEN_NEEDED or NOT_A_READER for a restricted path, whether or not the path exists. */
   readonly admit: (paths: readonly Path[]) => void
-  /** Like `admit`, for the paths of a change. The error does not reveal which path is restricted. */
-  readonly admitChange: (changeId: string, paths: readonly Path[]) => void
+  /** Like `admit`, for a change and its receipt. The error does not reveal which path is restricted. */
+  readonly admitChange: (changeId: string, receipt?: Uint8Array) => void
 }
 
-function permissionsOf(documents: Documents, reader: ReaderIdentity): ReadPermissions {
+function permissionsOf(
+  state: Pick<ConfigReads, 'filterFor'>,
+  reader: ReaderIdentity,
+): ReadPermissions {
   const problem = reader.notCounted()
   const person = problem === null ? reader.person : null
-  const globs = restrictedGlobs(documents, person)
-  const sees = (path: Path): boolean => {
-    if (globs.length === 0 || isSystemPath(path)) return true
-    const names = splitPath(path)
-    return !globs.some((glob) => globMatchesSegments(glob, names))
-  }
+  const filter = state.filterFor(person)
+  const denied: ReadPermissions['denied'] = (what, details) =>
+    accessDenied(what, { person, problem }, details)
   return {
-    seesAll: globs.length === 0,
-    sees,
-    seesAllBelow(path) {
-      // A path that leaves no room for the wildcard counts as restricted.
-      const below = parseGlob(path === '/' ? '/**' : `${path}/**`)
-      return (
-        isSystemPath(path) || (below !== null && !globs.some((one) => globsOverlap(one, below)))
-      )
-    },
+    person,
+    filter,
+    denied,
     admit(paths) {
-      const hidden = paths.find((path) => !sees(path))
-      if (hidden !== undefined) throw accessDenied(hidden, { person, problem }, { path: hidden })
+      const hidden = paths.find((path) => !filter.sees(path))
+      if (hidden !== undefined) throw denied(hidden, { path: hidden })
     },
-    admitChange(changeId, paths) {
-      if (paths.every(sees)) return
-      throw accessDenied(`change ${shortId(changeId)}`, { person, problem }, { changeId })
+    admitChange(changeId, receipt) {
+      if (filter.seesAll) return
+      const shown = receipt === undefined ? [] : shownByReceipt(receipt)
+      if (filter.seesChange(changeId) && shown.every((part) => filter.seesWhole(part))) return
+      throw denied(`change ${shortId(changeId)}`, { changeId })
     },
   }
 }
@@ -374,46 +378,7 @@ function accessDenied(
       })
 }
 
-const folder = '/sys/readers/'
-
-function restrictedGlobs(documents: Documents, person: Id | null): readonly ParsedGlob[] {
-  const isActive = person !== null && isActivePerson(documents, person)
-  const lists = documents.list(folder, { limit: Number.MAX_SAFE_INTEGER }, 'tree')
-  return lists.flatMap(({ content }) => {
-    if (content.kind !== 'value') return []
-    const readers = content.value as unknown as Readers
-    return isActive && isNamed(documents, readers, person) ? [] : parsedGlobs(readers.paths)
-  })
-}
-
 export function isActivePerson(documents: Documents, person: Id): boolean {
   const content = documents.get(`/sys/people/${person}`, 'tree')?.content
   return content?.kind === 'value' && (content.value as unknown as Person).status === 'active'
-}
-
-function isNamed(documents: Documents, { people, groups }: Readers, person: Id): boolean {
-  if (people.includes(person)) return true
-  return groups.some((name) => {
-    const content = documents.get(`/sys/groups/${name}`, 'tree')?.content
-    return content?.kind === 'value' && (content.value as unknown as Group).members.includes(person)
-  })
-}
-
-/**
- * Returns a test for the paths that `person` (null: anonymous) may read. A replica needs it to distinguish a path that
- * was withheld from one that is not set.
- */
-export function pathsOpenTo(documents: Documents, person: Id | null): (path: Path) => boolean {
-  const globs = restrictedGlobs(documents, person)
-  return (path) =>
-    isSystemPath(path) || !globs.some((glob) => globMatchesSegments(glob, splitPath(path)))
-}
-
-/** Returns a test for the prefixes and paths that `person` may watch. */
-export function prefixesOpenTo(
-  documents: Documents,
-  person: Id | null,
-): (prefix: string) => boolean {
-  const isOpen = pathsOpenTo(documents, person)
-  return (prefix) => rootOf(prefix).every(isOpen)
 }

@@ -6,7 +6,13 @@ import type { FastifyRequest } from 'fastify'
 import { CountersignError } from '../../base/errors.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { NodePort } from '../../node/ports/index.js'
-import { everybody, nodeFor, type Callers, type NodeReads } from '../access/index.js'
+import {
+  admitEverything,
+  everybody,
+  nodeFor,
+  type Callers,
+  type NodeReads,
+} from '../access/index.js'
 import { isAdmitted } from '../http/index.js'
 
 const tokenHeader = 'countersign-token'
@@ -35,6 +41,18 @@ export function hidingValues(node: NodeReads): NodeReads {
   const read: NodeReads['read'] = (consistency, query) =>
     node.read(consistency, (reads) => query({ ...reads, hidesValues: true }))
   return Object.assign(Object.create(node) as NodeReads, { read })
+}
+
+/** Entries, parts and snapshots hold every value. Programs send their token in `authorization`. */
+export function auditLogGuard(node: NodePort, callers: Callers): (request: FastifyRequest) => void {
+  return ({ headers }) => {
+    if (node.present.filterFor(null).seesAll) return
+    const { [tokenHeader]: token, authorization = '' } = headers
+    const bearer = typeof token === 'string' ? `Bearer ${token}` : authorization
+    // A backup makes thousands of requests, which must not use up its owner's reads.
+    const reader = /^bearer /i.test(bearer) ? callers.identify(bearer) : everybody
+    admitEverything(node, reader, 'the entries of the audit log, which hold restricted values')
+  }
 }
 
 function identifiedReaders(node: NodePort, callers: Callers): ReaderOf {

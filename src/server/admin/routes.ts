@@ -1,8 +1,7 @@
-import type { FastifyInstance, FastifyReply } from 'fastify'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { parsePath, tileWidthMax } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type {
-  AuditPort,
   ChangeFilter,
   ConfigReads,
   ResponsePort,
@@ -37,7 +36,8 @@ const immutable = 'public, max-age=31536000, immutable'
  * and detached parts (data that leaves name by digest). `/tlog/witnessed` serves the same log up to the checkpoint that
  * external witnesses have cosigned, for clients that require that.
  */
-function addAuditLogRoutes(server: FastifyInstance, audit: AuditPort): void {
+function addAuditLogRoutes(server: FastifyInstance, parts: RouteParts): void {
+  const { audit } = parts.node
   server.get(`${prefix}checkpoint`, async (_request, reply) => {
     await audit.upToDate()
     const note = audit.checkpoint()
@@ -51,7 +51,7 @@ function addAuditLogRoutes(server: FastifyInstance, audit: AuditPort): void {
     const message = 'No external witness has cosigned a checkpoint for this node yet.'
     throw new CountersignError('UNWITNESSED', message)
   })
-  for (const each of [prefix, witnessedPrefix]) addResources(server, audit, each)
+  for (const each of [prefix, witnessedPrefix]) addResources(server, parts, each)
 }
 
 function sendCheckpoint(reply: FastifyReply, note: string): FastifyReply {
@@ -60,16 +60,24 @@ function sendCheckpoint(reply: FastifyReply, note: string): FastifyReply {
   return reply.send(note)
 }
 
-function addResources(server: FastifyInstance, audit: AuditPort, base: string): void {
+function addResources(server: FastifyInstance, parts: RouteParts, base: string): void {
+  const { node, admitToLog } = parts
+  const { audit } = node
   server.get(`${base}*`, async (request, reply) => {
     // Use the raw URL, so that percent-encoding cannot give a resource a second name.
     const path = request.url.slice(base.length)
+    const isGuarded = admitToLog !== undefined && parsePath(path)?.kind !== 'hashes'
+    if (isGuarded) admitToLog(request)
     const bytes = await audit.resource(path)
     if (bytes === null) throw missingResource(path, audit.entriesFrom())
     void reply.type('application/octet-stream')
     const isPartial = path.includes('.p/')
     const cached = isPartial ? `public, max-age=${partialAge}` : immutable
-    void reply.header('cache-control', path.startsWith('snapshot/') ? 'no-store' : cached)
+    // A cache would go on serving entries to everybody after their paths were restricted.
+    void reply.header(
+      'cache-control',
+      isGuarded || path.startsWith('snapshot/') ? 'no-store' : cached,
+    )
     return reply.send(Buffer.from(bytes))
   })
 }
@@ -92,6 +100,8 @@ interface RouteParts {
   /** The node, restricted to what an anonymous reader may see. */
   readonly node: NodeReads
   readonly readerOf: ReaderOf
+  /** Throws unless the caller may read the content of the audit log. Absent if everybody may. */
+  readonly admitToLog: ((request: FastifyRequest) => void) | undefined
   readonly signals: SignalsPort | undefined
   readonly response: ResponsePort | undefined
   readonly metrics: Metrics
@@ -233,7 +243,7 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
       return reply.type('application/json; charset=utf-8').send(Buffer.from(receipt))
     },
   )
-  addAuditLogRoutes(server, node.audit)
+  addAuditLogRoutes(server, parts)
   if (signals !== undefined) addExportRoute(server, signals)
   server.get('/events', { exposeHeadRoute: false }, (request, reply) => {
     // Check before hijacking the reply, so that fastify sends the refusal as an ordinary error.

@@ -40,7 +40,7 @@ import { addJoinRoutes, type JoinPort } from './join-routes.js'
 import { liveStreams } from './live-streams.js'
 import { OtherNodes, touchedBy, type AskNode } from './live.js'
 import { createMetrics } from './metrics.js'
-import { pageReaders } from './page-reader.js'
+import { auditLogGuard, pageReaders } from './page-reader.js'
 import { addPageRoutes } from './page-routes.js'
 import { addRoutes, routes } from './routes.js'
 import type { ViewClock } from './status-view.js'
@@ -67,6 +67,8 @@ export interface StatusOptions {
   readonly listen: string
   /** The callers that may read the configuration on this port. The default is loopback only. */
   readonly config?: ConfigCallers
+  /** If true, everybody gets the entries of the audit log, whatever is restricted. */
+  readonly isLogOpen?: boolean
   readonly messages?: MessagesPort
   readonly join?: JoinPort
   /** Fetches the status of another node. If absent, the page shows only this node. */
@@ -155,7 +157,9 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   addValueRoutes(server, readers.of, readers.callers)
   if (options.messages !== undefined) addMessageRoutes(server, node, options.messages, readers)
   addJoinRoutes(server, options.join, options.messages)
-  addRoutes(server, { node, readerOf: readers.of, signals, response, metrics, live, clock })
+  const admitToLog = options.isLogOpen === true ? undefined : auditLogGuard(options.node, callers)
+  const access = { readerOf: readers.of, admitToLog }
+  addRoutes(server, { node, ...access, signals, response, metrics, live, clock })
   const { genesis } = options
   if (genesis !== undefined) {
     server.get('/genesis', (_request, reply) =>

@@ -224,7 +224,7 @@ interface PendingReceipt {
 }
 
 export class WatchReceipts {
-  readonly #node: Pick<ReaderPort, 'receipt' | 'admitChange'>
+  readonly #node: Pick<ReaderPort, 'receipt' | 'admitReceipt'>
   readonly #limits: Pick<ApiLimits, 'watchReceiptsBytesMax' | 'watchReceiptRetryMs'>
   /** Cached receipts by level, lineage, change and revision, oldest first. */
   readonly #cache = new Map<string, Uint8Array>()
@@ -232,7 +232,7 @@ export class WatchReceipts {
   #bytes = 0
 
   constructor(
-    node: Pick<ReaderPort, 'receipt' | 'admitChange'>,
+    node: Pick<ReaderPort, 'receipt' | 'admitReceipt'>,
     limits: Pick<ApiLimits, 'watchReceiptsBytesMax' | 'watchReceiptRetryMs'>,
   ) {
     this.#node = node
@@ -265,7 +265,7 @@ export class WatchReceipts {
   /** Checks access again, because a path of the change may have been restricted since the receipt was cached. */
   #admitted(changeId: string, receipt: Uint8Array): Uint8Array {
     try {
-      this.#node.admitChange(changeId)
+      this.#node.admitReceipt(changeId, receipt)
       return receipt
     } catch (thrown) {
       throw unproven(changeId, CountersignError.from(thrown))

@@ -5,6 +5,7 @@
  */
 import { createHash } from 'node:crypto'
 import type { ServerResponse } from 'node:http'
+import { isLayoutPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { turns } from '../../base/turns.js'
 import type { WatchBatch, WatchRequest, WatchSubscription } from '../../node/ports/index.js'
@@ -168,8 +169,13 @@ export class ConfigStreams {
 
   #textOf({ at }: Reader, batch: WatchBatch): Buffer {
     const id = idOf(at)
-    // The key includes the paths, because readers may see different parts of a change and access can change.
-    const name = [id, batch.changeId, ...batch.written.map(({ path }) => path)].join(' ')
+    // The key includes the paths and layouts, because readers may see different parts of a change and access can change.
+    const seen = batch.written.map(({ path, content }) =>
+      isLayoutPath(path)
+        ? `${path} ${createHash('sha256').update(JSON.stringify(content)).digest('hex')}`
+        : path,
+    )
+    const name = [id, batch.changeId, ...seen].join(' ')
     const known = this.#texts.get(name)
     if (known !== undefined) return known
     const data = JSON.stringify(shownBatch(batch))

@@ -1,4 +1,5 @@
 /** The line of difference in a row of a list. It is cached, because lists are read again after every event. */
+import { isLayoutPath } from '../../approval/index.js'
 import { differenceLine } from '../../client/review/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import type { ChangeSummary } from '../../queries/index.js'
@@ -15,7 +16,11 @@ export function differenceOf(
   const key = `${changeId} ${contentDigest} ${activatedIndex}`
   const known = cached.get(key)
   if (known !== undefined) return known
-  const line = differenceLine(reads.firstWrites(changeId))
+  const first = reads.firstWrites(changeId)
+  const line = differenceLine(first)
+  // Readers may see different parts of the layout that it replaces.
+  if (first.writes.some(({ path, before }) => isLayoutPath(path) && before !== undefined))
+    return line
   if (cached.size >= cachedMax) cached.delete(cached.keys().next().value ?? '')
   cached.set(key, line)
   return line

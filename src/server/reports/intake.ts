@@ -19,7 +19,6 @@ import { decodePersonKey, verifyEnvelope, type Envelope, type Json } from '../..
 import {
   activeKeyOf,
   isActivePerson,
-  prefixesOpenTo,
   RateLimit,
   refusedBecause,
   type ReaderIdentity,
@@ -157,19 +156,21 @@ export class ReportIntake {
     }
     const { present } = this.#options
     // A node reports with its detector's key, which need not be a reader.
-    const isOpenToSigner = key.uses.includes('detect') ? null : prefixesOpenTo(present, key.person)
+    const isOpenToSigner = key.uses.includes('detect')
+      ? null
+      : present.filterFor(key.person).mayWatch
     const tests = new Map<Id, (prefix: string) => boolean>()
     return units.filter(({ person = key.person, reads }) => {
       const isOpen =
         tests.get(person) ??
-        (isActivePerson(present, person) ? prefixesOpenTo(present, person) : () => false)
+        (isActivePerson(present, person) ? present.filterFor(person).mayWatch : () => false)
       tests.set(person, isOpen)
       return reads.every(isOpen) && (isOpenToSigner === null || reads.every(isOpenToSigner))
     })
   }
 
   #requireReadable(units: readonly UnitReport[], person: Id | null): void {
-    const isOpen = prefixesOpenTo(this.#options.present, person)
+    const isOpen = this.#options.present.filterFor(person).mayWatch
     const path = units.flatMap(({ reads }) => reads).find((prefix) => !isOpen(prefix))
     if (path === undefined) return
     if (person === null) throw tokenNeeded()

@@ -1,3 +1,4 @@
+import { features } from '../../approval/index.js'
 import { parseAddress } from '../../base/address.js'
 import { pageUrlOf } from '../../node/config/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
@@ -88,7 +89,11 @@ export async function startPorts(
     client.close()
   })
   const leader = client.proposeStream()
+  const isOlderCluster = (parts.genesis.featureLevel ?? 0) < features.authorities
+  const isLogOpen = (config.access.auditLog ?? (isOlderCluster ? 'open' : 'readers')) === 'open'
+  if (isLogOpen) warnOnceRestricted(node, log)
   const status = await startStatus({
+    isLogOpen,
     ...shared,
     genesis: parts.genesis,
     exampleKeys: await readExampleKeys(parts),
@@ -110,4 +115,16 @@ export async function startPorts(
   })
   stopOrder.set('status', () => status.close())
   return { clientAddress: api.address, statusUrl: status.url }
+}
+
+function warnOnceRestricted(node: Engine['node'], log: NodeParts['log']): void {
+  const look = (): void => {
+    if (node.present.filterFor(null).seesAll) return
+    log.warn(
+      '/tlog shows restricted values to callers without a key; set access.auditLog to "readers"',
+    )
+    applied.close()
+  }
+  const applied = node.onApplied(look)
+  look()
 }

@@ -29,6 +29,8 @@ export interface LeafQuery {
   readonly before: number
   readonly limit: number
   readonly filter: LeafFilter
+  /** Leaves need a reader once a path is restricted. */
+  readonly token?: string | null
 }
 
 /** An empty field matches everything, except that an empty `type` leaves out checkpoints and ticks. */
@@ -102,11 +104,11 @@ interface ProvenBundle {
 /** One proof verifies a whole bundle: the path from its first leaf to the root includes the hashes of all others. */
 async function provenBundle(
   log: ServedLog,
-  { size, root }: Pick<LeafQuery, 'size' | 'root'>,
+  { size, root, token = null }: Pick<LeafQuery, 'size' | 'root' | 'token'>,
   tile: Tile,
   isSecond = false,
 ): Promise<ProvenBundle> {
-  const entries = await log.bundle(tile)
+  const entries = await log.bundle(tile, token)
   const hashes = entries.map(leafHash)
   const place = { index: tile.index * BigInt(tileWidthMax), size: BigInt(size) }
   const isProven = (first: Uint8Array, own?: TileContent): Promise<boolean> =>
@@ -125,7 +127,7 @@ async function provenBundle(
   if (isWhole) return { entries, proofOf: () => 'included' }
   if (!isSecond) {
     log.distrustCaches()
-    return provenBundle(log, { size, root }, tile, true)
+    return provenBundle(log, { size, root, token }, tile, true)
   }
   const served = await log.tile(tile)
   const others = (await isProven(hashIn(served, 0))) ? 'included' : 'unproven'

@@ -18,6 +18,7 @@ import {
 } from '../../client/evidence/index.js'
 import type { JsonObject } from '../../signing/index.js'
 import { fetchBytes, fetchJson, type Settled } from '../http.js'
+import { readToken } from '../keys/read-token.js'
 import { namedRestores } from '../named-restores.js'
 import { ServedLog } from './served-log.js'
 
@@ -79,7 +80,7 @@ async function servedSource(): Promise<EvidenceSource> {
     hashes: (index) => log.tile({ level: 0, index: BigInt(index), width: tileWidthMax }),
     async bundle(index) {
       const tile = tileAt(0, BigInt(index), signed.checkpoint.size)
-      return tile === null ? [] : log.bundle(tile)
+      return tile === null ? [] : log.bundle(tile, await readToken())
     },
     async receipt(changeId) {
       const answer = await fetchBytes(`/receipts/${changeId}`)

@@ -95,8 +95,8 @@ export class ServedLog {
   }
 
   /** Fetches the leaves of a bundle, as many as the tile is wide. Throws like `checkpoint`, and UNKNOWN_TILE. */
-  async bundle(tile: Tile): Promise<readonly Uint8Array[]> {
-    const bytes = await widest('entries', tile, this.#cache)
+  async bundle(tile: Tile, token: string | null): Promise<readonly Uint8Array[]> {
+    const bytes = await widest('entries', tile, this.#cache, token)
     const bundle = decodeBundle(bytes, tile.width)
     if (bundle.kind === 'ok') return bundle.value
     const whole = decodeBundle(bytes, tileWidthMax)
@@ -113,21 +113,29 @@ async function widest(
   kind: NamedTile['kind'],
   tile: Tile,
   cache: RequestCache,
+  token: string | null = null,
 ): Promise<Uint8Array> {
   try {
-    return await get(pathOf({ kind, tile }), cache)
+    return await get(pathOf({ kind, tile }), cache, token)
   } catch (thrown) {
     const isGone = thrown instanceof CountersignError && thrown.code === 'UNKNOWN_TILE'
     if (!isGone || tile.width === tileWidthMax) throw thrown
-    return get(pathOf({ kind, tile: { ...tile, width: tileWidthMax } }), cache)
+    return get(pathOf({ kind, tile: { ...tile, width: tileWidthMax } }), cache, token)
   }
 }
 
-async function get(path: string, cache: RequestCache): Promise<Uint8Array> {
-  const response = await fetch(addressOf(`/tlog/${path}`), { cache }).catch((cause: unknown) => {
-    const message = 'This node does not answer. Try another node.'
-    throw new CountersignError('LOG_UNAVAILABLE', message, { cause })
-  })
+async function get(
+  path: string,
+  cache: RequestCache,
+  token: string | null = null,
+): Promise<Uint8Array> {
+  const headers = token === null ? {} : { 'countersign-token': token }
+  const response = await fetch(addressOf(`/tlog/${path}`), { cache, headers }).catch(
+    (cause: unknown) => {
+      const message = 'This node does not answer. Try another node.'
+      throw new CountersignError('LOG_UNAVAILABLE', message, { cause })
+    },
+  )
   if (response.ok) return new Uint8Array(await response.arrayBuffer())
   const { error } = (await response.json().catch(() => ({}))) as Partial<Refused>
   const code = error !== undefined && isErrorCode(error.code) ? error.code : 'LOG_UNAVAILABLE'

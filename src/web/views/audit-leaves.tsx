@@ -11,6 +11,8 @@ import {
 import { leafSentence } from '../audit-log/leaf-sentence.js'
 import type { LogCheck } from '../audit-log/check-log.js'
 import type { Answer } from '../http.js'
+import { readToken } from '../keys/read-token.js'
+import { useSigner } from '../keys/signer.js'
 import { Answered, Empty } from '../parts/answered.js'
 import { Badge } from '../parts/badge.js'
 import { Time } from '../parts/time.js'
@@ -80,11 +82,12 @@ function useLeaves(
   { size, root }: LogCheck,
   { filter, before, leaf }: LeafPosition,
 ): Answer<FoundLeaves> {
+  const signer = useSigner()
   const from = leaf === null ? before : Math.min(size, leaf + pageLength / 2)
   const query = { size, root, before: from ?? size, limit: pageLength, filter }
   return useSettled(
-    async () => valueIn(await callWorker('leaves', query)),
-    JSON.stringify([root, before, leaf, filter]),
+    async () => valueIn(await callWorker('leaves', { ...query, token: await readToken() })),
+    JSON.stringify([root, before, leaf, filter, signer?.keyId]),
   )
 }
 

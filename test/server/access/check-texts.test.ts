@@ -29,7 +29,9 @@ await t.test('the text and link are withheld, and the outcome is not', async (t)
       const seen = nodeFor(node, { person, notCounted: () => null })
       const { value } = await seen.read('local', (state) => state.change(changeId))
       const [result] = value?.checks?.[0]?.results.map(openCheckResult) ?? []
-      t.equal(result?.body.outcome, 'fail')
+      const isNameHidden = person !== 'alice' && reads.some((path) => path.includes('secret'))
+      t.equal(result?.body.outcome, isNameHidden ? undefined : 'fail')
+      t.equal(value?.checks?.[0]?.state, 'failed')
       if ((result?.text ?? result?.link) !== undefined) told.push(person)
     }
     t.same(told, who, reads.join())

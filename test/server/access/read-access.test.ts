@@ -226,7 +226,7 @@ await t.test('property: nor does one over HTTP', async (t) => {
   t.pass('no value was told')
 })
 
-await t.test('a tree goes without a layout that is closed to its reader', async (t) => {
+await t.test('open values keep their order if a restriction matches their layout', async (t) => {
   const { node, harness, cluster } = await setup([
     { paths: ['/prod/*'], people: ['alice'], groups: [] },
   ])
@@ -247,8 +247,8 @@ await t.test('a tree goes without a layout that is closed to its reader', async 
     return Object.keys(answer.json<object>())
   }
   t.same(await namesFor('alice'), ['e', 'd'])
-  t.same(await namesFor('bob'), ['d', 'e'])
-  t.same(await namesFor(null), ['d', 'e'])
+  t.same(await namesFor('bob'), ['e', 'd'])
+  t.same(await namesFor(null), ['e', 'd'])
 })
 
 await t.test('a refusal is the same whether anything stands there or not', async (t) => {

@@ -45,7 +45,12 @@ async function setup(
       differing: [],
     },
   })
-  const server = createStatusServer({ node, listen: '127.0.0.1:0', wallMs: () => openedAt })
+  const server = createStatusServer({
+    node,
+    isLogOpen: true,
+    listen: '127.0.0.1:0',
+    wallMs: () => openedAt,
+  })
   t.teardown(() => server.close())
   return server
 }
@@ -174,7 +179,12 @@ await t.test('status and metrics tell what the witnesses say', async (t) => {
     { ...known, name: 'a', cosigned: { size: 7, ageMs: 2500 }, alarm: null },
     { ...known, name: 'b', cosigned: null, alarm },
   ]
-  const server = createStatusServer({ node, listen: '127.0.0.1:0', wallMs: () => openedAt })
+  const server = createStatusServer({
+    node,
+    isLogOpen: true,
+    listen: '127.0.0.1:0',
+    wallMs: () => openedAt,
+  })
   t.teardown(() => server.close())
   t.match((await server.inject('/status')).json(), { witnesses: node.witnesses })
   const metrics = (await server.inject('/metrics')).payload
@@ -187,7 +197,12 @@ await t.test('status and metrics tell what the witnesses say', async (t) => {
 
 await t.test('status and metrics tell how far the log is', async (t) => {
   const node = new FakeNode()
-  const server = createStatusServer({ node, listen: '127.0.0.1:0', wallMs: () => openedAt })
+  const server = createStatusServer({
+    node,
+    isLogOpen: true,
+    listen: '127.0.0.1:0',
+    wallMs: () => openedAt,
+  })
   t.teardown(() => server.close())
   t.equal((await server.inject('/status')).json<{ audit: unknown }>().audit, null)
   node.auditFacts = {

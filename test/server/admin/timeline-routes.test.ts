@@ -99,7 +99,13 @@ await t.test('the work for an old period does not grow with the later history', 
   t.match(old.value, { events: { length: 1, 0: { title: 'first' } }, isComplete: true })
   t.ok(old.count <= 12, `${old.count} steps`)
   const hidden = run(
-    reads.timeline({ from: 0, to: at + day, limit: 200, examinedMax: 10, sees: () => false }),
+    reads.timeline({
+      from: 0,
+      to: at + day,
+      limit: 200,
+      examinedMax: 10,
+      access: { sees: () => false, seesChange: () => false },
+    }),
   )
   t.strictSame(hidden.value, { events: [], isComplete: false })
   t.ok(hidden.count <= 12, `${hidden.count} steps`)

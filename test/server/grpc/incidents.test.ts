@@ -25,7 +25,7 @@ const node = {
     get: (path, viewer) => reads.get(path, viewer),
     list: (prefix, page, viewer) => reads.list(prefix, page, viewer),
     revision: () => harness.index,
-    pathsOf: () => [],
+    filterFor: (person) => reads.filterFor(person),
   } satisfies PresentState,
   status: () => first.status(),
   read: <T>(_consistency: string, query: (all: ConfigReads) => T) =>

@@ -1,5 +1,10 @@
 /** Reads the verified values on which a runner tries the changes. */
-import { globsOverlap, parsedGlobs, type Group, type Readers } from '../../../approval/index.js'
+import {
+  overlapsSome,
+  restrictionsAgainst,
+  type Group,
+  type Readers,
+} from '../../../approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import { valueOf, type CountersignClient } from '../../../client/index.js'
 import type { Json } from '../../../signing/index.js'
@@ -25,29 +30,21 @@ async function refuseHidden(
   person: string,
 ): Promise<void> {
   const reads = files.flatMap(({ template }) => template.reads)
-  const globs = parsedGlobs(reads.map((from) => (from.endsWith('/') ? `${from}**` : from)))
+  const globs = reads.map((from) => (from.endsWith('/') ? `${from}**` : from))
+  const groups = (await client.list('/sys/groups/')).value.map(
+    ({ content }) => valueOf(content) as unknown as Group,
+  )
+  const group = (name: string): Group | undefined => groups.find((one) => one.name === name)
   for (const { path, content } of (await client.list('/sys/readers/')).value) {
-    const { paths, people, groups } = valueOf(content) as unknown as Readers
-    const covers = parsedGlobs(paths).some((one) => globs.some((glob) => globsOverlap(one, glob)))
-    if (!covers || people.includes(person) || (await isInGroups(client, groups, person))) continue
+    const readers = [valueOf(content) as unknown as Readers]
+    const against = restrictionsAgainst({ readers, group }, person)
+    if (!globs.some((glob) => overlapsSome(against, glob))) continue
     throw new CountersignError(
       'NOT_A_READER',
       `${person} may not read all the values that the templates use.`,
       { details: { next: `Add ${person} to ${path}.` } },
     )
   }
-}
-
-async function isInGroups(
-  client: CountersignClient,
-  groups: readonly string[],
-  person: string,
-): Promise<boolean> {
-  const { value: entries } = await client.list('/sys/groups/')
-  return entries.some(({ content }) => {
-    const { name, members } = valueOf(content) as unknown as Group
-    return groups.includes(name) && members.includes(person)
-  })
 }
 
 /**

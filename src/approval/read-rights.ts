@@ -1,0 +1,50 @@
+/**
+ * Who may read a path (docs/read-access.md). A path is restricted once a document under `/sys/readers/` covers it, and
+ * every such document must then name the reader.
+ */
+import type { Readers } from './documents/types.js'
+import {
+  globMatchesSegments,
+  globsOverlap,
+  isSystemPath,
+  parsedGlobs,
+  parseGlob,
+  splitPath,
+} from './forms/path.js'
+import { isMember, type Governed } from './governed.js'
+import type { Id, Path } from './types.js'
+
+export interface ReadRules extends Pick<Governed, 'group'> {
+  readonly readers: { values(): Iterable<Readers> }
+}
+
+/** Returns the documents that do not name this person. Null is an anonymous reader. */
+export function restrictionsAgainst(rules: ReadRules, person: Id | null): readonly Readers[] {
+  return [...rules.readers.values()].filter(
+    ({ people, groups }) =>
+      person === null ||
+      !(people.includes(person) || groups.some((group) => isMember(rules, group, person))),
+  )
+}
+
+/** `/sys/` is never restricted, because it is needed to verify changes and tokens. */
+export function isRestrictedBy(restrictions: readonly Readers[], path: Path): boolean {
+  if (restrictions.length === 0 || isSystemPath(path)) return false
+  const names = splitPath(path)
+  return restrictions.some(({ paths }) =>
+    parsedGlobs(paths).some((glob) => globMatchesSegments(glob, names)),
+  )
+}
+
+/** Reports whether the glob can match a restricted path. A text that is no glob counts as one that can. */
+export function overlapsSome(restrictions: readonly Readers[], text: string): boolean {
+  if (restrictions.length === 0 || isSystemPath(text)) return false
+  const glob = parseGlob(text)
+  return restrictions.some(({ paths }) =>
+    parsedGlobs(paths).some((one) => glob === null || globsOverlap(one, glob)),
+  )
+}
+
+export function mayRead(rules: ReadRules, person: Id, path: Path): boolean {
+  return !isRestrictedBy(restrictionsAgainst(rules, person), path)
+}

@@ -1,0 +1,25 @@
+/** The warning of `countersign status` about nodes whose audit log gives restricted values to everybody. */
+import { LogClient } from '../../client/audit-log/index.js'
+import type { ClusterDirectory, CountersignClient } from '../../client/index.js'
+
+/** A node that does not answer is left out, because the status of the others is still wanted. */
+export async function openLogWarning(
+  client: Pick<CountersignClient, 'list'>,
+  nodes: ClusterDirectory['nodes'],
+  deadlineMs: number,
+): Promise<string | null> {
+  const restrictions = await client
+    .list('/sys/readers/', { local: true, deadlineMs })
+    .catch(() => null)
+  if (restrictions === null || restrictions.value.length === 0) return null
+  const asking = { signal: AbortSignal.timeout(deadlineMs), wait: () => Promise.resolve() }
+  // A node that guards its log refuses the request before it finds that there is no such part.
+  const answers = await Promise.allSettled(
+    nodes.map(({ status }) =>
+      new LogClient({ ...asking, url: `http://${status}/tlog` }).part('0'.repeat(64)),
+    ),
+  )
+  const open = nodes.filter((_, at) => answers[at]?.status === 'fulfilled').map(({ id }) => id)
+  if (open.length === 0) return null
+  return `/tlog of ${open.join(', ')} shows restricted values to callers without a key. Set access.auditLog to "readers" in node.json: docs/read-access.md#the-audit-log.`
+}

@@ -1,0 +1,144 @@
+/**
+ * Which names in a layout a reader may learn. A name is open if an open value lies at it, below it or around it, so the
+ * open part of a layout gives every open value the same order and type as the whole. A name is hidden if only
+ * restricted values do. Deleted values count, because old layouts name them.
+ */
+import {
+  globCovers,
+  isLayoutPath,
+  isRestrictedBy,
+  layoutValue,
+  namesOfPlace,
+  overlapsSome,
+  parsedGlobs,
+  parseGlob,
+  parseLayout,
+  segmentsOfName,
+  type Layout,
+  type Path,
+  type Readers,
+} from '../../approval/index.js'
+import { isObject } from '../../base/unknown-json.js'
+import type { Json } from '../../signing/index.js'
+
+export interface WrittenTree {
+  revision(): number
+  /** Yields the path itself and then those below it, each only if it ever had a value. */
+  writtenFrom(path: Path): Iterable<Path>
+}
+
+export const isOpenBelow = (restrictions: readonly Readers[], prefix: string): boolean =>
+  !overlapsSome(restrictions, `${prefix.replace(/\/$/, '')}/**`)
+
+/**
+ * `open` and `hidden` hold for all below a name too. Below a `mixed` name, each is decided by itself. `shared` is
+ * a mixed name that also holds a restricted value, to which any name without a value of its own belongs.
+ */
+type Verdict = 'open' | 'hidden' | 'mixed' | 'shared'
+
+/** The most values that are searched for an open one. The name of a larger folder is decided by its own path. */
+const scannedMax = 1000
+
+/** Many watchers get the same layout at once. The results are kept for one revision, by path and restrictions. */
+const openParts = new WeakMap<object, { revision: number; parts: Map<string, Json> }>()
+
+export class OpenNames {
+  readonly #restrictions: readonly Readers[]
+  readonly #tree: WrittenTree
+  readonly #layoutPath: Path
+  /** Without the final slash. */
+  readonly #folder: string
+  readonly #verdicts = new Map<Path, Verdict>()
+
+  constructor(restrictions: readonly Readers[], tree: WrittenTree, layoutPath: Path) {
+    this.#restrictions = restrictions
+    this.#tree = tree
+    this.#layoutPath = layoutPath
+    this.#folder = layoutPath.slice(0, layoutPath.lastIndexOf('/'))
+  }
+
+  isFolderOpen(): boolean {
+    return this.#isOpen([])
+  }
+
+  /** Returns `value` itself if it hides nothing. Readers ignore what is no layout, so that can become null. */
+  openPartOf(value: Json | undefined): Json | undefined {
+    if (isOpenBelow(this.#restrictions, this.#folder)) return value
+    if (!isObject(value)) return null
+    const revision = this.#tree.revision()
+    const known = openParts.get(value)
+    const parts = known?.revision === revision ? known.parts : new Map<string, Json>()
+    openParts.set(value, { revision, parts })
+    const key = [this.#layoutPath, ...this.#restrictions.flatMap(({ paths }) => paths)].join(' ')
+    if (!parts.has(key)) {
+      const layout = parseLayout(value)
+      parts.set(key, layout === undefined ? null : (this.#cut(layout) ?? value))
+    }
+    return parts.get(key)
+  }
+
+  /** Returns undefined if every name is open. */
+  #cut(layout: Layout): Json | undefined {
+    let hidden = 0
+    const isOpen = (place: string, ...further: readonly string[]): boolean => {
+      const isKept = this.#isOpen([...namesOfPlace(place), ...further])
+      if (!isKept) hidden += 1
+      return isKept
+    }
+    const marks = (places: ReadonlySet<string>): ReadonlySet<string> =>
+      new Set([...places].filter((place) => isOpen(place)))
+    const orders = [...layout.order]
+      .filter(([place]) => isOpen(place))
+      .map(([place, names]) => [place, names.filter((name) => isOpen(place, name))] as const)
+    const open = layoutValue({
+      order: new Map(orders),
+      bare: marks(layout.bare),
+      float: marks(layout.float),
+      bareNames: marks(layout.bareNames),
+      quotes: new Map([...layout.quotes].filter(([place]) => isOpen(place))),
+    })
+    return hidden === 0 ? undefined : open
+  }
+
+  #isOpen(names: readonly string[]): boolean {
+    let path = this.#folder
+    let verdict = this.#verdictAt(path, 'mixed')
+    for (const segment of names.flatMap(segmentsOfName)) {
+      if (verdict === 'open' || verdict === 'hidden') break
+      path = `${path}/${segment}`
+      verdict = this.#verdictAt(path, verdict)
+    }
+    return verdict !== 'hidden'
+  }
+
+  #verdictAt(path: Path, above: Verdict): Verdict {
+    const verdict = this.#verdicts.get(path) ?? this.#decide(path, above)
+    this.#verdicts.set(path, verdict)
+    return verdict
+  }
+
+  #decide(path: Path, above: Verdict): Verdict {
+    const restrictions = this.#restrictions
+    if (above === 'mixed' && isOpenBelow(restrictions, path)) return 'open'
+    if (this.#isAllRestricted(path)) return 'hidden'
+    const isRestricted = isRestrictedBy(restrictions, path)
+    let isValue = false
+    let hiddenBelow = 0
+    for (const written of this.#tree.writtenFrom(path)) {
+      if (written === path) isValue = true
+      else if (isLayoutPath(written)) continue
+      else if (!isRestrictedBy(restrictions, written)) {
+        return above === 'shared' || (isValue && isRestricted) ? 'shared' : 'mixed'
+      } else if (++hiddenBelow > scannedMax) return isRestricted ? 'hidden' : above
+    }
+    if (isValue && !isRestricted) return hiddenBelow === 0 ? 'open' : 'mixed'
+    return isRestricted || hiddenBelow > 0 || above === 'shared' ? 'hidden' : 'mixed'
+  }
+
+  #isAllRestricted(path: Path): boolean {
+    const below = parseGlob(`${path}/**`)
+    return this.#restrictions.some(({ paths }) =>
+      parsedGlobs(paths).some((glob) => below !== null && globCovers(glob, below)),
+    )
+  }
+}

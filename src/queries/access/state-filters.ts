@@ -1,0 +1,113 @@
+/** Makes read filters from the state of a node. */
+import {
+  decodeBody,
+  isLayoutPath,
+  isOpen,
+  isRestrictedBy,
+  restrictionsAgainst,
+  type Id,
+  type Op,
+  type Path,
+} from '../../approval/index.js'
+import type { Refusal } from '../../base/errors.js'
+import {
+  decodeParts,
+  decodeStoredRevision,
+  type ReadContext,
+} from '../../state-machine/apply-context.js'
+import type { Command } from '../../state-machine/commands.js'
+import { pathsOfAll } from '../../state-machine/paths-of-all.js'
+import { contentAfter, valueIn, type Parts } from '../../state-machine/state/config-tree.js'
+import { writeOfRowId, type ChangeRow } from '../../state-machine/state/records.js'
+import type { State } from '../../state-machine/state/state.js'
+import { ReadFilter, type FilteredState, type Shown } from './read-filter.js'
+
+/** Null is an anonymous reader. `current` is called at each use, because a snapshot may replace the state. */
+export function filterFor(current: () => ReadContext, person: Id | null): ReadFilter {
+  return new ReadFilter(restrictionsAgainst(current().state.governance, person), stateIn(current))
+}
+
+/** A message whose signer is not proven is refused before any value is looked at. */
+export function refusalForSigner(
+  context: ReadContext,
+  command: Command,
+  refusal: Refusal,
+): Refusal {
+  const { readers, featureLevel } = context.state.governance
+  if (readers.size === 0 || command.kind !== 'submit') return refusal
+  const decoded = decodeBody(command.envelope, featureLevel)
+  if (decoded.kind === 'refused') return refusal
+  const { body } = decoded.signed
+  const own = 'ops' in body ? body.ops.map(({ path }) => path) : []
+  return filterFor(() => context, 'person' in body ? body.person : null).refusal(refusal, own)
+}
+
+/** Returns the filter for what goes to every reader of a change: they need be named only where the change is hidden. */
+export function filterForReadersOf(context: ReadContext, shown: Shown): ReadFilter {
+  const state = stateIn(() => context)
+  const unwritten = { ...state, revision: () => -1, writtenFrom: () => [] }
+  const values = shown.paths.filter((path) => !isLayoutPath(path))
+  const others = restrictionsAgainst(context.state.governance, null).filter((readers) => {
+    if (values.some((path) => isRestrictedBy([readers], path))) return false
+    // A name in a layout stays hidden only in a wholly restricted folder. Elsewhere a later value may open it.
+    const folders = { ...readers, paths: readers.paths.filter((glob) => glob.endsWith('/**')) }
+    return [unwritten, state].some((tree) => new ReadFilter([folders], tree).seesWhole(shown))
+  })
+  return new ReadFilter(others, state)
+}
+
+/** A detached value that is not among `parts` shows only its path. */
+export function shownByOps(ops: readonly Op[], parts: Parts): Shown {
+  const layouts = ops
+    .filter((op) => isLayoutPath(op.path) && op.action !== 'delete')
+    .filter((op) => !('detached' in op) || parts.has(op.detached.digest))
+    .map((op) => [op.path, valueIn(contentAfter(op, parts))] as const)
+  return { paths: ops.map(({ path }) => path), layouts }
+}
+
+function stateIn(current: () => ReadContext): FilteredState {
+  return {
+    revision: () => current().state.stored.appliedIndex,
+    writtenFrom: (path) => writtenFrom(current().state, path),
+    shownBy(changeId) {
+      const context = current()
+      const change = context.state.changes.get(changeId)
+      if (change === undefined) return { paths: [], layouts: [] }
+      const paths = pathsOfAll(context, change)
+      if (!paths.some(isLayoutPath)) return { paths, layouts: [] }
+      // Nobody is asked to approve the replacement of a layout that they see only in part.
+      const replaced = (isOpen(change) ? change.paths.filter(isLayoutPath) : [])
+        .flatMap((path) => context.state.entries.get(path) ?? [])
+        .map(({ path, content }) => [path, valueIn(content)] as const)
+      return { paths, layouts: [...replaced, ...layoutsOfAll(context, change)] }
+    },
+  }
+}
+
+function* writtenFrom({ writes, writeIndex }: State, path: Path): Iterable<Path> {
+  if (writeIndex.lastRevision(path) !== undefined) yield path
+  for (let from = `${path}/`; ;) {
+    const [id] = writes.idsFrom(`${path}/`, from)
+    if (id === undefined) return
+    const { path: written } = writeOfRowId(id)
+    yield written
+    // `A` is the character after `@`, so this skips the path's other writes.
+    from = `${written}A`
+  }
+}
+
+/** A cache. Rows are immutable, and lists ask about each change repeatedly. */
+const knownLayouts = new WeakMap<ChangeRow, Shown['layouts']>()
+
+/** Returns the layouts of all revisions and their rollback plans. */
+function layoutsOfAll({ reader }: ReadContext, change: ChangeRow): Shown['layouts'] {
+  const layouts =
+    knownLayouts.get(change) ??
+    Array.from({ length: change.revision }, (_, before) => {
+      const row = reader.revision(change.changeId, before + 1)
+      const { ops, rollback } = decodeStoredRevision(row)
+      return shownByOps([...ops, ...(rollback?.ops ?? [])], decodeParts(row.detached)).layouts
+    }).flat()
+  knownLayouts.set(change, layouts)
+  return layouts
+}

@@ -1,0 +1,104 @@
+/**
+ * Filters what an open change tells about other paths and changes. A signed attachment cannot be cut, so it is left
+ * out. Clients then show the signed outcome without it.
+ */
+import { featureLevelPath, type Id } from '../../approval/index.js'
+import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
+import type { ConfigReads } from '../../node/ports/index.js'
+import {
+  restrictedText,
+  type ChangeView,
+  type DetectionView,
+  type IncidentView,
+  type MachineStatus,
+  type ReadFilter,
+  type RiskReportView,
+} from '../../queries/index.js'
+import { decodeDetached } from '../../signing/index.js'
+
+export function filteredStatus(status: MachineStatus, { titled }: ReadFilter): MachineStatus {
+  const { unratified, rollouts } = status
+  return { ...status, unratified: unratified.map(titled), rollouts: rollouts.map(titled) }
+}
+
+/** Filters the reasons why a change or its rollback cannot go ahead. */
+export function filteredObstacles<
+  View extends Partial<Pick<ChangeView, 'explanation' | 'wayBack'>>,
+>(view: View, filter: ReadFilter): View {
+  const { explanation, wayBack } = view
+  const blocked = explanation?.blocked.map((refusal) => filter.refusal(refusal))
+  return {
+    ...view,
+    ...(explanation && { explanation: { ...explanation, blocked } }),
+    ...(wayBack && { wayBack: { ...wayBack, why: filter.reason(wayBack.why) } }),
+  }
+}
+
+/** `reads` is not filtered. */
+export function filteredChange(
+  change: ChangeView,
+  reads: ConfigReads,
+  { filter, person }: { readonly filter: ReadFilter; readonly person: Id | null },
+): ChangeView {
+  const { closed, review } = change
+  // A result names the paths that its check read, and its text may quote any value there.
+  const checks = change.checks?.map((check) => ({
+    ...check,
+    results: check.results
+      .filter((result) => result.person === person || result.reads.every(filter.mayWatch))
+      .map((result) => withPartsIf(result.reads.every(filter.seesAllBelow), result)),
+  }))
+  return {
+    ...filteredObstacles(change, filter),
+    reports: change.reports.map((one) => withPartsIf(isReportOpen(one, reads, filter), one)),
+    ...(checks && { checks }),
+    ...(closed?.reason && { closed: { ...closed, reason: filter.refusal(closed.reason) } }),
+    ...(review && { review: { ...review, why: filter.reason(review.why) } }),
+  }
+}
+
+export function filteredIncident(incident: IncidentView, filter: ReadFilter): IncidentView {
+  return {
+    ...incident,
+    obstacle: filter.reason(incident.obstacle),
+    detections: incident.detections.map((one) => withPartsIf(isEvidenceOpen(one, filter), one)),
+  }
+}
+
+function withPartsIf<Signed extends Pick<RiskReportView, 'detached'>>(
+  isOpen: boolean,
+  signed: Signed,
+): Signed {
+  return isOpen ? signed : { ...signed, detached: [] }
+}
+
+/** A finding names another change by its short id, with the title in brackets. */
+const changeInText = /\b([0-9a-f]{8}) (\([^)]*\))/g
+
+/**
+ * The input of a report is filtered. So only one from before the restrictions, or from a build before this feature
+ * level, is searched. Otherwise an author could hide a report from approvers with a value that looks like a path.
+ */
+function isReportOpen(report: RiskReportView, reads: ConfigReads, filter: ReadFilter): boolean {
+  const documents = ['/sys/readers/', featureLevelPath].flatMap((prefix) =>
+    reads.list(prefix, { limit: Number.MAX_SAFE_INTEGER }, 'tree'),
+  )
+  if (documents.every(({ modRevision }) => modRevision < report.index)) return true
+  const text = new TextDecoder().decode(report.detached[0])
+  const named = [...text.matchAll(changeInText)].flatMap(([, idPrefix = '', title = '']) =>
+    title.includes(restrictedText) ? [] : reads.changes({ idPrefix, limit: 8 }),
+  )
+  return !filter.isHiddenNamedIn(text) && named.every(({ changeId }) => filter.seesChange(changeId))
+}
+
+/** Evidence has the titles of other suspects, and reasons of units, which may quote any value that they read. */
+function isEvidenceOpen({ detached: [part] }: DetectionView, filter: ReadFilter): boolean {
+  const decoded = part === undefined ? null : decodeDetached(part)
+  const evidence = decoded?.kind === 'ok' ? decoded.value : null
+  // Earlier builds did not say what the units read.
+  const { ranking, stragglers, reads = ['/'] } = membersOf(evidence)
+  const suspects = listOf(ranking).map((suspect) => textOf(membersOf(suspect)['changeId']))
+  const hasReasons = listOf(stragglers).some((unit) => membersOf(unit)['why'] !== undefined)
+  const quoted = hasReasons ? listOf(reads).map((prefix) => textOf(prefix)) : []
+  return suspects.every(filter.seesChange) && quoted.every(filter.seesAllOf)
+}
