@@ -1,5 +1,5 @@
-/** Finds a person by id, or by a display name that is unique. */
-import type { Person, PersonKey } from '../../approval/index.js'
+/** Finds the person, key or group that a user names. A person is found by id, or by a display name that is unique. */
+import type { Group, Person, PersonKey } from '../../approval/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import { nearest } from '../../base/nearest.js'
 import type { Governance } from '../governed-documents.js'
@@ -126,4 +126,15 @@ export async function readerListsOf(
     const { people } = list
     return Array.isArray(people) && people.includes(person) ? [path.slice(prefix.length)] : []
   })
+}
+
+export function groupNamed({ groups }: Governance, name: string): Group {
+  const group = groups.find((each) => each.name === name)
+  if (group !== undefined) return group
+  const names = groups.map((each) => each.name)
+  const near = nearest(name, names)
+  throw badInput(
+    `There is no group ${name}.`,
+    `${near === null ? '' : `Did you mean ${near}? `}Groups: ${names.join(', ')}.`,
+  )
 }

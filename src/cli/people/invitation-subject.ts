@@ -14,7 +14,7 @@ import {
 import { readNodes, type Governance } from '../governed-documents.js'
 import { readService } from '../sealing/read-service.js'
 import { escapeLine } from '../terminal-text.js'
-import { nameOf } from './find-person.js'
+import { groupNamed, nameOf } from './find-person.js'
 import { usesOf } from './key-request-file.js'
 import {
   agentFieldsIn,
@@ -22,7 +22,6 @@ import {
   refuseWithoutSponsor,
   type ProgramOptions,
 } from './program-options.js'
-import { groupNamed } from './propose-identity.js'
 
 export interface InvitationOptions extends ProgramOptions {
   readonly group?: readonly string[]

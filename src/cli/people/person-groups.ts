@@ -1,8 +1,8 @@
 import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
-import { groupNamed, proposeIdentity, withMember, withoutMember } from './propose-identity.js'
-import { findPerson } from './find-person.js'
+import { proposeIdentity, withMember, withoutMember } from './propose-identity.js'
+import { findPerson, groupNamed } from './find-person.js'
 import { addTextOptions, gather, type TextOptions } from '../shared-options.js'
 
 interface Options extends TextOptions {

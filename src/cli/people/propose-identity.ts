@@ -26,12 +26,11 @@ import {
   plainWords,
   type GovernanceSnapshot,
 } from '../../client/review/index.js'
-import { nearest } from '../../base/nearest.js'
 import { findApprovalGaps as findingsOfGaps, type Finding } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import { proposeOps } from '../changes/propose-change.js'
 import { readGovernance, type Governance } from '../governed-documents.js'
-import { badInput, failure, unlessRefused } from '../../base/failures.js'
+import { failure, unlessRefused } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'
 import {
@@ -236,15 +235,4 @@ export function withoutMember(group: Group, id: string): ProposedOp {
 function putMembers(group: Group, members: readonly string[]): ProposedOp {
   const value = { ...group, members: [...members].sort() }
   return { action: 'put', path: `/sys/groups/${group.name}`, value }
-}
-
-export function groupNamed({ groups }: Governance, name: string): Group {
-  const group = groups.find((each) => each.name === name)
-  if (group !== undefined) return group
-  const names = groups.map((each) => each.name)
-  const near = nearest(name, names)
-  throw badInput(
-    `There is no group ${name}.`,
-    `${near === null ? '' : `Did you mean ${near}? `}Groups: ${names.join(', ')}.`,
-  )
 }

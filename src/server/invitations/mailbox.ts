@@ -111,7 +111,7 @@ export class Mailbox {
       })
   }
 
-  /** Remembers an invitation or its withdrawal. Whoever could have made an invitation may withdraw it. */
+  /** Remembers an invitation or its withdrawal. Anybody who could have made an invitation may withdraw it. */
   async record(json: unknown): Promise<void> {
     const { node, register } = this.#options
     const record = openRecord(json)
