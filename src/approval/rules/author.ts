@@ -35,8 +35,10 @@ export function checkAuthorByRules(input: AuthorInput): Refusal | null {
   const unscoped = pathsOutOfScope(author, effect)
   for (const path of paths) {
     const isOpened = opening.some(({ effective }) => ruleMatches(effective.rule, path))
-    if (!isOpened || uncovered.includes(path)) {
-      return refusal('AUTHOR_NOT_ALLOWED', approvalText.noRule({ path }), { path })
+    if (!isOpened) return refusal('AUTHOR_NOT_ALLOWED', approvalText.noRule({ path }), { path })
+    if (uncovered.includes(path)) {
+      const message = `${path} can also change settings that the rules for this kind of change do not cover. Propose it as an ordinary change.`
+      return refusal('AUTHOR_NOT_ALLOWED', message, { path })
     }
     for (const { effective } of opening.filter(({ reached }) => reached.includes(path))) {
       const why = whyNotAdmitted(effective, !unscoped.includes(path), input)

@@ -15,6 +15,7 @@ import {
   isSystemPath,
   splitPath,
   parseGlob,
+  globCovers,
   type ParsedGlob,
 } from '../forms/path.js'
 import type { NamedPolicy } from '../governed.js'
@@ -77,19 +78,26 @@ export class Effect {
   }
 
   /**
-   * Returns the written paths that a permission for these globs does not cover: it does not match them, or they reach
-   * a part of an ordinary rule that lies wholly outside it.
+   * Returns the written paths that a permission for these globs does not cover. It must match the path. If the write
+   * also reaches an ordinary rule, it must include that rule's glob, or else the path's whole folder and a part of it.
    */
   pathsOutside(permitted: readonly ParsedGlob[]): readonly Path[] {
-    const beyond = [...this.#governed.policies()]
+    const includes = (glob: ParsedGlob): boolean => permitted.some((one) => globCovers(one, glob))
+    const guarded = [...this.#governed.policies()]
       .flatMap(({ document }) => document.rules.filter(isOrdinary))
       .flatMap(({ paths }) => prepareGlobs(paths))
-      .filter(
-        (glob) => this.#isNear(glob) && !permitted.some((one) => globsOverlap(one, glob.segments)),
+      .filter((glob) => this.#isNear(glob) && !includes(glob.segments))
+    const isOutside = (written: Written): boolean => {
+      const matches = (glob: ParsedGlob): boolean => globMatchesSegments(glob, written.segments)
+      if (!permitted.some(matches)) return true
+      const reached = guarded.filter(
+        (glob) => !matches(glob.segments) && this.#reachesIndirectly(written, glob),
       )
-    const isOutside = (written: Written): boolean =>
-      !permitted.some((glob) => globMatchesSegments(glob, written.segments)) ||
-      beyond.some((glob) => this.#reachesIndirectly(written, glob))
+      if (reached.length === 0) return false
+      const hasPart = ({ segments }: PreparedGlob): boolean =>
+        permitted.some((one) => globsOverlap(one, segments))
+      return !includes(allUnder(written.segments.slice(0, -1))) || !reached.every(hasPart)
+    }
     return this.#written.filter(isOutside).map(({ path }) => path)
   }
 
@@ -174,8 +182,11 @@ function describeWrite(path: Path): Written {
   const isLayout = isLayoutPath(path)
   const top = isLayout ? segments.slice(0, -1) : segments
   const name = top.length === 0 ? '' : flattenPath(`/${top.join('/')}`)
-  const literals = top.map((text) => ({ kind: 'literal', text }) as const)
-  return { path, segments, setting: { isLayout, name, below: [...literals, { kind: 'deep' }] } }
+  return { path, segments, setting: { isLayout, name, below: allUnder(top) } }
+}
+
+function allUnder(folder: readonly string[]): ParsedGlob {
+  return [...folder.map((text) => ({ kind: 'literal', text }) as const), { kind: 'deep' }]
 }
 
 /**

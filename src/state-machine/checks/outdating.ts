@@ -5,8 +5,10 @@
  * So does the activation of a change that it depends on. The check may have seen a revision of that change which wrote
  * other paths than the one that takes effect.
  */
+import { hasFeature } from '../../approval/bodies/features.js'
 import { isSystemPath } from '../../approval/forms/path.js'
 import { limits } from '../../approval/limits.js'
+import { Effect } from '../../approval/rules/effect.js'
 import type { CheckBody, Hex16, Path, Revision } from '../../approval/types.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import type { ApplyContext } from '../apply-context.js'
@@ -29,8 +31,8 @@ export function outdatedOnArrival(
     if (activation === undefined) continue
     if (++looked > limits.checkActivationsBehindMax) return activation.index
     if (dependsOn.includes(activation.changeId)) return activation.index
-    const touched = withAncestors(activation.written.map(({ path }) => path))
-    if (reads.some((path) => touched.has(path))) return activation.index
+    const written = activation.written.map(({ path }) => path)
+    if (changedBy(state, written)(reads)) return activation.index
   }
   return undefined
 }
@@ -43,13 +45,13 @@ export function outdateChecks(
 ): void {
   const { reading } = state.changeIndex
   if (reading.size === 0) return
-  const touched = withAncestors(written)
+  const isChanged = changedBy(state, written)
   for (const changeId of [...reading].sort(compareCodeUnits)) {
     const change = state.changes.get(changeId)
     if (change === undefined) continue
     const isAwaited = reader.body(change).dependsOn?.includes(writer) === true
     const isTouched = (reads: readonly Path[] = []): boolean =>
-      reads.some((one) => isAwaited || touched.has(one))
+      reads.length > 0 && (isAwaited || isChanged(reads))
     if (!isTouched(change.checkReads)) continue
     for (const id of state.checks.firstIds(checkRowPrefix(change))) {
       const row = state.checks.get(id)
@@ -73,6 +75,19 @@ export function noteResults(state: State, change: ChangeRow, index: Revision): v
     updatedIndex: index,
     ...(reads.length > 0 && { checkReads: [...new Set(reads)].sort(compareCodeUnits) }),
   })
+}
+
+/** Returns a test of `reads`. Any value is taken to have members, because a needless check costs less than reading it. */
+function changedBy(
+  { governance }: State,
+  written: readonly Path[],
+): (reads: readonly Path[]) => boolean {
+  const touched = withAncestors(written)
+  const effect = new Effect(written, governance, () => true)
+  return (reads) =>
+    reads.some((path) => touched.has(path)) ||
+    (hasFeature(governance, 'effects') &&
+      effect.reaches(reads.filter((path) => path !== '/').map((path) => `${path}/**`)))
 }
 
 /** Returns every entry of `reads` that would cover one of these paths. The root covers nothing under `/sys/`. */

@@ -1,4 +1,4 @@
-/** The writes that the approval of an active change still covers now, whoever asks for them (authority.ts). */
+/** The writes that the approval of an active change still covers now. authority.ts checks who asks for them. */
 import { hasFeature } from '../../approval/bodies/features.js'
 import { kindWritten } from '../../approval/documents/registry.js'
 import { later } from '../../approval/forms/duration.js'

@@ -5,6 +5,7 @@
 import type { Rule } from '../../../src/approval/index.js'
 import type { Json } from '../../../src/signing/index.js'
 import { AuditHarness } from './audit-harness.js'
+import { check } from './checks.js'
 import { comment } from './comments.js'
 import { emergency } from './emergencies.js'
 import {
@@ -32,7 +33,7 @@ export function authorityHarness(level: number): AuditHarness {
       people: [
         ...[...humans, 'intern'].map((id) => person(id)),
         { ...exampleAgent, scope: ['/*/app/**', '/*/top/*'] },
-        person('reporter', { kind: 'service' }),
+        ...['reporter', 'runner'].map((id) => person(id, { kind: 'service' })),
         ...detectors.map((id) =>
           person(id, { kind: 'service', node: id.replace('detector', 'node') }),
         ),
@@ -40,6 +41,7 @@ export function authorityHarness(level: number): AuditHarness {
       keys: [
         ...[...humans, 'intern'].map((id) => keyOf(id)),
         ...['agent', 'reporter'].map((id) => keyOf(id, { uses: ['propose'] })),
+        keyOf('runner', { uses: ['check'] }),
         ...detectors.map((id) => keyOf(id, { uses: ['detect'] })),
       ],
       groups: [group('interns', ['intern']), group('detectors', detectors)],
@@ -473,7 +475,7 @@ const effects: readonly Story[] = [
         { id: 'a', paths: ['a/**'], stages },
         { id: 'b', paths: ['b/**'], promote },
         rule('c', ['c/**'], { propose: { groups: ['interns'] } }),
-        { id: 'd', paths: ['d/**'], checks: [{ name: 'lint', by: ['reporter'] }] },
+        { id: 'd', paths: ['d/**'], checks: [{ name: 'lint', by: ['runner'] }] },
       )
       const proposed = ['a.x', 'b.x', 'c.x'].map((path) => scene.propose({ [path]: 1 }))
       return [...proposed, scene.standing(scene.set({ 'd.x': 1 }))]
@@ -484,7 +486,7 @@ const effects: readonly Story[] = [
   {
     name: 'an emergency rule or a scope does not extend to what another spelling reaches',
     run(scene) {
-      scene.rules(plain, strict('top/db/port'), glass('top/*'))
+      scene.rules(plain, strict('**/port'), glass('top/*'))
       const agent = {
         by: 'agent',
         sponsor: 'alice',
@@ -494,6 +496,18 @@ const effects: readonly Story[] = [
     },
     at14: ['OPEN', 'OPEN'],
     at15: ['AUTHOR_NOT_ALLOWED', 'AUTHOR_NOT_ALLOWED'],
+  },
+  {
+    name: 'a layout above what a check has read outdates its result',
+    run(scene) {
+      scene.rules(plain, { id: 'a', paths: ['a'], checks: [{ name: 'lint', by: ['runner'] }] })
+      const changeId = scene.set({ a: 1 }, { activate: 'manual' })
+      check(scene.harness, changeId, 'pass', { name: 'lint', reads: [scene.at('b/db')] })
+      scene.set({ 'b/~layout': layout })
+      return outcome(scene.harness.activate('alice', changeId))
+    },
+    at14: 'ACTIVE',
+    at15: 'CHECK_PENDING',
   },
   {
     name: 'a plain value cannot pass for a sealed one',
