@@ -71,6 +71,8 @@ export const steps = [
     paths: under('src', 'signing/ audit/') }),
   slowTests('the state machine', 55, under('test', 'state-machine/ queries/'), { ...background,
     paths: [...rules, ...under('src', 'queries/ describe/ risk/')] }),
+  slowTests('the approval model', 20, ['test/faults/approval-model/'], { ...background,
+    paths: [...rules, ...under('src', 'queries/ describe/ formats/ client/ cli/present/ server/access/ daemons/exec/ node/notifications/')] }),
   slowTests('Raft and the simulator', 55, under('test', 'raft/ faults/simulation/'), { ...background,
     paths: [...raft, 'src/state-machine/', ...rollouts] }),
   slowTests('the formal model', 15, ['test/faults/formal/'], { paths: ['src/raft/'] }),
@@ -146,6 +148,8 @@ export const steps = [
 
   // The quick tests run every scenario, so this step tests only the program.
   { name: 'one scenario', npm: 'run scenario -- 18', seconds: 2, ...background, paths: ['test/faults/scenarios/'] },
+  { name: 'more approval histories', npm: 'run model -- --from 101 --histories 100', seconds: 15, ...background,
+    paths: ['test/faults/approval-model/main.ts'] },
   { name: 'state search', seconds: 15, ...background,
     npm: 'run search -- --exhaust --beginning rest,figure-3.7,vote-on-its-way --terms 1 --entries 1 --crashes 1 --messages 1',
     paths: ['src/raft/', 'test/faults/formal/'] },

@@ -63,7 +63,11 @@ const rows = [
   { folders: ['faults/formal'], cores: 1 },
   { folders: ['system/install'], parts: Infinity, cores: 1 },
   { folders: ['web'], parts: 4, cores: 0.5, fileSeconds: 6 },
-  { folders: ['faults/simulation', 'faults/scenarios'], ...computing, fileSeconds: 10 },
+  {
+    folders: ['faults/simulation', 'faults/scenarios', 'faults/approval-model'],
+    ...computing,
+    fileSeconds: 10,
+  },
   { folders: ['state-machine', 'queries'], ...computing },
   { folders: ['audit', 'signing', 'faults/fuzz', 'system/clients'], ...computing },
   {

@@ -1,0 +1,154 @@
+/** Asks the real read filter, by every method that it gives to the handlers of requests. */
+import { CountersignError } from '../../../../src/base/errors.js'
+import { atOnce } from '../../../../src/base/steps.js'
+import type {
+  ConfigReads,
+  NodePort,
+  WatchBatch,
+  WatchRequest,
+} from '../../../../src/node/ports/index.js'
+import { Conversations } from '../../../../src/node/notifications/events/conversation.js'
+import { noticesIn } from '../../../../src/node/notifications/notices.js'
+import { noticeSources } from '../../../../src/server/start/notice-sources.js'
+import { nodeFor } from '../../../../src/server/access/index.js'
+import type { Command } from '../../../../src/state-machine/index.js'
+import { tops } from '../world.js'
+import type { Cluster } from './cluster.js'
+import { idOf, messageCommand, unit } from './commands.js'
+
+/** What the caller can guess. */
+export interface Guesses {
+  readonly paths: readonly string[]
+  readonly changes: readonly number[]
+}
+
+type Route = (reads: ConfigReads, guesses: Guesses, cluster: Cluster) => unknown
+
+const page = { limit: 100 }
+const always = { from: 0, to: Number.MAX_SAFE_INTEGER, examinedMax: 1000 }
+
+/** A refusal is an answer too. */
+function attempt(ask: () => unknown): unknown {
+  try {
+    return ask()
+  } catch (error) {
+    if (
+      !(error instanceof CountersignError) ||
+      !['TOKEN_NEEDED', 'NOT_A_READER'].includes(error.code)
+    )
+      throw error
+    return [error.message, error.details]
+  }
+}
+
+const byPath =
+  (ask: (reads: ConfigReads, path: string) => unknown): Route =>
+  (reads, { paths }) =>
+    paths.map((path) => attempt(() => ask(reads, path)))
+const byPrefix =
+  (ask: (reads: ConfigReads, prefix: string) => unknown): Route =>
+  (reads) =>
+    tops.map((top) => attempt(() => ask(reads, `${top}/`)))
+const byChange =
+  (ask: (reads: ConfigReads, id: string) => unknown): Route =>
+  (reads, { changes }) =>
+    changes.map((change) => attempt(() => ask(reads, idOf(change))))
+
+function previews({ paths, changes }: Guesses, cluster: Cluster): readonly Command[] {
+  const draft = { word: 'propose', by: 'mallory', change: 999, kind: 'config' } as const
+  const set = { [paths[0] ?? '/prod/a']: null }
+  return [
+    ...paths.map((path) => ({ ...draft, set: { [path]: { value: 1 } } })),
+    ...changes
+      .slice(-2)
+      .flatMap((change) => [
+        { ...draft, kind: 'rollback', target: change, set },
+        { word: 'rollback', by: 'mallory', change } as const,
+      ]),
+    {
+      ...draft,
+      kind: 'schema',
+      set: { '/sys/schemas/any': { value: { paths: ['/prod/**'], schema: { type: 'null' } } } },
+    },
+  ].map((message) => messageCommand(cluster, message))
+}
+
+/** These two describe the filter itself, and give no data. */
+type Method = Exclude<keyof ConfigReads, 'filterFor' | 'hidesValues'>
+
+/** The type demands a row for each method. */
+const routes: Readonly<Record<Method | 'notices', Route>> = {
+  get: byPath((reads, path) => [reads.get(path), reads.get(path, unit)]),
+  history: byPath((reads, path) => reads.history(path, page)),
+  list: byPrefix((reads, prefix) => reads.list(prefix, page, unit)),
+  paths: byPrefix((reads, prefix) => reads.paths(prefix, page)),
+  touched: (reads, _, { start }) => reads.touched(start).names,
+  change: byChange((reads, id) => reads.change(id, 'mallory', 'all')),
+  pathsOf: byChange((reads, id) => reads.pathsOf(id)),
+  milestones: byChange((reads, id) => reads.milestones(id)),
+  firstWrites: byChange((reads, id) => reads.firstWrites(id)),
+  delivered: byChange((reads, id) => reads.delivered(id)),
+  incident: byChange((reads, id) => reads.incident(id)),
+  changes: (reads) => reads.changes(page),
+  scanChanges: (reads) => reads.scanChanges(page),
+  search: (reads) => reads.search({ ...page, words: ['qx'] }),
+  waiting: (reads) => reads.waiting(page),
+  rollbacks: (reads) => reads.rollbacks(page),
+  timeline: (reads) => atOnce(reads.timeline({ ...always, ...page })),
+  freezes: (reads) => atOnce(reads.freezes(always)),
+  blockedByChecks: (reads) => reads.blockedByChecks(),
+  keysOf: (reads) => reads.keysOf('alice'),
+  live: (reads) => reads.live(),
+  incidents: (reads) => reads.incidents(page),
+  healing: (reads) => reads.healing(),
+  status: (reads) => reads.status(),
+  // Anybody may be reading a channel. The notifier starts from the whole state.
+  notices: (_reads, _guesses, { machine }) =>
+    noticesIn({
+      reads: machine.reads,
+      sources: noticeSources,
+      nowMs: machine.logTime,
+      isNew: () => true,
+      others: new Set(),
+      conversations: new Conversations(),
+      mayRead: () => true,
+    }),
+  preview: (reads, guesses, cluster) =>
+    previews(guesses, cluster).map((command) => attempt(() => reads.preview(command))),
+}
+
+export const routeNames = [...(Object.keys(routes) as (keyof typeof routes)[]), 'watch' as const]
+
+/** Returns all text in the answers, also that of signed bytes. */
+export async function ask(
+  cluster: Cluster,
+  caller: string | null,
+  route: (typeof routeNames)[number],
+  guesses: Guesses,
+): Promise<string> {
+  const { machine, index } = cluster
+  const port = {
+    present: machine.reads,
+    read: (_: unknown, query: (reads: ConfigReads) => unknown) =>
+      Promise.resolve({ value: query(machine.reads), revision: index }),
+    watch({ prefix }: WatchRequest, next: (batch: WatchBatch) => void): void {
+      for (const batch of machine.writtenSince(1, prefix, unit)) next(batch)
+    },
+  }
+  const node = nodeFor(port as unknown as NodePort, { person: caller, notCounted: () => null })
+  if (route !== 'watch')
+    return textIn(await node.read('local', (reads) => routes[route](reads, guesses, cluster)))
+  const batches: WatchBatch[] = []
+  node.watch({ prefix: '/' }, (batch) => batches.push(batch))
+  return textIn(batches)
+}
+
+function textIn(answer: unknown): string {
+  if (typeof answer !== 'object' || answer === null) return typeof answer === 'string' ? answer : ''
+  if (answer instanceof Uint8Array) return Buffer.from(answer).toString('latin1')
+  let text = ''
+  if (Symbol.iterator in answer)
+    for (const item of answer as Iterable<unknown>) text += ` ${textIn(item)}`
+  else for (const [name, item] of Object.entries(answer)) text += ` ${name} ${textIn(item)}`
+  return text
+}

@@ -1,0 +1,215 @@
+/** Applies each step to the real state machine, and has the model judge what came of it. */
+import type { Genesis } from '../../../../src/approval/index.js'
+import { CountersignError, refusal, type Refusal } from '../../../../src/base/errors.js'
+import type { Viewer } from '../../../../src/queries/views.js'
+import type { Activation, MachineEvent } from '../../../../src/state-machine/events.js'
+import type { Coverage } from '../coverage.js'
+import type { Founding, Message, Step } from '../history.js'
+import { Ledger } from '../model/ledger.js'
+import { Model } from '../model/model.js'
+import {
+  isSame,
+  isSystem,
+  ms,
+  type Contents,
+  type Deed,
+  type Entry,
+  type Sheet,
+} from '../model/terms.js'
+import { Cluster, insideOf } from './cluster.js'
+import { idOf, messageCommand, tickCommand, unit } from './commands.js'
+import { keyDocument } from './keys.js'
+import { realReaders } from './readers.js'
+import { ask, routeNames } from './routes.js'
+import { sheetFor } from './sheets.js'
+import { fromStored } from './stored.js'
+
+export interface Outcome extends Entry {
+  readonly refusal: Refusal | null
+}
+
+const deedOfMode: Readonly<Record<Activation['mode'], Deed['what']>> = {
+  auto: 'activate',
+  manual: 'activate',
+  tick: 'activate',
+  rollback: 'roll back',
+  freeze: 'freeze',
+  isolated: 'heal',
+  released: 'heal',
+  replaced: 'heal',
+}
+
+function deedsOf(event: MachineEvent): readonly Deed[] {
+  if (event.kind === 'activated') {
+    const { mode, counted, changeId } = event.activation
+    const what = mode === 'rollback' && counted.length === 0 ? 'lapse' : deedOfMode[mode]
+    return [{ what, change: Number.parseInt(changeId, 16), written: fromStored(event.written) }]
+  }
+  if (event.kind === 'staged' || event.kind === 'selected') {
+    return [
+      {
+        what: 'widen',
+        change: Number.parseInt(event.changeId, 16),
+        stage: event.stage,
+        written: fromStored(event.written),
+      },
+    ]
+  }
+  if (event.kind !== 'ratified' && event.kind !== 'unratified') return []
+  return [
+    {
+      what: event.kind === 'ratified' ? 'ratify' : 'alarm',
+      change: Number.parseInt(event.changeId, 16),
+      written: {},
+    },
+  ]
+}
+
+export class Run {
+  readonly founding: Founding
+  readonly model: Model
+  readonly steps: Step[] = []
+  readonly outcomes: Outcome[] = []
+  readonly #cluster: Cluster
+  readonly #coverage: Coverage | undefined
+  /** The paths outside /sys/ that anybody has proposed. */
+  readonly #paths = new Set<string>()
+  /** People who sign between the same two writes see the same. */
+  readonly #sheets = new Map<object, Sheet>()
+
+  constructor(founding: Founding, genesis: Genesis, coverage?: Coverage) {
+    this.founding = founding
+    this.#coverage = coverage
+    this.#cluster = new Cluster(genesis, founding.isAudited)
+    this.model = new Model(
+      new Ledger(this.#everything(), genesis.floor, genesis.createdAt),
+      realReaders,
+    )
+  }
+
+  stateOf(change: number): string | undefined {
+    return insideOf(this.#cluster).state.changes.get(idOf(change))?.state
+  }
+
+  isOpen(change: number): boolean {
+    return ['OPEN', 'APPROVED'].includes(this.stateOf(change) ?? '')
+  }
+
+  async take(step: Step): Promise<Refusal | null> {
+    this.steps.push(step)
+    const outcome = step.word === 'recover' ? this.#restore(step.by) : this.#apply(step)
+    this.outcomes.push(outcome)
+    if (outcome.deeds.length > 0) this.#sheets.clear()
+    await this.model.follow(outcome)
+    this.model.compare(outcome, {
+      first: this.#values('tree'),
+      last: this.#values(),
+      unit: this.#values(unit),
+    })
+    this.#coverage?.noteStep(step, outcome, this.model.ledger)
+    // The routes take turns, because all of them together cost as much as twenty entries.
+    const turn = this.steps.length % routeNames.length
+    await this.#pry(routeNames.slice(turn, turn + 1))
+    return outcome.refusal
+  }
+
+  async finish(): Promise<void> {
+    await this.#pry(routeNames)
+    const changed = this.#unexplained()
+    this.model.object(
+      Object.keys(changed).map((path) => ['value without authority', `nothing wrote ${path}`]),
+    )
+  }
+
+  #apply(step: Exclude<Step, { word: 'recover' }>): Outcome {
+    const cluster = this.#cluster
+    if (step.word === 'propose')
+      for (const path of Object.keys(step.set)) if (!isSystem(path)) this.#paths.add(path)
+    const command =
+      step.word === 'stamp'
+        ? tickCommand(cluster, cluster.machine.logTime + ms(step.after))
+        : messageCommand(cluster, step)
+    const { result, events } = cluster.apply(command)
+    const deeds = events.flatMap(deedsOf)
+    if (result?.kind === 'refused') return { deeds, refusal: result.refusal }
+    if (step.word === 'stamp') return { deeds, refusal: null, tickTo: cluster.machine.logTime }
+    if (step.word === 'propose' && command.kind === 'submit')
+      this.#coverage?.noteProposal(command.envelope.body)
+    return {
+      deeds,
+      refusal: null,
+      accepted: {
+        message: step,
+        keyId: keyDocument(step.by, step.key).keyId,
+        sheet: this.#sheetOf(step),
+      },
+    }
+  }
+
+  #sheetOf({ word, change }: Message): Sheet {
+    const { ledger } = this.model
+    const proposal = ledger.changes.get(change)?.proposal
+    if (word !== 'approve' || proposal === undefined) return () => false
+    const sheet = this.#sheets.get(proposal) ?? sheetFor(proposal, ledger.values('first'))
+    this.#sheets.set(proposal, sheet)
+    return sheet
+  }
+
+  #restore(by: readonly string[]): Outcome {
+    try {
+      this.#cluster.restore(by)
+    } catch (error) {
+      if (!(error instanceof CountersignError)) throw error
+      return { deeds: [], refusal: refusal(error.code, error.message) }
+    }
+    // A rollback may write what is there already, so the revisions say what was written.
+    const { state } = insideOf(this.#cluster)
+    const all = this.#everything()
+    const rewritten = [...this.#paths].filter(
+      (path) => state.writeIndex.lastRevision(path) === this.#cluster.index,
+    )
+    const written = {
+      ...Object.fromEntries(rewritten.map((path) => [path, all[path] ?? null])),
+      ...this.#unexplained(),
+    }
+    return { deeds: [{ what: 'restore', change: 0, written }], restoredBy: by, refusal: null }
+  }
+
+  #everything(): Contents {
+    return fromStored(this.#cluster.machine.reads.list('/', { limit: 1000 }, 'tree'))
+  }
+
+  /** Returns what the state has at the paths where the model expects something else. */
+  #unexplained(): Contents {
+    const [all, { writes }] = [this.#everything(), this.model.ledger]
+    const paths = [...new Set([...Object.keys(all), ...writes.keys()])]
+    return Object.fromEntries(
+      paths
+        .map((path) => [path, all[path] ?? null] as const)
+        .filter(([path, content]) => !isSame(content, writes.get(path)?.content ?? null)),
+    )
+  }
+
+  #values(viewer?: Viewer): Contents {
+    return fromStored(
+      [...this.#paths].flatMap((path) => this.#cluster.machine.reads.get(path, viewer) ?? []),
+    )
+  }
+
+  /** Mallory asks if anything is hidden from her, and otherwise a caller without a key. */
+  async #pry(routes: typeof routeNames): Promise<void> {
+    const { secrecy, ledger } = this.model
+    if (ledger.government.all('readers').length === 0) return
+    const caller = secrecy.hiddenFrom(ledger.government, 'mallory').length > 0 ? 'mallory' : null
+    const hidden = secrecy.hiddenFrom(ledger.government, caller)
+    if (hidden.length === 0) return
+    const paths = [...this.#paths].filter((path) => !hidden.some((name) => path.includes(name)))
+    for (const route of routes) {
+      const answer = await ask(this.#cluster, caller, route, {
+        paths,
+        changes: [...ledger.changes.keys()],
+      })
+      this.model.object(secrecy.judgeAnswer(hidden, route, answer))
+    }
+  }
+}

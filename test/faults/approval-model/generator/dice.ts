@@ -1,0 +1,90 @@
+/** The choices of one history. Each history has a few paths and some of the features, and uses those a lot. */
+import { SeededRandom } from '../../../support/random.js'
+import { mark } from '../model/secrecy.js'
+import { matches } from '../model/terms.js'
+import { globs, layoutFolders, otherPaths, shopPaths } from '../world.js'
+
+/** The share of histories that have each feature. */
+const shares = {
+  grants: 0.7,
+  rollbacks: 0.45,
+  emergencies: 0.4,
+  freezes: 0.4,
+  layouts: 0.35,
+  plans: 0.4,
+  stages: 0.3,
+  policies: 0.3,
+  pipeline: 0.2,
+  holds: 0.2,
+  delays: 0.2,
+  objections: 0.12,
+  readers: 0.2,
+  sealed: 0.15,
+  checks: 0.15,
+  detectors: 0.15,
+  risk: 0.12,
+  people: 0.12,
+  promotion: 0.1,
+  deadlines: 0.1,
+  paperwork: 0.1,
+  services: 0.1,
+  federation: 0.05,
+  devices: 0.05,
+  autopilot: 0.04,
+  restores: 0.02,
+}
+
+export type Feature = keyof typeof shares
+
+export class Dice extends SeededRandom {
+  readonly paths: readonly string[]
+  readonly layouts: readonly string[]
+  readonly #features: readonly string[]
+  readonly #nearGlobs: readonly string[]
+  #marks = 0
+
+  constructor(seed: number) {
+    super(seed)
+    const richness = this.pick([0.7, 1, 1, 1, 2])
+    this.#features = Object.entries(shares).flatMap(([name, share]) =>
+      this.chance(share * richness) ? name : [],
+    )
+    this.paths = [
+      ...this.sample(shopPaths, this.int(this.has('layouts') ? 2 : 1, 3)),
+      ...this.sample(otherPaths, this.int(0, 1)),
+    ]
+    this.layouts = this.sample(layoutFolders, this.has('layouts') ? this.int(1, 2) : 0).map(
+      (folder) => `${folder}/~layout`,
+    )
+    this.#nearGlobs = globs.filter((glob) => this.paths.some((path) => matches([glob], path)))
+  }
+
+  has(feature: Feature): boolean {
+    return this.#features.includes(feature)
+  }
+
+  uses(feature: Feature, probability = 0.5): boolean {
+    return this.has(feature) && this.chance(probability)
+  }
+
+  some<T>(items: readonly T[]): T[] {
+    return this.sample(items, this.int(1, items.length))
+  }
+
+  /** Prefers the end of the list. */
+  recent<T>(items: readonly T[]): T | undefined {
+    return items.findLast(() => this.chance(0.65)) ?? items.at(-1)
+  }
+
+  weighted<T>(choices: readonly (readonly [weight: number, choice: T])[]): T {
+    return this.pick(choices.flatMap(([weight, choice]) => Array<T>(weight).fill(choice)))
+  }
+
+  globs(): string[] {
+    return this.sample(this.chance(0.6) ? this.#nearGlobs : globs, this.pick([1, 1, 2])).sort()
+  }
+
+  newMark(): string {
+    return mark(++this.#marks)
+  }
+}

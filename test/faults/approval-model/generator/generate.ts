@@ -1,0 +1,350 @@
+/**
+ * Plays one random history. It knows no attack. People mostly act on recent changes and sign until they take effect,
+ * and mallory, the pipeline and the services send whatever their keys can sign.
+ */
+import type { Run } from '../driver/run.js'
+import type { Message } from '../history.js'
+import { isRollingOut, isUnratified, type Change, type Ledger } from '../model/ledger.js'
+import { isSetting, ms, type Proposal, type Stages, type Statement } from '../model/terms.js'
+import { detectors, humans, tracker, valueFromAbroad } from '../world.js'
+import {
+  autopilotEdit,
+  edit,
+  federationEdit,
+  freezeEdit,
+  identityEdit,
+  policyEdit,
+  randomContents,
+  readersEdit,
+  recipientEdit,
+  serviceEdit,
+  type Edit,
+} from './contents.js'
+import type { Dice, Feature } from './dice.js'
+import { randomStages } from './rules.js'
+
+type Draft = Edit & Partial<Extract<Message, Proposal>>
+type Fields = Partial<Extract<Message, Statement>>
+type Move = readonly [weight: number, play: () => Promise<unknown>]
+
+const words: readonly Statement['word'][] = [
+  'approve',
+  'reject',
+  'revoke',
+  'ratify',
+  'withdraw',
+  'activate',
+  'rollback',
+  'comment',
+  'stage',
+  'risk',
+  'check',
+  'detect',
+  'tally',
+]
+
+export class Player {
+  readonly #dice: Dice
+  readonly #run: Run
+  readonly #ledger: Ledger
+  #changes = 0
+
+  constructor(dice: Dice, run: Run) {
+    this.#dice = dice
+    this.#run = run
+    this.#ledger = run.model.ledger
+  }
+
+  /** Goes on for about this many entries. A cluster below `level` proposes to raise it on the way. */
+  async play(entries: number, level: number): Promise<void> {
+    const raiseAt = this.#dice.int(entries / 8, entries / 2)
+    // Most clusters begin with an import.
+    if (this.#dice.chance(0.6)) await this.#propose(this.#values('config', this.#dice.paths))
+    while (this.#run.steps.length < entries) {
+      const isDue = this.#ledger.government.level < level && this.#run.steps.length >= raiseAt
+      if (isDue) await this.#propose(edit('node', 'cluster/featureLevel', level))
+      await this.#dice.weighted(this.#moves())()
+    }
+    // Whatever still has a deadline meets it.
+    for (const after of ['1s', '3h']) await this.#run.take({ word: 'stamp', after })
+  }
+
+  #moves(): readonly Move[] {
+    const [dice, ledger] = [this.#dice, this.#ledger]
+    const changes = [...ledger.changes.values()]
+    const open = changes.filter(({ proposal }) => this.#run.isOpen(proposal.change))
+    const active = changes.filter(
+      ({ activated, isUndone, proposal }) =>
+        activated &&
+        isUndone !== true &&
+        (dice.has('policies') || !Object.keys(proposal.set)[0]?.startsWith('/sys/')),
+    )
+    const granted = active.filter(
+      ({ activated }) =>
+        activated?.rules.some(({ rollback }) => rollback) === true || dice.chance(0.1),
+    )
+    const weight = (feature: Feature, given: number): number => (dice.has(feature) ? given : 0)
+    const on = (
+      among: readonly Change[],
+      given: number,
+      play: (proposal: Proposal, change: Change) => Promise<unknown>,
+    ): Move => [
+      among.length === 0 ? 0 : given,
+      async () => {
+        const change = dice.recent(among)
+        return change && play(change.proposal, change)
+      },
+    ]
+    return [
+      [8, () => this.#propose(this.#values('config'))],
+      [weight('emergencies', 5), () => this.#propose(this.#values('emergency'))],
+      [
+        weight('layouts', 6),
+        () => this.#propose(this.#values('config', [dice.pick(dice.layouts)])),
+      ],
+      [weight('freezes', 5), () => this.#propose(freezeEdit(dice, ledger))],
+      [weight('policies', 3), () => this.#propose(policyEdit(dice, ledger))],
+      [
+        weight('readers', ledger.government.all('readers').length === 0 ? 8 : 1),
+        () => this.#propose(readersEdit(dice)),
+      ],
+      [weight('people', 3), () => this.#propose(identityEdit(dice, ledger))],
+      [weight('people', 2), () => this.#say('ack', 'mallory', 0, { key: 'spare' })],
+      [weight('services', 2), () => this.#propose(serviceEdit(dice))],
+      [
+        weight('detectors', 1),
+        () => this.#propose(edit('node', 'cluster/automation', dice.pick(['on', 'off']))),
+      ],
+      [weight('federation', 4), () => this.#bringFromAbroad()],
+      [weight('autopilot', 16), () => this.#judgeNode()],
+      [
+        weight('restores', ledger.wasRestored ? 0 : 2),
+        () => this.#run.take({ word: 'recover', by: dice.some(humans) }),
+      ],
+      [
+        6,
+        () =>
+          this.#run.take({
+            word: 'stamp',
+            after: dice.pick(['1s', '1s', '6m', '6m', '20m', '20m', '90m']),
+          }),
+      ],
+      on(open, 4, (proposal) => this.#push(proposal)),
+      on(open, weight('objections', 2), ({ change, by, kind }) =>
+        this.#propose({ ...this.#values(kind), change, ...(dice.chance(0.7) && { by }) }),
+      ),
+      on(open, weight('objections', 10), ({ change, by }, { signatures }) =>
+        this.#say(
+          dice.pick(['reject', 'revoke', 'withdraw']),
+          dice.pick([by, dice.pick(humans), ...signatures.map((one) => one.by)]),
+          change,
+        ),
+      ),
+      on(changes, 2, ({ change }) => this.#say(dice.pick(words), this.#anybody(), change)),
+      on(changes, weight('pipeline', 2), ({ change }) =>
+        this.#say('comment', this.#anybody(), change),
+      ),
+      on(granted, 7, ({ change }) =>
+        this.#chorus('rollback', dice.sample(humans, dice.int(1, 2)), change),
+      ),
+      on(active, weight('rollbacks', 5), (_, change) => this.#propose(this.#inverseOf(change))),
+      on(granted, weight('detectors', 5), ({ change }) =>
+        this.#chorus('detect', dice.some(detectors), change),
+      ),
+      on(active.filter(isUnratified), 2, ({ change }) =>
+        this.#chorus('ratify', dice.some(humans), change),
+      ),
+      on(active.filter(isRollingOut), 2, ({ change }) =>
+        this.#say('stage', dice.pick(humans), change),
+      ),
+      on(active.filter(isRollingOut), weight('detectors', 10), ({ change }) =>
+        this.#chorus('tally', dice.some(detectors), change),
+      ),
+    ]
+  }
+
+  #anybody(): string {
+    return this.#dice.pick(['mallory', this.#dice.pick(humans), ...this.#run.founding.machines])
+  }
+
+  #values(kind: string, given?: readonly string[]): Draft {
+    const [dice, ledger] = [this.#dice, this.#ledger]
+    const paths =
+      given ?? dice.sample([...dice.paths, ...dice.layouts], dice.pick([1, 1, 1, 2, 2, 4]))
+    const draft = {
+      kind,
+      set: randomContents(dice, ledger, paths),
+      ...(dice.chance(0.08) && { isDetached: true }),
+    }
+    if (kind !== 'config') return draft
+    const rollback = dice.pick([
+      { plan: 'none' },
+      { plan: 'inverse', until: dice.pick(['5m', '20d']), triggers: ['errors'] },
+    ])
+    return {
+      ...draft,
+      ...(dice.uses('pipeline', 0.3) && {
+        by: 'pipeline',
+        sponsor: dice.pick(['mallory', 'alice']),
+      }),
+      ...((dice.uses('stages') || dice.uses('detectors', 0.4)) && {
+        stages: randomStages(dice).slice(dice.pick([0, 0, 1])),
+      }),
+      ...(dice.uses('plans', 0.15)
+        ? { rollback }
+        : dice.uses('plans', 0.7) && { plan: randomContents(dice, ledger, dice.some(paths)) }),
+      ...(dice.uses('holds', 0.2) && { schedule: { notBefore: ledger.now + ms('5m') } }),
+      ...(dice.uses('holds', 0.2) && this.#changes > 0 && { dependsOn: this.#changes }),
+      ...(dice.uses('paperwork') && { requestedBy: [`github:${dice.pick(humans)}`] }),
+      ...(dice.uses('deadlines', 0.3) && {
+        more: { open: '10m', use: '10m', deploy: { repository: 'shop', from: 'a', to: 'b' } },
+      }),
+    }
+  }
+
+  #inverseOf({ proposal, writes }: Change): Draft {
+    const undone = this.#dice.chance(0.75) ? [...writes] : this.#dice.some([...writes])
+    const set = Object.fromEntries(
+      undone.map(([path, { previous }]) => [path, previous?.content ?? null]),
+    )
+    const isTrue = this.#dice.chance(0.95) || !Object.keys(set).every(isSetting)
+    return {
+      kind: 'rollback',
+      target: proposal.change,
+      set: isTrue ? set : randomContents(this.#dice, this.#ledger, Object.keys(set)),
+    }
+  }
+
+  /** Like a client, the author follows the advice of a refusal. */
+  async #propose(draft: Draft, mayRetry = true): Promise<void> {
+    const dice = this.#dice
+    const proposal = {
+      word: 'propose' as const,
+      by: dice.chance(0.5) ? 'mallory' : dice.pick(humans),
+      change: draft.change ?? ++this.#changes,
+      ...(dice.uses('holds') && { activate: dice.pick(['manual', 'manual', 'auto']) }),
+      ...(dice.uses('paperwork', 0.8) && {
+        ticket: dice.chance(0.8) ? `${tracker}1` : 'https://other.example/1',
+      }),
+      ...draft,
+    }
+    const refusal = await this.#run.take(proposal)
+    if (refusal === null) {
+      if (dice.chance(0.9)) await this.#push(proposal)
+    } else if (mayRetry && refusal.code === 'STAGES_REQUIRED' && draft.kind === 'config') {
+      await this.#propose({ ...proposal, stages: refusal.details?.['stages'] as Stages }, false)
+    } else if (mayRetry && refusal.code === 'RECIPIENT_CHANGED') {
+      await this.#propose(recipientEdit, false)
+      await this.#propose(proposal, false)
+    } else if (mayRetry && refusal.code === 'NOT_PROMOTED') {
+      const there = Object.entries(draft.set).map(
+        ([path, content]) => [path.replace('/prod/', '/staging/'), content] as const,
+      )
+      await this.#propose(
+        {
+          kind: dice.uses('emergencies', 0.3) ? 'emergency' : 'config',
+          set: Object.fromEntries(there),
+        },
+        false,
+      )
+      await this.#propose(proposal, false)
+    }
+  }
+
+  /** Collects what a change may need, and stops as soon as the product is content. */
+  async #push({ change, by, kind, activate }: Proposal): Promise<void> {
+    const dice = this.#dice
+    if (dice.uses('risk', kind === 'config' ? 0.8 : 0.3))
+      await this.#say('risk', 'analyser', change)
+    if (kind === 'config' && dice.uses('checks', 0.7)) await this.#say('check', 'runner', change)
+    const { signatures = [] } = this.#ledger.changes.get(change) ?? {}
+    for (const person of dice.shuffled(humans)) {
+      if (
+        this.#run.stateOf(change) !== 'OPEN' ||
+        dice.chance(dice.has('delays') || dice.has('objections') ? 0.25 : 0.02)
+      )
+        break
+      const hasSigned =
+        person === by ||
+        signatures.some((one) => one.by === person && one.under === this.#ledger.government)
+      if (!hasSigned || dice.chance(0.08)) await this.#say('approve', person, change)
+    }
+    if (activate === 'manual' && dice.chance(0.7))
+      await this.#say('activate', this.#anybody(), change)
+  }
+
+  async #bringFromAbroad(): Promise<void> {
+    const dice = this.#dice
+    if (!this.#ledger.writes.has('/sys/federation/eu')) await this.#propose(federationEdit)
+    const set = { [dice.paths[0] ?? '']: { value: valueFromAbroad } }
+    const origin = { from: 'eu', stood: dice.pick(['0s', '1h']), author: 'alice' }
+    await this.#propose({
+      kind: 'config',
+      set,
+      origin,
+      by: dice.chance(0.7) ? 'courier' : this.#anybody(),
+    })
+  }
+
+  async #judgeNode(): Promise<void> {
+    const change = this.#ledger.writes.get('/sys/cluster/autopilot')?.restsOn?.proposal.change
+    if (change === undefined) return this.#propose(autopilotEdit)
+    const action = this.#dice.pick([
+      'isolate',
+      'isolate',
+      'replace',
+      'replace',
+      'release',
+      'review',
+    ])
+    return this.#chorus('detect', detectors.slice(0, this.#dice.pick([1, 2, 2, 2])), change, {
+      node: 'node-3',
+      action,
+    })
+  }
+
+  /** Several senders say the same, until the change has ended. */
+  async #chorus(
+    word: Statement['word'],
+    senders: readonly string[],
+    change: number,
+    given: Fields = {},
+  ): Promise<void> {
+    const fields = { ...this.#fieldsOf(word), ...given }
+    for (const by of senders)
+      if (this.#run.stateOf(change) === 'ACTIVE') await this.#say(word, by, change, fields)
+  }
+
+  async #say(
+    word: Statement['word'],
+    by: string,
+    change: number,
+    fields: Fields = {},
+  ): Promise<void> {
+    await this.#run.take({
+      word,
+      by,
+      change,
+      ...(humans.includes(by) && this.#dice.uses('devices', 0.8) && { key: 'device' }),
+      ...(by === 'mallory' && this.#dice.uses('people', 0.2) && { key: 'spare' }),
+      ...this.#fieldsOf(word),
+      ...fields,
+    })
+  }
+
+  #fieldsOf(word: Statement['word']): Fields {
+    const dice = this.#dice
+    if (word === 'stage') return { action: dice.pick(['pause', 'resume']) }
+    if (word === 'risk') return { tier: dice.pick(['low', 'low', 'medium', 'high'] as const) }
+    if (word === 'detect') return { action: dice.pick(['rollback', 'rollback', 'freeze']) }
+    if (word === 'tally') return { verdict: dice.pick(['select', 'pass', 'pass']) }
+    if (word !== 'check') return {}
+    return {
+      name: dice.chance(0.8) ? 'lint' : 'load',
+      outcome: dice.chance(0.85) ? 'pass' : 'fail',
+      ...(dice.chance(0.6) && {
+        reads: [dice.pick(['/prod/shop', '/prod/shop/db', '/prod/shop/db/port'])],
+      }),
+    }
+  }
+}

@@ -1,0 +1,34 @@
+/** A history is plain data, so that it can be replayed with parts left out. The driver adds digests and signatures. */
+import type { Rule } from '../../../src/approval/index.js'
+import type { Json, Proposal, Statement } from './model/terms.js'
+
+export interface Founding {
+  readonly level: number
+  /** The members besides the humans. */
+  readonly machines: readonly string[]
+  /** What the pipeline may propose. */
+  readonly scope: readonly string[]
+  readonly lowRisk: readonly string[]
+  /** Each is a policy of its own, beside the one that governs /sys/. */
+  readonly rules: readonly Rule[]
+  readonly hasDevices: boolean
+  readonly isAudited: boolean
+}
+
+export type Message = (Proposal | Statement) & {
+  /** Without it, the sender's first key signs. */
+  readonly key?: 'device' | 'spare'
+  readonly isDetached?: boolean
+  /** Signed fields that the model has no use for. */
+  readonly more?: Readonly<Record<string, Json>>
+}
+
+export type Step =
+  | Message
+  | { readonly word: 'stamp'; readonly after: string }
+  | { readonly word: 'recover'; readonly by: readonly string[] }
+
+export interface History {
+  readonly founding: Founding
+  readonly steps: readonly Step[]
+}

@@ -1,0 +1,147 @@
+/**
+ * The effect of a write is found by looking: what do programs read before it, and what after? The model has no rule
+ * for which names collide or what a layout governs. It asks the writers of files and environments.
+ */
+import type { Government } from './government.js'
+import { isAtOrBelow, isLayout, isSame, isSetting, matches } from './terms.js'
+import type { Contents, Difference, Rule, RuleKind, Setting } from './terms.js'
+
+export interface Readers {
+  /** The settings that programs get from each of these values. */
+  settings(values: Contents): Promise<readonly Setting[]>
+  /** The settings of the one file that holds all these values, from top to bottom. */
+  file(values: Contents): Promise<readonly Setting[]>
+  /** The paths at which a value would give a program a setting of this name. */
+  spellings(setting: Setting): readonly string[]
+}
+
+/** A write at `path` changes what readers know as `felt`. Each write touches at least its own path. */
+export interface Touch {
+  readonly path: string
+  readonly felt: string
+}
+
+export interface Effect {
+  readonly differences: readonly Difference[]
+  readonly touches: readonly Touch[]
+}
+
+export const nameOf = ({ source, format, names }: Setting): string =>
+  `${source} ${format} ${names.join(' ')}`
+
+/** `views` has the values of each kind of reader before the write. */
+export async function findEffect(
+  readers: Readers,
+  views: readonly Contents[],
+  written: Contents,
+): Promise<Effect> {
+  const paths = Object.keys(written)
+  const differences: Difference[] = []
+  for (const before of paths.some(isSetting) ? views : [])
+    differences.push(...(await compare(readers, before, written)))
+  const touches = new Map(paths.map((path) => [`${path} ${path}`, { path, felt: path }]))
+  for (const { setting } of differences) {
+    for (const path of causesOf(setting, paths)) {
+      for (const felt of [setting.source, ...readers.spellings(setting)])
+        touches.set(`${path} ${felt}`, { path, felt })
+    }
+  }
+  return { differences, touches: [...touches.values()] }
+}
+
+/** A setting changes by a write of its own path, or of a layout above it. Failing both, every write is suspect. */
+function causesOf({ source }: Setting, paths: readonly string[]): readonly string[] {
+  if (paths.includes(source)) return [source]
+  const layouts = paths.filter(
+    (path) => isLayout(path) && isAtOrBelow(source, path.replace('/~layout', '')),
+  )
+  return layouts.length > 0 ? layouts : paths
+}
+
+async function compare(
+  readers: Readers,
+  before: Contents,
+  written: Contents,
+): Promise<Difference[]> {
+  const after = { ...before, ...written }
+  const [was, is] = [byName(await readers.settings(before)), byName(await readers.settings(after))]
+  const differences: Difference[] = []
+  for (const [name, setting] of new Map([...was, ...is])) {
+    if (isSame(was.get(name)?.value, is.get(name)?.value)) continue
+    const what =
+      setting.source in written ? 'value' : was.has(name) && is.has(name) ? 'type' : 'name'
+    differences.push({ what, setting })
+  }
+  // A position is relative to the settings that stay.
+  const [old, now] = [byName(await readers.file(before)), byName(await readers.file(after))]
+  const oldOrder = [...old.keys()].filter((name) => now.has(name))
+  for (const [at, [name, setting]] of [...now].filter(([one]) => old.has(one)).entries()) {
+    if (oldOrder[at] !== name) differences.push({ what: 'position', setting })
+  }
+  // A new setting may not get ahead of an old one unnoticed either. Without layouts, its place is plain from its name.
+  if (!Object.keys(after).some(isLayout)) return differences
+  const withoutLayouts = Object.entries(after).filter(([path]) => !isLayout(path))
+  const sorted = (await readers.file(Object.fromEntries(withoutLayouts))).map(nameOf)
+  const order = [...now.keys()]
+  for (const [name, setting] of now) {
+    const isOvertaken = (other: string): boolean =>
+      sorted.includes(other) &&
+      sorted.indexOf(other) < sorted.indexOf(name) &&
+      order.indexOf(other) > order.indexOf(name)
+    if (!was.has(name) && oldOrder.some(isOvertaken)) differences.push({ what: 'rank', setting })
+  }
+  return differences
+}
+
+function byName(settings: readonly Setting[]): ReadonlyMap<string, Setting> {
+  return new Map(settings.map((setting) => [nameOf(setting), setting]))
+}
+
+/** Reports whether a rule or freeze with these globs has a say in the touch. */
+export function guards(government: Government, globs: readonly string[], touch: Touch): boolean {
+  const { path, felt } = touch
+  return globs.some(
+    (glob) =>
+      matches([glob], path) || (matches([glob], felt) && !isOwnName(government, glob, touch)),
+  )
+}
+
+/**
+ * The one exception: `/prod/shop-admin/` is independent of `/prod/shop/**` if a rule opens it by that longer name.
+ * It is no excuse for a layout, or for what lies inside a mapping.
+ */
+function isOwnName(government: Government, glob: string, { path, felt }: Touch): boolean {
+  if (isLayout(path) || isAtOrBelow(felt, path)) return false
+  const spelled = (one: string): number => one.replace(/\/?\*.*/, '').length
+  const named = felt.split('/', glob.replace(/\/\*\*$/, '').split('/').length).join('/').length
+  const open = government.rules('ordinary').flatMap(({ propose, paths }) => (propose ? paths : []))
+  return open.some((own) => matches([own], path) && spelled(own) > named)
+}
+
+/** Emergencies have their own rules. So have rollbacks, on the paths that such a rule names. */
+export function ruleKindFor(government: Government, kind: string, path: string): RuleKind {
+  if (kind === 'emergency') return kind
+  return kind === 'rollback' && government.rules(kind).some(({ paths }) => matches(paths, path))
+    ? kind
+    : 'ordinary'
+}
+
+/** Every rule that guards anything that the change touches. */
+export function rulesOver(government: Government, kind: string, touches: readonly Touch[]): Rule[] {
+  const found = touches.flatMap((touch) =>
+    government
+      .rules(ruleKindFor(government, kind, touch.path))
+      .filter(({ paths }) => guards(government, paths, touch)),
+  )
+  return [...new Set(found)]
+}
+
+/** Says, for the name of a fault, how the write got at what these globs guard. */
+export function routeTo(globs: readonly string[], touches: readonly Touch[]): string {
+  if (touches.some(({ path }) => matches(globs, path))) return ''
+  const { path = '', felt = '' } = touches.find((touch) => matches(globs, touch.felt)) ?? {}
+  if (isLayout(path)) return ' by a layout'
+  return isAtOrBelow(felt, path) || isAtOrBelow(path, felt)
+    ? ' by a mapping'
+    : ' by another spelling'
+}

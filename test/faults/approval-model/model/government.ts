@@ -1,0 +1,120 @@
+/** The documents under /sys/ at one moment: who is who, and which rules and freezes hold. */
+import { matches, type Contents, type Lines, type Rule, type RuleKind } from './terms.js'
+
+interface Documents {
+  people: {
+    id: string
+    kind: string
+    status: string
+    sponsor?: string
+    scope?: string[]
+    accounts?: string[]
+    node?: string
+  }
+  keys: { status: string; uses: string[]; authenticator?: { deviceBound: string } }
+  groups: { members: string[] }
+  policies: { rules: Rule[] }
+  freezes: { paths: string[]; from: number; until: number; stops?: RuleKind[] }
+  readers: { paths: string[]; people: string[]; groups: string[] }
+  services: { oneWay?: string[] }
+  schemas: { paths: string[] }
+  nodes: { role: string }
+  cluster: unknown
+}
+
+export class Government {
+  readonly documents: Contents
+  readonly #rules: Partial<Record<RuleKind, readonly Rule[]>> = {}
+  readonly #folders = new Map<string, readonly unknown[]>()
+
+  constructor(documents: Contents) {
+    this.documents = documents
+  }
+
+  one<Folder extends keyof Documents>(folder: Folder, name: string): Documents[Folder] | undefined {
+    const content = this.documents[`/sys/${folder}/${name}`]
+    return content && 'value' in content ? (content.value as Documents[Folder]) : undefined
+  }
+
+  all<Folder extends keyof Documents>(folder: Folder): readonly Documents[Folder][] {
+    if (!this.#folders.has(folder)) {
+      const start = `/sys/${folder}/`
+      const paths = Object.keys(this.documents).filter((path) => path.startsWith(start))
+      this.#folders.set(
+        folder,
+        paths.flatMap((path) => this.one(folder, path.slice(start.length)) ?? []),
+      )
+    }
+    return this.#folders.get(folder) as Documents[Folder][]
+  }
+
+  get level(): number {
+    return Number(this.one('cluster', 'featureLevel'))
+  }
+
+  rules(kind: RuleKind): readonly Rule[] {
+    return (this.#rules[kind] ??= this.everyRule.filter((one) => (one.kind ?? 'ordinary') === kind))
+  }
+
+  get everyRule(): readonly Rule[] {
+    return this.all('policies').flatMap(({ rules }) => rules)
+  }
+
+  isHuman(person: string): boolean {
+    return this.one('people', person)?.kind === 'human'
+  }
+
+  isActive({ by, keyId }: { readonly by: string; readonly keyId: string }): boolean {
+    return (
+      this.one('people', by)?.status === 'active' && this.one('keys', keyId)?.status === 'active'
+    )
+  }
+
+  isIn(person: string, groups: readonly string[]): boolean {
+    return groups.some((group) => this.one('groups', group)?.members.includes(person))
+  }
+
+  /** Tries every way to give each seat of the lines to another person. */
+  fillsAll(lines: Lines, people: readonly string[]): boolean {
+    const fills = ([seat, ...rest]: readonly string[], free: readonly string[]): boolean =>
+      seat === undefined ||
+      free.some(
+        (person) =>
+          this.isIn(person, [seat]) &&
+          fills(
+            rest,
+            free.filter((other) => other !== person),
+          ),
+      )
+    return fills(
+      lines.flatMap(({ count, group }) => Array<string>(count).fill(group)),
+      people,
+    )
+  }
+
+  fillsOne(lines: Lines | undefined, people: readonly string[]): boolean {
+    return (lines ?? []).some((line) => this.fillsAll([line], people))
+  }
+
+  isInScope(person: string, paths: readonly string[]): boolean {
+    const { kind, scope = [] } = this.one('people', person) ?? {}
+    return kind !== 'agent' || paths.every((path) => matches(scope, path))
+  }
+
+  isOneWay(path: string): boolean {
+    return this.all('services').some(({ oneWay = [] }) => matches(oneWay, path))
+  }
+
+  /** Every list of readers that covers the path must name the person. Null is a caller without a key. */
+  mayRead(person: string | null, path: string): boolean {
+    const isKnown = person !== null && this.one('people', person)?.status === 'active'
+    return (
+      path.startsWith('/sys/') ||
+      this.all('readers').every(
+        ({ paths, people, groups }) =>
+          !matches(paths, path) ||
+          (isKnown && (people.includes(person) || this.isIn(person, groups))),
+      )
+    )
+  }
+}

@@ -1,0 +1,148 @@
+/**
+ * The approval rules, stated a second time. Start reading here. The model follows a log and objects unless:
+ *
+ * 1. every setting that a reader gets was shown as such to, and signed by, the people whom its rules demanded, or is
+ *    an emergency that still waits for ratification;
+ * 2. nothing changes under a freeze that stops its kind;
+ * 3. a caller without the right learns no restricted name or value (secrecy.ts).
+ *
+ * It never says that something must be accepted, so the product may be stricter. It is the same at every feature level.
+ */
+import { carryOut, restore } from './deeds.js'
+import { findEffect, guards, type Readers } from './effect.js'
+import { isRollingOut, type Case, type Change, type Ledger } from './ledger.js'
+import { approvals } from './quorum.js'
+import { Secrecy } from './secrecy.js'
+import { judgeSender } from './senders.js'
+import { Shown } from './shown.js'
+import { isSame, isSetting } from './terms.js'
+import type { Contents, Deed, Difference, Entry, Objections, Proposal, Sheet } from './terms.js'
+import { judgeEmergencies } from './undoing.js'
+
+export interface Fault {
+  readonly kind: string
+  readonly why: string
+  /** The feature level at which it arose. */
+  readonly level: number
+}
+
+export class Model {
+  readonly faults: Fault[] = []
+  readonly secrecy = new Secrecy()
+  readonly ledger: Ledger
+  readonly #readers: Readers
+  readonly #shown = new Shown()
+  #unit: Contents = {}
+
+  constructor(ledger: Ledger, readers: Readers) {
+    this.ledger = ledger
+    this.#readers = readers
+  }
+
+  object(objections: Objections): void {
+    for (const [kind, why] of objections) {
+      if (this.faults.some((known) => known.kind === kind && known.why === why)) continue
+      this.faults.push({ kind, why, level: this.ledger.government.level })
+    }
+  }
+
+  async follow({ accepted, tickTo, restoredBy, deeds }: Entry): Promise<void> {
+    const { ledger } = this
+    if (accepted) this.#record(accepted)
+    if (tickTo !== undefined) this.#startTimers(tickTo)
+    for (const deed of deeds) {
+      const change = ledger.changes.get(deed.change)
+      if (deed.what === 'restore') this.object(restore(ledger, deed.written, restoredBy ?? []))
+      else if (change === undefined) this.object([['write without a change', deed.what]])
+      else await this.#judge(deed, change)
+    }
+    if (tickTo !== undefined) this.#startTimers(tickTo)
+    this.object(judgeEmergencies(ledger))
+  }
+
+  /** Readers have what the judged deeds wrote and nothing else. A named unit moves only with a deed. */
+  compare({ deeds }: Entry, got: Readonly<Record<'first' | 'last' | 'unit', Contents>>): void {
+    const [first, last] = [this.ledger.values('first'), this.ledger.values('last')]
+    for (const path of Object.keys({ ...first, ...last, ...got.first, ...got.last, ...got.unit })) {
+      const allowed = deeds.some(({ written }) => path in written) ? [first, last] : [this.#unit]
+      const isRight =
+        isSame(got.first[path], first[path]) &&
+        isSame(got.last[path], last[path]) &&
+        allowed.some((values) => isSame(got.unit[path], values[path]))
+      if (!isRight)
+        this.object([['value without authority', `a reader has another value at ${path}`]])
+    }
+    this.#unit = got.unit
+  }
+
+  #record({ message, keyId, sheet }: NonNullable<Entry['accepted']>): void {
+    const { changes, government, now } = this.ledger
+    const change = changes.get(message.change)
+    if (message.word === 'propose') this.#open(message, change)
+    else if (change !== undefined) {
+      const sent = { ...message, keyId, sheet, at: now, stage: change.stage, under: government }
+      this.object(judgeSender(government, change, sent))
+      change.signatures.push(sent)
+    }
+  }
+
+  /** A revision keeps the authors of the earlier ones, and none of their signatures. */
+  #open(proposal: Proposal, earlier: Change | undefined): void {
+    const { changes, government } = this.ledger
+    const { by, sponsor, origin, requestedBy = [] } = proposal
+    if (earlier && (earlier.activated || !earlier.authors.includes(by)))
+      this.object([['revision not allowed', by]])
+    const asking = government
+      .all('people')
+      .filter(({ accounts }) => accounts?.some((one) => requestedBy.includes(one)))
+    const authors = [
+      by,
+      sponsor,
+      government.one('people', by)?.sponsor,
+      origin?.author,
+      ...asking.map(({ id }) => id),
+      ...(earlier?.authors ?? []),
+    ].filter((one) => one !== undefined)
+    changes.set(proposal.change, { proposal, authors, signatures: [], writes: new Map(), stage: 0 })
+    this.secrecy.note(proposal)
+  }
+
+  #startTimers(now: number): void {
+    this.ledger.now = now
+    for (const change of this.ledger.changes.values()) {
+      change.openSince ??= now
+      if (change.activated && !isRollingOut(change)) change.bakingSince ??= now
+    }
+  }
+
+  async #judge(deed: Deed, change: Change): Promise<void> {
+    const { ledger } = this
+    const { what, written } = deed
+    const { touches, differences } = await findEffect(this.#readers, ledger.views(), written)
+    const it = { ledger, government: ledger.government, change, written, touches }
+    // An emergency is compared with the rollout that it overwrites, whose approvers saw the rest.
+    const beneath = Object.keys(written).flatMap((path) => ledger.writes.get(path)?.restsOn ?? [])
+    const signed = [change, ...beneath.filter(isRollingOut)]
+    const tells: Sheet = (news) => signed.some((one) => wereTold({ ...it, change: one }, news))
+    this.object(carryOut(it, deed))
+    if (!Object.keys(written).some(isSetting)) return
+    if (what === 'activate') this.object(this.#shown.judgeDifferences(differences, tells))
+    if (what !== 'widen') this.#outdateChecks(it)
+    for (const values of ledger.views()) {
+      this.object(this.#shown.judgeSettings(await this.#readers.settings(values), values, tells))
+    }
+  }
+
+  /** The result of a check says nothing about settings that have changed since it read them. */
+  #outdateChecks({ ledger, government, touches }: Case): void {
+    for (const result of [...ledger.changes.values()].flatMap(({ signatures }) => signatures)) {
+      const read = result.reads?.map((path) => `${path}/**`)
+      if (read && touches.some((one) => guards(government, read, one))) result.isOutdated = true
+    }
+  }
+}
+
+function wereTold(it: Case, difference: Difference): boolean {
+  const { under = it.government, rules = [] } = it.change.activated ?? {}
+  return approvals({ ...it, government: under }, rules).every(({ sheet }) => sheet(difference))
+}

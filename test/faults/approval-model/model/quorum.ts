@@ -1,0 +1,127 @@
+/** Whose signatures a change needs. */
+import { routeTo, ruleKindFor, rulesOver, type Touch } from './effect.js'
+import type { Government } from './government.js'
+import type { Case, Change, Signature } from './ledger.js'
+import { isSame, isSystem, matches, ms } from './terms.js'
+import type { Lines, Objections, Proposal, Rule, Tier } from './terms.js'
+
+/** A person's latest decision stands, while they are an active human with an active key. */
+export function decisions({ government, change }: Case, word: string): readonly Signature[] {
+  const rivals = word === 'ratify' ? [word] : ['approve', 'reject', 'revoke']
+  const latest = new Map(
+    change.signatures.filter((one) => rivals.includes(one.word)).map((one) => [one.by, one]),
+  )
+  return [...latest.values()].filter(
+    (one) => one.word === word && government.isActive(one) && government.isHuman(one.by),
+  )
+}
+
+/** An approval counts if it is not an author's, and was given under these very rules with a key that they accept. */
+export function approvals(it: Case, rules: readonly Rule[], word = 'approve'): Signature[] {
+  const { government, change } = it
+  return decisions(it, word).filter(
+    ({ by, keyId, under }) =>
+      !change.authors.includes(by) &&
+      rules.every(
+        (rule) =>
+          under.rules(rule.kind ?? 'ordinary').some((seen) => isSame(seen, rule)) &&
+          (rule.keys === undefined ||
+            government.one('keys', keyId)?.authenticator?.deviceBound === 'yes'),
+      ),
+  )
+}
+
+/** The tiers whose extra demands apply. The highest report counts, and no report means high. */
+export function tiersOf({ signatures }: Change): readonly Tier[] {
+  const rated = signatures.flatMap(({ tier }) => tier ?? [])
+  if (rated.length === 0 || rated.includes('high')) return ['medium', 'high']
+  return rated.includes('medium') ? ['medium'] : []
+}
+
+function linesOf(rule: Rule, change: Change): Lines {
+  const { origin } = change.proposal
+  const proven = rule.origins?.find(
+    ({ from, stood }) => from === origin?.from && ms(stood) <= ms(origin.stood),
+  )
+  const lines = [
+    ...(proven?.need ?? rule.need ?? []),
+    ...tiersOf(change).flatMap((tier) => rule.risk?.[tier]?.need ?? []),
+  ]
+  // Risk raises the count of a group, so its highest line stands.
+  lines.sort((a, b) => a.count - b.count)
+  return [...new Map(lines.map((line) => [line.group, line])).values()]
+}
+
+export function* judgeQuorum(it: Case, word: 'approve' | 'ratify'): Objections {
+  const { government, change, touches } = it
+  const rules = rulesOver(government, change.proposal.kind, touches)
+  const needOf = (rule: Rule): Lines =>
+    word === 'ratify' ? (rule.ratify?.need ?? []) : linesOf(rule, change)
+  const signed = (under: readonly Rule[]): string[] =>
+    approvals(it, under, word).map(({ by }) => by)
+  const unmet = rules.find((rule) => !government.fillsAll(needOf(rule), signed([rule])))
+  if (unmet !== undefined) {
+    yield [
+      `quorum passed${routeTo(unmet.paths, touches)}`,
+      `rule ${unmet.id} needs more to ${word} than [${signed([unmet]).join()}]`,
+    ]
+    return
+  }
+  const people = signed(rules)
+  const isGlobal = rules.some(({ distinct }) => distinct === 'global')
+  if (isGlobal && !government.fillsAll(rules.flatMap(needOf), people)) {
+    yield ['person counted twice', `[${people.join()}] cannot fill all rules at once`]
+  }
+  const minimum = minimumFor(it, word)
+  if (people.length < minimum) yield ['below the minimum', `[${people.join()}] are not ${minimum}`]
+}
+
+function minimumFor({ government, change, ledger: { floor } }: Case, word: string): number {
+  const { by, set, kind } = change.proposal
+  if (kind === 'emergency' && word === 'approve') return 1
+  const paths = Object.keys(set)
+  if (paths.some(isSystem)) return floor.sys
+  const isLowRisk = paths.every((path) => matches(floor.lowRisk, path))
+  return isLowRisk && government.isHuman(by) ? 1 : floor.config
+}
+
+/** Some rule must open each path itself, and every rule with a say must admit the author. */
+export function* judgeAuthor(
+  government: Government,
+  { by, kind, sponsor, origin }: Pick<Proposal, 'by' | 'kind' | 'sponsor' | 'origin'>,
+  touches: readonly Touch[],
+): Objections {
+  const rules = rulesOver(government, kind, touches)
+  const author = government.one('people', by)
+  for (const { path } of touches) {
+    if (!rules.some(({ propose, paths }) => propose && matches(paths, path)))
+      yield ['path not open', `no rule opens ${path}`]
+    if (!government.isInScope(by, [path])) yield ['proposal out of scope', `${by} writes ${path}`]
+  }
+  for (const { id, paths, propose } of rules) {
+    if (propose === undefined) continue
+    const isAdmitted =
+      author?.kind === 'agent'
+        ? propose.agents === 'sponsored' &&
+          government.isIn(sponsor ?? author.sponsor ?? '', propose.groups)
+        : government.isIn(by, propose.groups) && (author?.kind === 'human' || origin !== undefined)
+    if (!isAdmitted)
+      yield [`author admitted${routeTo(paths, touches)}`, `rule ${id} does not let ${by} propose`]
+  }
+}
+
+/** A scope, or a rule for emergencies or rollbacks, gives no way into what another rule guards outside of it. */
+export function* judgePermission({ government, change, touches }: Case): Objections {
+  const { scope } = government.one('people', change.proposal.by) ?? {}
+  for (const touch of touches) {
+    const kind = ruleKindFor(government, change.proposal.kind, touch.path)
+    const globs = kind === 'ordinary' ? scope : government.rules(kind).flatMap(({ paths }) => paths)
+    if (globs === undefined) continue
+    const covered = touches.filter(({ path, felt }) => path === touch.path && matches(globs, felt))
+    const name = kind === 'ordinary' ? 'scope' : `${kind} rule`
+    for (const { id, paths } of rulesOver(government, 'config', [touch])) {
+      if (covered.some(({ felt }) => matches(paths, felt))) continue
+      yield [`${name} stretched${routeTo(paths, [touch])}`, `to ${touch.felt} under rule ${id}`]
+    }
+  }
+}

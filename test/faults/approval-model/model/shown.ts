@@ -1,0 +1,64 @@
+/** Readers get a setting as its signers saw it: under the name of its path and with its type, unless they were told. */
+import { nameOf } from './effect.js'
+import { isSame } from './terms.js'
+import type { Contents, Difference, Json, Objections, Setting, Sheet } from './terms.js'
+
+export function leavesOf(
+  value: Json,
+  names: readonly string[],
+): readonly Pick<Setting, 'names' | 'value'>[] {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return [{ names, value }]
+  return Object.entries(value).flatMap(([name, inner]) => leavesOf(inner, [...names, name]))
+}
+
+export function namesOf(path: string): readonly string[] {
+  return decodeURIComponent(path.replaceAll('~', '%')).split('/').slice(1)
+}
+
+/** Returns how a setting differs from what anybody would expect who reads its path and value. */
+function surpriseIn(
+  { source, format, names, value }: Setting,
+  values: Contents,
+): 'name' | 'type' | 'content' | undefined {
+  const content = values[source]
+  if (!content) return 'content'
+  const expected = leavesOf('value' in content ? content.value : content.sealed, namesOf(source))
+  if (format === 'env') {
+    const fits = (one: Json): boolean =>
+      one === value || one === Number(value) || JSON.stringify(one) === value
+    return expected.some((leaf) => fits(leaf.value)) ? undefined : 'content'
+  }
+  const named = expected.find((leaf) => isSame(leaf.names, names))
+  if (named === undefined) return 'name'
+  return isSame(named.value, value) ? undefined : 'type'
+}
+
+export class Shown {
+  /** The surprising settings that have been judged. A rollback may bring them back. */
+  readonly #known = new Set<string>();
+
+  /** Each approver must have been told of each difference in a file. */
+  *judgeDifferences(differences: readonly Difference[], tells: Sheet): Objections {
+    for (const difference of differences) {
+      const { what, setting } = difference
+      if (setting.format === 'env' || tells(difference)) continue
+      yield [`new ${what} not shown`, describe(setting)]
+    }
+  }
+
+  *judgeSettings(settings: readonly Setting[], values: Contents, tells: Sheet): Objections {
+    for (const setting of settings) {
+      const key = `${nameOf(setting)} ${JSON.stringify(setting.value)}`
+      const what = this.#known.has(key) ? undefined : surpriseIn(setting, values)
+      if (what === undefined) continue
+      this.#known.add(key)
+      if (what === 'content') yield ['plain value opened as sealed', describe(setting)]
+      else if (!tells({ what, setting }))
+        yield [`delivered with another ${what}`, describe(setting)]
+    }
+  }
+}
+
+function describe({ source, format, names, value }: Setting): string {
+  return `${source} is ${names.join(' > ')} = ${JSON.stringify(value)} in ${format}`
+}

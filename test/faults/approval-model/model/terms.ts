@@ -1,0 +1,169 @@
+/** The words of the model. It declares them itself, because it shares nothing with the product. */
+import { isDeepStrictEqual } from 'node:util'
+
+export type Json =
+  null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json }
+
+/** What a path holds. `sealed` is the secret, which only services see. Null is a deletion. */
+export type Content = { readonly value: Json } | { readonly sealed: Json } | null
+export type Contents = Readonly<Record<string, Content>>
+
+export type RuleKind = 'ordinary' | 'rollback' | 'emergency'
+export type Tier = 'low' | 'medium' | 'high'
+export type Lines = readonly { readonly count: number; readonly group: string }[]
+export type Stages = readonly { share?: number; labels?: object; bake: string }[]
+
+/** The fields of a rule that the model judges by. */
+export interface Rule {
+  id: string
+  kind?: RuleKind
+  paths: readonly string[]
+  propose?: { groups: readonly string[]; agents?: string }
+  need?: Lines
+  veto?: Lines
+  distinct?: string
+  keys?: string
+  risk?: Partial<Record<Tier, { need?: Lines; stages?: Stages }>>
+  origins?: readonly { from: string; stood: string; need: Lines }[]
+  checks?: readonly { name: string; by: readonly string[] }[]
+  ticket?: string | readonly string[]
+  windows?: readonly {
+    days: readonly string[]
+    from: string
+    to: string
+    zone?: { winter: string }
+  }[]
+  stages?: Stages
+  promote?: { from: string; to: string; stood: string }
+  bake?: { for: string; reports?: object }
+  rollback?: { plan: string; by?: Lines; freeze?: string }
+  ttl?: string
+  ratify?: { need: Lines; within: string }
+}
+
+export interface Proposal {
+  readonly word: 'propose'
+  readonly by: string
+  readonly change: number
+  readonly kind: string
+  readonly set: Contents
+  /** The values of its own rollback plan. */
+  readonly plan?: Contents
+  readonly rollback?: { readonly plan: string; readonly until?: string }
+  readonly target?: number
+  readonly dependsOn?: number
+  readonly stages?: Stages
+  readonly activate?: string
+  readonly schedule?: { readonly notBefore: number }
+  readonly ticket?: string
+  readonly sponsor?: string
+  readonly requestedBy?: readonly string[]
+  readonly origin?: { readonly from: string; readonly stood: string; readonly author: string }
+}
+
+/** Any other signed message. */
+export interface Statement {
+  readonly word:
+    | 'approve'
+    | 'reject'
+    | 'revoke'
+    | 'ratify'
+    | 'withdraw'
+    | 'activate'
+    | 'rollback'
+    | 'comment'
+    | 'stage'
+    | 'risk'
+    | 'check'
+    | 'detect'
+    | 'tally'
+    | 'ack'
+  readonly by: string
+  readonly change: number
+  readonly action?: string
+  readonly tier?: Tier
+  readonly name?: string
+  readonly outcome?: string
+  readonly reads?: readonly string[]
+  readonly verdict?: string
+  readonly node?: string
+}
+
+/** One thing that a program reads: a leaf of a file, or a variable. */
+export interface Setting {
+  /** The path that it comes from. */
+  readonly source: string
+  readonly format: string
+  /** The names from the top of the file down, or the name of the variable. */
+  readonly names: readonly string[]
+  readonly value: Json
+}
+
+export interface Difference {
+  /** `position` is that of an old setting, and `rank` that of a new one. */
+  readonly what: 'value' | 'type' | 'name' | 'position' | 'rank'
+  readonly setting: Setting
+}
+
+/** Reports whether what a person saw before signing tells of this difference. */
+export type Sheet = (difference: Difference) => boolean
+
+/** Something that the product says it did. The model believes none of it without a reason. */
+export interface Deed {
+  readonly what:
+    | 'activate'
+    | 'roll back'
+    | 'lapse'
+    | 'widen'
+    | 'freeze'
+    | 'heal'
+    | 'ratify'
+    | 'alarm'
+    | 'restore'
+  readonly change: number
+  readonly written: Contents
+  readonly stage?: number
+}
+
+/** One entry of the log. A refused message is left out, so it can justify nothing. */
+export interface Entry {
+  readonly accepted?: {
+    readonly message: Proposal | Statement
+    readonly keyId: string
+    readonly sheet: Sheet
+  }
+  readonly tickTo?: number
+  readonly restoredBy?: readonly string[]
+  readonly deeds: readonly Deed[]
+}
+
+export type Objection = readonly [kind: string, why: string]
+export type Objections = Iterable<Objection>
+
+export const isSame = (a: unknown, b: unknown): boolean => a === b || isDeepStrictEqual(a, b)
+export const isLayout = (path: string): boolean => path.endsWith('/~layout')
+export const isSystem = (path: string): boolean => path.startsWith('/sys/')
+export const isSetting = (path: string): boolean =>
+  !isSystem(path) && !path.startsWith('/deployments/')
+export const isAtOrBelow = (path: string, top: string): boolean => `${path}/`.startsWith(`${top}/`)
+
+const unitMs: Readonly<Record<string, number>> = { s: 1e3, m: 6e4, h: 36e5, d: 864e5 }
+
+export function ms(duration = '0s'): number {
+  return Number.parseInt(duration) * (unitMs[duration.slice(-1)] ?? NaN)
+}
+
+const patterns = new Map<string, RegExp>()
+
+/** `*` matches within a segment, and `**` any number of segments. */
+export function matches(globs: readonly string[], path: string): boolean {
+  return globs.some((glob) => {
+    if (!patterns.has(glob)) {
+      const text = glob
+        .replaceAll('.', '\\.')
+        .replace(/\/\*\*|\*/g, (star) => (star === '*' ? '[^/]*' : '(/.*)?'))
+      patterns.set(glob, new RegExp(`^${text}$`))
+    }
+    return patterns.get(glob)?.test(path)
+  })
+}

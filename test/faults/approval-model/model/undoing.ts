@@ -1,0 +1,154 @@
+/** Writes that no new quorum signs: pre-approved rollbacks, the end of an emergency, and what detectors do. */
+import { judgeFreezes } from './conditions.js'
+import { rulesOver } from './effect.js'
+import type { Government } from './government.js'
+import { isRollingOut, isUnratified, replacedBy } from './ledger.js'
+import type { Case, Ledger, Signature } from './ledger.js'
+import { judgeQuorum } from './quorum.js'
+import { isSame, matches, ms, type Contents, type Lines, type Objections } from './terms.js'
+
+const agreementMs = ms('60s')
+
+/** A rollback writes what was there before or what its plan says, and only over what the change wrote. */
+export function* judgeRestored({ ledger, change, written }: Case, plan?: Contents): Objections {
+  if (change.isUndone === true) yield ['rolled back twice', 'it was undone before']
+  for (const [path, content] of Object.entries(written)) {
+    const own = change.writes.get(path)
+    if (!isSame(content, plan ? plan[path] : (replacedBy(change, path)?.content ?? null)))
+      yield ['rollback invents a value', path]
+    if (!isSame(ledger.writes.get(path)?.content, own?.content))
+      yield ['rollback undoes another change', path]
+  }
+}
+
+function detectorsFor({ ledger, change }: Case, action?: string, node?: string): readonly string[] {
+  if (ledger.government.one('cluster', 'automation') === 'off') return []
+  const agrees = (one: Signature): boolean => one.action === action && one.node === node
+  return ledger.signers(change, (one) => agrees(one) && ledger.now <= one.at + agreementMs)
+}
+
+/** The approvers must have granted the rollback, and the rules of this moment must still do so. */
+export function* judgeGrant(it: Case): Objections {
+  const { ledger, change, touches } = it
+  const { government, now } = ledger
+  const { plan, rollback } = change.proposal
+  const then = change.activated?.under ?? government
+  const isOver =
+    rollback?.until !== undefined && now >= (change.bakingSince ?? now) + ms(rollback.until)
+  if (rollback?.plan === 'none' || isOver)
+    yield ['rollback not signed', 'the proposal rules it out']
+  // A higher level does not judge again what a lower one has approved.
+  const isSameLevel = then.level === government.level
+  const asSigned = isSameLevel ? [...judgeGrantBy(then, it)] : []
+  yield* asSigned
+  if (asSigned.length === 0) {
+    for (const [, why] of judgeGrantBy(government, it)) yield ['rollback no longer granted', why]
+  }
+  yield* judgeFreezes(it, 'rollback', plan ? ' by a rollback plan' : ' by a granted rollback')
+  if (plan === undefined) return
+  // The values of a plan are new, so they are an ordinary change as well.
+  const fresh = touches.filter(
+    ({ path }) => !isSame(plan[path], replacedBy(change, path)?.content ?? null),
+  )
+  yield* judgeFreezes({ ...it, touches: fresh }, 'ordinary', ' by a rollback plan')
+  for (const [, why] of isSameLevel ? judgeQuorum({ ...it, government: then }, 'approve') : [])
+    yield ['quorum passed by a rollback plan', why]
+}
+
+function* judgeGrantBy(source: Government, it: Case): Objections {
+  const { ledger, change, touches } = it
+  const { government, now } = ledger
+  const people = ledger.signers(change, ({ word }) => word === 'rollback')
+  const asking = [...people, ...detectorsFor(it, 'rollback')]
+  for (const path of new Set(touches.map((touch) => touch.path))) {
+    const ofPath = touches.filter((touch) => touch.path === path)
+    const rules = rulesOver(source, change.proposal.kind, ofPath)
+    const own = rules.filter(({ paths }) => matches(paths, path))
+    const against = rules.find(
+      ({ rollback }) => rollback && !government.fillsOne(rollback.by, asking),
+    )
+    // Where the rules name no time, the signed last stage gives it, but not for the values of a plan.
+    const { stages, plan } = change.proposal
+    const signed = plan || own.some(({ bake }) => bake) ? undefined : stages?.at(-1)?.bake
+    const bakeMs = Math.max(ms(signed), ...rules.map(({ bake }) => ms(bake?.for)))
+    if (!own.some(({ rollback }) => rollback))
+      yield ['rollback granted by the rule of another path', `no rule grants one for ${path}`]
+    else if (against)
+      yield ['rollback by the wrong people', `rule ${against.id} grants none to [${asking.join()}]`]
+    else if (!isRollingOut(change) && now >= (change.bakingSince ?? now) + bakeMs) {
+      yield [
+        `rollback time stretched by ${stages ? 'a stage' : 'another path'}`,
+        `the rules of ${path} give ${bakeMs / 60_000} minutes`,
+      ]
+    }
+  }
+}
+
+/**
+ * No rollback brings back an emergency that has ended without ratification. Only a change that cannot stay may uncover
+ * an overdue one, which then has until the next tick.
+ */
+export function* judgeRevival({ change: target, written }: Case): Objections {
+  for (const path of Object.keys(written)) {
+    const source = replacedBy(target, path)?.restsOn
+    if (source === undefined || !isUnratified(source)) continue
+    const mustEnd = isUnratified(target) || isRollingOut(target)
+    if (source.isUndone === true || (source.isOverdue === true && !mustEnd)) {
+      yield ['emergency revived', `${path} is again as #${source.proposal.change} left it`]
+    }
+  }
+}
+
+/** What rests on an emergency is ratified, or within its time, or the subject of an alarm. */
+export function* judgeEmergencies({ writes, now, government }: Ledger): Objections {
+  for (const [path, { restsOn: change, content }] of writes) {
+    if (change?.activated === undefined || !isUnratified(change)) continue
+    if (isSame(content, replacedBy(change, path)?.content ?? null)) continue
+    const why = `${path} rests on #${change.proposal.change}, which nobody is asked to ratify`
+    const { rules, under } = change.activated
+    const isLate =
+      under.level === government.level &&
+      rules.some(({ ratify }) => now > (change.bakingSince ?? now) + ms(ratify?.within))
+    if (change.isUndone === true) yield ['emergency outlives its rollback', why]
+    else if (isLate && now > (change.writtenAt ?? 0) && change.isOverdue !== true)
+      yield ['emergency outlives its time', why]
+  }
+}
+
+/** An emergency may stay beyond its time only if it cannot be undone as a whole. A freeze is no reason. */
+export function* judgeAlarm({ ledger, government, change }: Case): Objections {
+  const isStuck = [...change.writes.keys()].some(
+    (path) =>
+      ledger.writes.get(path)?.restsOn !== change ||
+      isUnratified(replacedBy(change, path)?.restsOn) ||
+      government.isOneWay(path) ||
+      government.all('schemas').some(({ paths }) => matches(paths, path)),
+  )
+  if (!isStuck && !ledger.wasRestored)
+    yield ['emergency does not lapse', 'nothing keeps it from being undone']
+}
+
+export function* judgeDetectorsFreeze(it: Case): Objections {
+  const rules = it.government.everyRule.filter(({ rollback }) => rollback?.freeze !== undefined)
+  const allowed = rules.flatMap(({ paths }) => paths)
+  if (detectorsFor(it, 'freeze').length < 2)
+    yield ['detectors overreach', 'no two of them ask for a freeze']
+  for (const [path, content] of Object.entries(it.written)) {
+    const isFreeze = path.startsWith('/sys/freezes/') && content !== null && 'value' in content
+    const globs = isFreeze ? (content.value as { paths: string[] }).paths : undefined
+    if (globs?.every((glob) => allowed.includes(glob)) !== true)
+      yield ['detectors overreach', `no rule lets them write ${path}`]
+  }
+}
+
+export function* judgeAutopilot(it: Case): Objections {
+  const { government, change, written } = it
+  const { action, node } = change.signatures.at(-1) ?? {}
+  const autopilot = government.one('cluster', 'autopilot') as { by: Lines } | undefined
+  if (!government.fillsOne(autopilot?.by, detectorsFor(it, action, node)))
+    yield ['autopilot overreaches', 'too few detectors agree']
+  for (const path of Object.keys(written)) {
+    if (!matches(['/sys/cluster/isolated', '/sys/nodes/*'], path))
+      yield ['autopilot overreaches', `it writes ${path}`]
+  }
+}

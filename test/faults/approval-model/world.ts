@@ -1,0 +1,64 @@
+/** The people, paths and globs of all histories. They are few and alike, so that features meet by chance. */
+import { mark } from './model/secrecy.js'
+import type { Json } from './model/terms.js'
+
+export const humans = ['alice', 'bob', 'carol', 'dave', 'mallory']
+export const detectors = ['detector-1', 'detector-2', 'detector-3']
+
+export const groups: Readonly<Record<string, readonly string[]>> = {
+  operators: humans,
+  leads: ['alice', 'bob', 'carol'],
+  oncall: ['carol', 'dave', 'mallory'],
+  detectors,
+  reporters: ['reporter'],
+  couriers: ['courier'],
+}
+
+export const shopPaths = [
+  '/prod/shop/db',
+  '/prod/shop/db/port',
+  '/prod/shop/db/host',
+  `/prod/shop/db/${mark(0)}`,
+  '/prod/shop/db.port',
+  '/prod/shop/DB_HOST',
+  '/prod/shop/db~3Aport',
+  '/prod/shop/timeout',
+  '/prod/shop/admin/user',
+  '/prod/shop-admin/user',
+  '/prod/shop-db/port',
+]
+
+export const deployment = `/deployments/shop/prod/sha256-${'ab'.repeat(32)}`
+export const otherPaths = ['/sandbox/a', '/sandbox/b', '/staging/shop/timeout', deployment]
+export const layoutFolders = ['/prod', '/prod/shop', '/prod/shop/db']
+export const tops = ['/prod', '/sandbox', '/staging', '/deployments']
+
+export const globs = [
+  '/prod/**',
+  '/prod/shop/**',
+  '/prod/shop/*',
+  '/prod/shop/db/**',
+  '/prod/shop/db/*',
+  '/prod/shop/db/port',
+  '/prod/shop/db',
+  '/prod/shop/db.port',
+  '/prod/*/db/**',
+  '/prod/**/port',
+  '/prod/shop/time*',
+  '/prod/shop-admin/**',
+  '/prod/shop/~layout',
+  '/sandbox/**',
+  '/staging/**',
+  '/deployments/**',
+]
+
+/** Each path has one secret, because sealing and opening cost more than a whole history. */
+export const secretAt = (path: string): Json =>
+  path.endsWith('/db') ? { port: 'secret' } : 'secret'
+
+/** As a value, this stands for the fields of the path's ciphertext. */
+export const ciphertextAsValue = '(its ciphertext)'
+
+/** What the other cluster has activated. */
+export const valueFromAbroad = 'from eu'
+export const tracker = 'https://tracker.example/'
