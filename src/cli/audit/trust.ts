@@ -119,7 +119,7 @@ export async function newestLogUrl(session: Session): Promise<string> {
 }
 
 /**
- * Whoever gets a token can use it for some minutes. So a server that is no node of the cluster gets one only with `--as`,
+ * Anybody who gets a token can use it for some minutes. So a server that is no node of the cluster gets one only with `--as`,
  * and never because of $COUNTERSIGN_AS.
  */
 export function logTokenOf(session: Session): LogToken {

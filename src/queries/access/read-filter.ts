@@ -45,7 +45,7 @@ export class ReadFilter {
     this.#state = state
   }
 
-  /** Whoever reads a value needs the layout above it, or the value would come in another order or type. */
+  /** The reader of a value needs the layout above it, or the value would come in another order or type. */
   readonly sees = (path: Path): boolean =>
     isLayoutPath(path)
       ? new OpenNames(this.#restrictions, this.#state, path).isFolderOpen()

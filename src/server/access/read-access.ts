@@ -257,7 +257,7 @@ function admittedPreview(preview: PreviewView, permissions: ReadPermissions): Pr
   admit([...paths, ...requiredPromotions(rules, paths).map(({ source }) => source)])
   for (const item of diff) {
     const { path, before: content } = item
-    // Whoever replaces a layout that they know only in part would drop the rest without noticing.
+    // An author who replaces a layout that they know only in part would drop the rest without noticing.
     if (content !== undefined && filter.entry({ path, content }).content !== content) {
       throw denied(`all of ${path}`, { path })
     }

@@ -89,7 +89,7 @@ export async function startPorts(
     client.close()
   })
   const leader = client.proposeStream()
-  const isOlderCluster = (parts.genesis.featureLevel ?? 0) < features.authorities
+  const isOlderCluster = parts.genesis.featureLevel < features.authorities
   const isLogOpen = (config.access.auditLog ?? (isOlderCluster ? 'open' : 'readers')) === 'open'
   if (isLogOpen) warnOnceRestricted(node, log)
   const status = await startStatus({
