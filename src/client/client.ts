@@ -121,7 +121,7 @@ export function connect(options: ConnectOptions): CountersignClient {
       return { value: entry, revision }
     },
     list: (prefix, from) =>
-      allPages(undefined, async (limit, _before, after) => {
+      allPages(from.limit, async (limit, _before, after) => {
         const request = { prefix, local: from.local ?? isLocal, limit, after, ...readerOf(from) }
         const { entries, revision, next } = await read(configMethods.list, request, from)
         return { items: entries, revision, next }

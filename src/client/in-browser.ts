@@ -12,6 +12,7 @@ export {
   type StageInput,
 } from './messages.js'
 export { createWriteCheck } from './check-writes.js'
+export { withDelivery } from './delivery.js'
 export { verifyOldValues, type ClaimedWrite } from './old-values.js'
 export { composeProposal, type Proposal, type ProposalSource } from './proposals/compose.js'
 export { earlierObjections, type ObjectionSource } from './proposals/earlier-objections.js'

@@ -47,6 +47,7 @@ export {
   type StageInput,
 } from './messages.js'
 export { createWriteCheck, type WriteCheck } from './check-writes.js'
+export { withDelivery } from './delivery.js'
 export { verifyOldValues, type ClaimedWrite, type OldValueSource } from './old-values.js'
 export { composeProposal, type Proposal, type ProposalSource } from './proposals/compose.js'
 export { earlierObjections, type ObjectionSource } from './proposals/earlier-objections.js'

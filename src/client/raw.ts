@@ -217,23 +217,30 @@ export async function readCurrent(
   paths: readonly Path[],
   options: ReadOptions = {},
 ): Promise<CurrentEntries> {
-  const entries = new Map<Path, EntryView>()
-  const base: PathRevision[] = []
   const asked = [...paths.filter((path) => path !== epochPath), epochPath]
-  // Read in batches: a change has up to 256 paths, and a node limits concurrent calls per caller.
-  for (let from = 0; from < asked.length; from += 16) {
-    const some = asked.slice(from, from + 16)
-    const found = await Promise.all(some.map((path) => entryAt(client, path, options)))
-    for (const [i, entry] of found.entries()) {
-      const path = some[i] ?? ''
-      if (entry !== undefined) entries.set(path, entry)
-      // The epoch document exists only in a restored cluster.
-      if (entry !== undefined || path !== epochPath) {
-        base.push({ path, modRevision: entry?.modRevision ?? 0 })
-      }
-    }
-  }
+  const entries = await entriesAt(client, asked, options)
+  // The epoch document exists only in a restored cluster.
+  const base = asked
+    .filter((path) => entries.has(path) || path !== epochPath)
+    .map((path): PathRevision => ({ path, modRevision: entries.get(path)?.modRevision ?? 0 }))
   return { entries, base }
+}
+
+/** Returns the latest writes at those of the paths that have a value. */
+export async function entriesAt(
+  client: Pick<CountersignClient, 'get'>,
+  paths: readonly Path[],
+  options: ReadOptions = {},
+): Promise<ReadonlyMap<Path, EntryView>> {
+  const entries = new Map<Path, EntryView>()
+  // Read in batches: a change has up to 256 paths, and a node limits concurrent calls per caller.
+  for (let from = 0; from < paths.length; from += 16) {
+    const some = paths.slice(from, from + 16)
+    const found = await Promise.all(some.map((path) => entryAt(client, path, options)))
+    for (const [i, entry] of found.entries())
+      if (entry !== undefined) entries.set(some[i] ?? '', entry)
+  }
+  return entries
 }
 
 /** Returns the kind of change that writes these paths. Throws KIND_MISMATCH if they belong to several kinds or none. */

@@ -1,6 +1,7 @@
 /** One path of a change as it is shown to people, including what is not known about it. */
 import type { Hex32, Path, PathRevision } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
+import type { Sentence } from '../describe/index.js'
 import type { DiffView } from '../queries/index.js'
 
 export interface ShownDiff extends DiffView {
@@ -11,6 +12,10 @@ export interface ShownDiff extends DiffView {
   readonly unverified?: string
   /** The digest of a new value that the node did not send. If this and `after` are both absent, the path is deleted. */
   readonly missing?: Hex32
+  /** What layouts make of this write for readers of files, beyond what the row shows. */
+  readonly delivery?: readonly Sentence[]
+  /** Set if `delivery` may lack something. Its last sentence says why. */
+  readonly isDeliveryUncertain?: true
 }
 
 export interface ClaimedDiff {

@@ -167,6 +167,8 @@ export interface ConfigReadOptions extends ReadOptions {
    * Overrides the client's reader. `tree` reads the latest write even if it is not fully rolled out; use it to propose.
    */
   readonly reader?: Viewer
+  /** The most values that `list` returns. Default: all. */
+  readonly limit?: number
 }
 
 export interface ChangesQuery extends ReadOptions {

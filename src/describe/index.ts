@@ -4,8 +4,17 @@ export { describeDocuments, type DocumentEdit } from './describe.js'
 export { keyKindText } from './identities.js'
 export { keepsRunningText } from './keeps-running.js'
 export { laterFieldsOf } from './later-fields.js'
-export { describeLayout } from './layout.js'
+export { withSide } from './layouts/delivery.js'
 export { layoutEffects, type LayoutEffect } from './layouts/effects.js'
+export {
+  comparedValuesMax,
+  isSettingPath,
+  knownValueOf,
+  readAround,
+  type Around,
+  type Question,
+} from './layouts/read-around.js'
+export { describeEffects } from './layouts/sentences.js'
 export { describeLostPowers, describeNarrowedRollbacks } from './lost-powers.js'
 export { schemaFaults } from './policy-schema.js'
 export type { DescriptionContext, Sentence, Weakening } from './sentence.js'

@@ -1,14 +1,7 @@
-/** Rates layouts apart from settings: the names in a layout are no values, but their order can matter. */
-import {
-  emptyLayout,
-  inOrder,
-  isLayoutPath,
-  namesOfPlace,
-  parseLayout,
-  pathOfName,
-} from '../approval/index.js'
-import { isObject } from '../base/unknown-json.js'
-import type { Json } from '../signing/index.js'
+/** Rates layouts apart from settings: their entries are no values, but they can move settings and change their types. */
+import { isLayoutPath, parseLayout } from '../approval/index.js'
+import { layoutEffects, type LayoutEffect } from '../describe/index.js'
+import type { JsonObject } from '../signing/index.js'
 import { isSame, type Edit, type Finding, type Subject } from './subject.js'
 
 /** Any other value at the path of a layout is rated like a setting. */
@@ -30,67 +23,79 @@ export function withoutLayouts(subject: Subject): Subject {
   }
 }
 
-export function findReorderings(subject: Subject): readonly Finding[] {
-  const deleted = new Set(
-    subject.edits.filter(({ after }) => after === undefined).map(({ path }) => path),
-  )
-  return subject.edits.flatMap(({ path, before, after }): readonly Finding[] => {
-    if (!isLayoutPath(path)) return []
-    const was = (parseLayout(before) ?? emptyLayout).order
-    const is = (parseLayout(after) ?? emptyLayout).order
-    const top = path.slice(0, path.lastIndexOf('/'))
-    const isReordered = [...new Set([...was.keys(), ...is.keys()])].some((place) => {
-      const [old, now] = [was.get(place) ?? [], is.get(place) ?? []]
-      if (isSame(old, now)) return false
-      const [inOld, inNow] = [new Set(old), new Set(now)]
-      const stays = staysAt(top, namesOfPlace(place), subject, deleted)
-      const names = [...new Set([...old, ...now])].filter(
-        (name) => (inOld.has(name) && inNow.has(name)) || stays(name),
-      )
-      return !isSame(inOrder(names, old), inOrder(names, now))
-    })
-    if (!isReordered) return []
-    return [
-      {
-        ruleId: 'order.names',
-        severity: 'medium',
-        path,
-        message: 'Names that exist already get another order (see the diff)',
-        advice: 'Check whether a reader takes the first match, as with routes and access rules.',
-      },
-    ]
+const firstMatch = 'Check whether a reader takes the first match, as with routes and access rules.'
+
+/** No message has a name from a layout, because not every reader of a report may read that. */
+const findings = {
+  reordered: {
+    ruleId: 'order.names',
+    severity: 'medium',
+    message: 'Names that exist already get another order (see the diff)',
+    advice: firstMatch,
+  },
+  inserted: {
+    ruleId: 'order.names',
+    severity: 'low',
+    message: 'A new name comes in front of others (see the diff)',
+    advice: firstMatch,
+  },
+  moved: {
+    ruleId: 'layout.name',
+    severity: 'medium',
+    message: 'A layout moves or renames a setting (see the diff)',
+    advice: 'Check that readers still find it. Otherwise they use their default.',
+  },
+  retyped: {
+    ruleId: 'layout.type',
+    severity: 'medium',
+    message: 'A layout changes how a setting is written in files (see the diff)',
+    advice: 'Check that readers expect this type.',
+  },
+  unread: {
+    ruleId: 'layout.unread',
+    severity: 'medium',
+    message: 'Not all settings under this layout could be compared',
+    advice: 'Read the changes of the layout itself in the diff.',
+  },
+} as const satisfies Readonly<Record<string, Finding>>
+
+export function findLayoutEffects({ edits, around }: Subject): readonly Finding[] {
+  if (around === undefined) return []
+  const found = new Map<string, Finding>()
+  const add = (path: string, finding: Finding): void => {
+    found.set(`${path} ${finding.ruleId} ${finding.severity}`, { ...finding, path })
+  }
+  for (const effect of layoutEffects(edits, around.values)) {
+    const finding = findingOf(effect)
+    if (finding !== undefined) add(effect.cause, finding)
+  }
+  for (const { path } of edits)
+    if (around.isPartial && isLayoutPath(path)) add(path, findings.unread)
+  return [...found.values()]
+}
+
+function findingOf(effect: LayoutEffect): Finding | undefined {
+  const { kind, before, after, cause } = effect
+  if (kind === 'reordered' || kind === 'inserted') return findings[kind]
+  if (kind === 'appended' || kind === 'unsorted') return undefined
+  if (kind === 'idle')
+    return hasSwappedNames(effect.before, effect.after) ? findings.reordered : undefined
+  const finding = kind === 'name' ? findings.moved : findings.retyped
+  if (before !== undefined && !isSame(before, after)) return finding
+  // A setting that comes with its layout is as its file has it. One that meets an older layout may surprise its author.
+  const maySurprise = !isLayoutPath(cause) && (kind === 'bare' || before === undefined)
+  return maySurprise ? { ...finding, severity: 'low' } : undefined
+}
+
+/** Names that both orders list may exist unseen, inside a sealed value. */
+function hasSwappedNames(before: JsonObject, after: JsonObject): boolean {
+  return Object.entries(before).some(([place, old]) => {
+    const now = after[place]
+    if (!Array.isArray(old) || !Array.isArray(now)) return false
+    const [inOld, inNow] = [new Set(old), new Set(now)]
+    return !isSame(
+      old.filter((name) => inNow.has(name)),
+      now.filter((name) => inOld.has(name)),
+    )
   })
-}
-
-/** Returns a test for whether the mapping at `steps` has a name now, at a path that the change does not delete. */
-function staysAt(
-  top: string,
-  steps: readonly string[],
-  { configuration }: Subject,
-  deleted: ReadonlySet<string>,
-): (name: string) => boolean {
-  let path = top
-  for (let taken = 0; taken <= steps.length; taken += 1) {
-    const value = configuration.valueAt(path)
-    if (value !== undefined) {
-      const names = new Set(deleted.has(path) ? [] : namesIn(value, steps.slice(taken)))
-      return (name) => names.has(name)
-    }
-    if (taken < steps.length) path = pathOfName(path, steps[taken] ?? '')
-  }
-  return (name) => {
-    const at = pathOfName(path, name)
-    if (configuration.valueAt(at) !== undefined) return !deleted.has(at)
-    for (const [below] of configuration.under(`${at}/`)) if (!deleted.has(below)) return true
-    return false
-  }
-}
-
-function namesIn(value: Json | undefined, [step, ...rest]: readonly string[]): readonly string[] {
-  if (step === undefined) return isObject(value) ? Object.keys(value) : []
-  if (Array.isArray(value) && step === '*') {
-    return (value as readonly Json[]).flatMap((item) => namesIn(item, rest))
-  }
-  if (typeof value !== 'object' || value === null || !Object.hasOwn(value, step)) return []
-  return namesIn((value as Readonly<Record<string, Json>>)[step], rest)
 }

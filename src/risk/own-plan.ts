@@ -1,4 +1,5 @@
 /** A change may specify what its rollback writes. Its approvals cover those values too, so they are rated with it. */
+import { withSide } from '../describe/index.js'
 import { afterChanges, isSame, type Finding, type Subject } from './subject.js'
 
 /**
@@ -15,10 +16,14 @@ export function planSubjects({ plan, ...change }: Subject): readonly Subject[] {
   const { approvals: _approvals, sealed: _sealed, ...rest } = change
   const today = { ...rest, ...plan }
   const written = new Map(change.edits.map(({ path, after }) => [path, after]))
+  const { around } = change
   const fired = {
     ...today,
     edits: plan.edits.map((edit) => ({ ...edit, before: written.get(edit.path) })),
     configuration: afterChanges(change.configuration, [change]),
+    ...(around && {
+      around: { ...around, values: withSide(around.values, change.edits, 'after') },
+    }),
   }
   return [fired, today]
 }

@@ -3,7 +3,7 @@ import { listOf, membersOf, textOf } from '../base/unknown-json.js'
 import { compareCodeUnits, type Json } from '../signing/index.js'
 import { ratingOf, readBasis, type Basis, type Rating } from './basis/basis.js'
 import { fitted } from './fitted.js'
-import { findReorderings, withoutLayouts } from './layouts.js'
+import { findLayoutEffects, withoutLayouts } from './layouts.js'
 import { planFindings, planSubjects } from './own-plan.js'
 import { severities, type Finding, type Severity, type Subject } from './subject.js'
 
@@ -121,7 +121,7 @@ interface Score {
 function rate(subject: Subject, analyses: Analyses): Score {
   const settings = withoutLayouts(subject)
   const found = analyses.find.flatMap((find) => find(settings))
-  found.push(...findReorderings(subject))
+  found.push(...findLayoutEffects(subject))
   found.sort(bySeverity)
   const forecast = analyses.predict?.(subject)
   const learned = forecast !== undefined && forecast.labels >= labelsMin ? [forecast.chancePpm] : []

@@ -5,7 +5,7 @@
 import type { Genesis } from '../approval/index.js'
 import { partitionPoint } from '../base/binary-search.js'
 import { canonicalText, compareCodeUnits, type Json } from '../signing/index.js'
-import type { ApprovalGap, Sentence } from '../describe/index.js'
+import type { ApprovalGap, Around, Sentence } from '../describe/index.js'
 
 export interface Edit {
   readonly path: string
@@ -90,6 +90,8 @@ export interface Subject extends OpenChange {
   /** Log time, in milliseconds since the Unix epoch. */
   readonly now: number
   readonly configuration: ConfigurationView
+  /** The layouts over the change, and the settings that they may move. Absent if there is no layout. */
+  readonly around?: Around
   readonly open: readonly OpenChange[]
   readonly baking?: readonly BakingChange[]
   /** The services that are known to be watching one of the change's paths. */

@@ -106,9 +106,9 @@ export async function loneMachine(
     getIncident: (id) => read(machine.reads.incident(id), unknown('UNKNOWN_INCIDENT', id)),
     getHealing: () => Promise.resolve({ value: machine.reads.healing(), revision: revision() }),
     get: (at, { reader } = {}) => read(machine.reads.get(at, reader), unknown('UNKNOWN_PATH', at)),
-    list: (prefix, { reader } = {}) =>
+    list: (prefix, { reader, limit = 1000 } = {}) =>
       Promise.resolve({
-        value: machine.reads.list(prefix, { limit: 1000 }, reader),
+        value: machine.reads.list(prefix, { limit }, reader),
         revision: revision(),
       }),
     history: (at, query) =>

@@ -35,6 +35,7 @@ import {
   readChange,
   previewMessage,
   refuseProductionChange,
+  deliveredDiff,
   verifiedDiff,
   type Author,
   type OpenChange,
@@ -408,7 +409,11 @@ async function readRollbackWrites(
   { change, reviewed, writers }: OpenChange,
 ): Promise<RollbackWrites> {
   const { body, rollbackDiff: planned } = reviewed
-  if (planned.length > 0) return rollbackWrites({ change, body, diff: reviewed.diff, planned })
+  const writesOf = async (diff: readonly ShownDiff[]): Promise<RollbackWrites> => {
+    const writes = rollbackWrites({ change, body, diff, planned })
+    return { ...writes, items: await deliveredDiff(session, writes.items) }
+  }
+  if (planned.length > 0) return writesOf(reviewed.diff)
   const base = new Map(body.base.map(({ path, modRevision }) => [path, modRevision]))
   const diff: ShownDiff[] = []
   for (const item of await verifiedDiff(session, {
@@ -422,7 +427,7 @@ async function readRollbackWrites(
         : await claimedAt(client, item, base.get(item.path) ?? 0),
     )
   }
-  return rollbackWrites({ change, body, diff, planned })
+  return writesOf(diff)
 }
 
 /** Falls back to the node's unverified history for display. The rollback writes the same values either way. */

@@ -73,7 +73,8 @@ function describedLines(
     const warning = context.warnings.get(item.path)
     if (warning !== undefined) return [head, `  ${style.red(`! ${warning}`)}`, ...json]
     const sentences = described.get(item.path)
-    if (sentences === undefined) return [head, ...json]
+    if (sentences === undefined)
+      return [head, ...json, ...sentenceLines(item.delivery ?? [], style)]
     const said = [head, ...sentenceLines(sentences, style)]
     return jsonHint === undefined ? [...said, style.dim('  As JSON:'), ...json] : said
   })
@@ -139,7 +140,7 @@ export function planLines(
   const described = sentencesOf(planDiff(diff, planned), { timeText, defaults })
   return planned.flatMap((item) => [
     ...writtenLines([item], style),
-    ...sentenceLines(described.get(item.path) ?? [], style),
+    ...sentenceLines(described.get(item.path) ?? item.delivery ?? [], style),
   ])
 }
 

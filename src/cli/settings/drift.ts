@@ -7,6 +7,8 @@ import { plainJson } from '../present/plain-json.js'
 import { provenOption } from '../shared-options.js'
 import { readPolicies } from '../../client/changes/index.js'
 import { compareSettings, maskSecrets, planLayouts, readActive } from '../../client/import/index.js'
+import { deliveredEdits, withEffects } from '../../client/review/index.js'
+import { knownValueOf, layoutEffects } from '../../describe/index.js'
 import {
   addPlacingOptions,
   orderOf,
@@ -33,7 +35,10 @@ export function define(command: Command, open: OpenSession): void {
       const layouts = planLayouts({ settings, entries, differences: values, order, governed })
       const differences = [...values, ...layouts.differences, ...layouts.blocked]
       output.note(...layouts.remarks.map(escapeLine))
-      const shown = maskSecrets(differences)
+      const active = new Map(entries.map(({ path, content }) => [path, knownValueOf(content)]))
+      const effects =
+        differences.length === 0 ? [] : layoutEffects(deliveredEdits(differences), active)
+      const shown = maskSecrets(withEffects(differences, effects))
       const result = {
         below: placing.below,
         revision,

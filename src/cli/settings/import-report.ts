@@ -1,6 +1,6 @@
 /** What an import prints: the plan before the question, and the result after it. */
 import { shortId } from '../../base/short-id.js'
-import { verifiedDiff } from '../../client/changes/index.js'
+import { deliveredDiff, verifiedDiff } from '../../client/changes/index.js'
 import {
   maskSecrets,
   secretLines,
@@ -12,6 +12,7 @@ import type { Output } from '../output.js'
 import { limitRemarks } from '../present/content.js'
 import { diffLines, namesOf } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
+import { onBaseOf } from './prepare-changes.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { quotaLines } from './import-quota.js'
@@ -47,7 +48,9 @@ export async function reportOf(
   const { overtaken } = plan
   const writers = new Map(plan.entries.map(({ path, changeId }) => [path, changeId]))
   const verified = await verifiedDiff(session, { diff: differences, base: differences, writers })
-  const shown = maskSecrets(verified, secrets)
+  const client = onBaseOf(plan.entries, request.origin.below, await session.client())
+  const access = { cluster: session.cluster, client: () => Promise.resolve(client) }
+  const shown = maskSecrets(await deliveredDiff(access, verified), secrets)
   const result = (): object => ({
     below: request.origin.below,
     same: plan.same,

@@ -20,6 +20,12 @@ export {
 export { needPreview, previewMessage, refuseUnchanged, tierIn } from './preview.js'
 export { findChangeId, findChangeIds, readChange, type OpenChange } from './read-change.js'
 export { readUnits, type UnitsOfChange } from './read-units.js'
-export { verifiedDiff, verifiedSheet, type ClusterAccess, type Reviewed } from './verified-diff.js'
+export {
+  deliveredDiff,
+  verifiedDiff,
+  verifiedSheet,
+  type ClusterAccess,
+  type Reviewed,
+} from './verified-diff.js'
 export type { PreviousVersion } from '../proposals/previous-versions.js'
 export { refusalOfSecrets } from '../proposals/plain-secrets.js'

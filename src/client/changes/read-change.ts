@@ -21,7 +21,13 @@ import {
   type RollbackWrites,
 } from '../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
-import { unasked, verifiedDiff, type ClusterAccess, type Reviewed } from './verified-diff.js'
+import {
+  deliveredSheet,
+  unasked,
+  verifiedDiff,
+  type ClusterAccess,
+  type Reviewed,
+} from './verified-diff.js'
 import { usage } from '../../base/failures.js'
 
 export interface OpenChange {
@@ -81,21 +87,24 @@ export async function readChange(
   const isCurrent = isShownAsDiff(change.state, body.kind)
   const checked = async () =>
     options.showsDiff === false ? unasked(claimed) : verifiedDiff(access, claimed, read)
+  const reviewed = {
+    body,
+    contentDigest: opened.contentDigest,
+    diff: isCurrent ? await checked() : claimed.diff,
+    ...(!isCurrent && paths.some(isDescribed) && { pastDiff: await checked() }),
+    rollbackDiff: diffWayBack(opened),
+    defaults: genesis.defaults,
+    missing: opened.missing,
+    ...(await targetOf(client, body, read)),
+    ...definedFields({ rationale: opened.rationale }),
+  }
+  // Today's layouts say nothing about what a closed change did.
+  const isDelivered = isCurrent && options.showsDiff !== false
   return {
     change,
     opened,
     revision,
-    reviewed: {
-      body,
-      contentDigest: opened.contentDigest,
-      diff: isCurrent ? await checked() : claimed.diff,
-      ...(!isCurrent && paths.some(isDescribed) && { pastDiff: await checked() }),
-      rollbackDiff: diffWayBack(opened),
-      defaults: genesis.defaults,
-      missing: opened.missing,
-      ...(await targetOf(client, body, read)),
-      ...definedFields({ rationale: opened.rationale }),
-    },
+    reviewed: isDelivered ? await deliveredSheet(access, reviewed, read) : reviewed,
     moved,
     writers: claimed.writers,
     objections: await earlierObjections(client, change, body, read),

@@ -2,6 +2,7 @@
 import {
   createWriteCheck,
   verifyOldValues,
+  withDelivery,
   type ClaimedWrite,
   type ClusterDirectory,
   type CountersignClient,
@@ -10,7 +11,6 @@ import {
 import { withoutProof, type ClaimedDiff, type ShownDiff } from '../review/index.js'
 import { canonicalText, sha256Hex } from '../../signing/index.js'
 import type { Genesis, ProposeBody } from '../../approval/index.js'
-import type { DiffView } from '../../queries/index.js'
 import type { Deployment } from './change-request.js'
 
 /** A node waits two seconds for cosignatures. A local read gives up sooner, because there may be no majority. */
@@ -62,6 +62,45 @@ export async function verifiedDiff(
   })
 }
 
+interface DeliveryOptions {
+  readonly local?: boolean
+  /** For the writes of a rollback plan: the diff of its change. */
+  readonly earlier?: readonly ShownDiff[]
+}
+
+/** Adds what layouts make of a verified diff for readers. */
+export async function deliveredDiff(
+  access: ClusterAccess,
+  diff: readonly ShownDiff[],
+  { local = false, earlier }: DeliveryOptions = {},
+): Promise<readonly ShownDiff[]> {
+  const client = await access.client()
+  const read = { local, reader: 'tree' } as const
+  return withDelivery(
+    diff,
+    {
+      get: (path) => client.get(path, read),
+      first: async (prefix, limit) => (await client.list(prefix, { ...read, limit })).value,
+      verify: (claimed) => verifiedDiff(access, claimed, read),
+    },
+    earlier,
+  )
+}
+
+/** The same for a change and its rollback plan. */
+export async function deliveredSheet(
+  access: ClusterAccess,
+  reviewed: Reviewed,
+  options: DeliveryOptions = {},
+): Promise<Reviewed> {
+  const { diff, rollbackDiff } = reviewed
+  return {
+    ...reviewed,
+    diff: await deliveredDiff(access, diff, options),
+    rollbackDiff: await deliveredDiff(access, rollbackDiff, { ...options, earlier: diff }),
+  }
+}
+
 /** Verifies the diff of a new proposal. Pass `isRead` false if the diff is not shown: no proof is then fetched. */
 export async function verifiedSheet(
   access: ClusterAccess,
@@ -70,7 +109,8 @@ export async function verifiedSheet(
 ): Promise<Reviewed> {
   const claimed = { diff: reviewed.diff, base: reviewed.body.base, writers: reviewed.writers }
   const diff = isRead ? await verifiedDiff(access, claimed) : unasked(claimed)
-  return { ...reviewed, diff, defaults: (await access.cluster()).genesis.defaults }
+  const sheet = { ...reviewed, diff, defaults: (await access.cluster()).genesis.defaults }
+  return isRead ? deliveredSheet(access, sheet) : sheet
 }
 
 export function unasked(claimed: ClaimedDiff): readonly ShownDiff[] {
@@ -89,7 +129,7 @@ export interface Reviewed {
   /** The change that last wrote each path, needed to verify a new proposal's old values. */
   readonly writers?: ReadonlyMap<string, string>
   /** The writes that the change specifies for its own rollback. */
-  readonly rollbackDiff: readonly DiffView[]
+  readonly rollbackDiff: readonly ShownDiff[]
   /** For a closed change under `/sys/` or of a release: the verified diff against the values that it was proposed on. */
   readonly pastDiff?: readonly ShownDiff[]
   /** The deadlines from the trusted genesis, for the sentences about a rule that sets or drops its own. */

@@ -77,6 +77,7 @@ export {
   type ChangeAction,
 } from './possible-actions.js'
 export { deploymentFacts, newKeyCheck, type Fact } from './document-facts.js'
+export { deliveredEdits, withDoubt, withEffects } from './delivery.js'
 export { planDiff, sentencesOf, type WrittenDiff } from './sentences.js'
 export {
   approvedImages,

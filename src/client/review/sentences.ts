@@ -1,8 +1,7 @@
 /** The sentences about a change to documents under `/sys/` and to layouts, computed from values that the signer has verified. */
-import { isLayoutPath, type Path } from '../../approval/index.js'
+import { isLayoutPath, parseLayout, type Path } from '../../approval/index.js'
 import {
   describeDocuments,
-  describeLayout,
   type DescriptionContext,
   type DocumentEdit,
   type Sentence,
@@ -10,7 +9,10 @@ import {
 import type { ShownDiff } from '../shown-diff.js'
 import type { WrittenContent } from './content.js'
 
-export interface WrittenDiff extends Pick<ShownDiff, 'path' | 'unverified' | 'missing'> {
+export interface WrittenDiff extends Pick<
+  ShownDiff,
+  'path' | 'unverified' | 'missing' | 'delivery' | 'isDeliveryUncertain'
+> {
   readonly before?: WrittenContent
   readonly after?: WrittenContent
 }
@@ -25,9 +27,10 @@ export function sentencesOf(
 ): ReadonlyMap<Path, readonly Sentence[]> {
   const edits = diff.flatMap(editOf)
   const described = new Map(describeDocuments(edits, context))
-  for (const edit of edits) {
-    const said = isLayoutPath(edit.path) ? describeLayout(edit) : undefined
-    if (said !== undefined) described.set(edit.path, said)
+  for (const item of diff) {
+    // Sentences take the place of a layout's JSON only if they cover all of it.
+    const isCovered = item.isDeliveryUncertain !== true && editOf(item).some(isLayoutEdit)
+    if (isCovered && item.delivery !== undefined) described.set(item.path, item.delivery)
   }
   // The sentences about a new document build on each other, so they keep their order.
   const isNew = new Set(edits.flatMap(({ path, before }) => (before === undefined ? path : [])))
@@ -39,6 +42,10 @@ export function sentencesOf(
     ]),
   )
 }
+
+const isLayoutEdit = ({ path, before, after }: DocumentEdit): boolean =>
+  isLayoutPath(path) &&
+  [before, after].every((side) => side === undefined || parseLayout(side) !== undefined)
 
 function editOf({
   path,

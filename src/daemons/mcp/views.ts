@@ -94,7 +94,7 @@ function diffOf(
       (checked && releaseView(checked)) ?? {
         ...valuesOf(item),
         ...definedFields({
-          sentences: described.get(path)?.map(sentenceJson),
+          sentences: (described.get(path) ?? item.delivery)?.map(sentenceJson),
           warning: context.warnings.get(path),
         }),
       }

@@ -17,7 +17,7 @@ export interface IdleEffect {
   readonly after: JsonObject
 }
 
-const fields = ['order', 'bare', 'float', 'bareNames', 'quotes'] as const
+export const layoutFields = ['order', 'bare', 'float', 'bareNames', 'quotes'] as const
 
 export class IdleEntries {
   readonly #used = new Map<Layout, Set<string>>()
@@ -32,11 +32,9 @@ export class IdleEntries {
   }
 
   between(path: string, was = emptyLayout, is = emptyLayout): readonly IdleEffect[] {
-    return fields.flatMap((field): readonly IdleEffect[] => {
-      const places = [...new Set([...was[field].keys(), ...is[field].keys()])].filter(
-        (place) =>
-          !isSame(entryOf(was, field, place), entryOf(is, field, place)) &&
-          [was, is].some((layout) => this.#isIdle(layout, field, place)),
+    return layoutFields.flatMap((field): readonly IdleEffect[] => {
+      const places = changedPlaces(was, is, field).filter((place) =>
+        [was, is].some((layout) => this.#isIdle(layout, field, place)),
       )
       if (places.length === 0) return []
       const entriesOf = (layout: Layout): JsonObject =>
@@ -62,6 +60,12 @@ export class IdleEntries {
     this.#used.set(layout, used)
     return used
   }
+}
+
+export function changedPlaces(was: Layout, is: Layout, field: keyof Layout): readonly string[] {
+  return [...new Set([...was[field].keys(), ...is[field].keys()])].filter(
+    (place) => !isSame(entryOf(was, field, place), entryOf(is, field, place)),
+  )
 }
 
 const keyOf = (...parts: readonly string[]): string => JSON.stringify(parts)

@@ -15,6 +15,6 @@ export type { IncidentAnswer, IncidentSignals, SignalAround } from './incident-v
 export type { OtherNode } from './live.js'
 export type { StatusView } from './status-view.js'
 export { startRepairStatus } from './repair-server.js'
-export type { CurrentAnswer, HistoryAnswer } from './value-routes.js'
+export type { CurrentAnswer, EntriesAnswer, HistoryAnswer } from './value-routes.js'
 export type { FolderRow, ValueRow, ValuesAnswer } from './values-view.js'
 export type { FreezeRow, FreezesAnswer, TimelineAnswer, TimelineSeries } from './timeline-routes.js'

@@ -133,6 +133,7 @@ export const routes: readonly RouteRow[] = [
     what: 'a folder of the configuration, or a search; query: prefix, q, in, after, limit',
   },
   { path: '/values/current?path=<valuePath>', what: 'the latest value at a path' },
+  { path: '/values/entries', what: 'the latest values in full; query: prefix, after, limit' },
   {
     path: '/values/history?path=<valuePath>',
     what: 'its writes, and who approved each; query: limit, before',

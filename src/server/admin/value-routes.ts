@@ -7,7 +7,7 @@ import type { ConfigReads } from '../../node/ports/index.js'
 import type { EntryView, HistoryView } from '../../queries/index.js'
 import type { NodeReads } from '../access/index.js'
 import { admit, Encoded, readFor, sendJson, withQuery } from '../http/index.js'
-import { readInTurns, valueAt } from '../reading/index.js'
+import { entriesPage, readInTurns, valueAt } from '../reading/index.js'
 import { historyBytesMax, searchTextMax, valuesListedMax, writesListedMax } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
 import { browse, bytesOf, search, type ValuesAnswer } from './values-view.js'
@@ -16,6 +16,12 @@ export interface CurrentAnswer {
   /** The latest write, even if its rollout has not reached every reader. Null if the path is not set. */
   readonly entry: EntryView | null
   readonly revision: number
+}
+
+export interface EntriesAnswer {
+  readonly items: readonly EntryView[]
+  /** Pass as `after` to get the next page. Null on the last page. */
+  readonly next: string | null
 }
 
 export interface HistoryAnswer {
@@ -73,8 +79,7 @@ export function addValueRoutes(
     async (request, reply): Promise<ValuesAnswer> => {
       const node = admitted(request)
       const { q, in: within, prefix: given, ...page } = request.query
-      const prefix = given.endsWith('/') ? given : `${given}/`
-      if (prefix !== '/') requirePath(prefix.slice(0, -1))
+      const prefix = requirePrefix(given)
       const words = q.toLowerCase().match(/\S+/g) ?? []
       const { value, revision } = await readInTurns(
         node,
@@ -100,6 +105,20 @@ export function addValueRoutes(
         (now: () => ConfigReads) => valueAt(now, path, 'tree'),
       )
       return { entry: value ?? null, revision }
+    },
+  )
+
+  server.get<{ Querystring: Omit<ListQuery, 'q' | 'in'> }>(
+    '/values/entries',
+    withQuery({ prefix: listQuery.prefix, after: pathSchema, limit: listQuery.limit }),
+    async (request, reply): Promise<EntriesAnswer> => {
+      const node = admitted(request)
+      const prefix = requirePrefix(request.query.prefix)
+      const query = { ...request.query, prefix, bytesMax: historyBytesMax, viewer: 'tree' } as const
+      const { value } = await readInTurns(node, readFor(reply), (now: () => ConfigReads) =>
+        entriesPage(now, query, (item) => ({ item, bytes: bytesOf(item.content) })),
+      )
+      return value
     },
   )
 
@@ -147,4 +166,10 @@ function requirePath(text: string): string {
     'INPUT_INVALID',
     'This is not a path. A path looks like /prod/payments/timeout_ms: letters, digits and . _ ~ - in each segment.',
   )
+}
+
+function requirePrefix(given: string): string {
+  const prefix = given.endsWith('/') ? given : `${given}/`
+  if (prefix !== '/') requirePath(prefix.slice(0, -1))
+  return prefix
 }

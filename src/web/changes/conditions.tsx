@@ -1,7 +1,6 @@
 /** The signed fields of a change besides its values: origin, deployment, timing and rollback. */
 import type { ComponentChildren } from 'preact'
 import { unitReportsTrigger, type ProposeBody } from '../../approval/index.js'
-import { diffWayBack } from '../../client/in-browser.js'
 import {
   conditionTerms,
   describeRollback,
@@ -73,7 +72,7 @@ export function RollbackPlan({ shown }: { readonly shown: OpenedChange }) {
   const { wayBack, state } = change
   const isKnown = wayBack !== undefined && state !== 'ROLLED_BACK' && wayBack.why !== 'level'
   // The values of a plan are signed, so they are shown whatever the node says about the rollback.
-  const written = diffWayBack(opened)
+  const written = shown.rollbackDiff
   const ungranted = ungrantedPlanText(opened.body, wayBack)
   const sentences = useSentences(planDiff(diff, written))
   if (!isKnown && written.length === 0) return null

@@ -207,15 +207,17 @@ function Subject({ action, shown }: Pick<ConfirmProps, 'action' | 'shown'>) {
 
 /**
  * Shows every document under `/sys/` in sentences, however many there are, so that no weakening is among the paths that
- * are left out. The same holds for a release. An object is shown field by field.
+ * are left out. The same holds for a release, and for what layouts do. An object is shown field by field.
  */
 function Written({ diff }: Pick<OpenedChange, 'diff'>) {
-  const isInFull = diff.some(
-    ({ path, before, after }, at) =>
-      isDescribed(path) || (at < pathsMax && (hasFields(before) || hasFields(after))),
+  const hasSentences = diff.some(
+    ({ path, delivery }) => isDescribed(path) || delivery !== undefined,
   )
+  const isInFull =
+    hasSentences ||
+    diff.slice(0, pathsMax).some(({ before, after }) => hasFields(before) || hasFields(after))
   if (!isInFull) return <Paths diff={diff} />
-  const isCut = diff.length > pathsMax && !diff.some(({ path }) => isDescribed(path))
+  const isCut = diff.length > pathsMax && !hasSentences
   return (
     <>
       <Differences diff={isCut ? diff.slice(0, pathsMax) : diff} />

@@ -2,10 +2,15 @@
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { errorTable, type ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import { verifyOldValues } from '../../client/in-browser.js'
-import type { ClaimedDiff, ShownDiff } from '../../client/review/index.js'
+import { verifyOldValues, withDelivery } from '../../client/in-browser.js'
+import {
+  isShownAsDiff,
+  withDoubt,
+  type ClaimedDiff,
+  type ShownDiff,
+} from '../../client/review/index.js'
 import { fetchBytes, type Settled } from '../http.js'
-import { nodeValues, settle } from '../values/node-values.js'
+import { firstEntries, nodeValues, settle } from '../values/node-values.js'
 import { checkWrites } from './call-check-worker.js'
 import type { OpenedChange } from './open-answer.js'
 
@@ -25,6 +30,21 @@ export function verifyDiff(claimed: ClaimedDiff, clusterId: string): Promise<rea
   })
 }
 
+type Diffs = Pick<OpenedChange, 'diff' | 'rollbackDiff'>
+
+/** Adds what layouts make of a verified diff, and of its rollback plan, for readers. */
+export async function delivered({ diff, rollbackDiff }: Diffs, clusterId: string): Promise<Diffs> {
+  const source: Parameters<typeof withDelivery>[1] = {
+    get: async (path) => orThrow(await settle(() => nodeValues.get(path))),
+    first: async (prefix, limit) => orThrow(await settle(() => firstEntries(prefix, limit))),
+    verify: (claimed) => verifyDiff(claimed, clusterId),
+  }
+  return {
+    diff: await withDelivery(diff, source),
+    rollbackDiff: await withDelivery(rollbackDiff, source, diff),
+  }
+}
+
 /** How long the page waits for proofs before it shows the new values in full. */
 const patienceMs = 3000
 
@@ -35,14 +55,19 @@ const patienceMs = 3000
 export function useVerified(given: OpenedChange): OpenedChange | null {
   const { contentDigest, body } = given.opened
   const key = [contentDigest, ...given.opened.missing].join()
-  const [verified, setVerified] = useState<{ key: string; diff: readonly ShownDiff[] }>()
-  const [isWaiting, setWaiting] = useState(given.diff.some(({ unverified }) => unverified))
+  const isCurrent = isShownAsDiff(given.change.state, body.kind)
+  const [verified, setVerified] = useState<{ key: string; diffs: Diffs }>()
+  const [isWaiting, setWaiting] = useState(
+    isCurrent || given.diff.some(({ unverified }) => unverified),
+  )
   useEffect(() => {
     let isWanted = true
     const timer = window.setTimeout(() => setWaiting(false), patienceMs)
-    void verifyDiff({ ...given, base: body.base }, body.clusterId).then((diff) => {
+    void verifyDiff({ ...given, base: body.base }, body.clusterId).then(async (diff) => {
+      const plain = { diff, rollbackDiff: given.rollbackDiff }
+      const diffs = isCurrent ? await delivered(plain, body.clusterId) : plain
       if (!isWanted) return
-      setVerified({ key, diff })
+      setVerified({ key, diffs })
       setWaiting(false)
     })
     return () => {
@@ -50,10 +75,12 @@ export function useVerified(given: OpenedChange): OpenedChange | null {
       clearTimeout(timer)
     }
   }, [key])
-  const shown = useMemo(
-    () => (verified?.key === key ? { ...given, diff: verified.diff } : given),
-    [given, verified],
-  )
+  const shown = useMemo(() => {
+    if (verified?.key === key) return { ...given, ...verified.diffs }
+    return isCurrent
+      ? { ...given, diff: withDoubt(given.diff, 'they have not been read yet') }
+      : given
+  }, [given, verified])
   return isWaiting ? null : shown
 }
 

@@ -24,6 +24,8 @@ export interface OpenedChange {
   readonly opened: OpenedRevision
   /** Its old values are unverified until `useVerified` has checked them. */
   readonly diff: readonly ShownDiff[]
+  /** The writes of the change's own rollback plan. */
+  readonly rollbackDiff: readonly ShownDiff[]
   /** Paths that others have written since this was proposed. */
   readonly moved: readonly string[]
   /** Null if there is no report, or the node did not send its findings. */
@@ -70,6 +72,7 @@ function opened(
     change: found.change,
     opened: found.opened,
     diff: withoutProof(claimed, 'its proof has not arrived yet'),
+    rollbackDiff: diffWayBack(found.opened),
     moved,
     report: readReport(found.risk?.report),
     groups,

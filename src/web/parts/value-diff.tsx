@@ -32,7 +32,10 @@ import { ReleaseDiff } from './release-diff.js'
 import { RiskFindings } from './risk-findings.js'
 import { repeats, Sentences } from './sentences.js'
 
-export interface PathDifference extends Pick<ShownDiff, 'unverified' | 'missing'> {
+export interface PathDifference extends Pick<
+  ShownDiff,
+  'unverified' | 'missing' | 'delivery' | 'isDeliveryUncertain'
+> {
   readonly path: string
   /** The revision of `before`. */
   readonly modRevision?: number
@@ -127,7 +130,7 @@ function PlainDiff(props: Props & { readonly warning: string | undefined }) {
   )
   const deployment = useMemo(() => deploymentOf(sides), [sides])
   const isKnown = deployment !== undefined || sentences !== undefined
-  const row = isKnown ? undefined : oneRowOf(difference, sides)
+  const row = isKnown || props.delivery !== undefined ? undefined : oneRowOf(difference, sides)
   const key =
     before === undefined && unverified === undefined ? newKeyCheck(path, after) : undefined
   const { note = edit === 'changed' ? undefined : edit } = props
@@ -165,6 +168,7 @@ function PlainDiff(props: Props & { readonly warning: string | undefined }) {
         </Summary>
       )}
       {row === undefined && !isKnown && <Lines difference={difference} findings={findings} />}
+      {sentences === undefined && props.delivery && <Sentences sentences={props.delivery} />}
       {props.children}
     </div>
   )

@@ -7,6 +7,7 @@ import type { EntryView } from '../../queries/index.js'
 import type {
   ChangesView,
   CurrentAnswer,
+  EntriesAnswer,
   HistoryAnswer,
   ValuesAnswer,
 } from '../../server/admin/index.js'
@@ -52,6 +53,24 @@ export async function listFolder(
   const read = await Promise.all(values.map(({ path }) => nodeValues.get(path)))
   const rest = next === null ? [] : (await listFolder(prefix, next)).value
   return { value: [...read.map(({ value }) => value), ...rest], revision }
+}
+
+const entriesInPage = 200
+
+/** Returns the first `count` values under a prefix. */
+export async function firstEntries(
+  prefix: string,
+  count: number,
+  after?: string,
+): Promise<readonly EntryView[]> {
+  const route = routeWith('/values/entries', {
+    prefix,
+    after,
+    limit: Math.min(count, entriesInPage),
+  })
+  const { items, next } = valueIn(await fetchJson<EntriesAnswer>(route))
+  if (next === null || items.length === 0 || items.length >= count) return items
+  return [...items, ...(await firstEntries(prefix, count - items.length, next))]
 }
 
 /** Carries a failed answer through code that expects errors to be thrown. */

@@ -10,7 +10,7 @@ import {
 import { escapeLine, isSameWritten } from '../../client/review/index.js'
 import { readReport } from '../../risk/index.js'
 import type { PreviewAnswer } from '../../server/admin/index.js'
-import { verifyDiff } from '../changes/old-values.js'
+import { delivered, verifyDiff } from '../changes/old-values.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import { preview, type Signer } from '../keys/signer.js'
 import { opOf, type Edit } from './edits.js'
@@ -86,7 +86,8 @@ export async function prepare(
   const warnings = await Promise.all(moved.map(({ path }) => warningFor(path)))
   const diff = await verifyDiff({ ...proposal, base: proposal.message.body.base }, clusterId)
   const answer = valueIn(await preview(proposal.message, signer))
-  return { ...proposal, diff, warnings, answer, rationale: reason, replaced }
+  const diffs = await delivered({ ...proposal, diff }, clusterId)
+  return { ...proposal, ...diffs, warnings, answer, rationale: reason, replaced }
 }
 
 async function warningFor(path: string): Promise<string> {

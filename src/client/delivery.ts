@@ -1,0 +1,87 @@
+/**
+ * Adds to a diff what layouts make of it for readers. It reads the layouts and settings around the change, and verifies
+ * them like old values. No proof shows that a node has left none out (docs/files.md#what-approvers-see).
+ */
+import { isLayoutPath, type Path } from '../approval/index.js'
+import { CountersignError } from '../base/errors.js'
+import {
+  comparedValuesMax,
+  isSettingPath,
+  knownValueOf,
+  layoutEffects,
+  readAround,
+  type Question,
+} from '../describe/index.js'
+import type { EntryView } from '../queries/index.js'
+import { entriesAt } from './raw.js'
+import {
+  deliveredEdits,
+  planDiff,
+  withDoubt,
+  withEffects,
+  type ClaimedDiff,
+  type ShownDiff,
+} from './review/index.js'
+import type { CountersignClient } from './types.js'
+
+export interface DeliverySource extends Pick<CountersignClient, 'get'> {
+  readonly first: (prefix: string, limit: number) => Promise<readonly EntryView[]>
+  readonly verify: (claimed: ClaimedDiff) => Promise<readonly ShownDiff[]>
+}
+
+/** `diff` has been verified. For the writes of a rollback plan, `earlier` is the diff of its change. */
+export async function withDelivery(
+  diff: readonly ShownDiff[],
+  source: DeliverySource,
+  earlier: readonly ShownDiff[] = [],
+): Promise<readonly ShownDiff[]> {
+  if (!diff.some(({ path }) => isSettingPath(path))) return diff
+  const edits = deliveredEdits(earlier.length === 0 ? diff : planDiff(earlier, diff))
+  const read = new Map<Path, EntryView>()
+  const asking = readAround(edits, deliveredEdits(earlier))
+  let step = asking.next()
+  while (step.done !== true) {
+    let entries: readonly EntryView[]
+    try {
+      entries = await answer(step.value, source)
+    } catch (thrown) {
+      const { code } = CountersignError.from(thrown)
+      return withDoubt(
+        diff,
+        `the layouts and settings around this change could not be read (${code})`,
+      )
+    }
+    for (const entry of entries) read.set(entry.path, entry)
+    step = asking.next(new Map(entries.map(({ path, content }) => [path, knownValueOf(content)])))
+  }
+  const { values, isPartial } = step.value
+  const writesLayout = diff.some(({ path }) => isLayoutPath(path))
+  if (!writesLayout && ![...values.keys()].some(isLayoutPath)) return diff
+  const effects = layoutEffects(edits, values)
+  for (const { path } of [...diff, ...earlier]) read.delete(path)
+  // Each proof takes a call, so other settings are verified only if something is said about them.
+  const namesOthers = writesLayout || effects.some(({ kind }) => kind === 'inserted')
+  const used = [...read.values()].filter(({ path }) => namesOthers || isLayoutPath(path))
+  const doubtful = [...diff, ...(await source.verify(claimOf(used)))].find(
+    ({ unverified }) => unverified !== undefined,
+  )
+  let shown = withEffects(diff, effects)
+  if (isPartial)
+    shown = withDoubt(
+      shown,
+      `only ${comparedValuesMax} of the settings around this change were compared`,
+    )
+  if (doubtful?.unverified === undefined) return shown
+  return withDoubt(shown, `a value that it depends on is not verified, as ${doubtful.unverified}`)
+}
+
+async function answer(question: Question, source: DeliverySource): Promise<readonly EntryView[]> {
+  if ('prefix' in question) return source.first(question.prefix, question.limit)
+  return [...(await entriesAt(source, question.paths)).values()]
+}
+
+const claimOf = (entries: readonly EntryView[]): ClaimedDiff => ({
+  diff: entries.map(({ path, modRevision, content }) => ({ path, modRevision, before: content })),
+  base: entries,
+  writers: new Map(entries.map(({ path, changeId }) => [path, changeId])),
+})
