@@ -47,6 +47,15 @@ export {
   type StageInput,
 } from './messages.js'
 export { createWriteCheck, type WriteCheck } from './check-writes.js'
+export {
+  howSigned,
+  noteSigned,
+  restoreSignedNotes,
+  sealedIn,
+  sealedSetting,
+  signedNotesOf,
+  type SignedNotes,
+} from './held-sealed.js'
 export { withDelivery } from './delivery.js'
 export { verifyOldValues, type ClaimedWrite, type OldValueSource } from './old-values.js'
 export { composeProposal, type Proposal, type ProposalSource } from './proposals/compose.js'

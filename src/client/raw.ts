@@ -27,6 +27,7 @@ import type {
   RiskReportView,
 } from '../queries/index.js'
 import type { CheckResultView, WrittenPath } from '../state-machine/index.js'
+import { holdSealed } from './held-sealed.js'
 import type { ShownDiff } from './shown-diff.js'
 import type { CountersignClient, ReadOptions } from './types.js'
 import {
@@ -297,7 +298,7 @@ export function valueOf(content: EntryView['content'] | WrittenPath['content']):
     case 'detached':
       return content.value
     case 'sealed':
-      return { ciphertext: content.ciphertext, keyReference: content.keyReference }
+      return holdSealed(content)
     case 'deleted':
       return undefined
   }

@@ -3,7 +3,8 @@ import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { CountersignError, messageOf, systemCodeOf } from '../../base/errors.js'
 import { sha256Hex } from '../../signing/index.js'
-import type { KeptValues } from '../unit/index.js'
+import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../index.js'
+import { keptValuesIn, type KeptValues } from '../unit/index.js'
 import { cacheCharactersMax } from './limits.js'
 
 export interface CachedValues extends KeptValues {
@@ -17,6 +18,7 @@ interface Stored extends CachedValues {
   readonly format: number
   /** A hash of the cluster, prefix and reader that the cache belongs to. */
   readonly of: string
+  readonly signed?: SignedNotes
 }
 
 /**
@@ -42,8 +44,10 @@ export class CacheFile {
     const end = text.indexOf('\n')
     const content = text.slice(end + 1)
     if (end < 0 || hashOf(content) !== text.slice(0, end)) return null
-    const stored = JSON.parse(content) as Stored
-    return stored.format === 1 && stored.of === this.#of ? stored : null
+    const { signed, ...stored } = JSON.parse(content) as Stored
+    if (stored.format !== 1 || stored.of !== this.#of) return null
+    restoreSignedNotes(keptValuesIn(stored), signed)
+    return stored
   }
 
   /** Resolves when the file is durable. Keeps a newer revision written by another process. Throws CACHE_FAILED. */
@@ -55,7 +59,12 @@ export class CacheFile {
 
   async #write(kept: CachedValues): Promise<void> {
     if (newestIn(await this.read()) > newestIn(kept)) return
-    const stored: Stored = { format: 1, of: this.#of, ...kept }
+    const stored: Stored = {
+      format: 1,
+      of: this.#of,
+      ...kept,
+      signed: signedNotesOf(keptValuesIn(kept)),
+    }
     const content = JSON.stringify(stored)
     if (content.length > cacheCharactersMax) {
       const message = `The configuration is too large for the cache ${this.#file}. The limit is ${cacheCharactersMax} characters.`

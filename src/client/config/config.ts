@@ -3,7 +3,7 @@ import { isLayoutPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { jsonOf, treeAt, treeOf } from '../../formats/settings/tree.js'
 import { canonicalText, type Json } from '../../signing/index.js'
-import { openSealed, type SealedContent } from '../index.js'
+import { openSealed, sealedIn } from '../index.js'
 import type { ConfigChange, OpenedSecrets, ValuesView, VersionedValue } from '../unit/index.js'
 import type { FollowerEvents } from './follower.js'
 
@@ -139,11 +139,10 @@ export class HeldConfig implements Config, FollowerEvents {
 
   async secret(name: string): Promise<string> {
     const path = this.pathOf(name)
-    const value = this.get(name)
-    if (!hasFormOf(value, { ciphertext: '', keyReference: '' })) {
+    const sealed = sealedIn(this.get(name))
+    if (sealed === null) {
       throw new CountersignError('CANNOT_OPEN', `The value at ${path} is not sealed.`)
     }
-    const sealed = value as unknown as SealedContent
     const secret = await openSealed(path, sealed, this.#secrets?.identity ?? '')
     this.#secrets?.opened(path, sealed)
     return Buffer.from(secret).toString('utf8')

@@ -3,7 +3,7 @@
  * client verifies each activation, and switches to another node or edge if that fails.
  */
 import type { Reader } from '../../approval/index.js'
-import type { CountersignClient } from '../index.js'
+import { howSigned, noteSigned, type CountersignClient } from '../index.js'
 import { CountersignError } from '../../base/errors.js'
 import { pause } from '../../base/backoff.js'
 import { settle, type Uptake, type Values } from '../unit/index.js'
@@ -97,6 +97,7 @@ export class Follower {
       switch (event.kind) {
         case 'started':
           this.#broken = 0
+          await this.#askHowSigned(signal)
           break
         case 'batch': {
           const { written, rolledBack } = event
@@ -123,6 +124,17 @@ export class Follower {
           // The restart of one node among several is not an outage.
           if (this.#broken >= client.addresses.length) this.#markStale(event.error)
       }
+    }
+  }
+
+  /** A watch does not send cached values again. One that cannot be read now is asked for with the next watch. */
+  async #askHowSigned(signal: AbortSignal): Promise<void> {
+    const { client, values } = this.#options
+    for (const [path, { value, revision }] of values) {
+      if (howSigned(value) !== 'assumed') continue
+      const entry = (await client.get(path, { signal }).catch(() => undefined))?.value
+      if (entry?.modRevision !== revision) continue
+      noteSigned(value, entry.content.kind === 'sealed' ? 'sealed' : 'plain')
     }
   }
 

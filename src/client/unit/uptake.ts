@@ -21,6 +21,14 @@ export interface KeptValues extends KeptTrials {
   readonly values: readonly (readonly [string, VersionedValue])[]
 }
 
+/** Lists all values that are kept, with those that a trial would go back to. */
+export function keptValuesIn({
+  values,
+  trials = [],
+}: KeptValues): readonly VersionedValue['value'][] {
+  return [...values, ...trials.flatMap(({ undo }) => undo)].map(([, held]) => held?.value ?? null)
+}
+
 export interface Service {
   /** True if `accept` only checks, so that it may be asked about values that the service will not get. */
   readonly isRepeatable: boolean

@@ -1,7 +1,7 @@
 /** The values under a prefix. What the cluster sends only moves them forward: an older write is ignored. */
 import { epochStartIndex } from '../../approval/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
-import { valueOf, type WatchEvent } from '../index.js'
+import { sealedIn, valueOf, type WatchEvent } from '../index.js'
 
 type Snapshot = Pick<Extract<WatchEvent, { readonly kind: 'snapshot' }>, 'revision' | 'entries'>
 type Writes = Extract<WatchEvent, { readonly kind: 'batch' }>['written']
@@ -28,6 +28,7 @@ export interface ValuesView extends Iterable<readonly [string, VersionedValue]> 
 
 export function isSame(a: VersionedValue | null | undefined, b: typeof a): boolean {
   if (!a || !b) return !a && !b
+  if ((sealedIn(a.value) === null) !== (sealedIn(b.value) === null)) return false
   return a.value === b.value || canonicalText(a.value) === canonicalText(b.value)
 }
 

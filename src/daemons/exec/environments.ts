@@ -1,8 +1,7 @@
 /** Makes a program's environment from values. No error quotes a value, because other people read the reasons. */
 import { isLayoutPath } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
-import { isObject } from '../../base/unknown-json.js'
-import { openSealedJson } from '../../client/index.js'
+import { openSealedJson, sealedSetting } from '../../client/index.js'
 import { treeOf, variablesOf } from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
 import { canRunCode } from './code-names.js'
@@ -80,14 +79,14 @@ export class Environments {
   }
 
   async #open(path: string, value: Json): Promise<Json> {
-    if (!isObject(value)) return value
-    const { ciphertext, keyReference } = value
-    if (typeof ciphertext !== 'string' || typeof keyReference !== 'string') return value
+    const sealed = sealedSetting(path, value)
+    if (sealed === null) return value
+    const { ciphertext } = sealed
     const { identity, identityOption = '--identity <file>' } = this.#options
     if (identity === undefined) throw badInput(`${path} is sealed. Add ${identityOption}.`)
     const known = this.#opened.get(path)
     if (known?.ciphertext === ciphertext) return known.secret
-    const secret = await openSealedJson(path, { ciphertext, keyReference }, identity)
+    const secret = await openSealedJson(path, sealed, identity)
     this.#opened.set(path, { ciphertext, secret })
     return secret
   }

@@ -11,7 +11,8 @@ import path from 'node:path'
 import { systemCodeOf } from '../../base/errors.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import { isObject } from '../../base/unknown-json.js'
-import type { KeptValues } from '../../client/unit/index.js'
+import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../../client/index.js'
+import { keptValuesIn, type KeptValues } from '../../client/unit/index.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { placeFile, writeFailure } from './place-file.js'
@@ -57,7 +58,13 @@ interface Stored {
   }[]
   readonly accepted?: KeptValues | null
   readonly release?: AppliedReleases | null
+  readonly signed?: SignedNotes
 }
+
+const valuesIn = ({ values, accepted }: Stored): readonly Json[] => [
+  ...Object.values(values),
+  ...(accepted ? keptValuesIn(accepted) : []),
+]
 
 export class Memory {
   /** The reason why the memory file could not be used, or null. */
@@ -194,8 +201,9 @@ export class Memory {
   async #place(stored: Stored): Promise<void> {
     try {
       await mkdir(path.dirname(this.#file), { recursive: true })
+      const text = JSON.stringify({ ...stored, signed: signedNotesOf(valuesIn(stored)) })
       // The values may be secret, so only the owner can read the file.
-      await placeFile(this.#file, Buffer.from(`${JSON.stringify(stored)}\n`), 0o600)
+      await placeFile(this.#file, Buffer.from(`${text}\n`), 0o600)
     } catch (thrown) {
       const { message, details } = writeFailure(this.#file, thrown)
       const next = String(details['next'])
@@ -229,7 +237,14 @@ function storedIn(text: string): Stored | null {
     former.every(isFormer) &&
     (!release || isApplied(release)) &&
     (!accepted || (Number.isSafeInteger(accepted.revision) && Array.isArray(accepted.values)))
-  return isWhole ? (stored as Stored) : null
+  if (!isWhole) return null
+  try {
+    restoreSignedNotes(valuesIn(stored as Stored), stored.signed)
+  } catch {
+    // The accepted values have another form.
+    return null
+  }
+  return stored as Stored
 }
 
 function isApplied({ revision, rolledOut, objects }: AppliedReleases): boolean {

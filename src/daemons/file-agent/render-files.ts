@@ -2,10 +2,10 @@
 import { isAtOrBelow, readSealedFor } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
-import { openSealedJson, type SealedContent } from '../../client/index.js'
+import { openSealedJson, sealedSetting, type SealedContent } from '../../client/index.js'
 import type { Configuration } from './memory.js'
 import type { Plan, PlannedFile } from './read-plan.js'
-import { sealedIn, type Values } from './template-scope.js'
+import type { Values } from './template-scope.js'
 
 export interface RenderedFile extends PlannedFile {
   readonly text: string
@@ -32,7 +32,7 @@ export async function openValues(
   const values = new Map(configuration.values)
   for (const [path, value] of configuration.values) {
     const isRead = reads.some((from) => isAtOrBelow(path, from))
-    const sealed = isRead ? sealedIn(value) : null
+    const sealed = isRead ? sealedSetting(path, value) : null
     if (sealed === null || !isFor(sealed, service)) continue
     values.set(path, await openSealedJson(path, sealed, identities))
   }

@@ -1,8 +1,6 @@
 /** Looks up what a template refers to: a value, the values under a prefix, or the item of a loop. */
 import { isLayoutPath, nameOfSegment } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { isObject } from '../../base/unknown-json.js'
-import type { SealedContent } from '../../client/index.js'
 import {
   isRawMap,
   jsonOf,
@@ -131,13 +129,4 @@ function laidOut(
     throw thrown
   }
   return flat
-}
-
-/** Recognises a sealed value in the form that the agent holds it. */
-export function sealedIn(value: Json): SealedContent | null {
-  if (!isObject(value)) return null
-  const { ciphertext, keyReference } = value
-  return typeof ciphertext === 'string' && typeof keyReference === 'string'
-    ? { ciphertext, keyReference }
-    : null
 }

@@ -4,6 +4,7 @@
  */
 import { isPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { sealedIn } from '../../client/index.js'
 import { Plain, quotedFor, quotedTreeFor, treeOf, writeSettings } from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
@@ -12,7 +13,6 @@ import {
   isPrefix,
   itemsOf,
   lookUp,
-  sealedIn,
   type Found,
   type Reference,
   type Scope,
@@ -217,6 +217,13 @@ export function parseTemplate(text: string, name: string, to = ''): Template {
       }
       const items = found === undefined ? [] : itemsOf(found, from)
       if (items.length === 0) return otherwise?.(scope) ?? ''
+      if (new Set(items.map((item) => item.name)).size < items.length) {
+        throw fault(
+          tag,
+          `two values under ${reference} have one name`,
+          'Rename or delete one of the two.',
+        )
+      }
       scope.iterations.count += items.length
       if (scope.iterations.count > iterationsMax) {
         const many = `the loops repeat more than ${iterationsMax} times`

@@ -2,6 +2,7 @@
 import { isAtOrBelow } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
+import { sealedSetting } from '../../client/index.js'
 import {
   configMapNameOf,
   formatOf,
@@ -10,7 +11,7 @@ import {
   writeSettings,
   type SettingsFormat,
 } from '../../formats/index.js'
-import { sealedIn, type Values } from './template-scope.js'
+import type { Values } from './template-scope.js'
 import type { Template } from './template.js'
 
 export interface WholeFile {
@@ -52,7 +53,7 @@ function textOf({ from, to, format: given, allowEmpty }: WholeFile, values: Valu
 function refuseSealed(from: string, values: Values): void {
   for (const [path, value] of values) {
     const isRead = from.endsWith('/') ? isAtOrBelow(path, from) : path === from
-    const sealed = isRead ? sealedIn(value) : null
+    const sealed = isRead ? sealedSetting(path, value) : null
     if (sealed === null) continue
     throw badInput(
       `${path} is sealed (${sealed.keyReference}).`,

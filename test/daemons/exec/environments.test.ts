@@ -1,4 +1,5 @@
 import t from 'tap'
+import { holdSealed } from '../../../src/client/held-sealed.js'
 import { generateIdentity, sealValue } from '../../../src/client/index.js'
 import { canRunCode } from '../../../src/daemons/exec/code-names.js'
 import { Environments, type EnvironmentOptions } from '../../../src/daemons/exec/environments.js'
@@ -44,7 +45,7 @@ await t.test('what cannot be an environment is refused', async (t) => {
 await t.test('a secret is opened, or refused', async (t) => {
   const { secret: identity, recipient } = await generateIdentity()
   const sealed = await sealValue('/p/TOKEN', 'quince', [{ name: 'shop', recipient }])
-  const TOKEN = { ciphertext: sealed.ciphertext, keyReference: sealed.keyReference }
+  const TOKEN = holdSealed({ ciphertext: sealed.ciphertext, keyReference: sealed.keyReference })
   t.strictSame(await of({ TOKEN }, { identity }), { TOKEN: 'quince' })
   await t.rejects(of({ TOKEN }), { message: /--identity/ })
   await t.rejects(of({ MOVED: TOKEN }, { identity }), { code: 'CANNOT_OPEN' })

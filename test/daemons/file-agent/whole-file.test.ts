@@ -12,7 +12,7 @@ const values = new Map<string, Json>([
   ['/app/mail/host', 'mx'],
   ['/text', '{ "a":1 }\r\n\n'],
   ['/object', { a: 1 }],
-  ['/keys/a', { ciphertext: 'YQ==', keyReference: 'age:x' }],
+  ['/keys/a', holdSealed({ ciphertext: 'YQ==', keyReference: 'age:x' })],
 ])
 
 function renderer(t: Test): (entry: string) => Promise<string | undefined> {
