@@ -1,6 +1,5 @@
-/** How layouts are rated and described. */
+/** How layouts are rated. */
 import t from 'tap'
-import { describeLayout } from '../../src/describe/layout.js'
 import { assess, configurationOf, type Edit } from '../../src/risk/index.js'
 import type { Json } from '../../src/signing/index.js'
 
@@ -16,6 +15,7 @@ function found(before: Json | undefined, after: Json | undefined, ...more: Edit[
   const subject = {
     ...{ changeId: '', title: '', author: 'al', now: 0, dependsOn: [], open: [], history: [] },
     ...{ configuration: configurationOf(values), edits: [{ path, before, after }, ...more] },
+    around: { values, isPartial: false },
   }
   const seen = { ruleId: 'seen', severity: 'low', message: '', advice: '' } as const
   const { findings } = assess(subject, { find: [({ edits }) => edits.map(() => seen)] }, 'test')
@@ -36,33 +36,24 @@ await t.test('only another order of existing names is a finding', async (t) => {
   t.strictSame(found(undefined, { password: 'x' }), ['seen'], 'any other value is a setting')
 })
 
-await t.test('the sentences about a layout show all that changes', async (t) => {
-  const before = { order: { '': ['b', 'a'], '/x': ['d', 'c'] }, bare: ['/a'] }
-  const after = { order: { '': ['b', 'n', 'a'], '/y': ['f', 'e'] }, float: ['/b'] }
-  t.strictSame(
-    describeLayout({ before, after })?.map((said) => [said.text, said.after ?? said.before]),
-    [
-      ['Names come or go, and the others keep their order:', { 'top level': ['b', 'n', 'a'] }],
-      ['Readers get these names sorted, no longer in this order:', { '/x': ['d', 'c'] }],
-      ['Readers get these names in this order, not sorted:', { '/y': ['f', 'e'] }],
-      ['Files get the strings at these places with quotes:', ['/a']],
-      ['Files get the whole numbers at these places as floats, like 1.0:', ['/b']],
-    ],
-  )
-  t.equal(describeLayout({ before, after: { ...after, hidden: 1 } }), undefined)
+await t.test('another name or type of an existing setting is a finding', async (t) => {
+  t.strictSame(found(undefined, top('m', 'n/x')), ['layout.name', 'order.names'])
+  t.strictSame(found(undefined, { float: ['/m/=1'] }), ['layout.type'])
+  t.strictSame(found(undefined, { float: ['/m/=2'] }), [])
+  const imported = { path: '/a/v', before: undefined, after: '1.10' }
+  t.strictSame(found(undefined, { bare: ['/v/=1.10'] }, imported), ['seen'])
 })
 
-await t.test('the sentences show bare names and quotes too', async (t) => {
-  const before = { bareNames: ['/on'], quotes: { '/a': '"', '/b': '"', '/c': '"' } }
-  const after = { bareNames: ['/404'], quotes: { '/a': '"', '/b': "'", '/d': '"' } }
-  t.strictSame(
-    describeLayout({ before, after })?.map((said) => [said.text, said.after]),
-    [
-      ['Files get the names at these places without quotes:', ['/404']],
-      ['Files get the names at these places with quotes:', ['/on']],
-      ['INI files get the strings at these places in these quotes:', { '/b': "'", '/d': '"' }],
-      ['INI files get the strings at these places without quotes:', ['/c']],
-    ],
-  )
-  t.equal(describeLayout({ before, after: { quotes: { '/a': 'x' } } }), undefined)
+await t.test('a rollback plan is rated against what its change leaves', async (t) => {
+  const edits = [{ path, before: undefined, after: {} }]
+  const subject = {
+    ...{ changeId: '', title: '', author: 'al', now: 0, dependsOn: [], open: [], history: [] },
+    ...{ configuration: configurationOf(values), edits, around: { values, isPartial: false } },
+    plan: { edits: [{ path, before: undefined, after: { float: ['/m'] } }] },
+  }
+  t.match(assess(subject, { find: [] }, 'test').findings, [
+    { ruleId: 'layout.type', message: /^in the rollback plan/ },
+  ])
+  const partial = { ...subject, around: { values: new Map(), isPartial: true } }
+  t.match(assess(partial, { find: [] }, 'test').findings, [{ ruleId: 'layout.unread' }])
 })

@@ -7,6 +7,7 @@ import { plainJson } from '../present/plain-json.js'
 import { provenOption } from '../shared-options.js'
 import { readPolicies } from '../../client/changes/index.js'
 import { compareSettings, maskSecrets, planLayouts, readActive } from '../../client/import/index.js'
+import { readLevel } from '../../client/index.js'
 import { deliveredEdits, withEffects } from '../../client/review/index.js'
 import { knownValueOf, layoutEffects } from '../../describe/index.js'
 import {
@@ -31,8 +32,15 @@ export function define(command: Command, open: OpenSession): void {
       const { entries, revision } = await readActive(client, placing.below, settings)
       const { differences: values, same, sealed } = compareSettings(settings, entries)
       const order = await orderOf(session, options)
-      const governed = await readPolicies(client)
-      const layouts = planLayouts({ settings, entries, differences: values, order, governed })
+      const [governed, level] = await Promise.all([readPolicies(client), readLevel(client)])
+      const layouts = planLayouts({
+        settings,
+        entries,
+        differences: values,
+        order,
+        governed,
+        level,
+      })
       const differences = [...values, ...layouts.differences, ...layouts.blocked]
       output.note(...layouts.remarks.map(escapeLine))
       const active = new Map(entries.map(({ path, content }) => [path, knownValueOf(content)]))

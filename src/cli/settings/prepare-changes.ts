@@ -1,6 +1,6 @@
 /** Turns the differences of an import into changes that the nodes have previewed, ready to sign. */
-import { limits, type ProposeBody } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
+import { isLayoutPath, limits, type ProposeBody } from '../../approval/index.js'
+import { CountersignError, type Refusal } from '../../base/errors.js'
 import { timeText } from '../../base/time-text.js'
 import type { Composed, CountersignClient, ProposedOp } from '../../client/index.js'
 import type { PlainWrite } from '../../risk/index.js'
@@ -127,6 +127,13 @@ export async function prepareChanges(
     const preview = await previewMessage(client, message, signer)
     if (preview?.result.kind === 'refused') {
       const { refusal } = preview.result
+      const settings = ops.filter(({ path }) => !isLayoutPath(path))
+      if (settings.length < ops.length && refusal.code !== 'QUOTA_EXCEEDED') {
+        if (settings.length === 0) throw refusedForLayout(refusal)
+        const without = await composeChange(client, { ...request, ops: settings }, author, next)
+        const second = await previewMessage(client, without.message, signer)
+        if (second?.result.kind !== 'refused') throw refusedForLayout(refusal)
+      }
       const fitsSoon = freesQuota && refusal.code === 'QUOTA_EXCEEDED'
       if (!fitsSoon) throw CountersignError.fromRefusal(refusal)
     }
@@ -155,6 +162,12 @@ export async function prepareChanges(
     })
   }
   return prepared
+}
+
+function refusedForLayout({ code, message, details }: Refusal): CountersignError {
+  const next =
+    'Only the layout is refused: it counts as a change of all values under its prefix. To import without the order and spelling of the file, add --no-keep-order.'
+  return CountersignError.fromRefusal({ code, message, details: { ...details, next } })
 }
 
 export function splitDifferences(

@@ -1,5 +1,5 @@
 import { groupedBy } from '../../base/grouped-by.js'
-import { sealJson, type CountersignClient, type SealTarget } from '../index.js'
+import { readLevel, sealJson, type CountersignClient, type SealTarget } from '../index.js'
 import { readPolicies } from '../proposals/policies.js'
 import { canonicalText } from '../../signing/index.js'
 import type { DiffView, EntryView } from '../../queries/index.js'
@@ -79,8 +79,8 @@ export async function planImport(
       after !== undefined || (prune && !isKept.has(path)) || (replaces && reshaped.has(path)),
   )
   const { differences: values, again } = await sealSecrets(plain, settings, entries, request)
-  const governed = await readPolicies(client)
-  const layouts = planLayouts({ settings, entries, differences: values, order, governed })
+  const [governed, level] = await Promise.all([readPolicies(client), readLevel(client)])
+  const layouts = planLayouts({ settings, entries, differences: values, order, governed, level })
   const wanted = [...values, ...layouts.differences].sort((a, b) => (a.path < b.path ? -1 : 1))
 
   const inEffect = new Map(entries.map(({ path, content }) => [path, content]))

@@ -1,10 +1,12 @@
 /** Decides which layouts an import writes or deletes, and which active paths stand in the way of the files' trees. */
 import {
+  hasFeature,
   isLayoutPath,
   isSystemPath,
   layoutPathOf,
   layoutRefusal,
   layoutValue,
+  limits,
   parseLayout,
   ruleAroundLayout,
   type Layout,
@@ -34,7 +36,7 @@ export interface OrderChoice {
 
 export interface LayoutPlan {
   readonly differences: readonly DiffView[]
-  /** Active layouts that differ from the files, and that the rules do not let anybody write. */
+  /** Active layouts that differ from the files, and that the rules do not let anybody write below level 15. */
   readonly blocked: readonly DiffView[]
   readonly remarks: readonly string[]
 }
@@ -46,6 +48,7 @@ interface Comparing {
   readonly differences: readonly DiffView[]
   readonly order: OrderChoice
   readonly governed: { policies(): readonly NamedPolicy[] }
+  readonly level: number
 }
 
 export const writesLayouts = (
@@ -60,6 +63,7 @@ export function planLayouts({
   differences,
   order,
   governed,
+  level,
 }: Comparing): LayoutPlan {
   const active = new Map(entries.map((entry) => [entry.path, entry]))
   const changed = new Map(differences.map(({ path, after }) => [path, after]))
@@ -73,6 +77,7 @@ export function planLayouts({
     ({ prefix }) => prefix,
   )
   const isWriting = writesLayouts(order, entries)
+  const hasEffects = hasFeature(level, 'effects')
   const planned: DiffView[] = []
   const lost: string[] = []
   for (const [prefix, own] of files) {
@@ -85,7 +90,9 @@ export function planLayouts({
       const value = isSealed ? undefined : valueAt(setting.path, setting.written, plainOf(content))
       return { ...setting, value }
     })
-    const wanted = makeLayout(values, shared.has(prefix) ? before : undefined)
+    const kept = shared.has(prefix) ? before : undefined
+    const bound = hasEffects ? makeLayout(values, kept, true) : undefined
+    const wanted = bound !== undefined && fitsChange(bound) ? bound : makeLayout(values, kept)
     if (entry === undefined && saysNothing(wanted)) continue
     if (!isWriting) {
       lost.push(own[0]?.file ?? prefix)
@@ -109,7 +116,7 @@ export function planLayouts({
   const allowed: DiffView[] = []
   const remarks = order.asked === false ? [] : [...lossLines(lost)]
   for (const item of planned) {
-    const around = ruleAroundLayout(governed, item.path)
+    const around = hasEffects ? undefined : ruleAroundLayout(governed, item.path)
     if (around === undefined) allowed.push(item)
     else remarks.push(`The order of names is not kept: ${layoutRefusal(item.path, around).message}`)
   }
@@ -117,6 +124,10 @@ export function planLayouts({
   const blocked = planned.filter((item) => item.before !== undefined && !isAllowed.has(item))
   return { differences: allowed, blocked, remarks }
 }
+
+/** Bound marks repeat their values, so those of a long list of dates can be much larger than their file. */
+const fitsChange = (layout: Layout): boolean =>
+  Buffer.byteLength(JSON.stringify(layoutValue(layout))) <= limits.commandBytesMax / 2
 
 const deletionOf = ({ path, modRevision, content }: EntryView): DiffView => ({
   path,

@@ -2,11 +2,12 @@
  * Finds plain-text secrets in new values, with the rules of the risk report (docs/findings.md), and masks them for output.
  * More people read a terminal or a pipeline's log than the file itself.
  */
-import { isLayoutPath, parseLayout } from '../../approval/index.js'
+import { boundMark, emptyLayout, isLayoutPath, parseLayout } from '../../approval/index.js'
 import { plainSecretsIn, readReport, type PlainWrite } from '../../risk/index.js'
 import { findSecurityFaults } from '../../risk/rules.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import type { DiffView } from '../../queries/index.js'
+import type { ShownDiff } from '../review/index.js'
 
 /**
  * Returns the paths whose new value contains a secret. `reports` are the nodes' risk reports, which know more formats.
@@ -39,7 +40,8 @@ export function maskSecrets(
   diff: readonly DiffView[],
   secrets: ReadonlySet<string> = new Set(),
 ): readonly DiffView[] {
-  return diff.map((item) => {
+  return diff.map((given) => {
+    const item = isLayoutPath(given.path) ? withMaskedMarks(given, secrets) : given
     const { path, before, after } = item
     const old = secretsIn(path, valueOf(before))
     const now = secretsIn(path, valueOf(after))
@@ -60,6 +62,32 @@ export function maskSecrets(
       }),
     }
   })
+}
+
+/** A bound mark repeats its value, which may be a secret such as `password: 012345`. */
+function withMaskedMarks(item: ShownDiff, secrets: ReadonlySet<string>): ShownDiff {
+  const { path, before, after, delivery } = item
+  const top = path.slice(0, path.lastIndexOf('/'))
+  const hidden = new Map<Scalar, string>()
+  for (const side of [before, after]) {
+    const { bare, float } = parseLayout(valueOf(side)) ?? emptyLayout
+    for (const mark of [...bare, ...float]) {
+      const [, place, text = ''] = /^(.*)\/=([^/]*)$/s.exec(mark) ?? []
+      if (place === undefined) continue
+      const at = top + place.replace(/(\/(\*|\d+))+$/, '')
+      if (secrets.has(at) || isSecret(at, text)) hidden.set(mark, boundMark(place, '(secret)'))
+    }
+  }
+  if (hidden.size === 0) return item
+  const mask = (one: Scalar): Scalar => hidden.get(one) ?? one
+  return {
+    ...item,
+    ...(before && { before: masked(before, mask) }),
+    ...(after && { after: masked(after, mask) }),
+    ...(delivery && {
+      delivery: mapped(delivery as unknown as Json, mask) as unknown as typeof delivery,
+    }),
+  }
 }
 
 /** Masks the secrets in a value that a warning quotes. */

@@ -32,6 +32,16 @@ async function imported(line: string): Promise<readonly string[]> {
   return differences.map((each) => (each.after ? '' : '-') + each.path)
 }
 
+/** Approves a change, and returns what its first approver was shown. */
+async function sheetOf(changeId: unknown): Promise<string> {
+  const { stdout, stderr } = await plainly(`approve ${String(changeId)} --as bob --yes`)
+  await cli(`approve ${String(changeId)} --as carol --yes`)
+  return stderr + stdout
+}
+
+const approved = async (writes: string): Promise<string> =>
+  sheetOf((await cli(`propose --title t ${writes} --as alice --yes`)).json.result['changeId'])
+
 const drifts = async (line: string): Promise<number> => (await cli(`drift ${line}`)).exit
 
 function shown(tree: RawValue): string {
@@ -162,19 +172,54 @@ await t.test('names with the same path are refused', async (t) => {
   t.match(stderr, '"a b" and "a~20b" would both be at /prod/twice/a~20b')
 })
 
-await t.test('a layout over values of a narrower rule is left out, with a warning', async (t) => {
+await t.test('a narrower rule binds a layout, and its approvers read why', async (t) => {
   const need = [{ count: 2, group: 'operators' }]
-  const rules = [{ id: 'table', paths: ['/prod/ruled/access/**'], need }]
+  const rules = [
+    { id: 'table', paths: ['/prod/ruled/access/**'], need },
+    { id: 'closed', paths: ['/prod/closed/access/**'], need, propose: { people: ['bob'] } },
+  ]
   write('policies/narrow.json', JSON.stringify({ format: 1, rules }))
   await imported('policies --below /sys/policies/ --levels 0')
-  write('ruled.yaml', 'access: {b: 1, a: 2}\n')
-  const line = 'ruled.yaml --below /prod/ruled/'
-  t.match((await plainly(`import ${line} --as alice --dry-run`)).stderr, /not kept.*narrow\/table/s)
-  t.strictSame(await imported(line), ['/prod/ruled/access/a', '/prod/ruled/access/b'])
-  t.equal(await drifts(line), 0)
+  write('ruled.yaml', 'z: 1\nb: 2\n')
+  const { json } = await cli('import ruled.yaml --below /prod/ruled/ --as alice --yes')
+  const [change] = json.result['changes'] as { changeId: string }[]
+  t.match(await sheetOf(change?.changeId), /narrow\/table applies because \/prod\/ruled\/~layout/)
+  const closed = 'import ruled.yaml --below /prod/closed/ --as alice --yes'
+  t.match((await plainly(closed)).stderr, /Only the layout is refused.*--no-keep-order/s)
+  t.equal((await plainly(`${closed} --no-keep-order`)).exit, 0)
+  write('ruled.yaml', 'z: 1\naccess: {a: 1}\n')
+  const refused = await plainly(closed)
+  t.match(refused.stderr, 'AUTHOR_NOT_ALLOWED')
+  t.notMatch(refused.stderr, 'Only the layout')
 })
 
-await t.test('an active layout that a later rule blocks still drifts', async (t) => {
+await t.test('a mark holds only for the value that was imported', async (t) => {
+  write('bound.json', '{"ids": [12345678901234567890], "weight": 1.0}')
+  await imported('bound.json --below /prod/bound/')
+  t.equal(await active('/prod/bound/'), '{"ids": [12345678901234567890], "weight": 1.0}')
+  await approved('--set /prod/bound/ids=["7"] --set /prod/bound/weight=2')
+  t.equal(await active('/prod/bound/'), '{"ids": ["7"], "weight": 2}')
+})
+
+await t.test('approvers read what an older layout does to a plain write', async (t) => {
+  const layout = '{"bare":["/zone"],"order":{"":["any","db/ssl"]}}'
+  const first = await approved(`--set /prod/old/~layout=${layout} --set /prod/old/m=1`)
+  t.match(first, /come later.*without quotes.*"\/zone"/s)
+  t.match(await approved('--set-string /prod/old/zone=2.10'), /"2.10".*without quotes/s)
+  t.match(await approved('--set /prod/old/db/ssl=true'), /other names.*"db\/ssl"/s)
+  t.match(await approved('--set /prod/old/any/x=1'), /in front of others/)
+  t.notMatch(await approved('--set /prod/old/any/y=1 --set /prod/old/m=2'), /^ {2}\* /m)
+  t.match(await approved('--set /prod/old/~layout=broken'), /"broken".*moves or renames/s)
+})
+
+await t.test('a mark does not show a secret that the diff hides', async (t) => {
+  write('pin.yaml', 'password: 0918273645\n')
+  const { stderr } = await plainly('drift pin.yaml --below /prod/pin/')
+  t.match(stderr, '/password/=(secret)')
+  t.notMatch(stderr, '918273645')
+})
+
+await t.test('an active layout under a later rule still drifts', async (t) => {
   const line = 'late.yaml --below /prod/late/'
   write('late.yaml', 'access: {b: 1, a: 2}\n')
   await imported(line)

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { holdSealed } from '../../../src/client/held-sealed.js'
-import { generateIdentity, sealValue } from '../../../src/client/index.js'
+import { generateIdentity, sealJson, sealValue } from '../../../src/client/index.js'
 import { canRunCode } from '../../../src/daemons/exec/code-names.js'
 import { Environments, type EnvironmentOptions } from '../../../src/daemons/exec/environments.js'
 import { variableBytesMax } from '../../../src/daemons/exec/environments.js'
@@ -50,3 +50,15 @@ await t.test('a secret is opened, or refused', async (t) => {
   await t.rejects(of({ TOKEN }), { message: /--identity/ })
   await t.rejects(of({ MOVED: TOKEN }, { identity }), { code: 'CANNOT_OPEN' })
 })
+
+await t.test(
+  'a plain value that looks sealed is not opened, and neither is a layout',
+  async (t) => {
+    const { secret: identity, recipient } = await generateIdentity()
+    const services = [{ name: 'shop', recipient }]
+    const A = { ...(await sealValue('/p/A', 'quince', services)) }
+    t.strictSame(Object.keys(await of({ A }, { identity })), ['A_ciphertext', 'A_keyReference'])
+    const layout = holdSealed(await sealJson('/p/~layout', { float: ['/N'] }, services))
+    t.strictSame(await of({ N: 1, '~layout': layout }, { identity }), { N: '1' })
+  },
+)
