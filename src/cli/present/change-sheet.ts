@@ -7,6 +7,7 @@ import {
   verifiedComment,
   waitsForText,
   whyNotCounted,
+  whyRulesApply,
 } from '../../client/review/index.js'
 import type { ActionView, ChangeView, DecisionView } from '../../queries/index.js'
 import type { OpenChange, UnitsOfChange } from '../../client/changes/index.js'
@@ -37,7 +38,9 @@ export function decisionSheet(found: OpenChange, options: Options): string[] {
   const isStaged = change.rollout !== undefined
   const sections = [
     reviewLines(reviewed, style, change.state),
-    options.word === 'approve' || options.word === 'ratify' ? [`Rules: ${rulesText(change)}`] : [],
+    options.word === 'approve' || options.word === 'ratify'
+      ? [`Rules: ${rulesText(change)}`, ...whyRulesApply(change)]
+      : [],
     previousLines(found),
     riskLines(change, style),
     checkSection(change, { style, nowMs }),

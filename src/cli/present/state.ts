@@ -11,6 +11,7 @@ import {
   plainWords,
   rejectersOf,
   shownChecks,
+  whyRulesApply,
 } from '../../client/review/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ChangeView, Explanation, ReviewSummary } from '../../queries/index.js'
@@ -66,6 +67,7 @@ export function explanationLines(
           ? [...approvals, ...keys, ...unreadLines(obstacle), approverLine(change, obstacle)]
           : obstacleLines(change, obstacle, options)),
       ]),
+    ...whyRulesApply(change),
     ...checkStandingLines(change, options),
     ...nextEventLines(change, options),
     ...(state === 'APPROVED' && blocked.length === 0

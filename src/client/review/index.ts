@@ -139,3 +139,4 @@ export {
   type GovernanceSnapshot,
   type Outlook,
 } from './what-if.js'
+export { whyRulesApply } from './why-rules-apply.js'

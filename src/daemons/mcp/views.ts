@@ -28,6 +28,7 @@ import {
   unverifiedText,
   verifiedComment,
   type ShownDiff,
+  whyRulesApply,
 } from '../../client/review/index.js'
 import type { Adoption } from '../../incidents/index.js'
 import { readReport } from '../../risk/index.js'
@@ -162,6 +163,7 @@ export function changeOf(found: OpenChange & UnitsOfChange, wording: Wording): J
   const { change, opened, reviewed, moved, adoption, recovered, previous = [] } = found
   const { explanation, closed, decisions } = change
   const isWaiting = isOpen(change)
+  const why = whyRulesApply(change)
   return {
     ...summaryOf(change),
     revision: change.revision,
@@ -183,6 +185,7 @@ export function changeOf(found: OpenChange & UnitsOfChange, wording: Wording): J
         message: plainWords(message),
       })),
       ...seatsOf(explanation),
+      ...(why.length > 0 && { whyRulesApply: why }),
       mayWithdraw: explanation.mayWithdraw,
       ...(moved.length !== 0 && { movedSinceProposed: moved }),
       ...(explanation.next !== undefined && {

@@ -13,6 +13,7 @@ import {
   obstacleText,
   plainWords,
   rejectersOf,
+  whyRulesApply,
 } from '../../client/review/index.js'
 import type { ChangeView, Explanation } from '../../queries/index.js'
 import { useSigner } from '../keys/signer.js'
@@ -31,6 +32,11 @@ export function Approvals({ change }: { readonly change: ChangeView }) {
       <section class="seats">
         <h2>{isLacking ? `Needs ${lackingText(explanation)}` : 'It has all its approvals'}</h2>
         <RequiredApprovals {...explanation} verb="approve" />
+        {whyRulesApply(change).map((line) => (
+          <p key={line} class="small">
+            {line}
+          </p>
+        ))}
         {change.rules.some(asksForDeviceBound) && (
           <p>Only approvals with a device-bound key count.</p>
         )}

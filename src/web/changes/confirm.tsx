@@ -33,7 +33,8 @@ import { useLive } from '../store.js'
 import { inLocalTime, TermLine } from './conditions.js'
 import { Differences } from './differences.js'
 import { Objections } from './objections.js'
-import { rollbackWritesOf, type OpenedChange } from './open-answer.js'
+import { useRollbackWrites } from './old-values.js'
+import type { OpenedChange } from './open-answer.js'
 import { actionLabels, signShown } from './sign-shown.js'
 import { useSignatory, useSignatoryText } from './signatory.js'
 
@@ -244,10 +245,12 @@ function Paths({ diff }: Pick<OpenedChange, 'diff'>) {
 
 /** Shows the writes of a rollback in full, because the page behind the dialog shows only the change itself. */
 function Restored({ shown }: Pick<ConfirmProps, 'shown'>) {
-  const { items, doubt } = rollbackWritesOf(shown)
+  const { items, doubt } = useRollbackWrites(shown)
   const fitsList =
     items.length <= pathsMax &&
-    items.every((item) => isSpelledOut(item) && !isSystemPath(item.path))
+    items.every(
+      (item) => isSpelledOut(item) && !isSystemPath(item.path) && item.delivery === undefined,
+    )
   return (
     <>
       <p>The rollback sets:</p>

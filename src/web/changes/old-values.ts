@@ -7,12 +7,13 @@ import {
   isShownAsDiff,
   withDoubt,
   type ClaimedDiff,
+  type RollbackWrites,
   type ShownDiff,
 } from '../../client/review/index.js'
 import { fetchBytes, type Settled } from '../http.js'
-import { firstEntries, nodeValues, settle } from '../values/node-values.js'
+import { firstEntries, nodeValues, settle, useSettled } from '../values/node-values.js'
 import { checkWrites } from './call-check-worker.js'
-import type { OpenedChange } from './open-answer.js'
+import { rollbackWritesOf, type OpenedChange } from './open-answer.js'
 
 /**
  * `clusterId` comes from the signed message. It is the hash of genesis, so the node cannot substitute another genesis.
@@ -82,6 +83,21 @@ export function useVerified(given: OpenedChange): OpenedChange | null {
       : given
   }, [given, verified])
   return isWaiting ? null : shown
+}
+
+/** Returns the writes of a verified change's rollback, and adds what layouts make of them once that is read. */
+export function useRollbackWrites(shown: OpenedChange): RollbackWrites {
+  const writes = rollbackWritesOf(shown)
+  const version = JSON.stringify(writes.items)
+  const answer = useSettled(async () => {
+    const { diff } = await delivered(
+      { diff: writes.items, rollbackDiff: [] },
+      shown.opened.body.clusterId,
+    )
+    return { version, diff }
+  }, version)
+  const isRead = answer.kind === 'ready' && answer.value.version === version
+  return isRead ? { ...writes, items: answer.value.diff } : writes
 }
 
 async function bytesAt(route: string): Promise<Uint8Array> {

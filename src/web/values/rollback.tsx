@@ -12,13 +12,8 @@ import type { ChangeAnswer } from '../../server/admin/index.js'
 import type { DiffView, RollbackView } from '../../queries/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
 import { Differences } from '../changes/differences.js'
-import { useVerified } from '../changes/old-values.js'
-import {
-  changePath,
-  openAnswer,
-  rollbackWritesOf,
-  type OpenedChange,
-} from '../changes/open-answer.js'
+import { useRollbackWrites, useVerified } from '../changes/old-values.js'
+import { changePath, openAnswer, type OpenedChange } from '../changes/open-answer.js'
 import { signShown } from '../changes/sign-shown.js'
 import { useSignatory, useSignatoryText } from '../changes/signatory.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
@@ -126,7 +121,8 @@ function ByGrant({
 }) {
   const { stays, until, people, asked } = wayBack
   const verified = useVerified(shown)
-  const writes = verified && rollbackWritesOf(verified)
+  const restored = useRollbackWrites(verified ?? shown)
+  const writes = verified && restored
   const obstacle = useObstacles()('rollback')
   const mayAsk = signer !== null && people.includes(signer.person)
   const hasAsked = signer !== null && asked.includes(signer.person)

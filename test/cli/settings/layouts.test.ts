@@ -176,8 +176,10 @@ await t.test('a narrower rule binds a layout, and its approvers read why', async
   const need = [{ count: 2, group: 'operators' }]
   const rules = [
     { id: 'table', paths: ['/prod/ruled/access/**'], need },
-    { id: 'closed', paths: ['/prod/closed/access/**'], need, propose: { people: ['bob'] } },
+    { id: 'closed', paths: ['/prod/closed/access/**'], need, propose: { groups: ['owners'] } },
   ]
+  write('groups/owners.json', JSON.stringify({ name: 'owners', purpose: 'Own', members: ['bob'] }))
+  await imported('groups --below /sys/groups/ --levels 0')
   write('policies/narrow.json', JSON.stringify({ format: 1, rules }))
   await imported('policies --below /sys/policies/ --levels 0')
   write('ruled.yaml', 'z: 1\nb: 2\n')

@@ -12,6 +12,11 @@ const workingDirectory = t.testdir({
     'd.cfg': '[s]\nx = 1\n',
   },
   'sections.ini': '[a]\nx = 1\n[empty]\n',
+  'version.yaml': 'v: 1.10\n',
+  policies: {
+    'narrow.yaml':
+      'format: 1\nrules: [{id: table, paths: [/prod/ruled/a], need: [{count: 2, group: operators}]}]\n',
+  },
   'order.yaml': 'b: 1\na: 2\n',
 })
 
@@ -67,4 +72,25 @@ await t.test('a lost order is a warning that names --keep-order, and no drift', 
   t.notMatch((await older.cli(`drift ${line} --no-keep-order`)).stderr, warning)
   t.strictSame(await older.imported(`${line} --keep-order`), ['/prod/order/~layout'])
   t.notMatch((await older.cli(`drift ${line}`)).stderr, warning)
+})
+
+await t.test(
+  'below level 15, a layout over a narrower rule is left out, with a warning',
+  async (t) => {
+    await newer.imported('policies --below /sys/policies/ --levels 0')
+    const line = 'order.yaml --below /prod/ruled/'
+    t.match(
+      (await newer.cli(`import ${line} --as alice --dry-run`)).stderr,
+      /not kept.*narrow\/table/s,
+    )
+    t.strictSame(await newer.imported(line), ['/prod/ruled/a', '/prod/ruled/b'])
+    t.equal((await newer.cli(`drift ${line}`)).exit, 0)
+  },
+)
+
+await t.test('below level 15, marks have the form that older readers follow', async (t) => {
+  await newer.imported('version.yaml --below /prod/version/')
+  t.strictSame(JSON.parse((await newer.cli('get /prod/version/~layout --raw')).stdout), {
+    bare: ['/v'],
+  })
 })

@@ -1,7 +1,9 @@
 /** Files that a plan names with `from`, without a template. */
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
+import { holdSealed, sealedIn } from '../../../src/client/held-sealed.js'
+import { Memory } from '../../../src/daemons/file-agent/memory.js'
 import { readPlan } from '../../../src/daemons/file-agent/read-plan.js'
 import { renderFiles } from '../../../src/daemons/file-agent/render-files.js'
 import type { Json } from '../../../src/signing/index.js'
@@ -11,6 +13,9 @@ const values = new Map<string, Json>([
   ['/app/port', 80],
   ['/app/mail/host', 'mx'],
   ['/text', '{ "a":1 }\r\n\n'],
+  ['/plain', { ciphertext: 'YQ==', keyReference: 'age:x' }],
+  ['/twice/~layout/a', 1],
+  ['/twice/~7Elayout/b', 1],
   ['/object', { a: 1 }],
   ['/keys/a', holdSealed({ ciphertext: 'YQ==', keyReference: 'age:x' })],
 ])
@@ -55,3 +60,24 @@ await t.test('what gives no good file is refused', async (t) => {
     await t.rejects(render(entry), { message }, entry)
   }
 })
+
+await t.test('two folders with one name are refused', async (t) => {
+  await t.rejects(renderer(t)('from: /twice/, to: a.json'), { message: /both have the name/ })
+})
+
+await t.test(
+  'the memory knows what was signed as sealed, and an older one still opens',
+  async (t) => {
+    const file = path.join(t.testdir(), 'memory.json')
+    const sealedPaths = async (): Promise<string[]> =>
+      [...((await Memory.open(file, [])).configuration?.values ?? [])].flatMap(([at, value]) =>
+        sealedIn(value) ? at : [],
+      )
+    const memory = await Memory.open(file, [])
+    memory.learn({ revision: 1, values })
+    await memory.keep()
+    t.strictSame(await sealedPaths(), ['/keys/a'])
+    await writeFile(file, (await readFile(file, 'utf8')).replace(/,"signed":\{.*?\}/, ''))
+    t.strictSame(await sealedPaths(), ['/plain', '/keys/a'])
+  },
+)

@@ -125,6 +125,9 @@ await t.test(
     )
     t.match(rest, { writes: [{ changeId: ids[0] }], next: null })
     t.match(await get('/values/current?path=/prod/a'), { entry: { content: { value: 3 } } })
+    t.match(await get('/values/entries?prefix=/prod/&limit=1'), {
+      items: [{ path: '/prod/a', content: { value: 3 } }],
+    })
     t.match(await get('/values/current?path=/prod/b'), { entry: null })
 
     for (let n = 0; n < 70; n++) write({ '/prod/large': `${n}${'x'.repeat(32_000)}` })
@@ -169,7 +172,12 @@ await t.test('what is restricted is shown to its readers only', async (t) => {
 
 await t.test('callers and input are checked', async (t) => {
   const { get } = setup(t, new StateMachineHarness())
-  for (const url of ['/values', '/values/current?path=/a', '/values/history?path=/a']) {
+  for (const url of [
+    '/values',
+    '/values/entries',
+    '/values/current?path=/a',
+    '/values/history?path=/a',
+  ]) {
     t.match(await get(url, { host: 'ops.example' }), { error: { code: 'CALLER_REFUSED' } }, url)
   }
   for (const rest of [

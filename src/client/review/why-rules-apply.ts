@@ -1,0 +1,24 @@
+/** Explains the rules that bind a change through its effect, although none of their paths matches it. */
+import { Effect, featureLevelMax, isLayoutPath, ruleMatches } from '../../approval/index.js'
+import type { ChangeView } from '../../queries/index.js'
+import { escapeLine } from './escape.js'
+
+/** Returns one line for each such rule, safe to print. */
+export function whyRulesApply({
+  rules,
+  paths,
+}: Pick<ChangeView, 'rules' | 'paths'>): readonly string[] {
+  const governed = { featureLevel: featureLevelMax, policies: () => [] }
+  return rules.flatMap(({ policy, rule }) => {
+    if (paths.some((path) => ruleMatches(rule, path))) return []
+    const [byName] = new Effect(paths, governed).pathsReaching(rule.paths)
+    const path = byName ?? new Effect(paths, governed, () => true).pathsReaching(rule.paths)[0]
+    if (path === undefined) return []
+    const how = isLayoutPath(path)
+      ? 'decides the names, types and order of settings that it covers'
+      : byName === undefined
+        ? 'can hold settings that it covers'
+        : 'can reach programs under the name of a setting that it covers'
+    return escapeLine(`The rule ${policy}/${rule.id} applies because ${path} ${how}.`)
+  })
+}
