@@ -13,8 +13,9 @@ import {
 } from '../../../src/client/config/index.js'
 import { generateIdentity, sealValue } from '../../../src/client/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import { encodeCanonical, type Json } from '../../../src/signing/index.js'
+import { encodeCanonical, sha256OfText, type Json } from '../../../src/signing/index.js'
 import { generateSigner } from '../../../src/signing/key-file.js'
+import { ReceiptHarness } from '../../audit/receipt/receipt-harness.js'
 import { upstream, edgeBelow, newHarness, type Upstream } from '../../daemons/edge/upstream.js'
 
 interface Setup extends Upstream {
@@ -22,8 +23,12 @@ interface Setup extends Upstream {
   open(options?: Partial<ConfigOptions>): Promise<Config>
 }
 
-async function setup(t: Test, limits: Parameters<typeof upstream>[2] = {}): Promise<Setup> {
-  const on = await upstream(t, newHarness(), limits)
+async function setup(
+  t: Test,
+  limits: Parameters<typeof upstream>[2] = {},
+  harness = newHarness(),
+): Promise<Setup> {
+  const on = await upstream(t, harness, limits)
   const cacheDir = mkdtempSync(path.join(os.tmpdir(), 'countersign-config-'))
   t.teardown(() => {
     rmSync(cacheDir, { recursive: true, force: true })
@@ -41,6 +46,17 @@ async function setup(t: Test, limits: Parameters<typeof upstream>[2] = {}): Prom
       return config
     },
   }
+}
+
+/** Registers a service, and seals /prod/token for it. */
+async function sealToken(on: Setup) {
+  const { secret: identity, recipient } = await generateIdentity()
+  const service = { name: 'payments', reads: [], calls: [], recipient }
+  on.harness.activated({ '/sys/services/payments': service }, { kind: 'policy' })
+  const sealed = await sealValue('/prod/token', 'open sesame', [service])
+  on.harness.activated(undefined, { ops: [{ action: 'put', path: '/prod/token', sealed }] })
+  on.cluster.deliver()
+  return { identity, service }
 }
 
 function next<E extends keyof ConfigEvents>(config: Config, event: E): Promise<ConfigEvents[E]> {
@@ -173,9 +189,7 @@ await t.test('it never goes back to what an older copy shows', async (t) => {
 
 await t.test('it opens what is sealed for it, and keeps it sealed', async (t) => {
   const on = await setup(t)
-  const { secret: identity, recipient } = await generateIdentity()
-  const services = [{ name: 'payments', recipient }]
-  on.write('/prod/token', { ...(await sealValue('/prod/token', 'open sesame', services)) })
+  const { identity } = await sealToken(on)
   const config = await on.open({ identity })
   t.equal(await config.secret('token'), 'open sesame')
   t.equal(await codeOf(config.secret('missing')), 'UNKNOWN_PATH')
@@ -184,6 +198,38 @@ await t.test('it opens what is sealed for it, and keeps it sealed', async (t) =>
   const [file = ''] = readdirSync(on.cacheDir)
   t.notMatch(readFileSync(path.join(on.cacheDir, file), 'utf8'), 'sesame')
 })
+
+await t.test(
+  'a plain value is not opened, also from a cache of this or an older build',
+  async (t) => {
+    const harness = new ReceiptHarness({}, 14)
+    harness.tick(60_000)
+    const on = await setup(t, {}, harness)
+    const { identity, service } = await sealToken(on)
+    on.write('/prod/plain', { ...(await sealValue('/prod/plain', 'unseen', [service])) })
+    const opened = async (options: Partial<ConfigOptions> = {}): Promise<string[]> => {
+      const config = await on.open({ identity, ...options })
+      const results = [await config.secret('token'), await codeOf(config.secret('plain'))]
+      await config.close()
+      return results
+    }
+    const ageCache = (): void => {
+      const file = path.join(on.cacheDir, readdirSync(on.cacheDir)[0] ?? '')
+      const content = (readFileSync(file, 'utf8').split('\n')[1] ?? '').replace(
+        /,"signed":\{.*?\}/,
+        '',
+      )
+      writeFileSync(file, `${sha256OfText(content)}\n${content}`)
+    }
+    t.same(await opened(), ['open sesame', 'CANNOT_OPEN'])
+    ageCache()
+    t.same(await opened(), ['open sesame', 'CANNOT_OPEN'], 'the cluster corrects an older cache')
+    for (const api of on.apis) await api.stop()
+    t.same(await opened({ startWithinMs: 100 }), ['open sesame', 'CANNOT_OPEN'])
+    ageCache()
+    t.equal((await opened({ startWithinMs: 100 }))[0], 'open sesame')
+  },
+)
 
 await t.test('a damaged cache, or that of another reader, is none', async (t) => {
   const on = await setup(t)
@@ -255,9 +301,7 @@ await t.test('a restart gets the newest values, and none in between', async (t) 
 
 await t.test('the reason of a refusal does not quote an opened secret', async (t) => {
   const on = await setup(t)
-  const { secret: identity, recipient } = await generateIdentity()
-  const services = [{ name: 'payments', recipient }]
-  on.write('/prod/token', { ...(await sealValue('/prod/token', 'open sesame', services)) })
+  const { identity } = await sealToken(on)
   const opening = on.open({
     identity,
     async validate(candidate) {

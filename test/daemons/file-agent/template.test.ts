@@ -230,3 +230,10 @@ await t.test('a tag of a format escapes one value, or writes a whole prefix', (t
   t.throws(() => withWarnings('\n{{ toml /a }}', { '/a': null }), { message: /line 2: / })
   t.end()
 })
+
+await t.test('a loop refuses two values with one name', async (t) => {
+  const given = { '/t/a~20b/c': 1, '/t/a~20b~2Fc': 2 }
+  t.throws(() => withWarnings('{{ each /t/ }}{{ name }}{{ end }}', given), {
+    message: /have one name/,
+  })
+})

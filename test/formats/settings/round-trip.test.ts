@@ -120,7 +120,7 @@ async function afterImport(original: string, format: ReadOutside, levels: number
   const settings = await readSettings(file, { below: '/app/', levels, format })
   const stored = [
     ...settings,
-    { path: layoutPathOf('/app/'), value: layoutValue(makeLayout(settings)) },
+    { path: layoutPathOf('/app/'), value: layoutValue(makeLayout(settings, undefined, true)) },
   ].map(({ path: at, value }) => [at, JSON.parse(canonicalText(value)) as Json] as const)
   stored.sort(([a], [b]) => (a < b ? -1 : 1))
   return writeSettings(treeOf('/app/', stored), format)
