@@ -41,6 +41,7 @@ import type { State } from '../../state-machine/state/state.js'
 import type { ReadFilter } from '../access/read-filter.js'
 import { filterForReadersOf, shownByOps } from '../access/state-filters.js'
 import { overlappingBaking, Footprint, overlappingOpen } from './other-changes.js'
+import { aroundLayouts } from './around-layouts.js'
 import { hasOlderChanges, pastChanges } from './past-changes.js'
 import { surroundingsOf } from './surroundings.js'
 
@@ -147,6 +148,7 @@ function* subjectOf(context: ReadContext, proposal: Proposal): Steps<Subject | u
     ...sealedAmong(ops),
     ...(plan && { plan }),
     ...approvals,
+    ...(yield* aroundLayouts(state, own.edits, plan?.edits ?? [], () => false)),
     ...proposal.safeguards,
     limits: [...(hasOlderChanges(state) ? ['history' as const] : []), ...limits],
     author,

@@ -135,7 +135,11 @@ function* nearest(
   }
 }
 
-function* first<Item>(count: number, items: Iterable<Item>, onCut?: () => void): Iterable<Item> {
+export function* first<Item>(
+  count: number,
+  items: Iterable<Item>,
+  onCut?: () => void,
+): Iterable<Item> {
   let left = count
   for (const item of items) {
     if (left-- <= 0) {

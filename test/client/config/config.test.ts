@@ -15,7 +15,7 @@ import { generateIdentity, sealValue } from '../../../src/client/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { encodeCanonical, sha256OfText, type Json } from '../../../src/signing/index.js'
 import { generateSigner } from '../../../src/signing/key-file.js'
-import { ReceiptHarness } from '../../audit/receipt/receipt-harness.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { upstream, edgeBelow, newHarness, type Upstream } from '../../daemons/edge/upstream.js'
 
 interface Setup extends Upstream {
@@ -46,6 +46,13 @@ async function setup(
       return config
     },
   }
+}
+
+/** The last level at which a plain value may look sealed. */
+function sealingHarness(): ReceiptHarness {
+  const harness = new ReceiptHarness({}, 14)
+  harness.tick(60_000)
+  return harness
 }
 
 /** Registers a service, and seals /prod/token for it. */
@@ -188,7 +195,7 @@ await t.test('it never goes back to what an older copy shows', async (t) => {
 })
 
 await t.test('it opens what is sealed for it, and keeps it sealed', async (t) => {
-  const on = await setup(t)
+  const on = await setup(t, {}, sealingHarness())
   const { identity } = await sealToken(on)
   const config = await on.open({ identity })
   t.equal(await config.secret('token'), 'open sesame')
@@ -202,9 +209,7 @@ await t.test('it opens what is sealed for it, and keeps it sealed', async (t) =>
 await t.test(
   'a plain value is not opened, also from a cache of this or an older build',
   async (t) => {
-    const harness = new ReceiptHarness({}, 14)
-    harness.tick(60_000)
-    const on = await setup(t, {}, harness)
+    const on = await setup(t, {}, sealingHarness())
     const { identity, service } = await sealToken(on)
     on.write('/prod/plain', { ...(await sealValue('/prod/plain', 'unseen', [service])) })
     const opened = async (options: Partial<ConfigOptions> = {}): Promise<string[]> => {
@@ -300,7 +305,7 @@ await t.test('a restart gets the newest values, and none in between', async (t) 
 })
 
 await t.test('the reason of a refusal does not quote an opened secret', async (t) => {
-  const on = await setup(t)
+  const on = await setup(t, {}, sealingHarness())
   const { identity } = await sealToken(on)
   const opening = on.open({
     identity,
