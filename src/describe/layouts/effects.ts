@@ -144,8 +144,7 @@ function* readersOf(
 /** The path itself comes first, and the root last. */
 const foldersOver = (path: string): readonly string[] => layoutPathsOver(path).map(folderOfPath)
 
-export const namesOfPath = (path: string): readonly string[] =>
-  path.split('/').slice(1).map(nameOfSegment)
+const namesOfPath = (path: string): readonly string[] => path.split('/').slice(1).map(nameOfSegment)
 
 function* nameEffects(
   folder: string,

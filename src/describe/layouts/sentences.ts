@@ -1,9 +1,8 @@
 /** Words the effects of layouts. Names are free text, so they stand in the values of a sentence, and never in its text. */
 import { groupedBy } from '../../base/grouped-by.js'
 import type { Json } from '../../signing/index.js'
-import { isSame } from '../compare-fields.js'
 import { clause, withValues, type Sentence } from '../sentence.js'
-import { namesOfPath, type LayoutEffect } from './effects.js'
+import type { LayoutEffect } from './effects.js'
 
 /** One line under a sentence: a setting or mapping, with its old and new state unless the sentence says all. */
 interface Line {
@@ -56,8 +55,8 @@ function lineOf(effect: Exclude<LayoutEffect, { readonly kind: 'idle' }>): Line 
   const label = path + inside + reader
   switch (effect.kind) {
     case 'name': {
-      const { before = namesOfPath(path), after } = effect
-      const isMoved = effect.before !== undefined && !isSame(before, after)
+      const [before, after] = [effect.before && nested(effect.before), nested(effect.after)]
+      const isMoved = before !== undefined && before !== after
       return isMoved
         ? {
             text: 'This moves or renames settings. Readers no longer find them under their old names:',
@@ -111,6 +110,10 @@ function lineOf(effect: Exclude<LayoutEffect, { readonly kind: 'idle' }>): Line 
     }
   }
 }
+
+/** A name that could pose as several gets quotes. */
+const nested = (names: readonly string[]): string =>
+  names.map((name) => (/[>"]/.test(name) ? JSON.stringify(name) : name)).join(' > ')
 
 function idleSentence({
   field,

@@ -208,7 +208,7 @@ await t.test('approvers read what an older layout does to a plain write', async 
   const first = await approved(`--set /prod/old/~layout=${layout} --set /prod/old/m=1`)
   t.match(first, /come later.*without quotes.*"\/zone"/s)
   t.match(await approved('--set-string /prod/old/zone=2.10'), /"2.10".*without quotes/s)
-  t.match(await approved('--set /prod/old/db/ssl=true'), /other names.*"db\/ssl"/s)
+  t.match(await approved('--set /prod/old/db/ssl=true'), /other names.*old > db\/ssl"/s)
   t.match(await approved('--set /prod/old/any/x=1'), /in front of others/)
   t.notMatch(await approved('--set /prod/old/any/y=1 --set /prod/old/m=2'), /^ {2}\* /m)
   t.match(await approved('--set /prod/old/~layout=broken'), /"broken".*moves or renames/s)
