@@ -54,3 +54,18 @@ await t.test('a value of genesis is verified against the cluster id', async (t) 
   await page.reload()
   await t.resolves(page.getByText(/The old value is not verified.*UNPROVEN/).waitFor())
 })
+
+await t.test('what a layout does to settings is shown, or that it is not known', async (t) => {
+  const active = { '/prod/f/db/ssl': true, '/prod/g/~layout': { bare: ['/zone'] } }
+  harness.carry({ by: 'alice', set: active }, quorum)
+  const set = { '/prod/f/~layout': { order: { '': ['db/ssl'] } }, '/prod/g/zone': 'no' }
+  const { changeId } = harness.propose({ by: 'alice', set })
+  const { page } = await pageHarnessOf(t, harness, `/changes/${changeId}`)
+  await page.getByText('This moves or renames settings').waitFor()
+  const shown = await page.locator('.differences').innerText()
+  t.match(shown, /f > db\/ssl.*"no".*strings without quotes/s)
+  t.notMatch(shown, 'not certain')
+  await page.route('**/values/entries*', (route) => route.abort())
+  await page.reload()
+  await t.resolves(page.getByText(/not certain: .*could not be read/).waitFor())
+})
