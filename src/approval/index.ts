@@ -195,7 +195,6 @@ export {
   namesOfPlace,
   layoutValue,
   parseLayout,
-  placeIn,
   type Layout,
   type Quote,
 } from './layouts/layout.js'
