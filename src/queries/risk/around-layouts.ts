@@ -5,17 +5,18 @@ import { knownValueOf, readAround, type Question } from '../../describe/index.js
 import { weightOf, type Edit, type Subject } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import type { State } from '../../state-machine/state/state.js'
+import type { ReadFilter } from '../access/read-filter.js'
 import { first } from './surroundings.js'
 
 /** The values go to the thread of the analysis in one piece. */
 const weightMax = 2_000_000
 
-/** A value that `isWithheld` is not read, because a mark for one text would confirm a guess at it. */
+/** A restricted value is not read, because a mark for one text would confirm a guess at it. */
 export function* aroundLayouts(
   state: State,
   edits: readonly Edit[],
   planned: readonly Edit[],
-  isWithheld: (path: Path) => boolean,
+  filter: ReadFilter,
 ): Steps<Pick<Subject, 'around'>> {
   const around = { values: new Map<Path, Json>(), isPartial: false }
   let weight = 0
@@ -37,11 +38,11 @@ export function* aroundLayouts(
     for (const path of paths) {
       // The index is in memory, and most of the layouts that are asked for have never existed.
       if (state.writeIndex.lastRevision(path) === undefined) continue
-      const isLeftOut = weight > weightMax || isWithheld(path)
+      const isLeftOut = weight > weightMax || !filter.sees(path)
       around.isPartial ||= isLeftOut
       const content = isLeftOut ? undefined : state.entries.get(path)?.content
       if (content === undefined) continue
-      const value = knownValueOf(content)
+      const value = filter.value(path, knownValueOf(content)) ?? null
       found.set(path, value)
       around.values.set(path, value)
       weight += weightOf(value)

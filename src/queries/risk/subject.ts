@@ -148,7 +148,7 @@ function* subjectOf(context: ReadContext, proposal: Proposal): Steps<Subject | u
     ...sealedAmong(ops),
     ...(plan && { plan }),
     ...approvals,
-    ...(yield* aroundLayouts(state, own.edits, plan?.edits ?? [], () => false)),
+    ...(yield* aroundLayouts(state, own.edits, plan?.edits ?? [], filter)),
     ...proposal.safeguards,
     limits: [...(hasOlderChanges(state) ? ['history' as const] : []), ...limits],
     author,
