@@ -22,6 +22,7 @@ import { isObject } from '../../base/unknown-json.js'
 import type { Json } from '../../signing/index.js'
 
 export interface WrittenTree {
+  /** Returns the index of the latest write. */
   revision(): number
   /** Yields the path itself and then those below it, each only if it ever had a value. */
   writtenFrom(path: Path): Iterable<Path>

@@ -67,7 +67,7 @@ export function shownByOps(ops: readonly Op[], parts: Parts): Shown {
 
 function stateIn(current: () => ReadContext): FilteredState {
   return {
-    revision: () => current().state.stored.appliedIndex,
+    revision: () => Number.parseInt(current().state.writeIndex.latestActivations(1)[0] ?? '0', 10),
     writtenFrom: (path) => writtenFrom(current().state, path),
     shownBy(changeId) {
       const context = current()
