@@ -252,7 +252,7 @@ const routes: Readonly<Record<'telling' | 'others', Readonly<Record<string, read
         '?q=cana&in=values',
       ],
       'GET /values/current': paths.map((each) => `?path=${each}`),
-      'GET /values/entries': ['/values/entries?limit=200'],
+      'GET /values/entries': prefixes.map((prefix) => `?prefix=${prefix}&limit=200`),
       'GET /values/history': paths.map((each) => `?path=${each}`),
       'GET /search': ['?q=cana', '?q=shop'],
       'GET /waiting': ['?person=bob'],
