@@ -7,6 +7,7 @@ import {
   nextOpening,
   windowEnd,
   votersOf,
+  hasFeature,
   type Ms,
   type RulePromotion,
 } from '../approval/index.js'
@@ -44,7 +45,10 @@ export function mayTickMatter(before: boolean, events: readonly MachineEvent[]):
 export function timedPendingOf(context: ReadContext): TimedPending {
   const { changeIndex, stageIndex, governance, logTime, changes } = context.state
   const startsWait = changeIndex.waiting.size > 0 || governance.waitingKeys.size > 0
-  const reviews = [...changeIndex.underReview].flatMap((id) => reviewEndOf(changes.get(id)) ?? [])
+  // A lapse that is tried again is due at once.
+  const reviews = [...changeIndex.underReview]
+    .flatMap((id) => reviewEndOf(changes.get(id)) ?? [])
+    .map((until) => Math.max(until, logTime + 1))
   // A paused rollout waits only for people, and one that is due and lacks reports only for tallies.
   const running = [...stageIndex.rollingOut].map((id) => changes.get(id)).filter(isRollingOut)
   const rollingOut = running.filter((change) => nextStageAt(context, change) !== undefined)
@@ -56,7 +60,13 @@ export function timedPendingOf(context: ReadContext): TimedPending {
   })
   const replacements = replacementsDue(context.state)
   const waits = [reviews, rollingOut, selects, replacements].some(({ length }) => length > 0)
-  const pending = startsWait || changeIndex.open.size > 0 || waits
+  // From feature level 15 a freeze also stops rollbacks, which may be asked for while no change waits.
+  const mayBeFrozen =
+    changeIndex.open.size + rollingOut.length > 0 || hasFeature(governance, 'authorities')
+  const freezes = (mayBeFrozen ? [...governance.freezes.values()] : []).filter(
+    ({ until }) => until > logTime,
+  )
+  const pending = startsWait || changeIndex.open.size > 0 || waits || freezes.length > 0
   let next: Ms | undefined
   const consider = (at: Ms | undefined): void => {
     if (at !== undefined && at > logTime && (next === undefined || at < next)) next = at
@@ -75,9 +85,7 @@ export function timedPendingOf(context: ReadContext): TimedPending {
   for (const change of rollingOut) {
     for (const at of turningPointsOf(context, change)) consider(at)
   }
-  if (changeIndex.open.size + rollingOut.length > 0) {
-    for (const [, { from, until }] of governance.freezes) [from, until].forEach(consider)
-  }
+  for (const { from, until } of freezes) [from, until].forEach(consider)
   for (const until of [...reviews, ...stages, ...selects, ...replacements]) consider(until)
   const raiseAt = raiseWaitsFor(context)
   return {

@@ -9,7 +9,7 @@ import {
   authorityStories,
   Scene,
 } from '../support/state-machine/authority-stories.js'
-import { json, policy, rule } from '../support/state-machine/harness.js'
+import { json, policy, rule, day } from '../support/state-machine/harness.js'
 import { approved, undoable } from '../support/state-machine/required-rollouts.js'
 
 for (const { name, run, at14, at15 } of authorityStories) {
@@ -94,4 +94,14 @@ await t.test('the gate stops a caller that has not checked its authority', async
   t.equal(state.valueAt('/shop/port'), 1)
   write(context, { kind: 'rollback', change: active, by: askedBy('alice') })
   t.equal(state.valueAt('/shop/port'), undefined)
+})
+
+await t.test('the end of a freeze gets a Tick, although no change waits', async (t) => {
+  const scene = new Scene(authorityHarness(15), 'shop')
+  const { harness } = scene
+  const until = harness.now + 2 * day
+  scene.freeze('**', 'rollback')
+  t.match(harness.machine.timedPending(), { pending: true, next: until })
+  harness.tickTo(until)
+  t.equal(harness.machine.timedPending().pending, false)
 })

@@ -4,7 +4,7 @@ import { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { CountersignClient, SubmitResult } from '../../client/index.js'
-import { movedSince, plainWords } from '../../client/review/index.js'
+import { movedSince, plainWords, isRollbackFrozen } from '../../client/review/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import type { OpenChange } from '../../client/changes/index.js'
@@ -193,6 +193,10 @@ export function refuseRollback({ changeId, state, wayBack }: ChangeView, person:
   const id = shortId(changeId)
   if (wayBack?.state !== 'open') {
     if (state !== 'ACTIVE') return
+    if (wayBack !== undefined && isRollbackFrozen(wayBack)) {
+      const next = 'See `countersign freeze list`. Wait, or propose `countersign freeze lift NAME`.'
+      throw failure('FROZEN', 'A freeze stops this rollback.', next, { changeId })
+    }
     throw failure(
       'NO_GRANT',
       `To undo this, a new change has to be approved. ${plainWords(wayBack?.why ?? '')}`.trim(),

@@ -68,7 +68,12 @@ export {
 export { plainText, renderPhrase, type Mark, type Phrase } from './phrase.js'
 export { newNodeCheck, newRecipientCheck, nodeCode, recipientCode } from './short-codes.js'
 export { selectionText, stageText } from './rollout-texts.js'
-export { describeRollback, rollbackNeedsText, ungrantedPlanText } from './rollback-texts.js'
+export {
+  describeRollback,
+  isRollbackFrozen,
+  rollbackNeedsText,
+  ungrantedPlanText,
+} from './rollback-texts.js'
 export {
   lacksApprovals,
   rejectersOf,

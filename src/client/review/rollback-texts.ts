@@ -1,5 +1,6 @@
 /** How a change can be undone. Approving the change also approves this rollback. */
 import { unitReportsTrigger, type ProposeBody } from '../../approval/index.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
 import { lengthText } from '../../base/time-text.js'
 import type { RollbackView } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
@@ -21,6 +22,7 @@ export function describeRollback(
   if (state === 'none') return { head: `${byAnotherChange}${whyNoRollback(why)}`, details: [] }
   const later = joinPhrases(first.map((id) => changeMark(id)))
   const before = first.length === 0 ? [] : [phrase`roll back these later changes first: ${later}`]
+  if (isRollbackFrozen(rollback)) return { head: 'A freeze stops its rollback.', details: before }
   if (state === 'closed') {
     const ended = forMs === 0 ? '' : ` ${escapeLine(plainWords(why))}`
     return { head: `${byAnotherChange}${ended}`, details: before }
@@ -41,6 +43,9 @@ export function describeRollback(
   ]
   return { head: windowPhrase(rollback, options), details }
 }
+
+/** Unlike other obstacles, a freeze ends, and may stop a proposed rollback too. */
+export const isRollbackFrozen = ({ why }: RollbackView): boolean => why === machineText.frozen
 
 const byAnotherChange = 'To undo this, a new change has to be approved.'
 

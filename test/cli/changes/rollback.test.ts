@@ -1,7 +1,7 @@
 /** The rollback plan that approvers see before they sign, and `countersign rollback`. */
 import path from 'node:path'
 import t from 'tap'
-import { loneMachine } from '../lone-machine.js'
+import { loneMachine, tick } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 
 const workingDirectory = t.testdir({
@@ -136,4 +136,16 @@ await t.test('--propose makes a change that does the same', async (t) => {
   })
   for (const by of ['bob', 'carol']) await json(`approve ${back} --as ${by}`)
   t.match((await json(`show ${id}`)).result, { change: { state: 'ROLLED_BACK' } })
+})
+
+await t.test('a rollback that a freeze stops names the freeze as the obstacle', async (t) => {
+  const id = await activate('--set /prod/cold=1')
+  const { result } = await json(
+    'freeze add /prod/cold --for 1h --stops rollback --reason x --as alice',
+  )
+  for (const by of ['bob', 'carol']) await json(`approve ${String(result['changeId'])} --as ${by}`)
+  await tick(client, path.join(workingDirectory, 'c'))
+  const { error } = await json(`rollback ${id} --as bob`)
+  t.match(error, { code: 'FROZEN', details: { next: /freeze lift/ } })
+  t.match((await cs(`show ${id}`)).stdout, 'A freeze stops its rollback.')
 })
