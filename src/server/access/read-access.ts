@@ -3,6 +3,7 @@ import {
   decodeBody,
   featureLevelMax,
   requiredPromotions,
+  Effect,
   type Id,
   type Path,
   type Person,
@@ -254,7 +255,12 @@ function admittedPreview(preview: PreviewView, permissions: ReadPermissions): Pr
   const { diff, rules, result } = preview
   const paths = diff.map(({ path }) => path)
   // A preview also tells whether a promoted value equals the one at its source.
-  admit([...paths, ...requiredPromotions(rules, paths).map(({ source }) => source)])
+  const widest = new Effect(
+    paths,
+    { featureLevel: featureLevelMax, policies: () => [] },
+    () => true,
+  )
+  admit([...paths, ...requiredPromotions(rules, paths, widest).map(({ source }) => source)])
   for (const item of diff) {
     const { path, before: content } = item
     // An author who replaces a layout that they know only in part would drop the rest without noticing.
