@@ -1,11 +1,12 @@
 /**
- * Records test/fixtures/logs/level-15.ndjson: the stories about authority at level 14, and again after the cluster was
- * raised. The format and the rules of recording are those of record-level-1.ts.
+ * Records test/fixtures/logs/level-15.ndjson: a cluster that is raised from level 14 while a change waits, and then all
+ * stories about authority. The format and the rules of recording are those of record-level-1.ts.
  *
  *   npm run build && node dist/test/state-machine/record-level-15.js
  */
 import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
+import { rule } from '../support/state-machine/harness.js'
 import { textOfLog } from './record-level-1.js'
 import {
   authorityHarness,
@@ -16,7 +17,9 @@ import { approved } from '../support/state-machine/required-rollouts.js'
 
 export function recordLevelFifteen(): string {
   const harness = authorityHarness(14)
-  for (const [at, { run }] of authorityStories.entries()) run(new Scene(harness, `old${at}`))
+  const old = new Scene(harness, 'old')
+  old.rules(rule('all', ['**']), rule('db', ['db/**']))
+  old.set({ 'db.port': 1 }, { activate: 'manual' })
   approved(harness, { set: { '/sys/cluster/featureLevel': 15 } })
   for (const [at, { run }] of authorityStories.entries()) run(new Scene(harness, `new${at}`))
   harness.apply(harness.checkpointCommand())

@@ -19,6 +19,7 @@ import { recordLevelTwelve } from './record-level-12.js'
 import { recordLevelThirteen } from './record-level-13.js'
 import { otherClientData } from '../signing/client-data-forms.js'
 import { recordLevelFourteen, recordZoned } from './record-level-14.js'
+import { recordLevelFifteen } from './record-level-15.js'
 
 const logs = {
   'level-1': recordLevelOne,
@@ -39,6 +40,7 @@ const logs = {
   'level-13': recordLevelThirteen,
   'level-14': recordLevelFourteen,
   'zoned-at-14': recordZoned,
+  'level-15': recordLevelFifteen,
   'refused-at-9': recordRefusedAtNine,
 } as const
 
