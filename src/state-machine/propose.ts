@@ -26,7 +26,7 @@ import type { Admitted } from './admit.js'
 import { checkAuthor, checkReachable } from './counted-approvals.js'
 import { dayMs, dayOf, revisionRowId, type Accepted, type ChangeRow } from './state/records.js'
 import { refuse, type Refused } from './refused.js'
-import { checkSealedValues, checkValues } from './check-values.js'
+import { checkSealedValues, checkValues, checkSchemaAuthor } from './check-values.js'
 import { checkPlan, checkStaged, checkTarget } from './rollback/plan.js'
 import { checkPromotion } from './promotion.js'
 import { checkRequiredStages } from './stages/required.js'
@@ -54,6 +54,7 @@ export function propose(
     checkTarget(context, body, admitted.parts) ??
     checkAfterState(context, body, context.verify) ??
     checkSealedValues(context, body, admitted.parts) ??
+    checkSchemaAuthor(context, body) ??
     checkValues(context, body.ops, () => admitted.parts) ??
     checkPlan(context, body, admitted.parts) ??
     ticketRefusal(binding.rules, body) ??

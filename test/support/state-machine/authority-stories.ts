@@ -410,6 +410,30 @@ const messages: readonly Story[] = [
     at15: ['AUTHOR_NOT_ALLOWED', 'NOT_IN_GROUP', 'NOT_IN_GROUP', 'ACTIVE', 'ACTIVE'],
   },
   {
+    name: 'nobody tries schemas on a value that they may not read',
+    run(scene) {
+      scene.rules(plain)
+      scene.set({ a: 5 })
+      const paths = [scene.at('**')]
+      scene.document('readers', { paths, people: ['bob'], groups: [] }, { kind: 'policy' })
+      const tries = [
+        ['dave', 4],
+        ['dave', 6],
+        ['bob', 6],
+      ] as const
+      return tries.map(([who, maximum]) =>
+        outcome(
+          scene.harness.propose({
+            by: who,
+            set: { '/sys/schemas/guess': { paths, schema: { maximum } } },
+          }),
+        ),
+      )
+    },
+    at14: ['SCHEMA_INVALID', 'OPEN', 'OPEN'],
+    at15: ['NOT_A_READER', 'NOT_A_READER', 'OPEN'],
+  },
+  {
     name: 'an agent comments only within its scope',
     run(scene) {
       scene.rules(plain)
