@@ -11,14 +11,23 @@ import { shrink, tell } from './story.js'
 const seedMax = 3000
 
 await t.test(
-  'every message, kind of change and field of a rule is generated and accepted',
+  'the newest level has no fault in histories with every message, kind of change and rule field',
   async (t) => {
     const coverage = new Coverage()
     for (const known of ['message tally', 'kind freeze', 'policy.rules[].bake.reports.applied']) {
       t.ok(coverage.missing.has(known), `the decoders name ${known}`)
     }
     for (let seed = 1; seed <= 100 || (coverage.missing.size > 0 && seed <= seedMax); seed++) {
-      await explore(seed, { level: featureLevelMax, coverage })
+      const run = await explore(seed, { level: featureLevelMax, coverage })
+      const [fault] = faultsAt(run, featureLevelMax)
+      if (fault === undefined) continue
+      const story = tell(
+        await shrink(run, fault.kind, featureLevelMax),
+        fault.kind,
+        featureLevelMax,
+      )
+      t.fail(`${fault.kind}. Repeat it: npm run model -- --from ${seed} --histories 1`, { story })
+      return
     }
     t.strictSame([...coverage.missing], [], 'add these to generator/, and their meaning to model/')
   },

@@ -7,7 +7,6 @@ import {
   payloadType,
   signBody,
   type Envelope,
-  type Json,
 } from '../../../../src/signing/index.js'
 import type { PayloadWord } from '../../../../src/signing/envelope.js'
 import {
@@ -27,7 +26,7 @@ const assertions = new Map<string, Uint8Array>()
 const documents = new Map<string, PersonKey>()
 
 export function envelopeOf(word: PayloadWord, keyId: string, fields: object): Envelope {
-  const body = encodeCanonical({ v: 1, clusterId, keyId, ...fields } as Json)
+  const body = encodeCanonical({ v: 1, clusterId, keyId, ...fields })
   return {
     type: payloadType(word),
     body,

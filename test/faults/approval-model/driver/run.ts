@@ -97,7 +97,7 @@ export class Run {
 
   async take(step: Step): Promise<Refusal | null> {
     this.steps.push(step)
-    const outcome = step.word === 'recover' ? this.#restore(step.by) : this.#apply(step)
+    const outcome = step.word === 'recover' ? this.#restore(step.by) : await this.#apply(step)
     this.outcomes.push(outcome)
     if (outcome.deeds.length > 0) this.#sheets.clear()
     await this.model.follow(outcome)
@@ -121,7 +121,7 @@ export class Run {
     )
   }
 
-  #apply(step: Exclude<Step, { word: 'recover' }>): Outcome {
+  async #apply(step: Exclude<Step, { word: 'recover' }>): Promise<Outcome> {
     const cluster = this.#cluster
     if (step.word === 'propose')
       for (const path of Object.keys(step.set)) if (!isSystem(path)) this.#paths.add(path)
@@ -141,16 +141,16 @@ export class Run {
       accepted: {
         message: step,
         keyId: keyDocument(step.by, step.key).keyId,
-        sheet: this.#sheetOf(step),
+        sheet: await this.#sheetOf(step),
       },
     }
   }
 
-  #sheetOf({ word, change }: Message): Sheet {
+  async #sheetOf({ word, change }: Message): Promise<Sheet> {
     const { ledger } = this.model
     const proposal = ledger.changes.get(change)?.proposal
     if (word !== 'approve' || proposal === undefined) return () => false
-    const sheet = this.#sheets.get(proposal) ?? sheetFor(proposal, ledger.values('first'))
+    const sheet = this.#sheets.get(proposal) ?? (await sheetFor(proposal, ledger.values('first')))
     this.#sheets.set(proposal, sheet)
     return sheet
   }

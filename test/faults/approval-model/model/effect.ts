@@ -3,7 +3,7 @@
  * for which names collide or what a layout governs. It asks the writers of files and environments.
  */
 import type { Government } from './government.js'
-import { isAtOrBelow, isLayout, isSame, isSetting, matches } from './terms.js'
+import { isAtOrBelow, isLayout, isLayoutOver, isSame, isSetting, matches } from './terms.js'
 import type { Contents, Difference, Rule, RuleKind, Setting } from './terms.js'
 
 export interface Readers {
@@ -52,9 +52,7 @@ export async function findEffect(
 /** A setting changes by a write of its own path, or of a layout above it. Failing both, every write is suspect. */
 function causesOf({ source }: Setting, paths: readonly string[]): readonly string[] {
   if (paths.includes(source)) return [source]
-  const layouts = paths.filter(
-    (path) => isLayout(path) && isAtOrBelow(source, path.replace('/~layout', '')),
-  )
+  const layouts = paths.filter((path) => isLayoutOver(path, source))
   return layouts.length > 0 ? layouts : paths
 }
 
@@ -78,19 +76,23 @@ async function compare(
   for (const [at, [name, setting]] of [...now].filter(([one]) => old.has(one)).entries()) {
     if (oldOrder[at] !== name) differences.push({ what: 'position', setting })
   }
-  // A new setting may not get ahead of an old one unnoticed either. Without layouts, its place is plain from its name.
-  if (!Object.keys(after).some(isLayout)) return differences
-  const withoutLayouts = Object.entries(after).filter(([path]) => !isLayout(path))
-  const sorted = (await readers.file(Object.fromEntries(withoutLayouts))).map(nameOf)
-  const order = [...now.keys()]
-  for (const [name, setting] of now) {
-    const isOvertaken = (other: string): boolean =>
-      sorted.includes(other) &&
-      sorted.indexOf(other) < sorted.indexOf(name) &&
-      order.indexOf(other) > order.indexOf(name)
-    if (!was.has(name) && oldOrder.some(isOvertaken)) differences.push({ what: 'rank', setting })
+  for (const setting of now.values()) {
+    if (was.has(nameOf(setting)) || !jumpsAhead(setting, [...old.values()], [...now.values()]))
+      continue
+    differences.push({ what: 'rank', setting })
   }
   return differences
+}
+
+/** Reports whether a new name stands in front of an old one of its section that sorts before it. */
+function jumpsAhead(setting: Setting, old: readonly Setting[], now: readonly Setting[]): boolean {
+  const isOld = (names: readonly string[]): boolean =>
+    old.some((one) => isSame(one.names.slice(0, names.length), names))
+  return now.slice(now.indexOf(setting) + 1).some(({ names }) => {
+    const depth = names.findIndex((name, at) => name !== setting.names[at]) + 1
+    const [own, other] = [setting.names.slice(0, depth), names.slice(0, depth)]
+    return !isOld(own) && isOld(other) && other.join() < own.join()
+  })
 }
 
 function byName(settings: readonly Setting[]): ReadonlyMap<string, Setting> {

@@ -9,6 +9,7 @@ export interface Signature extends Statement {
   readonly sheet: Sheet
   readonly at: number
   readonly stage: number
+  readonly version: number
   /** The rules and people at the time of signing. */
   readonly under: Government
   /** For the result of a check: a write has changed what it read. */
@@ -49,7 +50,7 @@ export interface Write {
   readonly content: Content
   readonly at: number
   /** The change that first set this content. A rollback passes it on, so it adds no authority. */
-  readonly restsOn?: Change | undefined
+  restsOn?: Change | undefined
   readonly previous?: Write | undefined
 }
 
@@ -85,6 +86,8 @@ export class Ledger {
   government: Government
   now: number
   wasRestored = false
+  /** Counts the writes outside /sys/. */
+  version = 0
 
   constructor(genesis: Contents, floor: Floor, now: number) {
     this.government = new Government(genesis)
@@ -101,7 +104,18 @@ export class Ledger {
     if (restsOn) Object.assign(restsOn, { isOverdue: false, writtenAt: this.now })
     if (isSystem(path))
       this.government = new Government({ ...this.government.documents, [path]: content })
+    else this.version++
+    if (path === '/sys/cluster/featureLevel') this.#forgetRollbacks()
     return write
+  }
+
+  /** A higher level does not judge again what a rollback has brought back at a lower one. */
+  #forgetRollbacks(): void {
+    for (const [path, latest] of this.writes) {
+      for (let write: Write | undefined = latest; write; write = write.previous) {
+        if (write.restsOn?.writes.get(path) !== write) write.restsOn = undefined
+      }
+    }
   }
 
   /** The values outside /sys/ of a reader whom every rollout reaches first, or last. */

@@ -15,7 +15,7 @@ import { approvals } from './quorum.js'
 import { Secrecy } from './secrecy.js'
 import { judgeSender } from './senders.js'
 import { Shown } from './shown.js'
-import { isSame, isSetting } from './terms.js'
+import { isLayoutOver, isSame, isSetting } from './terms.js'
 import type { Contents, Deed, Difference, Entry, Objections, Proposal, Sheet } from './terms.js'
 import { judgeEmergencies } from './undoing.js'
 
@@ -76,12 +76,12 @@ export class Model {
   }
 
   #record({ message, keyId, sheet }: NonNullable<Entry['accepted']>): void {
-    const { changes, government, now } = this.ledger
+    const { changes, government: under, now, version } = this.ledger
     const change = changes.get(message.change)
     if (message.word === 'propose') this.#open(message, change)
     else if (change !== undefined) {
-      const sent = { ...message, keyId, sheet, at: now, stage: change.stage, under: government }
-      this.object(judgeSender(government, change, sent))
+      const sent = { ...message, keyId, sheet, at: now, stage: change.stage, under, version }
+      this.object(judgeSender(under, change, sent))
       change.signatures.push(sent)
     }
   }
@@ -120,10 +120,7 @@ export class Model {
     const { what, written } = deed
     const { touches, differences } = await findEffect(this.#readers, ledger.views(), written)
     const it = { ledger, government: ledger.government, change, written, touches }
-    // An emergency is compared with the rollout that it overwrites, whose approvers saw the rest.
-    const beneath = Object.keys(written).flatMap((path) => ledger.writes.get(path)?.restsOn ?? [])
-    const signed = [change, ...beneath.filter(isRollingOut)]
-    const tells: Sheet = (news) => signed.some((one) => wereTold({ ...it, change: one }, news))
+    const tells = whatWasShown(it)
     this.object(carryOut(it, deed))
     if (!Object.keys(written).some(isSetting)) return
     if (what === 'activate') this.object(this.#shown.judgeDifferences(differences, tells))
@@ -139,6 +136,25 @@ export class Model {
       const read = result.reads?.map((path) => `${path}/**`)
       if (read && touches.some((one) => guards(government, read, one))) result.isOutdated = true
     }
+  }
+}
+
+/**
+ * The approvers of the change must have been told. They cannot be if other values were written after they signed, or if
+ * a rollout gives some readers other values. Then the approvers of a layout above the setting must have been.
+ */
+function whatWasShown(it: Case): Sheet {
+  const { ledger, change } = it
+  const isOutdated = change.signatures.some(
+    ({ word, version }) => word === 'approve' && version < ledger.version,
+  )
+  const hasMoved = isOutdated || ledger.views().length > 1
+  return (difference) => {
+    const isAbove = (path: string): boolean => isLayoutOver(path, difference.setting.source)
+    const announces = (other: Change): boolean =>
+      [...other.writes.keys()].some(isAbove) &&
+      wereTold({ ...it, change: other }, { ...difference, mayBeAnnounced: true })
+    return wereTold(it, difference) || (hasMoved && [...ledger.changes.values()].some(announces))
   }
 }
 

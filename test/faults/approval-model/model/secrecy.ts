@@ -7,7 +7,7 @@ import { isLayout, type Objections, type Proposal } from './terms.js'
 
 export const mark = (number: number): string => `qx${number}z`
 export const titleOf = (change: number): string => mark(9000 + change)
-const marksIn = (text: string): readonly string[] => text.match(/qx\d+z/g) ?? []
+export const marksIn = (text: string): readonly string[] => text.match(/qx\d+z/g) ?? []
 
 export class Secrecy {
   /** For each mark, the ways to know it. Each way is the paths that one must be allowed to read. */

@@ -103,6 +103,8 @@ export interface Difference {
   /** `position` is that of an old setting, and `rank` that of a new one. */
   readonly what: 'value' | 'type' | 'name' | 'position' | 'rank'
   readonly setting: Setting
+  /** It is enough that a layout announced this for whatever would come to that place. */
+  readonly mayBeAnnounced?: true
 }
 
 /** Reports whether what a person saw before signing tells of this difference. */
@@ -146,6 +148,9 @@ export const isSystem = (path: string): boolean => path.startsWith('/sys/')
 export const isSetting = (path: string): boolean =>
   !isSystem(path) && !path.startsWith('/deployments/')
 export const isAtOrBelow = (path: string, top: string): boolean => `${path}/`.startsWith(`${top}/`)
+
+export const isLayoutOver = (layout: string, path: string): boolean =>
+  isLayout(layout) && isAtOrBelow(path, layout.replace('/~layout', ''))
 
 const unitMs: Readonly<Record<string, number>> = { s: 1e3, m: 6e4, h: 36e5, d: 864e5 }
 

@@ -70,7 +70,10 @@ function* judgeGrantBy(source: Government, it: Case): Objections {
     // Where the rules name no time, the signed last stage gives it, but not for the values of a plan.
     const { stages, plan } = change.proposal
     const signed = plan || own.some(({ bake }) => bake) ? undefined : stages?.at(-1)?.bake
-    const bakeMs = Math.max(ms(signed), ...rules.map(({ bake }) => ms(bake?.for)))
+    // A rule also names a time by the last stage that it requires, at any tier.
+    const tiers = stages ? own.flatMap((rule) => [rule, ...Object.values(rule.risk ?? {})]) : []
+    const required = tiers.map((tier) => ms(tier.stages?.at(-1)?.bake))
+    const bakeMs = Math.max(ms(signed), ...required, ...rules.map(({ bake }) => ms(bake?.for)))
     if (!own.some(({ rollback }) => rollback))
       yield ['rollback granted by the rule of another path', `no rule grants one for ${path}`]
     else if (against)
