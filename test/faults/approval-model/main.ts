@@ -65,7 +65,7 @@ for (let seed = from; seed < from + histories; seed++) {
 
 const { user, system } = process.cpuUsage()
 console.log(
-  `Level ${level}: ${histories} histories, ${totals.entries} entries (${totals.refused} refused), ${totals.deeds} deeds judged, ${((user + system) / 1e6).toFixed(0)} s of processor time.`,
+  `Level ${level}: ${histories} histories, ${totals.entries} entries (${totals.refused} refused), ${totals.deeds} deeds checked, ${((user + system) / 1e6).toFixed(0)} s of processor time.`,
 )
 if (coverage.missing.size > 0 && histories >= 500)
   console.log(`Never accepted: ${[...coverage.missing].join(', ')}`)

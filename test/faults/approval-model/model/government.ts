@@ -74,7 +74,7 @@ export class Government {
     return groups.some((group) => this.one('groups', group)?.members.includes(person))
   }
 
-  /** Tries every way to give each seat of the lines to another person. */
+  /** Tries every way to take each required approval from another person. */
   fillsAll(lines: Lines, people: readonly string[]): boolean {
     const fills = ([seat, ...rest]: readonly string[], free: readonly string[]): boolean =>
       seat === undefined ||

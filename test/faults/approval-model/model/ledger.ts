@@ -37,7 +37,7 @@ export interface Change {
   isOverdue?: boolean
 }
 
-/** A deed that is to be judged under these rules and people. The ledger does not have its writes yet. */
+/** A deed that is to be checked under these rules and people. The ledger does not have its writes yet. */
 export interface Case {
   readonly ledger: Ledger
   readonly government: Government

@@ -60,7 +60,7 @@ export class Model {
     this.object(judgeEmergencies(ledger))
   }
 
-  /** Readers have what the judged deeds wrote and nothing else. A named unit moves only with a deed. */
+  /** Readers have what the checked deeds wrote and nothing else. A named unit moves only with a deed. */
   compare({ deeds }: Entry, got: Readonly<Record<'first' | 'last' | 'unit', Contents>>): void {
     const [first, last] = [this.ledger.values('first'), this.ledger.values('last')]
     for (const path of Object.keys({ ...first, ...last, ...got.first, ...got.last, ...got.unit })) {

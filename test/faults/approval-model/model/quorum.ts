@@ -116,7 +116,7 @@ export function* judgePermission({ government, change, touches }: Case): Objecti
   for (const touch of touches) {
     const kind = ruleKindFor(government, change.proposal.kind, touch.path)
     const globs = kind === 'ordinary' ? scope : government.rules(kind).flatMap(({ paths }) => paths)
-    // Whoever may write a whole folder may write each name in it, whatever else is spelled alike.
+    // Anybody who may write a whole folder may write each name in it, whatever else is spelled alike.
     if (globs === undefined || matches(globs, touch.path.replace(/[^/]*$/, 'any/name'))) continue
     const covered = touches.filter(({ path, felt }) => path === touch.path && matches(globs, felt))
     const name = kind === 'ordinary' ? 'scope' : `${kind} rule`

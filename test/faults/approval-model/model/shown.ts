@@ -34,7 +34,7 @@ function surpriseIn(
 }
 
 export class Shown {
-  /** The surprising settings that have been judged. A rollback may bring them back. */
+  /** The surprising settings that have been checked. A rollback may bring them back. */
   readonly #known = new Set<string>();
 
   /** Each approver must have been told of each difference in a file. */
