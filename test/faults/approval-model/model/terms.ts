@@ -13,7 +13,7 @@ export type Tier = 'low' | 'medium' | 'high'
 export type Lines = readonly { readonly count: number; readonly group: string }[]
 export type Stages = readonly { share?: number; labels?: object; bake: string }[]
 
-/** The fields of a rule that the model judges by. */
+/** The fields of a rule that the model evaluates. */
 export interface Rule {
   id: string
   kind?: RuleKind
