@@ -12,6 +12,7 @@ import {
   splitPath,
 } from './forms/path.js'
 import { isMember, type Governed } from './governed.js'
+import { isLayoutPath } from './layout-path.js'
 import type { Id, Path } from './types.js'
 
 export interface ReadRules extends Pick<Governed, 'group'> {
@@ -47,4 +48,17 @@ export function overlapsSome(restrictions: readonly Readers[], text: string): bo
 
 export function mayRead(rules: ReadRules, person: Id, path: Path): boolean {
   return !isRestrictedBy(restrictionsAgainst(rules, person), path)
+}
+
+/** Reports whether somebody could read some of what a change of these paths shows, but not all. */
+export function isPartlyRestricted(rules: ReadRules, paths: readonly Path[]): boolean {
+  const folders = paths
+    .filter(isLayoutPath)
+    .map((path) => `${path.slice(0, path.lastIndexOf('/'))}/**`)
+  return [...rules.readers.values()].some((readers) => {
+    const hidden = paths.filter((path) => isRestrictedBy([readers], path)).length
+    return (
+      hidden < paths.length && (hidden > 0 || folders.some((glob) => overlapsSome([readers], glob)))
+    )
+  })
 }

@@ -4,7 +4,7 @@ import { isOpen } from '../approval/change-state.js'
 import type { EffectiveRule, Genesis } from '../approval/documents/types.js'
 import { durationMs } from '../approval/forms/duration.js'
 import { limits } from '../approval/limits.js'
-import { Effect, mayHaveMembers } from '../approval/rules/effect.js'
+import { Effect, findMembers, type Members } from '../approval/rules/effect.js'
 import {
   boundBy,
   matchPolicies,
@@ -16,7 +16,17 @@ import {
 } from '../approval/rules/effective.js'
 import { requiredGroups } from '../approval/rules/quorum.js'
 import { combineTerms, type Terms } from '../approval/rules/terms.js'
-import type { Hex16, Hex32, Id, Ms, Path, ProposeBody, Revision, Tier } from '../approval/types.js'
+import type {
+  Hex16,
+  Hex32,
+  Id,
+  Ms,
+  Path,
+  ProposeBody,
+  Revision,
+  Tier,
+  Op,
+} from '../approval/types.js'
 import type { Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { compareCodeUnits, type Json } from '../signing/json.js'
@@ -210,24 +220,22 @@ export class ChangeReader {
   private findEffect({ ops, base, rollback }: ProposeBody, partsOf: () => Parts): Effect {
     const { governance, writes } = this.state
     // The effect is cached, so it must not hold on to the large values themselves.
-    let nested: readonly Hex32[] | undefined
-    const isNested = (digest: Hex32): boolean => {
-      nested ??= [...partsOf()].flatMap(([each, value]) => (mayHaveMembers({ value }) ? each : []))
-      return nested.includes(digest)
+    let inParts: ReadonlyMap<Hex32, Members> | undefined
+    const membersAfter = (op: Op): Members => {
+      if (!('detached' in op)) return findMembers(op)
+      inParts ??= new Map([...partsOf()].map(([digest, value]) => [digest, findMembers({ value })]))
+      return inParts.get(op.detached.digest) ?? 'unknown'
     }
-    const hasMembers = (path: Path): boolean => {
+    const membersAt = (path: Path): readonly Members[] => {
       const { modRevision = 0 } = base.find((one) => one.path === path) ?? {}
       const before = modRevision === 0 ? undefined : writes.get(writeRowId(path, modRevision))
       const own = [...ops, ...(rollback?.ops ?? [])].filter((op) => op.path === path)
-      return (
-        mayHaveMembers(before?.content) ||
-        own.some((op) => ('detached' in op ? isNested(op.detached.digest) : mayHaveMembers(op)))
-      )
+      return [findMembers(before?.content), ...own.map(membersAfter)]
     }
     return new Effect(
       ops.map(({ path }) => path),
       governance,
-      hasMembers,
+      membersAt,
     )
   }
 

@@ -29,7 +29,7 @@ import {
   type CoveredByGrant,
 } from './rollback/covered.js'
 import { usableGrant, filledBy } from './rollback/grant.js'
-import { withWhatTheyRestOn, retryLapse } from './rollback/rests-on.js'
+import { withWhatTheyRestOn, retryLapse, checkNotSkipped } from './rollback/rests-on.js'
 import { writtenByStage, requireStagedActivation } from './stages/rollout.js'
 import { contentAfter, type Write } from './state/config-tree.js'
 import { encodeAhead } from './state/content-rows.js'
@@ -171,10 +171,10 @@ export function stageObstacles(context: ReadContext, change: Staged): readonly R
   ].filter((obstacle) => obstacle !== null)
 }
 
-/** Refuses the further stages of a change whose grant has ended, by a restore or by a stricter policy. */
+/** Refuses the further stages of a change whose grant has ended, or that is no longer whole. */
 export function checkMayGoOn(context: ReadContext, change: Staged): Refusal | null {
   const found = usableGrant(context, change)
-  return found.kind === 'refused' ? found.refusal : null
+  return found.kind === 'refused' ? found.refusal : checkNotSkipped(context.state, change)
 }
 
 function ifRequested(context: ReadContext, found: CoveredByGrant, by: Requests): Covered {

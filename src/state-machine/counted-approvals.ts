@@ -6,6 +6,7 @@ import { hasFeature } from '../approval/bodies/features.js'
 import { later } from '../approval/forms/duration.js'
 import { isActiveHuman, isMember, membersOf } from '../approval/governed.js'
 import { limits } from '../approval/limits.js'
+import { isPartlyRestricted } from '../approval/read-rights.js'
 import {
   isKeyAdmitted,
   whyNotCounted,
@@ -104,7 +105,28 @@ export function checkAuthor(
     isProven: body.origin !== undefined,
     governed: governance,
   })
-  return refused
+  return refused ?? checkEmergencyReadable(context, body)
+}
+
+/**
+ * A verifying reader stops at a change that it may read only in part. Two people could so keep a lapse from it, and
+ * their emergency would stay in force there.
+ */
+function checkEmergencyReadable(
+  { state }: ReadContext,
+  { kind, ops }: ProposeBody,
+): Refusal | null {
+  if (kind !== 'emergency' || !hasFeature(state.governance, 'authorities')) return null
+  if (
+    !isPartlyRestricted(
+      state.governance,
+      ops.map(({ path }) => path),
+    )
+  )
+    return null
+  const message =
+    'An emergency cannot mix paths with different readers, or write a layout above restricted ones. Split it.'
+  return refusal('BODY_INVALID', message, { field: 'ops' })
 }
 
 /** Checks that the eligible approvers could reach the quorum. A change that fails is VOIDED. */

@@ -5,14 +5,14 @@
  */
 import type { Glob, Path } from '../types.js'
 
-/** Includes the escapes of a space, `.`, `/`, `:` and `[` (layouts/names.ts). */
-const separator = /[-./_]|~(?:20|2e|2f|3a|5b)/
+/** In a path, some of these are escaped (layouts/names.ts). */
+const separator = /[-./_ :[]|~(?:20|2e|2f|3a|5b)/
 
 /** `]` and the empty name add no word. */
-const splitWords = (text: string): string[] =>
+export const splitWords = (text: string): string[] =>
   text
     .toLowerCase()
-    .replace(/~5d|~empty/g, '')
+    .replace(/\]|~5d|~empty/g, '')
     .split(separator)
 
 export function flattenPath(path: Path): string {
@@ -24,20 +24,38 @@ type Pattern = readonly string[]
 
 export interface FlatGlob {
   readonly whole: Pattern
-  /** Its first word, its first two, and so on. None ends with a folder that is only a wildcard, which any name fits. */
-  readonly beginnings: readonly Pattern[]
+  /** Each place at which the path of a value can end, and the names of its members go on. */
+  readonly splits: readonly Split[]
+}
+
+interface Split {
+  readonly before: Pattern
+  /** `before` ends with a folder that is only a wildcard, which any name fits. */
+  readonly isAnywhere: boolean
+  /** The words that members must have. Wildcards, indexes of lists and escapes are taken to be there. */
+  readonly after: readonly string[]
 }
 
 export function flattenGlob(glob: Glob): FlatGlob {
-  const beginnings: Pattern[] = []
+  const segments = glob
+    .replace(/(\/\*\*)+$/, '')
+    .split('/')
+    .slice(1)
+  const words = segments.flatMap(splitWords)
+  const splits: Split[] = []
   let text = ''
-  for (const segment of glob.slice(1).split('/')) {
+  for (const segment of segments) {
     for (const word of splitWords(segment)) {
-      text += word === '**' ? '*' : `<${word}>`
-      if (segment !== '*' && segment !== '**') beginnings.push(text.split('*'))
+      const flat = word === '**' ? '*' : `<${word}>`
+      splits.push({
+        before: (text + flat.replace(/\*.*/, '*')).split('*'),
+        isAnywhere: segment === '*' || segment === '**',
+        after: words.slice(splits.length + 1).filter((later) => /^[a-z][a-z0-9]*$/.test(later)),
+      })
+      text += flat
     }
   }
-  return { whole: text.replace(/\*+$/, '').split('*'), beginnings }
+  return { whole: text.split('*'), splits }
 }
 
 /** Returns the length of the longest beginning of a flat name that the pattern matches, or -1. */

@@ -8,7 +8,13 @@
 import { hasFeature } from '../bodies/features.js'
 import { deploymentsPrefix } from '../deployment-path.js'
 import type { Rule, PolicyDocument } from '../documents/types.js'
-import { flattenPath, matchBeginning, flattenGlob, type FlatGlob } from '../forms/flat-name.js'
+import {
+  flattenPath,
+  matchBeginning,
+  flattenGlob,
+  splitWords,
+  type FlatGlob,
+} from '../forms/flat-name.js'
 import {
   globMatchesSegments,
   globsOverlap,
@@ -40,12 +46,15 @@ interface Written {
 }
 
 interface Setting {
-  readonly isLayout: boolean
-  /** For a layout, these two are about its prefix. */
+  /** It acts on a whole folder. `name` and `below` are then those of that folder. */
+  readonly isForFolder: boolean
   readonly name: string
   readonly below: ParsedGlob
-  hasMembers?: boolean
+  members?: readonly Members[]
 }
+
+/** The words in the names of a value's members, at any depth. */
+export type Members = ReadonlySet<string> | 'unknown'
 
 export class Effect {
   /** Set once an answer has depended on which paths have rules of their own, and so on every policy. */
@@ -53,18 +62,18 @@ export class Effect {
   readonly #written: readonly Written[]
   readonly #commonStart: string
   readonly #governed: PoliciesAtLevel
-  readonly #hasMembers: (path: Path) => boolean
+  readonly #membersAt: (path: Path) => readonly Members[]
 
-  /** `hasMembers` applies {@link mayHaveMembers} to a path's old and new content. It is asked only if that matters. */
+  /** `membersAt` applies {@link findMembers} to a path's old and new content. It is asked only if that matters. */
   constructor(
     paths: readonly Path[],
     governed: PoliciesAtLevel = { featureLevel: 0, policies: () => [] },
-    hasMembers: (path: Path) => boolean = () => false,
+    membersAt: (path: Path) => readonly Members[] = () => [],
   ) {
     this.#written = paths.map(describeWrite)
     this.#commonStart = findCommonStart(this.#written.flatMap(({ setting }) => setting?.name ?? []))
     this.#governed = governed
-    this.#hasMembers = hasMembers
+    this.#membersAt = membersAt
   }
 
   reaches(globs: readonly Glob[]): boolean {
@@ -117,16 +126,23 @@ export class Effect {
 
   #reachesIndirectly({ path, setting }: Written, { segments: glob, flat }: PreparedGlob): boolean {
     if (setting === undefined) return false
-    const { name, below, isLayout } = setting
+    const { name, below, isForFolder } = setting
     const matched = matchBeginning(flat.whole, name)
     if (matched >= 0 && matched >= this.#ownNameLength(path)) return true
-    if (isLayout) return globsOverlap(glob, below)
-    setting.hasMembers ??= this.#hasMembers(path)
-    if (!setting.hasMembers) return false
-    return (
-      globsOverlap(glob, below) ||
-      flat.beginnings.some((beginning) => matchBeginning(beginning, name) === name.length)
-    )
+    if (isForFolder) return globsOverlap(glob, below)
+    // This spares reading the old value for most globs.
+    const start = flat.whole[0] ?? ''
+    if (!start.startsWith(name) && (flat.whole.length === 1 || !name.startsWith(start)))
+      return false
+    setting.members ??= this.#membersAt(path).filter((one) => one === 'unknown' || one.size > 0)
+    return setting.members.some((members) => {
+      const splits = flat.splits.filter(
+        ({ before }) => matchBeginning(before, name) === name.length,
+      )
+      return members === 'unknown'
+        ? splits.some(({ isAnywhere }) => !isAnywhere) || globsOverlap(glob, below)
+        : splits.some(({ after }) => after.every((word) => members.has(word)))
+    })
   }
 
   /**
@@ -179,10 +195,12 @@ function findCommonStart(names: readonly string[]): string {
 function describeWrite(path: Path): Written {
   const segments = splitPath(path)
   if (isSystemPath(path) || path.startsWith(deploymentsPrefix)) return { path, segments }
-  const isLayout = isLayoutPath(path)
-  const top = isLayout ? segments.slice(0, -1) : segments
+  // The section DEFAULT of an INI file gives its settings to all other sections.
+  const defaults = segments.indexOf('DEFAULT')
+  const isForFolder = defaults >= 0 || isLayoutPath(path)
+  const top = isForFolder ? segments.slice(0, defaults >= 0 ? defaults : -1) : segments
   const name = top.length === 0 ? '' : flattenPath(`/${top.join('/')}`)
-  return { path, segments, setting: { isLayout, name, below: allUnder(top) } }
+  return { path, segments, setting: { isForFolder, name, below: allUnder(top) } }
 }
 
 function allUnder(folder: readonly string[]): ParsedGlob {
@@ -193,8 +211,18 @@ function allUnder(folder: readonly string[]): ParsedGlob {
  * Takes an op or the content of a path. Readers get the members of a mapping or a list as settings of their own, and a
  * sealed value may have some.
  */
-export function mayHaveMembers(content: object | undefined): boolean {
-  if (content === undefined) return false
-  if ('value' in content) return typeof content.value === 'object' && content.value !== null
-  return 'sealed' in content || 'ciphertext' in content
+export function findMembers(content: object = {}): Members {
+  if ('value' in content) return addWords(content.value, new Set())
+  return ['sealed', 'ciphertext', 'detached'].some((field) => field in content)
+    ? 'unknown'
+    : new Set()
+}
+
+function addWords(value: unknown, words: Set<string>): Set<string> {
+  if (typeof value !== 'object' || value === null) return words
+  for (const [name, member] of Object.entries(value)) {
+    for (const word of Array.isArray(value) ? ['0'] : splitWords(name)) words.add(word)
+    addWords(member, words)
+  }
+  return words
 }

@@ -7,7 +7,7 @@ import {
   readRequest,
   type ChangeOptions,
 } from './change-options.js'
-import { needText, plainWords } from '../../client/review/index.js'
+import { needText, plainWords, whyRulesApply } from '../../client/review/index.js'
 import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
 import { titleOf } from '../../client/index.js'
@@ -98,6 +98,8 @@ export function define(command: Command, open: OpenSession): void {
               `  rule ${escapeLine(policy)}/${escapeLine(rule.id)}: ${needText(rule, tierIn(preview.risk), reviewed.body.kind)}`,
             )
           }
+          const paths = reviewed.body.ops.map(({ path }) => path)
+          lines.push(...whyRulesApply({ rules: preview.rules, paths }).map((why) => `  ${why}`))
           for (const event of preview.events) {
             if (event.kind !== 'stateChanged') continue
             lines.push(`  change ${shortId(event.changeId)} would go ${event.from} -> ${event.to}`)

@@ -8,10 +8,11 @@ import {
   stagingRules,
   Effect,
   features,
-  mayHaveMembers,
+  findMembers,
   type EffectiveRule,
   type Stage,
   type Tier,
+  type Members,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { readLevel } from '../raw.js'
@@ -32,10 +33,10 @@ export async function readStagingRules(
   const list = client.list?.bind(client)
   if (list === undefined || emergency || target !== undefined || !paths.some(isRolledOut)) return []
   const [governed, { entries }] = await Promise.all([readPolicies({ list }), current])
-  const hasMembers = (path: string): boolean =>
-    [entries.get(path)?.content, ops.find((op) => op.path === path)].some(mayHaveMembers)
+  const membersAt = (path: string): readonly Members[] =>
+    [entries.get(path)?.content, ops.find((op) => op.path === path)].map((one) => findMembers(one))
   const rulesAt = (featureLevel: number): readonly EffectiveRule[] => {
-    const effect = new Effect(paths, { ...governed, featureLevel }, hasMembers)
+    const effect = new Effect(paths, { ...governed, featureLevel }, membersAt)
     return stagingRules(effectiveRules(governed, { kind: 'config', paths, effect }), effect)
   }
   // The level rarely matters, and asking for it takes another round trip.

@@ -17,12 +17,13 @@ import {
   Effect,
   decodeBody,
   featureLevelMax,
-  mayHaveMembers,
+  findMembers,
   type EffectiveRule,
   type Genesis,
   type Governed,
   type Id,
   type Tier,
+  type Members,
 } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { refusal, type Refusal } from '../../base/errors.js'
@@ -121,20 +122,18 @@ function bindingOf(
   atRisk: Tier,
 ): Binding {
   const policies = { featureLevel, policies: () => governed.policies() }
-  const effect = new Effect(change.paths, policies, (path) => writesMembers(change, path))
+  const effect = new Effect(change.paths, policies, (path) => writtenMembers(change, path))
   const rules = effectiveRules(governed, { ...change, effect })
   const tier = rules.some(({ rule }) => rule.risk !== undefined) ? atRisk : 'low'
   return { effect, rules, tier, groups: requiredGroups(rules, tier) }
 }
 
-/** A view has no old values, so a mapping that the change deletes or replaces by a scalar is missed. */
-function writesMembers({ revisions }: ChangeView, path: string): boolean {
+/** A view has no old values, so members that the change removes are missed. */
+function writtenMembers({ revisions }: ChangeView, path: string): readonly Members[] {
   const envelope = revisions.at(-1)?.envelope
   const decoded = envelope && decodeBody(envelope, featureLevelMax)
-  if (decoded?.kind !== 'ok' || decoded.signed.word !== 'propose') return false
-  return decoded.signed.body.ops.some(
-    (op) => op.path === path && ('detached' in op || mayHaveMembers(op)),
-  )
+  if (decoded?.kind !== 'ok' || decoded.signed.word !== 'propose') return []
+  return decoded.signed.body.ops.filter((op) => op.path === path).map((op) => findMembers(op))
 }
 
 function whyNotAdmitted(

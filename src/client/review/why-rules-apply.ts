@@ -12,8 +12,10 @@ export function whyRulesApply({
   return rules.flatMap(({ policy, rule }) => {
     if (paths.some((path) => ruleMatches(rule, path))) return []
     const [byName] = new Effect(paths, governed).pathsReaching(rule.paths)
-    const path = byName ?? new Effect(paths, governed, () => true).pathsReaching(rule.paths)[0]
-    if (path === undefined) return []
+    const path =
+      byName ??
+      new Effect(paths, governed, () => ['unknown']).pathsReaching(rule.paths)[0] ??
+      'one of its values'
     const how = isLayoutPath(path)
       ? 'decides the names, types and order of settings that it covers'
       : byName === undefined

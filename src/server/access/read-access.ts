@@ -2,8 +2,6 @@
 import {
   decodeBody,
   featureLevelMax,
-  requiredPromotions,
-  Effect,
   type Id,
   type Path,
   type Person,
@@ -255,12 +253,12 @@ function admittedPreview(preview: PreviewView, permissions: ReadPermissions): Pr
   const { diff, rules, result } = preview
   const paths = diff.map(({ path }) => path)
   // A preview also tells whether a promoted value equals the one at its source.
-  const widest = new Effect(
-    paths,
-    { featureLevel: featureLevelMax, policies: () => [] },
-    () => true,
-  )
-  admit([...paths, ...requiredPromotions(rules, paths, widest).map(({ source }) => source)])
+  const sources = rules
+    .flatMap(({ rule }) => rule.promote ?? [])
+    .flatMap(({ from, to }) =>
+      paths.filter((path) => path.startsWith(to)).map((path) => from + path.slice(to.length)),
+    )
+  admit([...paths, ...sources])
   for (const item of diff) {
     const { path, before: content } = item
     // An author who replaces a layout that they know only in part would drop the rest without noticing.

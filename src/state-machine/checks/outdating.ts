@@ -83,7 +83,7 @@ function changedBy(
   written: readonly Path[],
 ): (reads: readonly Path[]) => boolean {
   const touched = withAncestors(written)
-  const effect = new Effect(written, governance, () => true)
+  const effect = new Effect(written, governance, () => ['unknown'])
   return (reads) =>
     reads.some((path) => touched.has(path)) ||
     (hasFeature(governance, 'effects') &&

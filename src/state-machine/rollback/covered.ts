@@ -20,7 +20,7 @@ import { lastWriter, type Write } from '../state/config-tree.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { usableGrant, grantInForce } from './grant.js'
-import { overwrittenPaths, restoredBy, restoredByLapse } from './plan.js'
+import { overwrittenPaths, restoredBy, restoredByLapse, checkRestoresNoAccess } from './plan.js'
 import {
   checkPreviousRolledOut,
   checkNotLapsed,
@@ -49,8 +49,9 @@ export function findRollback(context: ReadContext, change: ChangeRow): CoveredBy
   if (hasFeature(context.state.governance, 'authorities') && own !== 'freeze') {
     const kinds: ChangeKind[] = grant.plan === 'ops' ? ['rollback', own] : ['rollback']
     const ops = undoing.writes.map(({ op }) => op)
-    const frozen = freezeObstacle(context, change, { kinds, ops })
-    if (frozen !== null) return refuse(frozen)
+    const obstacle =
+      checkRestoresNoAccess(context, change, ops) ?? freezeObstacle(context, change, { kinds, ops })
+    if (obstacle !== null) return refuse(obstacle)
   }
   return { ...undoing, activation, grant }
 }

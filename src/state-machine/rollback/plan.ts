@@ -93,6 +93,23 @@ function findRevocations(context: ReadContext, { kind, ops, base, rollback }: Pr
   ].map(({ path }) => path)
 }
 
+/** A change that both gives and takes access has a grant, and only its use shows that it would give some back. */
+export function checkRestoresNoAccess(
+  context: ReadContext,
+  { kind, changeId }: ChangeRow,
+  ops: readonly Op[],
+): Refusal | null {
+  const op = ops.find(
+    (one) => grantsAccess(context.state, one.path) && weakens(context, { kind, ops: [one] }),
+  )
+  if (op === undefined) return null
+  return refusal(
+    'NO_GRANT',
+    `A rollback would restore access that the change took away at ${op.path}.`,
+    { changeId },
+  )
+}
+
 /** Reports whether the document controls who may read, which other cluster is trusted, or what an agent may propose. */
 function grantsAccess({ governance }: State, path: Path): boolean {
   const [, top, folder, name = ''] = path.split('/')

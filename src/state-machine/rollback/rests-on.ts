@@ -9,7 +9,7 @@ import { machineText } from '../../base/refusals/machine-texts.js'
 import type { Activation } from '../events.js'
 import { isUnderReview, isUnfinished } from '../state/change-index.js'
 import type { Write } from '../state/config-tree.js'
-import { writeRowId, type WriteRow, type ChangeRow } from '../state/records.js'
+import { writeRowId, type WriteRow, type ChangeRow, type Staged } from '../state/records.js'
 import type { State } from '../state/state.js'
 
 /** Returns the emergency on which a write or deletion rests, unless people have ratified it. */
@@ -114,4 +114,20 @@ export function checkPreviousRolledOut(
   if (names.length === 0) return null
   const message = machineText.previousNotRolledOut({ list: names.join(', ') })
   return refusal('ROLLBACK_CONFLICT', message, { paths: names.map((path) => ({ path })) })
+}
+
+/** Refuses to go on with a rollout from which a lapse has taken a path, because nobody has approved the rest alone. */
+export function checkNotSkipped(state: State, { paths, rollout }: Staged): Refusal | null {
+  const index = rollout.moves[0]?.index ?? 0
+  // An emergency pauses the rollout, so one that was never paused need not be searched.
+  if (rollout.wordsFrom === index) return null
+  for (const path of paths) {
+    for (const revision of state.writeIndex.revisionsBefore(path)) {
+      if (revision <= index) break
+      if (state.writes.get(writeRowId(path, revision))?.skips !== index) continue
+      const message = `An emergency has lapsed at ${path}, which has its earlier value again. Roll this change back, and propose it again.`
+      return refusal('HELD', message)
+    }
+  }
+  return null
 }

@@ -1,19 +1,23 @@
 /** What a write reaches, by a table, and against the real writers of flat files. */
 import fc from 'fast-check'
 import t from 'tap'
-import { Effect, mayHaveMembers, pathOfName, type Rule } from '../../../src/approval/index.js'
+import { Effect, findMembers, pathOfName, type Rule } from '../../../src/approval/index.js'
 import { treeOf } from '../../../src/formats/settings/tree.js'
 import { variablesOf } from '../../../src/formats/settings/write/write-env.js'
 import type { Json } from '../../../src/signing/index.js'
 import { casesOf } from '../../support/property-seed.js'
 import { policy, rule } from '../../support/state-machine/harness.js'
 
+const sealed = { ciphertext: '' }
+
 function reaches(glob: string, path: string, value: Json, ...rules: Rule[]): boolean {
   const governed = {
     featureLevel: 15,
     policies: () => [{ name: 'one', document: policy(...rules) }],
   }
-  return new Effect([path], governed, () => mayHaveMembers({ value })).reaches([glob])
+  return new Effect([path], governed, () => [
+    findMembers(value === sealed ? { sealed } : { value }),
+  ]).reaches([glob])
 }
 
 await t.test('a write reaches what a reader can take it for', async (t) => {
@@ -34,8 +38,17 @@ await t.test('a write reaches what a reader can take it for', async (t) => {
     ['/p/*_port', '/p/db', { port: 1 }, true],
     ['/p/db/port', '/p/db', 'text', false],
     ['/p/db/port', '/p/db', null, false],
-    ['/p/*/db/**', '/p/shop', {}, true],
-    ['/p/*/db/**', '/p/shop/hosts', [], false],
+    ['/p/db/port', '/p/db', { host: 1 }, false],
+    ['/p/db/port', '/p/db', [], false],
+    ['/p/db~5B3~5D.port', '/p/db', [{ port: 1 }], true],
+    ['/p/*port', '/p/db', { port: 1 }, true],
+    ['/p/*/ssl', '/p/db/replica', { SSL: false }, true],
+    ['/p/**/a/b', '/p/x', { 'y a': { b: 1 } }, true],
+    ['/p/*/db/**', '/p/shop/flags', { on: 1 }, false],
+    ['/p/db_port', '/p/db', sealed, true],
+    ['/p/*/db/**', '/p/shop', sealed, true],
+    ['/p/*/db/**', '/p/shop/token', sealed, false],
+    ['/p/db/port', '/p/DEFAULT/port', 1, true],
     ['/p/shop/db/**', '/p/shop/~layout', {}, true],
     ['/p/shop/db/**', '/~layout', {}, true],
     ['/p/shop', '/p/shop/~layout', {}, true],
@@ -52,6 +65,7 @@ await t.test('a folder with a rule of its own is free only of globs that name le
   const own = rule('own', ['/p/shop-admin/**'])
   const path = '/p/shop-admin/db.port'
   t.notOk(reaches('/p/shop/**', path, 1, own))
+  t.notOk(reaches('/p/shop/**', path, { shop: 1 }, own))
   t.ok(reaches('/p/shop/**', path, 1, { id: 'adds', paths: own.paths }))
   t.ok(reaches('/p/shop/**', path, 1, { ...own, kind: 'emergency' }))
   t.ok(reaches('/p/shop/admin/**', path, 1, own))

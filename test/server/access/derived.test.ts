@@ -103,7 +103,7 @@ await t.test('a schema tells only a reader which value fails it', async (t) => {
   for (const by of ['alice', 'bob']) {
     const { command, result } = harness.propose({ by, kind: 'schema', set })
     const told = result?.kind === 'refused' ? reads.explained(command, result.refusal) : null
-    t.equal(told?.code, 'SCHEMA_INVALID')
+    t.equal(told?.code, by === 'bob' ? 'SCHEMA_INVALID' : 'NOT_A_READER')
     t.equal(JSON.stringify(told).includes('zeta'), by === 'bob')
     t.throws(() => seen.preview(command), { code: 'TOKEN_NEEDED' })
   }

@@ -89,9 +89,17 @@ export class Scene {
     })
   }
 
-  document(folder: string, value: Json, fields: Fields = {}): void {
+  readers(glob: string, ...people: string[]): string {
+    return this.document(
+      'readers',
+      { paths: [this.at(glob)], people, groups: [] },
+      { kind: 'policy' },
+    )
+  }
+
+  document(folder: string, value: Json, fields: Fields = {}): string {
     const set = { [`/sys/${folder}/${this.name}`]: value }
-    this.harness.carry({ by: 'alice', set, ...fields }, ['bob', 'carol'])
+    return this.harness.carry({ by: 'alice', set, ...fields }, ['bob', 'carol']).changeId
   }
 
   /** Proposes the values, and has two operators approve them. */
@@ -237,6 +245,36 @@ const emergencies: readonly Story[] = [
     at15: 'ROLLED_BACK',
   },
   {
+    name: 'the rest of a rollout does not go on after such a lapse',
+    run(scene) {
+      scene.rules(all, glass('**'))
+      const changeId = scene.set({ a: 2, b: 2 }, { stages })
+      scene.emergency({ a: 9 })
+      scene.harness.tick(6 * minute)
+      scene.harness.steer('resume', 'alice', changeId)
+      scene.harness.tick()
+      return [scene.value('b'), scene.rollBack(changeId)]
+    },
+    at14: [2, 'ROLLBACK_CONFLICT'],
+    at15: [null, 'ROLLED_BACK'],
+  },
+  {
+    name: 'an emergency cannot stop the readers of its open paths',
+    run(scene) {
+      scene.rules(all, glass('**'))
+      scene.readers('vault/**', 'alice', 'bob')
+      const writes: Values[] = [
+        { a: 1, 'vault/a': 1 },
+        { '~layout': layout },
+        { 'vault/a': 1 },
+        { a: 1 },
+      ]
+      return writes.map((values) => scene.propose(values, emergency({})))
+    },
+    at14: ['OPEN', 'OPEN', 'OPEN', 'OPEN'],
+    at15: ['BODY_INVALID', 'BODY_INVALID', 'OPEN', 'OPEN'],
+  },
+  {
     name: 'a partial rollback does not end the review of an emergency',
     run(scene) {
       scene.rules(all, { ...glass('**'), ...undoable })
@@ -327,6 +365,17 @@ const grants: readonly Story[] = [
     at15: 'ROLLBACK_CONFLICT',
   },
   {
+    name: 'a reader who was replaced by another cannot undo that',
+    run(scene) {
+      scene.document('policies', json(policy({ ...all, paths: [`/sys/readers/${scene.name}`] })))
+      scene.readers('**', 'alice')
+      const added = scene.rollBack(scene.readers('**', 'alice', 'bob'))
+      return [added, scene.rollBack(scene.readers('**', 'dave'))]
+    },
+    at14: ['ROLLED_BACK', 'ROLLED_BACK'],
+    at15: ['ROLLED_BACK', 'NO_GRANT'],
+  },
+  {
     name: 'a grant follows a stricter policy',
     run(scene) {
       scene.rules(all)
@@ -415,7 +464,7 @@ const messages: readonly Story[] = [
       scene.rules(plain)
       scene.set({ a: 5 })
       const paths = [scene.at('**')]
-      scene.document('readers', { paths, people: ['bob'], groups: [] }, { kind: 'policy' })
+      scene.readers('**', 'bob')
       const tries = [
         ['dave', 4],
         ['dave', 6],
