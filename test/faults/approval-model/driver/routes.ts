@@ -10,7 +10,7 @@ import type {
 import { Conversations } from '../../../../src/node/notifications/events/conversation.js'
 import { noticesIn } from '../../../../src/node/notifications/notices.js'
 import { noticeSources } from '../../../../src/server/start/notice-sources.js'
-import { nodeFor } from '../../../../src/server/access/index.js'
+import { isActivePerson, nodeFor } from '../../../../src/server/access/read-access.js'
 import type { Command } from '../../../../src/state-machine/index.js'
 import { tops } from '../world.js'
 import type { Cluster } from './cluster.js'
@@ -135,7 +135,9 @@ export async function ask(
       for (const batch of machine.writtenSince(1, prefix, unit)) next(batch)
     },
   }
-  const node = nodeFor(port as unknown as NodePort, { person: caller, notCounted: () => null })
+  // No token is checked here, and a server would not count that of a suspended person.
+  const person = caller !== null && isActivePerson(machine.reads, caller) ? caller : null
+  const node = nodeFor(port as unknown as NodePort, { person, notCounted: () => null })
   if (route !== 'watch')
     return textIn(await node.read('local', (reads) => routes[route](reads, guesses, cluster)))
   const batches: WatchBatch[] = []

@@ -16,21 +16,21 @@ export function namesOf(path: string): readonly string[] {
 }
 
 /** Returns how a setting differs from what anybody would expect who reads its path and value. */
-function surpriseIn(
+function surprisesIn(
   { source, format, names, value }: Setting,
   values: Contents,
-): 'name' | 'type' | 'content' | undefined {
+): readonly ('name' | 'type' | 'content')[] {
   const content = values[source]
-  if (!content) return 'content'
+  if (!content) return ['content']
   const expected = leavesOf('value' in content ? content.value : content.sealed, namesOf(source))
   if (format === 'env') {
     const fits = (one: Json): boolean =>
       one === value || one === Number(value) || JSON.stringify(one) === value
-    return expected.some((leaf) => fits(leaf.value)) ? undefined : 'content'
+    return expected.some((leaf) => fits(leaf.value)) ? [] : ['content']
   }
   const named = expected.find((leaf) => isSame(leaf.names, names))
-  if (named === undefined) return 'name'
-  return isSame(named.value, value) ? undefined : 'type'
+  if (named !== undefined) return isSame(named.value, value) ? [] : ['type']
+  return expected.some((leaf) => isSame(leaf.value, value)) ? ['name'] : ['name', 'type']
 }
 
 export class Shown {
@@ -48,13 +48,17 @@ export class Shown {
 
   *judgeSettings(settings: readonly Setting[], values: Contents, tells: Sheet): Objections {
     for (const setting of settings) {
-      const key = `${nameOf(setting)} ${JSON.stringify(setting.value)}`
-      const what = this.#known.has(key) ? undefined : surpriseIn(setting, values)
-      if (what === undefined) continue
-      this.#known.add(key)
-      if (what === 'content') yield ['plain value opened as sealed', describe(setting)]
-      else if (!tells({ what, setting }))
-        yield [`delivered with another ${what}`, describe(setting)]
+      const { source, format, value } = setting
+      for (const what of surprisesIn(setting, values)) {
+        // One change can give a stored value its name, and another its type. Each has to tell only of its own part.
+        const part = what === 'name' ? nameOf(setting) : value
+        const key = JSON.stringify([what, source, format, values[source], part])
+        if (this.#known.has(key)) continue
+        this.#known.add(key)
+        if (what === 'content') yield ['plain value opened as sealed', describe(setting)]
+        else if (!tells({ what, setting }))
+          yield [`delivered with another ${what}`, describe(setting)]
+      }
     }
   }
 }
