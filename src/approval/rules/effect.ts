@@ -50,7 +50,7 @@ interface Setting {
   readonly isForFolder: boolean
   readonly name: string
   readonly below: ParsedGlob
-  members?: readonly Members[]
+  members?: readonly Members[] | undefined
 }
 
 /** The words in the names of a value's members, at any depth. */

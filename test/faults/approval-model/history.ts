@@ -1,6 +1,7 @@
 /** A history is plain data, so that it can be replayed with parts left out. The driver adds digests and signatures. */
 import type { Rule } from '../../../src/approval/index.js'
-import type { Json, Proposal, Statement } from './model/terms.js'
+import type { Refusal } from '../../../src/base/errors.js'
+import type { Entry, Json, Proposal, Statement } from './model/terms.js'
 
 export interface Founding {
   readonly level: number
@@ -31,4 +32,8 @@ export type Step =
 export interface History {
   readonly founding: Founding
   readonly steps: readonly Step[]
+}
+
+export interface Outcome extends Entry {
+  readonly refusal: Refusal | null
 }

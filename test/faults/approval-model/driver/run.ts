@@ -4,18 +4,10 @@ import { CountersignError, refusal, type Refusal } from '../../../../src/base/er
 import type { Viewer } from '../../../../src/queries/views.js'
 import type { Activation, MachineEvent } from '../../../../src/state-machine/events.js'
 import type { Coverage } from '../coverage.js'
-import type { Founding, Message, Step } from '../history.js'
+import type { Founding, Message, Outcome, Step } from '../history.js'
 import { Ledger } from '../model/ledger.js'
 import { Model } from '../model/model.js'
-import {
-  isSame,
-  isSystem,
-  ms,
-  type Contents,
-  type Deed,
-  type Entry,
-  type Sheet,
-} from '../model/terms.js'
+import { isSame, isSystem, ms, type Contents, type Deed, type Sheet } from '../model/terms.js'
 import { Cluster, insideOf } from './cluster.js'
 import { idOf, messageCommand, tickCommand, unit } from './commands.js'
 import { keyDocument } from './keys.js'
@@ -23,10 +15,6 @@ import { realReaders } from './readers.js'
 import { ask, routeNames } from './routes.js'
 import { sheetFor } from './sheets.js'
 import { fromStored } from './stored.js'
-
-export interface Outcome extends Entry {
-  readonly refusal: Refusal | null
-}
 
 const deedOfMode: Readonly<Record<Activation['mode'], Deed['what']>> = {
   auto: 'activate',

@@ -27,8 +27,8 @@ export interface Change {
   stage: number
   stageBegan?: number
   /** Deadlines run from the first tick after the proposal, and after the last stage has begun. */
-  openSince?: number
-  bakingSince?: number
+  openSince?: number | undefined
+  bakingSince?: number | undefined
   /** When one of its values was last written, or brought back. */
   writtenAt?: number
   isRatified?: boolean
