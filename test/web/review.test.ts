@@ -78,6 +78,8 @@ await t.test('what the analysis could not evaluate is nowhere called low', async
 await t.test('60 values: a row each, a filter, and the buttons stay in view', async (t) => {
   const { page, harness, visit } = await reviewing(t)
   await visit(harness.large(), 'Size all services')
+  // On a slow machine, the page shows the diff with a warning until it has read the layouts.
+  await page.getByText('they have not been read yet').waitFor({ state: 'detached' })
   t.equal(await page.locator('.differences .one-row').count(), 60)
   await looksRight(t, page, 'review-large')
   for (const width of [390, 1280]) {
