@@ -105,6 +105,8 @@ const inner = [
 ]
 
 const innerDoors = [
+  // Our own readers share these. In the client's index, they would be exports of the package for good.
+  '^src/client/(delivery|held-sealed|read-token)\\.ts$',
   // `exec` needs more of the library than the package exports through the index.
   '^src/client/config/open-config\\.ts$',
   // Every command that signs loads this file on demand. Through the index it would load the whole folder.

@@ -47,23 +47,13 @@ export {
   type StageInput,
 } from './messages.js'
 export { createWriteCheck, type WriteCheck } from './check-writes.js'
-export {
-  howSigned,
-  noteSigned,
-  restoreSignedNotes,
-  sealedIn,
-  sealedSetting,
-  signedNotesOf,
-  type SignedNotes,
-} from './held-sealed.js'
-export { withDelivery } from './delivery.js'
 export { verifyOldValues, type ClaimedWrite, type OldValueSource } from './old-values.js'
 export { composeProposal, type Proposal, type ProposalSource } from './proposals/compose.js'
 export { earlierObjections, type ObjectionSource } from './proposals/earlier-objections.js'
 export { requestOfInverse } from './proposals/inverse.js'
 export { requestOf, titleOf, type ProposalRequest } from './proposals/request.js'
 export { fetchPublicFiles, type PublicFiles } from './public-files.js'
-export { composeReadToken, composeReadTokenAsync, ReadTokens, type ReadAs } from './read-token.js'
+export { composeReadToken, composeReadTokenAsync, type ReadAs } from './read-token.js'
 export {
   generateIdentity,
   openSealed,

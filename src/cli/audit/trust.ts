@@ -5,12 +5,8 @@ import { epochPath, logOriginName } from '../../approval/index.js'
 import { parseTrustPolicy, policyOfNodes, type TrustPolicy } from '../../audit/index.js'
 import type { Trust } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
-import {
-  readCurrent,
-  ReadTokens,
-  type ClusterDirectory,
-  type CountersignClient,
-} from '../../client/index.js'
+import { readCurrent, type ClusterDirectory, type CountersignClient } from '../../client/index.js'
+import { ReadTokens } from '../../client/read-token.js'
 import { readNodes } from '../governed-documents.js'
 import { readBytes, readJsonBytes } from '../../formats/index.js'
 import { usage } from '../../base/failures.js'

@@ -1,8 +1,8 @@
 /** Verifies the old values of a diff against the trusted genesis. */
+import { withDelivery } from '../delivery.js'
 import {
   createWriteCheck,
   verifyOldValues,
-  withDelivery,
   type ClaimedWrite,
   type ClusterDirectory,
   type CountersignClient,

@@ -3,7 +3,7 @@ import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { CountersignError, messageOf, systemCodeOf } from '../../base/errors.js'
 import { sha256Hex } from '../../signing/index.js'
-import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../index.js'
+import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../held-sealed.js'
 import { keptValuesIn, type KeptValues } from '../unit/index.js'
 import { cacheCharactersMax } from './limits.js'
 

@@ -3,7 +3,8 @@
  * client verifies each activation, and switches to another node or edge if that fails.
  */
 import type { Reader } from '../../approval/index.js'
-import { howSigned, noteSigned, type CountersignClient } from '../index.js'
+import { howSigned, noteSigned } from '../held-sealed.js'
+import type { CountersignClient } from '../index.js'
 import { CountersignError } from '../../base/errors.js'
 import { pause } from '../../base/backoff.js'
 import { settle, type Uptake, type Values } from '../unit/index.js'

@@ -1,7 +1,8 @@
 /** The values under a prefix. What the cluster sends only moves them forward: an older write is ignored. */
 import { epochStartIndex } from '../../approval/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
-import { sealedIn, valueOf, type WatchEvent } from '../index.js'
+import { sealedIn } from '../held-sealed.js'
+import { valueOf, type WatchEvent } from '../index.js'
 
 type Snapshot = Pick<Extract<WatchEvent, { readonly kind: 'snapshot' }>, 'revision' | 'entries'>
 type Writes = Extract<WatchEvent, { readonly kind: 'batch' }>['written']

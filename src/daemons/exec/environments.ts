@@ -1,7 +1,8 @@
 /** Makes a program's environment from values. No error quotes a value, because other people read the reasons. */
 import { isLayoutPath } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
-import { openSealedJson, sealedSetting } from '../../client/index.js'
+import { sealedSetting } from '../../client/held-sealed.js'
+import { openSealedJson } from '../../client/index.js'
 import { treeOf, variablesOf } from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
 import { canRunCode } from './code-names.js'

@@ -4,7 +4,7 @@
  */
 import { isPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { sealedIn } from '../../client/index.js'
+import { sealedIn } from '../../client/held-sealed.js'
 import { Plain, quotedFor, quotedTreeFor, treeOf, writeSettings } from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'

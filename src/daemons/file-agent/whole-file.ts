@@ -2,7 +2,7 @@
 import { isAtOrBelow } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
-import { sealedSetting } from '../../client/index.js'
+import { sealedSetting } from '../../client/held-sealed.js'
 import {
   configMapNameOf,
   formatOf,
