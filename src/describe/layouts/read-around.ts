@@ -39,7 +39,7 @@ export interface Around {
 export const isSettingPath = (path: string): boolean =>
   !isSystemPath(path) && !isDeploymentPath(path)
 
-/** Of a sealed value, only the name is known. */
+/** A sealed value counts as an empty string, because only its name is known. */
 export const knownValueOf = (content: EntryContent): Json =>
   content.kind === 'sealed' ? '' : content.value
 
