@@ -36,7 +36,7 @@ import { isRollingOut } from './state/change-index.js'
 import type { Parts } from './state/config-tree.js'
 import type { MachineEvent } from './events.js'
 import { revisionRowId, writeRowId, type ChangeRow, type RevisionRow } from './state/records.js'
-import { checkValues, writesSchemas } from './check-values.js'
+import { checkValues, writesSchemas, checkNotDisguised } from './check-values.js'
 import type { State } from './state/state.js'
 
 export interface ApplyContext {
@@ -205,7 +205,8 @@ export class ChangeReader {
     if (values?.schemasVersion === schemasVersion && values.featureLevel === featureLevel)
       return values.fault
     const { ops } = kept.body
-    const fault = checkValues({ state }, ops, () => this.parts(change))
+    const parts = (): Parts => this.parts(change)
+    const fault = checkValues({ state }, ops, parts) ?? checkNotDisguised(state, kept.body, parts)
     if (!writesSchemas(ops)) kept.values = { schemasVersion, featureLevel, fault }
     return fault
   }

@@ -159,22 +159,25 @@ function literalPrefix(glob: Glob): string {
  */
 export function checkSealedValues(
   { state }: { readonly state: State },
-  { kind, ops, rollback }: ProposeBody,
+  body: ProposeBody,
   parts: Parts,
 ): Refusal | null {
+  const { kind, ops, rollback } = body
   if (!hasFeature(state.governance, 'sealing') || kind === 'rollback') return null
   const all = [...ops, ...(rollback?.ops ?? [])]
-  return checkSealedOps({ state }, all) ?? checkNotDisguised(state, all, parts)
+  return checkSealedOps({ state }, all) ?? checkNotDisguised(state, body, () => parts)
 }
 
 /** Over HTTP a sealed value is a mapping with these two fields, so readers could not tell such a plain value from it. */
-function checkNotDisguised(
+export function checkNotDisguised(
   { governance }: State,
-  ops: readonly Op[],
-  parts: Parts,
+  { kind, ops, rollback }: ProposeBody,
+  partsOf: () => Parts,
 ): Refusal | null {
-  if (!hasFeature(governance, 'effects')) return null
-  for (const op of ops) {
+  if (!hasFeature(governance, 'effects') || kind === 'rollback') return null
+  const all = [...ops, ...(rollback?.ops ?? [])]
+  const parts = all.some((op) => 'detached' in op) ? partsOf() : noParts
+  for (const op of all) {
     const value = valueIn(contentAfter(op, parts))
     if (!isObject(value)) continue
     if (typeof value['ciphertext'] !== 'string' || typeof value['keyReference'] !== 'string')

@@ -75,9 +75,9 @@ function nothingToRatify(change: ChangeRow): Refusal {
 }
 
 /** Returns the change's rules with their `ratify` requirements in place of `need`. */
-export function ratifyingBinding({ reader }: ReadContext, change: ChangeRow): BindingRules {
+export function ratifyingBinding({ state, reader }: ReadContext, change: ChangeRow): BindingRules {
   const binding = reader.binding(change)
-  const rules = ratifyingRules(binding.rules)
+  const rules = ratifyingRules(binding.rules, state.governance.featureLevel)
   return { ...binding, rules, groups: requiredGroups(rules, binding.tier) }
 }
 

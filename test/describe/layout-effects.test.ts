@@ -30,7 +30,10 @@ await t.test('a joined name moves a setting, also one that is written later', as
 
 await t.test('a name that exists moves when the order gains or loses it', async (t) => {
   const values = { ...app, '/a/~layout': top('db', 'b') }
-  t.strictSame(told(values, { '/a/~layout': top('b') }), ['reordered /a ["b","c","db"]'])
+  t.strictSame(told(values, { '/a/~layout': top('b') }), [
+    'reordered /a ["b","c","db"]',
+    'idle /a/~layout {"":["b"]}',
+  ])
   t.strictSame(told(values, { '/a/~layout': top('c', 'db', 'b') }), ['reordered /a ["c","db","b"]'])
   t.strictSame(told(values, { '/a/~layout': top('db', 'b', 'c') }), [])
   t.strictSame(told(values, { '/a/b': 5 }), [])
@@ -113,4 +116,8 @@ await t.test('there is an effect exactly if some reader gets another file', asyn
     return isTold === (files(values) !== files({ ...values, ...writes }))
   })
   t.doesNotThrow(() => fc.assert(property, { numRuns: 3000 }))
+})
+
+await t.test('an order that matters only for later names is shown too', async (t) => {
+  t.strictSame(told({ '/a/m': 1 }, { '/a/~layout': top('m') }), ['idle /a/~layout {"":["m"]}'])
 })

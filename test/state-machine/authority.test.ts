@@ -105,3 +105,15 @@ await t.test('the end of a freeze gets a Tick, although no change waits', async 
   harness.tickTo(until)
   t.equal(harness.machine.timedPending().pending, false)
 })
+
+await t.test(
+  'a plain ciphertext that was proposed at level 14 is not activated at 15',
+  async (t) => {
+    const scene = new Scene(authorityHarness(14), 'shop')
+    scene.rules(rule('all', ['**']))
+    const held = scene.set({ a: { ciphertext: 'AAAA', keyReference: 'k' } }, { activate: 'manual' })
+    approved(scene.harness, { set: { '/sys/cluster/featureLevel': 15 } })
+    scene.harness.activate('alice', held)
+    t.strictSame([scene.standing(held), scene.value('a')], ['SEAL_MISFIT', null])
+  },
+)

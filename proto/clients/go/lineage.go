@@ -129,7 +129,7 @@ func (l *lineage) checkRestored(proposal, restored, salts object) error {
 
 func (l *lineage) checkRatified(change boundChange, given object, ratifiedBy []string) error {
 	binding, rulesDigest := effectiveRules(l.state.policies(), change.proposal, given.texts("reached"))
-	change.rules, change.rulesDigest = ratifyingRules(binding), rulesDigest
+	change.rules, change.rulesDigest = ratifyingRules(binding, l.foundingLevel), rulesDigest
 	decisions, err := l.decisions(given.objects("ratifications"), "ratify", change)
 	people, minimum := peopleOf(decisions), minimumApprovals(l.floor, object{"ops": change.proposal["ops"]}, true)
 	switch {

@@ -58,10 +58,14 @@ func boundBy(rule, origin object) map[string]any {
 }
 
 // ratifyingRules returns what the rules of an emergency require afterwards.
-func ratifyingRules(rules []object) (ratifying []object) {
+func ratifyingRules(rules []object, foundingLevel uint64) (ratifying []object) {
+	distinct := "rule"
+	if foundingLevel >= levelOfAuthorities && some(rules, func(rule object) bool { return rule.text("distinct") == "global" }) {
+		distinct = "global"
+	}
 	for _, rule := range rules {
 		if rule.has("ratify") {
-			ratifying = append(ratifying, object{"need": rule.object("ratify")["need"], "keys": rule["keys"]})
+			ratifying = append(ratifying, object{"need": rule.object("ratify")["need"], "keys": rule["keys"], "distinct": distinct})
 		}
 	}
 	return ratifying

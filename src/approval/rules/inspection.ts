@@ -32,8 +32,7 @@ export interface Inspection {
   readonly after: Governed
   readonly floor: Floor
   readonly code: ErrorCode
-  /** The feature level has emergency changes, which need ratification. */
-  readonly hasEmergencies: boolean
+  readonly featureLevel: number
   /** The folders under `/sys/` in which proposing must stay possible. */
   readonly families: readonly string[]
   /** Ordered by policy name, then as written. The first error is recorded, so the order must be deterministic. */
@@ -64,7 +63,7 @@ export function beginInspection(
     after,
     floor,
     code: codeFor[what],
-    hasEmergencies: hasFeature(featureLevel, 'emergencies'),
+    featureLevel,
     families: hasFeature(featureLevel, 'nodeChanges') ? [...firstFamilies, 'nodes'] : firstFamilies,
     rules,
     approvers: possibleApprovers(after),

@@ -3,6 +3,7 @@
  * minimum from genesis (`floor`). Callers pass only the people whose approvals count, so no authors, sponsors or
  * agents.
  */
+import { hasFeature } from '../bodies/features.js'
 import { durationMs } from '../forms/duration.js'
 import {
   globCovers,
@@ -232,14 +233,16 @@ export function approvalsOfLines(
 }
 
 /**
- * Returns the rules for ratifying an emergency: each rule's `ratify` lines become its `need`, matched separately. The
- * ordinary minimum applies too, so an emergency is either approved like any other change or undone.
+ * Returns the rules for ratifying an emergency: each rule's `ratify` lines become its `need`. The ordinary minimum
+ * applies too, so an emergency is either approved like any other change or undone.
  */
-export function ratifyingRules(rules: readonly EffectiveRule[]): readonly EffectiveRule[] {
+export function ratifyingRules(rules: readonly EffectiveRule[], level: number): EffectiveRule[] {
+  const once = hasFeature(level, 'authorities') &&
+    isGlobal(rules) && { distinct: 'global' as const }
   return rules.flatMap(({ policy, rule: { id, paths, ratify, keys } }) =>
     ratify === undefined
       ? []
-      : [{ policy, rule: { id, paths, need: ratify.need, ...(keys && { keys }) } }],
+      : [{ policy, rule: { id, paths, need: ratify.need, ...(keys && { keys }), ...once } }],
   )
 }
 

@@ -10,6 +10,7 @@
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { approvalText, ruleText } from '../../base/refusals/approval-texts.js'
+import { hasFeature } from '../bodies/features.js'
 import { durationMs } from '../forms/duration.js'
 import { globMatches, parseGlob } from '../forms/path.js'
 import { isMember, sortedIds, type Governed } from '../governed.js'
@@ -191,7 +192,7 @@ function checkOrigins(inspection: Inspection, { policy, rule }: EffectiveRule): 
 /** If `ratify` required fewer approvals than the minimum, an emergency might never be ratified. */
 function checkRatifyCount(inspection: Inspection, effective: EffectiveRule): Refusal | null {
   const { ratify } = effective.rule
-  if (ratify === undefined || !inspection.hasEmergencies) return null
+  if (ratify === undefined || !hasFeature(inspection, 'emergencies')) return null
   const seats = ratify.need.reduce((sum, line) => sum + line.count, 0)
   const need = ratifiersMinOfRule(inspection.floor, effective.rule)
   if (seats >= need) return null
@@ -248,7 +249,8 @@ function checkSatisfiable(inspection: Inspection, effective: EffectiveRule): Ref
     const fault = checkFillable(inspection, requiredApprovals, out, tier)
     if (fault !== null) return fault
   }
-  const ratify = approvalsOfLines(effective, effective.rule.ratify?.need ?? [])
+  const ratifying = hasFeature(inspection, 'authorities') ? together : [effective]
+  const ratify = ratifying.flatMap((one) => approvalsOfLines(one, one.rule.ratify?.need ?? []))
   return checkFillable(inspection, ratify, out, 'ratify')
 }
 

@@ -88,7 +88,7 @@ function findLineageFault(
     applySteps(state, after, cluster, before.length)
     if (claims.ratifiedBy.length === 0) return null
     const authority = { governed: state.governed, floor: genesis.floor, isVerified: false }
-    const proven = proveRatified(proposal, lineage, authority)
+    const proven = proveRatified(proposal, lineage, authority, genesis.featureLevel)
     const isSame =
       proven.length === claims.ratifiedBy.length &&
       proven.every((person) => claims.ratifiedBy.includes(person))

@@ -77,10 +77,11 @@ export function proveRatified(
   proposal: Proposal,
   { ratifications, reached }: Lineage,
   authority: Authority,
+  foundingLevel: number,
 ): readonly Id[] {
   const { governed, floor } = authority
   const binding = findBindingRules(proposal.body, governed, reached)
-  const rules = ratifyingRules(binding)
+  const rules = ratifyingRules(binding, foundingLevel)
   const asked: ExpectedDecision = { word: 'ratify', rules, rulesDigest: rulesDigest(binding) }
   const decisions = ratifications.map((each) => verifyDecision(each, proposal, asked, authority))
   const paths = proposal.body.ops.map(({ path }) => path)

@@ -11,6 +11,7 @@ import {
   lengthInWords,
   ratifyingRules,
   ratifyWithinMs,
+  features,
   type EffectiveRule,
   type Group,
   type Id,
@@ -224,7 +225,14 @@ function ofWithdrawal({ change, person }: Signing): Consequence {
 function ofRatification(asked: Signing): Consequence {
   const { change, person, timeText } = asked
   const { floor = { by: [], need: 0 }, state, until } = change.review ?? {}
-  const quorum = quorumOf(asked, ratifyingRules(change.rules), [...floor.by, person], floor.need)
+  const quorumAt = (level: number): Quorum =>
+    quorumOf(asked, ratifyingRules(change.rules, level), [...floor.by, person], floor.need)
+  const quorum = quorumAt(features.authorities)
+  // A view does not name the cluster's level, so a signer is told of both outcomes.
+  if (!quorum.reached && quorumAt(features.emergencies).reached) {
+    const text = `It still ${needs(quorum, 'ratification')}, since each person counts once. Below feature level ${features.authorities}, yours is the last one needed.`
+    return consequence('recorded', text)
+  }
   if (quorum.reached) {
     return consequence(
       'ratifies',

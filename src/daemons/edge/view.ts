@@ -224,6 +224,10 @@ export class View {
     return new ReadFilter(restrictionsAgainst(rules, person), {
       revision: () => this.revision,
       writtenFrom: (path) => this.#writtenFrom(path),
+      valuesAt: (path) =>
+        [this.get(path, 'tree'), this.get(path)]
+          .flatMap((entry) => entry?.content ?? [])
+          .map((content) => (content.kind === 'sealed' ? undefined : content.value)),
       // An edge shows a change only in its receipt, whose layouts are checked there.
       shownBy: (changeId) => ({ paths: this.pathsOf(changeId), layouts: [] }),
     })

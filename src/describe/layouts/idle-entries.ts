@@ -2,7 +2,7 @@
  * Finds the changed entries of a layout that no setting accounts for. They may apply to a later value, or to one that is
  * sealed, restricted or left out by a node, so they are shown as they are.
  */
-import { emptyLayout, type Layout } from '../../approval/layouts/layout.js'
+import { emptyLayout, inOrder, type Layout } from '../../approval/layouts/layout.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { isSame } from '../compare-fields.js'
 import type { Mapping, Markable } from './delivery.js'
@@ -24,6 +24,9 @@ export class IdleEntries {
 
   noteOrder({ place, names }: Mapping): void {
     if (place.order.length === 0) return
+    // A sorted order moves none of its names, but it puts them in front of those that are written before it activates.
+    const all = new Set([...place.order, ...names])
+    if (isSame(inOrder(all, place.order), inOrder(all, []))) return
     for (const name of names) this.#usedOf(place.layout).add(keyOf('order', place.orderKey, name))
   }
 

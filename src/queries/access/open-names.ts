@@ -1,5 +1,5 @@
 /**
- * Which names in a layout a reader may learn. A name is open if an open value lies at it, below it or around it, so the
+ * Which names in a layout a reader may learn. A name is open if an open value lies at it or below it, or has it inside, so the
  * open part of a layout gives every open value the same order and type as the whole. A name is hidden if only
  * restricted values do. Deleted values count, because old layouts name them.
  */
@@ -26,6 +26,8 @@ export interface WrittenTree {
   revision(): number
   /** Yields the path itself and then those below it, each only if it ever had a value. */
   writtenFrom(path: Path): Iterable<Path>
+  /** Returns the path's latest values, which readers may still have. A sealed one is undefined. */
+  valuesAt(path: Path): readonly (Json | undefined)[]
 }
 
 export const isOpenBelow = (restrictions: readonly Readers[], prefix: string): boolean =>
@@ -50,6 +52,8 @@ export class OpenNames {
   /** Without the final slash. */
   readonly #folder: string
   readonly #verdicts = new Map<Path, Verdict>()
+  /** The open values that have no other value below them, each as text once it is needed. */
+  readonly #openValues = new Map<Path, string | undefined>()
 
   constructor(restrictions: readonly Readers[], tree: WrittenTree, layoutPath: Path) {
     this.#restrictions = restrictions
@@ -104,12 +108,25 @@ export class OpenNames {
   #isOpen(names: readonly string[]): boolean {
     let path = this.#folder
     let verdict = this.#verdictAt(path, 'mixed')
-    for (const segment of names.flatMap(segmentsOfName)) {
-      if (verdict === 'open' || verdict === 'hidden') break
-      path = `${path}/${segment}`
-      verdict = this.#verdictAt(path, verdict)
+    let around: Path | undefined
+    for (const name of names) {
+      for (const segment of segmentsOfName(name)) {
+        if (verdict === 'open' || verdict === 'hidden') return verdict === 'open'
+        if (this.#openValues.has(path)) around = path
+        path = `${path}/${segment}`
+        verdict = this.#verdictAt(path, verdict)
+        if (verdict === 'hidden' && around !== undefined) return this.#isPartOf(around, name)
+      }
     }
     return verdict !== 'hidden'
+  }
+
+  /** A place in a list, or the text to which a mark is bound, is no name. */
+  #isPartOf(path: Path, name: string): boolean {
+    if (/^=|^\P{L}*$/u.test(name)) return true
+    const text = this.#openValues.get(path) ?? JSON.stringify(this.#tree.valuesAt(path))
+    this.#openValues.set(path, text)
+    return text.includes(`${JSON.stringify(name)}:`)
   }
 
   #verdictAt(path: Path, above: Verdict): Verdict {
@@ -132,7 +149,10 @@ export class OpenNames {
         return above === 'shared' || (isValue && isRestricted) ? 'shared' : 'mixed'
       } else if (++hiddenBelow > scannedMax) return isRestricted ? 'hidden' : above
     }
-    if (isValue && !isRestricted) return hiddenBelow === 0 ? 'open' : 'mixed'
+    if (isValue && !isRestricted) {
+      if (hiddenBelow === 0) this.#openValues.set(path, undefined)
+      return 'mixed'
+    }
     return isRestricted || hiddenBelow > 0 || above === 'shared' ? 'hidden' : 'mixed'
   }
 

@@ -18,7 +18,7 @@ import {
 import type { Command } from '../../state-machine/commands.js'
 import { pathsOfAll } from '../../state-machine/paths-of-all.js'
 import { contentAfter, valueIn, type Parts } from '../../state-machine/state/config-tree.js'
-import { writeOfRowId, type ChangeRow } from '../../state-machine/state/records.js'
+import { writeOfRowId, writeRowId, type ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
 import { ReadFilter, type FilteredState, type Shown } from './read-filter.js'
 
@@ -69,6 +69,13 @@ function stateIn(current: () => ReadContext): FilteredState {
   return {
     revision: () => Number.parseInt(current().state.writeIndex.latestActivations(1)[0] ?? '0', 10),
     writtenFrom: (path) => writtenFrom(current().state, path),
+    valuesAt(path) {
+      const { writes, writeIndex } = current().state
+      const [latest = 0, before = 0] = writeIndex.revisionsBefore(path)
+      return [latest, before]
+        .flatMap((revision) => writes.get(writeRowId(path, revision)) ?? [])
+        .map(({ content }) => (content.kind === 'deleted' ? null : valueIn(content)))
+    },
     shownBy(changeId) {
       const context = current()
       const change = context.state.changes.get(changeId)

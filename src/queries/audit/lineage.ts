@@ -175,7 +175,8 @@ class LineageFinder {
     const approvers = counted.map(({ person }) => person)
     const keys = [body.keyId, ...counted.map(({ keyId }) => keyId)]
     const { rules, needs } = this.#rulesAt(body, at, this.#reached(change, counted))
-    const approving = requiredGroups([...rules, ...ratifyingRules(rules)], 'high')
+    const ratifying = ratifyingRules(rules, this.#state.governance.featureLevel)
+    const approving = requiredGroups([...rules, ...ratifying], 'high')
     const proposing = new Set(rules.flatMap(({ rule }) => rule.propose?.groups ?? []))
     return [
       ...needs,

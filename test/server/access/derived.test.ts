@@ -150,3 +150,13 @@ await t.test('evidence with a restricted title or reason is left out', async (t)
     t.equal(seen?.detections[0]?.detached.length, parts)
   }
 })
+
+await t.test('an open value opens only the names that it has', async (t) => {
+  const set = {
+    '/prod/app/db': { port: 1, host: 2 },
+    [layoutPath]: { order: { '/db': ['port', 'merger', 'host'] } },
+  }
+  const value = { order: { '/db': ['port', 'host'] } }
+  const { seen } = restricted(set, '/prod/app/db/*')
+  t.strictSame(seen.get(layoutPath)?.content, { kind: 'value', value })
+})

@@ -178,6 +178,40 @@ const emergencies: readonly Story[] = [
     at15: ['ROLLBACK_CONFLICT', 'ROLLBACK_CONFLICT', 1],
   })),
   {
+    name: 'under distinct: global, a person ratifies for one rule only',
+    run(scene) {
+      scene.rules(all, glass('a'), { ...glass('b'), id: 'second', distinct: 'global' })
+      const { changeId } = scene.harness.carry(emergency(scene.under({ a: 1, b: 1 })), [
+        'bob',
+        'carol',
+      ])
+      scene.harness.tick()
+      for (const who of ['bob', 'carol']) scene.harness.decide('ratify', who, changeId)
+      scene.harness.tick(6 * minute)
+      return scene.value('a')
+    },
+    at14: 1,
+    at15: null,
+  },
+  {
+    name: 'under distinct: global, overlapping rules need enough people to ratify both',
+    run(scene) {
+      const both = policy(glass(scene.at('**')), {
+        ...glass(scene.at('b')),
+        id: 'second',
+        distinct: 'global',
+      })
+      return outcome(
+        scene.harness.propose({
+          by: 'alice',
+          set: { [`/sys/policies/${scene.name}`]: json(both) },
+        }),
+      )
+    },
+    at14: 'OPEN',
+    at15: 'POLICY_UNSATISFIABLE',
+  },
+  {
     name: 'a value that comes back while its emergency is under review lapses with it',
     run(scene) {
       scene.rules(all, glass('**'))

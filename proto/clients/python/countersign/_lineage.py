@@ -88,7 +88,7 @@ class _Verifier:
 
     def ratifiers(self, proposal: dict[str, Any], revision: Envelope, lineage: dict[str, Any]) -> list[str]:
         binding, rules_digest = self._rules(proposal, lineage.get('reached', []))
-        rules = ratifying_rules(binding)
+        rules = ratifying_rules(binding, self._founding_level)
         decisions = self._decisions(lineage['ratifications'], 'ratify', proposal, revision, rules, rules_digest)
         self._check_quorum(decisions, rules, 'low', minimum_approvals(self._floor, {**proposal, 'kind': 'config'}, True))
         return [each['person'] for each in decisions]

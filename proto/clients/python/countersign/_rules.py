@@ -2,7 +2,7 @@
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ._forms import duration_ms
+from ._forms import LEVEL_OF_AUTHORITIES, duration_ms
 from ._quorum import covers
 
 
@@ -29,10 +29,12 @@ def effective_rules(policies: Mapping[str, Any], proposal: dict[str, Any], reach
     return (of_kind('rollback') if proposal['kind'] == 'rollback' else []) or of_kind('ordinary')
 
 
-def ratifying_rules(rules: list[dict[str, Any]]) -> list[dict[str, Any]]:
+def ratifying_rules(rules: list[dict[str, Any]], founding_level: int) -> list[dict[str, Any]]:
     """What the rules of an emergency require afterwards."""
+    is_global = founding_level >= LEVEL_OF_AUTHORITIES and any(rule.get('distinct') == 'global' for rule in rules)
+    distinct = 'global' if is_global else 'rule'
     return [
-        {'need': rule['ratify']['need'], **({'keys': rule['keys']} if 'keys' in rule else {})}
+        {'need': rule['ratify']['need'], 'distinct': distinct, **({'keys': rule['keys']} if 'keys' in rule else {})}
         for rule in rules if 'ratify' in rule
     ]
 

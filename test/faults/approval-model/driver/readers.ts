@@ -15,7 +15,7 @@ import {
   type Json,
   type Setting,
 } from '../model/terms.js'
-import { shopPaths } from '../world.js'
+import { shopPaths, ciphertextAsValue } from '../world.js'
 import { identity, toStored } from './stored.js'
 
 type Values = readonly (readonly [path: string, content: NonNullable<Content>])[]
@@ -28,9 +28,16 @@ const environments = new Environments({
   identity: identity.secret,
 })
 
-function environmentOf(values: Values): Promise<ReadonlyMap<string, string>> {
-  return environments.of(
+async function environmentOf(values: Values): Promise<ReadonlyMap<string, string>> {
+  const variables = await environments.of(
     values.map(([path, content]) => [path, valueOf(toStored(path, content)) ?? null]),
+  )
+  // The model knows a plain ciphertext by its placeholder. One that was not opened gets that back.
+  return new Map(
+    Array.from(variables, ([name, value]) => [
+      name,
+      /_(ciphertext|keyReference)$/.test(name) ? ciphertextAsValue : value,
+    ]),
   )
 }
 

@@ -21,10 +21,13 @@ export class Secrecy {
     const paths = Object.keys(set).filter((path) => !isLayout(path))
     this.#add('title', titleOf(change), paths)
     for (const [path, content] of [...Object.entries(set), ...Object.entries(plan)]) {
-      // A layout only repeats the names of other paths, and gives no right to know them.
-      if (isLayout(path)) continue
       this.#add('name', path, [path])
-      this.#add('value', JSON.stringify(content), [path])
+      if (!isLayout(path)) this.#add('value', JSON.stringify(content), [path])
+      // A layout repeats a name, which is as open as its path in that same environment.
+      else {
+        for (const name of marksIn(JSON.stringify(content)))
+          this.#add('name', name, [`/${path.split('/')[1] ?? ''}/shop/db/${name}`])
+      }
     }
   }
 
