@@ -1,4 +1,4 @@
-/** Holds a change until its values have stood elsewhere (docs/rollouts.md#promote-from-another-environment). */
+/** Holds a change until its values have stood elsewhere (docs/promotion.md). */
 import { clockPath, hasFeature } from '../approval/bodies/features.js'
 import { isOpen } from '../approval/change-state.js'
 import { durationMs, later } from '../approval/forms/duration.js'

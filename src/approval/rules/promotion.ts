@@ -1,4 +1,4 @@
-/** Finds where the values of a change must have stood first (docs/rollouts.md#promote-from-another-environment). */
+/** Finds where the values of a change must have stood first (docs/promotion.md). */
 import type { EffectiveRule } from '../documents/types.js'
 import type { Duration, Path } from '../types.js'
 import { Effect } from './effect.js'

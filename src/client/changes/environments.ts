@@ -78,7 +78,7 @@ export function environmentsOf(governed: Policies, place: string): Environments 
     throw badInput(
       `No rule promotes values to or from ${place}.`,
       known.length === 0
-        ? 'Add `promote` to a rule: docs/rollouts.md#promote-from-another-environment.'
+        ? 'Add `promote` to a rule: docs/promotion.md.'
         : `Rules promote from ${known.join(', ')}. A prefix ends with a slash.`,
     )
   }
