@@ -28,7 +28,7 @@ const sections = {
   'Kubernetes admission':
     'Its copy has the limits of an edge. See [Kubernetes admission](kubernetes-admission.md).',
   Library: 'For `openConfig` of the [library](reading-configuration.md#library).',
-  Exec: 'For [`countersign exec`](file-agent.md#environment-variables).',
+  Exec: 'For [`countersign exec`](exec.md).',
   'Reporting units':
     'For the library and the file agent, when they [report](reading-configuration.md#refuse-and-report) or go back.',
   'Applying releases': 'See [releases.md](releases.md#apply-it).',

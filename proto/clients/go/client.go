@@ -77,6 +77,8 @@ type Client struct {
 	leader      atomic.Value
 	closed      context.Context
 	close       context.CancelFunc
+	// unset has the prefixes that were found empty, and have had no value since.
+	unset sync.Map
 
 	mutex       sync.Mutex
 	connections map[string]*grpc.ClientConn
@@ -134,6 +136,7 @@ func (c *Client) Get(ctx context.Context, path string) (Entry, error) {
 	if err := c.call(ctx, "Config/Get", &pb.GetEntryRequest{Path: path, Reader: c.reader}, &response); err != nil {
 		return Entry{}, err
 	}
+	c.noteGiven(path)
 	return entryOf(response.Entry, response.Entry.GetChangeId())
 }
 
@@ -153,9 +156,13 @@ func (c *Client) List(ctx context.Context, prefix string) (entries []Entry, revi
 			if err != nil {
 				return nil, 0, err
 			}
+			c.noteGiven(entry.Path)
 			entries = append(entries, entry)
 		}
 		if request.After = page.Next; page.Next == "" {
+			if len(entries) == 0 {
+				c.unset.Store(prefix, true)
+			}
 			return entries, revision, nil
 		}
 	}

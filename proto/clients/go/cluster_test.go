@@ -88,11 +88,12 @@ func setting(path string, value any) Proposal { return Proposal{Set: map[string]
 
 func TestClusterAUnitReportsWhatItHasApplied(t *testing.T) {
 	c := newCluster(t)
-	changeID := c.activated(setting("/prod/reported/a", 1))
 	unit := connect(t, func(config *Config) {
 		config.ReadAs, config.Reader, config.Labels = c.alice, "shop-1", map[string]string{"zone": "b", "region": "eu"}
 	})
-	revision := must(unit.Get(c.ctx, "/prod/reported/a")).ModRevision
+	_, listedAt, err := unit.List(c.ctx, "/prod/reported/")
+	equal(t, "error", err, nil)
+	changeID := c.activated(setting("/prod/reported/a", 1))
 	until := func(expected string) {
 		for found := ""; found != expected; time.Sleep(50 * time.Millisecond) {
 			var response pb.AdoptionResponse
@@ -105,6 +106,10 @@ func TestClusterAUnitReportsWhatItHasApplied(t *testing.T) {
 		}
 	}
 	reporter := must(unit.NewReporter(ReportConfig{Reads: []string{"/prod/reported/"}, Every: 10 * time.Second}))
+	reporter.Refused(listedAt, "a is not set")
+	waiting, _ := reporter.unit()
+	equal(t, "has a problem", waiting["problem"] != nil, false)
+	revision := must(unit.Get(c.ctx, "/prod/reported/a")).ModRevision
 	reporter.Refused(revision, "x"+strings.Repeat("é", 300))
 	until("0 of 1 [refused: x" + strings.Repeat("é", 249) + "]")
 	reporter.Applied(revision)
@@ -114,7 +119,7 @@ func TestClusterAUnitReportsWhatItHasApplied(t *testing.T) {
 	until("1 of 1 []")
 	reporter.Close()
 	until("0 of 0 []")
-	_, err := c.NewReporter(ReportConfig{Reads: []string{"/prod/"}})
+	_, err = c.NewReporter(ReportConfig{Reads: []string{"/prod/"}})
 	equal(t, "without a unit", CodeOf(err), "INPUT_INVALID")
 }
 

@@ -2,6 +2,7 @@ package countersign
 
 import (
 	"context"
+	"log"
 	"strings"
 	"sync"
 	"time"
@@ -67,12 +68,12 @@ func (r *Reporter) Applied(revision uint64) {
 // Refused says that the service keeps its last good values. The first refused revision stays the one to
 // blame until Applied.
 func (r *Reporter) Refused(revision uint64, why string) {
-	r.set(func() { r.refusal = problemOf(r.refusal, "refused", revision, why) })
+	r.setProblem(why, func() { r.refusal = problemOf(r.refusal, "refused", revision, why) })
 }
 
 // Failing says that the service is unhealthy, until Healthy.
 func (r *Reporter) Failing(why string) {
-	r.set(func() { r.failure = problemOf(r.failure, "failing", r.revision, why) })
+	r.setProblem(why, func() { r.failure = problemOf(r.failure, "failing", r.revision, why) })
 }
 
 // Healthy ends Failing.
@@ -82,6 +83,29 @@ func (r *Reporter) Healthy() { r.set(func() { r.failure = nil }) }
 func (r *Reporter) Close() {
 	r.set(func() { r.hasLeft = true })
 	<-r.done
+}
+
+// setProblem blames no change for the lack of first values: a stage may hold them back until it has selected this unit.
+func (r *Reporter) setProblem(why string, change func()) {
+	r.set(func() {
+		for _, prefix := range r.config.Reads {
+			if _, isUnset := r.client.unset.Load(prefix); isUnset && r.revision == 0 {
+				r.refusal, r.failure = nil, nil
+				log.Printf("countersign: Waiting for the first values to be set, and to reach this unit: %s", why)
+				return
+			}
+		}
+		change()
+	})
+}
+
+func (c *Client) noteGiven(path string) {
+	c.unset.Range(func(prefix, _ any) bool {
+		if strings.HasPrefix(path, prefix.(string)) {
+			c.unset.Delete(prefix)
+		}
+		return true
+	})
 }
 
 func (r *Reporter) set(change func()) {

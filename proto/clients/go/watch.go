@@ -31,7 +31,13 @@ type Batch struct {
 // It returns when ctx ends, when handle fails, or when no node has started the watch within the
 // timeout. After a restore it can fail with COMPACTED: list again, and watch from there.
 func (c *Client) Watch(ctx context.Context, prefix string, afterRevision uint64, handle func(Batch) error) error {
-	w := &watch{prefix: prefix, complete: afterRevision, delivered: map[string]bool{}, handle: handle}
+	w := &watch{prefix: prefix, complete: afterRevision, delivered: map[string]bool{}}
+	w.handle = func(batch Batch) error {
+		for _, entry := range batch.Entries {
+			c.noteGiven(entry.Path)
+		}
+		return handle(batch)
+	}
 	next, giveUpAt := c.inTurn(), time.Now().Add(c.config.Timeout)
 	for {
 		err := c.watchAt(ctx, next(), w)

@@ -1,10 +1,16 @@
 import { constants } from 'node:os'
-import type { Command } from 'commander'
+import { Option, type Command } from 'commander'
 import { isId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { usage, withAdvice } from '../../base/failures.js'
 import { parseTime } from '../../base/time-text.js'
-import { runProgram, usualStopMs, type Ending, type RunOptions } from '../../daemons/exec/index.js'
+import {
+  findInheritedDescriptors,
+  runProgram,
+  usualStopMs,
+  type Ending,
+  type RunOptions,
+} from '../../daemons/exec/index.js'
 import type { OpenSession } from '../command-module.js'
 import { identityOption, readIdentities } from '../sealing/identities.js'
 import type { Session } from '../session.js'
@@ -18,6 +24,10 @@ interface Options extends ReaderOptions {
   readonly allow?: readonly string[]
   readonly onChange: string
   readonly stopTimeout: string
+  readonly health?: string
+  readonly startTimeout?: string
+  readonly spread?: string
+  readonly once?: boolean
   readonly cache?: string
 }
 
@@ -35,9 +45,23 @@ export function define(command: Command, open: OpenSession): void {
       'time between SIGTERM and SIGKILL at a restart',
       `${usualStopMs / 1000}s`,
     )
+    .option('--health <check>', 'URL or shell command that succeeds while the program is healthy')
+    .option(
+      '--start-timeout <time>',
+      'time to become healthy (default: 5m; 30s or more at a restart)',
+    )
+    .option('--spread <time>', 'delay each restart at random by up to this time; 0 for at once')
+    .addOption(
+      new Option('--once', 'run a job: take no changes, and send no reports').conflicts([
+        'onChange',
+        'health',
+        'spread',
+      ]),
+    )
     .option('--cache <dir>', 'keep the last values here, to start while the cluster is down')
     .addHelpText('after', remarks)
     .action(async (prefix: string, program: readonly string[], options: Options) => {
+      const descriptors = findInheritedDescriptors()
       const session = open()
       const { output, environment } = session
       if (session.afterDashes.length !== program.length) {
@@ -47,9 +71,13 @@ export function define(command: Command, open: OpenSession): void {
       const file = options.identity ?? environment.variables['COUNTERSIGN_IDENTITY'] ?? ''
       environment.outliveOutput()
       const ending = await runProgram({
-        ...{ prefix, command: program, allowed: options.allow ?? [] },
+        ...{ prefix, command: program, descriptors, allowed: options.allow ?? [] },
         onChange: actionOf(options.onChange),
-        stopMs: Math.min(parseTime(options.stopTimeout), 2 ** 31 - 1),
+        stopMs: parseTime(options.stopTimeout),
+        startMs: parseTimer(options.startTimeout),
+        spreadMs: parseTimer(options.spread),
+        health: parseHealth(options),
+        isJob: options.once === true,
         inherited: environment.variables,
         workingDirectory: environment.workingDirectory,
         identity: file === '' ? undefined : await readIdentities(session, file),
@@ -72,13 +100,30 @@ const remarks = `
 The program gets only verified values: db/host becomes db_host. Signals and the
 exit status are passed on. A change that cannot become an environment is refused,
 and the program keeps running. With --as it reports what it has applied or refused.
-See docs/file-agent.md#environment-variables`
+See docs/exec.md`
 
 /** The usual advice for refused values, a rollback, is wrong at a start: most often an option is missing. */
 function throwWithNextStep(thrown: unknown): never {
   if (!(thrown instanceof CountersignError) || thrown.code !== 'VALUES_REFUSED') throw thrown
   const next = 'The program was not started. Correct the options or the values, and run this again.'
   throw withAdvice(thrown, next)
+}
+
+function parseTimer(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined
+  return text === '0' ? 0 : Math.min(parseTime(text), 2 ** 31 - 1)
+}
+
+function parseHealth({ health, startTimeout }: Options): RunOptions['health'] {
+  const next = 'Give a command or a URL, such as --health http://127.0.0.1:8080/healthz.'
+  if (health === undefined) {
+    if (startTimeout !== undefined) throw usage('--start-timeout needs --health.', next)
+    return undefined
+  }
+  if (/^https?:\/\//i.test(health) && URL.canParse(health)) return new URL(health)
+  // As a command, an empty text would always succeed, and `localhost:8080` never.
+  if (/^\s*$|^[\w.-]*:[\d/]/.test(health)) throw usage('--health is no command or HTTP URL.', next)
+  return health
 }
 
 function actionOf(text: string): RunOptions['onChange'] {

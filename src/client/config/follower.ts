@@ -34,6 +34,8 @@ export interface FollowerOptions {
 }
 
 export class Follower {
+  /** The latest change that was delivered, and the revision of the latest rollback. */
+  readonly latest = { changeId: '', rolledBackAt: 0 }
   readonly #options: FollowerOptions
   readonly #stop = new AbortController()
   #confirmedAt: number
@@ -102,6 +104,8 @@ export class Follower {
           break
         case 'batch': {
           const { written, rolledBack } = event
+          this.latest.changeId = event.changeId
+          if (rolledBack.size > 0) this.latest.rolledBackAt = event.revision
           const { revision } = values.take(event.revision, written)
           uptake.receive(revision, values.editsOf(written.map(({ path }) => path)), { rolledBack })
           this.#confirmedAt = Date.now()

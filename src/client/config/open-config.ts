@@ -1,7 +1,8 @@
 /** Connects the parts that keep the configuration of a service up to date. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { isDrillName, isLayoutPath, type Reader } from '../../approval/index.js'
+import { isDrillName, isLayoutPath, type Reader, type UnitProblem } from '../../approval/index.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
+import type { Adoption } from '../../incidents/index.js'
 import { sha256Hex } from '../../signing/index.js'
 import {
   connect,
@@ -11,6 +12,7 @@ import {
   type TrustOptions,
 } from '../index.js'
 import {
+  isUnset,
   OpenedSecrets,
   reachOf,
   Reporter,
@@ -84,10 +86,10 @@ export interface ConfigOptions {
 /**
  * Resolves with the current values, or with the cached ones if no node or edge answers in time. Without a cache it
  * then rejects with the cause (UNREACHABLE, UNPROVEN ...). It rejects with VALUES_REFUSED if `validate` accepts neither
- * the current nor the cached values.
+ * the current nor the cached values. With `report`, it waits instead if `validate` only misses values that are not set.
  */
 export async function openConfig(options: ConfigOptions): Promise<Config> {
-  return (await openUnit(options, { isKeyRequired: false })).config
+  return (await openUnit(options)).config
 }
 
 interface UnitOptions extends Omit<ConfigOptions, 'validate'> {
@@ -97,15 +99,26 @@ interface UnitOptions extends Omit<ConfigOptions, 'validate'> {
 /** A configuration that is held for another process, as by `exec`. The package does not export it. */
 export interface Unit {
   readonly config: HeldConfig
-  /** Closes the configuration. The last report says that the unit is failing, and not that it has left. */
-  fail(why: string): Promise<void>
+  /** The revision of the latest rollback that has reached it, or 0. */
+  readonly rolledBackAt: number
+  /** Sets the one listener for new revisions, also for those that change no value. */
+  onValues(listener: () => void): void
+  /** Reports what the process runs with. Until then, the unit is waiting. */
+  report(revision: number, failure: UnitProblem | undefined): void
+  /** How far the other units are with the latest change. Undefined if no node says. */
+  adoption(signal: AbortSignal): Promise<Adoption | undefined>
+  close(last: { readonly hasLeft: boolean }): Promise<void>
 }
 
-/** With `isKeyRequired`, a key that the cluster refuses is an error, where a service would go on with fewer values. */
-export async function openUnit(
-  options: UnitOptions,
-  { isKeyRequired }: { readonly isKeyRequired: boolean },
-): Promise<Unit> {
+interface Supervised {
+  /** A job uses its key only to read. */
+  readonly isJob: boolean
+  /** Labels that only its reports carry. */
+  readonly labels: NonNullable<Reader['labels']>
+}
+
+/** With `supervised`, a key that the cluster refuses is an error, where a service would go on with fewer values. */
+export async function openUnit(options: UnitOptions, supervised?: Supervised): Promise<Unit> {
   const { prefix = '/', service, cacheDir } = options
   if (!prefix.startsWith('/') || !prefix.endsWith('/')) {
     throw new CountersignError(
@@ -136,10 +149,11 @@ export async function openUnit(
       local: true,
       ...(trust && { trust }),
       ...(reader && { reader }),
-      ...(key && { readAs: { ...key, notCounted, isRequired: isKeyRequired } }),
+      ...(key && { readAs: { ...key, notCounted, isRequired: supervised !== undefined } }),
     })
   const aside = connect(where)
-  const source = new ConfigSource({ options, prefix, reader, key, cache, kept, dial, aside })
+  const parts = { options, supervised, prefix, reader, key, cache, kept, dial, aside }
+  const source = new ConfigSource(parts)
   try {
     await source.start()
     return source
@@ -163,8 +177,14 @@ function hashOf(file: Uint8Array | string | undefined): string {
   return file === undefined ? '' : sha256Hex(Buffer.from(file))
 }
 
+/** Until `openConfig` has resolved, the service can have no listener. */
+function warnAtStart(text: string): void {
+  process.emitWarning(text, 'CountersignWarning')
+}
+
 interface Parts {
   readonly options: UnitOptions
+  readonly supervised: Supervised | undefined
   readonly prefix: string
   readonly reader: Reader | undefined
   readonly key: ReportKey | undefined
@@ -185,7 +205,9 @@ class ConfigSource implements Source, Unit {
   readonly #uptake: Uptake
   readonly #follower: Follower
   #isKeyRefused = false
+  #isWaiting = false
   #cachedAt = 0
+  #onValues = (): void => undefined
   #closed: Promise<void> | undefined
 
   constructor(parts: Parts) {
@@ -204,6 +226,7 @@ class ConfigSource implements Source, Unit {
       kept,
       service: this.#service(),
       reporter: this.#reporter,
+      isSupervised: parts.supervised !== undefined,
       revert:
         revertAfterMs === undefined
           ? undefined
@@ -235,8 +258,30 @@ class ConfigSource implements Source, Unit {
     await this.#follower.start(startWithinMs)
     if (this.#follower.isFresh) await this.#reporter?.announced()
     const isReached = this.#follower.isFresh || (await this.#isReachedInTime())
+    const accepted = new Promise<void>((resolve) => (this.#onValues = resolve))
     const refusal = await uptake.start({ isReached })
-    if (refusal !== null) throw refusal
+    if (refusal !== null && !uptake.isWaiting) throw refusal
+    this.#isWaiting = true
+    await accepted
+    this.#isWaiting = false
+  }
+
+  get rolledBackAt(): number {
+    return this.#follower.latest.rolledBackAt
+  }
+
+  onValues(listener: () => void): void {
+    this.#onValues = listener
+  }
+
+  report(revision: number, failure: UnitProblem | undefined): void {
+    this.#uptake.runsWith(revision, failure)
+  }
+
+  async adoption(signal: AbortSignal): Promise<Adoption | undefined> {
+    const changeIds = [this.#follower.latest.changeId]
+    const asked = this.#client.adoption({ changeIds }, { signal, deadlineMs: usualStartMs })
+    return (await asked.catch(() => undefined))?.value[0]
   }
 
   /** A first attempt that fails, as on a busy host, is no reason to go back from a change that is on trial. */
@@ -260,28 +305,25 @@ class ConfigSource implements Source, Unit {
     return { isFresh: this.#follower.isFresh, ageMs, ...(problem && { problem }) }
   }
 
-  close(): Promise<void> {
-    return (this.#closed ??= this.#close())
+  close({ hasLeft } = { hasLeft: true }): Promise<void> {
+    return (this.#closed ??= this.#close(hasLeft))
   }
 
-  fail(why: string): Promise<void> {
-    return (this.#closed ??= this.#close(why))
-  }
-
-  async #close(failure?: string): Promise<void> {
+  async #close(hasLeft: boolean): Promise<void> {
     await Promise.all([this.#follower.stop(), this.#uptake.stop()])
-    if (failure !== undefined) this.#uptake.failed(failure)
-    await Promise.all([this.#keep(), this.#reporter?.stop({ hasLeft: failure === undefined })])
+    await Promise.all([this.#keep(), this.#reporter?.stop({ hasLeft })])
     this.#client.close()
     this.#parts.aside.close()
   }
 
   #newReporter(): Reporter | undefined {
-    const { options, prefix, reader, key } = this.#parts
+    const { options, prefix, reader, key, supervised } = this.#parts
     const { report = false, health } = options
-    if (report === false || reader === undefined) return undefined
+    if (report === false || reader === undefined || supervised?.isJob === true) return undefined
+    const labels = [...(reader.labels ?? []), ...(supervised?.labels ?? [])]
     return new Reporter({
-      ...{ client: this.#parts.aside, reader, reads: [prefix], key },
+      ...{ client: this.#parts.aside, reads: [prefix], key },
+      reader: { ...reader, ...(labels.length > 0 && { labels }) },
       everyMs: report === true ? undefined : report.everyMs,
       health: health && { ask: health },
       hide: (why) => this.#secrets.hiddenIn(why),
@@ -303,6 +345,7 @@ class ConfigSource implements Source, Unit {
       use: async (change, isStart) => {
         const paths = change.paths.filter((path) => !isLayoutPath(path))
         const done = isStart || paths.length === 0 ? [] : this.config.change({ ...change, paths })
+        this.#onValues()
         // The code that awaits `openConfig` runs in this turn. Values that crash it must not get into the cache.
         await nextTurn()
         // `close` writes the cache itself, and nothing may be written once it has resolved.
@@ -311,23 +354,33 @@ class ConfigSource implements Source, Unit {
         if (failures.length > 0) throw new Error(`a listener failed: ${messageOf(failures[0])}`)
       },
       keep: () => this.#keep(),
+      waiting: warnAtStart,
       problem: (error) => {
+        if (this.#isWaiting) warnAtStart(error.message)
         this.config.problem(error)
       },
     }
   }
 
+  /** A supervisor runs nothing until its first values come, and again after their rollback. */
+  #mayBeUnset(): boolean {
+    if (this.#parts.supervised === undefined || this.#reporter === undefined) return false
+    const { running } = this.#uptake
+    return isUnset(running) || this.rolledBackAt > running.revision
+  }
+
   async #validate(values: ValuesView): Promise<void> {
     const { options, prefix } = this.#parts
     const { validate } = options
-    if (validate === undefined) return
+    if (validate === undefined || (isUnset(values) && this.#mayBeUnset())) return
     const candidate = new HeldConfig(prefix, values, this.#secrets)
     try {
       await withinTime(() => validate(candidate), validateMsMax, '`validate`')
     } catch (cause) {
       const why = await this.#secrets.hiddenIn(messageOf(cause))
       const message = `The service has refused the values of index ${values.revision}: ${why}`
-      throw new CountersignError('VALUES_REFUSED', message, { details: { why } })
+      const details = { why, ...(cause instanceof CountersignError && { cause: cause.code }) }
+      throw new CountersignError('VALUES_REFUSED', message, { details })
     }
   }
 

@@ -5,5 +5,11 @@ export { Reporter } from './reporter.js'
 export { settle, type SettledEvent } from './settle.js'
 export { withinTime } from './time.js'
 export { Uptake, keptValuesIn, type KeptValues, type Service } from './uptake.js'
-export { Values, type ConfigChange, type ValuesView, type VersionedValue } from './values.js'
+export {
+  isUnset,
+  Values,
+  type ConfigChange,
+  type ValuesView,
+  type VersionedValue,
+} from './values.js'
 export { reachOf } from './reverter.js'

@@ -3,8 +3,8 @@ import type { WatchEvent } from '../index.js'
 
 type Batch = Extract<WatchEvent, { readonly kind: 'batch' }>
 
-/** The writes of all activations that share a revision. */
-interface WholeBatch extends Pick<Batch, 'kind' | 'revision' | 'written'> {
+/** The writes of all activations that share a revision, with the id of the last. */
+interface WholeBatch extends Pick<Batch, 'kind' | 'revision' | 'changeId' | 'written'> {
   /** The paths that a rollback has written. */
   readonly rolledBack: ReadonlySet<string>
 }
@@ -34,6 +34,7 @@ export async function* settle(
     const undone = batches.flatMap((batch) => (batch.isRollback ? batch.written : []))
     const rolledBack = new Set(undone.map(({ path }) => path))
     batches = []
-    yield { kind: 'batch', revision: event.revision, written, rolledBack, isSettled }
+    const { revision, changeId } = event
+    yield { kind: 'batch', revision, changeId, written, rolledBack, isSettled }
   }
 }

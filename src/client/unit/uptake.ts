@@ -2,11 +2,13 @@
  * Decides which values a unit runs with. It holds the last good values and what the cluster has changed since. The unit
  * takes all of that or nothing, so it never runs with a combination that the cluster did not have.
  */
+import type { UnitProblem } from '../../approval/index.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
 import { suspectsMax } from './limits.js'
 import type { Reporter } from './reporter.js'
 import {
   isSame,
+  isUnset,
   Values,
   type ConfigChange,
   type Edits,
@@ -39,6 +41,8 @@ export interface Service {
   /** Writes {@link Uptake.kept} to the disk. It does not reject. */
   keep(): Promise<void>
   problem(error: CountersignError): void
+  /** Says why a reporting unit cannot start yet. */
+  waiting?(text: string): void
 }
 
 export interface UptakeOptions {
@@ -46,6 +50,8 @@ export interface UptakeOptions {
   readonly service: Service
   readonly reporter: Pick<Reporter, 'set' | 'watchHealth' | 'isWell'> | undefined
   readonly revert: RevertOptions | undefined
+  /** True if another process uses the values. Only {@link Uptake.runsWith} then says what it has applied. */
+  readonly isSupervised?: boolean
 }
 
 interface Problem {
@@ -84,7 +90,7 @@ export class Uptake {
   #hasValues: boolean
   #refusal: Problem | undefined
   /** The revision that the service is known to use, and its failure to do so. */
-  #used: { readonly revision: number; readonly failure?: string }
+  #used: { readonly revision: number; readonly failure?: UnitProblem | undefined }
   #uses = 0
   #queue: Promise<unknown> = Promise.resolve()
 
@@ -94,7 +100,7 @@ export class Uptake {
     this.#running = new Values(kept?.revision, kept?.values)
     this.#hasValues = kept !== null
     this.#received = this.#running.revision
-    this.#used = { revision: this.#received }
+    this.#used = { revision: options.isSupervised === true ? 0 : this.#received }
     this.#reverter =
       revert &&
       new Reverter(revert, kept, {
@@ -115,6 +121,11 @@ export class Uptake {
   get problem(): Problem | undefined {
     const revision = this.#reverter?.suspect
     return revision === undefined ? this.#refusal : { kind: 'reverted', revision, why: revertedWhy }
+  }
+
+  /** True while the service has accepted no values, and refused none that it was given. */
+  get isWaiting(): boolean {
+    return !this.#hasValues && this.#refusal === undefined
   }
 
   /** Returns null if the service has never accepted any values. */
@@ -153,7 +164,7 @@ export class Uptake {
       }
       if (this.#state === 'new') this.#state = 'started'
       this.#reverter?.start()
-      this.#options.reporter?.watchHealth()
+      if (this.#hasValues) this.#options.reporter?.watchHealth()
       return refusal
     })
   }
@@ -166,10 +177,9 @@ export class Uptake {
     })
   }
 
-  /** Reports that the service has failed with the values that it has, whatever it has yet to say about them. */
-  failed(failure: string): void {
-    this.#uses += 1
-    this.#used = { revision: this.#running.revision, failure }
+  /** Reports the revision that the service uses, and its failure with it. */
+  runsWith(revision: number, failure: UnitProblem | undefined): void {
+    this.#used = { revision, failure }
     this.#report()
   }
 
@@ -210,16 +220,14 @@ export class Uptake {
   }
 
   async #takePending(): Promise<CountersignError | null> {
-    const { service, reporter } = this.#options
+    const { reporter } = this.#options
     this.#isDue = false
     const edits = this.#edits()
-    const isNew = edits.size > 0 || this.#state === 'new'
-    const refusal = await this.#refusalOf(this.#running.with(this.#received, edits), isNew)
+    const isNew = edits.size > 0 || this.#state === 'new' || !this.#hasValues
+    const candidate = this.#running.with(this.#received, edits)
+    const refusal = await this.#refusalOf(candidate, isNew)
     if (refusal !== null) {
-      const { why = refusal.message } = refusal.details
-      this.#refusal = { kind: 'refused', revision: await this.#culprit(), why: String(why) }
-      this.#report()
-      service.problem(refusal)
+      await this.#refuse(candidate, refusal)
       return refusal
     }
     // Values with which the service is unwell are nothing to go back to.
@@ -229,7 +237,27 @@ export class Uptake {
     this.#refusal = undefined
     this.#hasValues = true
     this.#use([...edits.keys()])
+    reporter?.watchHealth()
     return null
+  }
+
+  async #refuse(candidate: ValuesView, refusal: CountersignError): Promise<void> {
+    const { service, reporter } = this.#options
+    const why = String(refusal.details['why'] ?? refusal.message)
+    const isEmpty = isUnset(candidate)
+    const isLacking = isEmpty || [refusal.code, refusal.details['cause']].includes('UNKNOWN_PATH')
+    // A stage may hold the missing values back until it has selected this unit, so no change is to blame.
+    if (reporter !== undefined && !this.#hasValues && isLacking) {
+      this.#refusal = undefined
+      this.#report()
+      service.waiting?.(`Waiting for the first values to be set, and to reach this unit: ${why}`)
+      return
+    }
+    const isLeftOver = isEmpty && !isUnset(this.#running)
+    const lead = isLeftOver ? 'it still runs with values that were rolled back or deleted: ' : ''
+    this.#refusal = { kind: 'refused', revision: await this.#culprit(), why: lead + why }
+    this.#report()
+    service.problem(refusal)
   }
 
   #beginTrial(): void {
@@ -307,10 +335,9 @@ export class Uptake {
   #use(paths: readonly string[]): void {
     const { revision } = this.#running
     const turn = ++this.#uses
-    const used = (failure?: string): void => {
-      if (turn !== this.#uses) return
-      this.#used = { revision, ...(failure !== undefined && { failure }) }
-      this.#report()
+    const used = (why?: string): void => {
+      if (turn !== this.#uses || this.#options.isSupervised === true) return
+      this.runsWith(revision, why === undefined ? undefined : { kind: 'failing', revision, why })
     }
     this.#options.service.use({ revision, paths }, this.#state === 'new').then(
       () => {
@@ -323,8 +350,7 @@ export class Uptake {
   }
 
   #report(): void {
-    const { revision, failure: why } = this.#used
-    const failing = why === undefined ? undefined : ({ kind: 'failing', revision, why } as const)
-    this.#options.reporter?.set(revision, this.problem ?? failing)
+    const { revision, failure } = this.#used
+    this.#options.reporter?.set(revision, this.problem ?? failure)
   }
 }

@@ -1,5 +1,5 @@
 /** The values under a prefix. What the cluster sends only moves them forward: an older write is ignored. */
-import { epochStartIndex } from '../../approval/index.js'
+import { epochStartIndex, isLayoutPath } from '../../approval/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import { sealedIn } from '../held-sealed.js'
 import { valueOf, type WatchEvent } from '../index.js'
@@ -31,6 +31,12 @@ export function isSame(a: VersionedValue | null | undefined, b: typeof a): boole
   if (!a || !b) return !a && !b
   if ((sealedIn(a.value) === null) !== (sealedIn(b.value) === null)) return false
   return a.value === b.value || canonicalText(a.value) === canonicalText(b.value)
+}
+
+/** True if there is no value. A layout is none. */
+export function isUnset(values: Iterable<readonly [path: string, value: unknown]>): boolean {
+  for (const [path] of values) if (!isLayoutPath(path)) return false
+  return true
 }
 
 export class Values implements ValuesView {

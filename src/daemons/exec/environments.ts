@@ -1,8 +1,8 @@
 /** Makes a program's environment from values. No error quotes a value, because other people read the reasons. */
-import { isLayoutPath } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
 import { sealedSetting } from '../../client/held-sealed.js'
 import { openSealedJson } from '../../client/index.js'
+import { isUnset } from '../../client/unit/index.js'
 import { treeOf, variablesOf } from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
 import { canRunCode } from './code-names.js'
@@ -42,7 +42,7 @@ export class Environments {
   /** Throws INPUT_INVALID or CANNOT_OPEN if the program cannot or must not get these values. */
   async of(values: Values): Promise<Environment> {
     const { prefix, inherited, command } = this.#options
-    if (values.every(([path]) => isLayoutPath(path))) {
+    if (isUnset(values)) {
       throw badInput(`Nothing that this reader may read is set under ${prefix}.`)
     }
     const opened: Values[number][] = []

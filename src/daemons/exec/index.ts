@@ -1,3 +1,4 @@
 /** Runs a program with the values under a prefix as its environment. */
 export { runProgram, usualStopMs, type RunOptions } from './run-program.js'
 export type { Ending } from './program.js'
+export { findInheritedDescriptors } from './descriptors.js'

@@ -1,5 +1,6 @@
 /** Listens for the signals that are meant for the program. */
-import { readFileSync } from 'node:fs'
+import { constants } from 'node:os'
+import { hasProc, isWriteOnly, readProc, readStat, targetOf } from './processes.js'
 
 /** A terminal sends these to its whole foreground process group, so the program has them already. */
 const ofTerminal: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT', 'SIGWINCH']
@@ -24,12 +25,24 @@ export function onSignals(heard: (signal: NodeJS.Signals, isShared: boolean) => 
 
 /** Node does not say who sent a signal. In the foreground of a terminal, it is taken to be the terminal. */
 function isInForeground(): boolean {
-  try {
-    const stat = readFileSync('/proc/self/stat', 'utf8')
-    // The fields are those of proc(5), after the name in brackets.
-    const [, , group, , , foreground] = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-    return group === foreground
-  } catch {
-    return process.stdout.isTTY || process.stderr.isTTY
-  }
+  if (!hasProc()) return process.stdout.isTTY || process.stderr.isTTY
+  const [, , group, , , foreground] = readStat('self')
+  return group === foreground
+}
+
+/**
+ * Node resets ignored signals before any of our code runs. So they are taken from our parent, and from the traces of
+ * `nohup`: the shell's name of the command, its output file, and an input that cannot be read.
+ */
+export function findIgnoredSignals(
+  variables: Readonly<NodeJS.ProcessEnv>,
+): readonly NodeJS.Signals[] {
+  const [, mask = '0'] = /^SigIgn:\s+(\w+)/m.exec(readProc(`${process.ppid}/status`)) ?? []
+  const isIgnored = (signal: NodeJS.Signals): boolean =>
+    ((BigInt(`0x${mask}`) >> BigInt(constants.signals[signal] - 1)) & 1n) === 1n
+  // Shells and `time` ignore the other signals only for themselves.
+  const ignored = new Set((['SIGHUP', 'SIGUSR1', 'SIGUSR2'] as const).filter(isIgnored))
+  const isNamed = /(^|\/)nohup$/.test(variables['_'] ?? '') || targetOf(1).endsWith('/nohup.out')
+  if (isNamed || isWriteOnly(0)) ignored.add('SIGHUP')
+  return [...ignored]
 }

@@ -10,9 +10,10 @@ import {
   type SettledEvent,
   type ValuesView,
 } from '../../client/unit/index.js'
+import { runCommand } from '../run-command.js'
 import { createReporter, type Installer, type InstallerOptions } from './installer.js'
 import type { Configuration } from './memory.js'
-import { putInPlace, runReload } from './put-in-place.js'
+import { putInPlace } from './put-in-place.js'
 import type { Plan, Reload } from './read-plan.js'
 import { openValues } from './render-files.js'
 
@@ -23,6 +24,7 @@ export class FileInstaller implements Installer {
   readonly #uptake: Uptake
   #last: Configuration | null = null
   #isDue = false
+  #isInstalling = false
   #failure: CountersignError | null = null
   #secrets: readonly string[] = []
   #warnings: ReadonlySet<string> = new Set()
@@ -33,7 +35,12 @@ export class FileInstaller implements Installer {
   constructor(options: InstallerOptions) {
     const { plan, memory, aside, isOnce } = options
     this.#options = options
-    this.#reporter = createReporter(options, { reads: readsOf(plan), secrets: () => this.#secrets })
+    this.#reporter = createReporter(options, {
+      reads: readsOf(plan),
+      secrets: () => this.#secrets,
+      // A service may be down during its reload, and that would count against the values that it had before.
+      isRunning: () => !this.#isInstalling || this.#reporter?.isWell === false,
+    })
     const afterMs = isOnce ? undefined : plan.revertAfterMs
     this.#uptake = new Uptake({
       kept: this.#isUnit() ? memory.accepted : null,
@@ -105,7 +112,7 @@ export class FileInstaller implements Installer {
   }
 
   #service(): Service {
-    const { isOnce, report } = this.#options
+    const { isOnce, report, warn } = this.#options
     return {
       isRepeatable: false,
       accept: (candidate) =>
@@ -113,8 +120,15 @@ export class FileInstaller implements Installer {
           this.#failure = CountersignError.from(thrown)
           throw this.#failure
         }),
-      use: () => (this.#kept = this.#keep()),
+      use: () => {
+        // The service has the values already, so its report does not wait for the disk.
+        this.#kept = this.#keep()
+        return Promise.resolve()
+      },
       keep: () => this.#keep(),
+      waiting: (text) => {
+        if (!isOnce) warn(text)
+      },
       problem: (error) => {
         if (isOnce || error.code === 'INTERNAL') return
         report({ event: error.code === 'VALUES_REVERTED' ? 'reverted' : 'kept', error })
@@ -148,12 +162,13 @@ export class FileInstaller implements Installer {
    */
   async #install(configuration: Configuration): Promise<void> {
     const { plan, memory, variables, onInterrupt, report, warn } = this.#options
-    const run = (reload: Reload): Promise<string | null> => runReload(reload, variables)
+    const run = (reload: Reload): Promise<string | null> => runCommand(reload, variables)
     const done = onInterrupt(() => {
       done()
       warn(`Stopping when ${plan.service} has its files. Interrupt again to stop now.`)
     })
     memory.learn(configuration)
+    this.#isInstalling = true
     try {
       const opened = await openValues(plan, configuration)
       this.#secrets = secretsIn(opened, configuration)
@@ -167,6 +182,7 @@ export class FileInstaller implements Installer {
       await memory.keep().catch(() => undefined)
       throw thrown
     } finally {
+      this.#isInstalling = false
       done()
     }
   }

@@ -4,8 +4,8 @@ import type { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, ReadAs } from '../../client/index.js'
 import { Reporter, withoutSecrets, type SettledEvent } from '../../client/unit/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
+import { runCommand } from '../run-command.js'
 import type { Configuration, Memory } from './memory.js'
-import { runReload } from './put-in-place.js'
 import type { Plan } from './read-plan.js'
 
 /** With `--json`, the command prints these as they are. */
@@ -66,7 +66,7 @@ export function createReporter(
       // The command's own time limit ends it first.
       withinMs: health.timeoutMs + 1_000,
       async ask() {
-        const failure = isRunning() ? await runReload(health, variables) : null
+        const failure = isRunning() ? await runCommand(health, variables) : null
         if (failure !== null && isRunning()) throw new Error(`the health command ${failure}`)
       },
     },

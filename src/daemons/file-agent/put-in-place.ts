@@ -1,5 +1,4 @@
 /** Replaces all files of a service together. If the reload fails, the previous files are restored. */
-import { spawn } from 'node:child_process'
 import { mkdir, readFile, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { CountersignError, systemCodeOf } from '../../base/errors.js'
@@ -142,34 +141,4 @@ function reloadFailed({ service, reload }: Plan, first: string, second: string |
   // A report has only `why`, because the command's arguments may be secret.
   const details = { why: `the reload command ${first}` }
   return new CountersignError('RELOAD_FAILED', `\`${command}\` ${first}. ${now}`, { details })
-}
-
-/** Runs without a shell, with output to stderr. Returns null on success, or a description of the failure. */
-export function runReload(
-  { program, parameters, folder, timeoutMs }: Reload,
-  env: Readonly<NodeJS.ProcessEnv>,
-): Promise<string | null> {
-  return new Promise((resolve) => {
-    // In its own process group, the command does not get the agent's Ctrl-C, and a timeout kills its children too.
-    const stdio = ['ignore', 2, 2] as const
-    const child = spawn(program, parameters, {
-      cwd: folder,
-      env,
-      detached: true,
-      stdio: [...stdio],
-    })
-    const timer = setTimeout(() => {
-      resolve(`timed out after ${timeoutMs / 1000} s`)
-      if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
-    }, timeoutMs)
-    child.once('error', (error) => {
-      clearTimeout(timer)
-      resolve(`could not be started: ${error.message}`)
-    })
-    // Wait for `exit`, not `close`: a service that the command leaves running keeps the streams open.
-    child.once('exit', (code, signal) => {
-      clearTimeout(timer)
-      resolve(code === 0 ? null : `failed with ${signal ?? `exit code ${String(code)}`}`)
-    })
-  })
 }

@@ -16,6 +16,7 @@ import {
   settingsFormats,
 } from '../../formats/index.js'
 import { parseTime } from '../../base/time-text.js'
+import type { TimedCommand } from '../run-command.js'
 import { parseTemplate, type Template } from './template.js'
 import { wholeFile, type WholeFile } from './whole-file.js'
 
@@ -58,12 +59,7 @@ export interface PlannedFile {
   readonly allowEmpty?: boolean
 }
 
-export interface Reload {
-  readonly program: string
-  readonly parameters: readonly string[]
-  readonly folder: string
-  readonly timeoutMs: number
-}
+export type Reload = TimedCommand
 
 /** The command with which `agent --check` tries the files of a change that is not active yet. */
 export interface Check {

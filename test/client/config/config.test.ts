@@ -293,6 +293,22 @@ await t.test('refused values reach neither the service nor its cache', async (t)
   t.same([config.get('limit', 5), config.status.problem], [11, undefined])
 })
 
+await t.test('a reporting service waits for the values that it misses', async (t) => {
+  const on = await setup(t)
+  on.write('/prod/other', 1)
+  const warned = new Promise((resolve) => {
+    t.capture(process, 'emitWarning', resolve)
+  })
+  const opened = on.open({
+    report: true,
+    reader: { unit: 'new-1' },
+    validate: (candidate) => candidate.get('limit'),
+  })
+  t.match(await warned, /^Waiting for the first values.*\/prod\/limit/)
+  on.write('/prod/limit', 10)
+  t.equal((await opened).get('limit'), 10)
+})
+
 await t.test('a restart gets the newest values, and none in between', async (t) => {
   // A node that takes several heartbeats to catch a reader up sends one early, and the tests' heartbeats are short.
   const on = await setup(t, { watchProgressMs: 10_000 })

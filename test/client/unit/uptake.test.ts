@@ -54,6 +54,7 @@ function unit(kept: KeptValues | null = { revision: 1, values: [] }, everyMs = 6
   const used: unknown[] = []
   const world = {
     isDown: false,
+    needsValues: false,
     refusal: null as CountersignError | null,
     health: (): unknown => undefined,
     listeners: Promise.resolve(),
@@ -90,7 +91,8 @@ function unit(kept: KeptValues | null = { revision: 1, values: [] }, everyMs = 6
     service: {
       isRepeatable: true,
       accept: (candidate) =>
-        [...candidate].some(([, { value }]) => value === 'bad')
+        [...candidate].some(([, { value }]) => value === 'bad') ||
+        (world.needsValues && [...candidate].length === 0)
           ? Promise.reject(new CountersignError('VALUES_REFUSED', 'it is bad'))
           : Promise.resolve(),
       use() {
@@ -149,6 +151,28 @@ await t.test('a refusal lasts until the rollback, and blames only the bad change
   t.same([shop.said(), shop.valueAt('/b')], [[2, 'refused', 3], undefined])
   await shop.change(5, '/a', 'good')
   t.same([shop.said(), shop.valueAt('/b')], [[5], 'harmless'])
+})
+
+await t.test('a unit without values waits, and refuses only what it was given', async (t) => {
+  const shop = unit(null, 2_000)
+  const rollBack = async (revision: number) => {
+    shop.uptake.receive(revision, new Map([['/a', null]]))
+    await shop.uptake.take()
+    await nextTurn()
+  }
+  shop.world.needsValues = true
+  shop.world.health = () => Promise.reject(new Error('nothing runs'))
+  await shop.start()
+  await shop.clock.pass(5_000)
+  t.same(shop.said(), [0])
+  await shop.change(3, '/a', 'bad')
+  t.same(shop.said(), [0, 'refused', 3])
+  await rollBack(4)
+  t.same([shop.said(), shop.used], [[0], []])
+  await shop.change(5, '/a', 'good')
+  t.same(shop.said(), [5])
+  await rollBack(6)
+  t.match(shop.reports.at(-1)?.problem?.why, 'still runs with values that were rolled back')
 })
 
 await t.test('of several missed changes, the bad one is blamed', async (t) => {

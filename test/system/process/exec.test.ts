@@ -2,6 +2,7 @@
 /** `exec` with real processes and a real node. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
@@ -12,8 +13,11 @@ import { run } from '../../cli/terminal.js'
 const workingDirectory = t.testdir()
 const dir = ['--dir', path.join(workingDirectory, 'cluster')]
 
-function start(...parameters: readonly string[]) {
-  const child = spawn(process.execPath, [programPath, ...parameters], { cwd: workingDirectory })
+const start = (...parameters: readonly string[]) => startIn('exec "$@"', parameters)
+
+function startIn(shell: string, parameters: readonly string[]) {
+  const words = ['-c', shell, 'sh', process.execPath, programPath, ...parameters]
+  const child = spawn('sh', words, { cwd: workingDirectory })
   const ended = once(child, 'close')
   t.teardown(async () => {
     child.stdin.end()
@@ -83,6 +87,70 @@ await t.test('a change restarts or signals, a bad one is refused, a death is tol
   t.same(await restarted.ended, [3, null])
   t.equal(restarted.said.stdout, 'one\ntwo\nbad\n', 'the same environment restarts nothing')
   await reported(bad, 'the program ended with exit code 3')
+})
+
+const onLinux = { skip: !existsSync('/usr/bin/prlimit') }
+const under = (name: string, script: string, ...options: readonly string[]) => [
+  'exec',
+  `/prod/${name}/`,
+  ...dir,
+  '--timeout=2m',
+  ...options,
+  '--',
+  'sh',
+  '-c',
+  script,
+]
+
+await t.test('each start has the descriptors, and no daemon of the last', onLinux, async (t) => {
+  await change('--set', '/prod/tree/N=1')
+  const daemon = 'exec 8>lock; flock -n 8 || exit 9; (env -i setsid sleep 600 &)'
+  const script = `${daemon}; echo "run $N $((LISTEN_PID - $$))" >&5; read line`
+  const ran = startIn('export LISTEN_PID=$$; exec "$@" 5>&1', under('tree', script))
+  await ran.printed('run 1 0')
+  await change('--set', '/prod/tree/N=2')
+  await ran.printed('run 2 0')
+  ran.child.stdin.write('\n')
+  t.same(await ran.ended, [0, null], 'the last daemon has closed the streams too')
+})
+
+await t.test('a signal that the caller ignores is ignored', onLinux, async (t) => {
+  const ran = startIn('trap "" HUP; "$@"; exit', under('tree', 'kill -HUP $$ $PPID; exit 7'))
+  t.same(await ran.ended, [7, null])
+})
+
+await t.test('a unit waits for its first values, and again after their rollback', async (t) => {
+  const ready = path.join(workingDirectory, 'ready')
+  const options = ['--as=alice', '--unit=new-1', '--health=test -e ready']
+  const ran = start(...under('new', 'echo "run $N"; read line', ...options))
+  await ran.printed('Waiting for the first values')
+  const id = await change('--set', '/prod/new/N=1')
+  await ran.printed('run 1')
+  await reported(id, '"applied":0')
+  writeFileSync(ready, '')
+  await reported(id, '"applied":1')
+  rmSync(ready)
+  await reported(id, 'the health check failed with exit code 1')
+  await countersign('rollback', id, '--as=bob', '--yes')
+  await ran.printed('Stopping the program')
+  await change('--set', '/prod/new/N=2')
+  await ran.printed('run 2')
+  t.equal(ran.said.stdout, 'run 1\nrun 2\n')
+})
+
+await t.test('neither a job nor a signalled program applies a change', async (t) => {
+  const first = await change('--set', '/prod/job/N=1')
+  const script = 'trap "" HUP; echo "run $N"; read line'
+  const job = start(...under('job', script, '--as=alice', '--once'))
+  const told = start(...under('job', script, '--as=alice', '--unit=told', '--on-change=HUP'))
+  await Promise.all([job.printed('run 1'), reported(first, '"applied":1')])
+  const id = await change('--set', '/prod/job/N=2')
+  await told.printed('Sending SIGHUP')
+  job.child.stdin.write('\n')
+  await job.ended
+  t.same(job.said, { stdout: 'run 1\n', stderr: '' })
+  const { json } = await countersign('show', id, '--as=alice')
+  t.match(json.result['adoption'], { units: 1, applied: 0, states: { pending: 1 } })
 })
 
 await t.test('it starts from its cache while the cluster is down', async (t) => {

@@ -82,6 +82,7 @@ class Client:
         self._read_as = read_as
         self._labels = [{'name': name, 'value': value} for name, value in sorted((labels or {}).items())]
         self._reader = None if reader is None else config_pb2.Reader(unit=reader, labels=self._labels)
+        self._unset: set[str] = set()  # What was found empty, and has had no value since.
         self._nodes = Nodes(addresses, ca, timeout, self._authorization)
 
     @classmethod
@@ -108,7 +109,7 @@ class Client:
         """The current value, as the leader says. Raises UNKNOWN_PATH."""
         request = config_pb2.GetEntryRequest(path=path, reader=self._reader)
         entry = self._nodes.call('Config/Get', request, config_pb2.GetEntryResponse).entry
-        return _entry(entry, entry.change_id)
+        return self._given(entry, entry.change_id)
 
     def list(self, prefix: str) -> Listing:
         request = config_pb2.ListEntriesRequest(prefix=prefix, reader=self._reader)
@@ -116,7 +117,9 @@ class Client:
         while pages[-1].next:
             request.after = pages[-1].next
             pages.append(self._nodes.call('Config/List', request, config_pb2.ListEntriesResponse))
-        return Listing([_entry(each, each.change_id) for page in pages for each in page.entries], pages[0].revision)
+        if not any(page.entries for page in pages):
+            self._unset.add(prefix)
+        return Listing([self._given(each, each.change_id) for page in pages for each in page.entries], pages[0].revision)
 
     def watch(self, prefix: str, after_revision: int | None = None) -> Iterator[Batch]:
         """Every change under `prefix` after the revision, once and in order. Resumes on another node if one fails.
@@ -137,11 +140,15 @@ class Client:
                 continue
             if kind == 'batch' and message.change_id not in delivered:
                 delivered.add(message.change_id)
-                entries = [_entry(each, message.change_id) for each in message.written]
+                entries = [self._given(each, message.change_id) for each in message.written]
                 yield Batch(message.change_id, entries, message.revision, message.more)
             if not response.batch.more:
                 complete = message.revision
                 delivered.clear()
+
+    def _given(self, written: Any, change_id: str) -> Entry:
+        self._unset -= {prefix for prefix in self._unset.copy() if written.path.startswith(prefix)}
+        return _entry(written, change_id)
 
     def reporter(self, *reads: str, revision: int = 0, every: float = 2) -> Reporter:
         """Starts to report for `reader`, signed by `read_as`.
@@ -158,7 +165,8 @@ class Client:
             envelope = envelope_pb2.Envelope(**asdict(signer._sign('report', {**fields, 'clusterId': self.cluster_id})))
             self._nodes.call('Config/Report', config_pb2.ReportRequest(envelope=envelope), config_pb2.ReportResponse, within)
 
-        return Reporter(send, {'unit': reader.unit, 'labels': self._labels, 'reads': [*reads]}, revision, every)
+        unit = {'unit': reader.unit, 'labels': self._labels, 'reads': [*reads]}
+        return Reporter(send, unit, revision, every, lambda: not self._unset.isdisjoint(reads))
 
     def receipt(self, change_id: str, *, lineage: bool = False) -> bytes:
         """The receipt of an active change. It is not verified yet: pass it to `verify_receipt`.

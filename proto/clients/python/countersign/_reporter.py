@@ -18,8 +18,9 @@ class Reporter:
     Other people read `why`, so keep secrets out of it.
     """
 
-    def __init__(self, send: Callable[[dict[str, Any], float], None], unit: Mapping[str, Any], revision: int, every: float):
-        self._send, self._every = send, every
+    def __init__(self, send: Callable[[dict[str, Any], float], None], unit: Mapping[str, Any], revision: int, every: float,
+                 is_unset: Callable[[], bool]):
+        self._send, self._every, self._is_unset = send, every, is_unset
         self._source = os.urandom(16).hex()
         self._unit = {**unit, 'run': self._source}
         self._revision = revision
@@ -39,12 +40,16 @@ class Reporter:
 
     def refused(self, revision: int, why: str) -> None:
         """The service keeps its last good values. The first refused revision stays the one to blame until `applied`."""
+        if self._waits(why):
+            return
         with self._lock:
             self._refusal = _problem('refused', self._refusal['revision'] if self._refusal else revision, why)
         self._wake.set()
 
     def failing(self, why: str) -> None:
         """The service is unhealthy, until `healthy`."""
+        if self._waits(why):
+            return
         with self._lock:
             self._failure = _problem('failing', self._failure['revision'] if self._failure else self._revision, why)
         self._wake.set()
@@ -59,6 +64,15 @@ class Reporter:
         self._is_closed = True
         self._wake.set()
         self._thread.join()
+
+    def _waits(self, why: str) -> bool:
+        """A stage may hold the first values back until it has selected this unit, so no change is to blame for their lack."""
+        with self._lock:
+            if self._revision != 0 or not self._is_unset():
+                return False
+            self._refusal = self._failure = None
+        logging.getLogger('countersign').warning('Waiting for the first values to be set, and to reach this unit: %s', why)
+        return True
 
     def _run(self) -> None:
         while True:

@@ -73,9 +73,9 @@ class Cluster(unittest.TestCase):
         self.assertEqual((entry.value, entry.change_id, entry.mod_revision), (writes[entry.path], change_id, verified.index))
 
     def test_a_unit_reports_what_it_has_applied(self):
-        change_id = self.activated({'/prod/reported/a': 1})
         unit = self.connect(read_as=self.alice, reader='shop-1', labels={'zone': 'b', 'region': 'eu'})
-        revision = unit.get('/prod/reported/a').mod_revision
+        empty = unit.list('/prod/reported/')
+        change_id = self.activated({'/prod/reported/a': 1})
 
         def until(*expected):
             request, deadline = config_pb2.AdoptionRequest(change_ids=[change_id]), time.monotonic() + WAIT_SECONDS
@@ -88,6 +88,10 @@ class Cluster(unittest.TestCase):
                 time.sleep(0.05)
 
         reporter = unit.reporter('/prod/reported/', every=10)
+        with self.assertLogs('countersign', 'WARNING'):
+            reporter.refused(empty.revision, 'a is not set')
+        self.assertNotIn('problem', reporter._body(False)['units'][0])
+        revision = unit.get('/prod/reported/a').mod_revision
         reporter.refused(revision, 'x' + 'é' * 300)
         until(1, 0, [('refused', 'x' + 'é' * 249)])
         reporter.applied(revision)

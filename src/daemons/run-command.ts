@@ -1,0 +1,39 @@
+/** Runs a reload or a health check within its time limit. */
+import { spawn } from 'node:child_process'
+
+export interface TimedCommand {
+  readonly program: string
+  readonly parameters: readonly string[]
+  readonly folder: string
+  readonly timeoutMs: number
+}
+
+/** Runs without a shell, by default with output to stderr. Returns null on success, or a description of the failure. */
+export function runCommand(
+  { program, parameters, folder, timeoutMs }: TimedCommand,
+  env: Readonly<NodeJS.ProcessEnv>,
+  output: 2 | 'ignore' = 2,
+): Promise<string | null> {
+  return new Promise((resolve) => {
+    // In its own process group, the command does not get the agent's Ctrl-C, and a timeout kills its children too.
+    const child = spawn(program, parameters, {
+      cwd: folder,
+      env,
+      detached: true,
+      stdio: ['ignore', output, output],
+    })
+    const timer = setTimeout(() => {
+      resolve(`timed out after ${timeoutMs / 1000} s`)
+      if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
+    }, timeoutMs)
+    child.once('error', (error) => {
+      clearTimeout(timer)
+      resolve(`could not be started: ${error.message}`)
+    })
+    // Wait for `exit`, not `close`: a service that the command leaves running keeps the streams open.
+    child.once('exit', (code, signal) => {
+      clearTimeout(timer)
+      resolve(code === 0 ? null : `failed with ${signal ?? `exit code ${String(code)}`}`)
+    })
+  })
+}
