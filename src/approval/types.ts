@@ -181,6 +181,8 @@ export interface StageBody extends Head {
   readonly changeId: Hex16
   readonly contentDigest: Hex32
   readonly action: 'pause' | 'resume'
+  /** With `resume`: the stage, counted from 0, that may pass without reports of units (feature level 15). */
+  readonly withoutReports?: number
   readonly seq: number
   readonly commentDigest?: Hex32
 }

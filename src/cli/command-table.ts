@@ -343,7 +343,7 @@ const changing: CommandRows = {
         load: decision,
       },
       resume: {
-        summary: 'resume a paused rollout',
+        summary: 'resume a paused rollout, or pass a stage without reports',
         examples: ['stage resume b634 --as dave'],
         load: decision,
       },

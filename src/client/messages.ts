@@ -156,7 +156,8 @@ export interface ActionInput extends AboutChange {
 }
 
 export interface StageInput extends AboutChange {
-  readonly action: 'pause' | 'resume'
+  /** `waive` asks that the current stage of `change` pass without reports of units. */
+  readonly action: 'pause' | 'resume' | 'waive'
 }
 
 export interface CommentInput extends Omit<AboutChange, 'comment' | 'seq'> {
@@ -307,7 +308,9 @@ export function composeStage(input: StageInput): Composed<StageBody> {
     ...headOf(input),
     changeId: opened.body.changeId,
     contentDigest: opened.contentDigest,
-    action,
+    ...(action === 'waive'
+      ? { action: 'resume', withoutReports: change.rollout?.stage ?? 0 }
+      : { action }),
     seq: seq ?? change.nextSeq,
     ...definedFields({ commentDigest: detach(comment, detached) }),
   }

@@ -274,7 +274,7 @@ function hasOldKey(
   return false
 }
 
-function matchQuorum(
+export function matchQuorum(
   context: ReadContext,
   change: ChangeRow,
   binding: BindingRules,

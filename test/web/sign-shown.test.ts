@@ -7,7 +7,9 @@ import { envelopeToJson, toBase64, type Envelope } from '../../src/signing/index
 import type { ChangeAnswer } from '../../src/server/admin/index.js'
 import { activeEmergency, harnessOf } from '../support/state-machine/emergencies.js'
 import { startRollout, stagedHarness } from '../support/state-machine/staged-changes.js'
-import { signerOf, StateMachineHarness } from '../support/state-machine/harness.js'
+import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'
+import { stages, withDetectors } from '../support/state-machine/tallies.js'
+import { minute, signerOf, StateMachineHarness } from '../support/state-machine/harness.js'
 
 /** What the node answers about a change. */
 function answerOf(harness: StateMachineHarness, changeId: string): ChangeAnswer {
@@ -117,6 +119,17 @@ const setups: Readonly<
     const harness = stagedHarness()
     return { harness, changeId: startRollout(harness) }
   },
+  waive: () => {
+    const harness = new ReceiptHarness(withDetectors(), 15)
+    harness.tick(minute)
+    const { changeId } = harness.carry({ by: 'alice', set: { '/prod/a': 2 }, stages }, [
+      'bob',
+      'carol',
+    ])
+    harness.tick()
+    harness.tick(6 * minute)
+    return { harness, changeId }
+  },
   resume: () => {
     const harness = stagedHarness()
     const changeId = startRollout(harness)
@@ -156,6 +169,17 @@ for (const action of ['rollback', 'pause', 'resume'] as const) {
     t.same(sent, [])
   })
 }
+
+await t.test('waive: signs nothing for a stage that was not shown', async (t) => {
+  const { harness, changeId } = setups.waive()
+  const { signed, sent } = await tried('waive', harness, changeId, () => {
+    for (const by of ['bob', 'carol']) harness.steer('resume', by, changeId, { withoutReports: 0 })
+    harness.tick()
+    harness.tick(6 * minute)
+  })
+  t.match(signed, { kind: 'moved', now: { change: { waiver: Object } } })
+  t.same(sent, [])
+})
 
 await t.test('a node that does not answer gets no signature', async (t) => {
   const { harness, changeId } = openHarness()

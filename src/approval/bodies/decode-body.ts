@@ -37,7 +37,7 @@ import type {
   TallyBody,
 } from '../types.js'
 import { checkResultBody } from './check.js'
-import { laterDetection, laterProposeField, laterVersion, laterWord } from './features.js'
+import { laterField, laterVersion, laterWord } from './features.js'
 import { checkKind } from '../documents/registry.js'
 import { head, proposeBody } from './propose.js'
 import { tallyBody } from './tally.js'
@@ -87,6 +87,7 @@ const stageBody = object<StageBody>({
   changeId: aboutRevision.changeId,
   contentDigest: aboutRevision.contentDigest,
   action: required(oneOf('pause', 'resume')),
+  withoutReports: optional(integer({ max: limits.stagesMax - 1 })),
   seq: aboutRevision.seq,
   commentDigest: aboutRevision.commentDigest,
 })
@@ -239,12 +240,7 @@ function checkBody(
 ): Refusal | null {
   const version = laterVersion(body, level)
   if (version !== null) return version
-  const later =
-    word === 'propose'
-      ? laterProposeField(body, level)
-      : word === 'detect'
-        ? laterDetection(body, level)
-        : null
+  const later = laterField(word, body, level)
   if (later !== null) return later
   const shape = check(body, '')
   if (shape !== null) return shape

@@ -87,6 +87,8 @@ export const features = {
   authorities: 15,
   /** Rules and freezes judge all settings that a write changes for readers, and not only its path. */
   effects: 15,
+  /** Approvers can let a stage pass without reports of units. */
+  waivers: 15,
 } as const
 
 export type Feature = keyof typeof features
@@ -171,15 +173,18 @@ export function laterKind(kind: ChangeKind, level: number): Refusal | null {
   return above(`changes of kind ${kind}`, levelOfKind[kind], level)
 }
 
-/** Refuses a detection about a node below the level that introduces it. */
-export function laterDetection(body: JsonObject, level: number): Refusal | null {
-  return Object.hasOwn(body, 'node')
+/** Checks the raw JSON of a message, before its shape is validated. */
+export function laterField(word: PayloadWord, body: JsonObject, level: number): Refusal | null {
+  if (word === 'propose') return laterProposeField(body, level)
+  if (word === 'stage' && Object.hasOwn(body, 'withoutReports')) {
+    return above('the field withoutReports', features.waivers, level)
+  }
+  return word === 'detect' && Object.hasOwn(body, 'node')
     ? above('detections about nodes', features.healing, level)
     : null
 }
 
-/** Checks the raw JSON of a proposal, before its shape is validated. */
-export function laterProposeField(body: JsonObject, level: number): Refusal | null {
+function laterProposeField(body: JsonObject, level: number): Refusal | null {
   const kind = body['kind']
   if (kind === 'schema' || kind === 'rollback' || kind === 'emergency') {
     const fault = laterKind(kind, level)

@@ -33,6 +33,7 @@ import {
   findChangeIds,
   isDrillFolder,
   readChange,
+  readUnits,
   previewMessage,
   refuseProductionChange,
   deliveredDiff,
@@ -86,6 +87,9 @@ A rejection can be a veto, which closes the change. To ask a question, use \`cou
   pause: `
 Readers that already have the change keep it. No others get it until \`stage resume\`.
 To undo the change, use \`rollback\`. Pausing needs the same people as a rollback.`,
+  resume: `
+If the rollout is not paused, and its stage still waits for reports after its time, this asks to let that one stage pass
+without them. That needs the same people as an approval of the change.`,
 }
 
 export function define(command: Command, open: OpenSession): void {
@@ -115,7 +119,7 @@ interface Decider {
 
 export async function decide(
   session: Session,
-  word: DecisionWord,
+  asked: DecisionWord,
   texts: readonly string[],
   options: DecideOptions,
 ): Promise<readonly Awaited[]> {
@@ -123,12 +127,15 @@ export async function decide(
   const author = await session.author()
   const client = await session.client()
   const asks = session.options.yes !== true
-  const decider: Decider = { session, client, word, author, signer }
+  const reader: Decider = { session, client, word: asked, author, signer }
 
   const ids = await changesNamed(session, client, texts)
   // The client caches the cluster's time. Fetching it in parallel with the reads saves a round trip.
   client.notAfter().catch(() => undefined)
-  const read = await readAll(decider, ids)
+  const read = await readAll(reader, ids)
+  const waives = asked === 'resume' && read.every(({ change }) => change.waiver !== undefined)
+  const word = waives ? 'waive' : asked
+  const decider: Decider = { ...reader, word }
   checkCodes(read, options.code ?? [])
   const cluster = await session.cluster()
   const isDrill = isDrillFolder(cluster) || read.some(({ opened }) => isOfDrill(opened.body))
@@ -336,6 +343,7 @@ async function checkOne(
 }
 
 function commandOf(word: DecisionWord): string {
+  if (word === 'waive') return 'stage resume'
   return word === 'pause' || word === 'resume' ? `stage ${word}` : word
 }
 
@@ -345,6 +353,9 @@ async function readOne(
 ): Promise<OpenChange> {
   const showsDiff = !session.output.json
   const found = await readChange(session, client, id, { asker: author.person, showsDiff })
+  if (word === 'resume' && found.change.waiver !== undefined) {
+    return { ...found, ...(await readUnits(client, found.change)) }
+  }
   if (word !== 'rollback' || !showsDiff || found.change.wayBack?.state !== 'open') return found
   const writes = await readRollbackWrites(session, client, found)
   return { ...found, rollbackWrites: await withRevokedImages(client, writes) }
@@ -399,6 +410,7 @@ function compose(
       return [composeAction({ ...input, action: word }), word]
     case 'pause':
     case 'resume':
+    case 'waive':
       return [composeStage({ ...input, action: word }), 'stage']
   }
 }

@@ -6,6 +6,9 @@ import {
   rulesText,
   verifiedComment,
   waitsForText,
+  waivedStageText,
+  waiverNeedsText,
+  waiverText,
   whyNotCounted,
   whyRulesApply,
 } from '../../client/review/index.js'
@@ -32,7 +35,7 @@ interface Options {
   readonly nowMs: number
 }
 
-export function decisionSheet(found: OpenChange, options: Options): string[] {
+export function decisionSheet(found: OpenChange & UnitsOfChange, options: Options): string[] {
   const { person, style, nowMs } = options
   const { change, reviewed, moved } = found
   const isStaged = change.rollout !== undefined
@@ -60,8 +63,15 @@ export function decisionSheet(found: OpenChange, options: Options): string[] {
     options.word === 'reject' ? [] : rollbackLines(change.wayBack, { style, nowMs, isStaged }),
     revokedKeyLines(change, style),
     rollbackWriteLines(found, style),
+    options.word === 'waive' ? waiverLines(found, style, nowMs) : [],
   ]
   return sections.flatMap((lines) => (lines.length === 0 ? [] : [...lines, '']))
+}
+
+function waiverLines(found: OpenChange & UnitsOfChange, style: Style, nowMs: number): string[] {
+  const { change } = found
+  const needs = waiverNeedsText(change) ?? []
+  return [unitLines(found, style, nowMs), '', style.bold(waiverText(change)), needs].flat()
 }
 
 /** Shown last, because the values above it are the ones that the rollback replaces. */
@@ -236,7 +246,7 @@ export function decisionLines(
     return start === comment ? comment : `${start}… (the rest: countersign show)`
   }
   return entries.flatMap((one) => {
-    const what = 'action' in one ? actionWords[one.action] : decisionText(change, one, style)
+    const what = 'action' in one ? actionText(one) : decisionText(change, one, style)
     const comment = shownComment(one)
     return [
       `  ${timeText(one.at)}  ${escapeLine(one.person)} ${what}`,
@@ -252,6 +262,11 @@ const actionWords: Readonly<Record<ActionView['action'], string>> = {
   rollback: 'asks for a rollback',
   pause: 'asks to pause it',
   resume: 'asks to resume it',
+}
+
+function actionText(view: ActionView): string {
+  const waived = waivedStageText(view)
+  return waived === undefined ? actionWords[view.action] : `asks ${waived}`
 }
 
 function decisionText(change: ChangeView, decision: DecisionView, style: Style): string {

@@ -155,6 +155,7 @@ const wording: Readonly<Record<DecisionWord, readonly [verb: string, tail: strin
   rollback: ['Roll back', ' now'],
   pause: ['Pause the rollout of', ''],
   resume: ['Resume the rollout of', ''],
+  waive: ['Let this stage of', ' pass without reports'],
 }
 
 function namesOf(changes: readonly PromptedChange[]): string {

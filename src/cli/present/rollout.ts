@@ -9,6 +9,7 @@ import {
   selectionText,
   stageText,
   ungrantedPlanText,
+  waiverNeedsText,
   type Phrase,
 } from '../../client/review/index.js'
 import type {
@@ -48,9 +49,10 @@ export function pendingRolloutText(rollout: EntryRollout, has: number): string {
 
 /** Renders each stage and what blocks the next. `reviewLines` shows a rollout that has not started. */
 export function rolloutLines(
-  { rollout, explanation }: Pick<ChangeView, 'rollout' | 'explanation'>,
+  change: Pick<ChangeView, 'rollout' | 'explanation' | 'waiver'>,
   options: Options,
 ): string[] {
+  const { rollout, explanation, waiver } = change
   if (rollout === undefined || rollout.state === 'planned') return []
   const { state, plan, moves, stage, paused, asked } = rollout
   const { style } = options
@@ -60,6 +62,7 @@ export function rolloutLines(
   // Every stage with reports waits for them, so that is no hold until its time is over.
   const usual = state === 'running' ? holds.find(isAboutReports) : undefined
   const isUncertain = usual !== undefined && (rollout.until ?? 0) > options.nowMs
+  const waiving = waiver?.floor.have === 0 ? undefined : waiverNeedsText(change)
   const selected = selectionText(rollout)
   return [
     `Staged rollout: ${nextText(rollout, options)}${isUncertain ? ', at the earliest' : ''}`,
@@ -79,6 +82,7 @@ export function rolloutLines(
         ? `  ${text}`
         : `  ${style.yellow('on hold')}: ${text} ${style.dim(`(${escapeLine(hold.code)})`)}`
     }),
+    ...(waiving === undefined ? [] : [`  ${waiving}`]),
     ...(asked.length === 0
       ? []
       : [`  ${paused === undefined ? 'pause' : 'resume'} requested by ${names(asked)}`]),

@@ -30,7 +30,7 @@ import {
   type ChangeContext,
   type ChangeAction,
 } from './possible-actions.js'
-import { stageText } from './rollout-texts.js'
+import { stageText, waiverText } from './rollout-texts.js'
 import type { TimeText } from './signed-terms.js'
 
 export interface Consequence {
@@ -87,6 +87,8 @@ export function consequenceOf(
     case 'pause':
     case 'resume':
       return ofSteering(asked, action)
+    case 'waive':
+      return ofWaiver(asked)
   }
 }
 
@@ -270,6 +272,19 @@ function ofSteering(asked: Signing, action: 'pause' | 'resume'): Consequence {
   return action === 'pause'
     ? consequence('pauses', 'No further stage begins. Units that have the change keep it.')
     : consequence('resumes', 'The rollout goes on by itself, stage by stage.')
+}
+
+function ofWaiver(asked: Signing): Consequence {
+  const { change, person } = asked
+  const { by = [], need = 0 } = change.waiver?.floor ?? {}
+  const quorum = quorumOf(asked, change.rules, [...by, person], need)
+  return quorum.reached
+    ? consequence('resumes', waiverText(change), 'Yours is the last signature needed.')
+    : consequence(
+        'recorded',
+        waiverText(change),
+        `After yours, that ${needs(quorum, 'signature')}.`,
+      )
 }
 
 /** Describes the requests still needed to satisfy one quorum of each rule. Null if this person's is the last. */

@@ -67,7 +67,13 @@ export {
 } from './signed-terms.js'
 export { plainText, renderPhrase, type Mark, type Phrase } from './phrase.js'
 export { newNodeCheck, newRecipientCheck, nodeCode, recipientCode } from './short-codes.js'
-export { selectionText, stageText } from './rollout-texts.js'
+export {
+  selectionText,
+  stageText,
+  waivedStageText,
+  waiverNeedsText,
+  waiverText,
+} from './rollout-texts.js'
 export {
   describeRollback,
   isRollbackFrozen,

@@ -41,6 +41,7 @@ export function movedSince(
     isApproval ? riskMove(shown.change, now.change) : null,
     isApproval ? keyMove(shown.change, now.change) : null,
     action === 'rollback' ? rollbackMove(shown.change, now.change) : null,
+    action === 'waive' ? stageMove(shown.change, now.change) : null,
   ].filter((found) => found !== null)
 }
 
@@ -81,7 +82,12 @@ function rollbackMove({ wayBack: shown }: ChangeView, { wayBack: now }: ChangeVi
   return move('rollback', 'What the rollback would do has changed while you were reading.')
 }
 
-function isPossible(action: Action, { state, review, rollout }: ChangeView): boolean {
+function stageMove(shown: ChangeView, now: ChangeView): Move | null {
+  if (now.rollout?.stage === shown.rollout?.stage) return null
+  return move('state', 'The next stage began while you were reading.')
+}
+
+function isPossible(action: Action, { state, review, rollout, waiver }: ChangeView): boolean {
   switch (action) {
     case 'approve':
     case 'reject':
@@ -98,6 +104,8 @@ function isPossible(action: Action, { state, review, rollout }: ChangeView): boo
       return state === 'ACTIVE' && (rollout?.state === 'running' || rollout?.state === 'held')
     case 'resume':
       return state === 'ACTIVE' && rollout?.state === 'paused'
+    case 'waive':
+      return waiver !== undefined
   }
 }
 
@@ -144,4 +152,5 @@ export const questions = {
   rollback: 'Roll this change back now?',
   pause: 'Pause the rollout of this change?',
   resume: 'Resume the rollout of this change?',
+  waive: 'Let this stage pass without reports?',
 } as const

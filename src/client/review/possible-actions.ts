@@ -42,6 +42,7 @@ export function possibleActions(
     ...offered('ratify', canRatify),
     ...offered('pause', steers && (rollout === 'running' || rollout === 'held')),
     ...offered('resume', steers && rollout === 'paused'),
+    ...offered('waive', change.waiver?.candidates.includes(person) === true),
     ...offered('rollback', hasGrant && !wayBack.asked.includes(person)),
   ]
 }

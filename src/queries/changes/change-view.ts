@@ -13,6 +13,7 @@ import { commentViews } from './conversation.js'
 import { explain, seatViews } from './explain.js'
 import { deadlineOf } from '../../state-machine/guard.js'
 import {
+  eligible,
   evaluateApprovals,
   whyDecisionFails,
   type Approvals,
@@ -20,7 +21,8 @@ import {
 import { lastUsedSeq } from '../../state-machine/replay-protection.js'
 import { rollbackView } from './rollback-view.js'
 import { rolloutSummary, rolloutView } from './rollout-view.js'
-import { isUnderReview } from '../../state-machine/state/change-index.js'
+import { evaluateWaiver, isWaivable, waivingRules } from '../../state-machine/stages/waiver.js'
+import { isRollingOut, isUnderReview } from '../../state-machine/state/change-index.js'
 import { isAction, type ChangeRow, type DecisionRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
 import type {
@@ -127,7 +129,7 @@ export function changeView(
     ...definedFields({ approvedAt, closed }),
     ...(activation !== undefined && { activation: shownActivation(activation) }),
     explanation: explain(context, change),
-    ...definedFields({ wayBack, review, rollout }),
+    ...definedFields({ wayBack, review, rollout, waiver: waiverView(context, change) }),
     ...(checks.length > 0 && { checks }),
     ...(revokedSigners.length > 0 && { revokedSigners }),
     nextSeq: (lastSeq ?? 0) + 1,
@@ -277,6 +279,15 @@ function reviewView(context: ReadContext, change: ChangeRow): ReviewView | undef
     seats: seatViews(context, ratifyingBinding(context, change), found, candidates),
     floor: found.floor,
   }
+}
+
+function waiverView(context: ReadContext, change: ChangeRow): ChangeView['waiver'] {
+  if (!isRollingOut(change) || !isWaivable(context, change)) return undefined
+  const binding = waivingRules(context, change)
+  const quorum = evaluateWaiver(context, change)
+  const { floor } = quorum
+  const candidates = eligible(context, change, binding).filter((one) => !floor.by.includes(one))
+  return { seats: seatViews(context, binding, quorum, candidates), floor, candidates }
 }
 
 /** A node's status lists at most this many. `countersign changes` lists all. */

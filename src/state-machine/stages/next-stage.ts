@@ -30,7 +30,8 @@ import {
   pause,
   resume,
 } from './rollout.js'
-import { agreedSelection, awaitedReports, countingTallies, selectsUnits } from './tallies.js'
+import { agreedSelection, countingTallies, selectsUnits } from './tallies.js'
+import { holdForReports, takeWaiver } from './waiver.js'
 
 function isNextDue(context: ReadContext, change: Staged): boolean {
   const { until } = change.rollout
@@ -41,7 +42,7 @@ function isNextDue(context: ReadContext, change: Staged): boolean {
 /** Returns what would block the next stage. These refusals are only shown, never recorded. */
 export function holdsOn(context: ReadContext, change: Staged): readonly Refusal[] {
   const holds = holdsOnDelivery(context, change)
-  const awaited = awaitedReports(context, change)
+  const awaited = holdForReports(context, change)
   if (awaited === null) return holds
   const { moves, selections = [] } = change.rollout
   const hasSelected = (selections.at(-1)?.index ?? 0) >= (moves.at(-1)?.index ?? 0)
@@ -86,7 +87,7 @@ export function nextStageAt(context: ReadContext, change: Staged): Ms | undefine
     frozenUntil(context, change) ?? 0,
   )
   const at = nextOpening(context.reader.binding(change).rules, from) ?? undefined
-  return at === context.state.logTime && awaitedReports(context, change) !== null ? undefined : at
+  return at === context.state.logTime && holdForReports(context, change) !== null ? undefined : at
 }
 
 /** Begins due stages in changeId order, before any write of the Tick, so that readers get values in order. */
@@ -161,6 +162,7 @@ export function pauseOrResume(
   const mismatch = checkContentDigest(change, body)
   if (mismatch !== null) return refuse(mismatch)
   if (!isRollingOut(change)) return refuse(nothingToHold(change))
+  if (body.withoutReports !== undefined) return takeWaiver(context, admitted, change, body)
   const isPaused = change.rollout.paused !== undefined
   if (isPaused === (action === 'pause')) {
     const text = isPaused ? machineText.pausedAlready : machineText.notPaused

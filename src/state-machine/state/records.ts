@@ -225,6 +225,8 @@ export interface DecisionRow {
   readonly result: Accepted
   /** Set on the request that paused or resumed a rollout: all people whose requests counted. */
   readonly enough?: readonly Id[]
+  /** Set on a `resume` that waives the reports of this stage (feature level 15). */
+  readonly withoutReports?: number
 }
 
 /** `comment/<changeId>@<index>`: a comment that is no part of a decision (feature level 14). Immutable. */

@@ -8,6 +8,7 @@ import {
   plainWords,
   stageText,
   verifiedComment,
+  waivedStageText,
   whyNotCounted,
   signedRating,
 } from '../../client/review/index.js'
@@ -69,7 +70,9 @@ function stepsOf(shown: OpenedChange): readonly Step[] {
     ...change.decisions.map((decision) => decisionStep(change, decision)),
     ...change.actions.map((action): Step => {
       const { index, at, person } = action
-      return { index, at, person, what: words[action.action], comment: verifiedComment(action) }
+      const waived = waivedStageText(action)
+      const what = waived === undefined ? words[action.action] : `asked ${waived}`
+      return { index, at, person, what, comment: verifiedComment(action) }
     }),
     ...(change.comments ?? []).map((comment) => commentStep(change, comment)),
     ...outcomeSteps(change),

@@ -2,7 +2,13 @@
 import { restoreId } from '../../approval/index.js'
 import { keepsRunningText } from '../../describe/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
-import { escapeLine, plainWords, selectionText, stageText } from '../../client/review/index.js'
+import {
+  escapeLine,
+  plainWords,
+  selectionText,
+  stageText,
+  waiverNeedsText,
+} from '../../client/review/index.js'
 import type { ChangeView, RolloutView } from '../../queries/index.js'
 import { Age } from '../parts/time.js'
 import { ReceiptButton } from '../values/receipt-button.js'
@@ -85,6 +91,7 @@ function Rollout({
       </ol>
       {selected !== undefined && <p>Selected units: {selected}</p>}
       {!isOver && <Obstacles change={change} obstacles={change.explanation.blocked} />}
+      {change.waiver !== undefined && <p>{waiverNeedsText(change)}</p>}
       {asked.length > 0 && (
         <p>
           {asked.map(escapeLine).join(', ')} asked to {state === 'paused' ? 'resume' : 'pause'} it.

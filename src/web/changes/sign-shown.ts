@@ -129,6 +129,7 @@ function composed(
       return composeAction({ ...signatory, action })
     case 'pause':
     case 'resume':
+    case 'waive':
       return composeStage({ ...signatory, action })
     default:
       return composeDecision({ ...signatory, decision: action })
@@ -145,4 +146,5 @@ export const actionLabels: Readonly<Record<ChangeAction, string>> = {
   rollback: 'Roll back',
   pause: 'Pause',
   resume: 'Resume',
+  waive: 'Pass without reports',
 }

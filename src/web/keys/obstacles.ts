@@ -92,7 +92,8 @@ export function actObstacle(
       anotherKey,
     )
   }
-  if (change === undefined || (act !== 'approve' && act !== 'ratify')) return null
+  if (change === undefined || (act !== 'approve' && act !== 'ratify' && act !== 'waive'))
+    return null
   const { countsFrom, state } = standing
   if (countsFrom === undefined ? state === 'waiting' : countsFrom > change.openedAt) {
     const from = countsFrom === undefined ? 'after its cool-off' : `from ${momentText(countsFrom)}`

@@ -60,6 +60,12 @@ const floor = {
   floorBy: as('by', texts),
 }
 
+const waiver = message(() => v1.Waiver, {
+  seats: list(seat),
+  floor: joined(message(() => v1.Waiver, floor)),
+  candidates: texts,
+})
+
 // ---- emergencies ------------------------------------------------------------------------------
 
 const reviewState = {
@@ -309,6 +315,8 @@ export const change = message(() => v1.Change, {
   rollout: optional(rollout),
   checks: optional(list(check)),
   revokedSigners: optional(list(text)),
+  waiver: optional(waiver),
+  stageWarnings: optional(list(text)),
   nextSeq: uint64,
   challenge: optional(message(() => v1.Challenge, { size: uint64, root: text })),
 }) satisfies Converts<ChangeView>

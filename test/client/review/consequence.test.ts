@@ -37,6 +37,7 @@ function standingOf(harness: StateMachineHarness, changeId: string): ChangeConte
 
 function sign(harness: StateMachineHarness, word: ChangeAction, person: string, changeId: string) {
   if (word === 'pause' || word === 'resume') return harness.steer(word, person, changeId)
+  if (word === 'waive') return harness.steer('resume', person, changeId, { withoutReports: 0 })
   if (word === 'withdraw' || word === 'activate' || word === 'rollback') {
     return harness.apply(harness.actionCommand(word, person, changeId))
   }

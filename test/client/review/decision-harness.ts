@@ -43,7 +43,7 @@ export function decisionHarness() {
     { share: 10, bake: '5m' },
     { share: 100, bake: '5m' },
   ]
-  const changes: Readonly<Record<ChangeAction, string>> = {
+  const changes: Readonly<Record<Exclude<ChangeAction, 'waive'>, string>> = {
     approve: reported,
     reject: made('reject', []),
     revoke: made('revoke', ['carol']),

@@ -617,6 +617,26 @@ const effects: readonly Story[] = [
     at15: 'CHECK_PENDING',
   },
   {
+    name: 'a stage passes without reports only for those who could approve the change',
+    run(scene) {
+      const by = [
+        { count: 1, group: 'operators' },
+        { count: 2, group: 'detectors' },
+      ]
+      const bake = { for: '15m', reports: { from: ['operators'] } }
+      scene.rules({ ...plain, bake, rollback: { plan: 'inverse', by } })
+      const changeId = scene.set({ a: 2 }, { stages })
+      scene.harness.tick(6 * minute)
+      return ['alice', 'bob', 'dave'].map((person) => {
+        scene.harness.steer('resume', person, changeId, { withoutReports: 0 })
+        scene.harness.tick()
+        return scene.value('a')
+      })
+    },
+    at14: [null, null, null],
+    at15: [null, null, 2],
+  },
+  {
     name: 'a plain value cannot pass for a sealed one',
     run(scene) {
       scene.rules(plain)

@@ -160,7 +160,7 @@ function statementFields(cluster: Cluster, statement: Statement, attach: Attach)
     case 'comment':
       return { ...revision, seq: index, commentDigest: attach(remark) }
     case 'stage':
-      return { ...content, seq: index, action }
+      return { ...content, seq: index, action, withoutReports: statement.withoutReports }
     case 'ack':
       return { seen: genesisHead }
     case 'risk':

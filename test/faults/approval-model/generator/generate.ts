@@ -160,6 +160,12 @@ export class Player {
       on(active.filter(isRollingOut), weight('detectors', 10), ({ change }) =>
         this.#chorus('tally', dice.some(detectors), change),
       ),
+      on(active.filter(isRollingOut).filter(mayWaive), 8, ({ change }, { stage }) =>
+        this.#chorus('stage', dice.some(humans), change, {
+          action: 'resume',
+          withoutReports: dice.pick([stage, stage, stage, 0, 1]),
+        }),
+      ),
     ]
   }
 
@@ -347,4 +353,9 @@ export class Player {
       }),
     }
   }
+}
+
+function mayWaive({ activated }: Change): boolean {
+  const { under, rules = [] } = activated ?? {}
+  return (under?.level ?? 0) >= 15 && rules.some(({ bake }) => bake?.reports)
 }

@@ -2,7 +2,7 @@
 import { guards, routeTo, rulesOver } from './effect.js'
 import { isRollingOut, isUnratified } from './ledger.js'
 import type { Case, Change, Ledger, Signature } from './ledger.js'
-import { decisions, tiersOf } from './quorum.js'
+import { decisions, judgeQuorum, tiersOf } from './quorum.js'
 import { isSame, isSetting, ms } from './terms.js'
 import type { Objections, Rule, RuleKind, Stages } from './terms.js'
 
@@ -137,7 +137,8 @@ function undoesRecentChange({ changes, now }: Ledger, { proposal }: Change): boo
 }
 
 /** A rollout goes on stage by stage, in its windows, and on the word of most nodes if its rules ask for reports. */
-export function* judgeWidening({ ledger, change, touches }: Case, stage: number): Objections {
+export function* judgeWidening(it: Case, stage: number): Objections {
+  const { ledger, change, touches } = it
   const { government, now } = ledger
   const isNext = stage > change.stage
   const due = (change.stageBegan ?? now) + ms(change.proposal.stages?.[change.stage]?.bake)
@@ -152,6 +153,16 @@ export function* judgeWidening({ ledger, change, touches }: Case, stage: number)
   const agrees = (one: Signature): boolean =>
     one.stage === change.stage && one.verdict === (isNext ? 'pass' : 'select')
   const voters = government.all('nodes').filter(({ role }) => role === 'voter')
-  if (2 * ledger.signers(change, agrees).length <= voters.length)
+  if (2 * ledger.signers(change, agrees).length <= voters.length && !(isNext && isWaived(it, due)))
     yield ['reports passed', 'most nodes have not agreed']
+}
+
+/** Those who signed for this very stage, after its time, would be enough to approve the change. */
+function isWaived(it: Case, due: number): boolean {
+  const signatures = it.change.signatures.flatMap((one): Signature[] => {
+    if (one.word === 'risk') return [one]
+    const waives = one.withoutReports === it.change.stage && one.at >= due
+    return waives ? [{ ...one, word: 'approve' }] : []
+  })
+  return [...judgeQuorum({ ...it, change: { ...it.change, signatures } }, 'approve')].length === 0
 }

@@ -86,6 +86,7 @@ export interface Statement {
   readonly outcome?: string
   readonly reads?: readonly string[]
   readonly verdict?: string
+  readonly withoutReports?: number
   readonly node?: string
 }
 
