@@ -21,14 +21,16 @@ export type { StandsIn } from './units/entries.js'
 export { countingReporters, membersOf } from './units/reporters.js'
 export { UnitRegistry, type RegistryOptions, type Taken } from './units/registry.js'
 export { relayCycleMs, reportClockSkewMsMax } from './units/limits.js'
-export { countsAgainst, standingsOf, stragglerOf, type History } from './units/standing.js'
+export { countsAgainst, type History } from './units/blame.js'
+export { recoveryOf, settled, survivorsOf } from './units/recovery.js'
+export { standingsOf, stragglerOf } from './units/standing.js'
 export {
   countsOf,
   failureOf,
   firstHarmOf,
+  hasLasted,
   lackOf,
   lacksUnit,
-  recoveryOf,
   reportersOf,
   type Criteria,
   type Failure,

@@ -2,11 +2,13 @@
 import { groupedBy } from '../../base/grouped-by.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
+import { isGoneBefore, type History } from './blame.js'
 import { Reach, type DeliveredChange } from './reach.js'
+import { isSettling, survivorsOf } from './recovery.js'
 import type { Reporter } from './reporters.js'
-import { standingsOf, stragglerOf, type History, type Standing } from './standing.js'
+import { standingsOf, stragglerOf, type Standing } from './standing.js'
 import type { Adoption, KnownUnit, Straggler } from './types.js'
-import { countsOf, lackOf, lacksUnit, reportersOf } from './verdicts.js'
+import { countsOf, lackOf, lacksUnit, reportersOf, type Criteria } from './verdicts.js'
 
 export interface AdoptionOptions {
   /** False while the node does not know all units yet, as after its start. */
@@ -28,21 +30,31 @@ export function* adoptionOf(
   const { delivery, rolledBackAt } = reach.change
   const standings = yield* standingsOf(reach, units)
   const readers = standings.filter(({ state }) => state !== 'elsewhere')
-  const shown = withoutRepeats(readers)
-  const counts = countsOf(shown)
+  const history: History = { changes: [], revisionAt: (time) => reach.loggedAt(time) }
+  const reporters = reportersOf(readers, () => true, { delivery, applied: 100, history })
+  const present = withoutRepeats(survivorsOf(reporters.flat(), rolledBackAt))
+  const counts = countsOf(present)
+  // A unit that was silent before the change is not waited for. It is still named, unless another has replaced it.
+  const uncounted = readers.filter(
+    ({ state, unit }) =>
+      state === 'unreporting' ||
+      (!unit.isReplaced && isGoneBefore(unit, delivery.moves[0]?.index ?? 0, history)),
+  )
   const byState = groupedBy(
-    shown.flatMap((one) => stragglerOf(one) ?? []),
+    [...present, ...withoutRepeats(uncounted)].flatMap((one) => stragglerOf(one) ?? []),
     ({ state }) => state,
   )
-  const reporting = shown.length - (byState.get('unreporting')?.length ?? 0)
   const isRollingOut =
     rolledBackAt === undefined && delivery.moves.length < (delivery.stages?.length ?? 1)
-  const waitsFor = isRollingOut ? waitOf(reach, readers, options) : null
-  const isEverywhere = reporting > 0 && counts.applied === counts.reached
+  const waitsFor = isRollingOut ? waitOf({ delivery, history }, readers, options) : null
+  const isEverywhere =
+    present.length > 0 &&
+    counts.applied === counts.reached &&
+    (rolledBackAt === undefined || !present.some(isSettling))
   return {
     changeId: delivery.changeId,
     of: rolledBackAt === undefined ? 'change' : 'rollback',
-    units: reporting,
+    units: present.length,
     ...counts,
     states: Object.fromEntries([...byState].map(([state, { length }]) => [state, length])),
     stragglers: statesInOrder.flatMap((state) => firstOf(byState.get(state) ?? [])),
@@ -64,14 +76,12 @@ function withoutRepeats(readers: readonly Standing[]): readonly Standing[] {
 }
 
 function waitOf(
-  reach: Reach,
+  { delivery, history }: Pick<Criteria, 'delivery' | 'history'>,
   readers: readonly Standing[],
   { reports }: AdoptionOptions,
 ): string | null {
   if (reports === undefined) return null
-  const { delivery } = reach.change
-  const revisionAt: History['revisionAt'] = (time) => reach.loggedAt(time)
-  const criteria = { delivery, applied: reports.applied, history: { changes: [], revisionAt } }
+  const criteria = { delivery, applied: reports.applied, history }
   const reporters = reportersOf(readers, reports.counts, criteria)
   const lack = lackOf(reporters, criteria)
   if (lack === null)

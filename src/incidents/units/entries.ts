@@ -3,7 +3,8 @@
  * its next run has begun. Each way is an entry. This file decides which entries describe the unit.
  */
 import type { Id, Ms, UnitReport } from '../../approval/index.js'
-import type { KnownUnit } from './types.js'
+import type { Run } from './services.js'
+import type { KnownUnit, Problem } from './types.js'
 
 /** One signing process. `…Tick` is a time on the registry's listening clock, which stops while its process does. */
 export interface Source {
@@ -24,6 +25,7 @@ export interface Entry {
   /** Null if the unit reports by itself. */
   readonly relay: Source | null
   readonly weight: number
+  readonly run: Run
   report: UnitReport
   everyMs: number
   /** The node that passed on the latest report; null if it came directly. */
@@ -31,7 +33,7 @@ export interface Entry {
   state: 'alive' | 'silent' | 'unknown' | 'left' | 'unreporting'
   problem: KnownUnit['problem']
   /** The death of an earlier run, which shows until this one has lasted for a while. */
-  death: { readonly problem: NonNullable<KnownUnit['problem']>; readonly untilTick: number } | null
+  death: { readonly problem: Problem; readonly untilTick: number } | null
   aliveSince: Ms
   changedAt: Ms
   revisionSince: Ms
@@ -42,7 +44,8 @@ export interface Entry {
 /** Reports whether what `signer` says of a person's unit counts wherever that of `other` does. */
 export type StandsIn = (signer: Id, other: Id, person: Id) => boolean
 
-export const personOf = ({ report, signer }: Entry): Id => report.person ?? signer
+export const personOf = ({ report, signer }: Pick<Entry, 'report' | 'signer'>): Id =>
+  report.person ?? signer
 
 /** Returns the entries that no better one replaces. */
 export function standing(entries: readonly Entry[], standsIn: StandsIn): readonly Entry[] {
@@ -88,23 +91,18 @@ function lastHeard({ state, relay, heardAt, problem }: Entry): Ms {
   return problem?.kind === 'silent' ? problem.since : relay.heardAt
 }
 
-function problemOf(entry: Entry): KnownUnit['problem'] {
+export function problemOf(entry: Entry): KnownUnit['problem'] {
   const { state, relay, problem, death, report, heardAt, everyMs } = entry
   if (state === 'silent' && relay === null) {
-    // A crash loop that ends in silence began with its first death.
-    return {
-      revision: report.revision,
-      since: heardAt + everyMs,
-      ...death?.problem,
-      kind: 'silent',
-    }
+    return { kind: 'silent', revision: report.revision, since: heardAt + everyMs }
   }
   return problem ?? death?.problem
 }
 
 export function knownOf(entry: Entry): KnownUnit {
-  const { report, state } = entry
+  const { report, state, run } = entry
   const problem = problemOf(entry)
+  const trouble = run.trouble ?? (problem?.kind === 'died' ? run.follows : undefined)
   return {
     unit: report.unit,
     ...(report.labels !== undefined && { labels: report.labels }),
@@ -112,9 +110,22 @@ export function knownOf(entry: Entry): KnownUnit {
     person: personOf(entry),
     reads: report.reads,
     revision: report.revision,
+    startedAt: entry.aliveSince,
     revisionSince: entry.revisionSince,
     heardAt: lastHeard(entry),
-    presence: state === 'unknown' || state === 'unreporting' ? state : 'reporting',
+    presence: state === 'alive' || state === 'silent' ? 'reporting' : state,
     ...(problem !== undefined && { problem }),
+    ...(trouble !== undefined && { trouble }),
+    ...(run.stops.length > 0 && { stops: run.stops }),
+    ...(run.service.isSettling(entry) && { isSettling: true }),
   }
+}
+
+/** Counts the runs that have been heard since the latest of them began. The others have ended. */
+export function countProcesses(entries: readonly Entry[], signer: Id): number {
+  const runs = entries.filter(
+    (one) => one.signer === signer && one.relay === null && one.state === 'alive',
+  )
+  const begunAt = Math.max(...runs.map(({ aliveSince }) => aliveSince))
+  return runs.filter(({ heardAt }) => heardAt > begunAt).length
 }

@@ -6,8 +6,19 @@ import {
   type ReportBody,
   type UnitReport,
 } from '../../approval/index.js'
-import { knownOf, standing, type Entry, type Source, type StandsIn } from './entries.js'
+import { groupedBy } from '../../base/grouped-by.js'
+import {
+  knownOf,
+  standing,
+  countProcesses,
+  problemOf,
+  type Entry,
+  type Source,
+  type StandsIn,
+} from './entries.js'
 import * as limits from './limits.js'
+import { Room } from './room.js'
+import { hasNeverRun, replacedAmong, Service, serviceKeyOf } from './services.js'
 import type { KnownUnit } from './types.js'
 
 /** The time without a report after which its sender counts as silent. */
@@ -43,6 +54,7 @@ export class UnitRegistry {
   readonly #options: RegistryOptions
   readonly #standsIn: StandsIn
   readonly #units = new Map<string, Entry[]>()
+  readonly #services = new Map<string, Service>()
   readonly #sources = new Map<string, Source>()
   readonly #peers = new Map<string, { readonly tick: number; readonly backTick: number }>()
   readonly #missedTicks = new Map<Id, number>()
@@ -104,24 +116,31 @@ export class UnitRegistry {
     }
   }
 
-  /** Returns the same array until something is heard or changes. Units that have left are not in it. */
+  /** Returns the same array until something is heard or changes. A unit that has left is in it until it is replaced. */
   units(): readonly KnownUnit[] {
     if (this.#list !== null) return this.#list
-    const list: KnownUnit[] = []
+    const present = new Map<Entry, KnownUnit>()
     const names = new Set<string>()
     const unreporting: Entry[] = []
     for (const entries of this.#units.values()) {
       for (const entry of standing(entries, this.#standsIn)) {
         if (entry.state === 'unreporting') unreporting.push(entry)
-        else {
-          if (this.#room.unreporting.used > 0) names.add(entry.report.unit)
-          if (entry.state !== 'left') list.push(knownOf(entry))
-        }
+        else if (this.#room.unreporting.used > 0) names.add(entry.report.unit)
+        if (entry.state === 'unreporting' || entry.state === 'left') continue
+        const processes = entries.length > 1 ? countProcesses(entries, entry.signer) : 1
+        present.set(entry, processes > 1 ? { ...knownOf(entry), processes } : knownOf(entry))
       }
     }
-    // A unit that reports also watches, often at another node and without a token.
-    for (const entry of unreporting) if (!names.has(entry.report.unit)) list.push(knownOf(entry))
-    return (this.#list = list)
+    for (const own of groupedBy([...present.keys()], ({ run }) => run.service).values()) {
+      for (const gone of replacedAmong(own))
+        present.set(gone, { ...knownOf(gone), isReplaced: true })
+    }
+    return (this.#list = [
+      ...present.values(),
+      ...[...this.#services.values()].flatMap((service) => service.vacancies()),
+      // A unit that reports also watches, often at another node and without a token.
+      ...unreporting.filter(({ report }) => !names.has(report.unit)).map(knownOf),
+    ])
   }
 
   /** False while units may be missing because the registry has just started. No relay can prolong that by much. */
@@ -146,8 +165,15 @@ export class UnitRegistry {
     const entry = kept.find(({ state }) => state !== 'left') ?? kept[0]
     if (entry === undefined || entry.state === 'unknown') return undefined
     const { unit, labels, reads, revision, person, problem } = knownOf(entry)
-    const report = { unit, ...(labels !== undefined && { labels }), reads, revision, person }
-    if (entry.state === 'left') return { ...report, presence: 'left' }
+    const left = entry.state === 'left' && { presence: entry.state }
+    const report = {
+      unit,
+      ...(labels !== undefined && { labels }),
+      reads,
+      revision,
+      person,
+      ...left,
+    }
     if (problem === undefined) return report
     const { since, ...rest } = problem
     return { ...report, problem: { ...rest, forMs: Math.max(0, Math.round(now - since)) } }
@@ -181,15 +207,26 @@ export class UnitRegistry {
           one.relay === relay &&
           (relay !== null || one.report.run === report.run),
       )
-    const entry = heard(known, report, arrival, { now, tick: now - this.#pausedMs })
+    const tick = now - this.#pausedMs
+    const isSameRun = known !== undefined && (known.state !== 'left' || report.presence === 'left')
+    const run = isSameRun ? known.run : this.#serviceOf({ signer, report }, tick).newRun()
+    const entry = heard(known, report, { ...arrival, run }, { now, tick })
     if (known?.weight === entry.weight && roomFor(known) === roomFor(entry)) {
+      run.service.heard(entry, known)
       Object.assign(known, entry)
     } else {
       if (known !== undefined) this.#remove(key, known)
       if (!this.#add(key, entry)) return false
+      run.service.heard(entry, known)
     }
     if (entry.changedAt === now) this.#options.changed?.(key)
     return true
+  }
+
+  #serviceOf(entry: Pick<Entry, 'signer' | 'report'>, tick: number): Service {
+    const key = serviceKeyOf(entry)
+    const isOlderThanRegistry = tick - this.#options.startedAt < unrepeatedMs
+    return this.#services.get(key) ?? new Service({ key, isOlderThanRegistry })
   }
 
   #add(key: string, entry: Entry): boolean {
@@ -203,6 +240,8 @@ export class UnitRegistry {
     if (!this.#room[roomFor(entry)].take(entry.signer, entry.weight)) return false
     this.#units.set(key, [...(this.#units.get(key) ?? []), entry])
     if (entry.relay !== null && roomFor(entry) === 'units') entry.relay.entries += 1
+    const { service } = entry.run
+    if (service.entries++ === 0) this.#services.set(service.key, service)
     return true
   }
 
@@ -212,6 +251,7 @@ export class UnitRegistry {
     else this.#units.set(key, others)
     this.#room[roomFor(entry)].release(entry.signer, entry.weight)
     if (entry.relay !== null && roomFor(entry) === 'units') entry.relay.entries -= 1
+    if (--entry.run.service.entries === 0) this.#services.delete(entry.run.service.key)
     this.#list = null
   }
 
@@ -224,6 +264,8 @@ export class UnitRegistry {
       return
     }
     entry.state = next
+    const silence = next === 'silent' && state !== next ? problemOf(entry) : undefined
+    if (silence !== undefined) entry.run.service.failed(entry, silence)
     if (death !== null && entry.heardTick > death.untilTick) entry.death = null
     if (state === next && death === entry.death) return
     this.#list = null
@@ -257,9 +299,11 @@ export class UnitRegistry {
           one.aliveSince >= dead.heardAt,
       )
     if (heir === undefined) return false
+    if (hasNeverRun(dead)) return true
     const since = Math.min(dead.heardAt + dead.everyMs, heir.aliveSince)
-    const died = { kind: 'died', revision: dead.report.revision, since } as const
-    const problem = heir.death?.problem ?? dead.death?.problem ?? died
+    const problem = { kind: 'died', revision: dead.report.revision, since } as const
+    dead.run.service.failed(dead, problem)
+    heir.run.follows = dead.run.trouble
     heir.death = { problem, untilTick: tick + silenceMsOf(heir.everyMs) }
     this.#options.changed?.(key)
     return true
@@ -294,7 +338,7 @@ function relayedState(entry: Entry, relay: Source, tick: number): Entry['state']
 function heard(
   known: Entry | undefined,
   report: UnitReport,
-  { signer, relay, everyMs, through }: Arrival,
+  { signer, relay, everyMs, through, run }: Arrival & Pick<Entry, 'run'>,
   { now, tick }: { readonly now: Ms; readonly tick: number },
 ): Entry {
   const state = stateOf(report, relay)
@@ -305,6 +349,7 @@ function heard(
   return {
     signer,
     relay,
+    run,
     weight: 1 + Math.floor(textBytesOf(report) / 512),
     report,
     everyMs,
@@ -314,7 +359,7 @@ function heard(
     death: known?.death ?? null,
     aliveSince: known === undefined || isBack ? now : known.aliveSince,
     changedAt: isSame ? known.changedAt : now,
-    revisionSince: isSameRevision ? known.revisionSince : now,
+    revisionSince: isSameRevision && !isBack ? known.revisionSince : now,
     heardAt: now,
     heardTick: tick,
   }
@@ -336,36 +381,3 @@ function problemAfter(
 
 const roomFor = ({ state }: Entry): 'units' | 'unreporting' =>
   state === 'unreporting' ? state : 'units'
-
-/** Counts what each signer holds. One that has no room is refused, and takes none from another. */
-class Room {
-  readonly #perSignerMax: number
-  readonly #max: number
-  readonly #usedBy = new Map<Id, number>()
-  used = 0
-
-  constructor(perSignerMax: number, max: number) {
-    this.#perSignerMax = perSignerMax
-    this.#max = max
-  }
-
-  take(signer: Id, weight: number): boolean {
-    const own = (this.#usedBy.get(signer) ?? 0) + weight
-    if (own > this.#perSignerMax) return false
-    if (own > limits.unitsReserved && this.used + weight > this.#max) return false
-    this.#usedBy.set(signer, own)
-    this.used += weight
-    return true
-  }
-
-  holds(signer: Id): boolean {
-    return this.#usedBy.has(signer)
-  }
-
-  release(signer: Id, weight: number): void {
-    const own = (this.#usedBy.get(signer) ?? 0) - weight
-    if (own > 0) this.#usedBy.set(signer, own)
-    else this.#usedBy.delete(signer)
-    this.used -= weight
-  }
-}

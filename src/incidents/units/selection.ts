@@ -5,7 +5,7 @@ import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
-import { independentOf, isEvidence, type Reporters } from './verdicts.js'
+import { independentOf, isEvidence, isHeir, type Reporters } from './verdicts.js'
 
 const ppmPerPercent = 10_000
 
@@ -20,6 +20,8 @@ export function* selectionOf(
   share: number,
 ): Steps<Selection | null> {
   const live = reporters.flat().filter(isLive)
+  const heirs = begunAtOf(reach, share) === Infinity ? [] : live.filter(isHeir)
+  if (heirs.length > 0) return selectionOfHeirs(reach, heirs, sharedNamesOf(live))
   const names = [...new Set(live.map(nameOf))]
   const ranked = yield* reach.map(names, (name) => ({ name, position: reach.positionOf(name) }))
   ranked.sort((a, b) => a.position - b.position)
@@ -36,10 +38,36 @@ export function* selectionOf(
     const independent = independentOf(reporters, willHave).filter(
       (one) => isLive(one) && !isSelected(one) && !shared.has(nameOf(one)),
     )
-    if (independent.length === 0) return selection
+    if (independent.length === 0) return selection && byNames(selection, reach, ranked)
     // It goes first, since a selection has room for few names.
     standIns = [...firstOf(reach, independent), ...standIns]
   }
+}
+
+/** A lost place goes to the unit that has taken it, so the change reaches no further part of the fleet. */
+function selectionOfHeirs(
+  reach: Reach,
+  heirs: readonly Standing[],
+  shared: ReadonlySet<string>,
+): Selection | null {
+  // A liar could otherwise call honest units the heirs of its own.
+  const names = [...new Set(heirs.map(nameOf))].filter((name) => !shared.has(name))
+  const units = names.sort(compareCodeUnits).slice(0, limits.unitsAddedMax)
+  const { cutPpm = 0 } = reach.change.delivery.selections?.at(-1) ?? {}
+  return units.length === 0 ? null : { cutPpm, units }
+}
+
+/** Names the units of the cut if they are few, because a cut also reaches some of those that start later. */
+function byNames(selection: Selection, reach: Reach, ranked: Choice['ranked']): Selection {
+  const { cutPpm = 0, units: before = [] } = reach.change.delivery.selections?.at(-1) ?? {}
+  const added = ranked
+    .filter(({ position }) => position >= cutPpm && position < selection.cutPpm)
+    .map(({ name }) => name)
+    .filter((name) => !before.includes(name))
+  const units = [...selection.units, ...added].sort(compareCodeUnits)
+  // Half of the names are kept for heirs.
+  const room = Math.min(limits.unitsAddedMax, limits.selectedUnitsMax / 2 - before.length)
+  return units.length > room ? selection : { cutPpm, units }
 }
 
 interface Choice {
@@ -128,7 +156,7 @@ function candidatesOf(reach: Reach, own: readonly Standing[], share: number): re
   const ofStage = own.filter(({ at }) => at !== undefined && at >= begunAt)
   if (ofStage.some(isEvidence)) return []
   const unreached = own.filter((one) => one.at === undefined && isLive(one))
-  const healthy = unreached.filter(({ unit }) => unit.problem === undefined)
+  const healthy = unreached.filter((one) => one.unit.problem === undefined && !one.hasOlderProblem)
   return healthy.length > 0 || ofStage.length > 0 ? healthy : unreached
 }
 

@@ -9,6 +9,21 @@ import type {
   UnitProblemKind,
 } from '../../approval/index.js'
 
+export type Problem = UnitProblem & { readonly since: Ms }
+
+/** Failures between which no run has lasted, such as a crash loop. They have one cause, which came before the first. */
+export interface Trouble {
+  readonly first: Problem
+  /** The revisions with which it has failed. */
+  readonly revisions: readonly Revision[]
+  readonly lastAt: Ms
+  readonly isRepeated: boolean
+  /** How long the latest failed run had had its values. */
+  readonly lifeMs: number
+  /** The latest revision that the service had run well, for much longer than that. */
+  readonly wellRevision: Revision
+}
+
 /** One unit as one reporter describes it. Times are on the clock of the node or edge that holds it. */
 export interface KnownUnit extends Reader {
   /** The person who signed the report. */
@@ -17,12 +32,24 @@ export interface KnownUnit extends Reader {
   readonly person: Id
   readonly reads: readonly string[]
   readonly revision: Revision
+  /** When this run was first heard. */
+  readonly startedAt: Ms
   /** When it was first heard with this revision. */
   readonly revisionSince: Ms
   readonly heardAt: Ms
   /** `unknown`: the node or edge that reports for it is silent. `unreporting`: it reads, and sends no reports. */
-  readonly presence: 'reporting' | 'unknown' | 'unreporting'
-  readonly problem?: UnitProblem & { readonly since: Ms }
+  readonly presence: 'reporting' | 'unknown' | 'unreporting' | 'left'
+  readonly problem?: Problem
+  /** What its problem, or its leaving, belongs to. */
+  readonly trouble?: Trouble
+  /** The earlier runs in its place that were stopped in quick succession, oldest first. They may have other names. */
+  readonly stops?: readonly KnownUnit[]
+  /** It follows a failed run, and has not lasted long enough to show that it is well. */
+  readonly isSettling?: true
+  /** It is gone, and a unit with another name has come. */
+  readonly isReplaced?: true
+  /** Set if several processes report under this name at once. */
+  readonly processes?: number
 }
 
 /** A unit that does not run a change as it should. `pending`: it is reached, and has not applied it yet. */

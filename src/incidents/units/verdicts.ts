@@ -4,15 +4,10 @@
  */
 import type { Delivery, Id, Ms, Revision, UnitCounts } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
+import { countsAgainst, isGoneBefore, isProblemOlder, type History } from './blame.js'
+import { withPlaces } from './places.js'
 import type { Reporter } from './reporters.js'
-import {
-  countsAgainst,
-  isGoneBefore,
-  isProblemOlder,
-  isReached,
-  type History,
-  type Standing,
-} from './standing.js'
+import { isReached, type Standing } from './standing.js'
 import type { KnownUnit } from './types.js'
 
 /** The standings of each reporter's units. */
@@ -27,7 +22,7 @@ export interface Criteria {
 
 /**
  * Groups the units of the reporters that count. Units that were no longer heard before the change was activated are left
- * out: they are gone, and say nothing about it.
+ * out: they are gone, and say nothing about it. So are those that have been replaced, unless the change is to blame.
  */
 export function reportersOf(
   standings: readonly Standing[],
@@ -35,19 +30,20 @@ export function reportersOf(
   { delivery, history }: Criteria,
 ): Reporters {
   const activatedAt = delivery.moves[0]?.index ?? 0
-  const present = standings.filter(
-    ({ unit }) => unit.presence !== 'unreporting' && !isGoneBefore(unit, activatedAt, history),
-  )
+  const present = standings.filter((one) => {
+    const { unit } = one
+    if (unit.presence === 'unreporting' || isGoneBefore(unit, activatedAt, history)) return false
+    return unit.isReplaced !== true || countsAgainst(one, history)
+  })
   // A unit that has fallen silent since then is waited for, so that a stage cannot pass because reports have stopped.
-  const marked = present.map((one): Standing =>
-    one.state !== 'silent' && isProblemOlder(one, history)
+  const marked = (one: Standing): Standing =>
+    one.state !== 'silent' && isProblemOlder(one, history) && !countsAgainst(one, history)
       ? { ...one, hasOlderProblem: true }
-      : one,
-  )
-  return [...groupedBy(marked, ({ unit }) => unit.signer)].flatMap(([signer, all]) =>
+      : one
+  return [...groupedBy(present, ({ unit }) => unit.signer)].flatMap(([signer, all]) =>
     [...groupedBy(all, ({ unit }) => unit.person)]
       .filter(([person]) => counts({ signer, person }))
-      .map(([, own]) => own),
+      .map(([, own]) => withPlaces(own, delivery, history).map(marked)),
   )
 }
 
@@ -77,7 +73,7 @@ export interface Failure {
 /** Returns null unless more of some reporter's reached units have failed than the rule allows. */
 export function failureOf(reporters: Reporters, { applied, history }: Criteria): Failure | null {
   const failures = reporters.flatMap((own): Failure[] => {
-    const blamed = own.filter((one) => countsAgainst(one, history))
+    const blamed = own.filter((one) => isEvidence(one) && countsAgainst(one, history))
     if (blamed.length === 0) return []
     const reached = own.filter(isEvidence).length
     const isTooMany = ({ length }: readonly Standing[]): boolean =>
@@ -119,10 +115,13 @@ function missedAt({ problem, heardAt }: KnownUnit): Ms {
 }
 
 export function firstHarmOf(failed: readonly Standing[]): Ms {
-  return failed.reduce((first, { unit }) => Math.min(first, unit.problem?.since ?? first), Infinity)
+  return failed.reduce(
+    (first, { unit }) => Math.min(first, (unit.trouble?.first ?? unit.problem)?.since ?? first),
+    Infinity,
+  )
 }
 
-const isEnough = (good: number, all: number, percent: number): boolean =>
+export const isEnough = (good: number, all: number, percent: number): boolean =>
   good * 100 >= all * percent
 
 /** Returns the units that the current stage has added, or that have its labels, except those with an older problem. */
@@ -142,8 +141,10 @@ function unitsOfStage(own: readonly Standing[], delivery: Delivery): readonly St
 }
 
 /** True for a reader that a later selection may add. One that has fallen silent is waited for. */
-const isAwaited = ({ at, state, unit: { problem } }: Standing): boolean =>
-  state !== 'elsewhere' && at === undefined && (problem === undefined || problem.kind === 'silent')
+function isAwaited({ at, state, hasOlderProblem, unit: { problem } }: Standing): boolean {
+  if (state === 'elsewhere' || at !== undefined || hasOlderProblem) return false
+  return problem === undefined || problem.kind === 'silent'
+}
 
 const keysOf = (own: readonly Standing[]): readonly Id[] =>
   own.slice(0, 1).flatMap(({ unit }) => [unit.signer, unit.person])
@@ -166,9 +167,12 @@ export function independentOf(
 const isShare = ({ stages, moves }: Delivery): boolean =>
   'share' in (stages?.[moves.length - 1] ?? {})
 
-/** True if the current stage has no unit, or needs an independent one. */
+export const isHeir = ({ state }: Standing): boolean => state === 'heir'
+
+/** True if the current stage has no unit, or needs an heir or an independent one. */
 export function lacksUnit(reporters: Reporters, delivery: Delivery): boolean {
   if (reporters.every((own) => unitsOfStage(own, delivery).length === 0)) return true
+  if (reporters.some((own) => own.some(isHeir))) return true
   return isShare(delivery) && independentOf(reporters).length > 0
 }
 
@@ -192,11 +196,24 @@ export function lackOf(
     )
     if (isEnough(good.length, units.length, applied)) continue
     const person = units[0]?.unit.person ?? ''
-    return `${good.length} of ${units.length} units of ${person} have applied it, and ${applied} % must`
+    return `${good.length} of ${units.length} units of ${person} have applied it, and ${applied} % must${leftText(units)}`
   }
   const others = isShare(delivery) ? independentOf(reporters) : []
   if (others.length === 0) return null
   return `all its units depend on one key, so it needs one that does not: ${awaitedText(others)}`
+}
+
+function leftText(units: readonly Standing[]): string {
+  const names = units.filter(({ state }) => state === 'left').map(({ unit }) => unit.unit)
+  if (names.length === 0) return ''
+  return `; ${names.slice(0, 3).join(', ')} stopped with it, and may have been harmed`
+}
+
+/** True if half of each reporter's units in the stage have run since then. Others may have been restarted unseen. */
+export function hasLasted(reporters: Reporters, delivery: Delivery, since: Ms): boolean {
+  return reporters
+    .map((own) => unitsOfStage(own, delivery))
+    .every((all) => 2 * all.filter(({ unit }) => unit.startedAt <= since).length >= all.length)
 }
 
 function awaitedText(awaited: readonly Standing[]): string {
@@ -220,22 +237,4 @@ function emptinessOf(reporters: Reporters, { stages, moves }: Delivery): string 
   const awaited = readers.filter(isAwaited)
   if (awaited.length > 0) return awaitedText(awaited)
   return readers.some(isEvidence) ? null : 'all its units had a problem before they got it'
-}
-
-/**
- * Says how many of the units that had a rolled-back change run the old values and are healthy. `most`: as many of each
- * reporter as the rule asks for. Units whose problem is older than the change are not waited for.
- */
-export function recoveryOf(
-  reporters: Reporters,
-  { applied, history }: Criteria,
-): 'all' | 'most' | 'few' | 'nobody had it' {
-  const counts = reporters
-    .map((own) => countsOf(own.filter((one) => !isProblemOlder(one, history))))
-    .filter(({ reached }) => reached > 0)
-  if (counts.length === 0) return 'nobody had it'
-  const has = (percent: number): boolean =>
-    counts.every((own) => isEnough(own.applied, own.reached, percent))
-  if (has(100)) return 'all'
-  return has(applied) ? 'most' : 'few'
 }

@@ -13,6 +13,9 @@ import {
   reportersOf,
   selectionOf,
   standingsOf,
+  hasLasted,
+  settled,
+  survivorsOf,
   type Criteria,
   type Failure,
   type History,
@@ -31,7 +34,7 @@ export type Conclusion =
 export interface Situation {
   readonly nowMs: Ms
   readonly units: readonly KnownUnit[]
-  /** The units that have a problem. */
+  /** The units that have a problem, or have been stopped more than once. */
   readonly troubled: readonly KnownUnit[]
   readonly history: History
   readonly reads: Pick<MachineReads, 'get'>
@@ -46,6 +49,8 @@ const followRecoveryMs = 60 * 60 * 1000
 const silenceWaitMsMax = 30_000
 /** The selected units may only seem gone: after a network failure, a restarted node hears them one by one. */
 const selectAgainAfterMs = 5000
+/** The step of a delivery that has been undone. */
+const afterRollback = -1
 const anyReporter = { from: [], applied: 100 }
 
 export class Conclusions {
@@ -78,8 +83,15 @@ export class Conclusions {
     if (rollback !== undefined && (!isRecovering || nowMs > rollback.at + followRecoveryMs)) {
       return null
     }
-    const troubled = yield* standingsOf(reach, situation.troubled)
-    const blamed = troubled.filter((one) => countsAgainst(one, history))
+    const terms = reports ?? anyReporter
+    const criteria = { delivery, applied: terms.applied, history }
+    const isRollingOut = delivery.moves.length < (delivery.stages?.length ?? 1)
+    const isWatched = isRecovering || (reports !== undefined && isRollingOut)
+    const counts = countingReporters(situation.reads, terms)
+    // Most changes only bake, and need no look at the healthy units.
+    const some = yield* standingsOf(reach, isWatched ? situation.units : situation.troubled)
+    let reporters = reportersOf(some, counts, criteria)
+    const blamed = reporters.flatMap((own) => own.filter((one) => countsAgainst(one, history)))
     if (blamed.length > 0) {
       this.#harmedAt.set(
         changeId,
@@ -88,15 +100,10 @@ export class Conclusions {
     } else if (!isRecovering) this.#harmedAt.delete(changeId)
     const isAnySilent = blamed.some(({ state }) => state === 'silent')
     if (!isAnySilent) this.#silenceCountsAt.delete(changeId)
-    const isRollingOut = delivery.moves.length < (delivery.stages?.length ?? 1)
-    // Most changes only bake, and need no look at the healthy units.
-    if (!isRecovering && (reports === undefined || (!isRollingOut && blamed.length === 0))) {
-      return null
+    if (!isWatched) {
+      if (reports === undefined || blamed.length === 0) return null
+      reporters = reportersOf(yield* standingsOf(reach, situation.units), counts, criteria)
     }
-    const terms = reports ?? anyReporter
-    const criteria = { delivery, applied: terms.applied, history }
-    const standings = yield* standingsOf(reach, situation.units)
-    const reporters = reportersOf(standings, countingReporters(situation.reads, terms), criteria)
     if (isRecovering) return this.#recovery(change, reporters, criteria, nowMs)
     const failure = failureOf(reporters, criteria)
     if (failure !== null) {
@@ -127,16 +134,31 @@ export class Conclusions {
     criteria: Criteria,
     nowMs: Ms,
   ): Conclusion | null {
-    const hasRecovered = {
+    const harmedAt = this.#harmedAt.get(changeId)
+    const survivors = reporters.map((own) => survivorsOf(own, rollback?.index))
+    const isAnyLeft = survivors.some(({ length }) => length > 0)
+    const isEnough = {
       all: true,
       most: nowMs >= (rollback?.at ?? 0) + waitForAllMs,
       few: false,
-      'nobody had it': reports !== undefined,
-    }[recoveryOf(reporters, criteria)]
-    if (!hasRecovered) return null
-    const harmedAt = this.#harmedAt.get(changeId)
+      'nobody had it': reports !== undefined && (isAnyLeft || harmedAt === undefined),
+    }
+    if (!isEnough[recoveryOf(survivors, criteria)]) {
+      this.#good.delete(changeId)
+      return null
+    }
+    // The recovery is dated from when the units ran again, and signed once they have lasted.
+    const sinceMs = this.#goodSince(changeId, afterRollback, nowMs)
+    if (!isEnough[recoveryOf(survivors.map(settled), criteria)]) return null
     const harm = harmedAt === undefined ? {} : { harmedAt: Math.floor(harmedAt) }
-    return { kind: 'tally', tally: { ...tallyOf('recovered', reporters, nowMs), ...harm } }
+    return { kind: 'tally', tally: { ...tallyOf('recovered', survivors, sinceMs), ...harm } }
+  }
+
+  #goodSince(changeId: Hex16, step: number, nowMs: Ms): Ms {
+    const known = this.#good.get(changeId)
+    const sinceMs = known?.step === step ? known.sinceMs : nowMs
+    this.#good.set(changeId, { step, sinceMs })
+    return sinceMs
   }
 
   *#stage(
@@ -162,15 +184,13 @@ export class Conclusions {
         selection && { kind: 'tally', tally: { ...tallyOf('select', reporters, nowMs), selection } }
       )
     }
-    const step = moves.length + selections.length
-    const known = this.#good.get(changeId)
-    const sinceMs = known?.step === step ? known.sinceMs : nowMs
-    this.#good.set(changeId, { step, sinceMs })
+    const sinceMs = this.#goodSince(changeId, moves.length + selections.length, nowMs)
     const dueMs = sinceMs + durationMs(stage.bake)
     // Units must be heard after the stage's time, so that one that has just died cannot pass it.
     if (nowMs < dueMs || !wants.includes('pass') || lackOf(reporters, criteria, dueMs) !== null) {
       return null
     }
+    if (!hasLasted(reporters, delivery, nowMs - durationMs(stage.bake))) return null
     const selects = next !== undefined && 'share' in next && next !== stages.at(-1)
     const selection = selects ? yield* selectionOf(reach, reporters, next.share) : null
     const tally = { ...tallyOf('pass', reporters, sinceMs), ...(selection && { selection }) }

@@ -116,7 +116,9 @@ export class UnitResponder {
     const situation: Situation = {
       nowMs: clock.wallMs(),
       units: units.units(),
-      troubled: units.units().filter(({ problem }) => problem !== undefined),
+      troubled: units
+        .units()
+        .filter(({ problem, stops = [] }) => problem !== undefined || stops.length > 1),
       history: { changes: changes.map(({ reach }) => reach), revisionAt: this.#recent.revisionAt },
       reads: machine.reads,
       isSignalGood,

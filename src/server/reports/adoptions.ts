@@ -96,7 +96,12 @@ export function* countStragglers(
   port: UnitsPort,
   changes: readonly DeliveredChange[],
 ): Steps<number> {
-  const reporting = port.units().filter(({ presence }) => presence !== 'unreporting')
+  const reporting = port
+    .units()
+    .filter(
+      ({ presence, isReplaced }) =>
+        presence !== 'unreporting' && presence !== 'left' && !isReplaced,
+    )
   const stragglers = new Set<KnownUnit>()
   for (const change of changes) {
     const reach = reachOf(port, change)

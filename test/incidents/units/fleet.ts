@@ -1,8 +1,9 @@
 /** Units and a staged change, for tests of the pure evaluation. The change is activated at revision 10. */
 import type { Delivery, Selection, Stage, UnitProblemKind } from '../../../src/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
+import type { History } from '../../../src/incidents/units/blame.js'
 import { Reach } from '../../../src/incidents/units/reach.js'
-import { standingsOf, type History } from '../../../src/incidents/units/standing.js'
+import { standingsOf } from '../../../src/incidents/units/standing.js'
 import type { KnownUnit } from '../../../src/incidents/units/types.js'
 import { reportersOf } from '../../../src/incidents/units/verdicts.js'
 
@@ -14,7 +15,7 @@ export function unit(name: string, fields: Partial<KnownUnit> = {}): KnownUnit {
   const person = fields.person ?? 'shop'
   return {
     ...{ unit: name, signer: person, person, reads: ['/prod/'], presence: 'reporting' },
-    ...{ revision: 5, revisionSince: 0, heardAt: 100_000, ...fields },
+    ...{ revision: 5, startedAt: 0, revisionSince: 0, heardAt: 100_000, ...fields },
   }
 }
 

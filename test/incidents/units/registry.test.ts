@@ -71,8 +71,9 @@ await t.test('a new run is a death, unless the old one has left or still reports
   t.same(crashed.statesAt(6000), ['well'], 'the new run has lasted')
 
   const restarted = setup()
+  restarted.own(0, { run: 'a' })
   restarted.own(0, { run: 'a', presence: 'left' })
-  t.same(restarted.statesAt(100), [])
+  t.same(restarted.statesAt(100), ['left'])
   restarted.own(500, { run: 'b' })
   t.same(restarted.statesAt(1600), ['well'])
   t.same(restarted.statesAt(5000), ['silent'], 'leaving explains only the end of that run')

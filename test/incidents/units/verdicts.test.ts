@@ -1,8 +1,9 @@
 import fc from 'fast-check'
 import t from 'tap'
 import type { KnownUnit, Reach } from '../../../src/incidents/index.js'
-import { countsAgainst } from '../../../src/incidents/units/standing.js'
-import { failureOf, lackOf, recoveryOf } from '../../../src/incidents/units/verdicts.js'
+import { countsAgainst } from '../../../src/incidents/units/blame.js'
+import { recoveryOf } from '../../../src/incidents/units/recovery.js'
+import { failureOf, lackOf } from '../../../src/incidents/units/verdicts.js'
 import '../../support/property-seed.js'
 import {
   canary,

@@ -61,7 +61,13 @@ class Node extends StateMachineHarness {
   async hear(unit: string, fields: Partial<KnownUnit> = {}): Promise<readonly Command[]> {
     const heardAt = this.clock.wallMs()
     const reporter = { signer: 'bob', person: 'bob', presence: 'reporting' } as const
-    const running = { reads: ['/prod/'], revision: 1, revisionSince: heardAt, heardAt }
+    const running = {
+      reads: ['/prod/'],
+      revision: 1,
+      startedAt: 0,
+      revisionSince: heardAt,
+      heardAt,
+    }
     this.#units = [{ unit, ...reporter, ...running, ...fields }]
     this.clock.pass(roundMs)
     // The next round begins only after the promise of this one has settled.

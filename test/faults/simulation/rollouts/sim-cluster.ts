@@ -2,8 +2,8 @@
  * Three nodes with the real registry and signer, on one real state machine in virtual time. Raft is not simulated: a
  * change of leader is a time in which statements are lost and the log stands still.
  */
-import type { Stage } from '../../../../src/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
+import { adoptionOf, type Adoption, type Reach } from '../../../../src/incidents/index.js'
 import { UnitRegistry, type HeardReport } from '../../../../src/incidents/units/registry.js'
 import type { AppliedListener, Statement } from '../../../../src/node/ports/index.js'
 import { UnitResponder } from '../../../../src/node/units/unit-responder.js'
@@ -13,13 +13,7 @@ import { mayTickMatter } from '../../../../src/queries/deadlines.js'
 import type { Applied, Command } from '../../../../src/state-machine/index.js'
 import { ManualClock, startMs } from '../../../support/manual-clock.js'
 import type { SeededRandom } from '../../../support/random.js'
-import {
-  group,
-  minute,
-  person,
-  signerOf,
-  StateMachineHarness,
-} from '../../../support/state-machine/harness.js'
+import { group, minute, person, signerOf, StateMachineHarness, type ProposeFields } from '../../../support/state-machine/harness.js'
 
 export const stepMs = 250
 const nodeIds = ['node-1', 'node-2', 'node-3']
@@ -83,9 +77,21 @@ export class SimCluster {
     for (const id of nodeIds) this.#start(id)
   }
 
-  activate(changeId: string, stages: readonly Stage[]): void {
+  activate(changeId: string, fields: Omit<ProposeFields, 'by'>): void {
     this.harness.tickTo(this.clock.wallMs() + 1)
-    this.harness.carry({ by: 'alice', changeId, set: { '/prod/a': 1 }, stages }, ['bob', 'carol'])
+    this.harness.carry({ by: 'alice', changeId, ...fields }, ['bob', 'carol'])
+  }
+
+  /** Returns what the first node says of the change. */
+  adoptionOf(reach: Reach): Adoption {
+    const [node] = this.#running.values()
+    const options = { isViewComplete: true, reports: { applied: 90, counts: () => true } }
+    return atOnce(adoptionOf(reach, node?.registry.units() ?? [], options))
+  }
+
+  /** Every node gets the report at once. */
+  deliver(report: HeardReport): void {
+    for (const { registry } of this.#running.values()) registry.take(report, this.clock.wallMs())
   }
 
   /** Each node may get the report late, twice or not at all, but never misses two in a row: that would be silence. */

@@ -1,0 +1,250 @@
+/**
+ * What outlasts a run of a unit. A *service* is the units that one reporter has for the same prefixes. A supervisor may
+ * start a unit again under another name, so its failures and its stops are followed across the names of a service.
+ */
+import type { Ms, Revision } from '../../approval/index.js'
+import { knownOf, personOf, type Entry } from './entries.js'
+import type { KnownUnit, Problem, Trouble } from './types.js'
+
+/** What is known of one run besides its latest report. */
+export interface Run {
+  readonly service: Service
+  /** The earlier runs in its place that were stopped in quick succession. */
+  stops: readonly KnownUnit[]
+  /** The trouble that its own problem belongs to. */
+  trouble: Trouble | undefined
+  /** The trouble that ended an earlier run under its name. */
+  follows: Trouble | undefined
+  /** The longest time for which it has run one revision without a problem. */
+  wellMs: number
+  hasTakenChange: boolean
+}
+
+/** Supervisors wait up to five minutes before they start a failed unit again. */
+const backOffMsMax = 6 * 60 * 1000
+/** A new name takes the place of a unit that has left within this time. */
+const replacedWithinMs = 30_000
+/** A run that is stopped after this time is no part of a loop of restarts. */
+const briefMsMax = 2 * 60 * 1000
+/** A unit that is still unwell this long after it took other values has failed with those too. */
+const patienceMs = 15_000
+/** The time to a first failure says little, since its cause may have come at any moment. */
+const lifeMsMax = { first: 20_000, again: 60_000 }
+/** Bounds the revisions that are remembered, and the places that are compared with a new name. */
+const rememberedMax = 64
+/** Blame needs the first stops of a loop, and a recovery needs the last. */
+const stopsKept = { first: 6, last: 2 }
+
+/** Returns how long a run must last to show that a trouble is over. */
+export const settleMsOf = ({ lifeMs }: Trouble): number => 1.5 * lifeMs + 2000
+
+/** Returns the longest run that continues these stops. */
+export function briefMsAfter(stops: readonly KnownUnit[]): number {
+  const last = stops.at(-1)
+  if (last === undefined || stops.length === 1) return briefMsMax
+  return Math.min(briefMsMax, 2 * (last.heardAt - last.startedAt) + patienceMs)
+}
+
+/** A unit that refuses its very first values has started no program, so its end is no crash. */
+export const hasNeverRun = ({ report }: Entry): boolean =>
+  report.revision === 0 && report.problem?.kind === 'refused'
+
+export const serviceKeyOf = (entry: Pick<Entry, 'signer' | 'report'>): string =>
+  `${entry.signer} ${personOf(entry)} ${entry.report.reads.join(' ')}`
+
+export class Service {
+  readonly key: string
+  /** The registry's entries of this service. It is forgotten with the last one. */
+  entries = 0
+  /** The units that have left, by name. They are kept for long, or a stage would go on to its next victim. */
+  readonly #left = new Map<string, KnownUnit>()
+  /** The names of those whose place a new name may still take. */
+  readonly #vacant = new Set<string>()
+  /** When any unit first ran each revision. */
+  readonly #ran: { readonly revision: Revision; readonly at: Ms }[] = []
+  readonly #isOlderThanRegistry: boolean
+  #latestTrouble: Trouble | undefined
+
+  constructor({
+    key,
+    isOlderThanRegistry,
+  }: {
+    readonly key: string
+    readonly isOlderThanRegistry: boolean
+  }) {
+    this.key = key
+    this.#isOlderThanRegistry = isOlderThanRegistry
+  }
+
+  newRun(): Run {
+    const well = { trouble: undefined, follows: undefined, wellMs: 0 }
+    return { service: this, stops: [], hasTakenChange: false, ...well }
+  }
+
+  /** Returns the units that have left, and whose place nobody has taken. */
+  vacancies(): readonly KnownUnit[] {
+    return [...this.#left.values()].filter(({ isReplaced }) => isReplaced !== true)
+  }
+
+  /** `before` is the entry as it was before this report. */
+  heard(entry: Entry, before: Entry | undefined): void {
+    const { state, report, run } = entry
+    const isNew = before === undefined || before.state === 'left'
+    if (state === 'left' && !isNew) this.#leave(entry)
+    if (state === 'left' || state === 'unreporting') return
+    if (isNew) run.stops = this.#takePlace(entry)
+    else if (before.report.revision !== report.revision) {
+      run.hasTakenChange ||= before.report.revision > 0
+    }
+    this.#noteRevision(entry)
+    this.#noteHealth(entry, before)
+  }
+
+  /** Records a failure. It continues an earlier trouble, unless this run has shown that to be over. */
+  failed(entry: Entry, problem: Problem): void {
+    const { run } = entry
+    // A relay calls a unit well until it notices its silence.
+    run.wellMs = Math.min(
+      run.wellMs,
+      problem.since - (run.hasTakenChange ? entry.aliveSince : entry.revisionSince),
+    )
+    const earlier = run.trouble ?? this.#unsettledTroubleOf(entry)
+    // One failure before a change is no loop, and must not excuse that change.
+    const isSeparate =
+      run.trouble === undefined && earlier?.isRepeated === false && run.hasTakenChange
+    if (earlier === undefined || isSeparate) run.trouble = this.#newTrouble(entry, problem)
+    else if (run.trouble !== undefined)
+      run.trouble = alsoWith(earlier, problem.revision, problem.since)
+    else {
+      const lifeMs = lifeOf(entry, problem, lifeMsMax.again)
+      run.trouble = {
+        ...alsoWith(earlier, problem.revision, problem.since),
+        lifeMs,
+        isRepeated: true,
+      }
+    }
+    if (!hasNeverRun(entry)) this.#latestTrouble = run.trouble
+    // Behind a relay, the runs of a name share one entry.
+    if (problem.kind === 'died')
+      Object.assign(run, { follows: run.trouble, wellMs: 0, hasTakenChange: false })
+  }
+
+  /** True if the run began after a failure, and has not yet lasted longer than the failed runs did. */
+  isSettling(entry: Entry): boolean {
+    return this.#unsettledTroubleOf(entry) !== undefined
+  }
+
+  #unsettledTroubleOf({ run, aliveSince, everyMs }: Entry): Trouble | undefined {
+    const trouble = run.follows ?? this.#latestTrouble
+    if (trouble === undefined || run.wellMs > settleMsOf(trouble)) return undefined
+    // Silence is dated from the first missing report, and the next run may have begun before that.
+    const isAfter = aliveSince + everyMs >= trouble.first.since
+    const isHeir = isAfter && aliveSince <= trouble.lastAt + backOffMsMax
+    return isHeir || trouble === run.follows ? trouble : undefined
+  }
+
+  #newTrouble(entry: Entry, first: Problem): Trouble {
+    const { revision, since } = first
+    const lifeMs = lifeOf(entry, first, lifeMsMax.first)
+    const provenAt = since - 2 * lifeMs - patienceMs
+    const wellRevision = this.#ran.findLast(({ at }) => at <= provenAt)?.revision ?? 0
+    return { first, revisions: [revision], lastAt: since, lifeMs, wellRevision, isRepeated: false }
+  }
+
+  #noteRevision({ report: { revision }, heardAt }: Entry): void {
+    const ran = this.#ran
+    if (revision <= (ran.at(-1)?.revision ?? 0)) return
+    // What a node has not seen, or no longer remembers, has the benefit of the doubt.
+    const isUnseen = ran.length === 0 && this.#isOlderThanRegistry
+    ran.push({ revision, at: isUnseen ? -Infinity : heardAt })
+    if (ran.length > rememberedMax)
+      ran.splice(0, 2, { revision: ran[1]?.revision ?? 0, at: -Infinity })
+  }
+
+  #noteHealth(entry: Entry, before: Entry | undefined): void {
+    const { run, problem, report, heardAt, revisionSince } = entry
+    const keepsValues = problem?.kind === 'refused' || problem?.kind === 'reverted'
+    if (problem === undefined || (keepsValues && !hasNeverRun(entry))) {
+      run.trouble = undefined
+      if (report.revision > 0) run.wellMs = Math.max(run.wellMs, heardAt - revisionSince)
+    } else if (problem.since !== before?.problem?.since) this.failed(entry, problem)
+    else if (problem.kind === 'failing' && heardAt - revisionSince >= patienceMs) {
+      run.trouble &&= alsoWith(run.trouble, report.revision, heardAt)
+    }
+  }
+
+  #leave(entry: Entry): void {
+    const { report, heardAt, aliveSince, run } = entry
+    const { stops: _stops, ...unit } = knownOf(entry)
+    const stop = { kind: 'died', revision: report.revision, since: heardAt } as const
+    const isInLoop = heardAt - aliveSince <= briefMsAfter(run.stops)
+    const trouble = run.trouble ?? this.#newTrouble(entry, stop)
+    this.#left.delete(report.unit)
+    this.#left.set(report.unit, { ...unit, trouble, ...(isInLoop && { stops: run.stops }) })
+    this.#vacant.add(report.unit)
+    for (const name of this.#left.keys()) {
+      if (this.#left.size <= 2 * this.entries) break
+      this.#left.delete(name)
+      this.#vacant.delete(name)
+    }
+  }
+
+  /** Returns the stops in the place that a new run takes. */
+  #takePlace({ report: { unit: name }, heardAt }: Entry): readonly KnownUnit[] {
+    const left = this.#left.get(name) ?? this.#vacancyFor(name, heardAt)
+    if (left === undefined) return []
+    this.#vacant.delete(left.unit)
+    if (left.unit === name) this.#left.delete(name)
+    else this.#left.set(left.unit, { ...left, isReplaced: true })
+    if (heardAt > left.heardAt + backOffMsMax) return []
+    const { stops: earlier = [], ...last } = left
+    const stops = [...earlier, last]
+    return stops.filter((_stop, at) => at < stopsKept.first || at >= stops.length - stopsKept.last)
+  }
+
+  /** The names must begin alike, so that a job does not take the place of a server. */
+  #vacancyFor(name: string, now: Ms): KnownUnit | undefined {
+    const recent: KnownUnit[] = []
+    for (const vacant of this.#vacant) {
+      const left = this.#left.get(vacant)
+      if (left === undefined || now > left.heardAt + replacedWithinMs) this.#vacant.delete(vacant)
+      else if (recent.push(left) === rememberedMax) break
+    }
+    // The place that was refilled most often is the likeliest to be wanted again.
+    return recent
+      .filter(({ unit }) => stemOf(unit) === stemOf(name))
+      .sort((a, b) => (a.stops?.length ?? 0) - (b.stops?.length ?? 0))
+      .at(-1)
+  }
+}
+
+/** Returns `shop-` of `shop-7c9f-x2`, and nothing of a name that is only an id. */
+const stemOf = (name: string): string => /^[a-z]+[-_.]/i.exec(name)?.[0] ?? ''
+
+const lifeOf = ({ revisionSince }: Entry, { since }: Problem, most: number): number =>
+  Math.min(most, Math.max(0, since - revisionSince))
+
+function alsoWith(trouble: Trouble, revision: Revision, lastAt: Ms): Trouble {
+  const { revisions } = trouble
+  if (revisions.includes(revision)) return { ...trouble, lastAt }
+  return { ...trouble, lastAt, revisions: [...revisions.slice(0, rememberedMax), revision] }
+}
+
+/** Returns the silent units of one service for each of which another has started since. */
+export function replacedAmong(entries: readonly Entry[]): readonly Entry[] {
+  const silent = entries.filter(({ state }) => state === 'silent')
+  if (silent.length === 0) return []
+  const starts = entries.map(({ aliveSince }) => aliveSince).sort((a, b) => a - b)
+  const lastHeard = (entry: Entry): Ms =>
+    Math.max(
+      entry.aliveSince,
+      Math.min(entry.heardAt, (entry.problem?.since ?? Infinity) - entry.everyMs),
+    )
+  let next = 0
+  return silent
+    .sort((a, b) => lastHeard(a) - lastHeard(b))
+    .filter((entry) => {
+      while ((starts[next] ?? Infinity) <= lastHeard(entry)) next += 1
+      return next++ < starts.length
+    })
+}

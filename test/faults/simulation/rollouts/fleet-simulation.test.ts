@@ -1,0 +1,14 @@
+// @slow
+/** FLEET_SEEDS=N plays the fleets 1 to N, and FLEET_SEED=N that one. */
+import t from 'tap'
+import { scenarioOf, simulateFleet } from './simulate-fleet.js'
+
+const replay = process.env['FLEET_SEED']
+const length = Number(process.env['FLEET_SEEDS'] ?? 100)
+const seeds = replay ? [Number(replay)] : Array.from({ length }, (_, at) => at + 1)
+
+await t.test('rollouts keep their four properties on generated fleets', async (t) => {
+  for (const scenario of seeds.map(scenarioOf)) {
+    t.same(await simulateFleet(scenario), [], JSON.stringify(scenario))
+  }
+})
