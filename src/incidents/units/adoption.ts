@@ -2,7 +2,7 @@
 import { groupedBy } from '../../base/grouped-by.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
-import { isGoneBefore, type History } from './blame.js'
+import type { History } from './blame.js'
 import { Reach, type DeliveredChange } from './reach.js'
 import { isSettling, survivorsOf } from './recovery.js'
 import type { Reporter } from './reporters.js'
@@ -20,6 +20,8 @@ export interface AdoptionOptions {
   }
 }
 
+const unheard: readonly Standing['state'][] = ['silent', 'unknown', 'unreporting']
+
 /** Pass a `Reach` that you keep, if you ask about the same change often. */
 export function* adoptionOf(
   change: DeliveredChange | Reach,
@@ -32,13 +34,13 @@ export function* adoptionOf(
   const readers = standings.filter(({ state }) => state !== 'elsewhere')
   const history: History = { changes: [], revisionAt: (time) => reach.loggedAt(time) }
   const reporters = reportersOf(readers, () => true, { delivery, applied: 100, history })
-  const present = withoutRepeats(survivorsOf(reporters.flat(), rolledBackAt))
+  const survivors = survivorsOf(reporters.flat(), rolledBackAt)
+  const present = withoutRepeats(survivors)
   const counts = countsOf(present)
-  // A unit that was silent before the change is not waited for. It is still named, unless another has replaced it.
+  // A unit that is gone is not waited for. It is still named, unless another has replaced it.
+  const counted = new Set(survivors.map(({ unit }) => unit))
   const uncounted = readers.filter(
-    ({ state, unit }) =>
-      state === 'unreporting' ||
-      (!unit.isReplaced && isGoneBefore(unit, delivery.moves[0]?.index ?? 0, history)),
+    ({ state, unit }) => unheard.includes(state) && !unit.isReplaced && !counted.has(unit),
   )
   const byState = groupedBy(
     [...present, ...withoutRepeats(uncounted)].flatMap((one) => stragglerOf(one) ?? []),

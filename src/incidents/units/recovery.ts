@@ -4,14 +4,20 @@ import { isProblemOlder } from './blame.js'
 import { hasRestartedAfter, type Standing } from './standing.js'
 import { countsOf, isEnough, type Criteria, type Reporters } from './verdicts.js'
 
+/** A unit that has not come back this long after its end, while others report, is no longer wanted. */
+const goneAfterMs = 60_000
+
 /** Returns the readers that still exist. One in a loop of restarts has the old values once it has started with them. */
 export function survivorsOf(
   own: readonly Standing[],
   rolledBackAt?: Revision,
 ): readonly Standing[] {
+  const nowMs = own.reduce((latest, { unit }) => Math.max(latest, unit.heardAt), 0)
+  const isGone = ({ presence, problem, heardAt }: Standing['unit']): boolean =>
+    (presence === 'left' || problem?.kind === 'silent') && nowMs > heardAt + goneAfterMs
   return own
     .filter(({ state, unit }) => state !== 'elsewhere' && state !== 'left' && !unit.isReplaced)
-    .filter(({ unit }) => unit.presence !== 'left' || rolledBackAt === undefined)
+    .filter(({ unit }) => rolledBackAt === undefined || !isGone(unit))
     .map((one): Standing => {
       const { state, unit } = one
       if (state === 'heir') return { unit, at: undefined, state: 'unreached' }

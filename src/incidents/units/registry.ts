@@ -345,7 +345,9 @@ function heard(
   const problem = problemAfter(known?.problem, report, now)
   const isSameRevision = known?.report.revision === report.revision
   const isSame = isSameRevision && known.state === state && known.problem === problem
-  const isBack = state === 'alive' && (known?.state === 'silent' || known?.state === 'left')
+  const hasDied = problem?.kind === 'died' && problem.since !== known?.problem?.since
+  const isBack =
+    state === 'alive' && (hasDied || known?.state === 'silent' || known?.state === 'left')
   return {
     signer,
     relay,
@@ -373,7 +375,8 @@ function problemAfter(
 ): Entry['problem'] {
   if (problem === undefined) return undefined
   const { forMs = 0, ...rest } = problem
-  if (before?.kind !== rest.kind || before.revision !== rest.revision) {
+  const hasDiedAgain = before?.kind === 'died' && now - forMs > before.since + peerGapMs
+  if (before?.kind !== rest.kind || before.revision !== rest.revision || hasDiedAgain) {
     return { ...rest, since: Math.max(0, now - forMs) }
   }
   return before.why === rest.why ? before : { ...rest, since: before.since }

@@ -104,29 +104,28 @@ export class Service {
   failed(entry: Entry, problem: Problem): void {
     const { run } = entry
     // A relay calls a unit well until it notices its silence.
-    run.wellMs = Math.min(
-      run.wellMs,
-      problem.since - (run.hasTakenChange ? entry.aliveSince : entry.revisionSince),
-    )
-    const earlier = run.trouble ?? this.#unsettledTroubleOf(entry)
-    // One failure before a change is no loop, and must not excuse that change.
-    const isSeparate =
-      run.trouble === undefined && earlier?.isRepeated === false && run.hasTakenChange
-    if (earlier === undefined || isSeparate) run.trouble = this.#newTrouble(entry, problem)
-    else if (run.trouble !== undefined)
-      run.trouble = alsoWith(earlier, problem.revision, problem.since)
-    else {
-      const lifeMs = lifeOf(entry, problem, lifeMsMax.again)
-      run.trouble = {
-        ...alsoWith(earlier, problem.revision, problem.since),
-        lifeMs,
-        isRepeated: true,
-      }
-    }
+    const wellSince = run.hasTakenChange ? entry.aliveSince : entry.revisionSince
+    run.wellMs = Math.min(run.wellMs, problem.since - wellSince)
+    run.trouble =
+      run.trouble !== undefined && run.trouble !== run.follows
+        ? alsoWith(run.trouble, problem.revision, problem.since)
+        : this.#troubleOf(entry, problem)
     if (!hasNeverRun(entry)) this.#latestTrouble = run.trouble
     // Behind a relay, the runs of a name share one entry.
-    if (problem.kind === 'died')
+    if (problem.kind === 'died') {
       Object.assign(run, { follows: run.trouble, wellMs: 0, hasTakenChange: false })
+    }
+  }
+
+  #troubleOf(entry: Entry, problem: Problem): Trouble {
+    const earlier = this.#unsettledTroubleOf(entry)
+    if (earlier === undefined) return this.#newTrouble(entry, problem)
+    // One failure before a change is no loop, and must not excuse that change.
+    if (!earlier.isRepeated && entry.run.hasTakenChange) {
+      return { ...this.#newTrouble(entry, problem), wellRevision: earlier.wellRevision }
+    }
+    const lifeMs = lifeOf(entry, problem, lifeMsMax.again)
+    return { ...alsoWith(earlier, problem.revision, problem.since), lifeMs, isRepeated: true }
   }
 
   /** True if the run began after a failure, and has not yet lasted longer than the failed runs did. */
@@ -167,8 +166,10 @@ export class Service {
     if (problem === undefined || (keepsValues && !hasNeverRun(entry))) {
       run.trouble = undefined
       if (report.revision > 0) run.wellMs = Math.max(run.wellMs, heardAt - revisionSince)
-    } else if (problem.since !== before?.problem?.since) this.failed(entry, problem)
-    else if (problem.kind === 'failing' && heardAt - revisionSince >= patienceMs) {
+    } else if (problem.since !== before?.problem?.since) {
+      // A relay tells of a death with the news of the next run.
+      this.failed(problem.kind === 'died' && before?.run === run ? before : entry, problem)
+    } else if (problem.kind === 'failing' && heardAt - revisionSince >= patienceMs) {
       run.trouble &&= alsoWith(run.trouble, report.revision, heardAt)
     }
   }

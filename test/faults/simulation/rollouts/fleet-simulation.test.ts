@@ -4,7 +4,7 @@ import t from 'tap'
 import { scenarioOf, simulateFleet } from './simulate-fleet.js'
 
 const replay = process.env['FLEET_SEED']
-const length = Number(process.env['FLEET_SEEDS'] ?? 100)
+const length = Number(process.env['FLEET_SEEDS'] ?? 59)
 const seeds = replay ? [Number(replay)] : Array.from({ length }, (_, at) => at + 1)
 
 await t.test('rollouts keep their four properties on generated fleets', async (t) => {

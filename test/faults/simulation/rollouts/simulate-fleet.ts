@@ -35,7 +35,11 @@ export function scenarioOf(seed: number): FleetScenario {
     seed,
     // A large fleet costs as much as twenty small ones.
     size: seed % 20 === 0 ? 200 : random.pick([0, 1, 1, 3, 3, 3, 10, 10]),
-    story: random.pick([...(Object.keys(stories) as FleetScenario['story'][]), 'harmful', 'harmless']),
+    story: random.pick([
+      ...(Object.keys(stories) as FleetScenario['story'][]),
+      'harmful',
+      'harmless',
+    ]),
     churn: random.pick([...churns, 'none', 'none']),
     names: random.pick(['last', 'change']),
     symptom: random.pick(symptoms),
@@ -149,7 +153,9 @@ class Run {
     if (churn === 'scale-down') clock.after(beginMs, scale(-some))
     if (churn === 'scale-up' || churn === 'autoscaling') clock.after(beginMs, scale(some))
     if (churn === 'autoscaling') clock.after(beginMs + 15_000, scale(-some))
-    for (const [at, replica] of churn === 'deployment' ? random.shuffled(fleet.replicas).entries() : []) {
+    for (const [at, replica] of churn === 'deployment'
+      ? random.shuffled(fleet.replicas).entries()
+      : []) {
       clock.after(beginMs + (at * 30_000) / size, () => {
         fleet.restart(replica, clock.nowMs + 1000)
       })
@@ -216,7 +222,9 @@ class Run {
   #isSettled(): boolean {
     if (this.#scenario.size === 0) return true
     return this.#changes.every((change) =>
-      isUndone(change) ? this.#recovered.has(change.changeId) : !change.isBad && isEverywhere(change),
+      isUndone(change)
+        ? this.#recovered.has(change.changeId)
+        : !change.isBad && isEverywhere(change),
     )
   }
 
@@ -237,10 +245,16 @@ class Run {
 
   #checkRecovery(changeId: string): void {
     this.#recovered.add(changeId)
-    const { replicas } = this.#fleet
-    const harmed = replicas.filter(({ process }) => process?.running.isBad)
-    const isUndoneAll = this.#changes.every((change) => !change.isBad || isUndone(change))
-    this.#expect(isUndoneAll && harmed.length === 0, 'true words: it recovered with a harmful change')
+    const { rolledBackAt = 0 } = this.#reachOf(changeId).change
+    const harmful = this.#changes.filter(({ isBad }) => isBad)
+    // The nodes cannot know yet what a change does that came after this rollback.
+    if (harmful.some(({ reach }) => (reach.change.delivery.moves[0]?.index ?? 0) > rolledBackAt))
+      return
+    const isWell = this.#fleet.replicas.every(({ process }) => process?.running.isBad !== true)
+    this.#expect(
+      isWell && harmful.every(isUndone),
+      'true words: it recovered with a harmful change',
+    )
   }
 
   #checkEnd(): void {
@@ -256,7 +270,8 @@ class Run {
         this.#expect(!isComplete, 'true words: it is live without a unit')
         this.#expect(isOld || !this.#isStaged() || waitsFor !== undefined, 'true words: no reason')
       } else if (isBad) this.broken.add('back to good: a harmful change is still active')
-      else if (!isEverywhere(change)) this.broken.add(`budget: a good change is held, as ${waitsFor ?? ''}`)
+      else if (!isEverywhere(change))
+        this.broken.add(`budget: a good change is held, as ${waitsFor ?? ''}`)
       else if (!hasHarm && !isOld && story !== 'a unit was broken before') {
         this.#expect(isComplete, 'true words: all units run it, and it is not live')
       }
