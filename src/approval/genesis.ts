@@ -155,6 +155,11 @@ function checkLevel(genesis: Genesis): Refusal | null {
     const message = `genesis: windows with daylight saving time need feature level ${features.zones}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
+  const rules = genesis.policies.flatMap(({ document }) => document.rules)
+  if (!hasFeature(genesis, 'provenPromotions') && rules.some(({ promote }) => promote?.except)) {
+    const message = `genesis: rules with \`promote.except\` need feature level ${features.provenPromotions}`
+    return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
+  }
   for (const [i, { document }] of genesis.schemas.entries()) {
     const at = `genesis: schemas[${i}].document.schema`
     const [fault] = findSchemaFaults(document.schema, at, genesis.featureLevel)

@@ -94,7 +94,14 @@ export {
   requiredPlan,
   stagingRules,
 } from './rules/required-plan.js'
-export { requiredPromotions } from './rules/promotion.js'
+export type { UnitRecord } from './bodies/tally.js'
+export {
+  isExcepted,
+  promotionsFrom,
+  requiredPromotions,
+  type Promotion,
+  type SourceTerms,
+} from './rules/promotion.js'
 export { checkAuthorByRules, authorAndSponsors } from './rules/author.js'
 
 // The wording of stages, which refusals record.
@@ -210,3 +217,4 @@ export {
 } from './layouts/place.js'
 export { nameOfSegment, pathOfName, segmentsOfName } from './layouts/names.js'
 export { votersOf } from './documents/node.js'
+export { flattenPath } from './forms/flat-name.js'

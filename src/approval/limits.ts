@@ -53,6 +53,8 @@ export const limits = {
   selectionsPerStageMax: 4,
   /** `select` tallies of one node about a stage, in one `agreementWindow`. Exceeded: `QUOTA_EXCEEDED` until it ends. */
   selectsPerWindowMax: 8,
+  /** `stood` tallies of one node about a change, in one `agreementWindow`. Exceeded: `QUOTA_EXCEEDED` until it ends. */
+  recordsPerWindowMax: 16,
   /** `model`, `promptDigest` and `tool` of `provenance`, each. */
   provenanceBytesMax: 200,
   /** Accounts in `requestedBy`. */

@@ -4,6 +4,7 @@
  *
  * `Ms` is log time (the cluster's agreed clock) in milliseconds since the Unix epoch. `Revision` is a log index.
  */
+import type { UnitRecord } from './bodies/tally.js'
 import type { Json } from '../signing/json.js'
 
 export type Ms = number
@@ -365,9 +366,10 @@ export interface TallyBody extends Head {
   readonly stage: number
   /**
    * `select`: this stage should reach `selection`. `pass`: this stage has its evidence, and `selection` is for the next.
-   * `recovered`: after the rollback, the units have the old values again.
+   * `recovered`: after the rollback, the units have the old values again. `stood`: see `record`.
    */
-  readonly verdict: 'select' | 'pass' | 'recovered'
+  readonly verdict: 'select' | 'pass' | 'recovered' | 'stood'
+  readonly record?: UnitRecord
   readonly selection?: Selection
   readonly counts: UnitCounts
   /** Since when the verdict holds, on the detector's clock. */

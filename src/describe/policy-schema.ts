@@ -161,7 +161,12 @@ export const policySchema = {
         promote: {
           ...closed,
           required: ['from', 'to', 'stood'],
-          properties: { from: prefix, to: prefix, stood: duration },
+          properties: {
+            from: prefix,
+            to: prefix,
+            stood: duration,
+            except: { type: 'array', minItems: 1, maxItems: 32, uniqueItems: true, items: glob },
+          },
         },
         bake: {
           ...closed,

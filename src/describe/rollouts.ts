@@ -21,8 +21,9 @@ export function stagesAt(tier: Tier, rules: Sides<Rule>): FieldWording<readonly 
   }
 }
 
-function promotionText({ from, to, stood }: RulePromotion): string {
-  return `a value for ${to} has stood under ${from} for ${stood}`
+function promotionText({ from, to, stood, except }: RulePromotion): string {
+  const others = except === undefined ? '' : ` (except ${except.join(', ')})`
+  return `a value for ${to}${others} has stood under ${from} for ${stood}`
 }
 
 export const promote: FieldWording<RulePromotion> = (before, after) => {
@@ -30,7 +31,14 @@ export const promote: FieldWording<RulePromotion> = (before, after) => {
   if (before.from === after?.from && before.to === after.to) {
     const growth = durationMs(after.stood) - durationMs(before.stood)
     const text = `requires that ${promotionText(after)} instead of ${before.stood}`
-    return growth === 0 ? [] : [clause(text, growth < 0 && 'safeguard')]
+    const except = names(
+      (globs) => clause(`${globs} can be set without a promotion`, 'safeguard'),
+      (globs) => clause(`${globs} can no longer be set without a promotion`),
+    )
+    return [
+      ...(growth === 0 ? [] : [clause(text, growth < 0 && 'safeguard')]),
+      ...except(before.except, after.except, { before, after }),
+    ]
   }
   const dropped = clause(`no longer requires that ${promotionText(before)}`, 'safeguard')
   return after === undefined

@@ -11,6 +11,7 @@ export { startOwnClock, type ClockAnchorStore } from './engine/jump-guarded-cloc
 export { Healer } from './incidents/healer.js'
 export { readServiceKey } from './incidents/own-service.js'
 export { Responder } from './incidents/responder.js'
+export { RecordKeeper } from './units/record-keeper.js'
 export { UnitResponder } from './units/unit-responder.js'
 export {
   findSelf,

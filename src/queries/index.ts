@@ -19,6 +19,7 @@ export {
   type StateProof,
 } from './audit/state-proof.js'
 export type { DeliveredChange } from './changes/deliveries.js'
+export type { RecordedSource } from './changes/sources.js'
 export type { FirstWrites } from './changes/first-writes.js'
 export type { ChangeSearch, FoundChanges } from './changes/search.js'
 export type { WaitingChange, WaitingPage } from './changes/waiting.js'
@@ -35,3 +36,5 @@ export type { Membership } from './membership.js'
 export { channelsOf } from './changes/change-view.js'
 export { progressOf } from './changes/rollout-view.js'
 export { createMachine, openMachine, restoreMachine, type Machine } from './machine.js'
+export { predictOutlook, type Outlook } from './what-if/outlook.js'
+export type { GovernanceSnapshot } from './what-if/scene.js'

@@ -26,6 +26,7 @@ import { pathsOfAll } from '../state-machine/paths-of-all.js'
 import { blockedByChecks } from './changes/checks-view.js'
 import type { Command } from '../state-machine/commands.js'
 import { lostRevisions } from './epoch-document.js'
+import { possibleSources, recordedSource, type RecordedSource } from './changes/sources.js'
 import { deliveredChange, deliveredChanges, type DeliveredChange } from './changes/deliveries.js'
 import { explainRefusal } from './changes/explain.js'
 import { firstWrites, type FirstWrites } from './changes/first-writes.js'
@@ -164,6 +165,8 @@ export interface MachineReads {
   delivered(changeId: Hex16): DeliveredChange | undefined
   /** Returns the running rollouts and the changes last activated or rolled back, in order of activation. */
   deliveries(): readonly DeliveredChange[]
+  possibleSources(): ReadonlyMap<Hex16, Revision>
+  recordedSource(changeId: Hex16): RecordedSource | undefined
   /** Returns the documents under `/sys/services/` that are old enough for blame to rely on. */
   settledServices(): readonly (readonly [Path, Json])[]
   /** Counts how often people agreed with the detectors' blame, over the latest changes. */
@@ -232,6 +235,8 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
     live: () => liveChanges(current()),
     delivered: (changeId) => deliveredChange(current(), changeId),
     deliveries: () => deliveredChanges(current()),
+    possibleSources: () => possibleSources(current()),
+    recordedSource: (changeId) => recordedSource(current(), changeId),
     settledServices: () => settledServices(current()),
     blameRecord: () => blameRecord(current()),
     healing: () => healingView(current()),

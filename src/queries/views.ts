@@ -20,6 +20,8 @@ import type {
   Stage,
   TallyBody,
   Tier,
+  UnitCounts,
+  UnitRecord,
 } from '../approval/index.js'
 import type { Refusal } from '../base/errors.js'
 import type { Envelope } from '../signing/index.js'
@@ -381,6 +383,21 @@ export interface RollbackView {
   readonly expectedMs?: Ms
 }
 
+/** A change whose values an open change promotes, and how they have stood. */
+export interface SourceView {
+  readonly changeId: Hex16
+  readonly title: string
+  /** The paths from which values are taken. */
+  readonly paths: readonly Path[]
+  readonly requiredMs: Ms
+  /** Since when all readers have had the values. Absent during stages, and until an emergency is ratified. */
+  readonly since?: Ms
+  /** False if time alone counts. */
+  readonly needsRecord: boolean
+  /** What a majority of the voters has signed since the proposal, as of `at`. */
+  readonly record?: Omit<UnitRecord, 'revision'> & { readonly counts: UnitCounts; readonly at: Ms }
+}
+
 export interface ChangeView extends ChangeSummary {
   readonly rulesDigest: Hex32
   readonly rules: readonly EffectiveRule[]
@@ -408,6 +425,8 @@ export interface ChangeView extends ChangeSummary {
   /** Set for a staged change, unless it was closed before activation. */
   readonly rollout?: RolloutView
   readonly checks?: readonly CheckView[]
+  /** Set for an open change that takes promoted values. */
+  readonly sources?: readonly SourceView[]
   /** The people whose key signed one of `revisions` and is now revoked. Only for a change that is open or under review. */
   readonly revokedSigners?: readonly Id[]
   /** Set while people can let the current stage pass without reports of units. */

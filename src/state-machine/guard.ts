@@ -17,7 +17,7 @@ import { evaluateApprovals, missingApprovalsText, riskDeadline } from './counted
 import type { ChangeRow } from './state/records.js'
 import type { ReadContext } from './apply-context.js'
 import { checkStaged, checkTarget } from './rollback/plan.js'
-import { promotedAt, promotionObstacle } from './promotion.js'
+import { promotedAt, promotionObstacle } from './promotion/obstacle.js'
 import { stagesObstacle } from './stages/required.js'
 import { isRollingOut } from './state/change-index.js'
 
@@ -103,7 +103,7 @@ export function bakesUnder(
   return runningBakes(state, change).filter((bake) => bake.change !== target)
 }
 
-function approvalObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
+export function approvalObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   const verdict = evaluateApprovals(context, change)
   if (verdict.reached) return null
   return refusal('NOT_APPROVED', missingApprovalsText(verdict), { floor: verdict.floor })
@@ -178,7 +178,7 @@ function riskObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   return refusal('NOT_APPROVED', machineText.riskPending, { next: at })
 }
 
-function timingObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
+export function timingObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   const { logTime } = context.state
   const { rules, terms } = context.reader.binding(change)
   const notBefore = context.reader.body(change).schedule?.notBefore

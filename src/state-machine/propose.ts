@@ -28,7 +28,7 @@ import { dayMs, dayOf, revisionRowId, type Accepted, type ChangeRow } from './st
 import { refuse, type Refused } from './refused.js'
 import { checkSealedValues, checkValues, checkSchemaAuthor } from './check-values.js'
 import { checkPlan, checkStaged, checkTarget } from './rollback/plan.js'
-import { checkPromotion } from './promotion.js'
+import { checkPromotion } from './promotion/obstacle.js'
 import { checkRequiredStages } from './stages/required.js'
 
 /** Runs checks 9 to 15, then the effect. A refused proposal writes nothing here. */
@@ -109,7 +109,7 @@ function checkRevision(
 }
 
 /** Check 10 for layouts, at feature levels 13 and 14. A rollback only restores what an approved change replaced. */
-function checkLayouts({ state }: ApplyContext, { kind, ops }: ProposeBody): Refusal | null {
+export function checkLayouts({ state }: ApplyContext, { kind, ops }: ProposeBody): Refusal | null {
   const { governance } = state
   const isGuarded = hasFeature(governance, 'layouts') && !hasFeature(governance, 'effects')
   if (kind === 'rollback' || !isGuarded) return null

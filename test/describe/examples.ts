@@ -48,7 +48,7 @@ const stages = [
 
 export const staged = {
   ...{ id: 'staged', paths: ['/prod/**'], stages, risk: { medium: { stages }, high: { stages } } },
-  promote: { from: '/staging/', to: '/prod/', stood: '2h' },
+  promote: { from: '/staging/', to: '/prod/', stood: '2h', except: ['/prod/url'] },
   bake: {
     for: '2h',
     reports: { from: ['units'], relays: ['edges'], applied: 95 },

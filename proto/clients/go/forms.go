@@ -217,8 +217,13 @@ var (
 	prefixForm = textThat(func(prefix string) bool {
 		return strings.HasSuffix(prefix, "/") && path(strings.TrimSuffix(prefix, "/")) && !strings.HasPrefix(prefix, "/sys/")
 	})
-	promotionForm = record(fields{"from": prefixForm, "to": prefixForm, "stood": duration}, func(promotion object) bool {
+	promotionForm = record(fields{"from": prefixForm, "to": prefixForm, "stood": duration, "except?": uniqueListOf(glob, 1, 32, "")}, func(promotion object) bool {
 		from, to := promotion.text("from"), promotion.text("to")
+		for _, excepted := range promotion.texts("except") {
+			if !strings.HasPrefix(excepted, to) {
+				return false
+			}
+		}
 		return !strings.HasPrefix(from, to) && !strings.HasPrefix(to, from)
 	})
 	bakeForm = record(fields{

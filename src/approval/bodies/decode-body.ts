@@ -37,10 +37,10 @@ import type {
   TallyBody,
 } from '../types.js'
 import { checkResultBody } from './check.js'
-import { laterField, laterVersion, laterWord } from './features.js'
+import { hasFeature, laterField, laterVersion, laterWord } from './features.js'
 import { checkKind } from '../documents/registry.js'
 import { head, proposeBody } from './propose.js'
-import { tallyBody } from './tally.js'
+import { tallyBody, tallyWithoutRecord } from './tally.js'
 
 const seen = object<Seen>({ size: required(integer()), root: required(hex32) })
 
@@ -242,7 +242,8 @@ function checkBody(
   if (version !== null) return version
   const later = laterField(word, body, level)
   if (later !== null) return later
-  const shape = check(body, '')
+  const isOldTally = word === 'tally' && !hasFeature(level, 'provenPromotions')
+  const shape = (isOldTally ? tallyWithoutRecord : check)(body, '')
   if (shape !== null) return shape
   if (Object.hasOwn(body, 'decision') && body['decision'] !== word) {
     return refusal('BAD_TYPE', `the type says ${word}, the body says another decision`)

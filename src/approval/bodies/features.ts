@@ -89,6 +89,8 @@ export const features = {
   effects: 15,
   /** Approvers can let a stage pass without reports of units. */
   waivers: 15,
+  /** A value stands only while its units are well, and `promote.except` names the values that need not. */
+  provenPromotions: 15,
 } as const
 
 export type Feature = keyof typeof features

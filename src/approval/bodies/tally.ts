@@ -1,4 +1,5 @@
 /** The shape of a tally: one node's summary of the units' reports about a change. */
+import type { Refusal } from '../../base/errors.js'
 import {
   hex16,
   hex32,
@@ -13,7 +14,7 @@ import {
   text,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
-import type { Selection, TallyBody, UnitCounts } from '../types.js'
+import type { Ms, Revision, Selection, TallyBody, UnitCounts } from '../types.js'
 import { head } from './propose.js'
 
 const selection = object<Selection>({
@@ -29,26 +30,54 @@ const counts = object<UnitCounts>({
   failed: required(integer()),
 })
 
+/** How the units have fared with the values of a change, in the time that one node has watched (feature level 15). */
+export interface UnitRecord {
+  /** The log index of the activation, or of the rollback if the record is about the restored values. */
+  readonly revision: Revision
+  /** `unwell` from a failure until the units have recovered. */
+  readonly units: 'well' | 'unwell'
+  readonly wellMs: Ms
+  readonly unwellMs: Ms
+}
+
+const record = object<UnitRecord>({
+  revision: required(integer()),
+  units: required(oneOf('well', 'unwell')),
+  wellMs: required(integer()),
+  unwellMs: required(integer()),
+})
+
+const fields = {
+  ...head,
+  person: required(id),
+  changeId: required(hex16),
+  contentDigest: required(hex32),
+  stage: required(integer({ max: limits.stagesMax - 1 })),
+  verdict: required(oneOf('select', 'pass', 'recovered')),
+  selection: optional(selection),
+  counts: required(counts),
+  since: required(integer()),
+  harmedAt: optional(integer()),
+}
+
+function checkVerdict(body: TallyBody): Refusal | null {
+  if (body.verdict === 'select' && body.selection === undefined) {
+    return invalid('selection', 'is missing')
+  }
+  if (body.verdict === 'pass' && body.counts.applied === 0) {
+    return invalid('counts.applied', 'must be at least 1: no stage passes without a unit')
+  }
+  if ((body.verdict === 'stood') === (body.record !== undefined)) return null
+  return invalid('record', 'must be there for the verdict stood, and for no other')
+}
+
+export const tallyWithoutRecord = object<Omit<TallyBody, 'record'>>(fields, checkVerdict)
+
 export const tallyBody = object<TallyBody>(
   {
-    ...head,
-    person: required(id),
-    changeId: required(hex16),
-    contentDigest: required(hex32),
-    stage: required(integer({ max: limits.stagesMax - 1 })),
-    verdict: required(oneOf('select', 'pass', 'recovered')),
-    selection: optional(selection),
-    counts: required(counts),
-    since: required(integer()),
-    harmedAt: optional(integer()),
+    ...fields,
+    verdict: required(oneOf('select', 'pass', 'recovered', 'stood')),
+    record: optional(record),
   },
-  (body) => {
-    if (body.verdict === 'select' && body.selection === undefined) {
-      return invalid('selection', 'is missing')
-    }
-    if (body.verdict === 'pass' && body.counts.applied === 0) {
-      return invalid('counts.applied', 'must be at least 1: no stage passes without a unit')
-    }
-    return null
-  },
+  checkVerdict,
 )

@@ -10,7 +10,7 @@ import type { Json } from '../../signing/json.js'
 import { features, hasFeature } from '../bodies/features.js'
 import { stage } from '../bodies/propose.js'
 import { duration, durationMs } from '../forms/duration.js'
-import { glob, isPath, isSystemPath } from '../forms/path.js'
+import { glob, isSystemPath } from '../forms/path.js'
 import {
   by,
   choose,
@@ -37,13 +37,13 @@ import { asksForStages } from '../rules/required-plan.js'
 import { tightensPolicy } from '../rules/weakening.js'
 import { checkShares } from '../stages.js'
 import type { Stage } from '../types.js'
+import { promotion, promotionOfAll } from './promote.js'
 import type {
   Line,
   PolicyDocument,
   Rule,
   RuleCheck,
   RuleOrigin,
-  RulePromotion,
   RuleReports,
   RuleTier,
   Window,
@@ -192,20 +192,6 @@ const tier = object<RuleTier>({ need: optional(lines), stages: optional(stages) 
   (one.need ?? one.stages) === undefined ? invalid(at, 'must have need or stages') : null,
 )
 
-const prefix: Check = (value, at) =>
-  typeof value === 'string' && value.endsWith('/') && isPath(value.slice(0, -1))
-    ? null
-    : invalid(at, 'must be a prefix that ends with a slash, such as /prod/')
-
-const promotion = object<RulePromotion>(
-  { from: required(prefix), to: required(prefix), stood: required(duration) },
-  ({ from, to }, at) => {
-    if (isSystemPath(from) || isSystemPath(to)) return invalid(at, 'never applies under /sys/')
-    const isNested = from.startsWith(to) || to.startsWith(from)
-    return isNested ? invalid(at, 'must name two prefixes of which neither holds the other') : null
-  },
-)
-
 const reports = object<RuleReports>({
   from: required(names),
   relays: optional(names),
@@ -257,7 +243,7 @@ const withStages = {
   risk: optional(riskShape(tier)),
   bake: optional(bake),
   stages: optional(stages),
-  promote: optional(promotion),
+  promote: optional(promotionOfAll),
   secrets: optional(oneOf('sealed')),
   notSecret: optional(uniqueListOf(glob, itself, { min: 1, max: limits.globsPerRuleMax })),
 }
@@ -272,17 +258,17 @@ const requiredTicket: Check = (value, at) => {
   return value === 'required' ? null : invalid(at, 'must be "required" or a list of URL prefixes')
 }
 
+const withTickets = {
+  ...withStages,
+  windows: optional(listOf(zonedWindow, { min: 1, max: limits.windowsMax })),
+  ticket: optional(requiredTicket),
+  notify: optional(uniqueListOf(id, itself, { min: 1, max: limits.channelsPerRuleMax })),
+}
+
 export const policyDocument = policyShape(
-  object<Rule>(
-    {
-      ...withStages,
-      windows: optional(listOf(zonedWindow, { min: 1, max: limits.windowsMax })),
-      ticket: optional(requiredTicket),
-      notify: optional(uniqueListOf(id, itself, { min: 1, max: limits.channelsPerRuleMax })),
-    },
-    checkWholeRule,
-  ),
+  object<Rule>({ ...withTickets, promote: optional(promotion) }, checkWholeRule),
 )
+const policyWithoutExceptions = policyShape(object<Rule>(withTickets, checkWholeRule))
 const policyWithoutTickets = policyShape(
   object<Omit<Rule, 'ticket' | 'notify'>>(withStages, checkWholeRule),
 )
@@ -303,7 +289,8 @@ function documentAt(level: number): Check {
   if (!hasFeature(level, 'authenticators')) return policyWithoutKeys
   if (!hasFeature(level, 'checks')) return policyWithoutChecks
   if (!hasFeature(level, 'requiredStages')) return policyWithoutStages
-  return hasFeature(level, 'tickets') ? policyDocument : policyWithoutTickets
+  if (!hasFeature(level, 'tickets')) return policyWithoutTickets
+  return hasFeature(level, 'provenPromotions') ? policyDocument : policyWithoutExceptions
 }
 
 export const policyRow: DocumentKind<PolicyDocument | 'deleted'> = {

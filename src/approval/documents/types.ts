@@ -128,6 +128,8 @@ export interface RulePromotion {
   readonly from: string
   readonly to: string
   readonly stood: Duration
+  /** The paths under `to` whose values differ by environment (feature level 15). */
+  readonly except?: readonly Glob[]
 }
 
 /** Whose reports of units count for a change, and how many of them must be good (feature level 13). */

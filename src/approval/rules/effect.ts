@@ -192,7 +192,7 @@ function findCommonStart(names: readonly string[]): string {
   return start
 }
 
-function describeWrite(path: Path): Written {
+export function describeWrite(path: Path): Written {
   const segments = splitPath(path)
   if (isSystemPath(path) || path.startsWith(deploymentsPrefix)) return { path, segments }
   // The section DEFAULT of an INI file gives its settings to all other sections.

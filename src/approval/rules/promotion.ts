@@ -1,28 +1,34 @@
 /** Finds where the values of a change must have stood first (docs/promotion.md). */
-import type { EffectiveRule } from '../documents/types.js'
-import type { Duration, Path } from '../types.js'
-import { Effect } from './effect.js'
+import type { EffectiveRule, RulePromotion, RuleReports } from '../documents/types.js'
+import { durationMs } from '../forms/duration.js'
+import { globCovers, globMatches, parsedGlobs, type ParsedGlob } from '../forms/path.js'
+import type { Ms, Path } from '../types.js'
+import { describeWrite, Effect, type PoliciesAtLevel } from './effect.js'
+import { effectiveRules } from './effective.js'
 import { isRolledOut } from './required-plan.js'
+import { appliedByDefault, type ReportTerms } from './terms.js'
 
 export interface Promotion {
   readonly path: Path
   readonly source: Path
-  readonly stood: Duration
+  readonly promote: RulePromotion
+  readonly requiredMs: Ms
 }
 
-/** A path appears once for each rule that promotes it. */
+/** A path appears once for each rule that promotes it, even if the rule excepts it. */
 export function requiredPromotions(
   rules: readonly Pick<EffectiveRule, 'rule'>[],
-  paths: readonly Path[],
-  effect = new Effect(paths),
+  effect: Effect,
 ): readonly Promotion[] {
   return rules.flatMap(({ rule }) => {
-    if (rule.promote === undefined) return []
-    const { from, to, stood } = rule.promote
+    const { promote } = rule
+    if (promote === undefined) return []
+    const { from, to, stood } = promote
+    const requiredMs = durationMs(stood)
     return effect
       .pathsReaching(rule.paths)
       .filter((path) => path.startsWith(to) && isRolledOut(path))
-      .map((path) => ({ path, source: from + path.slice(to.length), stood }))
+      .map((path) => ({ path, source: from + path.slice(to.length), promote, requiredMs }))
   })
 }
 
@@ -41,4 +47,73 @@ export function findUnpromotable(
     if (path !== undefined) return { path, to }
   }
   return undefined
+}
+
+/** A layout or a section `DEFAULT` acts on its whole folder, so it is excepted only with that. */
+export function isExcepted(promote: RulePromotion, path: Path): boolean {
+  if (!parsedGlobs(promote.except ?? []).some((glob) => globMatches(glob, path))) return false
+  const { setting } = describeWrite(path)
+  return setting?.isForFolder !== true || exceptsAll(promote, setting.below)
+}
+
+export function exceptsFolder(promote: RulePromotion, prefix: string): boolean {
+  const { setting } = describeWrite(prefix.slice(0, -1))
+  return setting !== undefined && exceptsAll(promote, setting.below)
+}
+
+function exceptsAll({ except = [] }: RulePromotion, paths: ParsedGlob): boolean {
+  return parsedGlobs(except).some((glob) => globCovers(glob, paths))
+}
+
+/** Returns the promotions that can take the values of these paths. */
+export function promotionsFrom(
+  governed: PoliciesAtLevel,
+  sources: readonly Path[],
+): readonly Promotion[] {
+  const rules = [...governed.policies()].flatMap(({ document }) => document.rules)
+  return rules.flatMap((rule) => {
+    if (rule.promote === undefined) return []
+    const { from, to } = rule.promote
+    const targets = sources.flatMap((path) =>
+      path.startsWith(from) ? to + path.slice(from.length) : [],
+    )
+    return requiredPromotions([{ rule }], new Effect(targets, governed, () => ['unknown']))
+  })
+}
+
+/** By which units the values of a change are judged before they are promoted. */
+export interface SourceTerms {
+  /** The paths of the change from which rules promote. */
+  readonly paths: readonly Path[]
+  /** How long these rules want them to stand. */
+  readonly timesMs: readonly Ms[]
+  readonly reports: ReportTerms
+  /** True if the rules of `paths` themselves ask for reports. Time without a unit then does not count. */
+  readonly needsUnit: boolean
+}
+
+/** The reporters are those that the rules of the sources name, or else those of the targets. Undefined without any. */
+export function findSourceTerms(
+  governed: PoliciesAtLevel,
+  written: readonly Path[],
+): SourceTerms | undefined {
+  const promotions = promotionsFrom(governed, written)
+  if (promotions.length === 0) return undefined
+  const askedAt = (paths: readonly Path[]): readonly RuleReports[] =>
+    effectiveRules(governed, {
+      kind: 'config',
+      paths,
+      effect: new Effect(paths, governed),
+    }).flatMap(({ rule }) => rule.bake?.reports ?? [])
+  const paths = [...new Set(promotions.map(({ source }) => source))]
+  const own = askedAt(paths)
+  const asked = own.length > 0 ? own : askedAt(promotions.map(({ path }) => path))
+  if (asked.length === 0) return undefined
+  const reports = {
+    from: [asked.flatMap(({ from }) => from)],
+    relays: [asked.flatMap(({ relays = [] }) => relays)],
+    applied: Math.max(...asked.map(({ applied = appliedByDefault }) => applied)),
+  }
+  const timesMs = [...new Set(promotions.map(({ requiredMs }) => requiredMs))]
+  return { paths, timesMs, reports, needsUnit: own.length > 0 }
 }

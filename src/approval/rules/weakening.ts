@@ -85,6 +85,7 @@ function tightensRollout(before: Rule, after: Rule): boolean {
     !addsLabels(before, after) &&
     (old === undefined ||
       (old.from === now?.from && old.to === now.to && notLonger(now.stood, old.stood, zero))) &&
+    (old === undefined || isSubset(now?.except ?? [], old.except ?? [])) &&
     isSame(before.bake?.reports, after.bake?.reports) &&
     (after.bake?.overlap === undefined || before.bake?.overlap !== undefined)
   )

@@ -7,7 +7,7 @@ import type { ProposedOp } from '../../client/index.js'
 import { withoutLastBreak } from '../../base/text.js'
 import { sha256Hex, type Json } from '../../signing/index.js'
 import { readDeployment } from './deployment.js'
-import { promotedOps } from './promote.js'
+import { withPromoted } from './promote.js'
 import { mergeRequests, type ChangeRequest, type Deployment } from '../../client/changes/index.js'
 import {
   Fields,
@@ -47,6 +47,7 @@ export interface ChangeOptions {
   readonly for?: readonly string[]
   readonly delete?: readonly string[]
   readonly promote?: readonly string[]
+  readonly leaveOut?: readonly string[]
   readonly file?: string
   readonly title?: string
   readonly reason?: string
@@ -95,8 +96,13 @@ export function addChangeOptions(command: Command): Command {
     .option('--for <service>', 'a service that can read the values of --seal; repeatable', gather)
     .option('--delete <path>', 'delete a path', gather)
     .option(
-      '--promote <prefix>',
-      'take the values of a prefix or path from the environment that the rules name',
+      '--promote <change>',
+      'take what a change altered in the environment that the rules name; also takes a prefix or path',
+      gather,
+    )
+    .option(
+      '--leave-out <path>',
+      'a path or prefix that --promote does not take; repeatable',
       gather,
     )
     .option('--file <change.yaml>', 'read the whole change from a YAML file (docs/cli.md)')
@@ -147,6 +153,10 @@ export async function readRequest(
   options: ChangeOptions,
   session: Session,
 ): Promise<ChangeRequest> {
+  return withPromoted(session, await readGiven(options, session), options)
+}
+
+async function readGiven(options: ChangeOptions, session: Session): Promise<ChangeRequest> {
   const nowMs = session.environment.wallMs()
   const given = await fromOptions(options, session, nowMs)
   if (options.file === undefined) return given
@@ -193,7 +203,6 @@ async function fromOptions(
   }
   remark(session, remarks)
   ops.push(...(await sealOps(options, session)))
-  ops.push(...(await promotedOps(session, options.promote ?? [])))
   if (options.reason !== undefined && options.reasonFile !== undefined) {
     throw usage('Use either --reason or --reason-file, not both.')
   }

@@ -1,120 +1,166 @@
 /** `--promote`: takes the values of a change from the environment that a rule's `promote` names. */
-import { durationMs, limits, type Ms } from '../../approval/index.js'
-import { badInput } from '../../base/failures.js'
+import { isExcepted, limits, type Ms } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { badInput, usage } from '../../base/failures.js'
+import { groupedBy } from '../../base/grouped-by.js'
+import { invariant } from '../../base/invariant.js'
 import { lengthText } from '../../base/time-text.js'
 import {
-  compareEnvironments,
-  environmentsOf,
-  readPolicies,
-  requiredStanding,
-  standingSince,
+  findPromotable,
+  type Candidate,
+  type ChangeRequest,
+  type Promotable,
 } from '../../client/changes/index.js'
-import type { CountersignClient, ProposedOp } from '../../client/index.js'
-import type { EntryView } from '../../queries/index.js'
+import type { OpenedRevision, ProposedOp } from '../../client/index.js'
+import { isSameWritten } from '../../client/review/index.js'
 import { table } from '../columns.js'
 import { namesOf } from '../present/diff.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 
-interface Promoted {
-  readonly op: ProposedOp
-  readonly source: EntryView
-  readonly requiredMs: Ms
+interface Options {
+  readonly promote?: readonly string[]
+  readonly leaveOut?: readonly string[]
 }
 
-/** Returns the writes that make the targets equal to their sources. It never deletes, and copies no sealed value. */
-export async function promotedOps(
+/** Adds the promoted values to a request. What the request itself says has priority. */
+export async function withPromoted(
   session: Session,
-  places: readonly string[],
-): Promise<ProposedOp[]> {
-  if (places.length === 0) return []
-  const client = await session.client()
-  const found = new Map<string, Promoted>()
-  for (const place of places) {
-    for (const each of await promotedAt(session, client, place)) found.set(each.op.path, each)
+  request: ChangeRequest,
+  { promote = [], leaveOut = [] }: Options,
+): Promise<ChangeRequest> {
+  if (promote.length === 0) {
+    if (leaveOut.length === 0) return request
+    throw usage('--leave-out needs --promote.', 'Add --promote CHANGE, or drop --leave-out.')
   }
-  if (found.size === 0) {
+  const { output } = session
+  const { clusterId } = await session.cluster()
+  const found: Promotable[] = []
+  for (const given of promote)
+    found.push(await findPromotable(await session.client(), clusterId, given))
+  const own = new Set(request.ops.map(({ path }) => path))
+  const wanted = without(
+    leaveOut,
+    found.flatMap(({ candidates }) => candidates),
+  ).filter(({ path }) => !own.has(path))
+  // Of several rules or changes for one path, one that takes it decides.
+  const decisive = [...groupedBy(wanted, ({ path }) => path).values()].flatMap((all) => {
+    const taking = all.filter((one) => whyLeftOut(one) === null)
+    return taking.findLast(({ doubt }) => doubt === undefined) ?? taking[0] ?? all.slice(0, 1)
+  })
+  const byReason = groupedBy(decisive, whyLeftOut)
+  for (const [why, some] of byReason) {
+    if (why !== null) output.note(`${why}: ${namesOf(some.map(({ path }) => path))}`)
+  }
+  const others = found.flatMap((one) => one.others)
+  if (others.length > 0) output.note(`under no rule with promote, so left out: ${namesOf(others)}`)
+  const taken = byReason.get(null) ?? []
+  if (taken.length + own.size === 0) {
     throw badInput(
-      `There is nothing to promote at ${places.join(', ')}.`,
+      `There is nothing to promote at ${promote.join(', ')}.`,
       'Compare both sides with `countersign diff PREFIX`. A prefix ends with a slash.',
     )
   }
-  if (found.size > limits.opsMax) {
+  const changes = found.flatMap(({ change }) => change ?? [])
+  checkTaken(taken, changes.length > 0)
+  if (!output.json) output.note(...(await sourceLines(session, taken, wanted)), '')
+  return { ...request, ...textsFrom(changes, request), ops: [...request.ops, ...taken.map(opOf)] }
+}
+
+/** A misspelt path would let the value through, so it is an error. */
+function without(places: readonly string[], all: readonly Candidate[]): readonly Candidate[] {
+  const isAt = (place: string, { path, source }: Candidate): boolean =>
+    [path, source].some((one) => (place.endsWith('/') ? one.startsWith(place) : one === place))
+  const unknown = places.find((place) => !all.some((one) => isAt(place, one)))
+  if (unknown === undefined) return all.filter((one) => !places.some((place) => isAt(place, one)))
+  throw badInput(
+    `--leave-out ${unknown} names nothing that would be promoted.`,
+    'Give a whole path on either side, or a prefix that ends with a slash.',
+  )
+}
+
+function whyLeftOut({ promote, path, before, after, doubt }: Candidate): string | null {
+  if (isExcepted(promote, path)) return 'excepted by the rule, so left out'
+  if (doubt === 'only-target') return 'only in the target, so kept (use --delete)'
+  if (after !== undefined && (before?.kind === 'sealed' || after.kind === 'sealed')) {
+    return 'sealed, so not copied (use --seal)'
+  }
+  if (isSameWritten(before, after)) return 'the same already'
+  return doubt === 'unaltered'
+    ? 'different, but not by an edit, so kept (use --promote PATH)'
+    : null
+}
+
+function checkTaken(taken: readonly Candidate[], isByChange: boolean): void {
+  const replaced = taken.filter(({ doubt }) => doubt === 'replaced').map(({ source }) => source)
+  if (replaced.length > 0) {
     throw badInput(
-      `${found.size} values differ, and a change holds at most ${limits.opsMax}.`,
-      'Promote narrower prefixes, one change for each. `countersign diff PREFIX` lists the values.',
+      `A later change has replaced ${namesOf(replaced)}.`,
+      'Add --promote for that change too (`countersign history PATH` names it), or use --leave-out.',
     )
   }
-  const promoted = [...found.values()]
-  if (!session.output.json)
-    session.output.note(...(await standingLines(session, client, promoted)), '')
-  return promoted.map(({ op }) => op)
-}
-
-async function promotedAt(
-  { output }: Session,
-  client: CountersignClient,
-  place: string,
-): Promise<Promoted[]> {
-  const governed = await readPolicies(client)
-  const { differences, sealed, sources } = await compareEnvironments(
-    client,
-    environmentsOf(governed, place),
-  )
-  const required = requiredStanding(
-    governed,
-    differences.map(({ path }) => path),
-  )
-  const covered = differences.filter(({ path }) => required.has(path))
-  const isSealed = ({ before, after }: (typeof covered)[number]): boolean =>
-    after !== undefined && (before?.kind === 'sealed' || after.kind === 'sealed')
-  const leftOut: readonly (readonly [string, readonly { readonly path: string }[]])[] = [
-    [
-      'sealed, so not copied (use --seal)',
-      [...sealed.map((path) => ({ path })), ...covered.filter(isSealed)],
-    ],
-    [
-      'only in the target, so kept (use --delete)',
-      covered.filter(({ after }) => after === undefined),
-    ],
-    [
-      'under no rule with promote, so left out',
-      differences.filter(({ path }) => !required.has(path)),
-    ],
-  ]
-  for (const [why, items] of leftOut) {
-    if (items.length > 0) output.note(`${why}: ${namesOf(items.map(({ path }) => path))}`)
+  const twice = [...groupedBy(taken, ({ source }) => source).values()].find((all) => all.length > 1)
+  if (isByChange && twice !== undefined) {
+    throw badInput(
+      `Rules promote this change to ${twice.map(({ promote }) => promote.to).join(' and ')}.`,
+      'Choose one, and give each other prefix to --leave-out.',
+    )
   }
-  return covered.flatMap((item): Promoted[] => {
-    const { path, after } = item
-    const source = sources.get(path)
-    if (source === undefined || after === undefined || after.kind === 'sealed' || isSealed(item))
-      return []
-    const op = {
-      action: 'put',
-      path,
-      value: after.value,
-      ...(after.kind === 'detached' && { detach: true }),
-    } as const
-    return [{ op, source, requiredMs: Math.max(...(required.get(path) ?? []).map(durationMs)) }]
-  })
+  if (taken.length <= limits.opsMax) return
+  throw badInput(
+    `${taken.length} values differ, and a change holds at most ${limits.opsMax}.`,
+    'Promote narrower prefixes, one change for each. `countersign diff PREFIX` lists the values.',
+  )
 }
 
-async function standingLines(
-  { environment }: Session,
-  client: CountersignClient,
-  promoted: readonly Promoted[],
+function opOf({ path, after }: Candidate): ProposedOp {
+  if (after === undefined) return { action: 'delete', path }
+  invariant(after.kind !== 'sealed', 'A sealed value is promoted.')
+  return {
+    action: 'put',
+    path,
+    value: after.value,
+    ...(after.kind === 'detached' && { detach: true }),
+  }
+}
+
+/** The reason is signed, so the link to the source stays in the audit log. */
+function textsFrom(
+  changes: readonly OpenedRevision[],
+  { title, reason, ticket }: ChangeRequest,
+): Pick<ChangeRequest, 'title' | 'reason' | 'ticket'> {
+  const [first] = changes
+  if (first === undefined) return {}
+  const links = changes.flatMap(({ body, rationale }) => [
+    `Promotes change ${body.changeId}: ${body.title}`,
+    rationale,
+  ])
+  return {
+    title: title ?? first.body.title,
+    reason: [reason, ...links].filter(Boolean).join('\n'),
+    ...definedFields({ ticket: ticket ?? first.body.ticket }),
+  }
+}
+
+const rowsMax = 20
+
+/** How much of a value's age counts is for the nodes to say, once the change is proposed. */
+async function sourceLines(
+  session: Session,
+  taken: readonly Candidate[],
+  all: readonly Candidate[],
 ): Promise<string[]> {
+  const client = await session.client()
   const length = (ms: Ms): string => lengthText(Math.floor(Math.max(0, ms) / 1000)) || '0s'
-  // Values of one revision have stood equally long.
-  const since = new Map<number, Ms | undefined>()
   const rows: string[][] = []
-  for (const { source, requiredMs } of promoted) {
-    if (!since.has(source.modRevision))
-      since.set(source.modRevision, await standingSince(client, source))
-    const at = since.get(source.modRevision)
-    const stood = at === undefined ? 'still in its stages' : length(environment.wallMs() - at)
-    rows.push([escapeLine(source.path), stood, length(requiredMs)])
+  for (const { path, source } of taken.slice(0, rowsMax)) {
+    const [write] = (await client.history(source, { limit: 1 })).value
+    const age = write?.rollout
+      ? 'still in its stages'
+      : length(session.environment.wallMs() - (write?.at ?? 0))
+    const times = all.filter((one) => one.path === path).map(({ requiredMs }) => requiredMs)
+    rows.push([escapeLine(source), age, length(Math.max(...times))])
   }
-  return table(['TAKEN FROM', 'HAS STOOD', 'REQUIRED'], rows)
+  const more = taken.length > rowsMax ? [`and ${taken.length - rowsMax} more`] : []
+  return [...table(['TAKEN FROM', 'AGE', 'REQUIRED'], rows), ...more]
 }

@@ -3,7 +3,7 @@ import { openStates, type Governed, type PersonKey } from '../../approval/index.
 import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
 import type { Terms } from '../../client/invitations/index.js'
-import { evaluateOpenChange, type GovernanceSnapshot } from '../../client/review/index.js'
+import type { WhatIf } from '../../client/changes/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -23,9 +23,9 @@ export interface LeftBehind {
 export async function findLeftBehind(
   session: Session,
   before: Governed,
-  after: GovernanceSnapshot,
+  governed: Governed,
+  whatIf: WhatIf,
 ): Promise<LeftBehind> {
-  const { governed } = after
   const keys = [...before.keys()].filter(({ keyId, status }) =>
     governed.key(keyId)?.status === status
       ? canSign(before, keyId) && !canSign(governed, keyId)
@@ -33,11 +33,19 @@ export async function findLeftBehind(
   )
   if (keys.length === 0) return { changes: [], invitations: [] }
   const records = await Promise.all(keys.map(({ keyId }) => readRecords(session, { keyId })))
+  const changes: LeftBehind['changes'][number][] = []
+  for (const change of await changesSignedWith(session, keys)) {
+    const { changeId, title, state } = change
+    const isVoided = (await whatIf.predict(change)).effect === 'voided'
+    changes.push({
+      changeId,
+      title,
+      state,
+      command: isVoided ? null : endingCommand(change, governed),
+    })
+  }
   return {
-    changes: (await changesSignedWith(session, keys)).map((change) => {
-      const { changeId, title, state } = change
-      return { changeId, title, state, command: endingCommand(change, after) }
-    }),
+    changes,
     invitations: records
       .flatMap((found) => [...found.values()])
       .filter(
@@ -94,9 +102,7 @@ async function changesSignedWith(
 }
 
 /** Only an owner can withdraw a change, and a rejection ends it only as a veto. Suspending its author always does. */
-function endingCommand(change: ChangeView, after: GovernanceSnapshot): string | null {
-  if (evaluateOpenChange(change, after).effect === 'voided') return null
-  const { governed } = after
+function endingCommand(change: ChangeView, governed: Governed): string {
   const id = shortId(change.changeId)
   const owner = [...governed.keys()].find(
     ({ keyId, person, uses }) =>

@@ -20,12 +20,9 @@ import {
   type PersonKey,
 } from '../../approval/index.js'
 import { findApprovalGaps } from '../../describe/index.js'
-import { readLevel, type CountersignClient, type ProposedOp } from '../../client/index.js'
-import {
-  evaluateOpenChange,
-  plainWords,
-  type GovernanceSnapshot,
-} from '../../client/review/index.js'
+import { readLevel, type ProposedOp } from '../../client/index.js'
+import { plainWords } from '../../client/review/index.js'
+import type { GovernanceSnapshot } from '../../queries/index.js'
 import { findApprovalGaps as findingsOfGaps, type Finding } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import { proposeOps } from '../changes/propose-change.js'
@@ -36,8 +33,8 @@ import type { TextOptions } from '../shared-options.js'
 import {
   affectedJson,
   affectedRows,
-  readChanges,
-  type AffectedChange,
+  judgeChanges,
+  openWhatIf,
 } from '../policies/affected-changes.js'
 import { findLeftBehind, leftBehindLines } from './left-behind.js'
 
@@ -67,8 +64,10 @@ export async function proposeIdentity(
   const documents = documentsOf(first.ops)
   refuseTooFewApprovers(found, documents, genesis, first.otherwise)
   const after = snapshotAfter(found, documents, genesis, await readLevel(client))
-  const openChanges = await affectedBy(session, client, after)
-  const leftBehind = await findLeftBehind(session, found.governed, after)
+  const whatIf = await openWhatIf(session, { ...after, ...found }, after)
+  const judged = await judgeChanges(session, whatIf, { states: openStates, limit: openMax })
+  const openChanges = judged.filter(({ effect }) => effect !== 'none')
+  const leftBehind = await findLeftBehind(session, found.governed, after.governed, whatIf)
   const { output } = session
   const delay = delayOf(found, documents, genesis)
   if (openChanges.length > 0) {
@@ -197,17 +196,6 @@ function snapshotAfter(
 }
 
 const openMax = 100
-
-async function affectedBy(
-  session: Session,
-  client: CountersignClient,
-  then: GovernanceSnapshot,
-): Promise<readonly AffectedChange[]> {
-  const open = await readChanges(session, client, { states: openStates, limit: openMax })
-  return open
-    .map((change): AffectedChange => ({ change, ...evaluateOpenChange(change, then) }))
-    .filter(({ effect }) => effect !== 'none')
-}
 
 export function putPerson(person: Person): ProposedOp {
   return { action: 'put', path: `/sys/people/${person.id}`, value: person as unknown as Json }

@@ -1,37 +1,47 @@
-import type { Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import type { ChangesQuery, CountersignClient } from '../../client/index.js'
-import { plainWords, type Outlook } from '../../client/review/index.js'
-import type { ChangeView } from '../../queries/index.js'
+import type { ChangesQuery } from '../../client/index.js'
+import { WhatIf } from '../../client/changes/index.js'
+import { plainWords } from '../../client/review/index.js'
+import type { ChangeView, GovernanceSnapshot, Outlook } from '../../queries/index.js'
 import type { Session } from '../session.js'
 import { cut, table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
 
-export interface AffectedChange {
+export interface AffectedChange extends Outlook {
   readonly change: ChangeView
-  readonly effect: Outlook['effect'] | 'not-passed'
-  readonly why?: Refusal
-  readonly lost: readonly string[]
 }
 
-export async function readChanges(
-  { output }: Session,
-  client: CountersignClient,
+export async function openWhatIf(
+  session: Session,
+  before: GovernanceSnapshot,
+  after: GovernanceSnapshot,
+): Promise<WhatIf> {
+  const { clusterId } = await session.cluster()
+  const nowMs = session.environment.wallMs()
+  return new WhatIf(await session.client(), { clusterId, nowMs, before, after })
+}
+
+export async function judgeChanges(
+  session: Session,
+  whatIf: WhatIf,
   query: ChangesQuery,
-): Promise<ChangeView[]> {
+): Promise<AffectedChange[]> {
+  const client = await session.client()
   const { value: listed } = await client.listChanges(query)
-  const changes: ChangeView[] = []
+  const judged: AffectedChange[] = []
   // Read one change at a time, to keep the load on the cluster low.
   for (const { changeId } of listed) {
-    output.progress(`read ${changes.length} of ${listed.length} changes`)
-    changes.push((await client.getChange(changeId)).value)
+    session.output.progress(`read ${judged.length} of ${listed.length} changes`)
+    const { value: change } = await client.getChange(changeId)
+    // It may have been closed since it was listed.
+    if (change.closed === undefined) judged.push({ change, ...(await whatIf.predict(change)) })
   }
-  return changes
+  return judged
 }
 
-export function affectedJson({ change, effect, why, lost }: AffectedChange): object {
+export function affectedJson({ change, why, ...outlook }: AffectedChange): object {
   const { changeId, title, author, state, openedAt } = change
-  return { changeId, title, author, state, openedAt, effect, why: why ?? null, lost }
+  return { changeId, title, author, state, openedAt, why: why ?? null, ...outlook }
 }
 
 const effectWords: Readonly<Record<AffectedChange['effect'], string>> = {
@@ -40,7 +50,9 @@ const effectWords: Readonly<Record<AffectedChange['effect'], string>> = {
   reopened: 'OPEN again',
   'approvals-lost': 'loses approvals',
   'not-passed': 'would not pass',
-  none: 'unchanged',
+  'not-passed-today': 'would not pass',
+  blocked: 'blocked',
+  none: 'unknown',
 }
 
 export function affectedRows(
@@ -49,13 +61,23 @@ export function affectedRows(
 ): readonly string[] {
   return table(
     ['CHANGE', 'NOW', 'THEN', 'TITLE', 'WHY'],
-    affected.map(({ change, effect, why, lost }) => [
+    affected.map(({ change, ...outlook }) => [
       shortId(change.changeId),
       change.state,
-      effectWords[effect],
+      effectWords[outlook.effect],
       cut(escapeLine(change.title), Math.max(20, Math.floor(columns / 4))),
-      escapeLine(plainWords(why?.message ?? `Loses the approval of ${lost.join(', ')}.`)),
+      escapeLine(reasonsText(outlook)),
     ]),
     { indent: 2 },
   )
+}
+
+function reasonsText({ why, obstacles, lost, notEvaluated }: Outlook): string {
+  const reasons = [...new Set([why ?? [], obstacles].flat())].map(({ message }) =>
+    plainWords(message),
+  )
+  if (why === undefined && lost.length > 0)
+    reasons.unshift(`Loses the approval of ${lost.join(', ')}.`)
+  if (notEvaluated.length > 0) reasons.push(`Not evaluated: ${notEvaluated.join(', ')}.`)
+  return reasons.join(' ')
 }

@@ -10,12 +10,8 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import { counted } from '../../base/wording.js'
 import { readLevel } from '../../client/index.js'
-import {
-  evaluateOpenChange,
-  plainWords,
-  whyNotPassed,
-  type GovernanceSnapshot,
-} from '../../client/review/index.js'
+import { plainWords } from '../../client/review/index.js'
+import type { GovernanceSnapshot } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { usage } from '../../base/failures.js'
@@ -23,7 +19,13 @@ import { readGovernance } from '../governed-documents.js'
 import { countOption, gather } from '../shared-options.js'
 import { policyName, policyNameOf, readPolicy } from './read-policy.js'
 import type { Session } from '../session.js'
-import { affectedJson, affectedRows, readChanges, type AffectedChange } from './affected-changes.js'
+import {
+  affectedJson,
+  affectedRows,
+  judgeChanges,
+  openWhatIf,
+  type AffectedChange,
+} from './affected-changes.js'
 
 interface Options {
   readonly delete?: readonly string[]
@@ -60,16 +62,11 @@ export function define(command: Command, open: OpenSession): void {
         featureLevelMax,
       )
 
-      const waiting = await readChanges(session, client, { states: openStates })
-      const passed = await readChanges(session, client, { states: ['ACTIVE'], limit: options.past })
-      const openChanges = waiting
-        .map((change): AffectedChange => ({ change, ...evaluateOpenChange(change, then) }))
-        .filter(({ effect }) => effect !== 'none')
-      const pastChanges = passed.flatMap((change): AffectedChange[] => {
-        const why = whyNotPassed(change, then)
-        // Skip changes that would also fail under the current people and policies.
-        if (why === null || whyNotPassed(change, now) !== null) return []
-        return [{ change, effect: 'not-passed', why, lost: [] }]
+      const whatIf = await openWhatIf(session, now, then)
+      const waiting = await judgeChanges(session, whatIf, { states: openStates })
+      const passed = await judgeChanges(session, whatIf, {
+        states: ['ACTIVE'],
+        limit: options.past,
       })
       if (refused !== null) {
         output.warn(
@@ -77,17 +74,10 @@ export function define(command: Command, open: OpenSession): void {
         )
       }
       output.result(
-        {
-          refused,
-          open: { judged: waiting.length, affected: openChanges.map(affectedJson) },
-          past: { judged: passed.length, affected: pastChanges.map(affectedJson) },
-          revision,
-        },
+        { refused, open: groupsJson(waiting), past: groupsJson(passed), revision },
         () => [
-          openSummary(openChanges.length, waiting.length),
-          ...affectedRows(openChanges, output.columns),
-          pastSummary(pastChanges.length, passed.length),
-          ...affectedRows(pastChanges, output.columns),
+          ...groupLines(waiting, 'open', output.columns),
+          ...groupLines(passed, 'past', output.columns),
         ],
       )
     })
@@ -121,16 +111,42 @@ function withoutPerson(governed: Governed, id: string): GovernedDocument {
   return { kind: 'person', name: id, value: { ...person, status: 'removed' } }
 }
 
-function openSummary(affected: number, all: number): string {
-  if (all === 0) return 'There are no open changes.'
-  if (affected === 0) return 'No open change would be affected.'
-  return `${affected} of ${counted(all, 'open change')} would be affected:`
+const groups = ['affected', 'failingToday', 'undecided'] as const
+
+function groupOf({ effect, notEvaluated }: AffectedChange): (typeof groups)[number] | null {
+  if (effect === 'none') return notEvaluated.length > 0 ? 'undecided' : null
+  return effect === 'not-passed-today' ? 'failingToday' : 'affected'
 }
 
-function pastSummary(affected: number, all: number): string {
+function groupsJson(all: readonly AffectedChange[]): object {
+  const lists = groups.map(
+    (group) => [group, all.filter((one) => groupOf(one) === group).map(affectedJson)] as const,
+  )
+  return { judged: all.length, ...Object.fromEntries(lists) }
+}
+
+function groupLines(
+  all: readonly AffectedChange[],
+  which: 'open' | 'past',
+  columns: number,
+): readonly string[] {
+  const verdicts = {
+    affected: which === 'open' ? 'would be affected' : 'would not pass with the same approvals',
+    failingToday: 'would not pass, with or without this edit',
+    undecided: 'could not be evaluated in full',
+  }
+  const lines = groups.flatMap((group) => {
+    const some = all.filter((one) => groupOf(one) === group)
+    const title = `${some.length} of ${counted(all.length, `${which} change`)} ${verdicts[group]}:`
+    return some.length === 0 ? [] : [title, ...affectedRows(some, columns)]
+  })
+  return lines.length > 0 ? lines : [unaffectedText(all.length, which)]
+}
+
+function unaffectedText(all: number, which: 'open' | 'past'): string {
+  if (which === 'open')
+    return all === 0 ? 'There are no open changes.' : 'No open change would be affected.'
   if (all === 0) return 'There are no past changes to check.'
-  if (affected > 0)
-    return `${affected} of ${counted(all, 'past change')} would not pass with the same approvals:`
   if (all === 1) return 'The one past change would still pass.'
   return `${all === 2 ? 'Both' : `All ${all}`} past changes would still pass.`
 }

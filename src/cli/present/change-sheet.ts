@@ -4,6 +4,7 @@ import { shortId } from '../../base/short-id.js'
 import {
   revokedKeyText,
   rulesText,
+  stoodSentences,
   verifiedComment,
   waitsForText,
   waivedStageText,
@@ -45,6 +46,7 @@ export function decisionSheet(found: OpenChange & UnitsOfChange, options: Option
       ? [`Rules: ${rulesText(change)}`, ...whyRulesApply(change)]
       : [],
     previousLines(found),
+    promotionLines(found, style, nowMs),
     riskLines(change, style),
     checkSection(change, { style, nowMs }),
     objectionLines(found, style),
@@ -137,6 +139,7 @@ export function wholeChangeLines(
   const sections = [
     revokedKeyLines(change, style),
     previousLines(found),
+    promotionLines(found, style, nowMs),
     riskLines(change, style),
     // The checks of an open change are listed with what blocks it.
     open ? [] : checkSection(change, { style, nowMs }),
@@ -175,6 +178,21 @@ function unitLines({ adoption, recovered }: UnitsOfChange, style: Style, nowMs: 
     ...(waitsFor === undefined ? [] : fact('waiting', waitsFor)),
     ...titled('', stragglerLines(adoption.stragglers)),
   ]
+}
+
+function promotionLines(
+  { change, sourceUnits }: OpenChange,
+  style: Style,
+  nowMs: number,
+): string[] {
+  return (change.sources ?? []).flatMap((source) => {
+    const units = sourceUnits?.find(({ changeId }) => changeId === source.changeId)
+    return [
+      `Promoted from change ${escapeLine(shortId(source.changeId))}: ${escapeLine(source.title)}`,
+      ...stoodSentences(source, timeText).map((sentence) => `  ${sentence}`),
+      ...(units === undefined ? [] : [`  Its units now: ${adoptionLine(units, { style, nowMs })}`]),
+    ]
+  })
 }
 
 function previousLines({ previous = [] }: OpenChange): string[] {

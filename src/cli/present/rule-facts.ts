@@ -65,6 +65,7 @@ function rolloutFacts({ bake, promote, stages, risk }: Rule) {
       'promote',
       promote && `to ${promote.to} only what has stood under ${promote.from} for ${promote.stood}`,
     ],
+    ['', promote?.except && `except ${promote.except.join(', ')}`],
     ['stages', stages && planText(stages)],
     ['stages', risk?.medium?.stages && `from medium risk: ${planText(risk.medium.stages)}`],
     ['stages', risk?.high?.stages && `at high risk: ${planText(risk.high.stages)}`],

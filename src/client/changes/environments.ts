@@ -1,13 +1,5 @@
-/** Compares the values under two prefixes, and finds what a promotion from one to the other would write. */
-import {
-  effectiveRules,
-  isLayoutPath,
-  requiredPromotions,
-  type Duration,
-  type Ms,
-  type Path,
-  type Rule,
-} from '../../approval/index.js'
+/** Compares the values under two prefixes. */
+import { isLayoutPath, type Path, type Rule } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
 import type { DiffView, EntryView } from '../../queries/index.js'
 import type { CountersignClient } from '../index.js'
@@ -94,31 +86,4 @@ export function environmentsOf(governed: Policies, place: string): Environments 
 
 function promotionIn({ promote }: Rule): readonly Environments[] {
   return promote === undefined ? [] : [promote]
-}
-
-/** Returns how long the value for each path must have stood. Paths that no rule promotes are absent. */
-export function requiredStanding(
-  governed: Policies,
-  paths: readonly Path[],
-): Map<Path, Duration[]> {
-  const required = new Map<Path, Duration[]>()
-  for (const { path, stood } of requiredPromotions(
-    effectiveRules(governed, { kind: 'config', paths }),
-    paths,
-  )) {
-    required.set(path, [...(required.get(path) ?? []), stood])
-  }
-  return required
-}
-
-/** Returns since when all readers have had the value, or undefined while it is being rolled out. */
-export async function standingSince(
-  client: Pick<CountersignClient, 'history' | 'getChange'>,
-  { path, modRevision, changeId, rollout }: EntryView,
-): Promise<Ms | undefined> {
-  if (rollout !== undefined) return undefined
-  const [write] = (await client.history(path, { limit: 1, before: modRevision + 1 })).value
-  // The reader may not see the change, if it has other paths too. The time of the write is then the best known.
-  const writer = await client.getChange(changeId).catch(() => undefined)
-  return Math.max(write?.at ?? 0, writer?.value.rollout?.moves.at(-1)?.at ?? 0)
 }

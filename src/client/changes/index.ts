@@ -11,12 +11,8 @@ export { adoptionIfKnown } from './adoption-if-known.js'
 export { prepareComment } from './prepare-comment.js'
 export { composeChange, type ComposedChange } from './compose-change.js'
 export { isDrillFolder, refuseProductionChange } from './drill.js'
-export {
-  compareEnvironments,
-  environmentsOf,
-  requiredStanding,
-  standingSince,
-} from './environments.js'
+export { compareEnvironments, environmentsOf } from './environments.js'
+export { findPromotable, type Candidate, type Promotable } from './promotable.js'
 export { needPreview, previewMessage, refuseUnchanged, tierIn } from './preview.js'
 export { findChangeId, findChangeIds, readChange, type OpenChange } from './read-change.js'
 export { readUnits, type UnitsOfChange } from './read-units.js'
@@ -29,3 +25,4 @@ export {
 } from './verified-diff.js'
 export type { PreviousVersion } from '../proposals/previous-versions.js'
 export { refusalOfSecrets } from '../proposals/plain-secrets.js'
+export { WhatIf } from './what-if.js'

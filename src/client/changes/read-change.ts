@@ -20,6 +20,8 @@ import {
   type Objection,
   type RollbackWrites,
 } from '../review/index.js'
+import type { Adoption } from '../../incidents/index.js'
+import { readSourceUnits } from './read-units.js'
 import type { ChangeView } from '../../queries/index.js'
 import {
   deliveredSheet,
@@ -42,6 +44,8 @@ export interface OpenChange {
   readonly objections: readonly Objection[]
   /** What the single digests of this change follow on their targets. */
   readonly previous?: readonly PreviousVersion[]
+  /** What the units say now of the changes whose values it promotes. */
+  readonly sourceUnits?: readonly Adoption[]
   readonly revision: number
   /** Set only when the rollback is about to be signed. */
   readonly rollbackWrites?: RollbackWrites
@@ -107,6 +111,7 @@ export async function readChange(
     reviewed: isDelivered ? await deliveredSheet(access, reviewed, read) : reviewed,
     moved,
     writers: claimed.writers,
+    ...(isDelivered && { sourceUnits: await readSourceUnits(client, change, read) }),
     objections: await earlierObjections(client, change, body, read),
     previous: options.showsDiff === false ? [] : await previousVersions(client, change, body, read),
   }

@@ -28,3 +28,18 @@ export async function readUnits(
     ...definedFields({ recovered: incident === null ? undefined : recoveredText(incident.value) }),
   }
 }
+
+const sourcesAskedMax = 20
+
+/** Like {@link readUnits}, for the changes whose values this one promotes. */
+export async function readSourceUnits(
+  client: CountersignClient,
+  { sources = [] }: ChangeView,
+  read: { readonly local?: boolean },
+): Promise<readonly Adoption[]> {
+  const asked = sources.slice(0, sourcesAskedMax)
+  const found = await Promise.all(
+    asked.map(({ changeId }) => adoptionIfKnown(client, changeId, read)),
+  )
+  return found.filter((adoption) => adoption !== undefined)
+}

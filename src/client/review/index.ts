@@ -144,10 +144,5 @@ export {
   type Objection,
 } from './objections.js'
 export { changeStates, isDescribed, isShownAsDiff, nextEventPhrase } from './change-state.js'
-export {
-  evaluateOpenChange,
-  whyNotPassed,
-  type GovernanceSnapshot,
-  type Outlook,
-} from './what-if.js'
+export { stoodSentences } from './source-texts.js'
 export { whyRulesApply } from './why-rules-apply.js'

@@ -28,6 +28,7 @@ import {
   unverifiedText,
   verifiedComment,
   type ShownDiff,
+  stoodSentences,
   whyRulesApply,
 } from '../../client/review/index.js'
 import type { Adoption } from '../../incidents/index.js'
@@ -159,6 +160,19 @@ export function unitsOf(adoption: Adoption): JsonObject {
   }
 }
 
+function sourcesOf({ change: { sources = [] }, sourceUnits }: OpenChange): readonly Json[] {
+  return sources.map((source) => {
+    const units = sourceUnits?.find(({ changeId }) => changeId === source.changeId)
+    const record = stoodSentences(source, timeText).join(' ')
+    return {
+      change: source.changeId,
+      title: source.title,
+      record,
+      ...(units && { units: unitsOf(units) }),
+    }
+  })
+}
+
 export function changeOf(found: OpenChange & UnitsOfChange, wording: Wording): JsonObject {
   const { change, opened, reviewed, moved, adoption, recovered, previous = [] } = found
   const { explanation, closed, decisions } = change
@@ -200,6 +214,7 @@ export function changeOf(found: OpenChange & UnitsOfChange, wording: Wording): J
     ...(adoption !== undefined && { units: unitsOf(adoption) }),
     ...definedFields({ recovered, revokedKey: revokedKeyText(change) }),
     ...(found.objections.length > 0 && { saidBefore: found.objections.map(({ text }) => text) }),
+    ...(change.sources && { promotedFrom: sourcesOf(found) }),
     ...(previous.length > 0 && { previousVersions: previous.map(previousView) }),
     ...(change.checks !== undefined && { checks: checksOf(change) }),
     decisions: decisions.map(decisionOf),

@@ -21,6 +21,7 @@ import {
 import { lastUsedSeq } from '../../state-machine/replay-protection.js'
 import { rollbackView } from './rollback-view.js'
 import { rolloutSummary, rolloutView } from './rollout-view.js'
+import { sourceViews } from './sources.js'
 import { evaluateWaiver, isWaivable, waivingRules } from '../../state-machine/stages/waiver.js'
 import { isRollingOut, isUnderReview } from '../../state-machine/state/change-index.js'
 import { isAction, type ChangeRow, type DecisionRow } from '../../state-machine/state/records.js'
@@ -99,6 +100,7 @@ export function changeView(
     requester === undefined ? undefined : lastUsedSeq(context.state, changeId, requester)
   const shown = revisionViews(context, change, revisions === 'all' ? 1 : change.revision)
   const revokedSigners = findRevokedSigners(context, change, shown)
+  const sources = sourceViews(context, change)
   const comments = commentViews(context, change)
   const checks = [...checkViews(context, change), ...skippedChecks(context, change)]
   const {
@@ -131,6 +133,7 @@ export function changeView(
     explanation: explain(context, change),
     ...definedFields({ wayBack, review, rollout, waiver: waiverView(context, change) }),
     ...(checks.length > 0 && { checks }),
+    ...(sources.length > 0 && { sources }),
     ...(revokedSigners.length > 0 && { revokedSigners }),
     nextSeq: (lastSeq ?? 0) + 1,
     ...(change.challenge && { challenge: change.challenge }),

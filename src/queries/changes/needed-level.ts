@@ -19,6 +19,7 @@ const laterFields: readonly (readonly [Feature, string, readonly string[]])[] = 
   ['sealedSecrets', 'Rules with `secrets` or `notSecret`', ['].secrets', '].notSecret']],
   ['tickets', 'Rules with `ticket` or `notify`', ['].ticket', '].notify']],
   ['zones', 'Windows with daylight saving time', ['].zone']],
+  ['provenPromotions', 'Rules with `promote.except`', ['promote.except']],
 ]
 
 /** Returns null unless a higher feature level would know what was refused. */

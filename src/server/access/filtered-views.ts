@@ -40,7 +40,7 @@ export function filteredChange(
   reads: ConfigReads,
   { filter, person }: { readonly filter: ReadFilter; readonly person: Id | null },
 ): ChangeView {
-  const { closed, review } = change
+  const { closed, review, sources } = change
   // A result names the paths that its check read, and its text may quote any value there.
   const checks = change.checks?.map((check) => ({
     ...check,
@@ -52,6 +52,7 @@ export function filteredChange(
     ...filteredObstacles(change, filter),
     reports: change.reports.map((one) => withPartsIf(isReportOpen(one, reads, filter), one)),
     ...(checks && { checks }),
+    ...(sources && { sources: sources.filter(({ changeId }) => filter.seesChange(changeId)) }),
     ...(closed?.reason && { closed: { ...closed, reason: filter.refusal(closed.reason) } }),
     ...(review && { review: { ...review, why: filter.reason(review.why) } }),
   }

@@ -11,6 +11,7 @@ import {
   showRestore,
   Signals,
   systemClock,
+  RecordKeeper,
   UnitResponder,
 } from '../../node/index.js'
 import type { OpenedStores } from '../../storage/index.js'
@@ -109,17 +110,20 @@ async function startDetector(
   }
   const responder = new Responder(options)
   const healer = new Healer(options)
+  const isInTouch = (): boolean => node.status().raft.leader !== null
+  const recordKeeper = new RecordKeeper({ ...options, units, turns, isInTouch })
   const unitResponder = new UnitResponder({
     ...options,
     units,
     turns,
-    isInTouch: () => node.status().raft.leader !== null,
+    isInTouch,
     isSignalGood: (name) => responder.isSignalGood(name),
   })
-  stopOrder.set('detector', responder, healer, unitResponder)
+  stopOrder.set('detector', responder, healer, unitResponder, recordKeeper)
   responder.start()
   healer.start()
   unitResponder.start()
+  recordKeeper.start()
   return responder
 }
 

@@ -13,7 +13,10 @@ import { writeRowId, type WriteRow, type ChangeRow, type Staged } from '../state
 import type { State } from '../state/state.js'
 
 /** Returns the emergency on which a write or deletion rests, unless people have ratified it. */
-export function findUnratified(state: State, write: WriteRow): ChangeRow | undefined {
+export function findUnratified(
+  state: State,
+  write: Omit<WriteRow, 'content'>,
+): ChangeRow | undefined {
   const change = state.changes.get(write.restsOn ?? write.changeId)
   if (change?.review === undefined || change.review.ratified !== undefined) return undefined
   // The emergency's own rollback is written under its id too.

@@ -9,11 +9,13 @@ import type { Id, Stage, TallyBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import { compareCodeUnits } from '../../signing/json.js'
+import { activateReady } from '../activation.js'
 import type { Admitted } from '../admit.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import { deliverStage } from '../authority.js'
 import { checkContentDigest, findChange, markUpdated } from '../decide.js'
 import { checkSameEpoch } from '../epoch/earlier-changes.js'
+import { checkRecord, oneMoreRecord } from '../promotion/check-record.js'
 import { checkDetector } from '../rollback/detect.js'
 import { refuse, type Refused } from '../refused.js'
 import { isRollingOut, stageOf } from '../state/change-index.js'
@@ -49,6 +51,7 @@ export function takeTally(
   context.events.push({ kind: 'tallied', changeId, stage, verdict, counts, person, node })
   const change = markUpdated(context, found.change)
   if (verdict === 'recovered') recover(context, change)
+  else if (verdict === 'stood') activateReady(context, context.state.changeIndex.approved, 'auto')
   else if (verdict === 'select' && isRollingOut(change)) select(context, change, row)
   return row.result
 }
@@ -66,9 +69,16 @@ export function checkTally(
   const fault =
     checkContentDigest(change, body) ??
     checkDetector(context, person) ??
-    (body.verdict === 'recovered' ? checkRolledBack(change) : checkStage(context, change, said)) ??
-    checkNotRepeated(context, change, said)
+    checkVerdict(context, change, said)
   return fault === null ? found : refuse(fault)
+}
+
+function checkVerdict(context: ReadContext, change: ChangeRow, said: NodeTally): Refusal | null {
+  if (said.verdict === 'stood') return checkRecord(context, change, said)
+  return (
+    (said.verdict === 'recovered' ? checkRolledBack(change) : checkStage(context, change, said)) ??
+    checkNotRepeated(context, change, said)
+  )
 }
 
 function checkRolledBack({ state }: ChangeRow): Refusal | null {
@@ -188,6 +198,7 @@ function record(
     ...(selections > 0 && { selections }),
     ...(body.verdict === 'select' &&
       isRollingOut(change) && { sent: oneMoreSelect(context, change, node) }),
+    ...(body.verdict === 'stood' && { sent: oneMoreRecord(context, { ...body, node }) }),
     index,
     at: state.logTime,
     messageDigest: admitted.messageDigest,

@@ -23,7 +23,7 @@ export function nodeMajority({ governance }: State): number {
 
 /**
  * Returns the latest tally of each voter with this verdict about the current stage, if its detector is still active.
- * `select` and `pass` count only within the agreement window. `recovered` is a fact of the past, and does not age.
+ * `select` and `pass` count only within the agreement window. The others are facts of the past, and do not age.
  */
 export function countingTallies(
   { state, constants }: ReadContext,
@@ -37,7 +37,8 @@ export function countingTallies(
   const selectedAt = rollout?.selections?.at(-1)?.index ?? 0
   return state.tallyIndex.of(changeId).filter((row) => {
     if (row.verdict !== verdict) return false
-    if (verdict !== 'recovered' && (row.stage !== stage || row.at < oldest)) return false
+    const ages = verdict === 'select' || verdict === 'pass'
+    if (ages && (row.stage !== stage || row.at < oldest)) return false
     if (verdict === 'pass' && row.index < selectedAt) return false
     const isActive = governance.person(row.person)?.status === 'active'
     const isVoter = governance.node(row.node)?.role === 'voter'

@@ -313,7 +313,7 @@ export interface TallyRow extends Omit<
   readonly node: Id
   /** How many selections of this stage the node's tallies have completed. */
   readonly selections?: number
-  /** For `select`: how many the node has sent about this stage in the agreement window that began at `from`. */
+  /** For `select` and `stood`: how many the node has sent about this stage in the agreement window that began at `from`. */
   readonly sent?: { readonly from: Ms; readonly count: number }
   readonly index: Revision
   readonly at: Ms

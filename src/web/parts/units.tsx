@@ -27,7 +27,9 @@ const everyMs = { moving: 1000, settled: 5000 }
 export function Units({
   changeId,
   rules,
+  title = 'Units',
 }: {
+  readonly title?: string
   readonly changeId: string
   readonly rules?: ChangeView['rules']
 }) {
@@ -41,7 +43,7 @@ export function Units({
   const [tone, words] = badges[livenessOf(adoption)]
   const waitsFor = waitsForText(adoption)
   return (
-    <Panel title="Units" class="units">
+    <Panel title={title} class="units">
       <p role="status">
         {isLost ? <Badge>last known</Badge> : <Badge tone={tone}>{words[adoption.of]}</Badge>}{' '}
         {adoptionText(adoption, shortTimeText)}
@@ -59,7 +61,7 @@ const badges: Readonly<Record<Liveness, readonly [Tone, Record<Adoption['of'], s
   unknown: ['plain', { change: 'unknown', rollback: 'unknown' }],
 }
 
-function shortTimeText(ms: number): string {
+export function shortTimeText(ms: number): string {
   const nowMs = Date.now()
   return dayText(ms) === dayText(nowMs) ? clockText(ms) : `${dayText(ms, nowMs)}, ${clockText(ms)}`
 }

@@ -39,6 +39,7 @@ import { toneOfRating } from '../parts/risk-findings.js'
 import { Facts } from '../parts/table.js'
 import { momentText } from '../parts/moments.js'
 import { Age } from '../parts/time.js'
+import { Sources } from '../changes/sources.js'
 import { Units } from '../parts/units.js'
 import { UserProse, UserText } from '../parts/user-text.js'
 import { updatedIndexOf, useLive } from '../store.js'
@@ -166,6 +167,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
         <Objections shown={shown} />
         <About opened={opened} />
         <SinceRevision shown={shown} />
+        <Sources change={change} />
         <Checks change={change} />
         <Risk change={change} report={report} />
         <Values shown={shown} />

@@ -34,7 +34,7 @@ import {
   word,
   type Converts,
 } from './message.js'
-import { rollout, rolloutSummary } from './rollout.js'
+import { promotionSource, rollout, rolloutSummary } from './rollout.js'
 import { refused } from './refusals.js'
 import { changeStates, rules, signedMessage } from './values.js'
 
@@ -314,6 +314,7 @@ export const change = message(() => v1.Change, {
   review: optional(review),
   rollout: optional(rollout),
   checks: optional(list(check)),
+  sources: optional(list(promotionSource)),
   revokedSigners: optional(list(text)),
   waiver: optional(waiver),
   stageWarnings: optional(list(text)),

@@ -4,10 +4,12 @@ import type {
   RolloutSummary,
   RolloutView,
   RunningRollout,
+  SourceView,
 } from '../../queries/index.js'
 import { countersign } from '../protobuf.js'
 import {
   custom,
+  flag,
   list,
   message,
   named,
@@ -53,13 +55,33 @@ export const rolloutSummary = message(() => v1.Rollout, summary) satisfies Conve
 
 const selection = { cutPpm: number, units: texts }
 
+const counts = message(() => v1.TallyCounts, { reached: uint64, applied: uint64, failed: uint64 })
+
+export const promotionSource = message(() => v1.PromotionSource, {
+  changeId: text,
+  title: text,
+  paths: texts,
+  requiredMs: uint64,
+  since: optional(uint64),
+  needsRecord: flag,
+  record: optional(
+    message(() => v1.UnitRecord, {
+      units: named('record.units', word('well', 'unwell')),
+      wellMs: uint64,
+      unwellMs: uint64,
+      counts,
+      at: uint64,
+    }),
+  ),
+}) satisfies Converts<SourceView>
+
 const tally = message(() => v1.Tally, {
   node: text,
   person: text,
   stage: number,
-  verdict: named('tally.verdict', word('select', 'pass', 'recovered')),
+  verdict: named('tally.verdict', word('select', 'pass', 'recovered', 'stood')),
   selection: optional(message(() => v1.UnitSelection, selection)),
-  counts: message(() => v1.TallyCounts, { reached: uint64, applied: uint64, failed: uint64 }),
+  counts,
   since: uint64,
   index: uint64,
   at: uint64,

@@ -57,7 +57,17 @@ async function clusterWith(t: Test, fields: Partial<Rule>) {
   await approve(await propose('--set-file /sys/policies/more=more.json'))
   const pass = (ms: number) =>
     tick(lone, directory, Math.max(Date.now(), lone.machine.logTime) + ms)
-  return { cs, propose, approve, bodyOf, pass, rated, client, lone, workingDirectory }
+  const mcp = (name: string, given: object) => {
+    const _meta = {
+      'io.modelcontextprotocol/protocolVersion': '2026-07-28',
+      'io.modelcontextprotocol/clientCapabilities': {},
+    }
+    const params = { _meta, name, arguments: given }
+    const call = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'tools/call', params })
+    const input = Readable.from([Buffer.from(`${call}\n`)])
+    return run(['mcp', '--as', 'agent'], { workingDirectory, client, input })
+  }
+  return { cs, mcp, propose, approve, bodyOf, pass, rated, client, lone, workingDirectory }
 }
 
 await t.test('the plan follows the risk that the preview gives', async (t) => {
@@ -71,7 +81,7 @@ await t.test('the plan follows the risk that the preview gives', async (t) => {
 })
 
 await t.test('propose, preview, import and MCP show the plan that they fill in', async (t) => {
-  const { cs, bodyOf, client, workingDirectory } = await clusterWith(t, { stages: usual })
+  const { cs, bodyOf, mcp } = await clusterWith(t, { stages: usual })
   const shown = /first to +10 % of the units for 5m\n +then to +all units for 15m/
   t.match((await cs('propose --as alice --title x --set /prod/shop/a=1')).stderr, shown)
   t.match((await cs('preview --as alice --set /prod/shop/a=1')).stdout, shown)
@@ -83,15 +93,8 @@ await t.test('propose, preview, import and MCP show the plan that they fill in',
   t.match(imported.stderr, shown)
   t.same((await bodyOf(/change (\w+)/.exec(imported.stdout)?.[1] ?? '')).stages, usual)
 
-  const _meta = {
-    'io.modelcontextprotocol/protocolVersion': '2026-07-28',
-    'io.modelcontextprotocol/clientCapabilities': {},
-  }
   const given = { title: 'x', reason: 'y', set: { '/prod/shop/b': 1 } }
-  const params = { _meta, name: 'preview_change', arguments: given }
-  const call = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'tools/call', params })
-  const input = Readable.from([Buffer.from(`${call}\n`)])
-  const { stdout } = await run(['mcp', '--as', 'agent'], { workingDirectory, client, input })
+  const { stdout } = await mcp('preview_change', given)
   t.match(stdout, '"stages":["10 % of the units for 5m","all units for 15m"]')
 })
 
@@ -164,7 +167,7 @@ await t.test('environments are compared, and values are promoted', async (t) => 
   })
 
   const { stderr } = await cs('propose --as alice --title x --promote /staging/')
-  t.match(stderr, /HAS STOOD +REQUIRED\n.*\n\/staging\/shop\/pool +\d+s +1h\n/)
+  t.match(stderr, /AGE +REQUIRED\n.*\n\/staging\/shop\/pool +\d+s +1h\n/)
   t.match(stderr, /kept \(use --delete\): \/prod\/shop\/old\n/)
   t.match(stderr, /left out: \/prod\/mail\/a\n/)
   t.same((await bodyOf(await propose('--promote /prod/shop/pool'))).ops, [
@@ -185,6 +188,41 @@ await t.test('environments are compared, and values are promoted', async (t) => 
     t.match(ran.stderr, message)
   }
 })
+
+await t.test(
+  'a change is promoted with its deletions and its reason, and nothing else',
+  async (t) => {
+    const { cs, propose, approve, bodyOf, mcp } = await clusterWith(t, {})
+    const activate = async (line: string) => approve(await propose(line))
+    const set = (side: string, values: string) => values.replace(/\S+/g, `--set /${side}/shop/$&`)
+    const pathsOf = async (line: string) =>
+      (await bodyOf(await propose(line))).ops.map(({ path }) => path.slice('/prod/shop/'.length))
+    await activate(set('prod', 'host=live url=live pool=1 old=1'))
+    await activate(set('staging', 'host=try url=try pool=1 old=1'))
+    const promote = { from: '/staging/', to: '/prod/', stood: '1h', except: ['/prod/*/url'] }
+    const rules = [{ id: 'a', paths: ['/prod/**'], promote }]
+    await activate(`--set /sys/policies/promote=${JSON.stringify({ format: 1, rules })}`)
+    const source = await activate(
+      `${set('staging', 'host=try url=new pool=2 debug=1')} --delete /staging/shop/old --reason Load`,
+    )
+    t.same(await pathsOf('--promote /prod/'), ['debug', 'pool'])
+    t.same(await pathsOf('--promote /prod/shop/host'), ['host'])
+    t.same(await pathsOf(`--promote ${source} --leave-out /staging/shop/debug`), ['old', 'pool'])
+
+    const change = await propose(`--promote ${source.slice(0, 8)}`)
+    const { stdout } = await cs(`show ${change}`)
+    t.match(stdout, new RegExp(`Promotes change ${source}: x\\n.*Load`))
+    t.match(stdout, /Promoted from change \w+: x\n +3 values must have stood for 1h/)
+    t.match((await mcp('explain_change', { change })).stdout, /promotedFrom.*must have stood/)
+
+    const later = await activate(set('staging', 'pool=3'))
+    t.same(await pathsOf(`--promote ${later} --promote ${source}`), ['debug', 'old', 'pool'])
+    await t.rejects(propose(`--promote ${source}`), /later change has replaced .staging.shop.pool/)
+    await t.rejects(propose(`--promote ${later} --leave-out /prod/shop/pol`), /names nothing/)
+    await t.rejects(propose(`--promote ${change}`), /Only an active change/)
+    await t.rejects(propose('--leave-out /prod/a'), /needs --promote/)
+  },
+)
 
 await t.test('a person gets the first 1,000 differences, and --json all', async (t) => {
   const { lone, workingDirectory } = await clusterWith(t, { stages: usual })

@@ -22,6 +22,7 @@ import {
   rule,
   type ProposeFields,
 } from './harness.js'
+import { promotionStories } from './promotion-stories.js'
 import { approved, everybody, stages, undoable, undoing } from './required-rollouts.js'
 
 export function authorityHarness(level: number): AuditHarness {
@@ -157,7 +158,7 @@ const ownPlan = (path: string): Fields => ({
   rollback: { plan: 'ops', ops: [{ action: 'put', path, value: 3 }] },
 })
 
-interface Story {
+export interface Story {
   readonly name: string
   readonly run: (scene: Scene) => Json
   readonly at14: Json
@@ -652,4 +653,5 @@ export const authorityStories: readonly Story[] = [
   ...grants,
   ...messages,
   ...effects,
+  ...promotionStories,
 ]

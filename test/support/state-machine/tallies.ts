@@ -7,8 +7,12 @@ import {
   person,
   signerOf,
   type HarnessOptions,
-  type StateMachineHarness,
+  StateMachineHarness,
+  minute,
+  policy,
+  rule,
 } from './harness.js'
+import { promoted } from './required-rollouts.js'
 import { detectors } from './watched-changes.js'
 
 export const reported = {
@@ -66,4 +70,37 @@ export function tallyCommand(
 
 export function tally(...given: Parameters<typeof tallyCommand>): Applied {
   return given[0].apply(tallyCommand(...given))
+}
+
+/** A cluster at feature level 15 with these fields in its rules for `/staging/` and `/live/`. */
+export function promotionHarness(
+  staging: Partial<Rule> = reported,
+  live: Partial<Rule> = promoted,
+): StateMachineHarness {
+  const document = policy(
+    rule('staging', ['/staging/**'], staging),
+    rule('live', ['/live/**'], live),
+  )
+  const harness = new StateMachineHarness({
+    ...withDetectors(),
+    genesis: { featureLevel: 15 },
+    policies: [{ name: 'environments', document }],
+  })
+  harness.tick(minute)
+  return harness
+}
+
+/** Returns the fields of a node's record about the activation of a change. */
+export function stood(
+  harness: StateMachineHarness,
+  changeId: string,
+  wellMs: number,
+  units: 'well' | 'unwell' = 'well',
+): JsonObject {
+  const revision = harness.change(changeId).activatedIndex ?? 0
+  return {
+    verdict: 'stood',
+    since: harness.now + harness.index,
+    record: { revision, units, wellMs, unwellMs: 0 },
+  }
 }

@@ -466,7 +466,7 @@ const fullRules: readonly Rule[] = [
     ...{ id: 'staged', paths: ['/prod/**'], stages: requiredStages.slice(1) },
     windows: [{ days: ['mon'], from: '9h', to: '16h', zone: berlin }],
     risk: { high: { stages: requiredStages } },
-    promote: { from: '/staging/', to: '/prod/', stood: '1h' },
+    promote: { from: '/staging/', to: '/prod/', stood: '1h', except: ['/prod/*/url'] },
     bake: {
       for: '5m',
       reports: { from: ['operators'], relays: ['operators'], applied: 100 },

@@ -203,8 +203,12 @@ def _is_prefix(value: Any) -> bool:
 
 
 _promotion = record(
-    {'from': _is_prefix, 'to': _is_prefix, 'stood': duration},
-    lambda one: not one['from'].startswith(one['to']) and not one['to'].startswith(one['from']),
+    {'from': _is_prefix, 'to': _is_prefix, 'stood': duration, 'except?': unique_list_of(glob, 1, 32)},
+    lambda one: (
+        not one['from'].startswith(one['to'])
+        and not one['to'].startswith(one['from'])
+        and all(excepted.startswith(one['to']) for excepted in one.get('except', []))
+    ),
 )
 
 

@@ -191,6 +191,14 @@ function statementFields(cluster: Cluster, statement: Statement, attach: Attach)
         verdict,
         since: now,
         counts: { reached: 1, applied: 1, failed: 0 },
+        ...(verdict === 'stood' && {
+          record: {
+            revision: state.activationOf(row)?.index ?? 0,
+            units: outcome === 'pass' ? 'well' : 'unwell',
+            wellMs: 300_000,
+            unwellMs: 0,
+          },
+        }),
         ...(verdict === 'select' && { selection: { cutPpm: 0, units: [unit.unit] } }),
       }
     case 'detect': {

@@ -42,6 +42,8 @@ export class Dice extends SeededRandom {
   readonly #features: readonly string[]
   readonly #nearGlobs: readonly string[]
   #marks = 0
+  /** The feature level of the founding. Rules have no later fields. */
+  level = 0
 
   constructor(seed: number) {
     super(seed)

@@ -254,6 +254,14 @@ export class Player {
         false,
       )
       await this.#propose(proposal, false)
+      if (dice.has('detectors') && this.#ledger.government.level >= 15) {
+        for (const [path] of there) {
+          const source = this.#ledger.writes.get(path)?.restsOn?.proposal.change
+          const fields = { verdict: 'stood', outcome: dice.pick(['pass', 'pass', 'fail'] as const) }
+          if (source !== undefined)
+            await this.#chorus('tally', dice.some(detectors), source, fields)
+        }
+      }
     }
   }
 

@@ -93,7 +93,15 @@ function ordinaryFields(dice: Dice): Partial<Rule> {
     }),
     ...(dice.uses('stages', 0.15) && { stages: randomStages(dice) }),
     ...(dice.uses('promotion') && {
-      promote: { from: '/staging/', to: '/prod/', stood: dice.pick(['0s', '5m']) },
+      promote: {
+        from: '/staging/',
+        to: '/prod/',
+        stood: dice.pick(['0s', '5m']),
+        ...(dice.level >= 15 &&
+          dice.chance(0.3) && {
+            except: [dice.pick(['/prod/shop/db', '/prod/shop/*'])],
+          }),
+      },
     }),
     ...(dice.uses('federation') && { origins: [{ from: 'eu', stood: '1h', need: line(2) }] }),
     ...(dice.uses('deadlines') && {
@@ -116,6 +124,7 @@ export function randomKind(dice: Dice): RuleKind {
 }
 
 export function randomFounding(dice: Dice, level: number): Founding {
+  dice.level = level
   const [prod = '', ...others] = tops.map((top) => `${top}/**`)
   const needsOthers = dice.has('promotion') || dice.paths.some((path) => !path.startsWith('/prod/'))
   return {

@@ -1,9 +1,9 @@
 /** What must hold, besides the quorum, when a change takes effect or reaches more readers. */
-import { guards, routeTo, rulesOver } from './effect.js'
+import { guards, routeTo, rulesOver, type Touch } from './effect.js'
 import { isRollingOut, isUnratified } from './ledger.js'
 import type { Case, Change, Ledger, Signature } from './ledger.js'
 import { decisions, judgeQuorum, tiersOf } from './quorum.js'
-import { isSame, isSetting, ms } from './terms.js'
+import { isSame, isSetting, matches, ms } from './terms.js'
 import type { Objections, Rule, RuleKind, Stages } from './terms.js'
 
 /** The second property: nothing changes under a freeze that stops its kind. */
@@ -62,7 +62,9 @@ export function* judgeConditions(it: Case): Objections {
       ticket: hasTicket(rule, change),
       check: kind !== 'config' || guarded.length === 0 || passesChecks(it, rule),
       stages: !isNew || hasStages(rule, change),
-      promotion: !isNew || guarded.every(({ path }) => hasStood(it, rule, path)),
+      promotion:
+        !isNew ||
+        guarded.every((touch) => isExcepted(it, rule, touch) || hasStood(it, rule, touch.path)),
     }
     for (const [name, isMet] of Object.entries(holds)) {
       if (!isMet)
@@ -115,7 +117,17 @@ function hasStages(rule: Rule, change: Change): boolean {
     )
 }
 
-function hasStood({ ledger, written }: Case, { promote }: Rule, path: string): boolean {
+/** An excepted path must leave the promoted values alone. */
+function isExcepted({ ledger }: Case, { promote }: Rule, { path, felt }: Touch): boolean {
+  const globs = promote?.except ?? []
+  return matches(globs, path) && (matches(globs, felt) || !ledger.writes.get(felt)?.content)
+}
+
+function hasStood(
+  { ledger, government, written }: Case,
+  { promote, bake }: Rule,
+  path: string,
+): boolean {
   if (promote === undefined || !path.startsWith(promote.to)) return true
   const there = ledger.writes.get(promote.from + path.slice(promote.to.length))
   const content = written[path] ?? null
@@ -123,6 +135,10 @@ function hasStood({ ledger, written }: Case, { promote }: Rule, path: string): b
   const areSealed = [content, there.content].every((one) => one !== null && 'sealed' in one)
   const isSettled = !isRollingOut(there.restsOn) && !isUnratified(there.restsOn)
   const isOldEnough = ledger.now >= there.at + ms(promote.stood)
+  const isWell = (one: Signature): boolean => one.verdict === 'stood' && one.outcome === 'pass'
+  const voters = government.all('nodes').filter(({ role }) => role === 'voter')
+  if (government.level >= 15 && bake?.reports && there.restsOn)
+    if (2 * ledger.signers(there.restsOn, isWell).length <= voters.length) return false
   return (areSealed || isSame(content, there.content)) && isSettled && isOldEnough
 }
 

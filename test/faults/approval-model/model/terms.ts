@@ -34,7 +34,7 @@ export interface Rule {
     zone?: { winter: string }
   }[]
   stages?: Stages
-  promote?: { from: string; to: string; stood: string }
+  promote?: { from: string; to: string; stood: string; except?: readonly string[] }
   bake?: { for: string; reports?: object }
   rollback?: { plan: string; by?: Lines; freeze?: string }
   ttl?: string

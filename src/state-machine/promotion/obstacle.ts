@@ -1,32 +1,37 @@
 /** Holds a change until its values have stood elsewhere (docs/promotion.md). */
-import { clockPath, hasFeature } from '../approval/bodies/features.js'
-import { isOpen } from '../approval/change-state.js'
-import { durationMs, later } from '../approval/forms/duration.js'
+import { hasFeature } from '../../approval/bodies/features.js'
+import { isOpen } from '../../approval/change-state.js'
+import { later } from '../../approval/forms/duration.js'
 import {
   requiredPromotions,
   findUnpromotable,
+  isExcepted,
   type Promotion,
-} from '../approval/rules/promotion.js'
-import { mayRead } from '../approval/read-rights.js'
-import type { Ms, Path, ProposeBody } from '../approval/types.js'
-import { definedFields } from '../base/defined-fields.js'
-import { refusal, type Refusal } from '../base/errors.js'
-import type { BindingRules, ReadContext } from './apply-context.js'
-import type { EntryContent } from './events.js'
-import { isSame } from './rollback/plan.js'
-import { findUnratified } from './rollback/rests-on.js'
-import { undoesRecentChange } from './stages/required.js'
-import { isUnderReview, isUnfinished } from './state/change-index.js'
-import { contentAfter, type Parts } from './state/config-tree.js'
-import { writeRowId, type ChangeRow, type WriteRow } from './state/records.js'
-import type { State } from './state/state.js'
+} from '../../approval/rules/promotion.js'
+import { findMembers } from '../../approval/rules/effect.js'
+import { mayRead } from '../../approval/read-rights.js'
+import type { Ms, Path, ProposeBody } from '../../approval/types.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { groupedBy } from '../../base/grouped-by.js'
+import { refusal, type Refusal } from '../../base/errors.js'
+import type { BindingRules, ReadContext } from '../apply-context.js'
+import type { EntryContent } from '../events.js'
+import { isSame } from '../rollback/plan.js'
+import { undoesRecentChange } from '../stages/required.js'
+import { contentAfter, type Parts } from '../state/config-tree.js'
+import { writeRowId, type ChangeRow, type WriteRow } from '../state/records.js'
+import type { State } from '../state/state.js'
+import { Namesakes } from './namesakes.js'
+import { hasStood, type Stood, type Written } from './stood.js'
 
-interface Standing extends Promotion {
+interface Compared extends Promotion {
   /** Set if waiting does not help. */
   readonly fault?: string
-  /** When the value has stood long enough. Absent with a fault, and while that time has not begun. */
-  readonly at?: Ms
+  /** What must have stood. Absent with a fault, and if the source was never written. */
+  readonly write?: Written
 }
+
+type Standing = Compared & Stood
 
 /** Refuses what waiting cannot mend. A value that is there already, or on its way by `dependsOn`, is accepted. */
 export function checkPromotion(
@@ -36,8 +41,7 @@ export function checkPromotion(
   parts: Parts,
 ): Refusal | null {
   if (!isPromoted(state, body, binding)) return null
-  const paths = body.ops.map(({ path }) => path)
-  const promotions = requiredPromotions(binding.rules, paths, binding.effect)
+  const promotions = promotionsOf(state, body, binding, parts)
   // The answer would tell the author whether they have guessed a value that they may not read.
   const hidden = promotions.find(({ source }) => !mayRead(state.governance, body.person, source))
   if (hidden !== undefined) {
@@ -84,7 +88,7 @@ export function promotedAt(
   const { logTime } = context.state
   return {
     at: all.reduce(
-      (latest, { at, stood }) => Math.max(latest, at ?? later(logTime, durationMs(stood))),
+      (latest, { at, requiredMs }) => Math.max(latest, at ?? later(logTime, requiredMs)),
       0,
     ),
     isKnown: all.every(({ at }) => at !== undefined),
@@ -97,25 +101,35 @@ export function promotedAt(
  */
 const known = new WeakMap<
   readonly Path[],
-  { readonly binding: BindingRules; readonly version: string; readonly all: readonly Standing[] }
+  { readonly binding: BindingRules; readonly version: string; readonly all: readonly Compared[] }
 >()
 
-function standings({ state, reader }: ReadContext, change: ChangeRow): readonly Standing[] {
+export function standings(context: ReadContext, change: ChangeRow): readonly Standing[] {
+  // The values of one change have stood equally long.
+  const found = new Map<string, Stood>()
+  return comparisons(context, change).map((one) => {
+    const { write, fault, requiredMs } = one
+    if (write === undefined) return fault === undefined ? { ...one, at: 0 } : one
+    const key = [write.changeId, write.modRevision, write.restsOn, requiredMs].join()
+    const stood = found.get(key) ?? hasStood(context, write, requiredMs, change.openedIndex)
+    found.set(key, stood)
+    return { ...one, ...stood }
+  })
+}
+
+function comparisons({ state, reader }: ReadContext, change: ChangeRow): readonly Compared[] {
   const body = reader.body(change)
   const binding = reader.binding(change)
   if (!isPromoted(state, body, binding)) return []
-  const sources = binding.rules.flatMap(({ rule }) => rule.promote?.from ?? [])
-  const version = [clockPath, ...sources].map((prefix) => reader.versionUnder(prefix)).join()
+  const prefixes = binding.rules
+    .flatMap(({ rule }) => rule.promote ?? [])
+    .flatMap(({ from, to, except }) => (except === undefined ? from : [from, to]))
+  const version = prefixes.map((prefix) => reader.versionUnder(prefix)).join()
   const before = isOpen(change) ? known.get(change.paths) : undefined
   if (before?.binding === binding && before.version === version) return before.all
   const isDetached = body.ops.some((op) => 'detached' in op)
   const parts = isDetached ? reader.parts(change) : new Map<never, never>()
-  const all = compareWithSources(
-    state,
-    body,
-    requiredPromotions(binding.rules, change.paths, binding.effect),
-    parts,
-  )
+  const all = compareWithSources(state, body, promotionsOf(state, body, binding, parts), parts)
   if (isOpen(change)) known.set(change.paths, { binding, version, all })
   return all
 }
@@ -124,31 +138,45 @@ function isPromoted(state: State, body: ProposeBody, { rules }: BindingRules): b
   return rules.some(({ rule }) => rule.promote !== undefined) && !undoesRecentChange(state, body)
 }
 
+/** Leaves out the excepted paths, unless they can stand in for a promoted one. */
+function promotionsOf(
+  state: State,
+  { ops, rollback }: ProposeBody,
+  { rules, effect }: BindingRules,
+  parts: Parts,
+): readonly Promotion[] {
+  const namesakes = new Namesakes(state)
+  const opsAt = groupedBy([...ops, ...(rollback?.ops ?? [])], ({ path }) => path)
+  return requiredPromotions(rules, effect).filter(({ path, promote }) => {
+    if (!isExcepted(promote, path)) return true
+    const written = (opsAt.get(path) ?? []).map((op) => contentAfter(op, parts))
+    const hasMembers = [state.entries.get(path)?.content, ...written]
+      .map((content) => findMembers(content))
+      .some((members) => members === 'unknown' || members.size > 0)
+    return namesakes.find(promote, path, hasMembers) !== undefined
+  })
+}
+
 function compareWithSources(
   state: State,
   body: ProposeBody,
   promotions: readonly Promotion[],
   parts: Parts,
-): readonly Standing[] {
+): readonly Compared[] {
   const contents = new Map(body.ops.map((op) => [op.path, contentAfter(op, parts)]))
   return promotions.map((promotion) => {
-    const { path, source, stood } = promotion
+    const { path, source } = promotion
     const last = state.writeIndex.lastRevision(source)
     const write = last === undefined ? undefined : state.writes.get(writeRowId(source, last))
     const fault = isInPlan(body, path)
       ? 'Its rollback plan has a value of its own there. Leave out the plan.'
       : (whyDifferent(state, promotion, contents.get(path)) ?? whyAbandoned(state, write))
     if (fault !== undefined) return { ...promotion, fault }
-    if (write === undefined) return { ...promotion, at: 0 }
-    const since = standsSince(state, write)
-    if (since === undefined) return promotion
-    return { ...promotion, at: later(Math.min(since, setBackTo(state, write)), durationMs(stood)) }
+    if (write === undefined) return promotion
+    // The result is cached, so it must not hold on to a large value.
+    const { content: _content, ...written } = write
+    return { ...promotion, write: written }
   })
-}
-
-/** A write keeps its time when log time is set back, so that time may lie far ahead. */
-function setBackTo(state: State, { modRevision }: WriteRow): Ms {
-  return state.modRevision(clockPath) > modRevision ? Number(state.valueAt(clockPath)) : Infinity
 }
 
 function isInPlan({ rollback }: ProposeBody, path: Path): boolean {
@@ -179,30 +207,25 @@ function whyAbandoned({ changes }: State, write: WriteRow | undefined): string |
   return `The change that wrote ${write.path} was rolled back. Set it there again first.`
 }
 
-/** Returns since when all readers have had the write, or undefined if they have not, or it still needs ratification. */
-function standsSince(state: State, write: WriteRow): Ms | undefined {
-  if (write.restsOn !== undefined && findUnratified(state, write) !== undefined) return undefined
-  const writer = state.changes.get(write.changeId)
-  if (writer?.state !== 'ACTIVE') return write.at
-  if (isUnfinished(writer) || isUnderReview(writer)) return undefined
-  const { bake, rollout } = writer
-  if (bake === undefined) return rollout?.moves.at(-1)?.at ?? write.at
-  // A bake starts at a Tick, whose time a majority has just signed. The time of a write may lag behind.
-  return bake.until === undefined ? undefined : bake.until - bake.forMs
-}
-
 const pathsNamedMax = 20
+
+const lackTexts: Readonly<Record<NonNullable<Stood['lacks']>, string>> = {
+  readers: 'That time begins when all readers have it, and an emergency must be ratified.',
+  tallies: 'A majority of the nodes has not signed that it has.',
+  health: 'Its units there are unhealthy. Time counts again once they run it and stay healthy.',
+  'healthy time': 'Only time with healthy units counts, and it has not had enough yet.',
+}
 
 function notPromoted(unmet: readonly Standing[]): Refusal | null {
   const [first] = unmet
   if (first === undefined) return null
-  const { path, source, stood, fault } = first
+  const { path, source, promote, fault, lacks } = first
   const times = unmet.flatMap(({ at }) => at ?? [])
   const next = times.length === unmet.length ? Math.max(...times) : undefined
-  const waits =
-    first.at === undefined
-      ? 'That time begins when all readers have it, and an emergency must be ratified.'
-      : 'It has not stood that long yet.'
+  const waits = lacks === undefined ? 'It has not stood that long yet.' : lackTexts[lacks]
+  const despite = isExcepted(promote, path)
+    ? ' It is in `except`, but can change a promoted setting with a similar name.'
+    : ''
   const others = new Set(unmet.map((one) => one.path)).size - 1
   const more =
     others === 0
@@ -210,7 +233,7 @@ function notPromoted(unmet: readonly Standing[]): Refusal | null {
       : ` ${others} more of its paths ${others === 1 ? 'is' : 'are'} not ready either.`
   return refusal(
     'NOT_PROMOTED',
-    `${path} takes only what has stood at ${source} for ${stood}. ${fault ?? waits}${more}`,
+    `${path} takes only what has stood at ${source} for ${promote.stood}. ${fault ?? waits}${despite}${more}`,
     {
       paths: unmet.slice(0, pathsNamedMax).map((one) => ({ path: one.path, source: one.source })),
       waits: fault === undefined,

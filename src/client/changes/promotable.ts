@@ -1,0 +1,114 @@
+/** Finds what there is to promote from a change, a prefix or a path (docs/promotion.md). */
+import { promotionsFrom, type Path, type Promotion } from '../../approval/index.js'
+import { badInput } from '../../base/failures.js'
+import { shortId } from '../../base/short-id.js'
+import type { EntryView } from '../../queries/index.js'
+import { readCurrent, readLevel, type CountersignClient, type OpenedRevision } from '../index.js'
+import { readPolicies } from '../proposals/policies.js'
+import { isSameWritten, openChange } from '../review/index.js'
+import { compareEnvironments, environmentsOf } from './environments.js'
+import { findChangeId } from './read-change.js'
+
+type Content = EntryView['content'] | undefined
+
+export interface Candidate extends Promotion {
+  /** The content of the target, and what it would become. */
+  readonly before: Content
+  readonly after: Content
+  /**
+   * `replaced`: the source no longer has what the change wrote. `unaltered`: the two sides differ, but not by an edit
+   * of the source. `only-target`: the source has no value, and no change was named that deleted it.
+   */
+  readonly doubt: 'replaced' | 'unaltered' | 'only-target' | undefined
+}
+
+export interface Promotable {
+  /** A path appears once for each rule that promotes it. */
+  readonly candidates: readonly Candidate[]
+  /** The paths that no rule promotes. */
+  readonly others: readonly Path[]
+  readonly change?: OpenedRevision
+}
+
+type Governed = Parameters<typeof promotionsFrom>[0] & Awaited<ReturnType<typeof readPolicies>>
+
+export async function findPromotable(
+  client: CountersignClient,
+  clusterId: string,
+  given: string,
+): Promise<Promotable> {
+  const governed = { ...(await readPolicies(client)), featureLevel: await readLevel(client) }
+  if (given.includes('/')) return fromPlace(client, governed, given)
+  const changeId = await findChangeId(client, given)
+  const { value: view } = await client.getChange(changeId)
+  const { opened: change } = openChange(view, { changeId, clusterId })
+  if (view.state !== 'ACTIVE' || view.activation === undefined) {
+    throw badInput(
+      `Change ${shortId(changeId)} is ${view.state}. Only an active change can be promoted.`,
+      `See \`countersign show ${shortId(changeId)}\`.`,
+    )
+  }
+  const promotions = promotionsFrom(governed, view.paths)
+  const paths = new Set(promotions.flatMap(({ path, source }) => [path, source]))
+  const { entries } = await readCurrent(client, [...paths])
+  const candidates: Candidate[] = []
+  for (const promotion of promotions) {
+    const { path, source } = promotion
+    const [after, earlier] = await pastContents(client, source, {
+      limit: 2,
+      before: view.activation.index + 1,
+    })
+    const isCurrent = isSameWritten(after, entries.get(source)?.content)
+    const doubt = isSameWritten(after, earlier) ? 'unaltered' : isCurrent ? undefined : 'replaced'
+    candidates.push({ ...promotion, before: entries.get(path)?.content, after, doubt })
+  }
+  return { candidates, others: view.paths.filter((path) => !paths.has(path)), change }
+}
+
+/** Two environments that had no value in common during this many writes are taken to differ on purpose. */
+const writesComparedMax = 20
+
+async function fromPlace(
+  client: CountersignClient,
+  governed: Governed,
+  place: string,
+): Promise<Promotable> {
+  const { from, to } = environmentsOf(governed, place)
+  const { differences, sealed, sources } = await compareEnvironments(client, { from, to })
+  const targets = new Map(differences.map((one) => [one.path, one]))
+  const paths = [...targets.keys(), ...sealed]
+  const latest = [...sources.values()].reduce((most, one) => Math.max(most, one.modRevision), 0)
+  const doubtAt = async (path: Path): Promise<Candidate['doubt']> => {
+    const [source, { before, modRevision = 0 } = {}] = [sources.get(path), targets.get(path)]
+    if (source === undefined) return 'only-target'
+    if (before === undefined || path === to) return undefined
+    const past = await pastContents(client, source.path, { limit: writesComparedMax })
+    // The target has an earlier value of the source, so it only lags behind.
+    if (past.some((one) => isSameWritten(one, before))) return undefined
+    const isEdit =
+      past.length > 1 ? !isSameWritten(past[0], past[1]) : source.modRevision === latest
+    return isEdit && source.modRevision > modRevision ? undefined : 'unaltered'
+  }
+  const candidates: Candidate[] = []
+  for (const promotion of promotionsFrom(
+    governed,
+    paths.map((path) => from + path.slice(to.length)),
+  )) {
+    const { path } = promotion
+    if (!path.startsWith(to)) continue
+    const [before, after] = [targets.get(path)?.before, sources.get(path)?.content]
+    candidates.push({ ...promotion, before, after, doubt: await doubtAt(path) })
+  }
+  const covered = new Set(candidates.map(({ path }) => path))
+  return { candidates, others: paths.filter((path) => !covered.has(path)) }
+}
+
+/** Newest first. */
+async function pastContents(
+  client: CountersignClient,
+  path: Path,
+  page: { readonly limit: number; readonly before?: number },
+): Promise<readonly Content[]> {
+  const { value } = await client.history(path, page)
+  return value.map(({ content }) => (content.kind === 'deleted' ? undefined : content))
+}

@@ -1,0 +1,74 @@
+/** Keeps a path in `promote.except` from changing a promoted setting under another spelling (docs/effects.md). */
+import type { RulePromotion } from '../../approval/documents/types.js'
+import { splitWords } from '../../approval/forms/flat-name.js'
+import { exceptsFolder, isExcepted } from '../../approval/rules/promotion.js'
+import type { Path } from '../../approval/types.js'
+import type { State } from '../state/state.js'
+
+/** The spellings that `splitWords` takes for a separator, and those that it ignores. */
+const separators = [
+  '-',
+  '.',
+  '/',
+  '_',
+  '~20',
+  '~2e',
+  '~2E',
+  '~2f',
+  '~2F',
+  '~3a',
+  '~3A',
+  '~5b',
+  '~5B',
+]
+const ignored = ['~5d', '~5D', '~empty']
+
+/** Valid only while the state stays as it is. */
+export class Namesakes {
+  readonly #state: State
+  /** The first path with each beginning. The paths of a large change share most of theirs. */
+  readonly #first = new Map<string, Path | undefined>()
+
+  constructor(state: State) {
+    this.#state = state
+  }
+
+  /**
+   * Returns a promoted path, on either side, with the flat name of this one. A value with members also has all longer
+   * names. It follows only the spellings that exist, so its cost does not grow with the number of values.
+   */
+  find(promote: RulePromotion, path: Path, hasMembers: boolean): Path | undefined {
+    const { from, to } = promote
+    const name = `${splitWords(path.slice(to.length)).join('/')}/`
+    const search = (side: string, spelt: string, at: number): Path | undefined => {
+      if (spelt.endsWith('/') && exceptsFolder(promote, to + spelt)) return undefined
+      const isPromoted = (one: Path): boolean => !isExcepted(promote, to + one.slice(side.length))
+      const letter = name[at]
+      if (letter === undefined) {
+        for (const one of this.#state.writeIndex.paths(side + spelt))
+          if (isPromoted(one)) return one
+        return undefined
+      }
+      const first = this.#firstAt(side + spelt)
+      if (first === undefined) return undefined
+      const isWhole = at === name.length - 1
+      if (isWhole && first === side + spelt && isPromoted(first)) return first
+      const spellings = letter === '/' ? separators : new Set([letter, letter.toUpperCase()])
+      let found: Path | undefined
+      for (const text of isWhole && !hasMembers ? [] : spellings) {
+        found ??= search(side, spelt + text, at + 1)
+      }
+      for (const text of ignored) found ??= search(side, spelt + text, at)
+      return found
+    }
+    return search(to, '', 0) ?? search(from, '', 0)
+  }
+
+  #firstAt(start: string): Path | undefined {
+    if (!this.#first.has(start)) {
+      const [first] = this.#state.writeIndex.paths(start)
+      this.#first.set(start, first)
+    }
+    return this.#first.get(start)
+  }
+}
