@@ -5,6 +5,7 @@ export type { IsolatedNode, LearnedAction } from './documents/autopilot.js'
 export type { FederatedCluster } from './documents/federation.js'
 export type { Freeze } from './documents/freeze.js'
 export { isOpen, openStates } from './change-state.js'
+export { changeLimits, commandBytesMaxFor, type ChangeLimits } from './bodies/sizes.js'
 export { limits } from './limits.js'
 
 // Signed bodies.

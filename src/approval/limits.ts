@@ -11,6 +11,14 @@ export const limits = {
   genesisBytesMax: 1024 * 1024,
   /** Operations in one revision. */
   opsMax: 256,
+  /** Operations in a large revision, which needs feature level 15 and writes nothing under `/sys/`. */
+  largeOpsMax: 2500,
+  /** The signed body of a large revision. Exceeded: `TOO_LARGE`. */
+  largeBodyBytesMax: 768 * 1024,
+  /** A body above 40 KiB with its detached parts. A proof from another cluster repeats the body. Exceeded: `TOO_LARGE`. */
+  largeCommandBytesMax: 2 * 1024 * 1024,
+  /** Detached values of a large revision and its rollback plan. One leaf lists them all. */
+  largePartsMax: 512,
   /** Paths in `asserts`. */
   assertsMax: 256,
   /** Changes in `dependsOn`. */

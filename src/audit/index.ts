@@ -118,7 +118,8 @@ export {
 } from './tiles.js'
 export { bundleBytesMax } from './limits.js'
 
-export { recordHashHex, verifyAbsence, verifyPresence, type MapProof } from './state-map-proof.js'
+export { verifyAbsence, verifyPresence } from './state-map-key-proof.js'
+export { recordHashHex, type MapProof } from './state-map-proof.js'
 
 export {
   chained,
@@ -134,9 +135,11 @@ export {
   decodeLeaf,
   encodeLeaf,
   leafTypes,
+  fitPaths,
   listPartDigests,
   isInReceipts,
   partsInLeaf,
+  type Unlisted,
   type LeafDraft,
   type LeafFields,
   type LeafType,

@@ -11,6 +11,7 @@ import type { Json, JsonObject } from '../signing/json.js'
 import { malformed, parsed, type Parsed } from '../signing/parsed.js'
 import { leafBytesMax } from './limits.js'
 import { hashBytes } from './merkle/hash.js'
+import { commonStart } from '../base/text.js'
 
 export const leafTypes = [
   'log_start',
@@ -102,6 +103,37 @@ export function encodeLeaf(
     digest: sha256Hex(encodeCanonical(rest)),
   }
   return encodeCanonical({ ...fields, body })
+}
+
+/** The room for a leaf's command, or for its paths. The rest is for its other fields. */
+const commandRoomBytes = 56_000
+const pathsRoomBytes = 48_000
+/** A digest in hex, with its quotes and a comma. */
+const listedDigestBytes = 67
+
+/** Reports whether a leaf has room for this signed body in base64, and for the digests of its parts. */
+export function fitsLeaf(body: Uint8Array, parts: number): boolean {
+  return (4 * body.length) / 3 + parts * listedDigestBytes <= commandRoomBytes
+}
+
+/** What a leaf says in place of too many paths. */
+export interface Unlisted {
+  readonly count: number
+  /** The deepest folder that holds them all. It ends in a slash. */
+  readonly under: string
+}
+
+/** Empties the list of paths in a leaf's body if it is too long. The activation's record in the state has them all. */
+export function fitPaths(body: JsonObject): JsonObject {
+  const name = 'written' in body ? 'written' : 'paths'
+  const list = body[name] as readonly (string | { readonly path: string })[] | undefined
+  if (list === undefined || JSON.stringify([list, body['grant']]).length <= pathsRoomBytes)
+    return body
+  const start = commonStart(list.map((each) => (typeof each === 'string' ? each : each.path)))
+  const under = start.slice(0, start.lastIndexOf('/') + 1)
+  // A grant lists the paths that its rollback leaves alone.
+  const { grant: _grant, ...rest } = body
+  return { ...rest, [name]: [], unlisted: { count: list.length, under } }
 }
 
 /** This is a hot path, so it avoids a spread and lists the fields in canonical order. */

@@ -1,13 +1,12 @@
 /**
- * Proves that a state map has a given record at a key, or none. The map is a sparse Merkle tree over the SHA-256 of the
+ * Proves that a state map has a given record at a key. The map is a sparse Merkle tree over the SHA-256 of the
  * record keys, with sixteen children per node (docs/audit-formats.md#state-map).
  */
-import { isSameBytes } from '../base/bytes.js'
 import { fromHex, toHex } from '../signing/base64.js'
 import { encodeCanonical } from '../signing/canonical-json.js'
 import { sha256, sha256Hex, sha256Into } from '../signing/hash.js'
 import type { JsonObject } from '../signing/json.js'
-import { hashBytes, isHash } from './merkle/hash.js'
+import { hashBytes } from './merkle/hash.js'
 
 /** One inner node on the path from the root to a key. */
 export interface MapLevel {
@@ -24,67 +23,6 @@ export interface MapProof {
   readonly found?: { readonly keyHash: Uint8Array; readonly recordHash: Uint8Array }
 }
 
-export function verifyPresence(
-  root: Uint8Array,
-  key: string,
-  recordHash: Uint8Array,
-  { levels, found }: MapProof,
-): boolean {
-  const kh = keyHash(key)
-  if (found === undefined || !isHash(recordHash) || !isSameBytes(found.keyHash, kh)) return false
-  if (!isSameBytes(found.recordHash, recordHash)) return false
-  return leadsTo(root, kh, mapLeafHash(kh, recordHash), levels)
-}
-
-export function verifyAbsence(root: Uint8Array, key: string, proof: MapProof): boolean {
-  const kh = keyHash(key)
-  const { levels, found } = proof
-  if (found === undefined) {
-    if (levels.length === 0) return isSameBytes(root, emptyMapRoot())
-    return leadsTo(root, kh, null, levels)
-  }
-  // The path ends at another key's leaf with the same prefix. The leaf's hash is computed here, because a supplied hash
-  // could be that of an inner node with the key below it.
-  const isLeaf = isHash(found.keyHash) && isHash(found.recordHash)
-  if (!isLeaf || isSameBytes(found.keyHash, kh)) return false
-  for (let depth = 0; depth < levels.length; depth += 1) {
-    if (nibbleAt(found.keyHash, depth) !== nibbleAt(kh, depth)) return false
-  }
-  return leadsTo(root, kh, mapLeafHash(found.keyHash, found.recordHash), levels)
-}
-
-/** Hashes from the end of the path up to the root. `end` is null for an empty slot. */
-function leadsTo(
-  root: Uint8Array,
-  kh: Uint8Array,
-  end: Uint8Array | null,
-  levels: readonly MapLevel[],
-): boolean {
-  if (levels.length > depthMax) return false
-  let hash: Uint8Array | null = end
-  for (let depth = levels.length - 1; depth >= 0; depth -= 1) {
-    const level = levels[depth]
-    if (level === undefined || !isLevel(level)) return false
-    const taken = nibbleAt(kh, depth)
-    const isThere = (level.bitmap >> taken) % 2 === 1
-    if (isThere !== (hash !== null)) return false
-    if (level.siblings.length !== childCount(level.bitmap) - (isThere ? 1 : 0)) return false
-    const children = [...level.siblings]
-    if (hash !== null) children.splice(childCount(level.bitmap & ((1 << taken) - 1)), 0, hash)
-    hash = innerHash(Uint8Array.of(level.bitmap >> 8, level.bitmap & 0xff), ...children)
-  }
-  return hash !== null && isSameBytes(hash, root)
-}
-
-function isLevel({ bitmap, siblings }: MapLevel): boolean {
-  return (
-    Number.isSafeInteger(bitmap) &&
-    bitmap > 0 &&
-    bitmap < 1 << fanOut &&
-    siblings.every((hash) => hash.length === hashBytes)
-  )
-}
-
 /** Proves several records at once. Separate proofs would repeat the upper nodes, which are the large ones. */
 export class MapExtract {
   readonly #root: string
@@ -99,18 +37,25 @@ export class MapExtract {
 
   /** Reports whether the map has this record. Also false if a node on the path is missing. */
   holds(key: string, recordHash: string): boolean {
+    return this.pathTo(key, recordHash) !== null
+  }
+
+  /** Returns the nodes that prove this record, or null if the extract does not. */
+  pathTo(key: string, recordHash: string): readonly Uint8Array[] | null {
+    const path: Uint8Array[] = []
     const kh = keyHash(key)
     const record = fromHex(recordHash)
-    if (record?.length !== hashBytes) return false
+    if (record?.length !== hashBytes) return null
     const leaf = toHex(mapLeafHash(kh, record))
     let at = this.#root
     for (let depth = 0; at !== leaf; depth += 1) {
       const node = this.#nodes.get(at)
       const child = node === undefined || depth === depthMax ? null : childOf(node, kh, depth)
-      if (child === null) return false
+      if (node === undefined || child === null) return null
+      path.push(node)
       at = child
     }
-    return true
+    return path
   }
 
   /** Returns the key of the first record that the extract does not prove, or null if it proves all. */
@@ -141,7 +86,7 @@ function bitmapOf(node: Uint8Array): number {
   return ((node[0] ?? 0) << 8) | (node[1] ?? 0)
 }
 
-function childCount(bitmap: number): number {
+export function childCount(bitmap: number): number {
   let ones = 0
   for (let rest = bitmap; rest > 0; rest >>= 1) ones += rest & 1
   return ones
@@ -149,7 +94,7 @@ function childCount(bitmap: number): number {
 
 export const fanOut = 16
 /** The number of nibbles in a key hash, which is the maximum depth. */
-const depthMax = 2 * hashBytes
+export const depthMax = 2 * hashBytes
 
 /** These prefixes differ from the audit log's, so that a hash from one tree cannot pass in the other. */
 export const leafPrefix = 0x10
@@ -158,29 +103,25 @@ export const innerPrefix = 0x11
 const bitmapBytes = 2
 
 /** The key hash is a record's path in the map. */
-function keyHash(key: string): Uint8Array {
+export function keyHash(key: string): Uint8Array {
   const hash = new Uint8Array(hashBytes)
   sha256Into(hash, 0, key)
   return hash
 }
 
 /** The leaf includes the whole key hash. Otherwise it could also prove other keys with the same prefix. */
-function mapLeafHash(kh: Uint8Array, recordHash: Uint8Array): Uint8Array {
+export function mapLeafHash(kh: Uint8Array, recordHash: Uint8Array): Uint8Array {
   return sha256(Uint8Array.of(leafPrefix), kh, recordHash)
 }
 
-function innerHash(...node: readonly Uint8Array[]): Uint8Array {
+export function innerHash(...node: readonly Uint8Array[]): Uint8Array {
   return sha256(Uint8Array.of(innerPrefix), ...node)
 }
 
 /** Returns the nibble that selects the child at `depth`, most significant first. */
-function nibbleAt(kh: Uint8Array, depth: number): number {
+export function nibbleAt(kh: Uint8Array, depth: number): number {
   const byte = kh[depth >> 1] ?? 0
   return (depth & 1) === 0 ? byte >> 4 : byte & 0x0f
-}
-
-function emptyMapRoot(): Uint8Array {
-  return new Uint8Array(hashBytes)
 }
 
 const encoder = new TextEncoder()

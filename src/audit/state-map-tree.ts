@@ -51,6 +51,8 @@ class Inner implements Step {
   stale = 0
   /** This node's page and all pages below it are unchanged since `takePages`. */
   isStored = false
+  /** A tree of a later generation shares this node with the tree that it was forked from. */
+  generation = 0
 
   place(slot: number, child: Child): void {
     const bit = 1 << slot
@@ -104,7 +106,8 @@ export class MapTree {
   /** Null if there is no store. All nodes then stay in memory. */
   readonly #read: ReadPage | null
   readonly #limits: TreeLimits
-  readonly #gone = new Set<string>()
+  #gone = new Set<string>()
+  #generation = 0
   #nodesAdded = 0
   readonly #input = Buffer.alloc(innerHeadBytes + fanOut * hashBytes)
   /** Views of `#input`, cached by length. Creating a view costs a fifth as much as the hash. */
@@ -126,6 +129,24 @@ export class MapTree {
     return (this.#top.bitmap & 1) === 0 ? zeroHash : this.#top.hashOf(0)
   }
 
+  /** The copy shares all nodes until it changes them. */
+  fork(): MapTree {
+    this.#refresh(this.#top)
+    const fork = new MapTree(this.#read, this.#limits)
+    fork.#generation = this.#generation + 1
+    fork.#top = fork.#own(this.#top)
+    fork.#gone = new Set(this.#gone)
+    fork.#nodesAdded = this.#nodesAdded
+    return fork
+  }
+
+  /** Returns the node, or a copy if another tree may share it. */
+  #own(node: Inner): Inner {
+    const generation = this.#generation
+    if (node.generation === generation) return node
+    return Object.assign(new Inner(), node, { children: node.children.slice(), generation })
+  }
+
   put(leaf: MapLeaf): void {
     this.#trimIfFull()
     let node = this.#top
@@ -140,6 +161,7 @@ export class MapTree {
         child.place(nibbleOf(other, depth), other)
         this.#nodesAdded += 1
       }
+      child = this.#own(child)
       node.place(slot, child)
       node = child
       slot = nibbleOf(leaf, depth)
@@ -211,13 +233,14 @@ export class MapTree {
 
   /** Returns whether the leaf existed. */
   #removeBelow(node: Inner, slot: number, keyHash: Bytes, depth: number): boolean {
-    const child = this.#child(node, slot, keyHash, depth)
+    let child = this.#child(node, slot, keyHash, depth)
     if (child === null) return false
     if (typeof child === 'string') {
       if (!hasKey(child, keyHash)) return false
       node.place(slot, null)
       return true
     }
+    child = this.#own(child)
     if (!this.#removeBelow(child, nibbleOf(keyHash, depth), keyHash, depth + 1)) return false
     // A subtree with one leaf collapses into that leaf.
     const lone = loneLeafOf(child)

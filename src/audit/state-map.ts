@@ -28,6 +28,7 @@ import {
   type Bytes,
   type MapWrite,
   type ReadPage,
+  type Step,
   type TreeLimits,
 } from './state-map-tree.js'
 
@@ -50,7 +51,7 @@ export interface MapBatch {
 export const mapHeadName = 'head'
 
 export class StateMap {
-  readonly #tree: MapTree
+  #tree: MapTree
   readonly #redoMax: number
   /** Pages returned by `takeWrites` that the store may not have yet. */
   readonly #pendingPages = new Map<string, MapWrite>()
@@ -98,6 +99,19 @@ export class StateMap {
     this.#note(removeTag + keyHash)
   }
 
+  /** Returns a copy that can be changed while this map is read and saved. This map must not change meanwhile. */
+  fork(): StateMap {
+    const fork = new StateMap()
+    fork.#tree = this.#tree.fork()
+    return fork
+  }
+
+  /** Takes over the changes of a fork. They are not in the redo log, so the next batch writes pages. */
+  adopt(fork: StateMap): void {
+    this.#tree = fork.#tree
+    this.#changes = null
+  }
+
   /** Returns the 32-byte root, rehashing only what changed since the last call. */
   root(): Uint8Array {
     return copyUnpooled(this.#tree.root())
@@ -127,12 +141,13 @@ export class StateMap {
 
   /** Returns the distinct inner nodes on the paths to these keys, for a `MapExtract`. */
   extract(keys: Iterable<string>): readonly Uint8Array[] {
-    const nodes = new Set<Bytes>()
+    const steps = new Set<Step>()
     for (const key of keys) {
-      const { steps } = this.#tree.pathTo(sha256Latin1(key))
-      for (const { bitmap, hashes } of steps) nodes.add(uint16(bitmap) + hashes)
+      for (const step of this.#tree.pathTo(sha256Latin1(key)).steps) steps.add(step)
     }
-    return [...nodes].map(copyUnpooled)
+    // A node that was evicted meanwhile is read again as another object.
+    const nodes = new Set([...steps].map(({ bitmap, hashes }) => uint16(bitmap) + hashes))
+    return [...nodes].map(fromLatin1)
   }
 
   /**

@@ -3,7 +3,7 @@
  * reads too much for one event-loop turn is aborted and restarted in a later turn. Its reads are cached, so each
  * attempt gets further, and the last one finds everything in memory.
  */
-import type { Steps } from './steps.js'
+import { atOnce, type Steps } from './steps.js'
 
 /** The budget of one attempt: about 50 small rows of the state store, or 3 large ones. */
 export const attemptBytesMax = 240 * 1024
@@ -13,6 +13,8 @@ interface Job {
   /** Each item is charged only once, so the work finishes even if it has to repeat something. */
   readonly paid: Set<string>
   readonly kept: Map<string, unknown>
+  /** What the aborted attempt wants done before the next one. */
+  aside?: { readonly thing: string; readonly steps: Steps<unknown> }
 }
 
 class AttemptAborted extends Error {}
@@ -31,7 +33,36 @@ export function* paced<T>(work: () => T, bytesMax = attemptBytesMax): Steps<T> {
       if (!(thrown instanceof AttemptAborted)) throw thrown
     }
     yield 0
+    yield* runAside(job)
   }
+}
+
+function* runAside(job: Job): Steps<void> {
+  if (job.aside === undefined) return
+  const { thing, steps } = job.aside
+  job.left = Infinity
+  while (!job.kept.has(thing)) {
+    const step = within(job, () => steps.next())
+    if (step.done === true) job.kept.set(thing, step.value)
+    yield 0
+  }
+  delete job.aside
+}
+
+/**
+ * Returns the result of the steps. Paced work is aborted for them once, and they run before its next attempt. So they
+ * see none of its writes, and the state may change between them.
+ */
+export function aside<T>(thing: string, steps: Steps<T>): T {
+  if (current?.kept.has(thing) === true) return current.kept.get(thing) as T
+  if (current === null || !isPaced()) return atOnce(steps)
+  current.aside = { thing, steps }
+  throw new AttemptAborted()
+}
+
+/** Reports whether the running work can be aborted and tried again. */
+export function isPaced(): boolean {
+  return current !== null && current.aside === undefined
 }
 
 /** Runs a part of paced work that must not be aborted. */

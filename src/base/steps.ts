@@ -10,3 +10,12 @@ export function atOnce<T>(steps: Steps<T>): T {
     if (step.done === true) return step.value
   }
 }
+
+/** Enough small items, such as the paths of a change, to be worth a step. */
+const itemsPerStep = 64
+
+export function* mapInSteps<Item, T>(items: Iterable<Item>, map: (item: Item) => T): Steps<T[]> {
+  const results: T[] = []
+  for (const item of items) if (results.push(map(item)) % itemsPerStep === 0) yield 0
+  return results
+}

@@ -88,3 +88,10 @@ function detectEncoding([first, second]: Uint8Array): string {
   if (first === 0xfe && second === 0xff) return 'utf-16be'
   return 'utf-8'
 }
+
+/** Returns the longest text with which all of them begin. */
+export function commonStart(texts: readonly string[]): string {
+  let start = texts[0] ?? ''
+  for (const text of texts) while (!text.startsWith(start)) start = start.slice(0, -1)
+  return start
+}

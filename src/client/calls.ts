@@ -44,6 +44,7 @@ export const retryElsewhere: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 export const retryLater: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['BUSY', 'RATE_LIMITED'])
 
 const attemptMsMin = 50
+const largeRequestBytes = 64 * 1024
 /** Time to connect to an address from a leader hint. Behind a load balancer that address may be unreachable. */
 export const hintMs = 1000
 
@@ -55,10 +56,12 @@ export async function callUntilAnswered<Request, Response>(
 ): Promise<Response> {
   const bytes = toBuffer(method.request.encode(request))
   const endAtMs = performance.now() + plan.deadlineMs
-  // Each attempt gets only part of the deadline, unless the call is pinned to one node.
-  let attemptMs = isPinned(plan)
-    ? plan.deadlineMs
-    : Math.min(Math.max(plan.deadlineMs / 3, 500), 5_000)
+  // Each attempt gets only part of the deadline, unless the call is pinned to one node. A large proposal keeps
+  // the leader busy for longer, and a second attempt would start that work again.
+  let attemptMs =
+    isPinned(plan) || bytes.length > largeRequestBytes
+      ? plan.deadlineMs
+      : Math.min(Math.max(plan.deadlineMs / 3, 500), 5_000)
   const backoff = backoffOf({ backoffMs, search })
   const failures = new FailureLog()
   /** Addresses that reject our read tokens because of clock skew, each with the error to report. */

@@ -23,6 +23,7 @@ import {
   type ShownDiff,
 } from './review/index.js'
 import type { CountersignClient } from './types.js'
+import { groupedBy } from '../base/grouped-by.js'
 
 export interface DeliverySource extends Pick<CountersignClient, 'get'> {
   readonly first: (prefix: string, limit: number) => Promise<readonly EntryView[]>
@@ -77,7 +78,35 @@ export async function withDelivery(
 
 async function answer(question: Question, source: DeliverySource): Promise<readonly EntryView[]> {
   if ('prefix' in question) return source.first(question.prefix, question.limit)
-  return [...(await entriesAt(source, question.paths)).values()]
+  return readMany(source, '/', question.paths)
+}
+
+/** Up to this many paths are read one by one. */
+const singleReadsMax = 32
+/** A list replaces single reads unless the folder holds more than this many values for each of them. */
+const listedPerPathMax = 8
+
+/** Every setting could have a layout of its own, and hardly any has. So one list saves thousands of reads. */
+async function readMany(
+  source: DeliverySource,
+  folder: string,
+  paths: readonly Path[],
+): Promise<readonly EntryView[]> {
+  const groups = [
+    ...groupedBy(paths, (path) => path.slice(0, path.indexOf('/', folder.length) + 1)),
+  ]
+  const large = groups.filter(([inner, its]) => inner !== '' && its.length > singleReadsMax)
+  const rest = groups.flatMap((group) => (large.includes(group) ? [] : group[1]))
+  // If nearly all paths are in one inner folder, the list of that one is shorter.
+  if (large.length > 1 || rest.length > singleReadsMax) {
+    const limit = listedPerPathMax * paths.length
+    const listed = await source.first(folder, limit)
+    const asked = new Set(paths)
+    if (listed.length < limit) return listed.filter(({ path }) => asked.has(path))
+  }
+  const found = [...(await entriesAt(source, rest)).values()]
+  for (const [inner, its] of large) found.push(...(await readMany(source, inner, its)))
+  return found
 }
 
 const claimOf = (entries: readonly EntryView[]): ClaimedDiff => ({

@@ -8,6 +8,7 @@ import { CountersignError } from '../base/errors.js'
 import type { EntryView } from '../queries/index.js'
 import type { ClaimedDiff, ShownDiff } from './review/index.js'
 import type { CountersignClient } from './types.js'
+import { groupedBy } from '../base/grouped-by.js'
 
 /** A write as a node reports it, not yet verified. */
 export type ClaimedWrite = Pick<EntryView, 'path' | 'modRevision' | 'changeId' | 'content'>
@@ -37,7 +38,6 @@ export async function verifyOldValues(
 ): Promise<readonly ShownDiff[]> {
   const signed = new Map(base.map(({ path, modRevision }) => [path, modRevision]))
   const runner = new CheckRunner()
-  const byWriter = new Map<string, ClaimedWrite[]>()
   const found = new Map<Path, ClaimedWrite>()
   await runner.each(
     diff.filter(({ path }) => signed.get(path) !== 0),
@@ -46,13 +46,12 @@ export async function verifyOldValues(
       const write = await writeAt(item, signed.get(item.path), writers?.get(item.path), source)
       if (write === undefined) return [item.path]
       found.set(item.path, write)
-      byWriter.set(write.changeId, [...(byWriter.get(write.changeId) ?? []), write])
       return []
     },
     'the node does not send the value that this change is based on',
   )
   await runner.each(
-    [...byWriter],
+    [...groupedBy([...found.values()], ({ changeId }) => changeId)],
     ([, writes]) => writes.map(({ path }) => path),
     ([changeId, writes]) => source.unconfirmed(changeId, writes),
     'the node sent a value that does not match its proof. Tell the operator of that node',

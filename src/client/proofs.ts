@@ -203,7 +203,8 @@ export class Proofs {
     const all = [...proven.written].flatMap(([path, write]) =>
       isBelow(path, prefix) ? [{ path, modRevision: proven.index, ...write }] : [],
     )
-    const due = isLater ? all.filter(({ path }) => written.some((one) => one.path === path)) : all
+    const sent = new Set(written.map(({ path }) => path))
+    const due = isLater ? all.filter(({ path }) => sent.has(path)) : all
     const isThis = same(
       { revision, at, changeId, written: shown },
       {
@@ -214,7 +215,7 @@ export class Proofs {
     )
     if (!isThis)
       throw unproven(`the receipt of change ${changeId} does not match what the node sent`)
-    const left = all.filter((one) => !due.includes(one)).map(({ path }) => path)
+    const left = all.filter(({ path }) => !sent.has(path)).map(({ path }) => path)
     return { left, mayOverwriteRollout: proven.mayOverwriteRollout, isRollback: proven.isRollback }
   }
 }

@@ -234,7 +234,7 @@ export async function entriesAt(
   options: ReadOptions = {},
 ): Promise<ReadonlyMap<Path, EntryView>> {
   const entries = new Map<Path, EntryView>()
-  // Read in batches: a change has up to 256 paths, and a node limits concurrent calls per caller.
+  // Read in batches: a change can have thousands of paths, and a node limits concurrent calls per caller.
   for (let from = 0; from < paths.length; from += 16) {
     const some = paths.slice(from, from + 16)
     const found = await Promise.all(some.map((path) => entryAt(client, path, options)))

@@ -33,6 +33,7 @@ import {
   type DescriptionContext,
   type Sentence,
 } from './sentence.js'
+import { features } from '../approval/index.js'
 
 export interface DocumentEdit extends Sides<Json> {
   readonly path: Path
@@ -101,7 +102,9 @@ const describers: {
   automation: (edit) => ['Cluster', describeAutomation(edit)],
   featureLevel: ({ before, after = 0 }) =>
     ofCluster(
-      clause(`its feature level is ${after}${insteadOf(before)}. Older versions cannot run it`),
+      clause(
+        `its feature level is ${after}${insteadOf(before)}. Older versions cannot run it${after >= features.largeChanges ? ', and cannot verify its large changes. Upgrade all edges and readers first' : ''}`,
+      ),
     ),
   auditFrom: ({ before, after = 0 }) =>
     ofCluster(

@@ -85,7 +85,20 @@ export function strictVerifier(library: Ed25519Library): Verify {
     )
     return !hasCofactor || library.crypto_core_ed25519_is_valid_point(signature.subarray(0, 32))
   }
-  return verify
+  return (publicKey, message, signature) =>
+    verify(publicKey, message, signature) ||
+    (message.length > longMessageBytes && verify(publicKey, shortenIfLong(message), signature))
+}
+
+const longMessageBytes = 128 * 1024
+
+/**
+ * An ssh-agent takes at most 256 KiB, so a key may sign a long message by its hash. The result is a PAE (envelope.ts)
+ * with a type of its own, so that it stands for nothing else.
+ */
+export function shortenIfLong(message: Uint8Array): Uint8Array {
+  if (message.length <= longMessageBytes) return message
+  return Buffer.from(`DSSEv1 34 application/vnd.countersign.sha256 64 ${sha256Hex(message)}`)
 }
 
 /** Verifies by the rule above. Deterministic, and never throws, whatever the lengths. */

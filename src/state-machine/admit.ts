@@ -6,7 +6,7 @@
 import { decodeBody, type SignedBody } from '../approval/bodies/decode-body.js'
 import { laterSignature } from '../approval/bodies/features.js'
 import type { Person, PersonKey } from '../approval/documents/types.js'
-import { limits } from '../approval/limits.js'
+import { commandBytesMaxFor } from '../approval/bodies/sizes.js'
 import type { Hex32, Op } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
@@ -20,6 +20,7 @@ import type { Command } from './commands.js'
 import { decodePart } from './decode-part.js'
 import { refuse, type Refused } from './refused.js'
 import type { State } from './state/state.js'
+import { limits } from '../approval/limits.js'
 
 /** A message whose encoding, cluster, key and signature are valid. */
 export interface Admitted {
@@ -158,7 +159,9 @@ export class ParseCache {
   take(command: Submit, level: number): ParseResult {
     const kept = this.kept.get(command)
     if (kept?.level === level) return kept.read
-    return readMessage(command, level)
+    // A large message takes several attempts to apply.
+    const isLarge = command.envelope.body.length > limits.bodyBytesMax
+    return isLarge ? this.keep(command, level) : readMessage(command, level)
   }
 }
 
@@ -213,12 +216,8 @@ function decodeParts(
   detached: readonly Uint8Array[],
 ): DecodedParts {
   const bytes = detached.reduce((sum, part) => sum + part.length, envelope.body.length)
-  if (bytes > limits.commandBytesMax) {
-    return refuseFor(
-      'TOO_LARGE',
-      machineText.messageTooLarge({ bytes, most: limits.commandBytesMax }),
-    )
-  }
+  const most = commandBytesMaxFor(envelope.body)
+  if (bytes > most) return refuseFor('TOO_LARGE', machineText.messageTooLarge({ bytes, most }))
   const named = namedParts(message)
   if (named === undefined) {
     return refuseFor('BODY_INVALID', 'The body names one detached part with two sizes.')

@@ -38,6 +38,9 @@ import type { MachineEvent } from './events.js'
 import { revisionRowId, writeRowId, type ChangeRow, type RevisionRow } from './state/records.js'
 import { checkValues, writesSchemas, checkNotDisguised } from './check-values.js'
 import type { State } from './state/state.js'
+import { Recent } from '../base/recent.js'
+import { atPath } from '../approval/forms/path-list.js'
+import { inOwnTurn } from './state/large-change.js'
 
 export interface ApplyContext {
   readonly constants: ClusterConstants
@@ -126,6 +129,8 @@ export class ChangeReader {
   private readonly state: State
   private readonly constants: ClusterConstants
   private readonly kept = new Map<Hex16, CachedRevision>()
+  /** Large changes are too costly to read again for each question, even once they are active. */
+  private readonly large = new Recent<Hex32, CachedRevision>(8)
   private readonly knownTerms = new Map<Hex32, { policiesVersion: number; terms: Terms }>()
   /** Most changes fall under the same few rules, so they share a result. The key is {@link bindingKey}. */
   private shared = { policiesVersion: -1, byName: new Map<string, CombinedRules>() }
@@ -212,9 +217,11 @@ export class ChangeReader {
   }
 
   bindRules(body: ProposeBody, parts: Parts): BindingRules {
-    const effect = this.findEffect(body, () => parts)
-    const matched = matchPolicies(this.state.governance, scopeOf(body, effect))
-    return { ...this.bindMatched(body, matched), effect }
+    return inOwnTurn(this.state, 'rules', body.ops, () => {
+      const effect = this.findEffect(body, () => parts)
+      const matched = matchPolicies(this.state.governance, scopeOf(body, effect))
+      return { ...this.bindMatched(body, matched), effect }
+    })
   }
 
   /** The old values are those of the signed base, so the effect is the same before and after the activation. */
@@ -228,9 +235,9 @@ export class ChangeReader {
       return inParts.get(op.detached.digest) ?? 'unknown'
     }
     const membersAt = (path: Path): readonly Members[] => {
-      const { modRevision = 0 } = base.find((one) => one.path === path) ?? {}
+      const { modRevision = 0 } = atPath(base, path) ?? {}
       const before = modRevision === 0 ? undefined : writes.get(writeRowId(path, modRevision))
-      const own = [...ops, ...(rollback?.ops ?? [])].filter((op) => op.path === path)
+      const own = [ops, rollback?.ops ?? []].flatMap((list) => atPath(list, path) ?? [])
       return [findMembers(before?.content), ...own.map(membersAfter)]
     }
     return new Effect(
@@ -302,8 +309,12 @@ export class ChangeReader {
   private keep(change: ChangeRow): CachedRevision {
     const known = this.kept.get(change.changeId)
     if (known?.contentDigest === change.contentDigest) return known
-    const body = decodeStoredRevision(this.revision(change.changeId, change.revision))
-    const kept: CachedRevision = { contentDigest: change.contentDigest, body }
+    const { changeId, revision, contentDigest, paths } = change
+    const read = (): CachedRevision => ({
+      contentDigest,
+      body: decodeStoredRevision(this.revision(changeId, revision)),
+    })
+    const kept = paths.length > limits.opsMax ? this.large.of(contentDigest, read) : read()
     if (isInProgress(change)) this.kept.set(change.changeId, kept)
     return kept
   }

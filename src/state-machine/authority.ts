@@ -221,9 +221,9 @@ function writeOp(
     content: content ?? ({ kind: 'deleted' } as const),
   }
   state.writes.put(writeRowId(path, index), {
-    ...written,
     at: state.logTime,
     changeId,
+    ...written,
     ...definedFields({ restsOn, skips }),
   })
   if (restsOn !== undefined) retryLapse(state, restsOn, index)

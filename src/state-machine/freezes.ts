@@ -8,6 +8,7 @@ import { compareCodeUnits } from '../signing/json.js'
 import { isRemoval } from './after-state.js'
 import type { ReadContext } from './apply-context.js'
 import type { ChangeRow } from './state/records.js'
+import { atPath } from '../approval/forms/path-list.js'
 
 /** Some writes on the paths of a change. A freeze applies if it stops one of `kinds`. */
 interface Writes {
@@ -51,7 +52,7 @@ export function freezesOver(
   for (const [id, freeze] of state.governance.freezes) {
     if (!kinds.some((kind) => stopsKind(freeze, kind, state.logTime))) continue
     const reaching = reader.binding(change).effect.pathsReaching(freeze.paths)
-    const op = ops.find(({ path }) => reaching.includes(path))
+    const op = ops.find(({ path }) => atPath(reaching, path))
     if (op !== undefined) found.push({ freeze: id, path: op.path, until: freeze.until })
   }
   // A stolen key could veto the lifting of a freeze, so no freeze blocks a change that only removes rights.

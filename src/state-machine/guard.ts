@@ -20,6 +20,8 @@ import { checkStaged, checkTarget } from './rollback/plan.js'
 import { promotedAt, promotionObstacle } from './promotion/obstacle.js'
 import { stagesObstacle } from './stages/required.js'
 import { isRollingOut } from './state/change-index.js'
+import { namePaths } from '../approval/forms/path-list.js'
+import { inOwnTurn, loadValues } from './state/large-change.js'
 
 /** Returns an obstacle, or null if the change can be activated at this index. */
 export function firstObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
@@ -137,9 +139,10 @@ export function checkBase(
         expected: modRevision,
         actual: state.modRevision(path),
       }))
-  const base = moved(body.base)
+  loadValues(state, body.base)
+  const base = inOwnTurn(state, 'base', body.base, () => moved(body.base))
   if (base.length > 0) {
-    const paths = base.map(({ path }) => path).join(', ')
+    const paths = namePaths(base.map(({ path }) => path))
     return refusal('STALE_BASE', machineText.baseMoved({ list: paths }), { paths: base })
   }
   const asserts = moved(body.asserts ?? [])

@@ -31,6 +31,7 @@ import { checkTally } from './stages/take-tally.js'
 import { checkState, stateFrom, openStoredState } from './state/restore.js'
 import type { State } from './state/state.js'
 import { checkActive, submit } from './submit.js'
+import { runAndHash, type Hashed } from './state/large-change.js'
 
 export interface Applied {
   /** Null for a no-op, and for an entry that has no caller to answer. */
@@ -229,25 +230,29 @@ export class StateMachine {
       'The state machine is given an entry out of order.',
       { index, appliedIndex: state.stored.appliedIndex },
     )
-    const context = this.contextAt(index, term, verify)
-    state.journal.begin()
-    let result: CommandResult | null
-    let drafts: readonly LeafDraft[]
-    try {
+    const runEntry = (): Outcome => {
+      const context = this.contextAt(index, term, verify)
       const { isAudited } = state
-      result = run(context)
+      const result = run(context)
       state.setMeta({ appliedIndex: index })
-      state.loadMapPages()
       // The entry may have raised the feature level so that the audit log begins.
-      drafts = unpaced(() =>
+      const drafts = unpaced(() =>
         isAudited ? draftLeaves(context, command) : beginLog(context, this.constants.clusterId),
       )
+      return { result, drafts, events: context.events }
+    }
+    state.journal.begin()
+    let hashed: Hashed<Outcome>
+    try {
+      hashed = runAndHash(state, runEntry)
     } catch (thrown) {
       unpaced(() => state.journal.drop())
       throw thrown
     }
-    const committed = unpaced(() => commitWithLeaves(this.constants, state, drafts, command))
-    return { result, events: context.events, digest: state.journal.digest.hex(), ...committed }
+    const { result, events, drafts } = hashed.outcome
+    const last = unpaced(() => commitWithLeaves(this.constants, state, drafts, command))
+    const writes = hashed.writes.concat(last.writes)
+    return { result, events, digest: state.journal.digest.hex(), writes, leaves: last.leaves }
   }
 
   private checkCheckpoint(note: Uint8Array): CheckpointVerdict {
@@ -341,6 +346,8 @@ function undecodable(reason: string): Refusal {
 function noLog(): Refusal {
   return refusal('FEATURE_LEVEL', `There is no audit log below feature level ${features.auditLog}.`)
 }
+
+type Outcome = Pick<Applied, 'result' | 'events'> & { readonly drafts: readonly LeafDraft[] }
 
 interface EntryToCommit {
   readonly index: Revision

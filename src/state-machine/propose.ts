@@ -30,6 +30,7 @@ import { checkSealedValues, checkValues, checkSchemaAuthor } from './check-value
 import { checkPlan, checkStaged, checkTarget } from './rollback/plan.js'
 import { checkPromotion } from './promotion/obstacle.js'
 import { checkRequiredStages } from './stages/required.js'
+import { inOwnTurn } from './state/large-change.js'
 
 /** Runs checks 9 to 15, then the effect. A refused proposal writes nothing here. */
 export function propose(
@@ -42,7 +43,7 @@ export function propose(
   const binding = context.reader.bindRules(body, admitted.parts)
   const refused =
     checkRevision(context, before, body) ??
-    checkAuthor(context, body, binding) ??
+    inOwnTurn(context.state, 'author', body.ops, () => checkAuthor(context, body, binding)) ??
     checkLayouts(context, body) ??
     checkSponsor(context, body) ??
     checkAgentQuota(context, admitted, before, body) ??
@@ -51,15 +52,19 @@ export function propose(
     checkEpoch(context, body) ??
     checkBase(context, body) ??
     checkDeletions(context, body.ops) ??
-    checkTarget(context, body, admitted.parts) ??
+    inOwnTurn(context.state, 'target', body.ops, () =>
+      checkTarget(context, body, admitted.parts),
+    ) ??
     checkAfterState(context, body, context.verify) ??
     checkSealedValues(context, body, admitted.parts) ??
     checkSchemaAuthor(context, body) ??
-    checkValues(context, body.ops, () => admitted.parts) ??
+    inOwnTurn(context.state, 'schemas', body.ops, () =>
+      checkValues(context, body.ops, () => admitted.parts),
+    ) ??
     checkPlan(context, body, admitted.parts) ??
     ticketRefusal(binding.rules, body) ??
     checkRequiredStages(context, body, binding, 'low') ??
-    checkStaged(context, body, binding) ??
+    inOwnTurn(context.state, 'stages', body.ops, () => checkStaged(context, body, binding)) ??
     checkPromotion(context, body, binding, admitted.parts)
   if (refused !== null) return refuse(refused)
   const origin = checkForeignProof(context, body, admitted.parts)

@@ -8,6 +8,8 @@ import { isUnfinished } from './state/change-index.js'
 import { lastWriter } from './state/config-tree.js'
 import type { ChangeRow } from './state/records.js'
 import type { State } from './state/state.js'
+import { atPath } from '../approval/forms/path-list.js'
+import { inOwnTurn } from './state/large-change.js'
 
 export interface RunningBake {
   readonly change: Hex16
@@ -34,7 +36,9 @@ export function runningBakes(state: State, change: ChangeRow): readonly RunningB
   const before = isLasting ? known.get(change.paths) : undefined
   const { logTime } = state
   if (before !== undefined && logTime >= before.overBy) return []
-  const all = stillRunning(state, before?.all ?? lastWriters(state, change.paths))
+  const all = inOwnTurn(state, `bakes under ${change.changeId}`, change.paths, () =>
+    stillRunning(state, before?.all ?? lastWriters(state, change.paths)),
+  )
   // Do not cache inside a transaction: it may be dropped, along with the end that it gave a bake.
   if (isLasting && !state.journal.isOpen) {
     known.set(change.paths, { all, overBy: Math.max(...all.map(({ until = Infinity }) => until)) })
@@ -46,7 +50,7 @@ function lastWriters(state: State, paths: readonly Path[]): readonly RunningBake
   return paths.flatMap((path) => {
     const change = lastWriter(state, path)
     // A freeze that detectors set because of a change is not one of its paths, and does not bake.
-    return change && state.changes.get(change)?.paths.includes(path) ? { change, path } : []
+    return change && atPath(state.changes.get(change)?.paths ?? [], path) ? { change, path } : []
   })
 }
 

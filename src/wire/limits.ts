@@ -12,7 +12,7 @@ export const fetchedPartBytesMax = 256 * KiB
 // Users do not meet the rest.
 /**
  * A batch of Raft messages is split into frames of this size; a larger message goes alone. An append holds at most 3
- * MiB (`raft.appendBytesMax`) or one command of up to 1 MiB, so a frame stays below {@link messageBytesMax}.
+ * MiB (`raft.appendBytesMax`) or one command of up to 2 MiB, so a frame stays below {@link messageBytesMax}.
  */
 export const frameBytesTarget = 1 * MiB
 /** Length of an id, address or other short string in a frame, in UTF-16 code units. */

@@ -71,3 +71,26 @@ await t.test('what cannot be read or verified is said', async (t) => {
   const verify: DeliverySource['verify'] = async (claimed) => withoutProof(claimed, 'it is forged')
   t.match(await said(diff, { ...source, verify }), 'not verified, as it is forged')
 })
+
+await t.test('the layouts over thousands of settings are found with a few calls', async (t) => {
+  values.set('/b/part3/name3/~layout', layout)
+  const diff = Array.from({ length: 2000 }, (_, n) => write(`/b/part${n % 40}/name${n}`, n)).flat()
+  let calls = 0
+  const verified: string[] = []
+  await withDelivery(diff, {
+    get(path) {
+      calls += 1
+      return source.get(path)
+    },
+    first(prefix, limit) {
+      calls += 1
+      return source.first(prefix, limit)
+    },
+    verify(claimed) {
+      verified.push(...claimed.diff.map(({ path }) => path))
+      return source.verify(claimed)
+    },
+  })
+  t.same(verified, ['/b/part3/name3/~layout'])
+  t.ok(calls <= 5, `${calls} calls`)
+})

@@ -13,7 +13,8 @@ import {
   authorityStories,
   Scene,
 } from '../support/state-machine/authority-stories.js'
-import { approved } from '../support/state-machine/required-rollouts.js'
+import { manySettings } from '../support/state-machine/many-settings.js'
+import { approved, undoable } from '../support/state-machine/required-rollouts.js'
 
 export function recordLevelFifteen(): string {
   const harness = authorityHarness(14)
@@ -22,6 +23,9 @@ export function recordLevelFifteen(): string {
   old.set({ 'db.port': 1 }, { activate: 'manual' })
   approved(harness, { set: { '/sys/cluster/featureLevel': 15 } })
   for (const [at, { run }] of authorityStories.entries()) run(new Scene(harness, `new${at}`))
+  const large = new Scene(harness, 'large')
+  large.rules(rule('all', ['**'], undoable))
+  harness.askRollback('alice', large.set(manySettings(420, 1, '')))
   harness.apply(harness.checkpointCommand())
   return textOfLog(harness)
 }

@@ -11,6 +11,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"os"
+	"strings"
 
 	pb "example.com/countersign/countersignv1"
 )
@@ -77,6 +78,10 @@ func pae(payloadType string, body []byte) []byte {
 	return fmt.Appendf(nil, "DSSEv1 %d %s %d %s", len(payloadType), payloadType, len(body), body)
 }
 
+func shortened(message []byte) []byte {
+	return pae("application/vnd.countersign.sha256", []byte(hex.EncodeToString(sum(message))))
+}
+
 func digest(word string, body []byte) string {
 	return digestOf(&pb.Envelope{PayloadType: payloadType(word), Body: body})
 }
@@ -87,14 +92,29 @@ func digestOf(envelope *pb.Envelope) string {
 
 // bodyOf returns the body of a well-formed message of this type, else nil. It says nothing about the signature.
 func bodyOf(envelope *pb.Envelope, word string) object {
-	if envelope.GetPayloadType() != payloadType(word) || len(envelope.Body) > bodyBytesMax {
+	if envelope.GetPayloadType() != payloadType(word) || len(envelope.Body) > proposalBytesMax {
 		return nil
 	}
 	body, ok := decodeCanonical(envelope.Body, documentDepthMax)
-	if !ok || !bodyForms[word](body) || asObject(body).text("keyId") != envelope.KeyId {
+	if !ok || !bodyForms[word](body) || asObject(body).text("keyId") != envelope.KeyId || !isWithinLimits(asObject(body), len(envelope.Body)) {
 		return nil
 	}
 	return asObject(body)
+}
+
+// isWithinLimits lets only a change of settings be large.
+func isWithinLimits(body object, size int) bool {
+	paths := body.column("ops", "path")
+	if len(paths) == 0 || some(paths, func(path string) bool { return strings.HasPrefix(path, "/sys/") }) {
+		return len(paths) <= 256 && size <= bodyBytesMax
+	}
+	parts := 0
+	for _, op := range append(body.objects("ops"), body.object("rollback").objects("ops")...) {
+		if op.has("detached") {
+			parts++
+		}
+	}
+	return parts <= 512
 }
 
 func sum(parts ...[]byte) []byte {

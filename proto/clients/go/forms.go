@@ -18,7 +18,10 @@ const (
 	// In a cluster that was founded at this level or later, a rule grants a rollback only for the paths that it matches.
 	levelOfAuthorities = 15
 
-	bodyBytesMax  = 40 * 1024
+	bodyBytesMax     = 40 * 1024
+	proposalBytesMax = 768 * 1024
+	opsMax           = 2500
+
 	idPattern     = `[a-z0-9][a-z0-9-]{0,62}`
 	pathCharacter = `[A-Za-z0-9._~-]`
 	digits        = `(0|[1-9][0-9]{0,4})`
@@ -103,9 +106,9 @@ var (
 		record(put.and(fields{"detached": record(fields{"digest": hex32, "size": integer(1, 1<<20)}), "schemaId?": id})),
 		record(put.and(fields{"sealed": record(fields{"ciphertext": anyBytes, "keyReference": text(1, 200)})})),
 		record(fields{"action": oneOf("delete"), "path": path}),
-	), 1, 256, "path")
-	revisions = setOf(record(fields{"path": path, "modRevision": count}), 1, 256, "path")
-	stage     = either(
+	), 1, opsMax, "path")
+	pathRevision = record(fields{"path": path, "modRevision": count})
+	stage        = either(
 		record(fields{"share": integer(1, 100), "bake": duration}),
 		record(fields{"labels": listOf(record(fields{"name": text(1, 64), "value": text(0, 64)}), 1, 8), "bake": duration}),
 	)
@@ -129,8 +132,8 @@ var (
 			"target?":         record(fields{"changeId": hex16, "contentDigest": hex32}),
 			"title":           text(1, 200),
 			"ops":             ops,
-			"base":            revisions,
-			"asserts?":        revisions,
+			"base":            setOf(pathRevision, 1, opsMax, "path"),
+			"asserts?":        setOf(pathRevision, 1, 256, "path"),
 			"deploy?":         record(fields{"repository": text(1, 200), "from": text(0, 64), "to": text(1, 64), "artifact?": hex32}),
 			"stages?":         listOf(stage, 1, 8),
 			"dependsOn?":      setOf(hex16, 1, 64, ""),

@@ -63,6 +63,10 @@ func isDeviceBound(key object) bool { return key.object("authenticator").text("d
 
 // isSignedBy takes a key that has an id.
 func isSignedBy(key object, message, signature []byte) bool {
+	// A long message may be signed by its hash, because an ssh-agent takes no long ones.
+	if len(message) > 128*1024 && isSignedBy(key, shortened(message), signature) {
+		return true
+	}
 	if key.text("algorithm") != "ed25519" {
 		if message = signedByAuthenticator(key, message, signature); message == nil {
 			return false

@@ -104,7 +104,7 @@ func (c *Client) dial(address string) (*grpc.ClientConn, error) {
 	conn, err := grpc.Dial(address,
 		grpc.WithTransportCredentials(c.credentials),
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: attemptTimeout}),
-		grpc.WithDefaultCallOptions(grpc.ForceCodec(codec{}), grpc.MaxCallRecvMsgSize(8<<20)),
+		grpc.WithDefaultCallOptions(grpc.ForceCodec(codec{}), grpc.MaxCallRecvMsgSize(64<<20)),
 	)
 	if err != nil {
 		return nil, refuse("UNREACHABLE", "%q is not the address of a node: %v.", address, err)

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	receiptBytesMax = 4<<20 - 1024
+	receiptBytesMax = 32 << 20
 	receiptDepthMax = 48
 	useTheVerifier  = " Use `countersign audit verify`."
 )
@@ -127,7 +127,7 @@ type verifier struct {
 // decodeReceipt reads canonical JSON, but for white space.
 func decodeReceipt(receipt []byte) (object, error) {
 	if len(receipt) > receiptBytesMax {
-		return nil, refuse("PROOF_MALFORMED", "The receipt is larger than 4 MiB.")
+		return nil, refuse("PROOF_MALFORMED", "The receipt is larger than 32 MiB.")
 	}
 	var dense bytes.Buffer
 	if json.Compact(&dense, receipt) == nil {
@@ -414,8 +414,17 @@ func (v *verifier) checkRollback() error {
 	}
 	v.rollback = &Rollback{Index: rollback.number("index"), At: time.UnixMilli(int64(rollback.number("at")))}
 	v.restored = object{}
-	for _, path := range rollback.column("written", "path") {
-		base, planned := withPath(v.proposal.objects("base"), path), withPath(v.proposal.object("rollback").objects("ops"), path)
+	listed := rollback
+	if rollback.has("unlisted") {
+		// The leaf had no room for the paths, and the rollback's record has them.
+		listed = asObject(v.past.records["activation/"+v.past.change(v.proposal.text("changeId")).text("takenBack")])
+		if !listed.has("written") || !listed.agrees(rollback, "changeId", "index") {
+			return undecided("The paths of the rollback are not in the receipt.")
+		}
+	}
+	bases, plan := v.proposal.objects("base"), v.proposal.object("rollback").objects("ops")
+	for _, path := range listed.column("written", "path") {
+		base, planned := withPath(bases, path), withPath(plan, path)
 		if base == nil {
 			return invalid("The rollback wrote a path that the change did not write.")
 		}

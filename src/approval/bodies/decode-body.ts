@@ -39,8 +39,13 @@ import type {
 import { checkResultBody } from './check.js'
 import { hasFeature, laterField, laterVersion, laterWord } from './features.js'
 import { checkKind } from '../documents/registry.js'
-import { head, proposeBody } from './propose.js'
+import { head, largeProposeBody, proposeBody } from './propose.js'
 import { tallyBody, tallyWithoutRecord } from './tally.js'
+import { aside } from '../../base/pacing.js'
+import { Recent } from '../../base/recent.js'
+import { atOnce, type Steps } from '../../base/steps.js'
+import { sha256Hex } from '../../signing/hash.js'
+import { changeLimits, checkProposalSize, checkSize } from './sizes.js'
 
 const seen = object<Seen>({ size: required(integer()), root: required(hex32) })
 
@@ -209,25 +214,35 @@ export function decodeBody(
   envelope: Pick<Envelope, 'type' | 'body' | 'keyId'>,
   level: number,
 ): DecodedBody {
-  if (envelope.body.length > limits.bodyBytesMax) {
-    return refused(
-      refusal('TOO_LARGE', `a signed body has at most ${limits.bodyBytesMax} bytes`, {
-        bytes: envelope.body.length,
-        max: limits.bodyBytesMax,
-      }),
-    )
-  }
+  const { type, body, keyId } = envelope
+  const steps = decodeInSteps(envelope, level)
+  if (body.length <= limits.bodyBytesMax) return atOnce(steps)
+  const name = `body ${sha256Hex(body)} ${level} ${keyId} ${type}`
+  return largeBodies.of(name, () => aside(name, steps))
+}
+
+/** A large proposal is decoded for its preview, its check, its risk report and each receipt. */
+const largeBodies = new Recent<string, DecodedBody>(8)
+
+function* decodeInSteps(
+  envelope: Pick<Envelope, 'type' | 'body' | 'keyId'>,
+  level: number,
+): Steps<DecodedBody> {
   const word = payloadWord(envelope.type)
+  const mayBeLarge = word === 'propose' && hasFeature(level, 'largeChanges')
+  const tooLarge = checkSize(envelope.body, mayBeLarge ? changeLimits(level) : limits)
+  if (tooLarge !== null) return refused(tooLarge)
   const later = word === null ? null : laterWord(word, level)
   if (later !== null) return refused(later)
   const decoded = decodeCanonical(envelope.body)
   if (decoded.kind === 'refused') return decoded
-  const check = word === null ? undefined : bodyForms[word]
+  yield envelope.body.length
+  const check = mayBeLarge ? largeProposeBody : word === null ? undefined : bodyForms[word]
   if (word === null || check === undefined) {
     return refused(refusal('BAD_TYPE', `${envelope.type} is not the type of a signed message`))
   }
   if (!isObject(decoded.value)) return refused(invalid('body', 'must be an object'))
-  const fault = checkBody(word, decoded.value, check, { level, keyId: envelope.keyId })
+  const fault = checkBody(word, decoded.value, check, { level, envelope })
   if (fault !== null) return refused(fault)
   return { kind: 'ok', signed: { word, body: decoded.value } as unknown as SignedBody }
 }
@@ -236,7 +251,10 @@ function checkBody(
   word: PayloadWord,
   body: JsonObject,
   check: Check,
-  { level, keyId }: { readonly level: number; readonly keyId: string },
+  {
+    level,
+    envelope,
+  }: { readonly level: number; readonly envelope: Pick<Envelope, 'body' | 'keyId'> },
 ): Refusal | null {
   const version = laterVersion(body, level)
   if (version !== null) return version
@@ -249,11 +267,12 @@ function checkBody(
     return refusal('BAD_TYPE', `the type says ${word}, the body says another decision`)
   }
   // The envelope's key id is only a hint in DSSE, so it must match the signed one.
-  if (body['keyId'] !== keyId) return invalid('keyId', 'differs from the key id of the envelope')
+  if (body['keyId'] !== envelope.keyId)
+    return invalid('keyId', 'differs from the key id of the envelope')
   if (word !== 'propose') return null
   const propose = body as unknown as ProposeBody
   const paths = propose.ops.map((op) => op.path)
-  return checkKind(propose.kind, paths, level)
+  return checkProposalSize(propose, envelope.body, level) ?? checkKind(propose.kind, paths, level)
 }
 
 function refused(fault: Refusal): DecodedBody {

@@ -91,6 +91,8 @@ export const features = {
   waivers: 15,
   /** A value stands only while its units are well, and `promote.except` names the values that need not. */
   provenPromotions: 15,
+  /** A change of settings can have thousands of paths. Its leaves leave out what does not fit. */
+  largeChanges: 15,
 } as const
 
 export type Feature = keyof typeof features

@@ -96,7 +96,7 @@ const op = choose(
   'must be a put with exactly one of value, detached and sealed, or a delete',
 )
 
-const ops = setOf(op, by('path'), { min: 1, max: limits.opsMax })
+const ops = (max: number): Check => setOf(op, by('path'), { min: 1, max })
 
 const pathRevision = object<PathRevision>({
   path: required(path),
@@ -105,18 +105,19 @@ const pathRevision = object<PathRevision>({
 
 const pathRevisions = (max: number): Check => setOf(pathRevision, by('path'), { min: 1, max })
 
-const rollback = object<NonNullable<ProposeBody['rollback']>>(
-  {
-    plan: required(oneOf('inverse', 'ops', 'none')),
-    ops: optional(ops),
-    triggers: optional(setOfStrings(id, { min: 1, max: limits.triggersMax })),
-    until: optional(duration),
-  },
-  (plan, at) =>
-    (plan.plan === 'ops') === (plan.ops !== undefined)
-      ? null
-      : invalid(within(at, 'ops'), fieldText.requiredWhen({ text: 'the plan is "ops"' })),
-)
+const rollback = (opsMax: number): Check =>
+  object<NonNullable<ProposeBody['rollback']>>(
+    {
+      plan: required(oneOf('inverse', 'ops', 'none')),
+      ops: optional(ops(opsMax)),
+      triggers: optional(setOfStrings(id, { min: 1, max: limits.triggersMax })),
+      until: optional(duration),
+    },
+    (plan, at) =>
+      (plan.plan === 'ops') === (plan.ops !== undefined)
+        ? null
+        : invalid(within(at, 'ops'), fieldText.requiredWhen({ text: 'the plan is "ops"' })),
+  )
 
 const share = object<{ share: number; bake: string }>({
   share: required(integer({ min: 1, max: limits.stageShareMax })),
@@ -139,7 +140,7 @@ export const stage = choose(
   'must be a stage with share or labels',
 )
 
-const fields: FieldsOf<ProposeBody> = {
+const fields = (opsMax: number): FieldsOf<ProposeBody> => ({
   ...head,
   person: required(id),
   changeId: required(hex16),
@@ -155,8 +156,8 @@ const fields: FieldsOf<ProposeBody> = {
     }),
   ),
   title: required(text(limits.titleBytesMax, { min: 1 })),
-  ops: required(ops),
-  base: required(pathRevisions(limits.opsMax)),
+  ops: required(ops(opsMax)),
+  base: required(pathRevisions(opsMax)),
   asserts: optional(pathRevisions(limits.assertsMax)),
   deploy: optional(
     object<NonNullable<ProposeBody['deploy']>>({
@@ -174,7 +175,7 @@ const fields: FieldsOf<ProposeBody> = {
   activate: optional(oneOf('auto', 'manual')),
   open: optional(duration),
   use: optional(duration),
-  rollback: optional(rollback),
+  rollback: optional(rollback(opsMax)),
   rationaleDigest: optional(hex32),
   ticket: optional(ticket),
   origin: optional(
@@ -195,9 +196,11 @@ const fields: FieldsOf<ProposeBody> = {
       tool: required(text(limits.provenanceBytesMax, { min: 1 })),
     }),
   ),
-}
+})
 
-export const proposeBody: Check = object<ProposeBody>(fields, checkWhole)
+export const proposeBody: Check = object<ProposeBody>(fields(limits.opsMax), checkWhole)
+
+export const largeProposeBody: Check = object<ProposeBody>(fields(limits.largeOpsMax), checkWhole)
 
 function checkWhole(body: ProposeBody): Refusal | null {
   if (body.revision > 1 !== (body.previousDigest !== undefined)) {

@@ -3,13 +3,17 @@
  */
 import { limits } from '../limits.js'
 import type { Glob, Path } from '../types.js'
-import { every, invalid, isDigit, isLower, type Check } from './shape.js'
+import { invalid, type Check } from './shape.js'
 
 /** Up to 512 bytes and 32 segments, each `/` and 1 to 128 of `[A-Za-z0-9._~-]`, but not `.` or `..`. */
 export function isPath(text: string): text is Path {
-  const segments = parseSegments(text)
-  return segments !== null && segments.every(isSegment)
+  return text.length <= limits.pathBytesMax && pathForm.test(text)
 }
+
+/** Only a slash starts a segment, so matching takes linear time. */
+const segmentForm = `(?!\\.\\.?(?:/|$))[A-Za-z0-9._~-]{1,${limits.pathSegmentBytesMax}}`
+const pathForm = new RegExp(`^(?:/${segmentForm}){1,${limits.pathSegmentsMax}}$`)
+const oneSegmentForm = new RegExp(`^${segmentForm}$`)
 
 export const path: Check = (value, at) =>
   typeof value === 'string' && isPath(value)
@@ -23,20 +27,7 @@ function parseSegments(text: string): readonly string[] | null {
 }
 
 export function isSegment(segment: string): boolean {
-  if (segment.length < 1 || segment.length > limits.pathSegmentBytesMax) return false
-  if (segment === '.' || segment === '..') return false
-  return every(segment, isSegmentCharacter)
-}
-
-/** `[A-Za-z0-9._~-]` */
-function isSegmentCharacter(c: number): boolean {
-  return (
-    isLower(c) || isDigit(c) || (c >= 0x41 && c <= 0x5a) || c === 0x2d || c === 0x2e || isTail(c)
-  )
-}
-
-function isTail(c: number): boolean {
-  return c === 0x5f || c === 0x7e
+  return oneSegmentForm.test(segment)
 }
 
 /** Reports whether `candidate` is `ancestor` or under it. Every path is under `/`. */
@@ -46,7 +37,7 @@ export function isAtOrBelow(candidate: Path, ancestor: string): boolean {
 }
 
 export function isSystemPath(candidate: Path): boolean {
-  return isAtOrBelow(candidate, '/sys')
+  return candidate === '/sys' || candidate.startsWith('/sys/')
 }
 
 type Segment =

@@ -28,7 +28,10 @@ export function checkAuthorByRules(input: AuthorInput): Refusal | null {
   const { rules, paths, author, effect = new Effect(paths) } = input
   const opening = rules
     .filter(({ rule }) => rule.propose !== undefined)
-    .map((effective) => ({ effective, reached: effect.pathsReaching(effective.rule.paths) }))
+    .map((effective) => ({
+      effective,
+      reached: new Set(effect.pathsReaching(effective.rule.paths)),
+    }))
   // Rules of other kinds replace the ordinary ones, so they must cover all that those would have protected.
   const isReplacing = rules.some(({ rule }) => ruleKindOf(rule) !== 'ordinary')
   const uncovered = isReplacing ? effect.pathsOutside(globsOfAll(rules)) : []
@@ -40,7 +43,7 @@ export function checkAuthorByRules(input: AuthorInput): Refusal | null {
       const message = `${path} can also change settings that the rules for this kind of change do not cover. Propose it as an ordinary change.`
       return refusal('AUTHOR_NOT_ALLOWED', message, { path })
     }
-    for (const { effective } of opening.filter(({ reached }) => reached.includes(path))) {
+    for (const { effective } of opening.filter(({ reached }) => reached.has(path))) {
       const why = whyNotAdmitted(effective, !unscoped.includes(path), input)
       if (why !== null) return notAllowed(effective, path, why, author.id)
     }

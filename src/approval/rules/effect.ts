@@ -27,6 +27,12 @@ import {
 import type { NamedPolicy } from '../governed.js'
 import { isLayoutPath } from '../layout-path.js'
 import type { Glob, Path } from '../types.js'
+import { commonStart } from '../../base/text.js'
+import { aside } from '../../base/pacing.js'
+import { Recent } from '../../base/recent.js'
+import { mapInSteps } from '../../base/steps.js'
+import { sha256OfText } from '../../signing/hash.js'
+import { limits } from '../limits.js'
 
 export interface PoliciesAtLevel {
   readonly featureLevel: number
@@ -50,7 +56,6 @@ interface Setting {
   readonly isForFolder: boolean
   readonly name: string
   readonly below: ParsedGlob
-  members?: readonly Members[] | undefined
 }
 
 /** The words in the names of a value's members, at any depth. */
@@ -60,6 +65,7 @@ export class Effect {
   /** Set once an answer has depended on which paths have rules of their own, and so on every policy. */
   dependsOnAllPolicies = false
   readonly #written: readonly Written[]
+  readonly #members = new Map<Path, readonly Members[]>()
   readonly #commonStart: string
   readonly #governed: PoliciesAtLevel
   readonly #membersAt: (path: Path) => readonly Members[]
@@ -70,8 +76,8 @@ export class Effect {
     governed: PoliciesAtLevel = { featureLevel: 0, policies: () => [] },
     membersAt: (path: Path) => readonly Members[] = () => [],
   ) {
-    this.#written = paths.map(describeWrite)
-    this.#commonStart = findCommonStart(this.#written.flatMap(({ setting }) => setting?.name ?? []))
+    this.#written = describeWrites(paths)
+    this.#commonStart = commonStart(this.#written.flatMap(({ setting }) => setting?.name ?? []))
     this.#governed = governed
     this.#membersAt = membersAt
   }
@@ -110,6 +116,21 @@ export class Effect {
     return this.#written.filter(isOutside).map(({ path }) => path)
   }
 
+  /** Returns one path for each combination of these lists of globs that matches some path, apart from `without`. */
+  samplePaths(
+    lists: readonly (readonly ParsedGlob[])[],
+    without: ReadonlySet<Path>,
+  ): Iterable<Path> {
+    const samples = new Map<string, Path>()
+    for (const { path, segments } of this.#written) {
+      let matches = ''
+      for (const globs of lists)
+        matches += globs.some((glob) => globMatchesSegments(glob, segments)) ? '1' : '0'
+      if (!without.has(path)) samples.set(matches, path)
+    }
+    return samples.values()
+  }
+
   #testFor(glob: PreparedGlob): (written: Written) => boolean {
     const isNear = this.#isNear(glob)
     return (written) =>
@@ -134,8 +155,11 @@ export class Effect {
     const start = flat.whole[0] ?? ''
     if (!start.startsWith(name) && (flat.whole.length === 1 || !name.startsWith(start)))
       return false
-    setting.members ??= this.#membersAt(path).filter((one) => one === 'unknown' || one.size > 0)
-    return setting.members.some((members) => {
+    const all =
+      this.#members.get(path) ??
+      this.#membersAt(path).filter((one) => one === 'unknown' || one.size > 0)
+    this.#members.set(path, all)
+    return all.some((members) => {
       const splits = flat.splits.filter(
         ({ before }) => matchBeginning(before, name) === name.length,
       )
@@ -186,10 +210,12 @@ function openedPaths(policy: PolicyDocument): ReadonlySet<Path> {
   return opened
 }
 
-function findCommonStart(names: readonly string[]): string {
-  let start = names[0] ?? ''
-  for (const name of names) while (!name.startsWith(start)) start = start.slice(0, -1)
-  return start
+const largeLists = new Recent<string, readonly Written[]>(8)
+
+function describeWrites(paths: readonly Path[]): readonly Written[] {
+  if (paths.length <= limits.opsMax) return paths.map(describeWrite)
+  const name = `paths ${sha256OfText(paths.join())}`
+  return largeLists.of(name, () => aside(name, mapInSteps(paths, describeWrite)))
 }
 
 export function describeWrite(path: Path): Written {

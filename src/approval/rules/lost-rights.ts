@@ -30,8 +30,8 @@ export function removedBy(before: Documents, ops: readonly Op[]): readonly Id[] 
 
 /** This runs before the documents are validated, so a malformed one counts as removing nothing. */
 function lossBy(before: Documents, op: Op): Loss {
-  const [, top, folder, name = ''] = op.path.split('/')
-  if (top !== 'sys' || decodeDocument(op).kind === 'refused') return noLoss
+  if (!op.path.startsWith('/sys/') || decodeDocument(op).kind === 'refused') return noLoss
+  const [, , folder, name = ''] = op.path.split('/')
   const after: unknown = 'value' in op ? op.value : undefined
   switch (folder) {
     case 'people':

@@ -5,7 +5,7 @@ import { unitReportsTrigger } from '../stages.js'
 import type { EffectiveRule, Genesis, Line } from '../documents/types.js'
 import type { Duration, Id, Ms, ProposeBody, Path } from '../types.js'
 import type { Effect } from './effect.js'
-import { globsOfAll, ruleMatches } from './effective.js'
+import { globsOf, globsOfAll, ruleMatches } from './effective.js'
 import { requiredPlan } from './required-plan.js'
 
 export interface Terms {
@@ -167,15 +167,18 @@ export function decideGrantByPath(
   if (verdict.kind === 'none') return verdict
   const granting = rules.filter(({ rule }) => rule.rollback !== undefined)
   const uncovered = effect.pathsOutside(globsOfAll(granting))
+  const staying = new Set(stays)
+  if (uncovered.some((path) => !staying.has(path))) return { kind: 'none', why: 'paths' }
+  const globs = rules.map(({ rule }) => globsOf(rule))
   // The author's last stage counts only where the rules name no time, and never for values of the author's own.
   const ownMs = verdict.terms.plan === 'inverse' ? longest([body.stages?.at(-1)?.bake]) : 0
   let { forMs } = verdict.terms
-  for (const { path } of body.ops.filter((op) => !stays.includes(op.path))) {
+  for (const path of effect.samplePaths(globs, staying)) {
     const own = rules.filter(({ rule }) => ruleMatches(rule, path))
     const lastStage = body.stages && requiredPlan(own, 'high')?.at(-1)
     const ruledMs = longest([...own.map(({ rule }) => rule.bake?.for), lastStage?.bake])
     forMs = Math.min(forMs, ruledMs > 0 ? ruledMs : ownMs)
-    if (forMs === 0 || uncovered.includes(path)) return { kind: 'none', why: 'paths' }
+    if (forMs === 0) return { kind: 'none', why: 'paths' }
   }
   return { kind: 'granted', terms: { ...verdict.terms, forMs } }
 }

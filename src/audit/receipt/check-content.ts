@@ -18,6 +18,7 @@ import {
   decodeActivationLeaf,
   type ActivationFacts,
 } from '../frozen/activation-leaf.js'
+import { isObject } from '../../base/unknown-json.js'
 
 export type WrittenContent =
   | { readonly kind: 'value'; readonly value: Json }
@@ -163,13 +164,19 @@ export function checkRollback(
     return not(bad('way-back', 'the approvals did not include a rollback'))
   }
   const written: ProvenRollback['written'][number][] = []
-  for (const { path, previousModRevision } of rollback.written) {
-    const base = body.base.find((each) => each.path === path)
+  const listed = 'unlisted' in rollback ? recordedRollback(state.records, facts.changeId) : rollback
+  if (listed?.index !== rollback.index) {
+    return not(missing('way-back', 'the paths of the rollback are not in the receipt'))
+  }
+  const bases = new Map(body.base.map((each) => [each.path, each]))
+  const planned = new Map(body.rollback?.ops?.map((each) => [each.path, each]))
+  for (const { path, previousModRevision } of listed.written) {
+    const base = bases.get(path)
     if (base === undefined) return not(bad('way-back', `the change did not write ${path}`))
     if (!isUnratified && !granted.has(path)) {
       return not(bad('way-back', `the approvals did not include a rollback of ${path}`))
     }
-    const op = body.rollback?.ops?.find((each) => each.path === path)
+    const op = planned.get(path)
     const revision = op === undefined ? base.modRevision : rollback.index
     // An emergency over an unfinished rollout lapses to an earlier value than its base.
     const lapsedTo = isUnratified ? findWrittenContent(state.records, path, rollback.index) : null
@@ -229,6 +236,21 @@ function decodeRollbackLeaf(leaf: JsonObject): RollbackFacts | null {
   const areLists = Array.isArray(written) && Array.isArray(counted)
   const isWhole = typeof index === 'number' && typeof at === 'number' && areLists
   return isWhole ? ({ ...body, origin } as unknown as RollbackFacts) : null
+}
+
+/** Returns the record of a change's rollback. It lists the paths for which the leaf had no room. */
+export function recordedRollback(
+  records: JsonObject,
+  changeId: string,
+): Pick<RollbackFacts, 'index' | 'written'> | null {
+  const change = records[`change/${changeId}`]
+  const id = isObject(change) ? change['takenBack'] : undefined
+  const record = typeof id === 'string' ? records[`activation/${id}`] : undefined
+  if (!isObject(record) || record['changeId'] !== changeId) return null
+  const { written } = record
+  return Array.isArray(written) && written.every(isObject)
+    ? (record as unknown as RollbackFacts)
+    : null
 }
 
 function findWrittenContent(

@@ -166,7 +166,7 @@ const encoder = new TextEncoder()
 
 /** Decodes JSON that is canonical except for white space. `read` may throw {@link MalformedField}. */
 function decodeFile<Read>(bytes: Uint8Array, read: (json: Json) => Read): Parsed<Read> {
-  if (bytes.length > receiptBytesMax) return malformed('it is larger than 4 MiB')
+  if (bytes.length > receiptBytesMax) return malformed('it is larger than 32 MiB')
   const text = decodeUtf8(bytes)
   if (text === null) return malformed('it is not UTF-8')
   const decoded = decodeCanonical(encoder.encode(dense(text)), { depthMax: receiptDepthMax })

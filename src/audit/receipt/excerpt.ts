@@ -22,17 +22,13 @@ export function excerptOf(
   const { post } = state.leaf
   const root = (typeof post === 'string' ? fromHex(post) : null) ?? new Uint8Array()
   const hash = recordHashHex(key, encodeCanonical(record))
-  const isOnPath = (node: Uint8Array): boolean =>
-    !new MapExtract(
-      root,
-      state.nodes.filter((other) => other !== node),
-    ).holds(key, hash)
+  const nodes = new MapExtract(root, state.nodes).pathTo(key, hash) ?? state.nodes
   return {
     leaf,
     proof,
     revision,
     approvals: approvals.filter(keep),
-    state: { ...state, records: { [key]: record }, nodes: state.nodes.filter(isOnPath) },
+    state: { ...state, records: { [key]: record }, nodes },
   }
 }
 

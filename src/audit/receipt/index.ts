@@ -1,5 +1,11 @@
 /** Encodes and verifies receipts, which prove offline that a change took effect. This folder does no I/O. */
-export { dense, renderReceipt, type ProvenActivation, type Receipt } from './receipt.js'
+export {
+  dense,
+  encodeReceipt,
+  renderReceipt,
+  type ProvenActivation,
+  type Receipt,
+} from './receipt.js'
 export { excerptOf, renderExcerpt } from './excerpt.js'
 export { decodeReceiptFile, looksLikeReceipt, type ReceiptFile } from './decode-receipt.js'
 export { renderPromise, signPromise, type PromisedPosition } from './promise.js'
@@ -24,3 +30,4 @@ export {
   type RestoredStateProof,
 } from './restored-state.js'
 export { deliveryIn } from './delivery.js'
+export { recordedRollback } from './check-content.js'

@@ -2,6 +2,7 @@
  * A receipt is one file that proves to an outsider that a change took effect, who approved it, and under which rules.
  * It contains everything except the root of trust (docs/receipts.md).
  */
+import type { Steps } from '../../base/steps.js'
 import { toBase64 } from '../../signing/base64.js'
 import { envelopeToJson, type Envelope } from '../../signing/envelope.js'
 import { compareCodeUnits, type Json, type JsonObject } from '../../signing/json.js'
@@ -59,8 +60,29 @@ export interface Receipt extends ProvenActivation, ClusterDocuments {
 
 /** Renders canonical JSON, with white space added for readability. */
 export function renderReceipt(receipt: Receipt): string {
+  return spaced(receiptJson(receipt))
+}
+
+/** Returns the bytes of {@link renderReceipt}. The receipt of a large change has megabytes. */
+export function* encodeReceipt(receipt: Receipt): Steps<Uint8Array> {
+  const json = receiptJson(receipt)
+  const pieces: Uint8Array[] = []
+  let text = ''
+  for (const piece of indentInPieces(json, '\n')) {
+    text += piece
+    if (text.length < stepLength) continue
+    pieces.push(Buffer.from(text))
+    yield text.length
+    text = ''
+  }
+  return new Uint8Array(Buffer.concat([...pieces, Buffer.from(`${text}\n`)]))
+}
+
+const stepLength = 32 * 1024
+
+function receiptJson(receipt: Receipt): Json {
   const { approvals, rules, risk, state, takenBack, genesis, epoch, members, lineage } = receipt
-  return spaced({
+  return {
     format: receiptFormat,
     ...activationJson(receipt),
     approvals: approvals.map(envelopeToJson),
@@ -72,7 +94,7 @@ export function renderReceipt(receipt: Receipt): string {
     state: stateJson(state),
     members: members.map(activationJson),
     ...(lineage && { lineage: lineageJson(lineage) }),
-  })
+  }
 }
 
 export function stateJson(state: StateExtract): JsonObject {
@@ -104,22 +126,27 @@ export function dense(text: string): string {
 
 /** Canonical JSON with a line for each member and element. Ends in a newline. */
 export function spaced(value: Json): string {
-  return `${indentJson(value, '\n')}\n`
+  return `${[...indentInPieces(value, '\n')].join('')}\n`
 }
 
 /** `newLine` includes the indentation of `value`. */
-function indentJson(value: Json, newLine: string): string {
-  if (typeof value !== 'object' || value === null) return JSON.stringify(value)
+function* indentInPieces(value: Json, newLine: string): Generator<string, void, undefined> {
+  if (typeof value !== 'object' || value === null) {
+    yield JSON.stringify(value)
+    return
+  }
   const inner = newLine + indent
-  let text = ''
-  if (Array.isArray(value)) {
-    for (const each of value as readonly Json[])
-      text += `${text && ','}${inner}${indentJson(each, inner)}`
-    return text === '' ? '[]' : `[${text}${newLine}]`
+  const isList = Array.isArray(value)
+  const names = isList ? Object.keys(value) : Object.keys(value).sort(compareCodeUnits)
+  let text = isList ? '[' : '{'
+  for (const name of names) {
+    const member = (value as JsonObject)[name] as Json
+    text += `${name === names[0] ? '' : ','}${inner}${isList ? '' : `${JSON.stringify(name)}: `}`
+    if (typeof member === 'object') {
+      yield text
+      yield* indentInPieces(member, inner)
+      text = ''
+    } else text += JSON.stringify(member)
   }
-  for (const name of Object.keys(value).sort(compareCodeUnits)) {
-    const member = indentJson((value as JsonObject)[name] as Json, inner)
-    text += `${text && ','}${inner}${JSON.stringify(name)}: ${member}`
-  }
-  return text === '' ? '{}' : `{${text}${newLine}}`
+  yield `${text}${names.length === 0 ? '' : newLine}${isList ? ']' : '}'}`
 }

@@ -1,5 +1,5 @@
 /** `--promote`: takes the values of a change from the environment that a rule's `promote` names. */
-import { isExcepted, limits, type Ms } from '../../approval/index.js'
+import { isExcepted, changeLimits, type Ms } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { badInput, usage } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
@@ -11,7 +11,7 @@ import {
   type ChangeRequest,
   type Promotable,
 } from '../../client/changes/index.js'
-import type { OpenedRevision, ProposedOp } from '../../client/index.js'
+import { readLevel, type OpenedRevision, type ProposedOp } from '../../client/index.js'
 import { isSameWritten } from '../../client/review/index.js'
 import { table } from '../columns.js'
 import { namesOf } from '../present/diff.js'
@@ -62,7 +62,7 @@ export async function withPromoted(
     )
   }
   const changes = found.flatMap(({ change }) => change ?? [])
-  checkTaken(taken, changes.length > 0)
+  checkTaken(taken, changes.length > 0, changeLimits(await readLevel(await session.client())).opsMax)
   if (!output.json) output.note(...(await sourceLines(session, taken, wanted)), '')
   return { ...request, ...textsFrom(changes, request), ops: [...request.ops, ...taken.map(opOf)] }
 }
@@ -91,7 +91,7 @@ function whyLeftOut({ promote, path, before, after, doubt }: Candidate): string 
     : null
 }
 
-function checkTaken(taken: readonly Candidate[], isByChange: boolean): void {
+function checkTaken(taken: readonly Candidate[], isByChange: boolean, opsMax: number): void {
   const replaced = taken.filter(({ doubt }) => doubt === 'replaced').map(({ source }) => source)
   if (replaced.length > 0) {
     throw badInput(
@@ -106,9 +106,9 @@ function checkTaken(taken: readonly Candidate[], isByChange: boolean): void {
       'Choose one, and give each other prefix to --leave-out.',
     )
   }
-  if (taken.length <= limits.opsMax) return
+  if (taken.length <= opsMax) return
   throw badInput(
-    `${taken.length} values differ, and a change holds at most ${limits.opsMax}.`,
+    `${taken.length} values differ, and a change holds at most ${opsMax}.`,
     'Promote narrower prefixes, one change for each. `countersign diff PREFIX` lists the values.',
   )
 }

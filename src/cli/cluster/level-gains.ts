@@ -21,7 +21,7 @@ const gainOfLevel: Readonly<Record<Exclude<(typeof features)[Feature], 1>, strin
   12: 'required checks',
   13: 'required stages, and reports of units',
   14: 'comments and tickets',
-  15: 'security: rules and freezes cover rollbacks, layouts and other spellings of a name',
+  15: 'security: rules and freezes cover rollbacks, layouts and other spellings of a name; a large import is one change',
 }
 
 export interface LevelGains {
@@ -46,7 +46,7 @@ export function levelGainLines({ to, gains, command }: LevelGains): readonly str
     '',
     `Raising the feature level to ${to} adds:`,
     ...gains.map(({ level, text }) => `  ${String(level).padStart(2)}  ${text}`),
-    'It cannot be undone. First upgrade all nodes and verifiers (docs/operating.md#upgrade), then:',
+    'It cannot be undone. First upgrade all nodes, edges, readers and verifiers (docs/operating.md#upgrade), then:',
     `  ${command}`,
   ]
 }

@@ -42,7 +42,7 @@ export interface ImportReport {
 export async function reportOf(
   session: Session,
   request: ImportRequest,
-  { plan, prepared, differences, secrets, isRefused, quota, needed }: PreparedImport,
+  { plan, prepared, differences, secrets, isRefused, quota, needed, separate }: PreparedImport,
   done: ImportProgress,
 ): Promise<ImportReport> {
   const { overtaken } = plan
@@ -57,6 +57,7 @@ export async function reportOf(
     waiting: plan.waiting,
     differences: plainJson(shown),
     changes: done.changes,
+    ...(needed > 1 && { separateChanges: needed }),
     leftOut: request.leftOut.map(({ file, why }) => ({ file, why })),
     kept: plan.kept,
     sealed: plan.sealed,
@@ -70,6 +71,7 @@ export async function reportOf(
     '',
     ...prepared.flatMap((each) => each.remarks),
     ...secretLines(secrets, isRefused),
+    ...separate,
     ...quotaLines(quota, needed),
   ]
   return { result, sheet }

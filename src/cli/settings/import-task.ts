@@ -13,7 +13,7 @@ import { orderOf, placingOf, readPlace, type PlacingOptions } from './placing-op
 export interface ImportOptions extends PlacingOptions, WaitOptions {
   readonly prune?: true
   readonly sealSecrets?: readonly string[]
-  readonly perChange: number
+  readonly perChange?: number
   readonly title?: string
   readonly reason?: string
   readonly ticket?: string

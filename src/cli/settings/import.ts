@@ -23,9 +23,8 @@ export function define(command: Command, open: OpenSession): void {
     )
     .option(
       '--per-change <n>',
-      'maximum number of paths in one change, up to 256',
+      `split the import into separate changes of at most this many paths (default: one change, up to ${limits.largeOpsMax} paths)`,
       countOption,
-      100,
     )
     .option('--title <text>', 'title of the changes (default: "Import <place>")')
     .option('--reason <text>', 'why the changes are needed; stored with each')
@@ -50,8 +49,8 @@ export function define(command: Command, open: OpenSession): void {
     .action(async (place: string, given: ImportOptions) => {
       const session = open()
       const options = { ...given, retry: (given.retry ?? []).map(retriedId) }
-      if (options.perChange > limits.opsMax) {
-        throw usage(`--per-change is at most ${limits.opsMax}.`)
+      if ((options.perChange ?? 0) > limits.largeOpsMax) {
+        throw usage(`--per-change is at most ${limits.largeOpsMax}.`)
       }
       if (options.dryRun === true && options.wait !== undefined) {
         throw usage('--dry-run proposes nothing to wait for.', 'Leave out --wait or --dry-run.')

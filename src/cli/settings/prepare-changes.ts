@@ -1,10 +1,10 @@
 /** Turns the differences of an import into changes that the nodes have previewed, ready to sign. */
-import { isLayoutPath, limits, type ProposeBody } from '../../approval/index.js'
+import { isLayoutPath, type ProposeBody } from '../../approval/index.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
 import { timeText } from '../../base/time-text.js'
-import type { Composed, CountersignClient, ProposedOp } from '../../client/index.js'
+import type { Composed, CountersignClient } from '../../client/index.js'
 import type { PlainWrite } from '../../risk/index.js'
-import { canonicalText, type Json } from '../../signing/index.js'
+import type { Json } from '../../signing/index.js'
 import type { DiffView, EntryView } from '../../queries/index.js'
 import { composeChange, previewMessage, tierIn } from '../../client/changes/index.js'
 import { ratingAuthor } from '../changes/rating-author.js'
@@ -15,6 +15,7 @@ import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import {
   nextIdOf,
+  opOf,
   pullRequestTool,
   withoutMaskFindings,
   type ImportOrigin,
@@ -104,8 +105,9 @@ export async function prepareChanges(
     const ops = written.map(opOf)
     const place = batches.length === 1 ? '' : ` (${index + 1} of ${batches.length})`
     output.progress(`checking${place}`)
+    const paths = new Set(written.map(({ path }) => path))
     const retried = rolledBack
-      .filter(({ paths }) => written.some(({ path }) => paths.includes(path)))
+      .filter((earlier) => earlier.paths.some((path) => paths.has(path)))
       .map(rolledBackText)
     const why = [...retried, reason ?? []].flat().join('\n')
     const request = {
@@ -138,7 +140,6 @@ export async function prepareChanges(
       if (!fitsSoon) throw CountersignError.fromRefusal(refusal)
     }
     const { rules = [], risk: rated = null } = preview ?? {}
-    const paths = new Set(written.map(({ path }) => path))
     const risk = withoutMaskFindings(
       rated,
       masked.filter(({ path }) => paths.has(path)),
@@ -168,61 +169,4 @@ function refusedForLayout({ code, message, details }: Refusal): CountersignError
   const next =
     'Only the layout is refused: it counts as a change of all values under its prefix. To import without the order and spelling of the file, add --no-keep-order.'
   return CountersignError.fromRefusal({ code, message, details: { ...details, next } })
-}
-
-export function splitDifferences(
-  differences: readonly DiffView[],
-  perChange: number,
-): readonly (readonly DiffView[])[] {
-  let end = 0
-  return batchesOf(differences.map(opOf), perChange).map(({ length }) => {
-    end += length
-    return differences.slice(end - length, end)
-  })
-}
-
-function opOf({ path, after }: DiffView): ProposedOp {
-  if (after?.kind === 'sealed') {
-    const { ciphertext, keyReference } = after
-    return { action: 'put', path, sealed: { ciphertext, keyReference } }
-  }
-  return after?.kind === 'value'
-    ? { action: 'put', path, value: after.value }
-    : { action: 'delete', path }
-}
-
-/** The budget for ops in the signed body. The rest is reserved for title, author and conditions. */
-const opsBytesMax = limits.bodyBytesMax - 4 * 1024
-/** Overhead per op, besides its value and its path (which appears in both `ops` and `base`). */
-const opBytes = 128
-const detachedBytesMax = limits.commandBytesMax - limits.bodyBytesMax - 64 * 1024
-/** Larger values are sent detached from the body, and count against `detachedBytesMax`. */
-const inlineBytesMax = 8 * 1024
-
-export function batchesOf(
-  ops: readonly ProposedOp[],
-  opsMax: number,
-): readonly (readonly ProposedOp[])[] {
-  const batches: ProposedOp[][] = []
-  let left = { ops: 0, inline: 0, detached: 0 }
-  for (const op of ops) {
-    const size = sizeOf(op)
-    const isInline = 'sealed' in op || size <= inlineBytesMax
-    const inline = 2 * op.path.length + opBytes + (isInline ? size : 0)
-    const detached = isInline ? 0 : size
-    if (left.ops < 1 || left.inline < inline || left.detached < detached) {
-      batches.push([])
-      left = { ops: opsMax, inline: opsBytesMax, detached: detachedBytesMax }
-    }
-    batches.at(-1)?.push(op)
-    left.ops -= 1
-    left.inline -= inline
-    left.detached -= detached
-  }
-  return batches
-}
-
-function sizeOf(op: ProposedOp): number {
-  if ('sealed' in op) return op.sealed.ciphertext.length + op.sealed.keyReference.length
-  return 'value' in op ? Buffer.byteLength(canonicalText(op.value)) : 0
 }

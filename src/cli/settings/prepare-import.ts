@@ -7,21 +7,17 @@ import {
   planImport,
   reportedSecrets,
   rolledBackAmong,
+  splitImport,
   type ImportPlan,
 } from '../../client/import/index.js'
-import type { CountersignClient } from '../../client/index.js'
+import { readLevel, type CountersignClient } from '../../client/index.js'
 import { withoutPlainSecrets, type PlainWrite } from '../../risk/index.js'
 import type { DiffView } from '../../queries/index.js'
 import type { Session } from '../session.js'
 import { quotaUsedUp, readQuota, type Quota } from './import-quota.js'
 import { refuseRolledBack } from './import-retry.js'
 import type { ImportTask } from './import-task.js'
-import {
-  onBaseOf,
-  prepareChanges,
-  splitDifferences,
-  type PreparedChange,
-} from './prepare-changes.js'
+import { onBaseOf, prepareChanges, type PreparedChange } from './prepare-changes.js'
 
 export interface PreparedImport {
   readonly plan: ImportPlan
@@ -29,6 +25,8 @@ export interface PreparedImport {
   readonly differences: readonly DiffView[]
   /** The number of changes in the whole import. Those beyond the quota are not prepared. */
   readonly needed: number
+  /** The warning that these changes are independent. Empty if there is only one. */
+  readonly separate: readonly string[]
   readonly quota: Quota
   /** Paths whose secrets would be stored in plain text. */
   readonly secrets: ReadonlySet<string>
@@ -48,16 +46,23 @@ export async function prepareImport(
   const { entries, overtaken } = plan
   const rolledBack = await rolledBackAmong(client, origin.below, plan.differences)
   refuseRolledBack(rolledBack, options.retry)
-  const batches = splitDifferences(plan.differences, options.perChange)
+  const { batches, why } = splitImport(plan.differences, await readLevel(client), options.perChange)
   const needed = batches.length
   if (single !== undefined && needed > 1) {
     const next = 'Split the pull request, or import these files once without --pull-request.'
     throw new CountersignError(
       'TOO_LARGE',
-      `The differences at ${plan.differences.length} paths need ${needed} changes, and a pull request has one.`,
+      `The differences at ${plan.differences.length} paths need ${needed} changes, and a pull request has one. ${why}`,
       { details: { next } },
     )
   }
+  const separate =
+    needed <= 1
+      ? []
+      : [
+          `This import is ${needed} separate changes. Each is approved, activated and rolled back on its own, so services may run with only a part of it.`,
+          `  ${why}`,
+        ]
   const freed = single?.replaces === true ? 1 : overtaken.length
   const quota = await readQuota(session, client, freed)
   if (needed > 0 && quota.room === 0) throw quotaUsedUp(quota, needed)
@@ -89,7 +94,7 @@ export async function prepareImport(
     const writes = writesOf(differences).filter(({ path }) => reported.has(path))
     isRefused = await refuse(writes.map((write) => ({ ...write, isReported: true })))
   }
-  return { plan, prepared, differences, secrets, isRefused, quota, needed }
+  return { plan, prepared, differences, secrets, isRefused, quota, needed, separate }
 }
 
 /** Throws if a rule wants one of the values sealed. A dry run only warns, and returns true. */

@@ -71,7 +71,7 @@ export function taskOfPullRequest(task: ImportTask, pull: PullRequest, title?: s
       ...task.options,
       title: title ?? titleOf({ reason: `#${pull.number} ${pull.title}` }) ?? task.options.title,
       reason,
-      perChange: limits.opsMax,
+      perChange: limits.largeOpsMax,
     },
   }
 }

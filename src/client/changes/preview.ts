@@ -1,4 +1,4 @@
-import type { Tier } from '../../approval/index.js'
+import { limits, type Tier } from '../../approval/index.js'
 import { readReport } from '../../risk/index.js'
 import type { AsyncSigner, Json } from '../../signing/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -35,7 +35,7 @@ export async function previewMessage(
   message: Composed<{ readonly keyId: string }>,
   signer: AsyncSigner,
 ): Promise<Preview | undefined> {
-  const { value } = await client.preview(await signAsync(message, signer, { forPreview: true }))
+  const { value } = await askPreview(client, message, signer)
   return isOfOlderNode(value) ? undefined : value
 }
 
@@ -45,7 +45,7 @@ export async function needPreview(
   message: Composed<{ readonly keyId: string }>,
   signer: AsyncSigner,
 ): Promise<Read<Preview>> {
-  const read = await client.preview(await signAsync(message, signer, { forPreview: true }))
+  const read = await askPreview(client, message, signer)
   if (!isOfOlderNode(read.value)) return read
   throw new CountersignError(
     'BAD_SIGNATURE',
@@ -54,6 +54,19 @@ export async function needPreview(
       details: { next: 'Upgrade the nodes, or run `preview` with the version that they run.' },
     },
   )
+}
+
+/** The risk analysis of thousands of values takes seconds, and may have to wait for another one. */
+const largePreviewMs = 60_000
+
+async function askPreview(
+  client: CountersignClient,
+  message: Composed<{ readonly keyId: string }>,
+  signer: AsyncSigner,
+): Promise<Read<Preview>> {
+  const isLarge = message.bytes.length > limits.bodyBytesMax
+  const signed = await signAsync(message, signer, { forPreview: true })
+  return client.preview(signed, isLarge ? { deadlineMs: largePreviewMs } : {})
 }
 
 function isOfOlderNode({ result }: Preview): boolean {

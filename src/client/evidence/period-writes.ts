@@ -1,6 +1,6 @@
 /** Picks the writes of a period out of consecutive leaves, and follows what became of them. It keeps no other leaf. */
 import { isSystemPath } from '../../approval/index.js'
-import type { LeafFields } from '../../audit/index.js'
+import type { LeafFields, Unlisted } from '../../audit/index.js'
 import { isUnder, type Scope } from './scope.js'
 
 /** Every type of leaf that writes paths, with its name in the list. */
@@ -29,7 +29,7 @@ export interface Write {
   readonly at: number
   /** The approvers of a change. For another event, the people or detectors who asked for it. */
   readonly by: readonly string[]
-  /** Null if the leaf had no room for them. Such a write is listed under every prefix. */
+  /** Null if the leaf had no room for them. Such a write is listed under every prefix that may hold one. */
   readonly paths: readonly string[] | null
   readonly tier: string
   ratified?: Act
@@ -43,6 +43,7 @@ export interface Write {
 interface Body {
   readonly changeId?: string
   readonly written?: readonly { readonly path: string }[]
+  readonly unlisted?: Unlisted
   readonly counted?: readonly { readonly person: string }[]
   readonly by?: readonly string[]
   readonly tier?: string
@@ -82,11 +83,16 @@ export class PeriodWrites {
   }
 
   #list(leaf: LeafFields, index: number, hash: () => string): void {
-    const { written, tier = 'none' }: Body = leaf.body
-    const paths = written?.map(({ path }) => path) ?? null
-    if (paths?.some((path) => isUnder(path, this.#scope.prefix)) === false) {
+    const { written, unlisted, tier = 'none' }: Body = leaf.body
+    const { prefix } = this.#scope
+    const paths = unlisted ? null : (written?.map(({ path }) => path) ?? null)
+    const { under = '/' } = unlisted ?? {}
+    const isInside =
+      paths?.some((path) => isUnder(path, prefix)) ??
+      (under.startsWith(prefix) || prefix.startsWith(under))
+    if (!isInside) {
       this.outside.all += 1
-      if (paths.some(isSystemPath)) this.outside.system += 1
+      if (paths?.some(isSystemPath)) this.outside.system += 1
       return
     }
     const event = events[leaf.type as keyof typeof events]

@@ -3,7 +3,7 @@
  * on. This prevents a mistake where the leaves come from a mirror, or from a node with an open log (docs/read-access.md).
  */
 import { isPath, isRestrictedBy, type Path, type Readers } from '../../approval/index.js'
-import type { LeafFields } from '../../audit/index.js'
+import type { LeafFields, Unlisted } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import { fromBase64 } from '../../signing/index.js'
@@ -36,10 +36,12 @@ export async function readCheckOf(
 const decoder = new TextDecoder()
 
 /** A proposal has its values in the signed command, also if it was refused or never took effect. */
-function pathsIn({ body: { cmd, written } }: LeafFields): readonly Path[] {
+function pathsIn({ body: { cmd, written, unlisted } }: LeafFields): readonly Path[] {
   const bytes = typeof cmd === 'string' ? fromBase64(cmd) : null
   const ops = bytes === null ? [] : objectIn(decoder.decode(bytes))?.['ops']
-  return [ops, written]
+  // The leaves of a large change hold no value, and name only its folder.
+  const folder = (unlisted as Unlisted | undefined)?.under.slice(0, -1)
+  return [ops, written, { path: folder }]
     .flat()
     .map((write) => (isObject(write) ? write['path'] : undefined))
     .filter((path): path is Path => typeof path === 'string' && isPath(path))

@@ -1,6 +1,6 @@
 /** Joins a write from the log with what its receipt adds. Users' text is escaped here, once, for every format. */
 import type { EffectiveRule, ProposeBody } from '../../approval/index.js'
-import type { Receipt } from '../../audit/receipt/index.js'
+import { recordedRollback, type Receipt } from '../../audit/receipt/index.js'
 import { decodeDetached, detachedDigest } from '../../signing/index.js'
 import { differenceLine, escapeLine, writtenAt, type WrittenContent } from '../review/index.js'
 import type { Write } from './period-writes.js'
@@ -59,6 +59,7 @@ export class RowMaker {
     const row: Row = {
       ...bare,
       receipt: 'included',
+      paths: write.paths ?? unlistedPaths(write, body, receipt),
       title: escapeLine(body.title),
       author: body.person,
       otherAuthors: (record.authorSet ?? []).filter((id) => id !== body.person).map(escapeLine),
@@ -95,6 +96,16 @@ export class RowMaker {
     })
     return differenceLine({ writes })
   }
+}
+
+function unlistedPaths(
+  { event, changeId }: Write,
+  { ops }: ProposeBody,
+  { state }: Receipt,
+): readonly string[] {
+  const restored =
+    event === 'rollback' ? recordedRollback(state.records, changeId)?.written : undefined
+  return (restored ?? ops).map(({ path }) => path)
 }
 
 const unknown: WrittenContent = { kind: 'missing', digest: '' }

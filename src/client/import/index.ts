@@ -34,3 +34,4 @@ export {
   secretLines,
   withoutMaskFindings,
 } from './secrets.js'
+export { opOf, splitImport } from './split-import.js'

@@ -19,6 +19,7 @@ import type { EntryContent } from '../../state-machine/index.js'
 import type { DocumentEdit } from '../describe.js'
 import { layoutsIn, withSide, type Values } from './delivery.js'
 import { changedPlaces, layoutFields } from './idle-entries.js'
+import { layoutPathOf } from '../../approval/index.js'
 
 /** Values that are read to show what layouts do in one change. Exceeded: the review says so. See docs/limits.md#printing-a-file. */
 export const comparedValuesMax = 2000
@@ -54,12 +55,16 @@ export function* readAround(
   // A layout also applies to a value at its own folder.
   const wholes = changed.map(({ path }) => folderOfPath(path))
   const plain = settings.map(({ path }) => path).filter((path) => !isLayoutPath(path))
-  const over = [...plain, ...wholes, ...tops].flatMap(layoutPathsOver)
+  const folders = new Set([...plain.map(folderOfPath), ...wholes, ...tops])
+  const over = [
+    ...plain.map((path) => layoutPathOf(`${path}/`)),
+    ...[...folders].flatMap(layoutPathsOver),
+  ]
   const paths = [...new Set([...over, ...wholes, ...tops])].filter((path) => isPath(path))
   const reading = new Reading(yield { paths })
   for (const top of tops) yield* reading.list(top)
   const layouts = layoutsIn(withSide(reading.values, [...earlier, ...edits], 'after'))
-  for (const { path, before } of layouts.size === 0 ? [] : settings) {
+  for (const { path, before } of reading.coversAll(layouts) ? [] : settings) {
     if (before === undefined && !isLayoutPath(path)) yield* reading.listBeside(path, layouts)
   }
   return { values: withSide(reading.values, earlier, 'after'), isPartial: reading.isPartial }
@@ -108,6 +113,11 @@ class Reading {
         !isLayoutPath(other) && wayTo(other).some((step) => step.folder === folder)
       if ([...sample.keys()].some(isInFolder)) return
     }
+  }
+
+  /** Reports whether all that these layouts order has been listed, as when a whole file is new. */
+  coversAll(layouts: Layouts): boolean {
+    return [...layouts.keys()].every((path) => this.#isListed(folderOfPath(path)))
   }
 
   #isListed(folder: string): boolean {

@@ -6,7 +6,7 @@ import { leafHash, parseCheckpoint, verifyInclusion, type ProofFile } from '../.
 import {
   receiptBytesMax,
   renderPromise,
-  renderReceipt,
+  encodeReceipt,
   renderRestoredState,
   signPromise,
   type ProvenActivation,
@@ -33,6 +33,7 @@ import type { AuditLogStore, SignedCheckpoint } from '../../storage/index.js'
 import { promiseMs, receiptPollMs, receiptWaitMs } from '../limits.js'
 import type { Clock, NodePort, ReceiptLevel, Subscription } from '../ports/index.js'
 import type { CosignedTrees } from './cosigned-trees.js'
+import { paced } from '../../base/pacing.js'
 
 interface ReceiptParts {
   /** Returns the latest checkpoint of this level as a signed note; null before the first. */
@@ -61,13 +62,20 @@ export function serveReceipts(parts: ServedReceiptParts): NodePort['receipt'] {
   const { machine, read, auditLog, turns } = parts
   const receipts = new Receipts(parts)
   const previousValues = new PreviousValues(auditLog)
-  return async (changeId, { level, consistency, lineage }) => {
-    await read(consistency, () => undefined)
-    if (turns.isSpent()) await turns.next()
-    const found = machine.reads.evidence(changeId, lineage)
+  /** The readers of a change ask together, and share the work. */
+  const underWay = new Map<string, Promise<Uint8Array>>()
+  const make: NodePort['receipt'] = async (changeId, { level, lineage }) => {
+    const found = await turns.run(paced(() => machine.reads.evidence(changeId, lineage)))
     if (found.kind === 'refused') throw CountersignError.fromRefusal(found.refusal)
     if (found.kind === 'stood') return previousValues.compose(found.evidence)
     return receipts.compose(found.evidence, level)
+  }
+  return async (changeId, how) => {
+    const { revision } = await read(how.consistency, () => undefined)
+    const name = [changeId, how.level, how.lineage, revision].join()
+    const receipt = underWay.get(name) ?? make(changeId, how).finally(() => underWay.delete(name))
+    underWay.set(name, receipt)
+    return receipt
   }
 }
 
@@ -94,8 +102,7 @@ export class Receipts {
       ...members.map(async (step) => this.#activation(step, await this.#firstCovering(step.leaf))),
     ])
     const takenBack = back === null ? null : { index: back, ...(await this.#proven(back, signed)) }
-    if (this.#parts.turns.isSpent()) await this.#parts.turns.next()
-    const text = renderReceipt({
+    const encoding = encodeReceipt({
       ...activation,
       approvals,
       rules,
@@ -107,9 +114,9 @@ export class Receipts {
       members: steps,
       ...(evidence.lineage && { lineage: evidence.lineage }),
     })
-    const bytes = new TextEncoder().encode(text)
+    const bytes = await this.#parts.turns.run(encoding)
     if (bytes.length <= receiptBytesMax) return bytes
-    throw new CountersignError('TOO_LARGE', 'The receipt is larger than the limit of 4 MiB.', {
+    throw new CountersignError('TOO_LARGE', 'The receipt is larger than the limit of 32 MiB.', {
       details: { bytes: bytes.length, most: receiptBytesMax },
     })
   }

@@ -7,7 +7,7 @@
  * An entry that fails the pre-check when applied ("noise") is evidence against the leader. So the leader appends
  * nothing whose check an unapplied entry could overturn.
  */
-import { hasFeature, featureLevelMax } from '../../approval/index.js'
+import { limits, hasFeature, featureLevelMax } from '../../approval/index.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
 import { membersOf, type Event, type ProposalOutcome } from '../../raft/index.js'
@@ -25,6 +25,7 @@ import {
 } from './leadership.js'
 import type { LogClock } from './log-clock.js'
 import { refusalOfSecrets } from './plain-secrets.js'
+import { paced } from '../../base/pacing.js'
 
 /** Refusals that a stale state can cause. Only a leader that has caught up returns them. */
 const staleStateCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
@@ -77,6 +78,11 @@ export class Submissions {
     const { options, leadership, leaderWait, logClock, latencies, hint } = this.#parts
     const arrivedMs = options.clock.monotonicMs()
     await leaderWait.untilKnown()
+    if (command.kind === 'submit' && command.envelope.body.length > limits.bodyBytesMax) {
+      // This fills the caches in several turns. The check that counts must share a turn with what follows.
+      await options.turns.run(paced(() => options.machine.dryRun(command, options.verify)))
+      await options.turns.next()
+    }
     let result = options.admitForged ? null : this.#precheck(command)
     while (result === 'too early') {
       this.#checkRoom()

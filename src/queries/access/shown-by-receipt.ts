@@ -1,6 +1,6 @@
 import { isLayoutPath, type ProposeBody } from '../../approval/index.js'
-import { decodeReceiptFile } from '../../audit/receipt/index.js'
-import type { Envelope, JsonObject } from '../../signing/index.js'
+import { tryParseJson } from '../../base/parse-json.js'
+import type { JsonObject } from '../../signing/index.js'
 import { decodeParts } from '../../state-machine/apply-context.js'
 import type { WrittenPath } from '../../state-machine/events.js'
 import { valueIn } from '../../state-machine/state/config-tree.js'
@@ -20,19 +20,39 @@ export function shownByReceipt(bytes: Uint8Array): readonly Shown[] {
   return shown
 }
 
+/** The fields of a receipt, or of a proof of restored values, that can show a value. */
+interface Showing {
+  readonly records?: JsonObject
+  readonly revision?: Signed
+  readonly parts?: readonly string[]
+  readonly state?: { readonly records: JsonObject }
+  readonly lineage?: { readonly before: readonly { readonly revision?: Signed }[] }
+}
+
+interface Signed {
+  readonly payload: string
+}
+
+/** The strict decoder is much slower, and a receipt can have megabytes. */
 function decodeShown(bytes: Uint8Array): readonly Shown[] {
-  const file = decodeReceiptFile(bytes)
-  if (file.kind === 'refused' || file.value.kind === 'promise') return []
-  if (file.value.kind === 'stood') return [shownByRecords(file.value.stood.records)]
-  const { revision, parts, state, lineage } = file.value.receipt
+  const {
+    records,
+    revision,
+    parts = [],
+    state,
+    lineage,
+  } = (tryParseJson(new TextDecoder().decode(bytes)) ?? {}) as Showing
+  if (records !== undefined) return [shownByRecords(records)]
+  if (revision === undefined || state === undefined) return []
   const earlier = (lineage?.before ?? []).flatMap((step) =>
-    'rollback' in step ? [] : shownByRevision(step.revision, []),
+    step.revision ? shownByRevision(step.revision, []) : [],
   )
   return [shownByRevision(revision, parts), shownByRecords(state.records), ...earlier]
 }
 
-function shownByRevision({ body }: Envelope, parts: readonly Uint8Array[]): Shown {
-  const { ops, rollback } = JSON.parse(new TextDecoder().decode(body)) as ProposeBody
+function shownByRevision({ payload }: Signed, encoded: readonly string[]): Shown {
+  const { ops, rollback } = JSON.parse(Buffer.from(payload, 'base64').toString()) as ProposeBody
+  const parts = encoded.map((part) => Buffer.from(part, 'base64'))
   const hasLayout = ops.some(({ path }) => isLayoutPath(path))
   return shownByOps([...ops, ...(rollback?.ops ?? [])], decodeParts(hasLayout ? parts : []))
 }

@@ -286,21 +286,25 @@ function commandInLeaf(
     const note = new TextEncoder().encode(text)
     return { kind: 'command', command: { kind: 'checkpoint', note } }
   }
-  const envelope = envelopeInLeaf(fields)
-  if (envelope === null) return { kind: 'none', why: 'it holds no signed command' }
   const detached: Uint8Array[] = []
   for (const digest of listPartDigests(body)) {
     const bytes = part(digest)
     if (bytes === undefined) return { kind: 'missing', digest }
     detached.push(bytes)
   }
+  const envelope = envelopeInLeaf(fields, 'cmd' in body ? null : detached.shift())
+  if (envelope === null) return { kind: 'none', why: 'it holds no signed command' }
   return { kind: 'command', command: { kind: 'submit', envelope, detached } }
 }
 
-export function envelopeInLeaf({ body, sigs }: LeafFields): Envelope | null {
+/** A large proposal is not in its leaf, but in the leaf's first part. */
+export function envelopeInLeaf(
+  { body, sigs }: LeafFields,
+  firstPart: Uint8Array | null = null,
+): Envelope | null {
   const [signature] = sigs
   const { cmd, cmdType } = body
-  const bytes = typeof cmd === 'string' ? fromBase64(cmd) : null
+  const bytes = typeof cmd === 'string' ? fromBase64(cmd) : firstPart
   const signed = signature === undefined ? null : fromBase64(signature.sig)
   if (bytes === null || signed === null || signature === undefined) return null
   if (typeof cmdType !== 'string') return null

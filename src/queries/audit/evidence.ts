@@ -32,6 +32,8 @@ import type { State } from '../../state-machine/state/state.js'
 import { lineageOf } from './lineage.js'
 import { riskOf, signedBy } from './signed-messages.js'
 import { auditFrom } from '../../state-machine/audit/retention.js'
+import { fitPaths } from '../../audit/index.js'
+import { inOwnTurn, loadEach, loadHistory } from '../../state-machine/state/large-change.js'
 
 export interface ActivationEvidence {
   readonly leaf: number
@@ -111,7 +113,15 @@ export function evidenceOf(
     return refuse(refusal('FEATURE_LEVEL', message, { changeId, index: activation.index }))
   }
   const rules = JSON.parse(text) as Json
-  const records = recordsOf(state, change, activation, rules as unknown as readonly EffectiveRule[])
+  if (change.takenBack !== undefined) loadHistory(state, change)
+  const lineage =
+    withLineage || requiresLineage(genesis)
+      ? inOwnTurn(state, 'lineage', change.paths, () => lineageOf(state, change))
+      : null
+  const records = inOwnTurn(state, 'records', change.paths, () =>
+    recordsOf(state, change, activation, rules as unknown as readonly EffectiveRule[]),
+  )
+  loadEach(state, 'proofs', [...records.keys()], (key) => state.map.load(key))
   return {
     kind: 'ok',
     evidence: {
@@ -128,7 +138,7 @@ export function evidenceOf(
         nodes: state.map.extract(records.keys()),
       },
       members: memberChanges(state),
-      lineage: withLineage || requiresLineage(genesis) ? lineageOf(state, change) : null,
+      lineage,
     },
   }
 }
@@ -194,8 +204,8 @@ function recordsOf(
 
 /**
  * Returns the records that a rollback of the change wrote: the previous values, or those of its own rollback plan. A
- * rollback that was a separate change has no leaf in this receipt, so its activation record is included to show that no
- * path was left out.
+ * rollback that was a separate change has no leaf in this receipt, and the leaf of a large one lists no paths. Its
+ * activation record then shows that no path was left out.
  */
 function restoredRecords(
   state: State,
@@ -204,9 +214,10 @@ function restoredRecords(
 ): readonly (readonly [string, object])[] {
   const back = state.activations.get(takenBack)
   if (back === undefined) return []
-  if (back.mode !== 'rollback') return [[`activation/${takenBack}`, back]]
+  const record = [`activation/${takenBack}`, back] as const
+  if (back.mode !== 'rollback') return [record]
   const before = new Map(written.map((each) => [each.path, each.previousModRevision]))
-  return back.written.flatMap(({ path, modRevision }) => {
+  const writes = back.written.flatMap(({ path, modRevision }) => {
     const isOwn =
       grant?.plan === 'ops' || state.writes.get(writeRowId(path, modRevision))?.skips !== undefined
     const revision = isOwn ? modRevision : (before.get(path) ?? 0)
@@ -214,6 +225,7 @@ function restoredRecords(
     const row = state.writes.get(id)
     return row === undefined ? [] : [[`write/${id}`, row] as const]
   })
+  return 'unlisted' in fitPaths({ written: back.written }) ? [record, ...writes] : writes
 }
 
 /**

@@ -6,6 +6,7 @@
  * sufficient too, so the needs of each step can be collected independently.
  */
 import {
+  Effect,
   matchPolicy,
   rulesThatBind,
   boundBy,
@@ -40,6 +41,9 @@ import {
 import type { State } from '../../state-machine/state/state.js'
 import { GovernanceHistory, hasEnded, positionOf, type Position } from './governance-history.js'
 import { riskOf, signedBy } from './signed-messages.js'
+import { aside } from '../../base/pacing.js'
+import { mapInSteps } from '../../base/steps.js'
+import { CountersignError } from '../../base/errors.js'
 
 interface Link {
   readonly step: LineageStep
@@ -195,7 +199,8 @@ class LineageFinder {
     at: Position,
     { reached = [] }: Pick<Lineage, 'reached'>,
   ): { readonly rules: readonly EffectiveRule[]; readonly needs: readonly Position[] } {
-    const scope = { kind, paths: ops.map(({ path }) => path) }
+    const paths = ops.map(({ path }) => path)
+    const scope = { kind, paths, effect: new Effect(paths) }
     const matched = new Map<Id, readonly EffectiveRule[]>()
     const needs = this.#history.policyNames().map((name) => {
       const spans = this.#history.rules(name, at)
@@ -226,7 +231,9 @@ class LineageFinder {
   }: ChangeRow): readonly { readonly position: Position; readonly digest: Hex32 | null }[] {
     const back = this.#state.activations.get(takenBack)
     if (back?.mode !== 'rollback' || back.changeId !== changeId) return []
-    return back.written.flatMap(({ path, modRevision }) => {
+    const finding = mapInSteps(back.written, ({ path, modRevision }) => {
+      if (this.#state.recordReader.isClosed)
+        throw new CountersignError('BUSY', 'This node has just installed a snapshot.')
       const { content, skips = modRevision } =
         this.#state.writes.get(writeRowId(path, modRevision)) ?? {}
       if (content === undefined) return []
@@ -237,6 +244,8 @@ class LineageFinder {
       )
       return [{ position, digest: content.kind === 'detached' ? content.digest : null }]
     })
+    // The past does not change between the steps.
+    return aside(`signers of ${changeId}`, finding).flat()
   }
 
   /** Returns the position of the change that approved the value which the path had before this revision. */

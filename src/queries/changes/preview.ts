@@ -15,6 +15,7 @@ import { contentAfter, type Parts } from '../../state-machine/state/config-tree.
 import type { ChangeRow } from '../../state-machine/state/records.js'
 import { explain, explainRefusal } from './explain.js'
 import type { DiffView, PreviewView } from '../views.js'
+import { inOwnTurn, loadValues } from '../../state-machine/state/large-change.js'
 
 export type Attempt = <Seen>(
   command: Command,
@@ -32,7 +33,10 @@ interface Subject {
 export function previewOf(context: ReadContext, command: Command, attempt: Attempt): PreviewView {
   const signed = signedBodyOf(context, command)
   const subject = subjectOf(context, command, signed)
-  const diff = subject.ops.map((op) => diffOf(context, op, subject.parts))
+  loadValues(context.state, subject.ops)
+  const diff = inOwnTurn(context.state, 'diff', subject.ops, () =>
+    subject.ops.map((op) => diffOf(context, op, subject.parts)),
+  )
   return attempt(command, verifyPreview, (step, result) => {
     const change = changeOf(step, signed)
     const wayBack = change && rollbackView(step, change)

@@ -11,6 +11,7 @@ import { checkSameEpoch } from '../../state-machine/epoch/earlier-changes.js'
 import { refuse } from '../../state-machine/refused.js'
 import { decideGrant, overwrittenPaths } from '../../state-machine/rollback/plan.js'
 import type { RollbackStep, RollbackView } from '../views.js'
+import { loadHistory } from '../../state-machine/state/large-change.js'
 
 /** Returns undefined for a change that was closed before activation. */
 export function rollbackView(context: ReadContext, change: ChangeRow): RollbackView | undefined {
@@ -22,6 +23,7 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
   }
   const activation = context.state.activationOf(change)
   if (activation === undefined) return undefined
+  loadHistory(context.state, change)
   const over = overwrittenPaths(context.state, change)
   const first = change.state === 'ACTIVE' && over.length === 0 ? buildingOn(context, change) : []
   const ended = activation.grant && checkSameEpoch(context.state, change)

@@ -36,6 +36,7 @@ export function* aroundLayouts(
         : [...first(question.limit, state.writeIndex.paths(question.prefix))]
     const found = new Map<Path, Json>()
     for (const path of paths) {
+      yield 0
       // The index is in memory, and most of the layouts that are asked for have never existed.
       if (state.writeIndex.lastRevision(path) === undefined) continue
       const isLeftOut = weight > weightMax || !filter.sees(path)
@@ -46,7 +47,6 @@ export function* aroundLayouts(
       found.set(path, value)
       around.values.set(path, value)
       weight += weightOf(value)
-      yield 0
     }
     return found
   }

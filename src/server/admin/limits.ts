@@ -29,7 +29,7 @@ export const searchLengthMax = 200
 /** A signed message in `POST /messages`. Exceeded: `TOO_LARGE`. */
 export const messageBytesMax = 96 * 1024
 /** A proposal in `POST /messages` or `POST /previews`. The largest command fits in base64. Exceeded: `TOO_LARGE`. */
-export const proposalBytesMax = 1408 * 1024
+export const proposalBytesMax = 2816 * 1024
 
 /** `limit` of `/values`. Exceeded: `INPUT_INVALID`. */
 export const valuesListedMax = 200

@@ -4,7 +4,7 @@
  * callers that may read the configuration on this port get it.
  */
 import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from 'fastify'
-import { limits, linesAt, type Group, type Id } from '../../approval/index.js'
+import { commandBytesMaxFor, limits, linesAt, type Group, type Id } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Preview } from '../../client/index.js'
 import { paced } from '../../base/pacing.js'
@@ -345,7 +345,7 @@ function messageIn(body: Body, accepted: readonly PayloadWord[]): SignedMessage 
     throw new CountersignError('BODY_INVALID', 'A detached part is not strict base64.')
   })
   const bytes = detached.reduce((sum, part) => sum + part.length, envelope.body.length)
-  requireWithin(bytes, limits.commandBytesMax)
+  requireWithin(bytes, commandBytesMaxFor(envelope.body))
   return { envelope, detached }
 }
 

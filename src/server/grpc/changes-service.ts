@@ -1,5 +1,5 @@
 import type { ServerDuplexStream, UntypedServiceImplementation } from '@grpc/grpc-js'
-import { durationText, limits, type Ms } from '../../approval/index.js'
+import { commandBytesMaxFor, durationText, limits, type Ms } from '../../approval/index.js'
 import { toBuffer } from '../../base/bytes.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
@@ -200,10 +200,12 @@ const allTypes: readonly PayloadWord[] = Object.values(typesOf).flat()
 function commandOf(message: SignedMessage, words: readonly PayloadWord[]): Command {
   const { envelope, detached } = message
   if (envelope.type.length > payloadTypeBytesMax) throw badType('an unknown type', words)
-  withinLimit('body', envelope.body.length, limits.bodyBytesMax)
+  const word = payloadWord(envelope.type)
+  const bodyBytesMax = word === 'propose' ? limits.largeBodyBytesMax : limits.bodyBytesMax
+  withinLimit('body', envelope.body.length, bodyBytesMax)
   withinLimit('detached', detached.length, detachedPartsMax)
   const bytes = detached.reduce((sum, part) => sum + part.length, envelope.body.length)
-  withinLimit('command', bytes, limits.commandBytesMax)
+  withinLimit('command', bytes, commandBytesMaxFor(envelope.body))
   if (envelope.keyId.length !== keyIdLength) {
     throw new CountersignError('BODY_INVALID', 'key_id is not 32 bytes in lower-case hex.', {
       details: { field: 'key_id' },
@@ -215,7 +217,6 @@ function commandOf(message: SignedMessage, words: readonly PayloadWord[]): Comma
       details: { field: 'signature', bytes: envelope.signature.length },
     })
   }
-  const word = payloadWord(envelope.type)
   if (word === null) throw badType('an unknown type', words)
   if (!words.includes(word)) throw badType(`a message of type ${word}`, words)
   return { kind: 'submit', envelope, detached }

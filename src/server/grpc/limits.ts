@@ -59,9 +59,9 @@ export const defaultLimits = {
 export type ApiLimits = Readonly<typeof defaultLimits>
 
 /** One gRPC message, before it is decoded. Exceeded: gRPC `RESOURCE_EXHAUSTED`, `TOO_LARGE` in our client. */
-export const receiveBytesMax = 1.5 * 1024 * 1024
+export const receiveBytesMax = 2.5 * 1024 * 1024
 
-/** Detached parts of one message. Each op, the reason and a proof from another cluster fit. Exceeded: `TOO_LARGE`. */
+/** Detached parts of one message. 256 large values, the reason and a proof from another cluster fit. Exceeded: `TOO_LARGE`. */
 export const detachedPartsMax = 258
 
 /** `limit` of a list request. Exceeded: `INPUT_INVALID`. */

@@ -9,7 +9,7 @@ import { whyAssertionMisfits } from '../assertion.js'
 import { toBase64 } from '../base64.js'
 import type { AsyncSigner } from '../async-signer.js'
 import { decodePersonKey } from '../person-key.js'
-import { verifyStrict } from '../verify.js'
+import { shortenIfLong, verifyStrict } from '../verify.js'
 import { decodeSsh, sshString, uint32, type SshReader } from './encoding.js'
 import { fingerprintOf, spkiOfSshKey, sshKeyOf, type SshKey } from './public-key.js'
 import { assertionOf, securityKeyOf } from './security-key.js'
@@ -58,7 +58,7 @@ export function agentSigner(agent: AgentOptions, key: SshKey): AsyncSigner | nul
     mayAskOwner: true,
     ...(securityKey && { description: securityKey }),
     async sign(message) {
-      const blob = await signatureBlob(agent, key, message)
+      const blob = await signatureBlob(agent, key, shortenIfLong(message))
       const signature = decodeSsh(blob, (reader) => {
         if (reader.text() !== key.type) return null
         return securityKey

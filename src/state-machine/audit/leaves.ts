@@ -4,7 +4,7 @@
  */
 import { hasFeature } from '../../approval/bodies/features.js'
 import { nodesDigest } from '../../approval/documents/node.js'
-import { encodeLeaf, type LeafDraft } from '../../audit/leaf.js'
+import { fitPaths, fitsLeaf, encodeLeaf, type LeafDraft } from '../../audit/leaf.js'
 import { leafHash } from '../../audit/merkle/hash.js'
 import { appendLeaf, makeFrontier, computeRoot, type Frontier } from '../../audit/merkle/tree.js'
 import { invariant } from '../../base/invariant.js'
@@ -64,7 +64,7 @@ export function draftLeaves(context: ApplyContext, command: Command | null): rea
     cmdHash: signed.cmdHash,
     sigs: signed.sigs,
     rulesDigest: rulesDigest ?? 'none',
-    body: at === 0 && isSigned ? Object.assign({}, body, commandFields(command)) : body,
+    body: at === 0 && isSigned ? Object.assign({}, body, commandFields(command, state)) : body,
   }))
 }
 
@@ -110,9 +110,11 @@ function count(state: State, { subj, type }: Pick<LeafDraft, 'subj' | 'type'>, a
 
 function draftContents(context: ApplyContext, command: Command | null): readonly LeafContent[] {
   const contents: LeafContent[] = []
+  const isFitted = hasFeature(context.state.governance, 'largeChanges')
   for (const event of context.events) {
     const content = draftContent(event, context.state)
-    if (content !== null) contents.push(content)
+    if (content !== null)
+      contents.push(isFitted ? { ...content, body: fitPaths(content.body) } : content)
   }
   // A Tick that only advances time gets no leaf, because every leaf carries the time.
   if (command?.kind !== 'tick' || !context.state.journal.hasTouched(isProven)) return contents
@@ -270,12 +272,21 @@ function signatureFields({ envelope }: Submit, cmdHash: string): Signed {
   return { cmdHash, sigs: [{ keyId: envelope.keyId, sig: toBase64(envelope.signature) }] }
 }
 
-function commandFields({ envelope, detached }: Submit): JsonObject {
+function commandFields(command: Submit, state: State): JsonObject {
+  const { envelope, detached } = command
+  const parts = leafParts(command, state)
   return {
-    cmd: toBase64(envelope.body),
+    ...(parts === detached && { cmd: toBase64(envelope.body) }),
     cmdType: envelope.type,
-    parts: detached.map(detachedDigest),
+    parts: parts.map(detachedDigest),
   }
+}
+
+/** A body that does not fit into its leaf becomes the first part. */
+function leafParts({ envelope, detached }: Submit, { governance }: State): Leaf['parts'] {
+  const isInLeaf =
+    !hasFeature(governance, 'largeChanges') || fitsLeaf(envelope.body, detached.length)
+  return isInLeaf ? detached : [envelope.body, ...detached]
 }
 
 type Submit = Extract<Command, { kind: 'submit' }>
@@ -296,7 +307,7 @@ export function commitWithLeaves(
 ): { readonly writes: readonly StateWrite[]; readonly leaves: readonly Leaf[] } {
   const writes = state.journal.commit()
   if (drafts.length === 0) return { writes, leaves: [] }
-  const parts = command?.kind === 'submit' ? command.detached : []
+  const parts = command?.kind === 'submit' ? leafParts(command, state) : []
   const given = state.hasMap ? { drafts, parts: [parts] } : beginMap(state, drafts)
   const origin = logOriginOf(constants, state)
   state.journal.begin()

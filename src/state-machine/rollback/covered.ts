@@ -27,6 +27,8 @@ import {
   withWhatTheyRestOn,
   stillRestsOn,
 } from './rests-on.js'
+import { atPath, namePaths } from '../../approval/forms/path-list.js'
+import { inOwnTurn, loadHistory } from '../state/large-change.js'
 
 interface Writes {
   readonly kind: 'covered'
@@ -72,6 +74,7 @@ export function findLapse(context: ReadContext, change: ChangeRow): Covered {
     const message = machineText.oneWay({ list: oneWay.join(', ') })
     return refuse(refusal('ROLLBACK_CONFLICT', message, { paths: oneWay }))
   }
+  loadHistory(state, change)
   const restored = restoredByLapse(context, change, activation)
   return coverRestored(context, change, activation, withWhatTheyRestOn(state, activation, restored))
 }
@@ -92,13 +95,18 @@ function findUndoing(
   grant: Grant,
 ): Covered {
   const { state } = context
-  const over = overwrittenPaths(state, change)
-  const restored = restoredBy(context, change, grant, activation.written).filter(
-    ({ op }) => !over.includes(op.path),
+  loadHistory(state, change)
+  const { changeId, written } = activation
+  const writes = inOwnTurn(state, `undoing ${changeId}`, written, () => {
+    const over = overwrittenPaths(state, change)
+    const restored = restoredBy(context, change, grant, written).filter(
+      ({ op }) => !atPath(over, op.path),
+    )
+    return grant.plan === 'inverse' ? withWhatTheyRestOn(state, activation, restored) : restored
+  })
+  return inOwnTurn(state, `covering ${changeId}`, writes, () =>
+    coverRestored(context, change, activation, writes),
   )
-  const isInverse = grant.plan === 'inverse'
-  const writes = isInverse ? withWhatTheyRestOn(state, activation, restored) : restored
-  return coverRestored(context, change, activation, writes)
 }
 
 function coverRestored(
@@ -133,7 +141,7 @@ function checkUntouched(
 ): Refusal | null {
   const since = paths.filter((path) => !stillRestsOn(state, activation, path))
   if (since.length === 0) return null
-  return refusal('ROLLBACK_CONFLICT', machineText.writtenSince({ list: since.join(', ') }), {
+  return refusal('ROLLBACK_CONFLICT', machineText.writtenSince({ list: namePaths(since) }), {
     paths: since.map((path) => ({ path, by: lastWriter(state, path) ?? '' })),
   })
 }

@@ -15,6 +15,7 @@ import { refuse, type Refused } from '../refused.js'
 import type { ChangeRow, DecisionRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { activationToUndo, mustBeWhole } from './plan.js'
+import { inOwnTurn } from '../state/large-change.js'
 
 export type FoundGrant =
   { readonly kind: 'granted'; readonly activation: Activation; readonly grant: Grant } | Refused
@@ -42,7 +43,9 @@ export function usableGrant(context: ReadContext, change: ChangeRow): FoundGrant
   const found = grantInForce(context, change)
   if (found.kind === 'refused' || !hasFeature(state.governance, 'authorities')) return found
   const signed = found.grant
-  const now = decideGrantByPath(reader.binding(change), reader.body(change), signed.stays)
+  const now = inOwnTurn(state, `usable grant of ${change.changeId}`, change.paths, () =>
+    decideGrantByPath(reader.binding(change), reader.body(change), signed.stays),
+  )
   if (now.kind === 'none' || (mustBeWhole(state, change) && signed.stays.length > 0)) {
     const message = 'The rules in force do not grant a rollback of all its paths.'
     return refuse(refusal('NO_GRANT', message, { changeId: change.changeId }))

@@ -29,6 +29,8 @@ import {
   withWhatTheyRestOn,
   findUnfinishedBefore,
 } from './rests-on.js'
+import { atPath, namePaths } from '../../approval/forms/path-list.js'
+import { inOwnTurn, loadHistory } from '../state/large-change.js'
 
 /**
  * `one-way`: none of its paths can be rolled back. `delay`: its own plan weakens the rules, which needs a delay.
@@ -42,7 +44,10 @@ type GrantOf =
 
 /** Returns the grant under the current rules, which approvers see before they sign. */
 export function decideGrant(context: ReadContext, change: ChangeRow): GrantOf {
-  return grantFor(context, context.reader.body(change), context.reader.binding(change))
+  const [body, binding] = [context.reader.body(change), context.reader.binding(change)]
+  return inOwnTurn(context.state, `grant of ${change.changeId}`, body.ops, () =>
+    grantFor(context, body, binding),
+  )
 }
 
 function grantFor(context: ReadContext, body: ProposeBody, binding: BindingRules): GrantOf {
@@ -60,11 +65,9 @@ function grantFor(context: ReadContext, body: ProposeBody, binding: BindingRules
     return { kind: 'none', why: 'delay' }
   }
   const named = ops?.map(({ path }) => path) ?? paths
-  const oneWay = oneWayAmong(state, named)
   const revoked = findRevocations(context, body)
-  const stays = paths.filter(
-    (path) => !named.includes(path) || oneWay.includes(path) || revoked.includes(path),
-  )
+  const kept = new Set([...oneWayAmong(state, named), ...revoked])
+  const stays = paths.filter((path) => kept.has(path) || (ops && !atPath(ops, path)))
   if (stays.length === paths.length) {
     return { kind: 'none', why: revoked.length > 0 ? 'revocation' : 'one-way' }
   }
@@ -112,8 +115,8 @@ export function checkRestoresNoAccess(
 
 /** Reports whether the document controls who may read, which other cluster is trusted, or what an agent may propose. */
 function grantsAccess({ governance }: State, path: Path): boolean {
-  const [, top, folder, name = ''] = path.split('/')
-  if (top !== 'sys') return false
+  if (!isSystemPath(path)) return false
+  const [, , folder, name = ''] = path.split('/')
   if (folder === 'people') return governance.person(name)?.kind === 'agent'
   return folder === 'readers' || folder === 'federation'
 }
@@ -155,11 +158,11 @@ export function restoredBy(
     const parts = reader.parts(change)
     const { ops = [] } = reader.body(change).rollback ?? {}
     return ops
-      .filter(({ path }) => !stays.includes(path))
+      .filter(({ path }) => !atPath(stays, path))
       .map((op) => ({ op, content: contentAfter(op, parts) }))
   }
   return written
-    .filter(({ path }) => !stays.includes(path))
+    .filter(({ path }) => !atPath(stays, path))
     .map(({ path, previousModRevision }) => {
       const content = contentAt(state, path, previousModRevision)
       return { op: restoringOp(path, content), content }
@@ -304,8 +307,9 @@ export function checkTarget(
       contentDigest: change.contentDigest,
     })
   }
+  loadHistory(state, change)
   const writes = ops
-    .filter(({ path }) => change.paths.includes(path))
+    .filter(({ path }) => atPath(change.paths, path))
     .map((op) => ({ op, content: contentAfter(op, parts) }))
   const unfounded =
     checkPreviousRolledOut(state, activation, writes) ??
@@ -345,7 +349,7 @@ export function mustBeWhole({ governance }: State, change: ChangeRow): boolean {
 
 function conflict(state: State, paths: readonly Path[]): Refusal {
   const by = paths.map((path) => ({ path, by: lastWriter(state, path) ?? '' }))
-  return refusal('ROLLBACK_CONFLICT', machineText.overwritten({ list: paths.join(', ') }), {
+  return refusal('ROLLBACK_CONFLICT', machineText.overwritten({ list: namePaths(paths) }), {
     paths: by,
   })
 }

@@ -27,7 +27,7 @@ export function findUnratified(
 
 /** Returns the write or deletion that the one at this index replaced, which is what a rollback restores. */
 function writeBefore(state: State, path: Path, index: Revision): WriteRow | undefined {
-  const [revision] = state.writeIndex.revisionsBefore(path, index)
+  const revision = state.writeIndex.revisionBefore(path, index)
   return revision === undefined ? undefined : state.writes.get(writeRowId(path, revision))
 }
 

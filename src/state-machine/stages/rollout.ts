@@ -8,6 +8,8 @@ import type { Activation, WrittenPath } from '../events.js'
 import { isRollingOut } from '../state/change-index.js'
 import { writeRowId, type ChangeRow, type Rollout, type Staged } from '../state/records.js'
 import type { State } from '../state/state.js'
+import { atPath } from '../../approval/forms/path-list.js'
+import { loadValues } from '../state/large-change.js'
 
 export function requireStagedActivation(
   state: State,
@@ -76,7 +78,7 @@ export function pauseOverwritten(
   for (const changeId of [...stageIndex.rollingOut].sort(compareCodeUnits)) {
     const change = changes.get(changeId)
     if (!isRollingOut(change) || change.rollout.paused !== undefined) continue
-    if (change.paths.some((path) => paths.includes(path))) {
+    if (change.paths.some((path) => atPath(paths, path))) {
       pause(context, change, { by: [], emergency })
     }
   }
@@ -119,6 +121,7 @@ export function writtenByStage(
   { written }: Activation,
   index: Revision,
 ): readonly WrittenPath[] {
+  loadValues(state, written)
   return written.flatMap(({ path, modRevision }) => {
     const next = state.writeIndex.revisionAfter(path, modRevision)
     return next !== undefined && next < index ? [] : [writtenAt(state, path, modRevision)]

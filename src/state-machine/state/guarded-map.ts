@@ -39,6 +39,14 @@ export class GuardedMap {
     this.#guarded((map) => map.has(key, new Uint8Array(32)))
   }
 
+  fork(): GuardedMap {
+    return new GuardedMap(this.#map.fork(), this.#recordReader)
+  }
+
+  adopt(fork: GuardedMap): void {
+    this.#map.adopt(fork.#map)
+  }
+
   root(): Uint8Array {
     return this.#guarded((map) => map.root())
   }

@@ -12,7 +12,19 @@ interface AnyTable {
   readonly name: string
   keyOf(id: string): string
   restoreRow(id: string, before: unknown): void
-  finishRow(id: string, before: unknown): StateWrite | undefined
+  settle(): void
+  unsavedRow(id: string): unknown
+  finishRow(id: string, before: unknown, after: unknown, sink: RowSink): StateWrite | undefined
+}
+
+/** Takes the hashes of finished rows. */
+export type RowSink = Pick<Journal, 'digest' | 'changed'>
+
+export interface TouchedRow {
+  readonly table: AnyTable
+  readonly id: string
+  readonly before: unknown
+  readonly after: unknown
 }
 
 /** Called at commit for each changed record. A null hash means that it was deleted. */
@@ -23,6 +35,8 @@ export class Journal {
   private open = false
   private listener: RecordListener = () => undefined
   private readonly recordReader: RecordReader
+  /** Counts the writes of the open transaction. */
+  writeCount = 0
   readonly digest = new MultisetDigest()
 
   constructor(recordReader: RecordReader) {
@@ -46,6 +60,7 @@ export class Journal {
   /** Remembers the row that `id` had when the transaction began. */
   note(table: AnyTable, id: string, before: unknown): void {
     invariant(this.open, 'The state is written outside a draft.', { table: table.name, id })
+    this.writeCount += 1
     let rows = this.touched.get(table)
     if (rows === undefined) {
       rows = new Map()
@@ -75,15 +90,26 @@ export class Journal {
     }
   }
 
+  /** Returns what the transaction has written so far. */
+  rows(): readonly TouchedRow[] {
+    const all: TouchedRow[] = []
+    for (const [table, rows] of this.touched) {
+      for (const [id, before] of rows) all.push({ table, id, before, after: table.unsavedRow(id) })
+    }
+    return all
+  }
+
   commit(): readonly StateWrite[] {
     const writes: StateWrite[] = []
     for (const [table, rows] of this.touched) {
       for (const [id, before] of rows) {
-        const write = table.finishRow(id, before)
+        const write = table.finishRow(id, before, table.unsavedRow(id), this)
         if (write !== undefined) writes.push(write)
       }
+      table.settle()
     }
     this.touched.clear()
+    this.writeCount = 0
     this.open = false
     return writes
   }
@@ -91,8 +117,10 @@ export class Journal {
   drop(): void {
     for (const [table, rows] of this.touched) {
       for (const [id, before] of rows) table.restoreRow(id, before)
+      table.settle()
     }
     this.touched.clear()
+    this.writeCount = 0
     this.open = false
   }
 }

@@ -90,7 +90,10 @@ export class RecordReader {
     if (this.#failure !== null) throw this.#failure
   }
 
+  isClosed = false
+
   close(): void {
+    this.isClosed = true
     this.#source?.close()
   }
 }

@@ -144,8 +144,12 @@ export class State {
       return made
     }
     this.meta = table('meta')
-    this.entries = table('entry', { cacheBytes: 4 * mebibyte, encode: encodeContentRow })
-    this.writes = table('write', { encode: encodeContentRow })
+    this.entries = table('entry', {
+      cacheBytes: 4 * mebibyte,
+      encode: encodeContentRow,
+      isListedLate: true,
+    })
+    this.writes = table('write', { encode: encodeContentRow, isListedLate: true })
     this.activations = table('activation', { cacheBytes: 2 * mebibyte })
     this.changes = table('change', {
       layout: byChange('c'),

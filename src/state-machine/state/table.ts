@@ -15,7 +15,7 @@ import { Cache } from './cache.js'
 import type { RecordIndex, IndexItem } from './record-index.js'
 import { toBigInt } from './digest.js'
 import { byId, type KeyLayout } from './key-layout.js'
-import type { Journal } from './journal.js'
+import type { Journal, RowSink } from './journal.js'
 import type { RowCodec } from './records.js'
 import { checksumDigits, type RecordReader, type StateWrite } from './record-reader.js'
 
@@ -48,6 +48,8 @@ export interface TableOptions<Row> {
   readonly isDeletedUnread?: boolean
   /** Keeps written rows cached. Set it if they are soon read again and hold no part of a message. */
   readonly isReadSoon?: boolean
+  /** Set if rows are written by the thousand, and only this table scans their keys in the record index. */
+  readonly isListedLate?: boolean
 }
 
 interface CachedRow<Row> {
@@ -61,6 +63,7 @@ interface CachedRow<Row> {
   bytes: number
 }
 
+const listedAtOnceMax = 64
 const usualCacheBytes = 1024 * 1024
 /** Looking up and checking a row takes as long as parsing this many bytes. */
 const lookupBytes = 4096
@@ -75,6 +78,9 @@ export class Table<Row extends object> {
   private readonly layout: KeyLayout<Row>
   private readonly isDeletedUnread: boolean
   private readonly isReadSoon: boolean
+  private readonly isListedLate: boolean
+  /** Rows that a large transaction has added (true) or deleted. If it is dropped, the record index is never touched. */
+  private readonly unlisted = new Map<string, boolean>()
   private readonly cache: Cache<string, CachedRow<Row>>
   private readonly encodeRow: TableOptions<Row>['encode']
   private readonly isResident: TableOptions<Row>['isResident']
@@ -93,6 +99,7 @@ export class Table<Row extends object> {
     this.layout = options.layout ?? byId(name)
     this.isDeletedUnread = options.isDeletedUnread ?? false
     this.isReadSoon = options.isReadSoon ?? false
+    this.isListedLate = options.isListedLate ?? false
     this.cache = new Cache(this.recordReader.cacheBytes(options.cacheBytes ?? usualCacheBytes))
   }
 
@@ -100,6 +107,9 @@ export class Table<Row extends object> {
   listen(listener: RowListener<Row>): void {
     this.listeners.push(listener)
   }
+
+  /** Called with the id of each row that is added or removed. Unlike a listener, it makes no row be read. */
+  onListed: (id: string) => void = () => undefined
 
   get(id: string): Row | undefined {
     return this.loadRow(id, this.held(id))
@@ -116,6 +126,7 @@ export class Table<Row extends object> {
 
   /** Yields ids in no defined order. `start` filters by prefix, in a table with a single key prefix. */
   *ids(start = ''): Generator<string, void, undefined> {
+    this.settle()
     for (const prefix of this.layout.prefixes) {
       for (const { key } of this.recordIndex.ascending(prefix + start)) {
         const id = this.layout.idOf(key)
@@ -134,17 +145,20 @@ export class Table<Row extends object> {
 
   /** Returns the first `limit` ids with the prefix, in code-unit order. */
   firstIds(prefix: string, limit?: number): string[] {
+    this.settle()
     return this.recordIndex.first(this.layout.keyOf(prefix), limit).map(this.idOf)
   }
 
   /** Returns the last `limit` ids with the prefix, in descending order. */
   lastIds(prefix: string, limit: number): string[] {
+    this.settle()
     return this.recordIndex.last(this.layout.keyOf(prefix), limit).map(this.idOf)
   }
 
   /** Yields the ids with the prefix in code-unit order, starting at `from`. */
   *idsFrom(prefix: string, from = prefix): Generator<string, void, undefined> {
     const { recordIndex, layout } = this
+    this.settle()
     for (const listed of recordIndex.ascending(layout.keyOf(prefix), layout.keyOf(from))) {
       yield this.idOf(listed)
     }
@@ -153,6 +167,7 @@ export class Table<Row extends object> {
   /** Like {@link idsFrom}, backwards from just under `below`. */
   *idsBelow(prefix: string, below: string): Generator<string, void, undefined> {
     const { recordIndex, layout } = this
+    this.settle()
     for (const listed of recordIndex.descending(layout.keyOf(prefix), layout.keyOf(below))) {
       yield this.idOf(listed)
     }
@@ -225,25 +240,29 @@ export class Table<Row extends object> {
     this.set(id, this.held(id), before as CachedRow<Row> | undefined)
   }
 
-  finishRow(id: string, noted: unknown): StateWrite | undefined {
+  unsavedRow(id: string): unknown {
+    return this.cache.unsaved(id)
+  }
+
+  finishRow(id: string, noted: unknown, written: unknown, sink: RowSink): StateWrite | undefined {
     const before = noted as CachedRow<Row> | undefined
-    const after = this.cache.unsaved(id)
+    const after = written as CachedRow<Row> | undefined
     if (after === undefined ? before === undefined : after.row === before?.row) {
       if (before !== undefined) this.cache.change(id, before)
       this.reside(id, before)
       return undefined
     }
     const key = this.keyOf(id)
-    if (before !== undefined) this.journal.digest.remove(toBigInt(before.hash))
+    if (before !== undefined) sink.digest.remove(toBigInt(before.hash))
     if (after === undefined) {
-      this.journal.changed(this, key, null)
+      sink.changed(this, key, null)
       return { key, value: null }
     }
     const value = this.encode(after.row as Row)
     after.hash = recordHashHex(key, value)
     after.bytes = value.length
-    this.journal.digest.add(toBigInt(after.hash))
-    this.journal.changed(this, key, after.hash)
+    sink.digest.add(toBigInt(after.hash))
+    sink.changed(this, key, after.hash)
     return { key, value }
   }
 
@@ -254,8 +273,31 @@ export class Table<Row extends object> {
   }
 
   private listed(id: string): CachedRow<Row> | undefined {
+    if (this.unlisted.get(id) === false) return undefined
     const hash = this.recordIndex.get(this.layout.keyOf(id))
     return hash === undefined ? undefined : { row: undefined, hash, bytes: 0 }
+  }
+
+  private relist(id: string, exists: boolean): void {
+    this.onListed(id)
+    // Adding and deleting cancel each other out.
+    if (this.unlisted.delete(id)) return
+    if (this.isListedLate && this.journal.writeCount > listedAtOnceMax)
+      this.unlisted.set(id, exists)
+    else this.listNow(id, exists)
+  }
+
+  /** Brings the record index up to date. */
+  settle(): void {
+    if (this.unlisted.size === 0) return
+    for (const [id, exists] of this.unlisted) this.listNow(id, exists)
+    this.unlisted.clear()
+  }
+
+  private listNow(id: string, exists: boolean): void {
+    // The checksum is set only when the row is saved, because some rows change with every entry.
+    if (exists) this.list(id, '')
+    else this.recordIndex.delete(this.layout.keyOf(id))
   }
 
   private list(id: string, hash: string): void {
@@ -311,14 +353,9 @@ export class Table<Row extends object> {
   ): void {
     const hasListeners = this.listeners.length > 0
     const was = hasListeners && !this.isDeletedUnread ? this.loadRow(id, before) : undefined
-    if (after === undefined) {
-      this.cache.delete(id)
-      this.recordIndex.delete(this.layout.keyOf(id))
-    } else {
-      this.cache.change(id, after)
-      // The checksum is set only when the row is saved, because some rows change with every entry.
-      if (before === undefined) this.list(id, '')
-    }
+    if (after === undefined) this.cache.delete(id)
+    else this.cache.change(id, after)
+    if ((before === undefined) !== (after === undefined)) this.relist(id, after !== undefined)
     this.reside(id, after)
     if (!hasListeners) return
     const is = this.loadRow(id, after)

@@ -4,15 +4,20 @@ import type { Activation } from '../events.js'
 import { writeOfRowId, writeRowId, type EntryRow, type WriteRow } from './records.js'
 import type { Table } from './table.js'
 
+const latestKeptMax = 16_384
+
 export class WriteIndex {
   private readonly entries: Table<EntryRow>
   private readonly writes: Table<WriteRow>
   private readonly activations: Table<Activation>
+  /** The last two revisions of paths, newest first. A rollback asks for them many times. */
+  private readonly latest = new Map<Path, readonly Revision[]>()
 
   constructor(entries: Table<EntryRow>, writes: Table<WriteRow>, activations: Table<Activation>) {
     this.entries = entries
     this.writes = writes
     this.activations = activations
+    writes.onListed = (id) => this.latest.delete(id.slice(0, id.lastIndexOf('@')))
   }
 
   /** Returns the existing paths that begin with `start`, in code-unit order, starting at `from`. */
@@ -45,12 +50,31 @@ export class WriteIndex {
 
   /** Returns undefined if the path was never written. */
   lastRevision(path: Path): Revision | undefined {
-    const [id] = this.writes.lastIds(`${path}@`, 1)
-    return id === undefined ? undefined : revisionIn(id)
+    return this.lastTwo(path)[0]
+  }
+
+  /** Returns the first of {@link revisionsBefore}. */
+  revisionBefore(path: Path, before: Revision): Revision | undefined {
+    const [last, previous] = this.lastTwo(path)
+    if (last === undefined || last < before) return last
+    if (previous === undefined || previous < before) return previous
+    const [earlier] = this.revisionsBefore(path, before)
+    return earlier
+  }
+
+  private lastTwo(path: Path): readonly Revision[] {
+    let revisions = this.latest.get(path)
+    if (revisions === undefined) {
+      revisions = this.writes.lastIds(`${path}@`, 2).map(revisionIn)
+      if (this.latest.size >= latestKeptMax) this.latest.clear()
+      this.latest.set(path, revisions)
+    }
+    return revisions
   }
 
   /** Returns the revision of the path's next write, or undefined if there is none. */
   revisionAfter(path: Path, revision: Revision): Revision | undefined {
+    if (this.latest.get(path)?.[0] === revision) return undefined
     const [id] = this.writes.idsFrom(`${path}@`, writeRowId(path, revision + 1))
     return id === undefined ? undefined : revisionIn(id)
   }

@@ -2,6 +2,7 @@
 import type { LeafFields, LeafType } from '../../audit/index.js'
 import { plainWords } from '../../client/review/index.js'
 import type { Json } from '../../signing/index.js'
+import { isObject } from '../../base/unknown-json.js'
 
 type Body = Readonly<Record<string, Json | undefined>>
 
@@ -43,8 +44,8 @@ const sentences: Readonly<Record<LeafType, (body: Body, actor: string, subj: str
     `${text(person)} reports that the check ${text(name)} ${outcome === 'pass' ? 'passed' : 'failed'}`,
   state: ({ to, message }) =>
     `its state changes to ${text(to).toLowerCase().replaceAll('_', ' ')}${because(message)}`,
-  activated: ({ written, counted }) =>
-    `it takes effect: ${pathsIn(written)}${byPeople('approved', counted)}`,
+  activated: ({ written, unlisted, counted }) =>
+    `it takes effect: ${pathsIn(written, unlisted)}${byPeople('approved', counted)}`,
   tallied: ({ person, verdict, stage, applied, reached }) =>
     verdict === 'select'
       ? `${text(person)} proposes the units of stage ${Number(stage) + 1}`
@@ -103,7 +104,9 @@ function byPeople(verb: 'approved' | 'requested', counted: Json | undefined): st
 
 const pathsMax = 3
 
-function pathsIn(written: Json | undefined): string {
+function pathsIn(written: Json | undefined, unlisted: Json | undefined): string {
+  if (isObject(unlisted))
+    return `${Number(unlisted['count'])} paths under ${text(unlisted['under'])}`
   const paths = Array.isArray(written)
     ? (written as readonly Body[]).map(({ path }) => text(path))
     : []

@@ -203,7 +203,7 @@ await t.test('a change without revisions left is followed by a new one', async (
 
 await t.test('broken files and too many paths fail the status', async (t) => {
   t.match(await job(9, 'f', 'A="open\n'), { code: 'INPUT_INVALID', status: 'failure' })
-  const many = Array.from({ length: limits.opsMax + 1 }, (_, n) => `N${n}=1\n`).join('')
+  const many = Array.from({ length: limits.largeOpsMax + 1 }, (_, n) => `N${n}=1\n`).join('')
   t.match(await job(9, 'f', many), { code: 'TOO_LARGE', status: 'failure' })
 })
 

@@ -3,17 +3,10 @@
 import { mkdir, rename, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { limits } from '../../../src/approval/index.js'
-import { batchesOf } from '../../../src/cli/settings/prepare-changes.js'
 import { mayHold, type LeftOut } from '../../../src/client/import/read-folder.js'
 import { readSettings } from '../../../src/client/import/read-settings.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import {
-  composePropose,
-  generateIdentity,
-  openSealed,
-  type ProposedOp,
-} from '../../../src/client/index.js'
+import { generateIdentity, openSealed } from '../../../src/client/index.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type TerminalOptions } from '../terminal.js'
 
@@ -144,31 +137,6 @@ await t.test('a mistake in a file is named with its place', async (t) => {
     (await cli('drift twice --below /x')).json.error.message,
     /\/x\/a\/b is set in both .* and /,
   )
-})
-
-await t.test('a change holds as much as it may, and not more', (t) => {
-  const ops = (count: number, bytes: number): readonly ProposedOp[] =>
-    Array.from({ length: count }, (_, n) => ({
-      ...{ action: 'put', path: `/prod/${n}`, value: 'x'.repeat(bytes) },
-    }))
-  const sizes = (given: readonly ProposedOp[], most: number = limits.opsMax) =>
-    batchesOf(given, most).map((batch) => {
-      const { bytes, detached } = composePropose({
-        ...{ clusterId: 'c'.repeat(64), person: 'p'.repeat(63), keyId: 'k'.repeat(64) },
-        ...{ title: 't'.repeat(limits.titleBytesMax), rationale: 'why', ops: batch },
-        base: batch.map((op) => ({ path: op.path, modRevision: Number.MAX_SAFE_INTEGER })),
-      })
-      const beside = detached.reduce((sum, part) => sum + part.length, 0)
-      t.ok(bytes.length <= limits.bodyBytesMax, 'the body has room')
-      t.ok(bytes.length + beside <= limits.commandBytesMax, 'the message has room')
-      return batch.length
-    })
-  t.equal(sizes(ops(600, 1)).length, 3)
-  t.same(sizes(ops(5, 1), 2), [2, 2, 1])
-  t.same(sizes(ops(5, 8000)), [4, 1], 'values in the body')
-  t.same(sizes(ops(5, 400_000)), [2, 2, 1], 'values beside it')
-  t.same(batchesOf(ops(1, 2_000_000), 9).length, 1, 'too large for any: the nodes say so')
-  t.end()
 })
 
 async function below(name: string, line = ''): Promise<Record<string, unknown>> {

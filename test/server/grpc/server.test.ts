@@ -122,8 +122,11 @@ await t.test('hostile bytes get our code and harm nobody', async (t) => {
         envelope: { ...message.envelope, ...change },
       }),
     ).then(({ refused }) => refused?.code)
-  t.equal(await grown({ body: new Uint8Array(limits.bodyBytesMax), keyId: 'x' }), 'BODY_INVALID')
-  t.equal(await grown({ body: new Uint8Array(limits.bodyBytesMax + 1) }), 'TOO_LARGE')
+  t.equal(
+    await grown({ body: new Uint8Array(limits.largeBodyBytesMax), keyId: 'x' }),
+    'BODY_INVALID',
+  )
+  t.equal(await grown({ body: new Uint8Array(limits.largeBodyBytesMax + 1) }), 'TOO_LARGE')
   t.equal(await grown({ signature: new Uint8Array(63) }), 'BAD_SIGNATURE')
   t.equal(await grown({ keyId: 'x' }), 'BODY_INVALID')
   t.equal(await grown({ type: 'x'.repeat(1000) }), 'BAD_TYPE')

@@ -90,6 +90,17 @@ await t.test('the agent makes the signature that the file makes', withoutOpenSsh
   t.ok(verifyStrict(rawPublicKey(fromFile.publicKeySpki) ?? signature, message, signature))
 })
 
+await t.test('a message that no agent takes is signed by its hash', withoutOpenSsh, async (t) => {
+  const { keygen, add, socket } = await startAgent(t)
+  const file = await keygen('ada')
+  await add(file)
+  const signer = agentSigner({ socket }, await publicHalf(file))!
+  const long = new Uint8Array(700_000)
+  const [key, signature] = [rawPublicKey(signer.publicKeySpki)!, await signer.sign(long)]
+  t.ok(verifyStrict(key, long, signature))
+  t.notOk(verifyStrict(key, long.with(699_999, 1), signature))
+})
+
 await t.test('an agent that asks is waited for, and may refuse', withoutOpenSsh, async (t) => {
   const { keygen, add, socket, owner } = await startAgent(t)
   const file = await keygen('ada')

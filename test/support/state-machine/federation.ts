@@ -35,7 +35,7 @@ export function euHarness(): ReceiptHarness {
 }
 
 /** Returns a cluster with its own people, and a courier service that may propose changes from `eu`. */
-export function usHarness(prod: Partial<Rule> = {}): ReceiptHarness {
+export function usHarness(prod: Partial<Rule> = {}, featureLevel = level): ReceiptHarness {
   const extra = ['xan', 'yve']
   const people = [...humans, ...extra].map((id) => person(id))
   const courier = person('courier', { kind: 'service' })
@@ -48,7 +48,7 @@ export function usHarness(prod: Partial<Rule> = {}): ReceiptHarness {
       prod: { propose: { groups: ['operators', 'couriers'] }, ...prod },
       genesis: { name: 'us' },
     },
-    level,
+    featureLevel,
   )
   us.tick(minute)
   return us

@@ -34,6 +34,8 @@ import { forgedReached, grantedBy, honestReached } from '../../audit/receipt/rea
 import { provenBy, type ReceiptCase } from './receipt-verdict.js'
 import { withOneMoreStep } from './step-cases.js'
 import { wrongForms } from './wrong-forms.js'
+import { shortenIfLong } from '../../../src/signing/verify.js'
+import { manySettings } from '../../support/state-machine/many-settings.js'
 import { berlin } from '../../support/berlin.js'
 
 /** A case that is built lazily, because most are skipped outside `npm run test:all`. */
@@ -86,6 +88,7 @@ export async function receiptCases(): Promise<readonly ReceiptCase[]> {
       caseOf(`lineage: ${name}`, receipt, { code: `PROOF_${verdict.toUpperCase()}` }),
     ),
     ...(await withAuthenticators()),
+    ...(await large()),
     ...(await beyondTheClients()),
     ...drafts.filter((_, at) => isThorough || at % 8 === 0).map((make) => make()),
   ]
@@ -209,6 +212,32 @@ async function rolledBack(isPlanned: boolean): Promise<Receipt> {
   harness.askRollback('alice', changeId)
   harness.certify()
   return harness.receipt(changeId)
+}
+
+/** The proposal is signed by its hash, as an ssh-agent does. The rollback's paths are only in its record. */
+async function large(): Promise<readonly ReceiptCase[]> {
+  const harness = begun({ prod: withRollback }, 15)
+  harness.activated(manySettings(300, 1))
+  harness.tick(minute)
+  harness.tick(20 * minute)
+  const alice = signerOf('alice')
+  const signer = { ...alice, sign: (message: Uint8Array) => alice.sign(shortenIfLong(message)) }
+  const changeId = harness.activated(manySettings(500, 2), { signer })
+  harness.askRollback('alice', changeId)
+  harness.certify()
+  const receipt = await harness.receipt(changeId)
+  const others = Object.entries(receipt.state.records).filter(
+    ([key]) => !key.startsWith('activation/'),
+  )
+  const state = { ...receipt.state, records: Object.fromEntries(others) }
+  return [
+    caseOf('a large rollback', receipt),
+    caseOf(
+      'a large rollback without its paths',
+      { ...receipt, state },
+      { code: 'PROOF_UNDECIDED' },
+    ),
+  ]
 }
 
 /** Returns the receipt of a change that another change has rolled back. */

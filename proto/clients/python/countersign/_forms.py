@@ -20,6 +20,8 @@ LEVEL_OF_LINEAGE = 11
 LEVEL_OF_AUTHORITIES = 15
 EPOCH_PATH = '/sys/cluster/epoch'
 _BODY_BYTES_MAX = 40 * 1024
+_PROPOSAL_BYTES_MAX = 768 * 1024
+_OPS_MAX = 2500
 
 
 def decode(data: bytes, form: Form, depth_max: int = DOCUMENT_DEPTH_MAX) -> Any:
@@ -31,11 +33,22 @@ def decode(data: bytes, form: Form, depth_max: int = DOCUMENT_DEPTH_MAX) -> Any:
     return value if form(value) else None
 
 
+def _is_within_limits(proposal: Any, size: int) -> bool:
+    """Only a change of settings may be large."""
+    ops = proposal['ops']
+    if any(op['path'].startswith('/sys/') for op in ops):
+        return len(ops) <= 256 and size <= _BODY_BYTES_MAX
+    return sum('detached' in op for op in [*ops, *proposal.get('rollback', {}).get('ops', ())]) <= 512
+
+
 def body_of(envelope: Envelope, word: str) -> Any:
     """The body of a well-formed message of this type, else None. Says nothing about the signature."""
-    if envelope.payload_type != payload_type(word) or len(envelope.body) > _BODY_BYTES_MAX:
+    bytes_max = _PROPOSAL_BYTES_MAX if word == 'propose' else _BODY_BYTES_MAX
+    if envelope.payload_type != payload_type(word) or len(envelope.body) > bytes_max:
         return None
     body = decode(envelope.body, _bodies[word])
+    if body is not None and word == 'propose' and not _is_within_limits(body, len(envelope.body)):
+        return None
     return body if body is not None and body['keyId'] == envelope.key_id else None
 
 
@@ -98,8 +111,8 @@ _ops = set_of(either(
     record({**_put, 'detached': record({'digest': hex32, 'size': integer(1, 2**20)}), 'schemaId?': name}),
     record({**_put, 'sealed': record({'ciphertext': base64_of(), 'keyReference': text(1, 200)})}),
     record({'action': one_of('delete'), 'path': path}),
-), 1, 256, by='path')
-_revisions = set_of(record({'path': path, 'modRevision': integer()}), 1, 256, by='path')
+), 1, _OPS_MAX, by='path')
+_revision = record({'path': path, 'modRevision': integer()})
 _stage = either(
     record({'share': integer(1, 100), 'bake': duration}),
     record({'labels': list_of(record({'name': text(1, 64), 'value': text(0, 64)}), 1, 8), 'bake': duration}),
@@ -153,8 +166,8 @@ _bodies = {
         'target?': record({'changeId': hex16, 'contentDigest': hex32}),
         'title': text(1, 200),
         'ops': _ops,
-        'base': _revisions,
-        'asserts?': _revisions,
+        'base': set_of(_revision, 1, _OPS_MAX, by='path'),
+        'asserts?': set_of(_revision, 1, 256, by='path'),
         'deploy?': record({'repository': text(1, 200), 'from': text(0, 64), 'to': text(1, 64), 'artifact?': hex32}),
         'stages?': list_of(_stage, 1, 8),
         'dependsOn?': set_of(hex16, 1, 64),
@@ -401,4 +414,5 @@ stored_content = either(
 )
 key_times = record({'registeredAt?': integer(), 'acknowledgedAt?': integer(), 'revokedAt?': integer()}, is_open=True)
 activation_record = record({'changeId': hex16, 'index': integer(), 'at': integer()}, is_open=True)
+rollback_record = record({'written': list_of(record({'path': text()}, is_open=True), 0)}, is_open=True)
 change_record = record({'openedAt': integer(), 'authorSet': list_of(name, 0)}, is_open=True)

@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from ._canonical import canonical_json, decode_base64
 from ._client_data import is_from
 from ._ed25519 import ed25519_key, verify_ed25519
-from ._envelope import digest
+from ._envelope import digest, pae
 from ._shapes import base64_of, matching, one_of, record, set_of, text
 
 #: With the first byte of their signatures.
@@ -47,7 +47,11 @@ def is_device_bound(key: dict[str, Any]) -> bool:
 
 
 def is_signed_by(key: dict[str, Any], message: bytes, signature: bytes) -> bool:
-    """`key` is one that has an id."""
+    """`key` is one that has an id. A long message may be signed by its hash, because an ssh-agent takes no long ones."""
+    if len(message) > 128 * 1024:
+        short = pae('application/vnd.countersign.sha256', hashlib.sha256(message).hexdigest().encode())
+        if is_signed_by(key, short, signature):
+            return True
     if key['algorithm'] != 'ed25519':
         signed = _signed_by_authenticator(key, message, signature)
         if signed is None:

@@ -26,7 +26,7 @@ _PASSING = {
     'BUSY', 'RATE_LIMITED', 'SLOW_WATCHER', 'NOT_CERTIFIED',
 }
 _OPTIONS = (
-    ('grpc.max_receive_message_length', 8 * 2**20),
+    ('grpc.max_receive_message_length', 64 * 2**20),
     ('grpc.max_reconnect_backoff_ms', 1000),
     # So that a new channel is a new connection, and not the dead one of another channel.
     ('grpc.use_local_subchannel_pool', 1),

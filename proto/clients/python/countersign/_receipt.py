@@ -17,7 +17,7 @@ from ._quorum import granted_paths, has_quorum, minimum_approvals
 from ._shapes import list_of, record
 from ._values import DELETED, Sealed, open_parts, writes_of
 
-_RECEIPT_BYTES_MAX = 4 * 2**20 - 1024
+_RECEIPT_BYTES_MAX = 32 * 2**20
 _RECEIPT_DEPTH_MAX = 48
 _STRING_OR_SPACE = re.compile(rb'("[^"\\]*(?:\\.[^"\\]*)*"?)|[ \t\r\n]+', re.DOTALL)
 _USE_THE_VERIFIER = 'Use `countersign audit verify`.'
@@ -114,7 +114,7 @@ def verify_receipt(receipt: bytes, cluster_id: str, *, require_lineage: bool = F
 
 def _decode(receipt: bytes) -> dict[str, Any]:
     """Canonical JSON, but for white space."""
-    require(len(receipt) <= _RECEIPT_BYTES_MAX, 'PROOF_MALFORMED', 'The receipt is larger than 4 MiB.')
+    require(len(receipt) <= _RECEIPT_BYTES_MAX, 'PROOF_MALFORMED', 'The receipt is larger than 32 MiB.')
     dense = b''.join(filter(None, _STRING_OR_SPACE.split(receipt)))
     file = forms.decode(dense, lambda _: True, _RECEIPT_DEPTH_MAX)
     is_other_proof = member(file, 'format') in ('countersign.promise.v1', 'countersign.stood.v1')
@@ -271,7 +271,13 @@ def _check_rollback(
     base = {each['path']: each['modRevision'] for each in proposal['base']}
     planned = {op['path']: op for op in proposal.get('rollback', {}).get('ops', ())}
     restored = {}
-    for path in (each['path'] for each in rollback['written']):
+    listed: Any = rollback
+    if 'unlisted' in rollback:
+        # The leaf had no room for the paths, and the rollback's record has them.
+        listed = past.activation(past.change(facts['changeId']).get('takenBack'))
+        is_listed = forms.rollback_record(listed) and _agree(listed, rollback, 'changeId', 'index')
+        _known(is_listed, 'The paths of the rollback are not in the receipt.')
+    for path in (each['path'] for each in listed['written']):
         _valid(path in base, 'The rollback wrote a path that the change did not write.')
         _valid(is_unratified or path in granted, f'The approvals did not include a rollback of {path}.')
         # An emergency over an unfinished rollout lapses to an earlier value than its base.

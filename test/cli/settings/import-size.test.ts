@@ -1,0 +1,83 @@
+/** An import is one change, and says so if it cannot be. */
+import path from 'node:path'
+import t from 'tap'
+import { changeLimits, commandBytesMaxFor, limits } from '../../../src/approval/index.js'
+import { opOf, splitImport } from '../../../src/client/import/index.js'
+import { composePropose, generateIdentity } from '../../../src/client/index.js'
+import type { DiffView } from '../../../src/queries/index.js'
+import { loneMachine } from '../lone-machine.js'
+import { run } from '../terminal.js'
+
+const settings = (count: number): string =>
+  Array.from({ length: count }, (_, n) => `POOL_${n}=${n}\n`).join('')
+const { recipient } = await generateIdentity()
+const workingDirectory = t.testdir({
+  'shop.json': JSON.stringify({ name: 'shop', reads: [], calls: [], recipient }),
+  'secret.env': `${settings(400)}DB_PASSWORD=hT7pQ2vLx9Rk4Zw\n`,
+  'some.env': settings(112),
+  'many.env': settings(400),
+})
+
+async function clusterAt(level: number) {
+  const dir = ['--dir', `c${level}`]
+  await run(['init', '--example', '--feature-level', String(level), ...dir], { workingDirectory })
+  const client = await loneMachine(path.join(workingDirectory, `c${level}`))
+  return (line: string, person = 'alice') =>
+    run([...line.split(' '), '--as', person, ...dir], { workingDirectory, client })
+}
+
+await t.test('a file, its secret and its layout are one change', async (t) => {
+  const cli = await clusterAt(15)
+  const split = await cli('import many.env --below /prod/a/ --per-change 300 --dry-run')
+  t.match(split.stdout, /2 separate changes[^]*Without --per-change/)
+  const service = await cli(
+    'propose --set-file /sys/services/shop=shop.json --title Shop --yes --json',
+  )
+  for (const person of ['bob', 'carol'])
+    await cli(`approve ${String(service.json.result['changeId'])} --yes`, person)
+  const { json } = await cli('import secret.env --below /prod/a/ --seal-secrets shop --yes --json')
+  t.match(json.result, { changes: { length: 1, 0: { paths: 402 } }, separateChanges: undefined })
+})
+
+await t.test('an older level splits only what does not fit, and says so first', async (t) => {
+  const cli = await clusterAt(14)
+  const { json } = await cli('import some.env --below /prod/a/ --yes --json')
+  t.match(json.result, { changes: { length: 1, 0: { paths: 113 } } })
+  const unconfirmed = await cli('import many.env --below /prod/b/')
+  t.match(unconfirmed.stderr, /5 separate changes[^]*Feature level 15 raises/)
+  t.notMatch(unconfirmed.stdout, 'OPEN')
+})
+
+await t.test('a change holds as much as it may, and not more', async (t) => {
+  const values = (count: number, bytes: number, pathBytes = 0): readonly DiffView[] =>
+    Array.from({ length: count }, (_, n) => ({
+      path: `/prod/${n}`.padEnd(pathBytes, 'x'),
+      modRevision: Number.MAX_SAFE_INTEGER,
+      after: { kind: 'value', value: 'x'.repeat(bytes) },
+    }))
+  const sizes = (given: readonly DiffView[], level: number, most?: number) =>
+    splitImport(given, level, most).batches.map((batch) => {
+      const { bytes, detached } = composePropose({
+        ...{ clusterId: 'c'.repeat(64), person: 'p'.repeat(63), keyId: 'k'.repeat(64) },
+        ...{ title: 't'.repeat(limits.titleBytesMax), rationale: 'why', ops: batch.map(opOf) },
+        base: batch.map(({ path, modRevision }) => ({ path, modRevision })),
+      })
+      const beside = detached.reduce((sum, part) => sum + part.length, 0)
+      t.ok(bytes.length <= changeLimits(level).bodyBytesMax, 'the body has room')
+      t.ok(bytes.length + beside <= commandBytesMaxFor(bytes), 'the message has room')
+      return batch.length
+    })
+  t.same(sizes(values(2000, 100, 100), 15), [2000])
+  t.same(sizes(values(2501, 1), 15), [2500, 1])
+  t.equal(sizes(values(2500, 100, 100), 15).length, 2)
+  t.equal(sizes(values(600, 1), 14, 1000).length, 3)
+  t.same(sizes(values(5, 1), 15, 2), [2, 2, 1])
+  t.same(sizes(values(5, 8000), 14), [4, 1], 'values in the body')
+  t.same(sizes(values(5, 8000), 15, 100), [4, 1], 'small parts suit older readers')
+  t.same(sizes(values(5, 400_000), 15), [2, 2, 1], 'values beside it')
+  t.equal(
+    splitImport(values(1, 2_000_000), 15).batches.length,
+    1,
+    'too large for any: the nodes say so',
+  )
+})
