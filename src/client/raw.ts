@@ -39,6 +39,7 @@ import {
   type OpenedRevision,
   type CurrentEntries,
 } from './signed-content.js'
+import { mapInGroups } from '../base/map-in-groups.js'
 
 /**
  * Decodes the envelope of a revision (default: the latest) and compares it with the server's view. Throws
@@ -234,13 +235,8 @@ export async function entriesAt(
   options: ReadOptions = {},
 ): Promise<ReadonlyMap<Path, EntryView>> {
   const entries = new Map<Path, EntryView>()
-  // Read in batches: a change can have thousands of paths, and a node limits concurrent calls per caller.
-  for (let from = 0; from < paths.length; from += 16) {
-    const some = paths.slice(from, from + 16)
-    const found = await Promise.all(some.map((path) => entryAt(client, path, options)))
-    for (const [i, entry] of found.entries())
-      if (entry !== undefined) entries.set(some[i] ?? '', entry)
-  }
+  const found = await mapInGroups(paths, (path) => entryAt(client, path, options))
+  for (const [at, entry] of found.entries()) if (entry) entries.set(paths[at] ?? '', entry)
   return entries
 }
 

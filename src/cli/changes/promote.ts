@@ -62,7 +62,11 @@ export async function withPromoted(
     )
   }
   const changes = found.flatMap(({ change }) => change ?? [])
-  checkTaken(taken, changes.length > 0, changeLimits(await readLevel(await session.client())).opsMax)
+  checkTaken(
+    taken,
+    changes.length > 0,
+    changeLimits(await readLevel(await session.client())).opsMax,
+  )
   if (!output.json) output.note(...(await sourceLines(session, taken, wanted)), '')
   return { ...request, ...textsFrom(changes, request), ops: [...request.ops, ...taken.map(opOf)] }
 }

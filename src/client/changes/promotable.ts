@@ -8,6 +8,7 @@ import { readPolicies } from '../proposals/policies.js'
 import { isSameWritten, openChange } from '../review/index.js'
 import { compareEnvironments, environmentsOf } from './environments.js'
 import { findChangeId } from './read-change.js'
+import { mapInGroups } from '../../base/map-in-groups.js'
 
 type Content = EntryView['content'] | undefined
 
@@ -51,17 +52,17 @@ export async function findPromotable(
   const promotions = promotionsFrom(governed, view.paths)
   const paths = new Set(promotions.flatMap(({ path, source }) => [path, source]))
   const { entries } = await readCurrent(client, [...paths])
-  const candidates: Candidate[] = []
-  for (const promotion of promotions) {
+  const { index } = view.activation
+  const candidates = await mapInGroups(promotions, async (promotion): Promise<Candidate> => {
     const { path, source } = promotion
     const [after, earlier] = await pastContents(client, source, {
       limit: 2,
-      before: view.activation.index + 1,
+      before: index + 1,
     })
     const isCurrent = isSameWritten(after, entries.get(source)?.content)
     const doubt = isSameWritten(after, earlier) ? 'unaltered' : isCurrent ? undefined : 'replaced'
-    candidates.push({ ...promotion, before: entries.get(path)?.content, after, doubt })
-  }
+    return { ...promotion, before: entries.get(path)?.content, after, doubt }
+  })
   return { candidates, others: view.paths.filter((path) => !paths.has(path)), change }
 }
 

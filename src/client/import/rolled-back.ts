@@ -4,6 +4,7 @@ import type { ChangeSummary, DiffView } from '../../queries/index.js'
 import type { CountersignClient } from '../index.js'
 import { contentLine } from '../review/index.js'
 import { writtenBy } from './earlier-imports.js'
+import { mapInGroups } from '../../base/map-in-groups.js'
 
 export interface RolledBack {
   readonly change: ChangeSummary
@@ -24,15 +25,15 @@ export async function rolledBackAmong(
   const { value: changes } = await client.listChanges({ states: ['ROLLED_BACK'], prefix: below })
   const touched = new Set(changes.flatMap(({ paths }) => paths))
   const lastTriedBy = new Map<string, string>()
-  for (const item of differences) {
+  await mapInGroups(differences, async (item) => {
     const { path, after } = item
-    if (!touched.has(path) || after?.kind === 'sealed' || isLayoutPath(path)) continue
+    if (!touched.has(path) || after?.kind === 'sealed' || isLayoutPath(path)) return
     const line = writtenBy(item)
     const { value: writes } = await client.history(path)
     const last = writes.find(({ content }) => contentLine(content) === line)
     // A write without an author is the rollback itself, which restored this value.
     if (last !== undefined && last.author !== '') lastTriedBy.set(path, last.changeId)
-  }
+  })
   return changes
     .map((change) => ({
       change,

@@ -7,6 +7,7 @@ import type { ChangeView, HistoryView } from '../../queries/index.js'
 import type { ProposedOp } from '../messages.js'
 import type { CountersignClient } from '../types.js'
 import { titleOf, type ProposalRequest } from './request.js'
+import { mapInGroups } from '../../base/map-in-groups.js'
 
 export async function requestOfInverse(
   client: Pick<CountersignClient, 'history'>,
@@ -29,15 +30,15 @@ export async function requestOfInverse(
   }
   const named = titleOf({ reason: `Roll back: ${title}` })
   const stays = new Set(change.wayBack?.stays)
-  const ops: ProposedOp[] = []
-  for (const { path, previousModRevision } of activation.written) {
-    if (stays.has(path)) continue
+  const found = await mapInGroups(activation.written, async ({ path, previousModRevision }) => {
+    if (stays.has(path)) return []
     const [before, { value: latest }] = await Promise.all([
       contentAt(client, path, previousModRevision),
       client.history(path, { limit: 1 }),
     ])
-    if (!isSame(before, latest[0]?.content)) ops.push(opOf(path, before))
-  }
+    return isSame(before, latest[0]?.content) ? [] : [opOf(path, before)]
+  })
+  const ops = found.flat()
   if (ops.length === 0) {
     throw new CountersignError(
       'USAGE',
