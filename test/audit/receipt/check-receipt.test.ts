@@ -96,7 +96,7 @@ await t.test('a receipt is refused for its form before anything is judged', (t) 
     ['a byte order mark', `\ufeff${text}`],
     ['cut off', text.slice(0, -10)],
     ['more behind it', `${text}{}`],
-    ['too large', text + ' '.repeat(5 * 1024 * 1024)],
+    ['too large', text + ' '.repeat(33 * 1024 * 1024)],
   ] as const) {
     t.equal(judged(file), 'malformed', name)
   }

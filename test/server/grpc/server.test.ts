@@ -109,7 +109,7 @@ await t.test('hostile bytes get our code and harm nobody', async (t) => {
     const { refused } = await send(client, method.path, garbage)
     t.equal(refused?.code, 'MALFORMED_REQUEST', method.path)
   }
-  const huge = await send(client, changesMethods.propose.path, Buffer.alloc(2 * 1024 * 1024))
+  const huge = await send(client, changesMethods.propose.path, Buffer.alloc(3 * 1024 * 1024))
   t.equal(huge.grpc, status.RESOURCE_EXHAUSTED, 'not even read')
 
   const message = await on.propose('alice', [put('/prod/a', 1)])
