@@ -95,7 +95,7 @@ export {
   requiredPlan,
   stagingRules,
 } from './rules/required-plan.js'
-export type { UnitRecord } from './bodies/tally.js'
+export type { UnitRecord } from './unit-record.js'
 export {
   isExcepted,
   promotionsFrom,

@@ -89,7 +89,7 @@ export const features = {
   effects: 15,
   /** Approvers can let a stage pass without reports of units. */
   waivers: 15,
-  /** A value stands only while its units are well, and `promote.except` names the values that need not. */
+  /** A value stands only while its units are healthy, and `promote.except` names the values that need not. */
   provenPromotions: 15,
   /** A change of settings can have thousands of paths. Its leaves leave out what does not fit. */
   largeChanges: 15,

@@ -14,7 +14,8 @@ import {
   text,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
-import type { Ms, Revision, Selection, TallyBody, UnitCounts } from '../types.js'
+import type { Selection, TallyBody, UnitCounts } from '../types.js'
+import type { UnitRecord } from '../unit-record.js'
 import { head } from './propose.js'
 
 const selection = object<Selection>({
@@ -29,16 +30,6 @@ const counts = object<UnitCounts>({
   applied: required(integer()),
   failed: required(integer()),
 })
-
-/** How the units have fared with the values of a change, in the time that one node has watched (feature level 15). */
-export interface UnitRecord {
-  /** The log index of the activation, or of the rollback if the record is about the restored values. */
-  readonly revision: Revision
-  /** `unwell` from a failure until the units have recovered. */
-  readonly units: 'well' | 'unwell'
-  readonly wellMs: Ms
-  readonly unwellMs: Ms
-}
 
 const record = object<UnitRecord>({
   revision: required(integer()),

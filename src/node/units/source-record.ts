@@ -1,4 +1,4 @@
-/** Counts how long the units of one change have been well, as far as this node has watched them (docs/promotion.md). */
+/** Counts how long the units of one change have been healthy, as far as this node has watched them (docs/promotion.md). */
 import type { Ms, UnitCounts, UnitRecord } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import {
@@ -52,7 +52,7 @@ export function* lookAtUnits(
   return { units: counts.reached === 0 ? 'absent' : 'well', counts }
 }
 
-/** After a failure the units must be well for this long in a row, so that a crash loop collects no time. */
+/** After a failure the units must be healthy for this long in a row, so that a crash loop collects no time. */
 const recoveryMsMax = 60_000
 
 export class SourceRecord {

@@ -1,6 +1,6 @@
-/** Decides whether a write has stood: all readers have had it for a time, and its units were well (docs/promotion.md). */
+/** Decides whether a write has stood: all readers have had it for a time, and its units were healthy (docs/promotion.md). */
 import { clockPath, hasFeature } from '../../approval/bodies/features.js'
-import type { UnitRecord } from '../../approval/bodies/tally.js'
+import type { UnitRecord } from '../../approval/unit-record.js'
 import { later } from '../../approval/forms/duration.js'
 import { findSourceTerms, type SourceTerms } from '../../approval/rules/promotion.js'
 import type { Ms, Path, Revision } from '../../approval/types.js'

@@ -22,8 +22,8 @@ import {
   rule,
   type ProposeFields,
 } from './harness.js'
-import { promotionStories } from './promotion-stories.js'
 import { approved, everybody, stages, undoable, undoing } from './required-rollouts.js'
+import { reported, stood, tally } from './tallies.js'
 
 export function authorityHarness(level: number): AuditHarness {
   const humans = ['alice', 'bob', 'carol', 'dave']
@@ -158,7 +158,7 @@ const ownPlan = (path: string): Fields => ({
   rollback: { plan: 'ops', ops: [{ action: 'put', path, value: 3 }] },
 })
 
-export interface Story {
+interface Story {
   readonly name: string
   readonly run: (scene: Scene) => Json
   readonly at14: Json
@@ -648,10 +648,53 @@ const effects: readonly Story[] = [
   },
 ]
 
+function promotingPolicy(scene: Scene, more: Partial<Rule['promote']> = {}): Json {
+  const promote = { from: scene.at('try/'), to: scene.at('live/'), stood: '1h', ...more }
+  return json(
+    policy(
+      rule('try', [scene.at('try/**')], reported),
+      rule('live', [scene.at('live/**')], { promote }),
+    ),
+  )
+}
+
+const promotions: readonly Story[] = [
+  {
+    name: 'a value stands only while its units are well',
+    run(scene) {
+      const { harness } = scene
+      scene.document('policies', promotingPolicy(scene))
+      const source = scene.set({ 'try/a': 1 })
+      const changeId = scene.set({ 'live/a': 1 })
+      return (['unwell', 'well'] as const).map((units) => {
+        harness.tick(hour)
+        for (const node of [1, 2]) tally(harness, node, source, stood(harness, source, hour, units))
+        return harness.state(changeId)
+      })
+    },
+    at14: ['ACTIVE', 'ACTIVE'],
+    at15: ['APPROVED', 'ACTIVE'],
+  },
+  {
+    name: 'an excepted value needs no promotion, unless it can pass for a promoted one',
+    run(scene) {
+      const document = promotingPolicy(scene, { except: [scene.at('live/db')] })
+      const set = { [`/sys/policies/${scene.name}`]: document }
+      const first = outcome(scene.harness.propose({ by: 'alice', set }))
+      if (first !== 'OPEN') return first
+      scene.document('policies', document)
+      scene.set({ 'try/DB_PORT': 1 })
+      return ['main', { port: 2 }].map((value) => scene.propose({ 'live/db': value }))
+    },
+    at14: 'BODY_INVALID',
+    at15: ['OPEN', 'NOT_PROMOTED'],
+  },
+]
+
 export const authorityStories: readonly Story[] = [
   ...emergencies,
   ...grants,
   ...messages,
   ...effects,
-  ...promotionStories,
+  ...promotions,
 ]

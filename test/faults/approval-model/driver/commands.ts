@@ -160,7 +160,12 @@ function statementFields(cluster: Cluster, statement: Statement, attach: Attach)
     case 'comment':
       return { ...revision, seq: index, commentDigest: attach(remark) }
     case 'stage':
-      return { ...content, seq: index, action, withoutReports: statement.withoutReports }
+      return {
+        ...content,
+        seq: index,
+        action,
+        ...(statement.withoutReports !== undefined && { withoutReports: statement.withoutReports }),
+      }
     case 'ack':
       return { seen: genesisHead }
     case 'risk':
