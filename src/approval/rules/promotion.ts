@@ -81,7 +81,7 @@ export function promotionsFrom(
   })
 }
 
-/** By which units the values of a change are judged before they are promoted. */
+/** By which units the values of a change are evaluated before they are promoted. */
 export interface SourceTerms {
   /** The paths of the change from which rules promote. */
   readonly paths: readonly Path[]

@@ -185,7 +185,7 @@ function mayLackPromotion(sides: Comparison): boolean {
   const { around, now, then } = sides
   const { rules } = then.context.reader.binding(then.row)
   if (!rules.some(({ rule }) => rule.promote) || !isPromotionUnknown(then, around)) return false
-  // The cluster itself has judged a change that was activated under today's rules.
+  // The cluster itself has checked a change that was activated under today's rules.
   const { rulesDigest } = around.change.activation ?? around.change
   const isJudged = rulesDigest === around.change.rulesDigest && isPromotionUnknown(now, around)
   return !isJudged || isEdited(sides, 'promote')
