@@ -154,6 +154,7 @@ export { checkRulesSatisfiable } from './rules/satisfiable.js'
 // Deadlines, windows, and whether a decision counts.
 export {
   appliedByDefault,
+  combineReports,
   decideGrantTerms,
   type GrantRule,
   type ReportTerms,

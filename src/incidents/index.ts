@@ -21,8 +21,10 @@ export type { StandsIn } from './units/entries.js'
 export { countingReporters, membersOf } from './units/reporters.js'
 export { UnitRegistry, type RegistryOptions, type Taken } from './units/registry.js'
 export { relayCycleMs, reportClockSkewMsMax } from './units/limits.js'
-export { countsAgainst, type History } from './units/blame.js'
+export { countsAgainst, suspectsOf, type History } from './units/blame.js'
 export { recoveryOf, settled, survivorsOf } from './units/recovery.js'
+export type { SignalProblem } from './units/stage-wait.js'
+export { findStageWarnings } from './units/stage-warnings.js'
 export { standingsOf, stragglerOf } from './units/standing.js'
 export {
   countsOf,

@@ -70,7 +70,7 @@ export function combineTerms(
   }
 }
 
-function combineReports(rules: readonly EffectiveRule[]): Pick<Terms, 'reports'> {
+export function combineReports(rules: readonly EffectiveRule[]): Pick<Terms, 'reports'> {
   const asked = rules.flatMap(({ rule }) => rule.bake?.reports ?? [])
   if (asked.length === 0) return {}
   const applied = Math.max(...asked.map((one) => one.applied ?? appliedByDefault))

@@ -8,7 +8,14 @@ import { shortId } from '../../base/short-id.js'
 import { parseTime, timeText } from '../../base/time-text.js'
 import { adoptionIfKnown } from '../../client/changes/index.js'
 import type { CountersignClient } from '../../client/index.js'
-import { plainWords, recoveredText, waitsFor, waitsForText } from '../../client/review/index.js'
+import {
+  isExplainedByUnits,
+  nextStepTexts,
+  plainWords,
+  recoveredText,
+  waitsFor,
+  waitsForText,
+} from '../../client/review/index.js'
 import type { Adoption } from '../../incidents/index.js'
 import { explain } from '../failure-text.js'
 import { createOutput, type Output } from '../output.js'
@@ -110,6 +117,7 @@ class Wait {
   readonly #id: string
   /** Progress is printed even with `--json`, as that of `gate` is. */
   readonly #log: Output
+  readonly #advised = new Set<string>()
   #said = { text: '', atMs: 0 }
 
   constructor(context: Context, awaited: Awaited) {
@@ -130,6 +138,7 @@ class Wait {
       const leftMs = endMs - performance.now()
       if (leftMs <= 0) throw isError ? found : this.#timedOut(found)
       this.#say(isError ? `${escapeLine(explain(found).message)} Trying again.` : this.#text(found))
+      if (!isError) this.#advise(found)
       await delay(Math.min(pause, leftMs), undefined, { signal }).catch(() => undefined)
     }
   }
@@ -159,10 +168,11 @@ class Wait {
     const { rollout, explanation } = change
     const sentence = adoptionSentence(adoption, this.#context.session.environment.wallMs())
     if (rollout === undefined || ['everywhere', 'ended'].includes(rollout.state)) return sentence
-    const holds = explanation.blocked.map(({ message }) => escapeLine(plainWords(message)))
+    const lack = waitsForText(adoption)
+    const hold = explanation.blocked.find((one) => lack === undefined || !isExplainedByUnits(one))
     const stage = `stage ${rollout.stage + 1} of ${rollout.stages}`
-    const lack = rollout.state === 'paused' ? undefined : waitsForText(adoption)
-    const why = lack === undefined ? holds[0] : `Waiting: ${lack}`
+    const why =
+      hold === undefined ? lack && `Waiting: ${lack}` : escapeLine(plainWords(hold.message))
     return [`${stage}: ${sentence}`, why ?? []].flat().join('. ')
   }
 
@@ -174,6 +184,14 @@ class Wait {
     this.#said = { text, atMs }
     if (environment.stderr.isTerminal) this.#log.progress(`${this.#id}  ${text}`)
     else this.#log.note(`${timeText(atMs)}  ${this.#id}  ${text}`)
+  }
+
+  /** Says each way on once, so that nobody waits to the end for what only people can do. */
+  #advise({ adoption }: Standing): void {
+    for (const step of nextStepTexts(adoption)) {
+      if (!this.#advised.has(step)) this.#log.note(step)
+      this.#advised.add(step)
+    }
   }
 
   async #succeed(adoption: Adoption): Promise<Adoption> {
@@ -211,6 +229,8 @@ class Wait {
     const isRollback = this.#awaited.of === 'rollback'
     if (!isRollback && change.rollout?.state === 'paused')
       return `To let it go on: countersign stage resume ${this.#id}`
+    const steps = nextStepTexts(adoption)
+    if (steps.length > 0) return steps.map((step) => step.replace(/\.$/, '')).join('. ')
     return adoption?.units === 0
       ? 'Have the units that read its paths report: see docs/rollouts.md#reports-of-units.'
       : `Wait longer: countersign ${isRollback ? 'incident ' : ''}show ${this.#id} --wait 10m`

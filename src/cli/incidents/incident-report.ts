@@ -2,6 +2,7 @@ import { unitReportsTrigger } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
   adoptionText,
+  nextStepTexts,
   measuredText,
   plainWords,
   recoveredText,
@@ -82,6 +83,7 @@ function progressFacts(incident: ShownIncident): (readonly [name: string, text: 
     ['Recovered', awaitsRecovery === true ? 'not yet' : recoveredText(incident)],
     ['Running', incident.keepsRunning],
     ['Units', adoption && adoptionText(adoption, timeText)],
+    ...nextStepTexts(adoption).map((text) => ['Next', text] as const),
   ] as const
   return facts.flatMap(([name, text]) => (text === undefined ? [] : [[name, text] as const]))
 }

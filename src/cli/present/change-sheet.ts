@@ -2,6 +2,7 @@ import { isOpen, restoreId } from '../../approval/index.js'
 import { keepsRunningText } from '../../describe/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
+  nextStepTexts,
   revokedKeyText,
   rulesText,
   stoodSentences,
@@ -26,7 +27,7 @@ import { fact, reviewLines, type DecisionWord } from './review.js'
 import { diffLines, namesOf } from './diff.js'
 import { sourceLines } from './release.js'
 import { riskLines } from './risk.js'
-import { rolloutLines, rollbackLines, ungrantedPlanLines } from './rollout.js'
+import { rolloutLines, rollbackLines, stageWarningLines, ungrantedPlanLines } from './rollout.js'
 import { sinceLines } from './since-revision.js'
 
 interface Options {
@@ -59,7 +60,8 @@ export function decisionSheet(found: OpenChange & UnitsOfChange, options: Option
           `${style.yellow('warning')}: ${movedText(moved)} The diff above is against the values that it was proposed on.`,
         ],
     ratificationLines(change, { style, nowMs }),
-    rolloutLines(change, { style, nowMs }),
+    rolloutLines(change, { style, nowMs, adoption: found.adoption }),
+    stageWarningLines(change, style),
     ungrantedPlanLines(reviewed.body, change.wayBack, style),
     // After a rejection, "To undo this" would seem to mean the rejection.
     options.word === 'reject' ? [] : rollbackLines(change.wayBack, { style, nowMs, isStaged }),
@@ -145,7 +147,8 @@ export function wholeChangeLines(
     open ? [] : checkSection(change, { style, nowMs }),
     objectionLines(found, style),
     ratificationLines(change, { style, nowMs }),
-    rolloutLines(change, { style, nowMs }),
+    rolloutLines(change, { style, nowMs, adoption: found.adoption }),
+    stageWarningLines(change, style),
     rollback,
     titled('Decisions', decisionLines(change, style)),
     conversationLines(change, style),
@@ -176,6 +179,7 @@ function unitLines({ adoption, recovered }: UnitsOfChange, style: Style, nowMs: 
     ...recovery,
     ...fact('units', adoptionLine(adoption, { style, nowMs })),
     ...(waitsFor === undefined ? [] : fact('waiting', waitsFor)),
+    ...nextStepTexts(adoption).flatMap((text, at) => fact(at === 0 ? 'next' : '', text)),
     ...titled('', stragglerLines(adoption.stragglers)),
   ]
 }

@@ -3,6 +3,7 @@ import type { Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
   describeRollback,
+  isExplainedByUnits,
   plainText,
   plainWords,
   renderPhrase,
@@ -12,6 +13,7 @@ import {
   waiverNeedsText,
   type Phrase,
 } from '../../client/review/index.js'
+import type { Adoption } from '../../incidents/index.js'
 import type {
   ChangeView,
   EntryRollout,
@@ -50,7 +52,7 @@ export function pendingRolloutText(rollout: EntryRollout, has: number): string {
 /** Renders each stage and what blocks the next. `reviewLines` shows a rollout that has not started. */
 export function rolloutLines(
   change: Pick<ChangeView, 'rollout' | 'explanation' | 'waiver'>,
-  options: Options,
+  options: Options & { readonly adoption?: Adoption | undefined },
 ): string[] {
   const { rollout, explanation, waiver } = change
   if (rollout === undefined || rollout.state === 'planned') return []
@@ -62,6 +64,7 @@ export function rolloutLines(
   // Every stage with reports waits for them, so that is no hold until its time is over.
   const usual = state === 'running' ? holds.find(isAboutReports) : undefined
   const isUncertain = usual !== undefined && (rollout.until ?? 0) > options.nowMs
+  const unexplained = holds.filter((hold) => !(options.adoption && isExplainedByUnits(hold)))
   const waiving = waiver?.floor.have === 0 ? undefined : waiverNeedsText(change)
   const selected = selectionText(rollout)
   return [
@@ -76,7 +79,7 @@ export function rolloutLines(
     }),
     ...(selected === undefined ? [] : [`  selected units: ${selected}`]),
     ...(paused === undefined || isOver ? [] : [`  ${style.yellow(pauseText(paused, options))}`]),
-    ...holds.map((hold) => {
+    ...unexplained.map((hold) => {
       const text = escapeLine(plainWords(hold.message))
       return hold === usual
         ? `  ${text}`
@@ -133,6 +136,15 @@ function pauseText(
 
 function names(people: readonly string[]): string {
   return people.map(escapeLine).join(', ')
+}
+
+export function stageWarningLines(
+  view: Pick<ChangeView, 'stageWarnings'> | undefined,
+  style: Style,
+): string[] {
+  return (view?.stageWarnings ?? []).map(
+    (text) => `${style.yellow('warning')}: ${escapeLine(text)}`,
+  )
 }
 
 export function ungrantedPlanLines(

@@ -1,4 +1,5 @@
 /** Answers "is it live?" in words, the same for the terminal, the page and MCP. All results are escaped. */
+import type { Refusal } from '../../base/errors.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import type { Adoption, Straggler } from '../../incidents/index.js'
 import type { ChangeView } from '../../queries/index.js'
@@ -31,10 +32,17 @@ export function adoptionText(adoption: Adoption, timeText: TimeText): string {
     const count = states[state] ?? 0
     return count === 0 ? [] : groupText(state, count, named.get(state) ?? [], timeText)
   })
-  return [countText(adoption), ...parts, ...(seemsComplete(adoption) ? [notFinal] : [])].join('; ')
+  return [
+    countText(adoption),
+    ...parts,
+    ...(seemsComplete(adoption) ? [notFinal[adoption.of]] : []),
+  ].join('; ')
 }
 
-const notFinal = 'more stages or reports may follow'
+const notFinal = {
+  change: 'more stages or reports may follow',
+  rollback: 'not yet known to stay well',
+}
 
 /** All known units may have a change before its last stage, or before a node that has just started knows them all. */
 function seemsComplete({ of, units, reached, applied, isComplete }: Adoption): boolean {
@@ -82,6 +90,15 @@ export function stragglerStateText(state: string): string {
 /** Returns what the current stage lacks, or undefined if it does not wait for reports. */
 export function waitsForText({ waitsFor }: Adoption): string | undefined {
   return waitsFor === undefined ? undefined : escapeLine(waitsFor)
+}
+
+export function nextStepTexts(adoption: Adoption | undefined): readonly string[] {
+  return (adoption?.nextSteps ?? []).map(escapeLine)
+}
+
+/** True for the hold that only counts the nodes which have passed a stage. The units' answer has the reason. */
+export function isExplainedByUnits({ details }: Refusal): boolean {
+  return details?.['waitsFor'] === 'reports' && details['detectors'] === undefined
 }
 
 /** Returns false if no unit is known and no rule asks for reports, so that clusters without them read nothing of them. */

@@ -39,6 +39,8 @@ export {
 } from './risk-texts.js'
 export {
   adoptionText,
+  isExplainedByUnits,
+  nextStepTexts,
   isWorthShowing,
   livenessOf,
   stragglerStateText,

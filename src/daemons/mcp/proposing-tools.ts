@@ -244,6 +244,7 @@ export function proposingTools(
       ...(message.body.stages && {
         stages: message.body.stages.map((stage) => `${stageText(stage)} for ${stage.bake}`),
       }),
+      ...definedFields({ stageWarnings: value.stageWarnings }),
       ...(explanation && seatsOf(explanation)),
       risk: previewedRisk(risk),
     }

@@ -5,19 +5,16 @@ import { compareCodeUnits } from '../../signing/index.js'
 import type { History } from './blame.js'
 import { Reach, type DeliveredChange } from './reach.js'
 import { isSettling, survivorsOf } from './recovery.js'
-import type { Reporter } from './reporters.js'
+import { explainWait, type StageTerms } from './stage-wait.js'
 import { standingsOf, stragglerOf, type Standing } from './standing.js'
 import type { Adoption, KnownUnit, Straggler } from './types.js'
-import { countsOf, lackOf, lacksUnit, reportersOf, type Criteria } from './verdicts.js'
+import { countsOf, reportersOf } from './verdicts.js'
 
 export interface AdoptionOptions {
   /** False while the node does not know all units yet, as after its start. */
   readonly isViewComplete: boolean
   /** Set if the change's stages wait for reports. */
-  readonly reports?: {
-    readonly applied: number
-    readonly counts: (reporter: Reporter) => boolean
-  }
+  readonly reports?: StageTerms
 }
 
 const unheard: readonly Standing['state'][] = ['silent', 'unknown', 'unreporting']
@@ -48,7 +45,6 @@ export function* adoptionOf(
   )
   const isRollingOut =
     rolledBackAt === undefined && delivery.moves.length < (delivery.stages?.length ?? 1)
-  const waitsFor = isRollingOut ? waitOf({ delivery, history }, readers, options) : null
   const isEverywhere =
     present.length > 0 &&
     counts.applied === counts.reached &&
@@ -61,7 +57,9 @@ export function* adoptionOf(
     states: Object.fromEntries([...byState].map(([state, { length }]) => [state, length])),
     stragglers: statesInOrder.flatMap((state) => firstOf(byState.get(state) ?? [])),
     isComplete: options.isViewComplete && !isRollingOut && isEverywhere,
-    ...(waitsFor !== null && { waitsFor }),
+    ...(isRollingOut &&
+      options.reports &&
+      explainWait({ delivery, history }, readers, options.reports)),
   }
 }
 
@@ -75,35 +73,6 @@ function withoutRepeats(readers: readonly Standing[]): readonly Standing[] {
     seen.add(key)
     return true
   })
-}
-
-function waitOf(
-  { delivery, history }: Pick<Criteria, 'delivery' | 'history'>,
-  readers: readonly Standing[],
-  { reports }: AdoptionOptions,
-): string | null {
-  if (reports === undefined) return null
-  const criteria = { delivery, applied: reports.applied, history }
-  const reporters = reportersOf(readers, reports.counts, criteria)
-  const lack = lackOf(reporters, criteria)
-  if (lack === null)
-    return 'its units have applied it, and must stay healthy for the time of the stage'
-  if (!lacksUnit(reporters, delivery)) return lack
-  // The test reads documents, so it runs once for each reporter.
-  const heard = groupedBy(
-    readers.filter(({ unit }) => unit.presence === 'reporting'),
-    ({ unit }) => `${unit.signer} ${unit.person}`,
-  )
-  const uncounted = [...heard.values()]
-    .flatMap(([first]) => first?.unit ?? [])
-    .find((unit) => !reports.counts(unit))
-  return uncounted === undefined ? lack : `${lack}; ${whyUncounted(uncounted, reports.counts)}`
-}
-
-function whyUncounted({ signer, person }: Reporter, counts: (one: Reporter) => boolean): string {
-  return counts({ signer: person, person })
-    ? `${signer} reports for ${person}, and is not in bake.reports.relays`
-    : `${person} is not in bake.reports.from`
 }
 
 const statesInOrder: readonly Straggler['state'][] = [

@@ -116,6 +116,7 @@ export function knownOf(entry: Entry): KnownUnit {
     presence: state === 'alive' || state === 'silent' ? 'reporting' : state,
     ...(problem !== undefined && { problem }),
     ...(trouble !== undefined && { trouble }),
+    ...(run.follows !== undefined && { follows: run.follows }),
     ...(run.stops.length > 0 && { stops: run.stops }),
     ...(run.service.isSettling(entry) && { isSettling: true }),
   }

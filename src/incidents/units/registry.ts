@@ -17,6 +17,7 @@ import {
   type StandsIn,
 } from './entries.js'
 import * as limits from './limits.js'
+import { withProcesses } from './own-labels.js'
 import { Room } from './room.js'
 import { hasNeverRun, replacedAmong, Service, serviceKeyOf } from './services.js'
 import type { KnownUnit } from './types.js'
@@ -166,14 +167,10 @@ export class UnitRegistry {
     if (entry === undefined || entry.state === 'unknown') return undefined
     const { unit, labels, reads, revision, person, problem } = knownOf(entry)
     const left = entry.state === 'left' && { presence: entry.state }
-    const report = {
-      unit,
-      ...(labels !== undefined && { labels }),
-      reads,
-      revision,
-      person,
-      ...left,
-    }
+    const report = withProcesses(
+      { unit, ...(labels !== undefined && { labels }), reads, revision, person, ...left },
+      countProcesses(this.#units.get(key) ?? [], entry.signer),
+    )
     if (problem === undefined) return report
     const { since, ...rest } = problem
     return { ...report, problem: { ...rest, forMs: Math.max(0, Math.round(now - since)) } }

@@ -46,6 +46,8 @@ export interface KnownUnit extends Reader {
   readonly stops?: readonly KnownUnit[]
   /** It follows a failed run, and has not lasted long enough to show that it is well. */
   readonly isSettling?: true
+  /** The trouble of the run before it. */
+  readonly follows?: Trouble
   /** It is gone, and a unit with another name has come. */
   readonly isReplaced?: true
   /** Set if several processes report under this name at once. */
@@ -76,4 +78,6 @@ export interface Adoption extends UnitCounts {
   readonly isComplete: boolean
   /** What the current stage lacks, as a sentence. Absent if it does not wait for reports. */
   readonly waitsFor?: string
+  /** What people can do about a stage that waits, or about units that have not recovered. It holds no text of users. */
+  readonly nextSteps?: readonly string[]
 }

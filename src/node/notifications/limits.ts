@@ -5,7 +5,7 @@ export const noticeLifeMs = 60 * 60 * 1000
 /** Time for one response. Exceeded: it is retried. */
 // Standard Webhooks recommends it: some receivers work before they answer.
 export const deliveryTimeoutMs = 15_000
-/** Time after a change was blamed, with no action. Exceeded: `incident.open`. */
+/** Time after a change was blamed, with no action; or after its rollback, with no recovery. Exceeded: `incident.open`. */
 export const patienceMs = 60_000
 /** Time that a change waits for approvals. Programs approve sooner, and need no notice. Exceeded: `approval.wanted`. */
 export const approvalPatienceMs = 5000

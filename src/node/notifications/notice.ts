@@ -2,6 +2,7 @@
 import type { Id } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { truncate } from '../../base/wording.js'
+import type { Adoption } from '../../incidents/index.js'
 import type { Json } from '../../signing/index.js'
 import type { WebhookEvent } from '../config/index.js'
 import type { ConfigReads } from '../ports/index.js'
@@ -37,6 +38,8 @@ export interface NoticeScan {
   readonly reads: ConfigReads
   readonly sources: NoticeSources
   readonly nowMs: number
+  /** What this node has heard of the units of the changes in `overdueChanges`. */
+  readonly adoptions?: ReadonlyMap<string, Adoption | undefined>
   /** True if the notice still has to be sent. Other notices are not built. */
   readonly isNew: (id: string, type: NoticeType) => boolean
 }

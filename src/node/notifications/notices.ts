@@ -5,7 +5,8 @@ import { ofChange } from './events/changes.js'
 import { ofConversation, type Conversations } from './events/conversation.js'
 import { ofIncident } from './events/incidents.js'
 import { ofUnhealthyNode } from './events/nodes.js'
-import { ofMissingReports, ofPause, ofStages } from './events/rollouts.js'
+import { ofPause, ofStages } from './events/rollouts.js'
+import { ofMissingRecovery, ofMissingReports } from './events/units.js'
 import { scannedMax } from './limits.js'
 import type { Notice, NoticeScan } from './notice.js'
 
@@ -20,7 +21,9 @@ export interface Scan extends NoticeScan {
 export function noticesIn(scan: Scan): readonly Notice[] {
   const { reads, conversations, mayRead } = scan
   return [
-    ...reads.incidents({ limit: scannedMax }).flatMap((one) => ofIncident(scan, one)),
+    ...reads
+      .incidents({ limit: scannedMax })
+      .flatMap((one) => [...ofIncident(scan, one), ...ofMissingRecovery(scan, one)]),
     ...changesIn(scan).flatMap((change) => [
       ...ofConversation(scan, change, conversations.of(reads, change, mayRead)),
       ...ofChange(scan, change),

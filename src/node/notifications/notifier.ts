@@ -4,6 +4,7 @@
  */
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
+import type { Adoption } from '../../incidents/index.js'
 import type { MachineEvent } from '../../state-machine/index.js'
 import type {
   Clock,
@@ -18,6 +19,7 @@ import type { ConfiguredWebhook } from './configured-webhooks.js'
 import { DeliveredMarks, type Marks } from './delivered.js'
 import { Delivery } from './delivery.js'
 import { Conversations } from './events/conversation.js'
+import { overdueChanges } from './events/units.js'
 import { expiryNoticeMsMax, noticesWaitingMax, touchedMax } from './limits.js'
 import type { Notice, NoticeType } from './notice.js'
 import { noticesIn } from './notices.js'
@@ -35,9 +37,18 @@ export interface NotifierOptions {
   /** Keeps the marks of delivered notices over a restart. */
   readonly disk: { readonly saved: Marks; save(marks: Marks): Promise<void> }
   readonly sources: NoticeSources
+  /** Returns what everybody may know of the units of a change. */
+  readonly adoption: (changeId: string) => Promise<Adoption | undefined>
   readonly clock: Clock
   readonly random: Random
   readonly log: Pick<Logger, 'debug' | 'info' | 'warn'>
+}
+
+/** What one scan looks at, besides the newest changes. */
+interface Due {
+  readonly nowMs: number
+  readonly changeIds: readonly string[]
+  readonly adoptions: ReadonlyMap<string, Adoption | undefined>
 }
 
 export class Notifier {
@@ -139,7 +150,7 @@ export class Notifier {
       return role === 'leader' ? gatherMs : scanEveryMs
     }
     try {
-      const notices = await this.#newNotices([...this.#touched, ...(await this.#nearDeadline())])
+      const notices = await this.#newNotices(await this.#due())
       for (const delivery of this.#deliveries) {
         delivery.age()
         for (const notice of notices) delivery.offer(notice)
@@ -154,23 +165,35 @@ export class Notifier {
   }
 
   /** Goes round all unfinished changes, a few in each scan, so that the oldest get their reminders too. */
-  async #nearDeadline(): Promise<readonly string[]> {
-    const { node, clock } = this.#options
-    const { value } = await node.read('linearizable', (reads) =>
-      reads.waiting({ limit: changesOfOneRead, after: this.#waitingAfter }),
-    )
+  async #due(): Promise<Due> {
+    const { node, clock, adoption } = this.#options
+    const touched = [...this.#touched]
+    const nowMs = clock.wallMs()
+    const { value } = await node.read('linearizable', (reads) => ({
+      ...reads.waiting({ limit: changesOfOneRead, after: this.#waitingAfter }),
+      overdue: overdueChanges(reads, nowMs),
+    }))
     this.#waitingAfter = value.next ?? 0
-    return value.changes
-      .filter(({ deadline = Infinity }) => deadline - clock.wallMs() <= expiryNoticeMsMax)
+    const nearDeadline = value.changes
+      .filter(({ deadline = Infinity }) => deadline - nowMs <= expiryNoticeMsMax)
       .map(({ changeId }) => changeId)
+    const adoptions = new Map<string, Adoption | undefined>()
+    for (const changeId of value.overdue) adoptions.set(changeId, await adoption(changeId))
+    return { nowMs, changeIds: [...touched, ...nearDeadline], adoptions }
   }
 
   /** Reads only a few whole changes at once, because a new leader may have hundreds of notices to build. */
-  async #newNotices(changeIds: readonly string[]): Promise<readonly Notice[]> {
-    const { node, clock, sources } = this.#options
+  async #newNotices({ nowMs, changeIds, adoptions }: Due): Promise<readonly Notice[]> {
+    const { node, sources } = this.#options
     const notices: Notice[] = []
     const taken = new Set<string>()
-    const fixed = { sources, others: new Set(changeIds), conversations: this.#conversations }
+    const fixed = {
+      sources,
+      nowMs,
+      adoptions,
+      others: new Set(changeIds),
+      conversations: this.#conversations,
+    }
     let read = 0
     for (;;) {
       const most = read + changesOfOneRead
@@ -183,7 +206,7 @@ export class Notifier {
       }
       // The read is linearizable, because a deposed or lagging leader must send nothing.
       const { value } = await node.read('linearizable', (reads) =>
-        noticesIn({ ...fixed, reads, nowMs: clock.wallMs(), isNew, mayRead }),
+        noticesIn({ ...fixed, reads, isNew, mayRead }),
       )
       notices.push(...value)
       if (read < most || read >= noticesWaitingMax || this.#isStopped) {

@@ -16,7 +16,8 @@ import type { Activation } from '../../state-machine/events.js'
 import { grantInForce, grantUntil } from '../../state-machine/rollback/grant.js'
 import { holdsOnDelivery } from '../../state-machine/stages/next-stage.js'
 import { deliveryAt } from '../../state-machine/stages/rollout.js'
-import { awaitedReports, selectsUnits } from '../../state-machine/stages/tallies.js'
+import { selectsUnits } from '../../state-machine/stages/tallies.js'
+import { holdForReports, isWaivable } from '../../state-machine/stages/waiver.js'
 import { tallyViews } from './rollout-view.js'
 import { isRollingOut } from '../../state-machine/state/change-index.js'
 import type { ChangeRow, TallyRow } from '../../state-machine/state/records.js'
@@ -43,6 +44,8 @@ export interface DeliveredChange {
   readonly watch: readonly Id[]
   /** The verdicts that would have an effect now. A pause, blame, a freeze or a closed window leaves none. */
   readonly wants: readonly TallyRow['verdict'][]
+  /** Set while people can let its stage pass without reports. */
+  readonly isWaivable?: boolean
   /** The tallies that count now. A node that has one here need not sign it again. */
   readonly tallies: readonly TallyView[]
   /** The paths that an emergency has overwritten during the rollout, with its revision. Later stages leave them out. */
@@ -77,6 +80,7 @@ export function deliveredChange(
     mayFreeze: grant !== undefined && reader.terms(change).freezeMs !== null,
     watch: watched.filter((name) => name !== unitReportsTrigger),
     wants: wantedVerdicts(context, change, activation),
+    ...(isRollingOut(change) && isWaivable(context, change) && { isWaivable: true }),
     tallies: tallyViews(context, change),
     ...(back && {
       rollback: { index: back.index, at: back.at, paths: back.written.map(({ path }) => path) },
@@ -143,6 +147,6 @@ function wantedVerdicts(
   if (holdsOnDelivery(context, change).length > 0) return []
   return [
     ...(selectsUnits(context, change) ? (['select'] as const) : []),
-    ...(awaitedReports(context, change) === null ? [] : (['pass'] as const)),
+    ...(holdForReports(context, change) === null ? [] : (['pass'] as const)),
   ]
 }

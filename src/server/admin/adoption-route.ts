@@ -1,10 +1,10 @@
 import type { FastifyInstance } from 'fastify'
 import type { Adoption } from '../../incidents/index.js'
 import type { ConfigCallers } from '../../node/config/index.js'
-import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
+import type { ConfigReads } from '../../node/ports/index.js'
 import { admit, readFor } from '../http/index.js'
 import { readInTurns } from '../reading/index.js'
-import { adoptionsOf } from '../reports/index.js'
+import { adoptionsOf, type Fleet } from '../reports/index.js'
 import type { ReaderOf } from './page-reader.js'
 import { changeParams } from './routes.js'
 
@@ -12,7 +12,7 @@ import { changeParams } from './routes.js'
 export function addAdoptionRoute(
   server: FastifyInstance,
   readers: { readonly of: ReaderOf; readonly callers: ConfigCallers },
-  units: UnitsPort,
+  units: Fleet,
 ): void {
   server.get<{ Params: { changeId: string } }>(
     '/changes/:changeId/adoption',

@@ -150,7 +150,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   const config = addServiceRoutes(server, options, callers)
   const admitted = options.config ?? 'loopback'
   const readers = { callers: admitted, of: pageReaders(options.node, callers, admitted) }
-  addChangeRoute(server, readers.of, readers.callers)
+  addChangeRoute(server, readers.of, readers.callers, options.units ?? noUnits)
   addAdoptionRoute(server, readers, options.units ?? noUnits)
   addDeploymentsRoute(server, readers.of, readers.callers)
   addTimelineRoutes(server, { readers, signals, clock })

@@ -5,6 +5,7 @@
  */
 import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from 'fastify'
 import { commandBytesMaxFor, limits, linesAt, type Group, type Id } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Preview } from '../../client/index.js'
 import { paced } from '../../base/pacing.js'
@@ -34,6 +35,7 @@ import type { CheckResultView, CheckView } from '../../state-machine/index.js'
 import { isNoise, type NodeReads } from '../access/index.js'
 import { admit, Encoded, fromThrown, readFor, sendJson } from '../http/index.js'
 import { changesPage, readInTurns } from '../reading/index.js'
+import { warnedChange, type Fleet } from '../reports/index.js'
 import { messageBytesMax, proposalBytesMax } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
 import type { SignedMessage } from '../../wire/index.js'
@@ -89,6 +91,7 @@ export function addChangeRoute(
   server: FastifyInstance,
   readerOf: ReaderOf,
   callers: ConfigCallers,
+  units: Fleet,
 ): void {
   server.get<{ Params: { changeId: string }; Querystring: { asker?: string } }>(
     '/changes/:changeId',
@@ -99,7 +102,7 @@ export function addChangeRoute(
       const { value } = await readInTurns(
         readerOf(request).node,
         readFor(reply),
-        (now: () => ConfigReads) => changeAnswer(now, changeId, request.query.asker),
+        (now: () => ConfigReads) => changeAnswer(now, units, changeId, request.query.asker),
       )
       return sendJson(reply, value)
     },
@@ -109,6 +112,7 @@ export function addChangeRoute(
 /** Throws UNKNOWN_CHANGE. */
 function* changeAnswer(
   now: () => ConfigReads,
+  units: Fleet,
   given: string,
   asker: Id | undefined,
 ): Steps<Omit<ChangeAnswer, 'before'> & { readonly before: Encoded }> {
@@ -117,10 +121,11 @@ function* changeAnswer(
   const change = found.length > 1 ? undefined : yield* paced(() => now().change(changeId, asker))
   if (change === undefined) throw unknownChange(given, found)
   const groups = groupsAround(now(), change, asker)
+  const warned = warnedChange(now(), units, change)
   const revision = now().status().appliedIndex
   const before = yield* entriesBefore(now, change, revision)
   yield 0
-  return { change: shown(change), before, groups, revision }
+  return { change: shown(warned), before, groups, revision }
 }
 
 /** Proposers choose the ids of their changes, so many ids may share a prefix. */
@@ -246,7 +251,10 @@ const acceptedTypes: readonly PayloadWord[] = [
 const partsMax = limits.opsMax + 2
 
 /** There is no diff here, because the page computes it from the bytes that it signs. */
-export type PreviewAnswer = Pick<Preview, 'result' | 'rules' | 'explanation' | 'wayBack' | 'risk'>
+export type PreviewAnswer = Pick<
+  Preview,
+  'result' | 'rules' | 'explanation' | 'wayBack' | 'risk' | 'stageWarnings'
+>
 
 const messageSchema = {
   body: {
@@ -284,8 +292,13 @@ export function addMessageRoutes(
     const message = await inOwnTurn(() => messageIn(request.body, ['propose']))
     await requireSigned(node, message.envelope, verifyPreview)
     const seen = await preview(message, readers.of(request).token)
-    const { result, rules, explanation, wayBack, risk } = seen
-    return { result, rules, risk, ...(explanation && { explanation }), ...(wayBack && { wayBack }) }
+    const { result, rules, risk } = seen
+    return {
+      result,
+      rules,
+      risk,
+      ...definedFields(seen, ['explanation', 'wayBack', 'stageWarnings']),
+    }
   })
 }
 

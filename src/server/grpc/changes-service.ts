@@ -3,7 +3,7 @@ import { commandBytesMaxFor, durationText, limits, type Ms } from '../../approva
 import { toBuffer } from '../../base/bytes.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
-import type { ChangeFilter, ConfigReads, NodePort } from '../../node/ports/index.js'
+import type { ChangeFilter, ConfigReads, NodePort, UnitsPort } from '../../node/ports/index.js'
 import { isSignatureLength, payloadWord, type PayloadWord } from '../../signing/index.js'
 import type { PreviewView } from '../../queries/index.js'
 import type { Command, CommandResult } from '../../state-machine/index.js'
@@ -19,6 +19,7 @@ import {
 } from '../../wire/index.js'
 import { isNoise, type NodeReads, type ReaderIdentity } from '../access/index.js'
 import { changesPage, differenceOf, readInTurns, readPaced } from '../reading/index.js'
+import { warnedChange, warnedPreview } from '../reports/index.js'
 import * as fields from './fields.js'
 import {
   IncomingRequest,
@@ -36,7 +37,7 @@ import { waitingList } from './waiting-list.js'
 const defaultLimit = 100
 
 export function changesService(
-  context: ServiceContext & { readonly submitStreamWindow: number },
+  context: ServiceContext & { readonly submitStreamWindow: number; readonly units: UnitsPort },
   node: Pick<NodePort, 'submit'>,
   reads: NodeReads,
   reader: ReaderIdentity,
@@ -70,9 +71,10 @@ export function changesService(
       const id = fields.changeId(request.changeId)
       const asker = fields.optionalId(request.asker, 'asker')
       const how = { consistency: fields.consistency(request), caller }
-      const { value, revision } = await readPaced(reads, how, (state: ConfigReads) =>
-        state.change(id, asker),
-      )
+      const { value, revision } = await readPaced(reads, how, (state: ConfigReads) => {
+        const change = state.change(id, asker)
+        return change && warnedChange(state, context.units, change)
+      })
       if (value === undefined) {
         throw new CountersignError('UNKNOWN_CHANGE', `There is no change ${id}.`, {
           details: { changeId: id },
@@ -112,7 +114,7 @@ export function changesService(
       const command = commandOf(message, allTypes)
       const how = { consistency: 'linearizable', caller } as const
       const { value, revision } = await readPaced(reads, how, (state: ConfigReads) =>
-        state.preview(command),
+        warnedPreview(state, context.units, state.preview(command), message.envelope),
       )
       // Risk analysis is expensive, so it runs only for a proposal that would be accepted.
       const risk = value.result.kind === 'accepted' ? await reads.previewRisk(command) : null

@@ -2,11 +2,11 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { isLoopback } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
-import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
+import type { ConfigReads } from '../../node/ports/index.js'
 import { configMethods } from '../../wire/index.js'
 import type { NodeReads, ReaderIdentity } from '../access/index.js'
 import { readInTurns } from '../reading/index.js'
-import { adoptionsOf, type ReportIntake } from '../reports/index.js'
+import { adoptionsOf, type Fleet, type ReportIntake } from '../reports/index.js'
 import * as fields from './fields.js'
 import { addressOf, unary, type ServiceContext } from './handlers.js'
 
@@ -18,7 +18,7 @@ export interface ReportContext extends ServiceContext {
 /** A node as one reader may see it, and its units. */
 export interface AdoptionSource {
   readonly node: NodeReads
-  readonly units: UnitsPort
+  readonly units: Fleet
 }
 
 /** An edge has no `source`. */

@@ -120,15 +120,21 @@ export function startApi(options: ApiOptions): Promise<Api> {
     node.refuseClients()
   }
   const isLeader = (): boolean => node.status().raft.role === 'leader'
+  const units = options.units ?? noUnits
   const adoptionFor = (reader: ReaderIdentity): AdoptionSource => ({
     node: nodeFor(node, reader),
-    units: options.units ?? noUnits,
+    units,
   })
   const own = { refuse, isLeader, adoptionFor, reports: options.units?.intake }
   return serve({ ...options, ...own }, node, (addService, context) => {
     const { submitStreamWindow } = context.limits
     addService(changesMethods, (reader) =>
-      changesService({ ...context, submitStreamWindow }, node, nodeFor(node, reader), reader),
+      changesService(
+        { ...context, submitStreamWindow, units },
+        node,
+        nodeFor(node, reader),
+        reader,
+      ),
     )
     addService(clusterMethods, (reader) =>
       clusterService({ ...context, refuse: neverRefuse, tickMs }, nodeFor(node, reader)),

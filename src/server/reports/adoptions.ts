@@ -8,10 +8,12 @@ import {
   Reach,
   type Adoption,
   type KnownUnit,
+  type SignalProblem,
 } from '../../incidents/index.js'
 import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
 import type { DeliveredChange } from '../../queries/index.js'
 import { adoptionsMax } from './limits.js'
+import { explainSuspects } from './suspects.js'
 
 export interface AdoptionQuery {
   readonly changeIds: readonly Hex16[]
@@ -20,8 +22,21 @@ export interface AdoptionQuery {
   readonly seesAllOf: (prefix: string) => boolean
 }
 
+/** A node's units, and what else decides about their stages and rollbacks. */
+export interface Fleet extends UnitsPort {
+  /** Returns the running rollouts and the latest changes, whoever may read them. */
+  readonly deliveries: () => readonly DeliveredChange[]
+  /** Returns those of these signals that are not good. */
+  readonly signalProblems: (names: readonly string[]) => readonly SignalProblem[]
+}
+
 /** For a node that takes no reports. */
-export const noUnits: UnitsPort = { units: () => [], isComplete: () => true }
+export const noUnits: Fleet = {
+  units: () => [],
+  isComplete: () => false,
+  deliveries: () => [],
+  signalProblems: () => [],
+}
 
 /** Remembered for the latest questions, since a `Reach` hashes the name of every unit. */
 const reaches = new WeakMap<UnitsPort, Map<Hex16, Reach>>()
@@ -49,7 +64,7 @@ function reachOf(
 /** `now` gives the state as the asker may see it. Changes that were never active are left out. */
 export function* adoptionsOf(
   now: () => ConfigReads,
-  port: UnitsPort,
+  port: Fleet,
   { changeIds, paths, seesAllOf }: AdoptionQuery,
 ): Steps<readonly Adoption[]> {
   if (changeIds.length + paths.length > adoptionsMax) {
@@ -67,16 +82,28 @@ export function* adoptionsOf(
   for (const changeId of ids) {
     const change = now().delivered(changeId)
     if (change === undefined) continue
-    const options = { isViewComplete: port.isComplete(), ...termsOf(now(), change) }
-    adoptions.push(yield* adoptionOf(reachOf(port, change), units, options))
+    const options = { isViewComplete: port.isComplete(), ...termsOf(now(), port, change) }
+    const reach = reachOf(port, change)
+    const adoption = yield* adoptionOf(reach, units, options)
+    const isUnwell = adoption.of === 'rollback' && !adoption.isComplete
+    const readers = isUnwell ? units.filter((one) => reach.isReadBy(one)) : []
+    const nextSteps = yield* explainSuspects(now, port.deliveries, readers)
+    adoptions.push(nextSteps.length === 0 ? adoption : { ...adoption, nextSteps })
     yield 0
   }
   return adoptions
 }
 
-function termsOf(reads: ConfigReads, { reports }: DeliveredChange) {
+function termsOf(
+  reads: ConfigReads,
+  port: Fleet,
+  { reports, watch, wants, isWaivable = false }: DeliveredChange,
+) {
   if (reports === undefined) return {}
-  return { reports: { applied: reports.applied, counts: countingReporters(reads, reports) } }
+  const stage = { signals: port.signalProblems(watch), isHeld: !wants.includes('pass'), isWaivable }
+  return {
+    reports: { applied: reports.applied, counts: countingReporters(reads, reports), ...stage },
+  }
 }
 
 /** A reason may quote any value that its unit reads, also outside the change. */

@@ -1,6 +1,7 @@
 /** How the reports of units reach the nodes (docs/unit-reports.md). */
-export { adoptionsOf, noUnits } from './adoptions.js'
+export { adoptionsOf, noUnits, type Fleet } from './adoptions.js'
 export { ReportIntake } from './intake.js'
 export { reportTickMs } from './listening.js'
 export { NodeReports } from './node-reports.js'
 export { ReportRelay } from './relay.js'
+export { warnedChange, warnedPreview } from './stage-warnings.js'

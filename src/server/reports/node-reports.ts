@@ -3,29 +3,20 @@ import type { Id, ReportBody } from '../../approval/index.js'
 import { paced } from '../../base/pacing.js'
 import { turns } from '../../base/turns.js'
 import type { KnownUnit, Taken } from '../../incidents/index.js'
-import type {
-  Clock,
-  PassedReports,
-  PeerReports,
-  PresentState,
-  UnitsPort,
-} from '../../node/ports/index.js'
+import type { Clock, PassedReports, PeerReports, PresentState } from '../../node/ports/index.js'
 import type { Envelope, Signer } from '../../signing/index.js'
-import type { DeliveredChange } from '../../queries/index.js'
 import { activeOwnerOf } from '../access/index.js'
-import { countStragglers } from './adoptions.js'
+import { countStragglers, type Fleet } from './adoptions.js'
 import { ReportIntake } from './intake.js'
 import { waitingReportBytesMax } from './limits.js'
 import { Listening, reportTickMs } from './listening.js'
 import { ReportRelay } from './relay.js'
 import { standsInBy } from './stands-in.js'
 
-export interface NodeReportsOptions {
+export interface NodeReportsOptions extends Pick<Fleet, 'deliveries' | 'signalProblems'> {
   readonly present: PresentState
   readonly clock: Pick<Clock, 'wallMs' | 'after'>
   readonly peers: PeerReports
-  /** Returns the running rollouts and the latest changes. */
-  readonly deliveries: () => readonly DeliveredChange[]
   /** The detector's key, with which this node relays plain reports. */
   readonly key: Signer | null
 }
@@ -42,7 +33,9 @@ interface Outgoing {
   bytes: number
 }
 
-export class NodeReports implements UnitsPort {
+export class NodeReports implements Fleet {
+  readonly deliveries: Fleet['deliveries']
+  readonly signalProblems: Fleet['signalProblems']
   readonly intake: ReportIntake
   readonly #options: NodeReportsOptions
   readonly #listening: Listening
@@ -56,6 +49,8 @@ export class NodeReports implements UnitsPort {
   constructor(options: NodeReportsOptions) {
     const { present, clock, key } = options
     this.#options = options
+    this.deliveries = options.deliveries
+    this.signalProblems = options.signalProblems
     this.#listening = new Listening(() => clock.wallMs(), { standsIn: standsInBy(present, clock) })
     this.#relay = new ReportRelay({
       clusterId: () => present.clusterId(),

@@ -1,9 +1,13 @@
+import { turns } from '../../base/turns.js'
 import { escapeLine } from '../../client/review/index.js'
+import type { Adoption } from '../../incidents/index.js'
 import type { NoticeSources } from '../../node/index.js'
+import type { ConfigReads } from '../../node/ports/index.js'
 import { isSuspect } from '../../risk/index.js'
 import type { FirstWrites } from '../../queries/index.js'
 import { publicReads } from '../access/index.js'
 import { differenceOf } from '../reading/index.js'
+import { adoptionsOf, type Fleet } from '../reports/index.js'
 
 /** A webhook sees what a reader without a token sees, in the words of the command line and the page. */
 export const noticeSources: NoticeSources = {
@@ -21,4 +25,20 @@ function hasPlainSecret({ writes }: FirstWrites): boolean {
       (side) => side?.kind === 'value' && isSuspect({ path, value: side.value }),
     ),
   )
+}
+
+/** Nobody knows who reads a channel. So a restricted change gives only its counts, and no other names one. */
+export async function publicAdoption(
+  reads: ConfigReads,
+  units: Fleet,
+  changeId: string,
+): Promise<Adoption | undefined> {
+  const query = { changeIds: [changeId], paths: [], seesAllOf: () => false }
+  const isOpen = reads.filterFor(null).seesChange(changeId)
+  const [adoption] = await turns.run(
+    adoptionsOf(() => (isOpen ? publicReads(reads) : reads), units, query),
+  )
+  if (isOpen || adoption === undefined) return adoption
+  const { waitsFor: _why, nextSteps: _steps, ...counts } = adoption
+  return { ...counts, stragglers: [] }
 }

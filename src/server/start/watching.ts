@@ -1,5 +1,6 @@
 import { durationMs } from '../../approval/index.js'
 import { turns } from '../../base/turns.js'
+import type { SignalProblem } from '../../incidents/index.js'
 import {
   Healer,
   inRounds,
@@ -15,10 +16,10 @@ import {
   UnitResponder,
 } from '../../node/index.js'
 import type { OpenedStores } from '../../storage/index.js'
-import { NodeReports, reportTickMs } from '../reports/index.js'
+import { NodeReports, reportTickMs, type Fleet } from '../reports/index.js'
 import type { Engine } from './engine.js'
 import { keepDelivered, readDelivered } from '../../storage/index.js'
-import { noticeSources } from './notice-sources.js'
+import { noticeSources, publicAdoption } from './notice-sources.js'
 import { partLog, type NodeParts } from './parts.js'
 import type { StopOrder } from '../stop-order.js'
 
@@ -43,6 +44,14 @@ export async function startWatching(
   stopOrder.set('signals', signals)
   await signals.start()
 
+  let responder: Responder | null = null
+  const units = await startUnits(
+    parts,
+    engine,
+    (names) => findSignalProblems(names, signals, responder),
+    stopOrder,
+  )
+
   const notifier = new Notifier({
     ...ports,
     webhooks,
@@ -52,6 +61,7 @@ export async function startWatching(
       save: (marks) => keepDelivered(config.dataDirectory, marks),
     },
     sources: noticeSources,
+    adoption: (changeId) => publicAdoption(machine.reads, units, changeId),
   })
   stopOrder.set('notifier', notifier)
   notifier.start()
@@ -66,14 +76,30 @@ export async function startWatching(
   stopOrder.set('replacedNodes', replacedNodes)
   replacedNodes.start()
 
-  const units = await startUnits(parts, engine, stopOrder)
-  const responder = await startDetector(parts, engine, { signals, units }, stopOrder)
+  responder = await startDetector(parts, engine, { signals, units }, stopOrder)
   return { signals, notifier, units, responder }
+}
+
+function findSignalProblems(
+  names: readonly string[],
+  signals: Signals,
+  responder: Responder | null,
+): readonly SignalProblem[] {
+  const known = names.length === 0 ? [] : signals.list()
+  return names.flatMap((name): SignalProblem[] => {
+    const { state, alert } = known.find((one) => one.name === name) ?? {}
+    if (state !== 'fresh' && state !== 'partial') return [{ name, problem: 'has no data' }]
+    // Only a detector compares the units of a stage with the others.
+    const isBad =
+      alert !== undefined || responder?.facts().bad.some(({ signal }) => signal === name)
+    return isBad === true ? [{ name, problem: 'is bad' }] : []
+  })
 }
 
 async function startUnits(
   { config }: NodeParts,
   { node, machine }: Engine,
+  signalProblems: Fleet['signalProblems'],
   stopOrder: StopOrder,
 ): Promise<NodeReports> {
   const units = new NodeReports({
@@ -81,6 +107,7 @@ async function startUnits(
     clock: node.clock,
     peers: node.peerReports,
     deliveries: () => machine.reads.deliveries(),
+    signalProblems,
     key: await readServiceKey(config, 'detector'),
   })
   const endRounds = inRounds(node.clock, reportTickMs, () => void units.tick())

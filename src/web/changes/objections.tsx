@@ -1,5 +1,5 @@
 import { earlierObjections, type ObjectionSource } from '../../client/in-browser.js'
-import { revokedKeyText } from '../../client/review/index.js'
+import { escapeLine, revokedKeyText } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'
@@ -25,6 +25,11 @@ export function Objections({ shown }: { readonly shown: OpenedChange }) {
   return (
     <>
       {revoked !== undefined && <Notice tone="warn">{revoked}</Notice>}
+      {shown.change.stageWarnings?.map((text) => (
+        <Notice key={text} tone="warn">
+          {escapeLine(text)}
+        </Notice>
+      ))}
       <EarlierObjections shown={shown} />
     </>
   )

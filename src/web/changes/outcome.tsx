@@ -4,6 +4,7 @@ import { keepsRunningText } from '../../describe/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import {
   escapeLine,
+  isExplainedByUnits,
   plainWords,
   selectionText,
   stageText,
@@ -74,6 +75,7 @@ function Rollout({
 }) {
   const { state, stage, plan, asked } = rollout
   const isOver = state === 'everywhere' || state === 'ended'
+  const holds = change.explanation.blocked.filter((hold) => !isExplainedByUnits(hold))
   const selected = selectionText(rollout)
   return (
     <>
@@ -90,7 +92,7 @@ function Rollout({
         ))}
       </ol>
       {selected !== undefined && <p>Selected units: {selected}</p>}
-      {!isOver && <Obstacles change={change} obstacles={change.explanation.blocked} />}
+      {!isOver && <Obstacles change={change} obstacles={holds} />}
       {change.waiver !== undefined && <p>{waiverNeedsText(change)}</p>}
       {asked.length > 0 && (
         <p>

@@ -5,6 +5,7 @@ import {
   escapeLine,
   isWorthShowing,
   livenessOf,
+  nextStepTexts,
   stragglerStateText,
   waitsForText,
   type Liveness,
@@ -49,6 +50,9 @@ export function Units({
         {adoptionText(adoption, shortTimeText)}
       </p>
       {waitsFor !== undefined && <p class="quiet">This stage: {waitsFor}</p>}
+      {nextStepTexts(adoption).map((text) => (
+        <p key={text}>{text}</p>
+      ))}
       <Stragglers label="Units without the values" of={adoption.stragglers} />
     </Panel>
   )

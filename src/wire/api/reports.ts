@@ -94,6 +94,7 @@ const adoption = message(() => v1.Adoption, {
   ),
   complete: as('isComplete', flag),
   waitsFor: optional(text),
+  nextSteps: optional(list(text)),
 }) satisfies Converts<Adoption>
 
 export const reportMethods = {

@@ -93,6 +93,13 @@ await t.test('a wait that ends says who is missing, and no reports are not "live
   t.equal((await cs(`show ${id} --wait soon`)).exit, 2)
 })
 
+await t.test('show and a wait give the way on, once', async (t) => {
+  const stuck = { ...partly, nextSteps: ['Start\u001b a unit.'] }
+  t.match((await cs(`show ${id}`, stuck)).stdout, '  next        Start\\u{1b} a unit.\n')
+  const { stderr } = await cs(`show ${id} --wait 1d`, stuck, stuck, adoption(3))
+  t.equal(stderr.match(/ a unit/g)?.length, 1)
+})
+
 await t.test('signing commands wait, and --json stays one line', async (t) => {
   const { error } = (await cs('propose --as alice --title x --set /prod/b=1 --wait 0 --json')).json
   t.match(error, { code: 'NOT_LIVE', details: { state: 'OPEN' } })

@@ -28,6 +28,7 @@ async function reporting(t: Test) {
     clock: { wallMs, after: () => () => undefined },
     peers: { ids: () => [], send: () => true, listen: () => undefined },
     key: null,
+    signalProblems: () => [],
     deliveries: () => [],
   })
   const api = await startApi({ node, units, listen: '127.0.0.1:0', tls: 'plaintext' })

@@ -28,6 +28,7 @@ import { json, minute, second } from '../../support/state-machine/harness.js'
 import { ManualClock, startMs } from '../../support/manual-clock.js'
 import { receiver, secret, type Received, type Receiver } from './receiver.js'
 import { noPeers, noticesOf } from './scan.js'
+import { adoption } from '../../support/adoptions.js'
 
 type StateMachineHarness = ReturnType<typeof watchedHarness>
 
@@ -87,6 +88,8 @@ class Told {
       },
     }
     this.notifier = new Notifier({
+      adoption: () =>
+        Promise.resolve(adoption(0, [], { waitsFor: 'the watched signal lag has no data' })),
       node: node as unknown as NotifierOptions['node'],
       webhooks: [
         {
@@ -388,7 +391,12 @@ await t.test('people hear once of each stage that waits too long for reports', a
   harness.tick(6 * minute)
   await told.until(() => told.facts?.taken === 2, 10 * second)
   t.match(hook.received, [
-    { body: { text: /still waits for reports of units in stage 1 of 3/, data: { changeId } } },
+    {
+      body: {
+        text: /still waits in stage 1 of 3: the watched signal lag has no data/,
+        data: { changeId },
+      },
+    },
     { body: { type: 'rollout.overdue', data: { stage: 1, stages: 3 } } },
   ])
   await told.notifier.stop()

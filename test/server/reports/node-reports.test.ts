@@ -47,6 +47,7 @@ function twoNodes() {
   const start = (id: string, other: string): NodeReports =>
     new NodeReports({
       ...{ present, clock, key: id === 'a' ? signerOf('alice') : null },
+      signalProblems: () => [],
       deliveries: () => harness.machine.reads.deliveries(),
       peers: {
         ids: () => [other],

@@ -1,6 +1,4 @@
-import { shortId } from '../../../base/short-id.js'
 import type { LiveChange, RunningRollout } from '../../../queries/index.js'
-import { noticeLifeMs, reportsPatienceMs } from '../limits.js'
 import { changeNotice, type Notice, type NoticeScan } from '../notice.js'
 import { say } from '../phrase.js'
 
@@ -33,23 +31,5 @@ export function ofPause(
     sentence: say`${name} is paused ${why}. It reaches no more readers until it is resumed.`,
     data: { stage, stages },
     to: authors.filter((author) => !by.includes(author)),
-  }))
-}
-
-export function ofMissingReports(
-  scan: NoticeScan,
-  { changeId, stage, stages, until = Infinity }: RunningRollout,
-): readonly Notice[] {
-  const at = until + reportsPatienceMs
-  if (at > scan.nowMs || at < scan.nowMs - noticeLifeMs) return []
-  const change = scan.reads.change(changeId, undefined, 'latest')
-  const holds = change?.explanation.blocked ?? []
-  if (!holds.some(({ details }) => details?.['waitsFor'] === 'reports')) return []
-  const index = change?.rollout?.moves.at(-1)?.index ?? 0
-  const event = { changeId, at, index, key: `${changeId}-${stage}` }
-  return changeNotice(scan, { ...event, type: 'rollout.overdue' }, (name, { authors }) => ({
-    sentence: say`${name} still waits for reports of units in stage ${stage + 1} of ${stages}. Run "countersign show ${shortId(changeId)}" to see which.`,
-    data: { stage, stages },
-    to: authors,
   }))
 }

@@ -1,0 +1,119 @@
+/** Says why the current stage of a change has not passed, and what people can do about it. */
+import { groupedBy } from '../../base/grouped-by.js'
+import { shortId } from '../../base/short-id.js'
+import { isOnlySignalled } from './own-labels.js'
+import type { Reporter } from './reporters.js'
+import { someOf } from './stage-warnings.js'
+import type { Standing } from './standing.js'
+import type { Adoption } from './types.js'
+import {
+  isEvidence,
+  lackOf,
+  lacksUnit,
+  reportersOf,
+  type Criteria,
+  type Reporters,
+} from './verdicts.js'
+
+export interface SignalProblem {
+  readonly name: string
+  readonly problem: 'has no data' | 'is bad'
+}
+
+export interface StageTerms {
+  readonly applied: number
+  readonly counts: (reporter: Reporter) => boolean
+  /** The watched signals that are not good. */
+  readonly signals?: readonly SignalProblem[]
+  /** True if no report would move it now, as in a pause or a freeze. */
+  readonly isHeld?: boolean
+  /** True if people can let it pass without reports now. */
+  readonly isWaivable?: boolean
+}
+
+interface Reason {
+  readonly why: string
+  readonly remedy?: string
+}
+
+export function explainWait(
+  { delivery, history }: Pick<Criteria, 'delivery' | 'history'>,
+  readers: readonly Standing[],
+  { applied, counts, signals = [], isHeld = false, isWaivable = false }: StageTerms,
+): Pick<Adoption, 'waitsFor' | 'nextSteps'> {
+  const criteria = { delivery, applied, history }
+  const reporters = reportersOf(readers, counts, criteria)
+  const reasons = [
+    ...(isHeld ? [] : reasonsOfUnits(readers, reporters, counts, criteria)),
+    ...signals.map(({ name, problem }) => ({
+      why: `the watched signal ${name} ${problem}`,
+      remedy: 'To see the signals and their sources: countersign signal list',
+    })),
+  ]
+  if (reasons.length === 0) {
+    return isHeld
+      ? {}
+      : { waitsFor: 'its units have applied it, and must stay healthy for the time of the stage' }
+  }
+  const id = shortId(delivery.changeId)
+  const nextSteps = [...new Set(reasons.flatMap(({ remedy }) => remedy ?? []))]
+  // A waiver is for evidence that is missing, not for evidence of harm.
+  const isHarmful =
+    signals.some(({ problem }) => problem === 'is bad') ||
+    reporters
+      .flat()
+      .filter(isEvidence)
+      .some(({ state }) => state === 'failing' || state === 'refused' || state === 'died')
+  if (isHarmful) nextSteps.push(`To undo the change: countersign rollback ${id}`)
+  else if (isWaivable && !isHeld) {
+    nextSteps.push(
+      `Approvers can let this stage pass without reports: countersign stage resume ${id}`,
+    )
+  }
+  return {
+    waitsFor: reasons.map(({ why }) => why).join('; '),
+    ...(nextSteps.length > 0 && { nextSteps }),
+  }
+}
+
+function reasonsOfUnits(
+  readers: readonly Standing[],
+  reporters: Reporters,
+  counts: StageTerms['counts'],
+  criteria: Criteria,
+): readonly Reason[] {
+  const why = lackOf(reporters, criteria)
+  if (why === null) return []
+  const standings = reporters.flat()
+  const signalled = standings.filter(
+    ({ state, unit }) => state === 'pending' && isOnlySignalled(unit),
+  )
+  if (signalled.length > 0) {
+    const units = someOf(signalled.map(({ unit }) => unit))
+    return [
+      {
+        why: `${units} cannot apply it: exec only sends a signal, which changes no environment`,
+        remedy: 'Start exec again there, with --on-change restart.',
+      },
+    ]
+  }
+  if (!lacksUnit(reporters, criteria.delivery)) return [{ why }]
+  // The test reads documents, so it runs once for each reporter.
+  const heard = groupedBy(
+    readers.filter(({ unit }) => unit.presence === 'reporting'),
+    ({ unit }) => `${unit.signer} ${unit.person}`,
+  )
+  const uncounted = [...heard.values()]
+    .flatMap(([first]) => first?.unit ?? [])
+    .find((unit) => !counts(unit))
+  if (uncounted !== undefined) return [{ why }, { why: whyUncounted(uncounted, counts) }]
+  return [
+    heard.size > 0 ? { why } : { why, remedy: 'Start a unit that reads its paths and reports.' },
+  ]
+}
+
+function whyUncounted({ signer, person }: Reporter, counts: StageTerms['counts']): string {
+  return counts({ signer: person, person })
+    ? `${signer} reports for ${person}, and is not in bake.reports.relays`
+    : `${person} is not in bake.reports.from`
+}

@@ -1,0 +1,80 @@
+/** Says which changes are left to undo when a rollback has not made its units well, and how. */
+import type { Hex16 } from '../../approval/index.js'
+import { paced } from '../../base/pacing.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
+import { shortId } from '../../base/short-id.js'
+import type { Steps } from '../../base/steps.js'
+import { Reach, suspectsOf, type History, type KnownUnit } from '../../incidents/index.js'
+import type { ConfigReads } from '../../node/ports/index.js'
+import type { ChangeView, DeliveredChange } from '../../queries/index.js'
+
+/** The units of a service have the same suspects, so a sample finds them. */
+const unitsAskedMax = 50
+const suspectsNamedMax = 5
+
+/** `now` gives the state as the asker may see it. `deliveries` has all recent changes. */
+export function* explainSuspects(
+  now: () => ConfigReads,
+  deliveries: () => readonly DeliveredChange[],
+  readers: readonly KnownUnit[],
+): Steps<readonly string[]> {
+  // A unit in a crash loop looks well between two crashes.
+  const troubled = readers.flatMap((unit) => {
+    const trouble = unit.trouble ?? (unit.isSettling && unit.follows)
+    return trouble === undefined ? [] : { ...unit, trouble }
+  })
+  if (troubled.length === 0) return []
+  const changes: Reach[] = []
+  for (const { delivery, paths, overwritten, rollback } of yield* paced(deliveries)) {
+    changes.push(
+      new Reach({
+        delivery,
+        paths,
+        overwritten,
+        ...(rollback && { rolledBackAt: rollback.index }),
+      }),
+    )
+    yield 0
+  }
+  const history: History = {
+    changes,
+    revisionAt: (time) => Math.max(0, ...changes.map((reach) => reach.loggedAt(time))),
+  }
+  const ids = new Set<Hex16>()
+  const stride = Math.ceil(troubled.length / unitsAskedMax)
+  for (const unit of troubled.filter((_unit, at) => at % stride === 0)) {
+    for (const { change } of suspectsOf(unit, history)) ids.add(change.delivery.changeId)
+    yield 0
+  }
+  const sentences = new Set<string>()
+  for (const id of [...ids].slice(0, suspectsNamedMax)) {
+    sentences.add(yield* paced(() => suspectText(now(), id)))
+  }
+  return [...sentences]
+}
+
+function suspectText(reads: ConfigReads, changeId: Hex16): string {
+  const isVisible = reads.pathsOf(changeId).length > 0
+  const change = isVisible ? reads.change(changeId, undefined, 'latest') : undefined
+  if (change === undefined)
+    return 'A restricted change is still a suspect. Its readers can see which.'
+  const how = undoingText(change, reads.status().logTime)
+  return `Change ${shortId(changeId)} is still a suspect: the units have never run it well. ${how}`
+}
+
+function undoingText({ changeId, wayBack, rules }: ChangeView, logTime: number): string {
+  const id = shortId(changeId)
+  const { state, why, by = [], until = Infinity } = wayBack ?? {}
+  if (state === 'open') return `To undo it: countersign rollback ${id}`
+  if (why === machineText.frozen) {
+    return `A freeze stops its rollback. Lift that (countersign freeze list), then: countersign rollback ${id}`
+  }
+  const isExpired = until <= logTime
+  const ended = isExpired ? 'has expired' : 'no longer fits the current values or rules'
+  const reason =
+    by.length === 0 ? 'No rollback was approved with it.' : `Its approved rollback ${ended}.`
+  // After the bake time, required stages and promotions apply to the old values too, and a rollback has neither.
+  return isExpired && rules.some(({ rule }) => (rule.stages ?? rule.promote) !== undefined)
+    ? `${reason} Propose the old values as an ordinary change. To see them: countersign history PATH`
+    : `${reason} With new approvals: countersign rollback ${id} --propose`
+}
