@@ -41,7 +41,7 @@ export function adoptionText(adoption: Adoption, timeText: TimeText): string {
 
 const notFinal = {
   change: 'more stages or reports may follow',
-  rollback: 'not yet known to stay well',
+  rollback: 'not yet known to stay healthy',
 }
 
 /** All known units may have a change before its last stage, or before a node that has just started knows them all. */

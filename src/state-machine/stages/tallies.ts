@@ -113,7 +113,7 @@ export function awaitedReports(context: ReadContext, change: Staged): Refusal | 
   const why =
     detectors < need
       ? `That takes detectors on ${need} voters, and the cluster has ${detectors}. Add them with \`countersign person add\`, or roll the change back.`
-      : `${have} of the ${need} nodes needed have seen its units and watched signals stay well.`
+      : `${have} of the ${need} nodes needed have seen its units and watched signals stay healthy.`
   return refusal('HELD', `It waits for reports of units. ${why}`, {
     waitsFor: 'reports',
     have,

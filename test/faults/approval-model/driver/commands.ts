@@ -132,6 +132,7 @@ function proposalFields(
 
 function statementFields(cluster: Cluster, statement: Statement, attach: Attach): object {
   const { word, by, change, action, tier, name, outcome, reads, verdict, node } = statement
+  const { withoutReports } = statement
   const { machine, index } = cluster
   const { state, reader } = insideOf(cluster)
   const changeId = idOf(change)
@@ -164,7 +165,9 @@ function statementFields(cluster: Cluster, statement: Statement, attach: Attach)
         ...content,
         seq: index,
         action,
-        ...(statement.withoutReports !== undefined && { withoutReports: statement.withoutReports }),
+        ...(statement.withoutReports !== undefined && {
+          ...(withoutReports !== undefined && { withoutReports }),
+        }),
       }
     case 'ack':
       return { seen: genesisHead }
