@@ -42,6 +42,7 @@ export interface Harm {
 }
 
 export class Fleet {
+  readonly size: number = fleetSize
   readonly #children = new Map<string, ChildProcess>()
   readonly #stop = new AbortController()
   readonly #agent = new http.Agent({ keepAlive: true })
@@ -113,11 +114,12 @@ export class Fleet {
   }
 
   async #use(plan: UnitPlan): Promise<void> {
-    const { name } = plan
+    const { name, host, port, everyMs } = plan
+    const how = { host, port, path: customerUrl, agent: this.#agent, timeout: 1.5 * everyMs }
     while (!this.#stop.signal.aborted) {
       const askedMs = performance.now()
       const child = this.#children.get(name)
-      const answer = await this.#ask(plan)
+      const answer = await askUnit(how)
       if (answer === 'hangs') child?.kill('SIGKILL')
       this.#good.set(name, answer === 200 ? (this.#good.get(name) ?? 0) + 1 : 0)
       if (answer !== 200) {
@@ -129,25 +131,24 @@ export class Fleet {
     }
   }
 
-  #ask({ host, port, everyMs }: UnitPlan): Promise<number | 'down' | 'hangs'> {
-    return new Promise((resolve) => {
-      const how = { host, port, path: customerUrl, agent: this.#agent, timeout: 1.5 * everyMs }
-      const request = http.get(how, (response) => {
-        resolve(response.resume().statusCode ?? 0)
-      })
-      request.once('timeout', () => {
-        resolve('hangs')
-        request.destroy()
-      })
-      request.on('error', () => {
-        resolve('down')
-      })
-    })
-  }
-
   async #pause(ms: number): Promise<void> {
     await delay(ms, undefined, { signal: this.#stop.signal }).catch(() => undefined)
   }
+}
+
+export function askUnit(how: http.RequestOptions): Promise<number | 'down' | 'hangs'> {
+  return new Promise((resolve) => {
+    const request = http.get(how, (response) => {
+      resolve(response.resume().statusCode ?? 0)
+    })
+    request.once('timeout', () => {
+      resolve('hangs')
+      request.destroy()
+    })
+    request.on('error', () => {
+      resolve('down')
+    })
+  })
 }
 
 function databaseServer(): http.Server {

@@ -1,24 +1,38 @@
 /**
- * `npm run outages`: replays public outages on three nodes and twenty units of a shop, with stages and without
- * (docs/accuracy.md#replayed-outages).
+ * `npm run outages`: replays public outages on three nodes and twenty units of a shop, with stages and without,
+ * and then rollouts on fleets of unmodified programs (docs/accuracy.md#replayed-outages).
  *
  * Exits with 1 if a harmless change is stopped or does harm, or if an outage that `--only` names is not contained.
  * Times are printed, and never decide the exit code.
  */
+import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { ProcessCluster } from '../harness/process-cluster.js'
 import { harmlessChanges, outages } from './changes.js'
 import { Fleet } from './fleet.js'
+import { findMissingTool } from './programs/launchers.js'
+import { replayStory, type StoryResult } from './programs/replay-story.js'
+import { stories } from './programs/stories.js'
 import { Replay, type Replayed } from './replay.js'
 import { goodSettings } from './shop.js'
 import { prefixes, setUpShop } from './shop-cluster.js'
-import { harmText, isContained, meetsGoal, tableOf } from './table.js'
+import {
+  harmText,
+  hasEndedWell,
+  isContained,
+  meetsGoal,
+  storyCells,
+  storyTableOf,
+  tableOf,
+} from './table.js'
 
 const usage = `Usage: npm run outages -- [options]
   --only NAME,...     of ${outages.map(({ name }) => name).join(', ')}
-  --harmless N        harmless changes, up to ${harmlessChanges.length} (default: all)
+                      and, with unmodified programs, ${stories.map(({ name }) => name).join(', ')}
+  --programs          leave out the shop
+  --harmless N        harmless changes of the shop, up to ${harmlessChanges.length} (default: all)
   --staged-only       leave out the comparison without stages
-  --heartbeat-ms N    how often units report, 1000 to 60000 (default: 2000); raise it on a busy machine`
+  --heartbeat-ms N    how often the shop's units report, 1000 to 60000 (default: 2000); raise it on a busy machine`
 
 /** This many harmless changes write different paths, and roll out at the same time. */
 const roundSize = 10
@@ -28,19 +42,30 @@ function readOptions() {
     options: {
       only: { type: 'string' },
       harmless: { type: 'string', default: String(harmlessChanges.length) },
+      programs: { type: 'boolean', default: false },
       'staged-only': { type: 'boolean', default: false },
       'heartbeat-ms': { type: 'string', default: '2000' },
     },
   })
   const names = values.only?.split(',')
-  const chosen = outages.filter(({ name }) => names?.includes(name) ?? true)
+  const isChosen = ({ name }: { readonly name: string }): boolean => names?.includes(name) ?? true
+  const chosen = values.programs ? [] : outages.filter(isChosen)
+  const told = stories.filter(isChosen)
   const [count, everyMs] = [Number(values.harmless), Number(values['heartbeat-ms'])]
-  if (names !== undefined && chosen.length !== names.length) throw new Error('Unknown outage.')
+  if (names !== undefined && chosen.length + told.length !== names.length)
+    throw new Error('Unknown outage.')
   if (!(count >= 0 && count <= harmlessChanges.length && everyMs >= 1000 && everyMs <= 60_000)) {
     throw new Error('A number is out of range.')
   }
   const harmless = harmlessChanges.slice(0, count)
-  return { chosen, harmless, everyMs, isNamed: names !== undefined, isAlone: values['staged-only'] }
+  return {
+    chosen,
+    told,
+    harmless,
+    everyMs,
+    isNamed: names !== undefined,
+    isAlone: values['staged-only'],
+  }
 }
 
 function exitWithUsage(thrown: unknown): never {
@@ -63,7 +88,7 @@ async function withFleet<T>(
   const fleet = new Fleet()
   try {
     await fleet.start({ directory: harness.directory, prefix, keyFile, everyMs })
-    const replay = new Replay(harness, fleet, { prefix, everyMs })
+    const replay = new Replay(harness, fleet, { prefix, personAfterMs: 15 * everyMs })
     await replay.begin(goodSettings)
     fleet.forgetHarm()
     return await work(replay, fleet)
@@ -75,7 +100,9 @@ async function withFleet<T>(
 async function replayChosen(replay: Replay, how: string): Promise<readonly Replayed[]> {
   const results: Replayed[] = []
   for (const outage of chosen) {
-    const result = await replay.outage(outage)
+    // A unit that is cut off undoes all changes of its last two heartbeats, so the previous one must be older.
+    await delay(3 * everyMs)
+    const result = await replay.outage(outage.changes)
     console.log(
       `${outage.name}, ${how}: ${result.noticed ?? 'unnoticed'}; harm: ${harmText(result)}`,
     )
@@ -96,11 +123,7 @@ async function withStages(replay: Replay, fleet: Fleet) {
   return { results, harmed, through: rolledBack.filter((isSo) => !isSo).length }
 }
 
-const harness = await ProcessCluster.open()
-process.once('SIGINT', () => void harness.close().finally(() => process.exit(130)))
-let keyFile = ''
-try {
-  keyFile = await setUpShop(harness)
+async function replayShop(): Promise<boolean> {
   const { results, harmed, through } = await withFleet(prefixes.staged, withStages)
   const atOnce = options.isAlone
     ? []
@@ -110,12 +133,43 @@ try {
     return staged ? [{ outage, staged, atOnce: atOnce[n] }] : []
   })
   console.log(`\n${tableOf(rows)}\n`)
-  console.log(`${results.filter(meetsGoal).length} of ${results.length} outages met the goal.`)
+  console.log(
+    `${results.filter((one) => meetsGoal(one)).length} of ${results.length} outages met the goal.`,
+  )
   console.log(
     `${through} of ${harmless.length} harmless changes went through, harming ${harmed} units.`,
   )
   const isGood = through === harmless.length && harmed === 0
-  process.exitCode = isGood && (!options.isNamed || results.every(isContained)) ? 0 : 1
+  return isGood && (!options.isNamed || results.every((one) => isContained(one)))
+}
+
+async function replayPrograms(): Promise<boolean> {
+  const results: StoryResult[] = []
+  for (const story of options.told) {
+    const missing = findMissingTool(story)
+    if (missing !== undefined) {
+      console.log(`${story.name} is left out. Install ${missing} to replay it.`)
+      continue
+    }
+    const result = await replayStory(harness, keyFile, story)
+    console.log(storyCells(result).join('; '))
+    results.push(result)
+  }
+  console.log(`\n${storyTableOf(results)}`)
+  if (options.isNamed) return results.filter(hasEndedWell).length === options.told.length
+  return results.every((one) => hasEndedWell({ ...one, outage: undefined }))
+}
+
+const harness = await ProcessCluster.open()
+for (const signal of ['SIGINT', 'SIGTERM']) {
+  process.once(signal, () => void harness.close().finally(() => process.exit(130)))
+}
+let keyFile = ''
+try {
+  keyFile = await setUpShop(harness)
+  const isShopGood = chosen.length === 0 || (await replayShop())
+  const areProgramsGood = options.told.length === 0 || (await replayPrograms())
+  process.exitCode = isShopGood && areProgramsGood ? 0 : 1
 } finally {
   await harness.close()
 }

@@ -2,8 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { CountersignError } from '../../src/base/errors.js'
 import type { ProcessCluster } from '../harness/process-cluster.js'
-import type { Outage } from './changes.js'
-import { fleetSize, type Fleet, type Harm } from './fleet.js'
+import type { Fleet, Harm } from './fleet.js'
 import type { Settings } from './shop.js'
 import { carry, run } from './shop-cluster.js'
 
@@ -11,8 +10,8 @@ import { carry, run } from './shop-cluster.js'
 const patienceMs = 240_000
 /** A change that is live and does no harm for this long is left in place. */
 const calmMs = 40_000
-/** A person rolls a change back when its harm has lasted this many heartbeats. */
-const heartbeatsUntilPerson = 15
+
+export type WatchedFleet = Pick<Fleet, 'size' | 'isWell' | 'failing' | 'harm' | 'forgetHarm'>
 
 interface Evidence {
   readonly value: { readonly stragglers: readonly { readonly state: string }[] }
@@ -33,15 +32,20 @@ export interface Replayed extends Harm {
 
 export class Replay {
   readonly #harness: ProcessCluster
-  readonly #fleet: Fleet
+  readonly #fleet: WatchedFleet
   readonly #prefix: string
-  readonly #everyMs: number
+  /** A person rolls a change back when its harm has lasted this long. */
+  readonly #personAfterMs: number
 
-  constructor(harness: ProcessCluster, fleet: Fleet, how: { prefix: string; everyMs: number }) {
+  constructor(
+    harness: ProcessCluster,
+    fleet: WatchedFleet,
+    how: { prefix: string; personAfterMs: number },
+  ) {
     this.#harness = harness
     this.#fleet = fleet
     this.#prefix = how.prefix
-    this.#everyMs = how.everyMs
+    this.#personAfterMs = how.personAfterMs
   }
 
   /** Writes the first values, so that later changes are compared with them. */
@@ -55,18 +59,24 @@ export class Replay {
   async together(changes: readonly Partial<Settings>[]): Promise<readonly string[]> {
     const ids: string[] = []
     for (const settings of changes) ids.push(await carry(this.#harness, this.#prefix, settings))
-    for (const id of ids) await this.#until('a harmless change to end', () => this.#hasEnded(id))
+    await this.settle(ids)
     return ids
   }
 
-  async outage({ changes }: Outage): Promise<Replayed> {
-    // A unit that is cut off undoes all changes of its last two heartbeats, so the previous one must be older.
-    await delay(3 * this.#everyMs)
+  /** Waits until each change is live or rolled back, and the fleet is healthy. */
+  async settle(ids: readonly string[]): Promise<void> {
+    for (const id of ids) await this.#recovery(id)
+  }
+
+  /** `meanwhile` begins when the last change is active. */
+  async outage(changes: readonly object[], meanwhile?: () => Promise<void>): Promise<Replayed> {
+    let beside: Promise<void> | undefined
     this.#fleet.forgetHarm()
     let changeId = ''
     for (const settings of changes) {
       changeId = await carry(this.#harness, this.#prefix, settings)
       const id = changeId
+      if (settings === changes.at(-1)) beside = meanwhile?.()
       await this.#until('the rollout to end', () => this.#isPersonDue() || this.#hasEnded(id))
       if (await this.isRolledBack(id)) break
     }
@@ -80,6 +90,7 @@ export class Replay {
     const noticed = (await this.isRolledBack(changeId)) ? await this.#noticed(changeId) : null
     if (noticed === null) await this.#rollBackByHand(changeId)
     await this.#recovery(changeId)
+    await beside
     return { ...this.#fleet.harm, noticed }
   }
 
@@ -99,7 +110,7 @@ export class Replay {
   }
 
   #isPersonDue(): boolean {
-    return this.#fleet.harm.lastedMs > heartbeatsUntilPerson * this.#everyMs
+    return this.#fleet.harm.lastedMs > this.#personAfterMs
   }
 
   async #rollBackByHand(changeId: string): Promise<void> {
@@ -115,7 +126,7 @@ export class Replay {
   /** After a rollback this is about the restored values. */
   async #isLive(changeId: string): Promise<boolean> {
     const { value } = await this.#harness.client.adoption({ changeIds: [changeId] })
-    return value.some(({ isComplete, units }) => isComplete && units === fleetSize)
+    return value.some(({ isComplete, units }) => isComplete && units >= this.#fleet.size)
   }
 
   async #noticed(changeId: string): Promise<string> {

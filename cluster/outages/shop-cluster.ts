@@ -3,10 +3,13 @@ import path from 'node:path'
 import { composeDecision, sign } from '../../src/client/index.js'
 import type { Json } from '../../src/signing/index.js'
 import type { ProcessCluster } from '../harness/process-cluster.js'
-import type { Settings } from './shop.js'
 
-/** The rules of the two prefixes differ only in `stages`. */
-export const prefixes = { staged: '/prod/staged/', atOnce: '/prod/at-once/' } as const
+/** The rules of these prefixes differ only in `stages`. */
+export const prefixes = {
+  staged: '/prod/staged/',
+  atOnce: '/prod/at-once/',
+  programs: '/prod/programs/',
+} as const
 
 /** Twenty units that start together can keep a small machine from the nodes for a while. */
 const deadlineMs = 120_000
@@ -33,7 +36,12 @@ const documents: Readonly<Record<string, Json>> = {
   '/sys/policies/shop': {
     format: 1,
     rules: [
-      { id: 'staged', paths: [`${prefixes.staged}**`], ...watched, stages },
+      {
+        id: 'staged',
+        paths: [`${prefixes.staged}**`, `${prefixes.programs}**`],
+        ...watched,
+        stages,
+      },
       { id: 'at-once', paths: [`${prefixes.atOnce}**`], ...watched },
     ],
   },
@@ -64,7 +72,7 @@ export async function setUpShop(harness: ProcessCluster): Promise<string> {
 export async function carry(
   harness: ProcessCluster,
   prefix: string,
-  settings: Partial<Settings>,
+  settings: object,
 ): Promise<string> {
   const sets = Object.entries(settings).map(
     ([name, value]) => `--set=${prefix}${name}=${JSON.stringify(value)}`,
@@ -73,7 +81,7 @@ export async function carry(
   return approve(harness, await run(harness, 'propose', '--as', 'alice', '--title', title, ...sets))
 }
 
-async function approve(
+export async function approve(
   harness: ProcessCluster,
   proposed: Readonly<Record<string, unknown>>,
 ): Promise<string> {

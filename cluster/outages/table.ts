@@ -1,18 +1,19 @@
 /** Holds the results against the goal, and prints them as a Markdown table. */
 import type { Outage } from './changes.js'
 import { fleetSize } from './fleet.js'
+import { programFleetSize } from './programs/program-fleet.js'
+import type { StoryResult } from './programs/replay-story.js'
 import type { Replayed } from './replay.js'
 
-const unitsMax = fleetSize / 10
 const lastedMsMax = 15_000
 
 /** True if the nodes rolled the change back before it harmed more than a tenth of the units. */
-export function isContained({ noticed, units }: Replayed): boolean {
-  return noticed !== null && units <= unitsMax
+export function isContained({ noticed, units }: Replayed, size = fleetSize): boolean {
+  return noticed !== null && units <= size / 10
 }
 
-export function meetsGoal(replayed: Replayed): boolean {
-  return isContained(replayed) && replayed.lastedMs <= lastedMsMax
+export function meetsGoal(replayed: Replayed, size = fleetSize): boolean {
+  return isContained(replayed, size) && replayed.lastedMs <= lastedMsMax
 }
 
 export function harmText({ units, lastedMs }: Replayed): string {
@@ -34,6 +35,38 @@ export function tableOf(rows: readonly Row[]): string {
     atOnce === undefined ? '-' : harmText(atOnce),
     meetsGoal(staged) ? 'met' : '**missed**',
   ])
+  return markdownOf(head, cells)
+}
+
+/** Time is left out, since it depends on the machine. */
+export function hasEndedWell({ outage, harmless, through, harmed }: StoryResult): boolean {
+  return through === harmless && harmed === 0 && (!outage || isContained(outage, programFleetSize))
+}
+
+export function storyCells(result: StoryResult): readonly string[] {
+  const { story, outage, harmless, through, harmed, mostDown } = result
+  const isMet = hasEndedWell(result) && (!outage || meetsGoal(outage, programFleetSize))
+  const harms = [
+    ...(outage ? [harmText(outage)] : []),
+    ...(outage?.noticed === null ? ['a person rolled back'] : []),
+    ...(harmed > 0 ? [`${harmed} by harmless changes`] : []),
+  ]
+  return [
+    `\`${story.name}\``,
+    `${story.program}: ${story.what}`,
+    harms.join('; ') || 'none',
+    String(mostDown),
+    `${through} of ${harmless}`,
+    isMet ? 'met' : '**missed**',
+  ]
+}
+
+export function storyTableOf(results: readonly StoryResult[]): string {
+  const head = ['replay', 'what happens', 'units harmed', 'most down', 'harmless through', 'goal']
+  return markdownOf(head, results.map(storyCells))
+}
+
+function markdownOf(head: readonly string[], cells: readonly (readonly string[])[]): string {
   const lines = [head, head.map(() => '---'), ...cells]
   return lines.map((line) => `| ${line.join(' | ')} |`).join('\n')
 }
