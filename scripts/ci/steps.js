@@ -117,9 +117,9 @@ export const steps = [
   { name: 'deploy demo', npm: 'run deploy-demo', seconds: 30, ...stableLeader,
     tools: ['kubernetes', 'ssh', 'prometheus'],
     paths: [...gate, 'src/daemons/file-agent/', 'cluster/demos/deploy/'] },
-  { name: 'outages', seconds: 90, ...stableLeader,
-    npm: 'run outages -- --only blank-field,health-check,removed-minimum --harmless 2 --staged-only --heartbeat-ms 6000',
-    paths: [...rollouts, 'src/state-machine/stages/', 'src/client/unit/', 'cluster/outages/'] },
+  { name: 'outages', seconds: 140, ...stableLeader,
+    npm: 'run outages -- --only blank-field,health-check,removed-minimum,crash-loop --harmless 2 --staged-only --heartbeat-ms 6000',
+    paths: [...rollouts, 'src/state-machine/stages/', 'src/client/unit/', 'src/daemons/exec/', 'cluster/outages/'] },
   { name: 'attacks', npm: 'run attack', seconds: 110, ...stableLeader,
     paths: [...rules, 'src/client/proofs.ts', 'src/daemons/witness/', 'cluster/attack/'] },
 

@@ -243,7 +243,8 @@ export class Uptake {
 
   async #refuse(candidate: ValuesView, refusal: CountersignError): Promise<void> {
     const { service, reporter } = this.#options
-    const why = String(refusal.details['why'] ?? refusal.message)
+    const { why: given = refusal.message } = refusal.details
+    const why = String(given)
     const isEmpty = isUnset(candidate)
     const isLacking = isEmpty || [refusal.code, refusal.details['cause']].includes('UNKNOWN_PATH')
     // A stage may hold the missing values back until it has selected this unit, so no change is to blame.
