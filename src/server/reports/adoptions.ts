@@ -24,7 +24,7 @@ export interface AdoptionQuery {
 
 /** A node's units, and what else decides about their stages and rollbacks. */
 export interface Fleet extends UnitsPort {
-  /** Returns the running rollouts and the latest changes, whoever may read them. */
+  /** Returns the running rollouts and the latest changes, restricted ones too. */
   readonly deliveries: () => readonly DeliveredChange[]
   /** Returns those of these signals that are not good. */
   readonly signalProblems: (names: readonly string[]) => readonly SignalProblem[]

@@ -160,12 +160,15 @@ export class Player {
       on(active.filter(isRollingOut), weight('detectors', 10), ({ change }) =>
         this.#chorus('tally', dice.some(detectors), change),
       ),
-      on(active.filter(isRollingOut).filter(mayWaive), 8, ({ change }, { stage }) =>
-        this.#chorus('stage', dice.some(humans), change, {
+      on(active.filter(isRollingOut).filter(mayWaive), 20, async ({ change }, { stage }) => {
+        // The first tick starts the time of the stage.
+        for (const after of ['1s', dice.pick(['1s', '20m', '90m'])])
+          await this.#run.take({ word: 'stamp', after })
+        await this.#chorus('stage', dice.some(humans), change, {
           action: 'resume',
           withoutReports: dice.pick([stage, stage, stage, 0, 1]),
-        }),
-      ),
+        })
+      }),
     ]
   }
 
