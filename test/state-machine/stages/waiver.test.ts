@@ -18,7 +18,7 @@ function started(afterMs = 6 * minute, level = 15) {
     changeId,
     waive: (by: string, withoutReports = 0) =>
       outcome(harness.steer('resume', by, changeId, { withoutReports })),
-    stageAfter(ms: number) {
+    stageAfter: (ms: number) => {
       harness.tick(ms)
       return harness.change(changeId).rollout?.stage
     },
