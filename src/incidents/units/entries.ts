@@ -3,8 +3,7 @@
  * its next run has begun. Each way is an entry. This file decides which entries describe the unit.
  */
 import type { Id, Ms, UnitReport } from '../../approval/index.js'
-import type { Run } from './services.js'
-import type { KnownUnit, Problem } from './types.js'
+import type { KnownUnit, Problem, Trouble } from './types.js'
 
 /** One signing process. `…Tick` is a time on the registry's listening clock, which stops while its process does. */
 export interface Source {
@@ -18,6 +17,31 @@ export interface Source {
   /** The units that a relay says it has, and those that the registry has from it. */
   relays: number
   entries: number
+}
+
+/** What a run tells and asks its service (services.ts). */
+interface ServiceOfRun {
+  readonly key: string
+  entries: number
+  newRun(): Run
+  vacancies(): readonly KnownUnit[]
+  heard(entry: Entry, before: Entry | undefined): void
+  failed(entry: Entry, problem: Problem): void
+  isSettling(entry: Entry): boolean
+}
+
+/** What is known of one run besides its latest report. */
+export interface Run {
+  readonly service: ServiceOfRun
+  /** The earlier runs in its place that were stopped in quick succession. */
+  stops: readonly KnownUnit[]
+  /** The trouble that its own problem belongs to. */
+  trouble: Trouble | undefined
+  /** The trouble that ended an earlier run under its name. */
+  follows: Trouble | undefined
+  /** The longest time for which it has run one revision without a problem. */
+  wellMs: number
+  hasTakenChange: boolean
 }
 
 export interface Entry {

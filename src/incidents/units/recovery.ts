@@ -28,7 +28,7 @@ export function survivorsOf(
 
 /**
  * Says how many of the units that had a rolled-back change run the old values and are healthy. `most`: as many of each
- * reporter as the rule asks for. Units whose problem is older than the change are not waited for, unless none is well.
+ * reporter as the rule asks for. Units whose problem is older than the change are not waited for, unless all have one.
  */
 export function recoveryOf(
   survivors: Reporters,

@@ -15,6 +15,7 @@ import {
   type Entry,
   type Source,
   type StandsIn,
+  type Run,
 } from './entries.js'
 import * as limits from './limits.js'
 import { withProcesses } from './own-labels.js'
@@ -55,7 +56,7 @@ export class UnitRegistry {
   readonly #options: RegistryOptions
   readonly #standsIn: StandsIn
   readonly #units = new Map<string, Entry[]>()
-  readonly #services = new Map<string, Service>()
+  readonly #services = new Map<string, Run['service']>()
   readonly #sources = new Map<string, Source>()
   readonly #peers = new Map<string, { readonly tick: number; readonly backTick: number }>()
   readonly #missedTicks = new Map<Id, number>()
@@ -220,7 +221,7 @@ export class UnitRegistry {
     return true
   }
 
-  #serviceOf(entry: Pick<Entry, 'signer' | 'report'>, tick: number): Service {
+  #serviceOf(entry: Pick<Entry, 'signer' | 'report'>, tick: number): Run['service'] {
     const key = serviceKeyOf(entry)
     const isOlderThanRegistry = tick - this.#options.startedAt < unrepeatedMs
     return this.#services.get(key) ?? new Service({ key, isOlderThanRegistry })

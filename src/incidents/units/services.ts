@@ -3,22 +3,8 @@
  * start a unit again under another name, so its failures and its stops are followed across the names of a service.
  */
 import type { Ms, Revision } from '../../approval/index.js'
-import { knownOf, personOf, type Entry } from './entries.js'
+import { knownOf, personOf, type Entry, type Run } from './entries.js'
 import type { KnownUnit, Problem, Trouble } from './types.js'
-
-/** What is known of one run besides its latest report. */
-export interface Run {
-  readonly service: Service
-  /** The earlier runs in its place that were stopped in quick succession. */
-  stops: readonly KnownUnit[]
-  /** The trouble that its own problem belongs to. */
-  trouble: Trouble | undefined
-  /** The trouble that ended an earlier run under its name. */
-  follows: Trouble | undefined
-  /** The longest time for which it has run one revision without a problem. */
-  wellMs: number
-  hasTakenChange: boolean
-}
 
 /** Supervisors wait up to five minutes before they start a failed unit again. */
 const backOffMsMax = 6 * 60 * 1000

@@ -44,7 +44,7 @@ export interface KnownUnit extends Reader {
   readonly trouble?: Trouble
   /** The earlier runs in its place that were stopped in quick succession, oldest first. They may have other names. */
   readonly stops?: readonly KnownUnit[]
-  /** It follows a failed run, and has not lasted long enough to show that it is well. */
+  /** It follows a failed run, and has not lasted long enough to show that it is healthy. */
   readonly isSettling?: true
   /** The trouble of the run before it. */
   readonly follows?: Trouble
