@@ -10,7 +10,7 @@ import {
   Scene,
 } from '../support/state-machine/authority-stories.js'
 import { json, policy, rule, day } from '../support/state-machine/harness.js'
-import { approved, undoable } from '../support/state-machine/required-rollouts.js'
+import { approved, undoable, stages } from '../support/state-machine/required-rollouts.js'
 
 for (const { name, run, at14, at15 } of authorityStories) {
   await t.test(name, async (t) => {
@@ -117,3 +117,18 @@ await t.test(
     t.strictSame([scene.standing(held), scene.value('a')], ['SEAL_MISFIT', null])
   },
 )
+
+await t.test('a rollout stays held after a lapse that had nothing to write', async (t) => {
+  const scene = new Scene(authorityHarness(15), 'shop')
+  const need = (count: number) => [{ count, group: 'operators' }]
+  const ratify = { need: need(2), within: '5m', else: 'inverse' } as const
+  const glass = rule('glass', ['**'], { kind: 'emergency', need: need(1), ttl: '2h', ratify })
+  scene.rules(rule('all', ['**'], undoable), glass)
+  const staged = scene.set({ a: 1, b: 1 }, { stages })
+  scene.emergency({ a: null })
+  scene.harness.tick(day)
+  scene.harness.steer('resume', 'alice', staged)
+  scene.harness.tick(day)
+  t.match(scene.harness.change(staged).rollout, { stage: 0, state: 'held' })
+  t.equal(scene.rollBack(staged), 'ROLLED_BACK')
+})

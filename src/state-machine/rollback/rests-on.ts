@@ -123,11 +123,15 @@ export function checkPreviousRolledOut(
 export function checkNotSkipped(state: State, { paths, rollout }: Staged): Refusal | null {
   const index = rollout.moves[0]?.index ?? 0
   // An emergency pauses the rollout, so one that was never paused need not be searched.
-  if (rollout.wordsFrom === index) return null
+  if (rollout.wordsFrom === index || !hasFeature(state.governance, 'authorities')) return null
   for (const path of paths) {
     for (const revision of state.writeIndex.revisionsBefore(path)) {
       if (revision <= index) break
-      if (state.writes.get(writeRowId(path, revision))?.skips !== index) continue
+      const write = state.writes.get(writeRowId(path, revision))
+      // A lapse writes nothing where the emergency has deleted what the rollout created.
+      const undoneAt = write && findUnratified(state, write)?.closed?.index
+      const isLeft = undoneAt !== undefined && !state.writes.has(writeRowId(path, undoneAt))
+      if (write?.skips !== index && !isLeft) continue
       const message = `An emergency has lapsed at ${path}, which has its earlier value again. Roll this change back, and propose it again.`
       return refusal('HELD', message)
     }
