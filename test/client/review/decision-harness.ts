@@ -119,6 +119,8 @@ export function notShown(
     '.contentDigest': shortCode,
     '.decision': (word) => `${word} `,
     '.action': (word) => `${word} the rollout`,
+    '.withoutReports': (stage) =>
+      'withoutReports' in body ? `You sign that stage ${Number(stage) + 1} of` : '',
     // Only an approval stops counting when the rules or the report change.
     '.rulesDigest': (digest) => (isApproval ? digest.slice(0, 8) : ''),
     '.riskDigest': (digest) => (isApproval && digest !== 'none' ? (tierOf(digest) ?? '?') : ''),

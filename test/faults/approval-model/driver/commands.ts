@@ -165,9 +165,7 @@ function statementFields(cluster: Cluster, statement: Statement, attach: Attach)
         ...content,
         seq: index,
         action,
-        ...(statement.withoutReports !== undefined && {
-          ...(withoutReports !== undefined && { withoutReports }),
-        }),
+        ...(withoutReports !== undefined && { withoutReports }),
       }
     case 'ack':
       return { seen: genesisHead }
