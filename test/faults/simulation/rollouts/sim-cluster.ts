@@ -13,7 +13,14 @@ import { mayTickMatter } from '../../../../src/queries/deadlines.js'
 import type { Applied, Command } from '../../../../src/state-machine/index.js'
 import { ManualClock, startMs } from '../../../support/manual-clock.js'
 import type { SeededRandom } from '../../../support/random.js'
-import { group, minute, person, signerOf, StateMachineHarness, type ProposeFields } from '../../../support/state-machine/harness.js'
+import {
+  group,
+  minute,
+  person,
+  signerOf,
+  StateMachineHarness,
+  type ProposeFields,
+} from '../../../support/state-machine/harness.js'
 
 export const stepMs = 250
 const nodeIds = ['node-1', 'node-2', 'node-3']

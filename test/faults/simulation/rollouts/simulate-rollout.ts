@@ -82,7 +82,8 @@ class Run {
     const cluster = this.#cluster
     const random = this.#random
     for (let nowMs = 0; nowMs < endMs && !this.#isOver(); nowMs += stepMs) {
-      if (nowMs === activationMs) cluster.activate(this.#changeId, { set: { '/prod/a': 1 }, stages: this.#stages })
+      if (nowMs === activationMs)
+        cluster.activate(this.#changeId, { set: { '/prod/a': 1 }, stages: this.#stages })
       if (nowMs > activationMs && nowMs < faultsEndMs) {
         if (random.chance(0.01)) cluster.restartNode(random.int(500, 5000))
         if (random.chance(0.015)) cluster.changeLeader(stepMs * random.int(2, 16))
