@@ -13,6 +13,7 @@ import {
   group,
   keyOf,
   person,
+  policy,
 } from '../../support/state-machine/harness.js'
 import { berlin } from '../../support/berlin.js'
 
@@ -79,7 +80,17 @@ const example = genesisOf({
     origins: [{ from: 'staging', stood: '2h', need: [line(1, 'operators')] }],
   },
   governance: { rollback: { plan: 'none' }, kind: 'rollback' },
-  policies: [{ name: 'break-glass', document: breakGlass }],
+  policies: [
+    { name: 'break-glass', document: breakGlass },
+    {
+      name: 'live',
+      document: policy({
+        id: 'live',
+        paths: ['/live/**'],
+        promote: { from: '/test/', to: '/live/', stood: '1h', except: ['/live/url'] },
+      }),
+    },
+  ],
   genesis: {
     featureLevel: featureLevelMax,
     floor: { config: 2, sys: 3, lowRisk: ['/prod/texts/**'] },
