@@ -118,8 +118,8 @@ await t.test('an edge that stops sends its last news', async (t) => {
   await until(() => known().length === 1)
   await post(below, unitOf('a', { presence: 'left' }))
   await below.edge.stop()
-  await until(() => known().length === 0)
-  t.same(known(), [])
+  await until(() => known()[0]?.presence === 'left')
+  t.match(known(), [{ unit: 'a', presence: 'left' }])
 })
 
 await t.test('an edge that cannot report says why', async (t) => {
