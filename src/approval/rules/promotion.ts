@@ -81,7 +81,7 @@ export function promotionsFrom(
   })
 }
 
-/** By which units the values of a change are evaluated before they are promoted. */
+/** The terms that say whose reports count before a change is promoted. */
 export interface SourceTerms {
   /** The paths of the change from which rules promote. */
   readonly paths: readonly Path[]

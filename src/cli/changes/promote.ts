@@ -43,7 +43,7 @@ export async function withPromoted(
     leaveOut,
     found.flatMap(({ candidates }) => candidates),
   ).filter(({ path }) => !own.has(path))
-  // Of several rules or changes for one path, one that takes it decides.
+  // A path is promoted if any of its rules or changes takes it.
   const decisive = [...groupedBy(wanted, ({ path }) => path).values()].flatMap((all) => {
     const taking = all.filter((one) => whyLeftOut(one) === null)
     return taking.findLast(({ doubt }) => doubt === undefined) ?? taking[0] ?? all.slice(0, 1)

@@ -204,7 +204,7 @@ function putVerdicts(state: State, view: ChangeView, row: ChangeRow, rulesDigest
   const { changeId, revision, contentDigest } = row
   const about = { changeId, contentDigest, rulesDigest, riskDigest: view.riskDigest, result }
   for (const one of view.decisions) {
-    // Of a past change, only the approvals that were needed are marked as counting.
+    // The view of a past change marks only the needed approvals as counting.
     if (view.activation ? one.revision !== revision || one.decision === 'ratify' : !one.counts)
       continue
     const decision = { ...one, ...about, word: one.decision, keyId: one.envelope.keyId }
