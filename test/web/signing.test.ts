@@ -115,13 +115,18 @@ await t.test('a node that shows other content than was signed is refused', async
     ['the title', (answer) => ({ ...answer, change: { ...answer.change, title: 'Harmless' } })],
     ['the rules', (answer) => ({ ...answer, change: { ...answer.change, rules: [] } })],
   ]
+  const openAgain = async (): Promise<void> => {
+    await page.goto(new URL('/#/', page.url()).href)
+    // Unless the overview is drawn in between, the view of the change stays, with the previous answer.
+    await page.getByRole('table', { name: 'Waiting for you' }).waitFor()
+    await page.goto(new URL(`/#/changes/${changeId}`, page.url()).href)
+  }
   for (const [lie, tell] of lies) {
     await page.route('**/changes/*', async (route) => {
       const answer = (await (await route.fetch()).json()) as ChangeAnswer
       await route.fulfill({ json: tell(answer) })
     })
-    await page.goto(new URL('/#/', page.url()).href)
-    await page.goto(new URL(`/#/changes/${changeId}`, page.url()).href)
+    await openAgain()
     if (lie === 'the rules') {
       await page.getByRole('button', { name: 'Approve' }).click()
       await page.getByRole('button', { name: 'Sign: approve' }).click()
@@ -136,8 +141,7 @@ await t.test('a node that shows other content than was signed is refused', async
   await page.route(`**/changes/${changeId}*`, (route) =>
     route.continue({ url: route.request().url().replace(changeId, other) }),
   )
-  await page.goto(new URL('/#/', page.url()).href)
-  await page.goto(new URL(`/#/changes/${changeId}`, page.url()).href)
+  await openAgain()
   await page.getByText('The node sent a different change.').waitFor()
   t.match(harness.machine.reads.change(changeId), { state: 'OPEN' }, 'nothing was signed')
 })
