@@ -87,7 +87,7 @@ const written = message(() => v1.WrittenPath, {
 }) satisfies Converts<WrittenPath>
 
 const started = message(() => v1.WatchStarted, { revision: uint64 })
-const progress = message(() => v1.WatchProgress, { revision: uint64 })
+const progress = message(() => v1.WatchProgress, { revision: uint64, stale: optional(text) })
 const batch = message(() => v1.WatchBatch, {
   revision: uint64,
   at: uint64,
