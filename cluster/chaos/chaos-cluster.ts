@@ -240,7 +240,7 @@ async function cleanUp({ cleanUps }: ClusterPlan): Promise<void> {
 const configFile = (directory: string, id: string) =>
   path.join(nodeFolder(directory, id), 'node.json')
 
-async function peerAddressOf(directory: string, id: string): Promise<PeerAddress> {
+export async function peerAddressOf(directory: string, id: string): Promise<PeerAddress> {
   const text = await readFile(configFile(directory, id), 'utf8')
   const { listen } = JSON.parse(text) as { readonly listen: { readonly peer: string } }
   const [host = '', port = ''] = listen.peer.split(':')

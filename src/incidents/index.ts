@@ -59,6 +59,7 @@ export {
   HealthRecord,
   pauseWindowMs,
   type LinkVitals,
+  type NodeDuty,
   type NodeHealth,
   type Vitals,
 } from './node-health.js'

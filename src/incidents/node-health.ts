@@ -29,6 +29,8 @@ export interface LinkVitals {
   readonly peer: string
   /** The round-trip time, excluding the time spent at the peer. Null without a recent measurement. */
   readonly roundTripMs: number | null
+  /** The round-trip time that this link usually has. Null if it was never measured, and from older builds. */
+  readonly usualMs: number | null
   /** The time since the last message from the peer. */
   readonly silentMs: number
   /** How often the stream to the peer broke in the last {@link breakWindowMs}. */
@@ -51,7 +53,7 @@ interface Measure {
   /** A value below this is healthy regardless of the other nodes' values. */
   readonly least: number
   readonly of: (member: Member) => number | null
-  readonly describe: (value: number, usual: number) => string
+  readonly describe: (value: number, usual: number, member: Member) => string
 }
 
 interface Member {
@@ -64,6 +66,7 @@ interface Member {
 
 /** The limit, as a multiple of the other nodes' median. */
 const timesUsual = 4
+const slowLinkMs = 250
 
 const measures: readonly Measure[] = [
   {
@@ -80,10 +83,12 @@ const measures: readonly Measure[] = [
   },
   {
     symptom: 'slow-link',
-    least: 250,
-    of: (member) => majorityValue(member, ({ roundTripMs }) => roundTripMs),
-    describe: (value, usual) =>
-      `its round trip to a majority takes ${milliseconds(value)} (other nodes: ${milliseconds(usual)})`,
+    least: slowLinkMs,
+    of: (member) => majorityValue(member, latenessOf),
+    describe: (value, _, { links }) => {
+      const link = links.find((each) => latenessOf(each) === value)
+      return `its round trip to a majority takes ${milliseconds(link?.roundTripMs ?? 0)} (usually: ${milliseconds(link?.usualMs ?? 0)})`
+    },
   },
   {
     symptom: 'slow-disk',
@@ -101,6 +106,23 @@ const measures: readonly Measure[] = [
   },
 ]
 
+/** A node far from the others is healthy, but as their leader it would delay every write. */
+const distance: Measure = {
+  symptom: 'slow-link',
+  least: slowLinkMs,
+  of: (member) => majorityValue(member, ({ roundTripMs }) => roundTripMs),
+  describe: (value, usual) =>
+    `its round trip to a majority takes ${milliseconds(value)} (other nodes: ${milliseconds(usual)})`,
+}
+
+export type NodeDuty = 'serve' | 'lead'
+
+/** Returns how much slower a link is than usual, scaled so that a long link reaches the limit at twice its time. */
+function latenessOf({ roundTripMs, usualMs }: LinkVitals): number | null {
+  const usual = usualMs ?? 0
+  return roundTripMs === null ? null : (roundTripMs - usual) / Math.max(1, usual / slowLinkMs)
+}
+
 interface Membership {
   readonly voters: readonly string[]
   readonly learners: readonly string[]
@@ -116,13 +138,15 @@ interface Membership {
 export function examine(
   { voters, learners }: Membership,
   latest: ReadonlyMap<string, Vitals>,
+  duty: NodeDuty = 'serve',
 ): ReadonlyMap<string, readonly Finding[]> {
+  const applied = duty === 'lead' ? [...measures, distance] : measures
   const ids = [...new Set([...voters, ...learners])]
   const members = new Map(ids.map((id) => [id, memberOf(id, voters, latest)]))
   return new Map(
     [...members].map(([id, member]) => {
       const others = [...members].flatMap(([other, each]) => (other === id ? [] : [each]))
-      const findings = measures.flatMap((measure) => findingOf(measure, member, others) ?? [])
+      const findings = applied.flatMap((measure) => findingOf(measure, member, others) ?? [])
       // The other measurements of a silent node are out of date.
       const silent = findings.filter(({ symptom, excess }) => symptom === 'silent' && excess >= 1)
       return [id, silent.length > 0 ? silent : findings]
@@ -140,7 +164,7 @@ function findingOf(measure: Measure, member: Member, others: readonly Member[]):
   return {
     symptom: measure.symptom,
     excess: value / Math.max(measure.least, timesUsual * usual),
-    why: measure.describe(value, usual),
+    why: measure.describe(value, usual, member),
   }
 }
 
@@ -162,6 +186,8 @@ function linkOf(latest: ReadonlyMap<string, Vitals>, a: string, b: string): Link
   return {
     peer: b,
     roundTripMs: trips.length === 0 ? null : Math.max(...trips),
+    // When a node moves, only the other end sees a new address and learns the longer time.
+    usualMs: Math.max(one.usualMs ?? 0, other.usualMs ?? 0),
     silentMs: Math.max(one.silentMs, other.silentMs),
     breaks: Math.max(one.breaks, other.breaks),
   }
@@ -214,7 +240,8 @@ export class HealthRecord {
 
   /** Records the findings of an examination. Call it about once a second. */
   examined(findings: readonly Finding[], nowMs: number): void {
-    const found = new Map(findings.map((finding) => [finding.symptom, finding]))
+    const worstLast = findings.toSorted((a, b) => a.excess - b.excess)
+    const found = new Map(worstLast.map((finding) => [finding.symptom, finding]))
     for (const symptom of this.#states.keys()) {
       if (!found.has(symptom)) found.set(symptom, { symptom, excess: 0, why: '' })
     }

@@ -17,6 +17,7 @@ import type {
 } from '../storage/index.js'
 import type { AuditKeys } from './membership/identity.js'
 import type { TimingBounds } from './health/elections.js'
+import type { UsualTripsOptions } from './health/usual-trips.js'
 import type {
   CertificateFacts,
   Clock,
@@ -31,7 +32,7 @@ import type { FaultPoint } from './engine/rare-sites.js'
 import type { AppliedSince, SnapshotThresholds } from './snapshots/snapshot-maker.js'
 import type { WitnessLink } from './certification/witness-link.js'
 
-export interface ClusterNodeOptions {
+export interface ClusterNodeOptions extends UsualTripsOptions {
   readonly identity: Identity
   readonly version: string
   readonly clientAddress: string

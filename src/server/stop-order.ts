@@ -7,7 +7,7 @@ export const order = [
   // Leadership is transferred while clients are still served.
   ...['drain', 'status', 'client', 'api'],
   // The node also closes its stores. The parts that it uses stop after it.
-  ...['node', 'setBackRecord', 'ownClock', 'analysis', 'tracing'],
+  ...['node', 'peerRecords', 'ownClock', 'analysis', 'tracing'],
   // Stores are closed here only if startup failed before the node was created.
   'stores',
 ] as const

@@ -64,10 +64,13 @@ export { openSnapshotStore } from './snapshots/file-snapshot-store.js'
 export {
   keepPeerDisks,
   keepSetBack,
+  keepUsualTrips,
   readPeerDisks,
   readSetBack,
+  readUsualTrips,
   type PeerDiskRecord,
   type SetBackRecord,
+  type UsualTrip,
 } from './peer-records.js'
 export { keepInvitations, readInvitations } from './invitations-file.js'
 export { keepDelivered, readDelivered } from './delivered-file.js'

@@ -26,6 +26,7 @@
  * | `clock.json` | -                                    | data-directory.ts           |
  * | `set-back.json` | -                                  | members on older disks      |
  * | `peer-disks.json` | peer-records.ts              | what the peers' disks held  |
+ * | `round-trips.json` | peer-records.ts             | usual times of the links    |
  * | `delivered.json` | delivered-file.ts             | notices that were sent      |
  * | `diverged.json`, `diverged/` | diverged-state.ts    | evidence and old data       |
  *
@@ -45,6 +46,7 @@ export const dataFiles = {
   clock: 'clock.json',
   setBack: 'set-back.json',
   peerDisks: 'peer-disks.json',
+  usualTrips: 'round-trips.json',
   delivered: 'delivered.json',
   invitations: 'invitations.json',
 } as const

@@ -1,6 +1,6 @@
 /**
- * Stores what a node knows about its peers' disks, in two files of its data directory. Consensus does not depend on
- * them, so an unreadable file counts as empty.
+ * Stores what a node knows about its peers' disks and links, in its data directory. Consensus does not depend on
+ * it, so an unreadable file counts as empty.
  */
 import { join } from 'node:path'
 import { dataFiles } from './keys.js'
@@ -24,6 +24,25 @@ export interface PeerDiskRecord extends PeerRecord {
   /** The start time, which distinguishes the member's processes. It is 0 if the member did not report it. */
   readonly startedMs: number
   readonly writes: number
+}
+
+/** The usual round-trip time to a member at this address. */
+export interface UsualTrip {
+  readonly node: string
+  readonly address: string
+  readonly ms: number
+}
+
+export function readUsualTrips(directory: string): Promise<readonly UsualTrip[]> {
+  return readList(join(directory, dataFiles.usualTrips), (trip): trip is UsualTrip => {
+    const { node, address, ms } = (trip ?? {}) as Partial<UsualTrip>
+    const isTime = typeof ms === 'number' && ms >= 0 && ms <= Number.MAX_SAFE_INTEGER
+    return typeof node === 'string' && typeof address === 'string' && isTime
+  })
+}
+
+export function keepUsualTrips(directory: string, trips: readonly UsualTrip[]): Promise<void> {
+  return keep(directory, dataFiles.usualTrips, trips)
 }
 
 export function readSetBack(directory: string): Promise<readonly SetBackRecord[]> {
@@ -58,6 +77,6 @@ function read<Kept extends PeerRecord>(
   return readList(path, isRecord)
 }
 
-function keep(directory: string, name: string, records: readonly PeerRecord[]): Promise<void> {
+function keep(directory: string, name: string, records: readonly object[]): Promise<void> {
   return keepText(join(directory, name), `${JSON.stringify(records, null, 2)}\n`)
 }

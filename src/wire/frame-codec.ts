@@ -49,7 +49,7 @@ const measuredMs = custom<number | null, number>(
 
 const link = message(
   () => peer.LinkVitals,
-  { peer: text, roundTripMs: measuredMs, silentMs: uint64, breaks: uint64 },
+  { peer: text, roundTripMs: measuredMs, usualMs: measuredMs, silentMs: uint64, breaks: uint64 },
   'link',
 )
 

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { examine, type LinkVitals, type Vitals } from '../../src/incidents/index.js'
 
-const quiet = { silentMs: 300, breaks: 0 }
+const quiet = { usualMs: 2, silentMs: 300, breaks: 0 }
 
 /** Round trips by pair; both ends tell the same. */
 function clusterOf(
@@ -32,6 +32,8 @@ const lone: Vitals = { diskMs: 3, pausedMs: 0, links: [] }
 const three = ['a', 'b', 'c']
 const five = ['a', 'b', 'c', 'd', 'e']
 const slow = { roundTripMs: 600 }
+const far = { roundTripMs: 320, usualMs: 300 }
+const farAndSlow = { ...far, roundTripMs: 650 }
 const dead = { silentMs: 9_000 }
 const flaps = { breaks: 5 }
 
@@ -66,6 +68,23 @@ const cases: readonly [
     five,
     clusterOf(five, { 'a-b': slow, 'a-c': slow, 'a-d': slow }),
     ['a slow-link'],
+  ],
+  ['a distant node', three, clusterOf(three, { 'a-b': far, 'a-c': far }), []],
+  [
+    'a distant node whose links take twice their time',
+    three,
+    clusterOf(three, { 'a-b': farAndSlow, 'a-c': farAndSlow }),
+    ['a slow-link'],
+  ],
+  [
+    'one node claims that a distant one used to be near',
+    three,
+    clusterOf(
+      three,
+      { 'a-b': far, 'a-c': far },
+      { b: { links: [{ ...quiet, peer: 'a', roundTripMs: 9_000 }] } },
+    ),
+    [],
   ],
   ['a dead node', three, clusterOf(three, { 'a-b': dead, 'a-c': dead }), ['a silent']],
   [
@@ -103,8 +122,8 @@ for (const [name, voters, told, expected] of cases) {
 await t.test('who is cut off finds itself silent, and nobody else', (t) => {
   const told = new Map(clusterOf(three, {}))
   const links = [
-    { peer: 'b', roundTripMs: null, silentMs: 9_000, breaks: 1 },
-    { peer: 'c', roundTripMs: null, silentMs: 9_000, breaks: 1 },
+    { peer: 'b', roundTripMs: null, usualMs: 2, silentMs: 9_000, breaks: 1 },
+    { peer: 'c', roundTripMs: null, usualMs: 2, silentMs: 9_000, breaks: 1 },
   ]
   told.set('a', { diskMs: 3, pausedMs: 0, links })
   t.same(blamed(three, told), ['a silent'])

@@ -113,6 +113,7 @@ const frame: fc.Arbitrary<Frame> = fc.oneof(
           record({
             peer: fc.string(),
             roundTripMs: fc.option(number),
+            usualMs: fc.option(number),
             silentMs: number,
             breaks: number,
           }),

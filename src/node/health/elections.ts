@@ -59,7 +59,10 @@ export class Handover {
     this.#changed()
     this.#count += 1
     const { symptoms, why } = own
-    log.warn({ to, symptoms, why }, 'this leader is unhealthy or isolated: handing over leadership')
+    log.warn(
+      { to, symptoms, why },
+      'this leader is unhealthy, far or isolated: handing over leadership',
+    )
     push({ kind: 'transferLeadership', to })
   }
 

@@ -14,6 +14,7 @@ import {
   examine,
   HealthRecord,
   type LinkVitals,
+  type NodeDuty,
   type NodeHealth,
   type Vitals,
 } from '../../incidents/index.js'
@@ -25,12 +26,13 @@ import type { Clock, HealthPort, MeasuredLink, NodeFailure, Peers } from '../por
 import { FailureRecord } from './failures.js'
 import { HeartbeatGaps } from './heartbeat-gaps.js'
 import type { ClockWatch } from './clock-watch.js'
+import { UsualTrips, type UsualTripsOptions } from './usual-trips.js'
 import { VitalsExchange } from './vitals-exchange.js'
 import { Handover, AdaptiveTiming, type TimingBounds } from './elections.js'
 
 const everyMs = 1_000
 
-interface HealthWatchOptions {
+interface HealthWatchOptions extends UsualTripsOptions {
   readonly nodeId: NodeId
   readonly raft: { status(): RaftStatus }
   readonly peers: Pick<Peers, 'sendFrame' | 'links'>
@@ -51,9 +53,10 @@ export class HealthWatch implements HealthPort {
   readonly #options: HealthWatchOptions
   readonly #exchange: VitalsExchange
   readonly #links: LinkWatch
+  readonly #usualTrips: UsualTrips
   readonly #beats: HeartbeatGaps
   readonly #pace: AdaptiveTiming | null
-  readonly #records = new Map<NodeId, HealthRecord>()
+  readonly #records = new Map<NodeId, Record<NodeDuty, HealthRecord>>()
   readonly #failures = new FailureRecord()
   #vitals: ReadonlyMap<NodeId, Vitals> = new Map()
   #leader: NodeId | null = null
@@ -64,6 +67,7 @@ export class HealthWatch implements HealthPort {
     const { nodeId, raft, peers, clock, log, push, isolated, pace: bounds } = options
     const nowMs = (): number => clock.monotonicMs()
     this.#links = new LinkWatch(nowMs)
+    this.#usualTrips = new UsualTrips(options)
     this.pauses = new PauseWatch(nowMs)
     this.#beats = new HeartbeatGaps(nowMs, () => raft.status().graceTicks * (bounds?.tickMs ?? 0))
     this.#handover = new Handover({
@@ -118,8 +122,8 @@ export class HealthWatch implements HealthPort {
     return this.#handover.count
   }
 
-  all(): readonly NodeHealth[] {
-    return this.#members().map((id) => this.#recordOf(id).health)
+  all(duty: NodeDuty = 'serve'): readonly NodeHealth[] {
+    return this.#members().map((id) => this.#recordsOf(id)[duty].health)
   }
 
   failures(): readonly NodeFailure[] {
@@ -145,8 +149,11 @@ export class HealthWatch implements HealthPort {
     this.#exchange.send(others, vitals)
     const known = new Map(this.#exchange.vitals).set(nodeId, vitals)
     this.#vitals = known
-    for (const [id, findings] of examine({ voters, learners: configuration.learners }, known)) {
-      this.#recordOf(id).examined(findings, clocks.clock.wallMs())
+    const membership = { voters, learners: configuration.learners }
+    for (const duty of ['serve', 'lead'] as const) {
+      for (const [id, findings] of examine(membership, known, duty)) {
+        this.#recordsOf(id)[duty].examined(findings, clocks.clock.wallMs())
+      }
     }
     for (const id of this.#records.keys()) if (!all.includes(id)) this.#records.delete(id)
     this.#failures.examined(this.all(), clocks.clock.wallMs())
@@ -154,7 +161,7 @@ export class HealthWatch implements HealthPort {
   }
 
   #act({ diskMs, pausedMs, links }: Vitals): void {
-    const all = this.all()
+    const all = this.all('lead')
     this.#handover.examined(all)
     if (this.#options.raft.status().role === 'leader') this.#beats.led(everyMs)
     const measured = {
@@ -205,21 +212,27 @@ export class HealthWatch implements HealthPort {
     for (const { id, connected, hello } of peers.links()) {
       if (connected && (hello?.protocolMax ?? 0) < 2) this.#links.received(id)
     }
+    const links = this.#links.vitals(others)
+    for (const link of peers.links()) {
+      const tripMs = links.find(({ peer }) => peer === link.id)?.roundTripMs ?? null
+      if (tripMs !== null && link.connected) this.#usualTrips.measured(link, tripMs)
+    }
     const diskMs = disk.usualMs()
     return {
       diskMs: diskMs === null ? null : Math.round(diskMs),
       pausedMs: Math.round(this.pauses.recentMs()),
-      links: this.#links.vitals(others),
+      links: links.map((link) => ({ ...link, usualMs: this.#usualTrips.to(link.peer) })),
     }
   }
 
-  #recordOf(id: NodeId): HealthRecord {
-    let record = this.#records.get(id)
-    if (record === undefined) {
-      record = new HealthRecord(id, this.#options.clocks.clock.wallMs())
-      this.#records.set(id, record)
+  #recordsOf(id: NodeId): Record<NodeDuty, HealthRecord> {
+    let records = this.#records.get(id)
+    if (records === undefined) {
+      const nowMs = this.#options.clocks.clock.wallMs()
+      records = { serve: new HealthRecord(id, nowMs), lead: new HealthRecord(id, nowMs) }
+      this.#records.set(id, records)
     }
-    return record
+    return records
   }
 }
 
@@ -256,8 +269,7 @@ export class LinkWatch {
   }
 
   /** Returns whole milliseconds. A peer's silence counts from the first call that includes it. */
-  vitals(peers: readonly NodeId[]): readonly LinkVitals[] {
-    const nowMs = this.#nowMs()
+  vitals(peers: readonly NodeId[]): readonly Omit<LinkVitals, 'usualMs'>[] {
     for (const id of this.#links.keys()) if (!peers.includes(id)) this.#links.delete(id)
     return peers.map((peer) => {
       const link = this.#linkTo(peer)
@@ -266,7 +278,8 @@ export class LinkWatch {
       return {
         peer,
         roundTripMs: middle === undefined ? null : Math.round(middle),
-        silentMs: Math.round(nowMs - link.receivedAtMs),
+        // The clock is read after a new link has read it. Peers refuse a negative silence.
+        silentMs: Math.round(this.#nowMs() - link.receivedAtMs),
         breaks: this.#recentBreaks(link).length,
       }
     })

@@ -53,7 +53,10 @@ export class VitalsExchange {
     this.#lastReceived.set(from, { id, atMs: now.monotonicMs })
     const sentAt = this.#sentAt.get(answeredId)
     if (sentAt === undefined) return
-    const tripMs = Math.max(0, now.monotonicMs - sentAt.monotonicMs - heldMs)
+    const elapsedMs = now.monotonicMs - sentAt.monotonicMs
+    // Ids begin anew at a restart. A message that was held since before this one was sent came from an earlier process.
+    if (heldMs > Math.ceil(elapsedMs)) return
+    const tripMs = Math.max(0, elapsedMs - heldMs)
     this.#options.tripTook(from, tripMs)
     if (wallMs === null || hasJumped(sentAt, now)) return
     this.#options.clockShown(from, { theirWallMs: wallMs, own: now, tripMs })

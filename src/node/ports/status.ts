@@ -151,7 +151,7 @@ export interface NodeStatus {
   readonly setBack: readonly Omit<SetBackReport, 'incarnation'>[]
   /** Copied nodes seen in the last few minutes. */
   readonly copies: readonly NodeCopy[]
-  /** How often this node has handed over leadership because it was unhealthy or isolated, since it started. */
+  /** How often this node has handed over leadership because it was unhealthy, far or isolated, since it started. */
   readonly handovers: number
   /** True if a log write has been pending for longer than an election timeout. */
   readonly diskStalled: boolean
@@ -188,7 +188,7 @@ export interface HealthPort {
   all(): readonly NodeHealth[]
   failures(): readonly NodeFailure[]
   measuredLinks(): readonly MeasuredLink[]
-  /** Handovers because this node was unhealthy or isolated, since it started. */
+  /** Handovers because this node was unhealthy, far or isolated, since it started. */
   readonly handovers: number
 }
 

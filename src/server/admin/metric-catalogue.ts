@@ -353,7 +353,7 @@ export const metricCatalogue = {
     by(['peer'], ({ copies }) => copies.map(({ node }) => [1, node])),
   ),
   countersign_handovers_total: counter(
-    'Times this node, as an unhealthy or isolated leader, asked another node to take over.',
+    'Times this node, as an unhealthy, far or isolated leader, asked another node to take over.',
     ({ handovers }) => handovers,
   ),
 

@@ -28,14 +28,17 @@ import {
   keepEvidence,
   keepPeerDisks,
   keepSetBack,
+  keepUsualTrips,
   noteFeatureLevel,
   readClockAnchor,
   readPeerDisks,
   readSetBack,
+  readUsualTrips,
   writeClockAnchor,
   type OpenedStores,
   type PeerDiskRecord,
   type SetBackRecord,
+  type UsualTrip,
   type StateStore,
 } from '../../storage/index.js'
 import { identityOf, peersOf, type NodeParts } from './parts.js'
@@ -75,8 +78,8 @@ export async function startEngine(
   const ownClock = await startOwnClock(await clockMemoryIn(config.dataDirectory), log)
   stopOrder.set('ownClock', ownClock)
   const { clock } = ownClock
-  const setBackRecord = await openSetBackRecord(parts)
-  stopOrder.set('setBackRecord', () => setBackRecord.written())
+  const peerRecords = await openPeerRecords(parts)
+  stopOrder.set('peerRecords', () => peerRecords.written())
   const node: ClusterNode = new ClusterNode({
     identity: identityOf(parts),
     version,
@@ -112,7 +115,7 @@ export async function startEngine(
     limits: config.limits,
     admitForged: config.test.admitForged,
     configuration: shownConfiguration(config),
-    ...setBackRecord.options,
+    ...peerRecords.options,
     failed: (thrown) => {
       if (thrown instanceof Diverged || thrown instanceof HistoryOverwritten) {
         const setBack = node.identities.setBack.map((member) => member.node)
@@ -229,20 +232,24 @@ async function clockMemoryIn(directory: string): Promise<ClockAnchorStore> {
   }
 }
 
-/** Persists what each member's disk was known to hold, and which members came back with an older copy of their disk. */
-async function openSetBackRecord({ config, log }: NodeParts) {
+/** Persists what each member's disk was known to hold, which came back with an older copy, and how far away each is. */
+async function openPeerRecords({ config, log }: NodeParts) {
   const { dataDirectory } = config
   let writing = Promise.resolve()
   const inTurn = (write: () => Promise<void>): void => {
     writing = writing.then(write).catch((thrown: unknown) => {
       const { code, message } = CountersignError.from(thrown)
-      log.warn({ code, reason: message }, 'cannot save what is known of the disks of the members')
+      log.warn({ code, reason: message }, 'cannot save what is known of the members')
     })
   }
   return {
     options: {
       setBackBefore: await readSetBack(dataDirectory),
       peerDisksBefore: await readPeerDisks(dataDirectory),
+      usualTripsBefore: await readUsualTrips(dataDirectory),
+      keepUsualTrips: (trips: readonly UsualTrip[]): void => {
+        inTurn(() => keepUsualTrips(dataDirectory, trips))
+      },
       keepSetBack: (members: readonly SetBackRecord[]): void => {
         inTurn(() => keepSetBack(dataDirectory, members))
       },

@@ -53,7 +53,7 @@ const hello: Hello = {
 }
 const head = { from: 'node-1', to: 'node-2', term: term(3) }
 const last = { lastIndex: logIndex(7), lastTerm: term(2) }
-const link = { peer: 'node-2', roundTripMs: 1, silentMs: 0, breaks: 0 }
+const link = { peer: 'node-2', roundTripMs: 1, usualMs: 1, silentMs: 0, breaks: 0 }
 const setBack = { node: 'node-3', incarnation: hello.incarnation, noticedMs: 1, ...last }
 
 const peerFrames: readonly Frame[] = [

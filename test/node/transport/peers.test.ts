@@ -178,7 +178,7 @@ await t.test('nodes tell each other how they fare', async (t) => {
   const a = await startPeers(t, first)
   const b = await startPeers(t, second)
   await a.seen.until(() => a.seen.hellos.has('node-2'))
-  const links = [{ peer: 'node-2', roundTripMs: null, silentMs: 12, breaks: 1 }]
+  const links = [{ peer: 'node-2', roundTripMs: null, usualMs: 3, silentMs: 12, breaks: 1 }]
   const vitals = { diskMs: 4, pausedMs: 0, links }
   const told = { id: 3, answeredId: 0, heldMs: 0, wallMs: 1_700_000_000_000, vitals }
   a.peers.sendFrame('node-2', { kind: 'vitals', report: told })
