@@ -6,7 +6,7 @@ cd "$(dirname "$0")"
 
 files=
 go_packages=
-for name in audit changes cluster config envelope; do
+for name in audit changes cluster config envelope invitations; do
   files="$files countersign/v1/$name.proto"
   go_packages="$go_packages --go_opt=Mcountersign/v1/$name.proto=example.com/countersign/countersignv1"
 done
