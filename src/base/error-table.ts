@@ -413,7 +413,7 @@ const rows = {
   ),
   NOT_LEADER: unavailable('This node is not the leader. Ask the leader, or try another node.'),
   NODE_ISOLATED: unavailable(
-    'This node is isolated and does not serve clients. Ask another node. Run `countersign status` to see the reason.',
+    'This node is isolated or removed, and does not serve clients. Ask another node. Run `countersign status` to see the reason.',
   ),
   NO_QUORUM: unavailable(
     'No majority of the nodes answers. Start the missing nodes, then try again. To read the last known values, add `--local`. A write that was already sent may still be committed.',

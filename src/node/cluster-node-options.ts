@@ -90,6 +90,9 @@ export interface ClusterNodeOptions extends UsualTripsOptions {
   /** The peers' last disk reports, as saved by `keepPeerDisks` before this start. */
   readonly peerDisksBefore?: readonly PeerDiskRecord[]
   readonly keepPeerDisks?: (disks: readonly PeerDiskRecord[]) => void
+  /** True if `keepRemoved` was called before this start. */
+  readonly wasRemoved?: boolean
+  readonly keepRemoved?: () => void
   readonly witnesses?: readonly WitnessLink[]
   /** Appends commands without checking them. Tests use this to simulate a dishonest leader. */
   readonly admitForged: boolean

@@ -39,6 +39,7 @@ const membersEveryMs = 1000
 export class ClusterNode implements NodePort {
   readonly present: NodePort['present']
   readonly refuseClients: NodePort['refuseClients']
+  readonly removal: AbortSignal
   readonly submit: NodePort['submit']
   readonly read: NodePort['read']
   readonly watch: NodePort['watch']
@@ -89,6 +90,7 @@ export class ClusterNode implements NodePort {
     const { submit } = engine.submissions
     this.present = present
     this.refuseClients = refuseClients
+    this.removal = engine.removal.signal
     this.submit = submit
     this.read = read
     this.watch = watch

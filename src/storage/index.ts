@@ -75,3 +75,4 @@ export {
 export { keepInvitations, readInvitations } from './invitations-file.js'
 export { keepDelivered, readDelivered } from './delivered-file.js'
 export type { SnapshotRecord } from './snapshots/snapshot-file.js'
+export { keepRemoved, readRemoved } from './removed-file.js'

@@ -27,6 +27,7 @@
  * | `set-back.json` | -                                  | members on older disks      |
  * | `peer-disks.json` | peer-records.ts              | what the peers' disks held  |
  * | `round-trips.json` | peer-records.ts             | usual times of the links    |
+ * | `removed.json` | removed-file.ts                 | this node's id, if removed  |
  * | `delivered.json` | delivered-file.ts             | notices that were sent      |
  * | `diverged.json`, `diverged/` | diverged-state.ts    | evidence and old data       |
  *
@@ -47,6 +48,7 @@ export const dataFiles = {
   setBack: 'set-back.json',
   peerDisks: 'peer-disks.json',
   usualTrips: 'round-trips.json',
+  removed: 'removed.json',
   delivered: 'delivered.json',
   invitations: 'invitations.json',
 } as const

@@ -118,6 +118,7 @@ function* inOneStep<T>(value: T): Generator<number, T, undefined> {
  */
 export class FakeNode implements NodePort {
   failures: NodeStatus['failures'] = []
+  readonly removal = new AbortController().signal
   refuseClients = (): void => undefined
   readonly present = {
     ...{ get: () => undefined, list: () => [], revision: () => 0 },

@@ -144,6 +144,7 @@ export class FakeCluster {
 export type ScriptedAnswer = (command: Command, run: () => CommandResult) => Promise<CommandResult>
 
 export class FakeNode implements NodePort {
+  readonly removal = new AbortController().signal
   refuseClients = (): void => undefined
   readonly id: string
   readonly #cluster: FakeCluster

@@ -102,6 +102,7 @@ export class InProcessCluster {
   readonly #auditKeys = new Map<string, AuditKeys>()
   readonly analyserKeys = new Map<string, Signer>()
   readonly detectorKeys = new Map<string, Signer>()
+  readonly #removed = new Set<string>()
   readonly #disks = new Map<string, Disk>()
 
   constructor(options: InProcessOptions = {}) {
@@ -206,6 +207,8 @@ export class InProcessCluster {
       peers: this.network.peers(id, clusterId),
       known: genesis.nodes,
       addresses: {},
+      wasRemoved: this.#removed.has(id),
+      keepRemoved: () => this.#removed.add(id),
       clock: this.clock,
       defer: setImmediate,
       turns,

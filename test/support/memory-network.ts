@@ -129,6 +129,11 @@ export class MemoryNetwork {
     for (const other of this.#members.keys()) if (other !== id) this.#meet(id, other)
   }
 
+  /** Has `peer` refuse the node as removed, whether that is true or not. */
+  sayRemoved(peer: string, id: string): void {
+    this.#members.get(id)?.events.removedBy(peer)
+  }
+
   heal(): void {
     this.#blocked.clear()
   }

@@ -2,7 +2,7 @@ import { rename } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
 import { certificatesIn, summaryOf } from '../../base/certificates.js'
-import { askNodes, distributeCa } from './distribute-ca.js'
+import { askNodes, distributeCa, listedMembers } from './distribute-ca.js'
 import { issuerUsedBy, newCaKeyName } from '../../provisioning/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
@@ -39,7 +39,8 @@ export function define(command: Command, open: OpenSession): void {
           `Renew it first: \`countersign certificate renew ${ids}\`.`,
         )
       }
-      const silent = cluster.nodes.filter(({ id }) => !answers.has(id)).map(({ id }) => id)
+      const members = await listedMembers(session)
+      const silent = members.filter(({ id }) => !answers.has(id)).map(({ id }) => id)
       if (silent.length > 0 && options.withoutSilent !== true) {
         throw badInput(
           `No answer from ${silent.join(', ')}. A certificate from the old CA may still be in use there.`,

@@ -3,7 +3,7 @@ import path from 'node:path'
 import type { Command } from 'commander'
 import { certificatesIn, dayMs, summaryOf } from '../../base/certificates.js'
 import { decodeLeniently } from '../../base/text.js'
-import { askNodes } from './distribute-ca.js'
+import { askNodes, listedMembers } from './distribute-ca.js'
 import {
   authorityOf,
   certificateFilesIn,
@@ -141,8 +141,15 @@ async function filesToRenew(
 ): Promise<readonly CertificateFiles[]> {
   const { directory, resolve } = session
   const known = await nodeCertificateFiles(directory)
+  const members = (await listedMembers(session)).map(({ id }) => id)
   const all = new Set([...cluster.nodes.map(({ id }) => id), ...known.keys()])
-  const ids = what.length === 0 ? [...all] : what
+  const gone = [...all].filter((id) => !members.includes(id))
+  if (what.length === 0 && gone.length > 0) {
+    session.output.note(
+      `Not renewed, because no longer in the cluster: ${escapeLine(gone.join(', '))}`,
+    )
+  }
+  const ids = what.length === 0 ? members : what
   return Promise.all(
     ids.map(async (name): Promise<CertificateFiles> => {
       const place = known.get(name) ?? (await certificateFilesIn(resolve(name)))

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import type { ClusterDirectory } from '../../client/index.js'
+import type { ClusterDirectory, ClusterNode } from '../../client/index.js'
 import { askEveryNode } from '../nodes/ask-every-node.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -24,12 +24,13 @@ interface CaDistribution {
 
 export async function distributeCa(
   session: Session,
-  { nodes, directory }: ClusterDirectory,
+  { directory }: ClusterDirectory,
   trusted: string,
   /** Returns whether a node has loaded the new CAs, or null if the node cannot report that. */
   isDone: (answer: NodeCertificates) => boolean | null,
 ): Promise<CaDistribution> {
   const file = path.join(directory, 'ca.pem')
+  const nodes = await listedMembers(session)
   const places = await nodeCertificateFiles(directory)
   for (const { ca } of places.values()) {
     if (ca !== null) await replaceKeepingOld(ca, trusted)
@@ -65,9 +66,20 @@ function lineFor({ id, state }: CaDistribution['nodes'][number], file: string): 
   ]
 }
 
-/** Nodes that do not answer are left out. */
+/** Nodes that do not answer or were removed are left out. */
 export async function askNodes(session: Session): Promise<ReadonlyMap<string, NodeCertificates>> {
   const client = await session.client({ proven: false, anonymous: true })
-  const statuses = await askEveryNode(client, session.eachNodeMs)
-  return new Map(statuses.map((status) => [status.nodeId, status]))
+  const members = (await askEveryNode(client, session.eachNodeMs)).filter(({ removed }) => !removed)
+  return new Map(members.map((status) => [status.nodeId, status]))
+}
+
+/** Leaves out the removed nodes that still run. The session has already dropped those that are silent. */
+export async function listedMembers(session: Session): Promise<readonly ClusterNode[]> {
+  const client = await session.client({ proven: false, anonymous: true })
+  const { nodes } = await session.cluster()
+  const options = { deadlineMs: session.eachNodeMs }
+  const answers = await Promise.all(
+    nodes.map((node) => client.status(node.client, options).catch(() => null)),
+  )
+  return nodes.filter(({ id }, at) => answers[at]?.nodeId !== id || !answers[at].removed)
 }

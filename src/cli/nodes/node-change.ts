@@ -5,7 +5,12 @@ import { isAddress, isId, type GenesisNode } from '../../approval/index.js'
 import { splitAddress } from '../../base/address.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { decodeLeniently } from '../../base/text.js'
-import type { ClusterFile, ClusterNode, ProposedOp } from '../../client/index.js'
+import {
+  readClusterDirectory,
+  type ClusterFile,
+  type ClusterNode,
+  type ProposedOp,
+} from '../../client/index.js'
 import { nodeCode } from '../../client/review/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
 import { nodePath, openChangeOf, readNodes } from '../governed-documents.js'
@@ -121,6 +126,7 @@ export async function proposeNewNode(
         : { ...present, role }
   // The mailboxes forget a certificate when their nodes restart, so it is issued again.
   if (invited !== undefined && present !== undefined) await enrolledNode(common, invited.request)
+  await forgetRemovedNodes(session, members)
   await putClusterNode(session.directory, {
     id,
     client: hostPort(place.host, place.clientPort),
@@ -150,6 +156,11 @@ export async function proposeNewNode(
             : stepsWithEnrolment(enrolment),
       json: material,
     })
+  }
+  if (instead !== undefined && present === undefined) {
+    session.output.note(
+      `When the change is active, stop ${instead}. Then update cluster.json: countersign node remove ${instead}`,
+    )
   }
   if (invited !== undefined) await completeInvitedNode(session, invited, options)
 }
@@ -329,6 +340,19 @@ function isSame(a: GenesisNode, b: GenesisNode): boolean {
 
 export async function putClusterNode(directory: string, node: ClusterNode): Promise<void> {
   await update(directory, (nodes) => [...nodes.filter(({ id }) => id !== node.id), node])
+}
+
+/** A listed node that has no history still waits for its approval, so it stays. */
+async function forgetRemovedNodes(
+  session: Session,
+  members: readonly GenesisNode[],
+): Promise<void> {
+  const client = await session.client()
+  for (const { id } of (await readClusterDirectory(session.directory)).nodes) {
+    if (members.some((node) => node.id === id)) continue
+    const { value: writes } = await client.history(nodePath(id), { limit: 1 })
+    if (writes[0]?.content.kind === 'deleted') await dropClusterNode(session.directory, id)
+  }
 }
 
 /** Returns true if cluster.json changed. */

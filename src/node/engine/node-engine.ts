@@ -18,6 +18,7 @@ import { NodeAudit } from '../certification/node-audit.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
 import { Readiness } from '../health/health-watch.js'
 import { GovernedMembership } from '../membership/governed-membership.js'
+import { Removal } from '../membership/removal.js'
 import type { Clock } from '../ports/index.js'
 import { Snapshots } from '../snapshots/snapshots.js'
 import { AppliedFeed } from './applied-feed.js'
@@ -57,6 +58,7 @@ export class NodeEngine {
   readonly snapshots: Snapshots
   readonly backfill: Backfill
   readonly membership: GovernedMembership
+  readonly removal: Removal
   readonly logClock: LogClock
   readonly audit: NodeAudit
   readonly oldestTick: OldestTick
@@ -106,7 +108,9 @@ export class NodeEngine {
       turns: options.turns,
       watchersMax: limits.watchersMax,
     })
-    this.reads = new Reads({ ...shared, watches: this.watches })
+    const removal = new Removal(options)
+    this.removal = removal
+    this.reads = new Reads({ ...shared, removal, watches: this.watches })
     this.feed = new AppliedFeed({
       appliedIndex: machine.status().appliedIndex,
       submissions: this.submissions,
@@ -133,7 +137,7 @@ export class NodeEngine {
     this.#applyLoop = this.#createApplyLoop()
     this.backfill = new Backfill(options)
     options.auditLog.onFailed(fail)
-    this.membership = new GovernedMembership({ options, mayAsk: this.leads, push })
+    this.membership = new GovernedMembership({ options, removal, mayAsk: this.leads, push })
     this.audit = new NodeAudit({
       options: { ...options, clock },
       leads: this.leads,

@@ -23,7 +23,7 @@ export function isReady(
   parts: Pick<NodeStatusParts, 'options' | 'engine' | 'isStopping'>,
 ): boolean {
   const { options, engine } = parts
-  if (parts.isStopping || engine.membership.isRemoved) return false
+  if (parts.isStopping || engine.removal.signal.aborted) return false
   if (options.machine.reads.isolated().includes(options.identity.nodeId)) return false
   return engine.readiness.isReady(options.raft.status())
 }
@@ -33,7 +33,6 @@ export function nodeStatus(parts: NodeStatusParts): NodeStatus {
   const { identity, raft, machine, peers, ticks } = options
   const { membership, submissions, oldestTick } = engine
   const raftStatus = raft.status()
-  const { isRemoved } = membership
   const isolated = machine.reads.isolated()
   const tickMs = oldestTick.ms()
   const links = peers.links()
@@ -52,7 +51,7 @@ export function nodeStatus(parts: NodeStatusParts): NodeStatus {
     machine: machine.status(),
     links,
     members: membership.facts(),
-    removed: isRemoved,
+    removed: engine.removal.signal.aborted,
     misplaced: membership.misplaced,
     snapshot: engine.snapshots.facts(),
     log: {

@@ -42,6 +42,7 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
     },
     connected: (peer, hello) => {
       engine.hint.received(hello)
+      engine.removal.acceptedBy(peer)
       log.debug({ peer }, 'peer connected')
       loop.push({ kind: 'peerConnected', peer })
       identities.sendDiskReport(peer)
@@ -68,7 +69,7 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
     },
     removedBy: (peer) => {
       log.debug({ peer }, 'the peer says that this node was removed')
-      membership.removed()
+      engine.removal.saidBy(peer)
     },
     transferRequested,
     restoreNoticeReceived: (shown) => replacement.shown(shown),

@@ -2,6 +2,7 @@ import { CountersignError } from '../../base/errors.js'
 import type { Event, ReadOutcome } from '../../raft/index.js'
 import type { MachineReads } from '../../queries/index.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
+import type { Removal } from '../membership/removal.js'
 import type {
   ConfigReads,
   Consistency,
@@ -16,6 +17,7 @@ interface ReadsParts {
   readonly options: Pick<ClusterNodeOptions, 'machine' | 'identity'>
   readonly watches: WatchHub
   readonly leaderWait: LeaderWait
+  readonly removal: Removal
   readonly hint: LeaderHint
   readonly appliedIndex: () => number
   readonly isStopping: () => boolean
@@ -81,8 +83,9 @@ export class Reads {
     return watches.watch(request, next)
   }
 
-  readonly refuseClients = (): void => {
-    const { options, hint } = this.#parts
+  readonly refuseClients: NodePort['refuseClients'] = (read) => {
+    const { options, hint, removal } = this.#parts
+    if (removal.signal.aborted) return removal.refuse(read)
     if (options.machine.reads.isolated().includes(options.identity.nodeId)) throw hint.isolated()
   }
 

@@ -17,9 +17,11 @@ import type { ClusterNodeOptions } from '../cluster-node-options.js'
 import type { FaultPoint } from '../engine/rare-sites.js'
 import type { MemberFacts, MisplacedNode, PeerMember } from '../ports/index.js'
 import { Members, Misplaced } from './members.js'
+import type { Removal } from './removal.js'
 
 interface GovernedMembershipParts {
   readonly options: ClusterNodeOptions
+  readonly removal: Removal
   /** True if this node leads and has applied the entries of earlier terms. */
   readonly mayAsk: () => boolean
   readonly push: (event: Event) => void
@@ -31,16 +33,17 @@ export class GovernedMembership {
   readonly #members: Members
   readonly #driver: MembershipDriver
   readonly #misplaced: Misplaced
-  #wasRemoved = false
+  readonly #removal: Removal
   /** Null while a leader is known. */
   #leaderlessSinceMs: number | null
   /** True once the transport has been updated for {@link isLost}. */
   #wasLost = false
 
-  constructor({ options, mayAsk, push }: GovernedMembershipParts) {
+  constructor({ options, removal, mayAsk, push }: GovernedMembershipParts) {
     const { machine, raft, log, identity } = options
     this.#options = options
     this.#log = log
+    this.#removal = removal
     this.#leaderlessSinceMs = options.clock.monotonicMs()
     this.#members = new Members({
       ...options,
@@ -66,11 +69,6 @@ export class GovernedMembership {
         log.error(facts, 'the nodes under /sys/nodes/ do not form a valid Raft configuration')
       },
     })
-  }
-
-  /** True if this node's state, or a peer, says that it was removed from the cluster. */
-  get isRemoved(): boolean {
-    return this.#wasRemoved || this.#members.isRemoved
   }
 
   facts(): readonly MemberFacts[] {
@@ -141,17 +139,7 @@ export class GovernedMembership {
     this.#members.whenChanged((known) => {
       this.#options.peers.setMembers(known)
     })
-    if (this.#members.isRemoved) this.removed()
-  }
-
-  /** Logs the removal. The process stays up, because a supervisor would only keep restarting it. */
-  removed(): void {
-    if (this.#wasRemoved) return
-    this.#wasRemoved = true
-    this.#log.warn(
-      { code: 'NODE_REMOVED' },
-      'this node was removed from the cluster: stop it; its id cannot be used again',
-    )
+    if (this.#members.isRemoved) this.#removal.confirm()
   }
 }
 

@@ -95,10 +95,18 @@ export type AppliedListener = (applied: {
   readonly events: readonly MachineEvent[]
 }) => void
 
+/** What a single read of this node's own state asks for: a path or prefix, or the receipt of a change. */
+export interface LocalRead {
+  readonly path?: string
+  readonly receiptOf?: string | undefined
+}
+
 export interface NodePort {
   readonly present: PresentState
-  /** Throws NODE_ISOLATED, with the same leader hint as NOT_LEADER, if the cluster has isolated this node. */
-  refuseClients(): void
+  /** Throws NODE_ISOLATED if the cluster has isolated or removed this node. A removed one admits a `read` of the nodes. */
+  refuseClients(read?: LocalRead): void
+  /** Aborted, with the error for clients, when this node learns that it was removed. */
+  readonly removal: AbortSignal
   /**
    * Commits a command, and resolves with its result once it is applied here. Rejects with NOT_LEADER (hint in details),
    * BUSY, UNKNOWN_OUTCOME, NODE_STOPPING or NODE_STARTING. A refusal by the state machine is a result, not a rejection.

@@ -98,7 +98,7 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
 /** The read-only part of a node. Signed messages bypass it, because their signatures authorize them. */
 export interface NodeReads extends Omit<
   NodePort,
-  'submit' | 'refuseClients' | 'onApplied' | 'onLatency'
+  'submit' | 'refuseClients' | 'removal' | 'onApplied' | 'onLatency'
 > {
   /** Returns a test for the prefixes and paths of a watch under which this reader may read every value. */
   seesAllOf(): (prefix: string) => boolean

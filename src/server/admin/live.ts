@@ -214,8 +214,10 @@ export class LiveUpdates {
         }
       },
     )
-    const { incidents, latest, changes, mayOmit } = value
     const status = statusView(node.status(), clock(), { signals, response })
+    // The page of a removed node shows only its status.
+    const nothing = { incidents: [], latest: [], changes: [], mayOmit: false }
+    const { incidents, latest, changes, mayOmit } = status.node.removed ? nothing : value
     const others = asked?.look(status.peers) ?? []
     const texts = new Map(
       Object.entries({ ...status, incidents, others }).map(([name, part]) => [

@@ -1,5 +1,5 @@
 /** The status endpoint of a node, over plain HTTP: health, status, metrics and the web page. */
-import type { FastifyInstance, FastifyReply } from 'fastify'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { Genesis } from '../../approval/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import { Callers, everybody, nodeFor } from '../access/index.js'
@@ -136,8 +136,9 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   })
   server.server.maxConnections = options.connectionsMax ?? connectionsMax
   followRequests(server, options.tracing)
-  server.addHook('onRequest', (_request, reply, done) => {
+  server.addHook('onRequest', (request, reply, done) => {
     void reply.headers(securityHeaders)
+    if (options.node.removal.aborted) refuseOnRemovedNode(options.node, request)
     done()
   })
   server.addHook('preClose', (done) => {
@@ -175,14 +176,23 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   return server
 }
 
+/** The page, and what tells of the node itself. `/config/*` refuses by itself, because a stream needs an event. */
+const routesOfRemovedNode =
+  /^\/(|verify|page\/.*|genesis|healthz|readyz|status|metrics|events|config\/\*)$/
+
+function refuseOnRemovedNode(node: NodePort, { routeOptions, params }: FastifyRequest): void {
+  const { url = '' } = routeOptions
+  if (routesOfRemovedNode.test(url)) return
+  const { changeId } = params as { readonly changeId?: string }
+  node.refuseClients(url === '/receipts/:changeId' ? { receiptOf: changeId } : {})
+}
+
 /** Adds the routes with which services read the configuration and report on it. */
 function addServiceRoutes(server: FastifyInstance, options: StatusOptions, access: Callers) {
   const { node: source, config: callers = 'loopback' } = options
   const reports = options.units?.intake
-  const refuse = (): void => {
-    source.refuseClients()
-  }
-  const shared = { access, callers, refuse }
+  const refuse: NodePort['refuseClients'] = (read) => source.refuseClients(read)
+  const shared = { access, callers, refuse, removal: source.removal }
   if (reports !== undefined) addReportRoute(server, { ...shared, reports })
   return addConfigRoutes(server, { ...shared, source, reports, limits: nodeConfigLimits })
 }

@@ -335,9 +335,10 @@ function serveSubmitStream(
     const arrival = new IncomingRequest(() => call.metadata.get(traceparentHeader)[0])
     arrival.began(method.path.slice(1), message.envelope, context.tracing)
     try {
-      const accepted = await context.gate.pass(peer, async () =>
-        submit(context.node, context, commandOf(message, allTypes)),
-      )
+      const accepted = await context.gate.pass(peer, async () => {
+        context.refuse?.()
+        return submit(context.node, context, commandOf(message, allTypes))
+      })
       result = { kind: 'accepted', accepted }
       arrival.ended()
     } catch (error) {

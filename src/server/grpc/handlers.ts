@@ -34,7 +34,7 @@ export interface ServiceContext {
   /** The wall time that this node uses for its checks. */
   readonly wallMs: () => number
   /** Throws if clients should use another node. If absent, all calls are served. */
-  readonly refuse?: () => void
+  readonly refuse?: ((method?: string, request?: unknown) => void) | undefined
   readonly cut?: (peer: string) => void
   readonly tracing?: Tracing
 }
@@ -87,8 +87,8 @@ export function unary<Request, Response>(
   async function answer({ peer, request: bytes, arrival, caller }: UnaryCall): Promise<Uint8Array> {
     try {
       const response = await context.gate.pass(peer, () => {
-        context.refuse?.()
         const request = method.request.decode(bytes)
+        context.refuse?.(method.path, request)
         arrival.began(method.path.slice(1), envelopeOf?.(request), context.tracing)
         return run(request, caller)
       })

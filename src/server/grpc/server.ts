@@ -53,6 +53,7 @@ import { defaultLimits, receiveBytesMax, type ApiLimits } from './limits.js'
 import { listen, splitAddress, UnfinishedRequests, type Listener } from './connections.js'
 import { incidentsService } from './incidents-service.js'
 import { invitationsService, type InvitationsPort } from './invitations-service.js'
+import { refuseCall } from './refuse-call.js'
 import { reportHandlers, type AdoptionSource } from './report-handlers.js'
 import { signalsService } from './signals-service.js'
 import { addHealth, addReflection } from './standard-services.js'
@@ -116,9 +117,7 @@ type Add = (methods: Readonly<Record<string, AnyMethod>>, serviceFor: ServiceFor
 /** Throws CONFIG_INVALID if the address cannot be used, or if plaintext is not allowed on it. */
 export function startApi(options: ApiOptions): Promise<Api> {
   const { node, signals, response, tickMs = 10 } = options
-  const refuse = (): void => {
-    node.refuseClients()
-  }
+  const refuse: ServeOptions['refuse'] = (method, request) => refuseCall(node, method, request)
   const isLeader = (): boolean => node.status().raft.role === 'leader'
   const units = options.units ?? noUnits
   const adoptionFor = (reader: ReaderIdentity): AdoptionSource => ({
@@ -126,7 +125,7 @@ export function startApi(options: ApiOptions): Promise<Api> {
     units,
   })
   const own = { refuse, isLeader, adoptionFor, reports: options.units?.intake }
-  return serve({ ...options, ...own }, node, (addService, context) => {
+  return serve({ ...options, ...own, removal: node.removal }, node, (addService, context) => {
     const { submitStreamWindow } = context.limits
     addService(changesMethods, (reader) =>
       changesService(
@@ -137,7 +136,7 @@ export function startApi(options: ApiOptions): Promise<Api> {
       ),
     )
     addService(clusterMethods, (reader) =>
-      clusterService({ ...context, refuse: neverRefuse, tickMs }, nodeFor(node, reader)),
+      clusterService({ ...context, tickMs }, nodeFor(node, reader)),
     )
     addService(incidentsMethods, (reader) => incidentsService(context, nodeFor(node, reader)))
     if (options.invitations !== undefined) {
@@ -151,9 +150,6 @@ export function startApi(options: ApiOptions): Promise<Api> {
   })
 }
 
-/** Status requests are always answered, even by a node that refuses other calls. */
-const neverRefuse = (): void => undefined
-
 /** Starts a port with only the `Config` and `Audit` services, for an edge cache. Throws like `startApi`. */
 export function startConfigApi(
   options: PortOptions & { readonly source: ConfigPort },
@@ -163,12 +159,13 @@ export function startConfigApi(
 
 interface ServeOptions
   extends PortOptions, Pick<ApiOptions, 'wallMs'>, Pick<ServiceContext, 'refuse'> {
+  readonly removal?: AbortSignal
   readonly isLeader?: () => boolean
   readonly adoptionFor?: (reader: ReaderIdentity) => AdoptionSource
 }
 
 async function serve(
-  { refuse = neverRefuse, ...options }: ServeOptions,
+  { refuse, removal, ...options }: ServeOptions,
   source: ConfigPort,
   addOthers: (add: Add, context: ServiceContext & { readonly limits: ApiLimits }) => void,
 ): Promise<Api> {
@@ -196,6 +193,7 @@ async function serve(
   const gate = new Gate(limits)
   const cut = (peer: string): void => listener?.cut(peer)
   const watches = new Watches({ isReady: () => source.status().ready, limits, logger, cut })
+  removal?.addEventListener('abort', () => watches.endAll(removal.reason))
   const { tracing, wallMs = Date.now } = options
   const callers = options.callers ?? new Callers({ present: source.present })
   const context = {

@@ -94,10 +94,11 @@ export class Watches {
 
   stop(): void {
     clearInterval(this.#timer)
-    const error = new CountersignError(
-      'NODE_STOPPING',
-      'This node is shutting down. Watch another node.',
-    )
+    const message = 'This node is shutting down. Watch another node.'
+    this.endAll(new CountersignError('NODE_STOPPING', message))
+  }
+
+  endAll(error: unknown): void {
     for (const stream of [...this.#open]) stream.fail(error)
   }
 

@@ -14,7 +14,7 @@ import {
 import type { ConfigCallers } from '../../node/config/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import type { ConfigPort, EntryReads } from '../../node/ports/index.js'
+import type { ConfigPort, EntryReads, LocalRead } from '../../node/ports/index.js'
 import { isIdentityRequired, readerHeader, writeNotCounted } from '../../wire/index.js'
 import { entriesPage, readInTurns, valueAt } from '../reading/index.js'
 import type { ReportIntake } from '../reports/index.js'
@@ -103,13 +103,16 @@ export function addConfigRoutes(
     readonly access: Callers
     readonly limits: ConfigHttpLimits
     /** Throws if readers should use another node. */
-    readonly refuse?: () => void
+    readonly refuse?: (read?: LocalRead) => void
+    /** Ends all streams and long polls. */
+    readonly removal?: AbortSignal
     /** Is told of named readers. */
     readonly reports?: ReportIntake | undefined
   },
 ): ConfigRoutes {
   const { callers, access, limits, refuse = () => undefined } = options
   const streams = new ConfigStreams(limits, refuse)
+  options.removal?.addEventListener('abort', () => streams.endAll())
 
   server.get<{ Querystring: Query }>(
     `${routePrefix}/*`,
@@ -135,7 +138,8 @@ export function addConfigRoutes(
 
   function admitted(request: Request, reply: FastifyReply): ConfigRequest {
     admit(request, callers, 'http.config', options.remedy)
-    refuse()
+    const waits = wantsEvents(request) || request.query.wait !== undefined
+    refuse(waits ? {} : { path: request.url.slice(routePrefix.length) })
     const isRequired = isIdentityRequired(request.headers[readerHeader])
     const reader = access.reader(request.headers.authorization, isRequired)
     const problem = reader.notCounted()

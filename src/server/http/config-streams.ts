@@ -98,6 +98,7 @@ export class ConfigStreams {
     ms: number,
     gone: AbortSignal,
   ): Promise<boolean> {
+    this.#refuse()
     this.refuseWhenFull()
     let end: (isChanged: boolean) => void = () => undefined
     const ended = new Promise<boolean>((resolve) => {
@@ -126,10 +127,10 @@ export class ConfigStreams {
 
   close(): void {
     clearInterval(this.#timer)
-    this.#endAll()
+    this.endAll()
   }
 
-  #endAll(): void {
+  endAll(): void {
     for (const end of this.#longPolls) end()
     for (const { response } of this.#readers) response.end()
   }
@@ -196,7 +197,7 @@ export class ConfigStreams {
       this.#refuse()
     } catch {
       // The clients reconnect, and then learn which node to use.
-      this.#endAll()
+      this.endAll()
       return
     }
     const nowMs = performance.now()

@@ -27,11 +27,13 @@ import {
   endDataDirectory,
   keepEvidence,
   keepPeerDisks,
+  keepRemoved,
   keepSetBack,
   keepUsualTrips,
   noteFeatureLevel,
   readClockAnchor,
   readPeerDisks,
+  readRemoved,
   readSetBack,
   readUsualTrips,
   writeClockAnchor,
@@ -232,8 +234,8 @@ async function clockMemoryIn(directory: string): Promise<ClockAnchorStore> {
   }
 }
 
-/** Persists what each member's disk was known to hold, which came back with an older copy, and how far away each is. */
-async function openPeerRecords({ config, log }: NodeParts) {
+/** Persists what each member's disk held, which came back with an older copy, how far away each is, and a removal. */
+async function openPeerRecords({ config, log, self }: NodeParts) {
   const { dataDirectory } = config
   let writing = Promise.resolve()
   const inTurn = (write: () => Promise<void>): void => {
@@ -250,6 +252,8 @@ async function openPeerRecords({ config, log }: NodeParts) {
       keepUsualTrips: (trips: readonly UsualTrip[]): void => {
         inTurn(() => keepUsualTrips(dataDirectory, trips))
       },
+      wasRemoved: await readRemoved(dataDirectory, self.id),
+      keepRemoved: (): void => inTurn(() => keepRemoved(dataDirectory, self.id)),
       keepSetBack: (members: readonly SetBackRecord[]): void => {
         inTurn(() => keepSetBack(dataDirectory, members))
       },

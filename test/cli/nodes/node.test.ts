@@ -6,6 +6,8 @@ import { createServer } from 'node:tls'
 import { X509Certificate } from 'node:crypto'
 import t from 'tap'
 import { loopbackHosts } from '../../../cluster/harness/loopback.js'
+import { dropClusterNode } from '../../../src/cli/nodes/node-change.js'
+import type { StatusView } from '../../../src/client/index.js'
 import { loadNodeConfig } from '../../../src/node/config/index.js'
 import { readKeyFile } from '../../../src/signing/key-file.js'
 import { toBase64 } from '../../../src/signing/index.js'
@@ -102,6 +104,11 @@ await t.test('node replace: one change, a fresh id', async (t) => {
   t.same(members(), ['node-1', 'node-2', 'node-3', 'node-5'])
   t.same(client.machine.membership().removed, ['node-4'])
   t.match((await json(line)).result, { state: 'ACTIVE', repeated: true })
+  t.same(
+    (await nodesOfFile()).map(({ id }) => id),
+    members(),
+    'cluster.json forgets the old node',
+  )
   const config = await loadNodeConfig({ file: inCluster('nodes', 'node-5', 'node.json') })
   t.notOk(config.members.some(({ id }) => id === 'node-4'))
   await rm(inCluster('nodes', 'node-4'), { recursive: true })
@@ -183,4 +190,18 @@ await t.test('node move looks at the certificate there, and proposes the address
   t.match(await json(`${move.replace(' --yes', '')} ${host}`), { result: { state: 'ACTIVE' } })
   t.match(await json(`${move.replace(' --yes', '')} ::1`), { error: { code: 'USAGE' } })
   t.match(await json('node move node-77 --to x --as alice'), { error: { code: 'INPUT_INVALID' } })
+})
+
+await t.test('certificate renew leaves out removed nodes, running or not', async (t) => {
+  const hosts = loopbackHosts(3)
+  const nodes = hosts.flatMap((host, at) => ['--node', `node-${at + 1}=${host}`])
+  await run(['init', '--example', '--dir', 'd', ...nodes], { workingDirectory })
+  const lone = await loneMachine(path.join(workingDirectory, 'd'))
+  await dropClusterNode(path.join(workingDirectory, 'd'), 'node-3')
+  // Every address claims it, and only that of node-2 may be believed.
+  const status = () => Promise.resolve({ nodeId: 'node-2', removed: true } as StatusView)
+  const how = { workingDirectory, client: { ...lone, status } }
+  const { stdout, stderr } = await run(['certificate', 'renew', '--dir', 'd'], how)
+  t.same(stdout.match(/^node-\d/gm), ['node-1'])
+  t.match(stderr, 'no longer in the cluster: node-2, node-3')
 })

@@ -19,6 +19,7 @@ const { reads } = harness.machine
 
 const { first } = new FakeCluster()
 const node = {
+  removal: new AbortController().signal,
   refuseClients: () => undefined,
   present: {
     clusterId: () => harness.clusterId,
