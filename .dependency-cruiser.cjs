@@ -98,7 +98,7 @@ const inner = [
   'signing/ssh',
   'audit/receipt',
   ...['client/config', 'client/deployments', 'client/openfeature', 'client/review'],
-  ...['client/evidence', 'client/invitations', 'client/unit'],
+  ...['client/evidence', 'client/follow', 'client/invitations', 'client/unit'],
   ...['node/config', 'node/transport', 'node/tracing'],
   ...['server/access', 'server/admin', 'server/grpc', 'server/http', 'server/reading'],
   ...['server/invitations', 'server/reports'],
@@ -107,6 +107,8 @@ const inner = [
 const innerDoors = [
   // Our own readers share these. In the client's index, they would be exports of the package for good.
   '^src/client/(delivery|held-sealed|read-token)\\.ts$',
+  // Every command reads the learned nodes. Through the index it would load all that a reader needs.
+  '^src/client/follow/kept-nodes\\.ts$',
   // `exec` needs more of the library than the package exports through the index.
   '^src/client/config/open-config\\.ts$',
   // Every command that signs loads this file on demand. Through the index it would load the whole folder.

@@ -251,6 +251,7 @@ const operating: CommandRows = {
   federate: {
     summary: 'propose changes that are active in other clusters, with proof',
     examples: ['federate eu=../eu/.countersign --as courier --yes'],
+    learnsNodes: 'meanwhile',
     load: () => import('./federation/federate.js'),
   },
   federation: {
@@ -423,6 +424,7 @@ const reading: CommandRows = {
       'watch /prod/payments/ --unit payments-7 --label region=eu',
     ],
     printsData: true,
+    learnsNodes: 'meanwhile',
     load: () => import('./values/watch.js'),
   },
   history: {

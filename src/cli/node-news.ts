@@ -1,4 +1,5 @@
 /** Decides when a command learns which nodes have joined, moved or left. */
+import type { Upstreams } from '../client/follow/index.js'
 import type { ClusterDirectory, CountersignClient } from '../client/index.js'
 import type { CliEnvironment } from './environment.js'
 import { LearnedNodes } from './learned-nodes.js'
@@ -7,13 +8,13 @@ import type { SharedOptions } from './shared-options.js'
 import { escapeLine } from './terminal-text.js'
 
 /**
- * `first`: the command asks every node, so it needs the whole list. `meanwhile`: it runs for long, and learns for its
- * next start. `afterwards`: it learns for the next command, if it has called a node at all.
+ * `first`: the command asks every node, so it needs the whole list. `meanwhile`: it runs for long, and learns as
+ * every reader does. `afterwards`: it learns for the next command, if it has called a node at all.
  */
 export type LearnTime = 'first' | 'meanwhile' | 'afterwards'
 
-/** The limits of the question after a command and of each other call, and the pause of a long command. */
-const learningMs = { afterwards: 500, callMax: 10_000, pause: 600_000 }
+/** The limits of the question after a command and of each other call. */
+const learningMs = { afterwards: 500, callMax: 10_000 }
 
 interface Context {
   readonly environment: CliEnvironment
@@ -23,32 +24,43 @@ interface Context {
 }
 
 export class NodeNews {
+  /** The cluster as its folder has it, and the file with what this user has learned about it. */
+  readonly source: { readonly folder: ClusterDirectory; readonly files: readonly string[] }
   readonly #session: Context
   readonly #known: LearnedNodes
   /** Undefined with --address, which names the only nodes to call. */
   readonly #time: LearnTime | undefined
   readonly #closing = new AbortController()
-  #timer: NodeJS.Timeout | undefined
-  #running: Promise<unknown> | undefined
+  #upstreams: Upstreams | undefined
 
   constructor(session: Context, cluster: ClusterDirectory, time: LearnTime) {
     this.#session = session
     this.#known = new LearnedNodes(session.environment, cluster)
+    this.source = {
+      folder: cluster,
+      files: this.#known.file === undefined ? [] : [this.#known.file],
+    }
     this.#time = session.options.address === undefined ? time : undefined
   }
 
   /** Returns the cluster with the nodes that this command uses. */
   async begin(): Promise<ClusterDirectory> {
     if (this.#time === 'first') this.#tell(await this.#learn())
-    if (this.#time === 'meanwhile' && this.#known.canKeep) {
-      this.#running = this.#learn()
-      this.#timer = setInterval(() => void this.#learn(), learningMs.pause).unref()
-    }
     return this.#known.cluster
   }
 
+  async upstreams(file: string | undefined): Promise<Upstreams> {
+    const { Upstreams } = await import('../client/follow/index.js')
+    const { folder, files } = this.source
+    const { address: addresses } = this.#session.options
+    const learning = addresses
+      ? { addresses, isPinned: true }
+      : { files: file === undefined ? files : [file, ...files] }
+    return (this.#upstreams ??= new Upstreams({ folder, ca: folder.caNow, ...learning }))
+  }
+
   async finish(client: Promise<CountersignClient> | undefined): Promise<void> {
-    await this.#running
+    await this.#upstreams?.settled()
     if (this.#time !== 'afterwards' || client === undefined || !this.#known.canKeep) return
     // The connection is open, so this costs one round trip. The answer only decides whether to ask the others.
     const said = await client
@@ -59,16 +71,17 @@ export class NodeNews {
 
   close(): void {
     this.#closing.abort()
-    clearInterval(this.#timer)
+    this.#upstreams?.stop()
   }
 
   /** Returns true if the nodes have changed. */
   async #learn(): Promise<boolean> {
     const { environment, eachNodeMs } = this.#session
     const { cluster } = this.#known
-    const { learnNodes } = await import('./learn-nodes.js')
-    const nodes = await learnNodes({
-      cluster,
+    const { learnNodes } = await import('../client/follow/index.js')
+    const nodes = await learnNodes(cluster.nodes, {
+      ca: cluster.caNow,
+      trust: { genesis: cluster.genesisBytes, restores: cluster.restores },
       connect: (how) => environment.connect(how),
       deadlineMs: Math.min(eachNodeMs, learningMs.callMax),
       signal: this.#closing.signal,

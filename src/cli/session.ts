@@ -2,6 +2,8 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import type { Command } from 'commander'
+import { invariant } from '../base/invariant.js'
+import type { Upstreams } from '../client/follow/index.js'
 import type {
   ClusterDirectory,
   ConnectOptions,
@@ -37,6 +39,10 @@ export interface Session {
   readonly cluster: () => Promise<ClusterDirectory>
   /** Like `cluster`, but resolves to undefined if there is no cluster folder. */
   readonly clusterIfThere: () => Promise<ClusterDirectory | undefined>
+  /** The folder without the learned nodes, and where those are kept. */
+  readonly clusterSource: () => Promise<NodeNews['source']>
+  /** The nodes of a command that runs for long. The first call may name a file of its own to keep them in. */
+  readonly upstreams: (file?: string) => Promise<Upstreams>
   readonly client: (how?: ClientNeeds) => Promise<CountersignClient>
   /** The acting person: `--as`, or else $COUNTERSIGN_AS. */
   readonly person: () => string | undefined
@@ -132,6 +138,8 @@ export function createSession(
     cluster: () => (cluster ??= readCluster()),
     clusterIfThere: async () =>
       existsSync(path.join(session.directory, 'cluster.json')) ? session.cluster() : undefined,
+    clusterSource: async () => (await nodeNews()).source,
+    upstreams: async (file) => (await nodeNews()).upstreams(file),
     client: (needs = { proven: false }) => (client ??= connect(needs)),
     person: () => options.as ?? nonEmpty(environment.variables['COUNTERSIGN_AS']),
     async signer() {
@@ -197,6 +205,12 @@ export function createSession(
     return news.begin()
   }
 
+  async function nodeNews(): Promise<NodeNews> {
+    await session.cluster()
+    invariant(news !== undefined, 'The cluster was read without its learned nodes.')
+    return news
+  }
+
   async function readAs(
     clusterId: string,
     how: Pick<ReadAs, 'isRequired' | 'notCounted'>,
@@ -240,8 +254,11 @@ export function createSession(
     const reader = anonymous
       ? {}
       : await readAs(known.clusterId, requireIdentity ? { isRequired: true } : { notCounted })
-    const trust = { genesis: known.genesisBytes, restores: known.restores }
-    return dial({ local, ...reader, ...(proven && { trust }) })
+    const upstreams = learnsNodes === 'meanwhile' ? await session.upstreams() : undefined
+    const trust = upstreams?.trust ?? { genesis: known.genesisBytes, restores: known.restores }
+    const client = await dial({ local, ...upstreams?.place, ...reader, ...(proven && { trust }) })
+    upstreams?.start({ client, trust })
+    return client
   }
 
   async function dial(how: Partial<ConnectOptions>): Promise<CountersignClient> {

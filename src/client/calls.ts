@@ -147,6 +147,7 @@ export async function callUntilAnswered<Request, Response>(
       isOutcomeOpen ||= plan.isWrite && leavesOutcomeOpen(error.error.code)
       search.failed(address)
       if (search.isOneAddress) connections.drop(address, client)
+      else connections.lookUpAgain(address, client)
     }
     await pause(Math.min(backoff.nextMs(), leftAfterMs), plan.signal)
   }

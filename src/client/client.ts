@@ -49,17 +49,17 @@ export function connect(options: ConnectOptions): CountersignClient {
   }
   for (const address of addresses) splitAddress(address)
   const proofs = options.trust === undefined ? null : new Proofs(options.trust)
-  const { deadlineMs = defaults.deadlineMs, tracing } = options
+  const { deadlineMs = defaults.deadlineMs, tracing, addressesNow = () => addresses } = options
   const closing = new AbortController()
   // Every watch and every wait listens to this signal, and Node.js warns above ten listeners.
   setMaxListeners(0, closing.signal)
   const connections = new Connections(options)
-  const search = new LeaderSearch(addresses)
+  const search = new LeaderSearch(addressesNow)
   const attempts: Attempts = {
     connections,
     search,
     backoffMs: options.backoffMs ?? defaults.backoffMs,
-    leaderProbe: new LeaderProbe({ connections, search, addresses, closed: closing.signal }),
+    leaderProbe: new LeaderProbe({ connections, search, closed: closing.signal }),
   }
 
   function call<Request, Response>(
@@ -133,13 +133,13 @@ export function connect(options: ConnectOptions): CountersignClient {
     },
     isRetryable: (code) => errorTable[code].retryable,
   }
-  const proven = proofs && new ProvenReads({ reads: plain, proofs, addresses, deadlineMs })
+  const proven = proofs && new ProvenReads({ reads: plain, proofs, addressesNow, deadlineMs })
   const reads: Pick<PlainReads, 'get' | 'list'> = proven ?? plain
 
   const status: CountersignClient['status'] = (address, callOptions) =>
     ask(clusterMethods.status, {}, address, callOptions)
   const { clusterAhead = () => undefined } = options
-  const signingTime = new SigningTime({ addresses, status, clusterAhead })
+  const signingTime = new SigningTime({ addressesNow, status, clusterAhead })
 
   const client: CountersignClient = {
     propose: submit(changesMethods.propose),
@@ -231,7 +231,6 @@ export function connect(options: ConnectOptions): CountersignClient {
         ...watchOptions,
         ...(reader && { reader }),
         attempts,
-        addresses,
         proofs,
         silenceMs: options.watchSilenceMs ?? defaults.watchSilenceMs,
         closed: closing.signal,
@@ -289,7 +288,9 @@ export function connect(options: ConnectOptions): CountersignClient {
       },
     },
 
-    addresses,
+    get addresses() {
+      return addressesNow()
+    },
 
     close() {
       closing.abort()

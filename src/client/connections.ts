@@ -23,6 +23,9 @@ import type { ConnectOptions } from './types.js'
 /** Fits a change's 16 revisions with 1 MiB of detached content each, and as much again for decisions. */
 const receiveBytesMax = 64 * 1024 * 1024
 
+/** Bounds the handshakes that readers cause while a cluster refuses them all. */
+const lookUpEveryMs = 5_000
+
 /** The TLS server name sent in place of an IP address, which RFC 6066 does not allow there. */
 export const greetingName = 'countersign.invalid'
 
@@ -35,6 +38,8 @@ export const channelOptions: ClientOptions = {
   'grpc.max_reconnect_backoff_ms': 1000,
   'grpc.keepalive_time_ms': 10_000,
   'grpc.keepalive_timeout_ms': 5_000,
+  // A reader moves from node to node, and must not keep a connection to each.
+  'grpc.client_idle_timeout_ms': 60_000,
   // Nodes are dialled directly, whatever proxy the environment sets.
   'grpc.enable_http_proxy': 0,
   // This client does its own retries, with the same bytes and to the right node.
@@ -51,6 +56,7 @@ export class Connections {
   readonly #tokens: ReadTokens | undefined
   readonly #clients = new Map<string, Client>()
   readonly #callers = new WeakMap<Client, Caller>()
+  readonly #openedAtMs = new WeakMap<Client, number>()
   #isClosed = false
 
   /** Throws INPUT_INVALID unless the options have a CA or `plaintext`. */
@@ -70,6 +76,7 @@ export class Connections {
     if (known !== undefined) return known
     const client = this.#open(address)
     this.#clients.set(address, client)
+    this.#openedAtMs.set(client, performance.now())
     return client
   }
 
@@ -128,6 +135,13 @@ export class Connections {
   drop(address: string, failed: Client): void {
     if (this.#clients.get(address) === failed) this.#clients.delete(address)
     this.#shut(failed)
+  }
+
+  /** Call this when a server refuses. Its name, or the load balancer before it, may lead to another machine by now. */
+  lookUpAgain(address: string, refused: Client, mayBeBalancer = false): void {
+    const mayMove = mayBeBalancer || net.isIP(splitAddress(address).host) === 0
+    const ageMs = performance.now() - (this.#openedAtMs.get(refused) ?? 0)
+    if (mayMove && ageMs >= lookUpEveryMs) this.drop(address, refused)
   }
 
   close(): void {

@@ -17,7 +17,9 @@ import type { Connections } from './connections.js'
 type NextStep = 'follow' | 'reconnect' | 'wait'
 
 export class LeaderSearch {
-  readonly #addresses: readonly string[]
+  /** Where the latest watch went. A new one goes elsewhere. */
+  lastWatched: string | undefined
+  readonly #addressesNow: () => readonly string[]
   #next: number
   #leader: { readonly address: string; readonly term: number } | null = null
   #highestTerm = 0
@@ -27,8 +29,8 @@ export class LeaderSearch {
   /** The address and time of the latest answer from a leader. */
   #lastAnswer = { address: '', atMs: 0 }
 
-  constructor(addresses: readonly string[]) {
-    this.#addresses = addresses
+  constructor(addressesNow: () => readonly string[]) {
+    this.#addressesNow = addressesNow
     this.#next = 0
   }
 
@@ -42,12 +44,20 @@ export class LeaderSearch {
 
   /** Returns the known leader, or else the current address, so that calls stay on one connection. */
   forAny(): string {
-    return this.#leader?.address ?? this.#addresses[this.#next % this.#addresses.length] ?? ''
+    return this.#leader?.address ?? this.addresses[this.#next % this.addresses.length] ?? ''
+  }
+
+  /** Returns all addresses, from the one after `last`. A first watch starts at random, to spread the load. */
+  watchOrder(last: string | undefined): readonly string[] {
+    const { addresses } = this
+    const at = addresses.indexOf(last ?? '')
+    const first = at < 0 ? Math.floor(Math.random() * addresses.length) : at + 1
+    return [...addresses.slice(first), ...addresses.slice(0, first)]
   }
 
   rotate(): string {
-    const address = this.#addresses[this.#next % this.#addresses.length] ?? ''
-    this.#next = (this.#next + 1) % this.#addresses.length
+    const address = this.addresses[this.#next % this.addresses.length] ?? ''
+    this.#next = (this.#next + 1) % this.addresses.length
     return address
   }
 
@@ -83,12 +93,12 @@ export class LeaderSearch {
 
   /** A single address may be a load balancer, so reconnecting is the only way to reach another node. */
   get isOneAddress(): boolean {
-    return this.#addresses.length === 1
+    return this.addresses.length === 1
   }
 
   /** Reports whether the caller configured this address. Others come from hints and may be unreachable. */
   isGiven(address: string): boolean {
-    return this.#addresses.includes(address)
+    return this.addresses.includes(address)
   }
 
   /** Records a leader hint. Returns true if it names a new leader that can be called at once. */
@@ -104,7 +114,7 @@ export class LeaderSearch {
   /** Moves on to other addresses, without marking this one as silent. */
   skip(address: string): void {
     if (this.#leader?.address === address) this.#leader = null
-    if (this.#addresses[this.#next % this.#addresses.length] === address) this.rotate()
+    if (this.addresses[this.#next % this.addresses.length] === address) this.rotate()
   }
 
   failed(address: string): void {
@@ -113,7 +123,7 @@ export class LeaderSearch {
   }
 
   get addresses(): readonly string[] {
-    return this.#addresses
+    return this.#addressesNow()
   }
 }
 
@@ -152,7 +162,6 @@ interface NamedLeader {
 export class LeaderProbe {
   readonly #connections: Connections
   readonly #search: LeaderSearch
-  readonly #addresses: readonly string[]
   readonly #closed: AbortSignal
   /** The calls that wait for each silent address. The first one starts the probes for all. */
   readonly #waiting = new Map<string, Set<Moved>>()
@@ -160,12 +169,10 @@ export class LeaderProbe {
   constructor(options: {
     readonly connections: Connections
     readonly search: LeaderSearch
-    readonly addresses: readonly string[]
     readonly closed: AbortSignal
   }) {
     this.#connections = options.connections
     this.#search = options.search
-    this.#addresses = options.addresses
     this.#closed = options.closed
   }
 
@@ -195,7 +202,7 @@ export class LeaderProbe {
     const waiting = new Set([moved])
     this.#waiting.set(address, waiting)
     // Probe all nodes at once: an election needs a majority that has lost the leader.
-    for (const other of this.#addresses) {
+    for (const other of this.#search.addresses) {
       if (other !== address) void this.#probe(other, address, waiting)
     }
   }

@@ -38,18 +38,18 @@ const receiptsAtOnce = 8
 export class ProvenReads {
   readonly #reads: PlainReads
   readonly #proofs: Proofs
-  readonly #addresses: readonly string[]
+  readonly #addressesNow: () => readonly string[]
   readonly #deadlineMs: number
 
   constructor(options: {
     readonly reads: PlainReads
     readonly proofs: Proofs
-    readonly addresses: readonly string[]
+    readonly addressesNow: () => readonly string[]
     readonly deadlineMs: number
   }) {
     this.#reads = options.reads
     this.#proofs = options.proofs
-    this.#addresses = options.addresses
+    this.#addressesNow = options.addressesNow
     this.#deadlineMs = options.deadlineMs
   }
 
@@ -157,7 +157,7 @@ export class ProvenReads {
       first = CountersignError.from(thrown)
       if (!retryElsewhere.has(first.code)) throw thrown
     }
-    for (const address of this.#addresses) {
+    for (const address of this.#addressesNow()) {
       const deadlineMs = endAtMs - performance.now()
       if (deadlineMs <= 0) break
       try {

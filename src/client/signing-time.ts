@@ -26,7 +26,7 @@ const confirmDeadlineMs = 5_000
 const knownForMs = 5_000
 
 export interface SigningTimeOptions {
-  readonly addresses: readonly string[]
+  readonly addressesNow: () => readonly string[]
   readonly status: CountersignClient['status']
   /** Called whenever the cluster's time is more than `clocksDifferMs` ahead of the local clock. */
   readonly clusterAhead: (aheadMs: Ms) => void
@@ -64,7 +64,7 @@ export class SigningTime {
 
   /** The latest time that a majority has reached, so that one node cannot obtain a long-lived signature. */
   async #confirmed(logTime: Ms, ownMs: Ms): Promise<Ms> {
-    const { addresses } = this.#options
+    const addresses = this.#options.addressesNow()
     if (addresses.length === 1) return Math.min(logTime, ownMs + trustedAheadMs)
     const all = await Promise.all(addresses.map((address) => this.#logTimeOf(address)))
     const falling = all.flatMap((ms) => ms ?? []).sort((a, b) => b - a)

@@ -38,6 +38,8 @@ export type CaText = Uint8Array | string
 export interface ConnectOptions {
   /** `host:port` of the client ports of some nodes, ideally all. They are tried in this order. */
   readonly addresses: readonly string[]
+  /** Replaces `addresses` at each use, so that a long-running program can follow nodes that are replaced. */
+  readonly addressesNow?: () => readonly string[]
   /**
    * The cluster's CA as PEM (ca.pem), or several CAs. Required unless `plaintext` is set. A function is called for each
    * new connection, so that a long-running program picks up a replaced CA.
@@ -233,7 +235,12 @@ export type WatchEvent =
       readonly isRollback?: true
     }
   /** Nothing under the prefix changed up to this revision. This is the node's claim, not verified even with `trust`. */
-  | { readonly kind: 'progress'; readonly revision: Revision }
+  | {
+      readonly kind: 'progress'
+      readonly revision: Revision
+      /** An error code, if the node or edge knows that later changes may be missing. */
+      readonly stale?: string
+    }
   /**
    * The stream broke, or the node's data did not verify (UNPROVEN). The watch continues with another node by itself.
    */

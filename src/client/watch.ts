@@ -11,7 +11,7 @@ import { errorTable } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
 import { configMethods, type WatchResponse } from '../wire/index.js'
 import { asIs, failureOf } from './attempt.js'
-import { backoffOf, cancelled, retryElsewhere, retryLater, type Attempts } from './calls.js'
+import { backoffOf, cancelled, retryElsewhere, retryLater, hintMs, type Attempts } from './calls.js'
 import { unproven, type Proofs } from './proofs.js'
 import { isClockSkew } from './read-token.js'
 import type { Snapshot, WatchEvent, WatchOptions } from './types.js'
@@ -21,7 +21,6 @@ const method = configMethods.watch
 
 interface WatchPlan extends WatchOptions {
   readonly attempts: Attempts
-  readonly addresses: readonly string[]
   /** Null if the nodes are trusted without proof. */
   readonly proofs: Proofs | null
   readonly silenceMs: number
@@ -31,7 +30,7 @@ interface WatchPlan extends WatchOptions {
 }
 
 export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent> {
-  const { attempts, addresses, proofs } = plan
+  const { attempts, proofs } = plan
   const cursor: Cursor =
     proofs === null
       ? new PlainCursor(plan.afterRevision)
@@ -39,18 +38,16 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
   const backoff = backoffOf(attempts)
   const signal =
     plan.signal === undefined ? plan.closed : AbortSignal.any([plan.closed, plan.signal])
-  // Start at a random node to spread the load. Any node can serve any watch.
-  let turn = Math.floor(Math.random() * addresses.length)
   /** Addresses with a wrong certificate or uncorrectable clock skew. A watch does not retry them for ever. */
   const mismatches = new Set<string>()
   /** Addresses whose data failed verification since the last verified batch. */
   const unverified = new Set<string>()
+  let address = attempts.search.lastWatched
 
   if (proofs !== null && !(yield* begin(plan, cursor, backoff, signal))) return
   for (;;) {
-    while (unverified.has(addresses[turn % addresses.length] ?? '')) turn += 1
-    const address = addresses[turn % addresses.length] ?? ''
-    turn += 1
+    address = await nextAddress(attempts, address, unverified)
+    attempts.search.lastWatched = address
     let failure: CountersignError | null = null
     for await (const message of messages(plan, address, cursor, signal)) {
       if (message instanceof CountersignError) {
@@ -77,7 +74,9 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
     const isMismatch = error.code === 'CERTIFICATE_MISFIT' || clockSkew !== null
     const useless = error.code === 'UNPROVEN' ? unverified : isMismatch ? mismatches : null
     useless?.add(address)
-    const isOneLeft = addresses.some((one) => !mismatches.has(one) && !unverified.has(one))
+    const isOneLeft = attempts.search.addresses.some(
+      (one) => !mismatches.has(one) && !unverified.has(one),
+    )
     if (error.code === 'COMPACTED') {
       const { value, ...shown } = await plan.snapshot()
       if (epochStartIndex(shown.revision) < epochStartIndex(cursor.complete ?? 0)) {
@@ -99,6 +98,23 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
       throw error
     }
   }
+}
+
+/**
+ * Returns the next address after the last one. It passes over a machine that is gone and drops all packets, which would
+ * hold the watch for the whole time of silence.
+ */
+async function nextAddress(
+  { connections, search }: Attempts,
+  last: string | undefined,
+  unverified: ReadonlySet<string>,
+): Promise<string> {
+  const all = search.watchOrder(last)
+  const usable = all.filter((address) => !unverified.has(address))
+  for (const address of usable.length > 1 ? usable : []) {
+    if (await connections.settled(connections.to(address), hintMs)) return address
+  }
+  return usable[0] ?? all[0] ?? ''
 }
 
 /**
@@ -148,7 +164,8 @@ async function* messages(
   cursor: Cursor,
   signal: AbortSignal,
 ): AsyncGenerator<WatchResponse | CountersignError> {
-  const { connections } = plan.attempts
+  if (signal.aborted as boolean) return
+  const { connections, search } = plan.attempts
   const client = connections.to(address)
   const afterRevision = cursor.complete
   const request = method.request.encode({
@@ -178,6 +195,8 @@ async function* messages(
     } else {
       const failure = failureOf(error as ServiceError, address)
       if (failure.kind === 'lost') connections.drop(address, client)
+      else if (retryElsewhere.has(failure.error.code))
+        connections.lookUpAgain(address, client, search.isOneAddress)
       yield failure.error
     }
   } finally {

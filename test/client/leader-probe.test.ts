@@ -10,11 +10,10 @@ function opinionOf(t: Test, on: GrpcHarness): { opinion: LeaderProbe; search: Le
     closing.abort()
     connections.close()
   })
-  const search = new LeaderSearch(on.addresses)
-  const { addresses } = on
+  const search = new LeaderSearch(() => on.addresses)
   return {
     search,
-    opinion: new LeaderProbe({ connections, search, addresses, closed: closing.signal }),
+    opinion: new LeaderProbe({ connections, search, closed: closing.signal }),
   }
 }
 

@@ -1,6 +1,7 @@
 import { Option, type Command } from 'commander'
 import type { CountersignError } from '../../base/errors.js'
 import { usage } from '../../base/failures.js'
+import { freshText } from '../../client/follow/index.js'
 import {
   openMemory,
   readPlan,
@@ -52,18 +53,19 @@ async function install(session: Session, plan: Plan, options: Options): Promise<
   const warn = (problem: string | CountersignError): void => {
     output.warn(typeof problem === 'string' ? escapeLine(problem) : failureText(problem))
   }
-  const { clusterId, caNow: ca } = await session.cluster()
+  const { clusterId } = await session.cluster()
   const memory = await openMemory(plan, clusterId, warn)
+  const upstreams = await session.upstreams(`${plan.memory}.nodes`)
   const client = await session.client({ proven: true, requireIdentity: true })
   // Without --unit, the whole service counts as one rollout unit.
   const { reader = { unit: plan.service } } = readerOf({ unit: plan.service, ...options })
   const { readAs } = await session.readAs()
   const isOnce = options.once === true
   if (!isOnce) environment.outliveOutput()
-  const aside = await environment.connect({ addresses: client.addresses, ca })
+  const aside = await environment.connect(upstreams.place)
   try {
     await runAgent({
-      ...{ plan, memory, client, aside, reader, isOnce, warn },
+      ...{ plan, memory, client, upstreams, aside, reader, isOnce, warn },
       // A key that may ask its owner cannot sign a heartbeat every few seconds.
       key: readAs?.signer.mayAskOwner === true ? undefined : readAs,
       variables: environment.variables,
@@ -85,12 +87,12 @@ function checkOption(flags: string, meaning: string): Option {
 
 const remarks = `
 It writes only verified values. If a reload fails, it restores the previous
-files. With --json each event is one line; result.event is placed, kept, reverted
-or resuming. With --as it reports to the cluster what it has applied or refused.
+files. With --json each event is one line; result.event is placed, kept, reverted,
+resuming or fresh. With --as it reports what it has applied or refused.
 Plan and templates: docs/file-agent.md
 
 A plan with release applies a target's release with kubectl; result.event is
-applying, deleted, applied, refused, failing, idle or resuming.
+applying, deleted, applied, refused, failing, idle, resuming or fresh.
 See docs/releases.md#apply-it
 
 With --check it signs pass or fail for each open change whose rule requires the
@@ -104,7 +106,7 @@ function printEvent(output: Output, plan: Plan, event: AgentEvent): void {
   const { error } = event
   output.warn(
     event.event === 'resuming'
-      ? `Cannot follow the cluster. Changing nothing, and retrying. (${error.code})`
+      ? escapeLine(`${error.message} (${error.code})`)
       : failureText(error),
   )
   if (output.json) output.result({ ...event, error: failureJson(error) }, () => [])
@@ -124,6 +126,8 @@ function linesOf(event: Exclude<AgentEvent, { readonly error: unknown }>, plan: 
       return [`deleted ${event.object}`]
     case 'applied':
       return [`rolled out the release of ${target} (${index})`]
+    case 'fresh':
+      return [freshText]
     case 'idle':
       return [`${target} has no release`]
   }

@@ -5,6 +5,7 @@ import type { Command } from 'commander'
 import { parseAddress } from '../../base/address.js'
 import { ReloadingIdentity } from '../../base/certificates.js'
 import { splitList } from '../../base/text.js'
+import { freshText } from '../../client/follow/index.js'
 import { currentCa } from '../../client/index.js'
 import type { CopyOptions } from '../../daemons/edge/index.js'
 import { readJsonBytes, readTextFile } from '../../formats/index.js'
@@ -76,23 +77,34 @@ export async function copyOptionsOf(
     : flags.ca === undefined
       ? (await session.cluster()).caNow
       : await caOf(flags.ca)
+  const trustsFolder = flags.genesis === undefined
   return {
     ...reader,
-    join:
-      (join === undefined ? undefined : addressesIn(join)) ??
-      (await session.cluster()).nodes.map(({ client }) => client),
+    ...(join !== undefined && { join: addressesIn(join) }),
+    ...((join === undefined || trustsFolder) && { source: await session.clusterSource() }),
+    trustsFolder,
     ...(ca && { ca }),
     genesis: await (flags.genesis === undefined
       ? session.cluster().then(({ genesisBytes }) => genesisBytes)
       : file(flags.genesis)),
     ...(flags.policy !== undefined && { policy: await file(flags.policy) }),
     restores: [
-      ...(flags.genesis === undefined ? (await session.cluster()).restores : []),
+      ...(trustsFolder ? (await session.cluster()).restores : []),
       ...restoreNames(flags.restore),
     ],
     level: flags.witnessed === true ? 'witnessed' : 'certified',
     directory,
     wallMs: () => session.environment.wallMs(),
+    listener: {
+      stale: ({ code, message }) => {
+        session.output.result({ event: 'stale', code, message }, () => [
+          escapeLine(`${message} (${code})`),
+        ])
+      },
+      fresh: (wasStale) => {
+        if (wasStale) session.output.result({ event: 'fresh' }, () => [freshText])
+      },
+    },
     stuck: ({ code, message }) => {
       session.output.result({ event: 'cannot follow', code, message }, () => [
         `not ready, cannot follow the cluster: ${escapeLine(message)}`,

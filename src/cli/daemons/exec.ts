@@ -1,4 +1,5 @@
 import { constants } from 'node:os'
+import path from 'node:path'
 import { Option, type Command } from 'commander'
 import { isId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -138,7 +139,8 @@ async function readingOf(session: Session, options: Options): Promise<RunOptions
   if (service !== undefined && !isId(service)) {
     throw usage(`"${service}" is not the name of a service.`, 'Use a to z, 0 to 9 and "-".')
   }
-  const { nodes, caNow: ca, genesisBytes: genesis, restores } = await session.cluster()
+  const cacheDir = cache === undefined ? undefined : session.resolve(cache)
+  const cluster = await session.upstreams(cacheDir && path.join(cacheDir, 'nodes.json'))
   const { readAs } = await session.readAs()
   if (readAs?.signer.mayAskOwner === true) {
     throw usage(
@@ -147,14 +149,13 @@ async function readingOf(session: Session, options: Options): Promise<RunOptions
     )
   }
   const unit = options.unit ?? service ?? readAs?.person
-  const { audience, address = nodes.map(({ client }) => client) } = session.options
+  const { audience } = session.options
   return {
-    cluster: { addresses: address, ca },
-    trust: { genesis, restores },
+    cluster,
     startWithinMs: session.timeoutMs(),
     ...readerOf({ ...options, ...(unit !== undefined && { unit }) }),
     ...(service !== undefined && { service }),
-    ...(cache !== undefined && { cacheDir: session.resolve(cache) }),
+    ...(cacheDir !== undefined && { cacheDir }),
     ...(readAs && {
       report: {
         ...{ key: readAs.signer, person: readAs.person },

@@ -3,19 +3,15 @@ import { isLayoutPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { jsonOf, treeAt, treeOf } from '../../formats/settings/tree.js'
 import { canonicalText, type Json } from '../../signing/index.js'
+import { freshText, type Freshness, type FreshnessEvents } from '../follow/index.js'
 import { sealedIn } from '../held-sealed.js'
 import { openSealed } from '../index.js'
 import type { ConfigChange, OpenedSecrets, ValuesView, VersionedValue } from '../unit/index.js'
-import type { FollowerEvents } from './follower.js'
 
 /** How current the values are. */
-export interface ConfigStatus {
+export interface ConfigStatus extends Freshness {
   /** The revision of the latest activation that the values include. */
   readonly revision: number
-  /** False while no node or edge is serving updates, so the values may be out of date. */
-  readonly isFresh: boolean
-  /** Time since a node or an edge last confirmed that the values are up to date. */
-  readonly ageMs: number
   /** Set while the service runs with older values than the cluster's, because of the change at `revision`. */
   readonly problem?: {
     readonly kind: 'refused' | 'reverted'
@@ -27,7 +23,10 @@ export interface ConfigStatus {
 export interface ConfigEvents {
   /** Paths were changed or deleted. `get` already returns the new values. */
   readonly change: ConfigChange
-  /** No node or edge is serving updates. The values stay available, and the client keeps trying. */
+  /**
+   * The values may be out of date. They stay available, and the client keeps trying. The message says why, and what to
+   * do. Without a listener it is a `problem`, and without one for that a warning of the process.
+   */
   readonly stale: CountersignError
   /** The values are up to date, for the first time or again. */
   readonly fresh: ConfigStatus
@@ -86,7 +85,7 @@ export interface Source {
   close(): Promise<void>
 }
 
-export class HeldConfig implements Config, FollowerEvents {
+export class HeldConfig implements Config, FreshnessEvents {
   readonly #prefix: string
   readonly #values: ValuesView
   readonly #secrets: OpenedSecrets | undefined
@@ -101,6 +100,11 @@ export class HeldConfig implements Config, FollowerEvents {
   /** The latest problem of each code that had no listener, as at the start. The first listener gets them. */
   readonly #unheard = new Map<string, CountersignError>()
   #source: Source | null = null
+  /** Why the values are stale, for a listener that comes later. */
+  #stale: CountersignError | null = null
+  /** False until the service has had the chance to add its listeners. */
+  #isOpen = false
+  #isWarned = false
 
   constructor(prefix: string, values: ValuesView, secrets?: OpenedSecrets) {
     this.#prefix = prefix
@@ -183,6 +187,8 @@ export class HeldConfig implements Config, FollowerEvents {
     // The wrapper lets the same function be registered twice.
     const own = (payload: ConfigEvents[E]): unknown => listener(payload)
     this.#listeners[event].add(own)
+    const stale = this.#stale
+    if (event === 'stale' && stale !== null) void callAlone(() => own(stale as ConfigEvents[E]))
     if (event === 'problem') {
       for (const error of this.#unheard.values()) this.problem(error)
       this.#unheard.clear()
@@ -205,11 +211,22 @@ export class HeldConfig implements Config, FollowerEvents {
     return (await Promise.all(this.#notify('change', change))).flat()
   }
 
+  /** Call this when the code that awaits `openConfig` has run. */
+  opened(): void {
+    this.#isOpen = true
+    this.#logStale()
+  }
+
   stale(error: CountersignError): void {
+    this.#stale = error
     void this.#notify('stale', error)
+    this.#logStale()
   }
 
   fresh(): void {
+    if (this.#isWarned) warn(freshText)
+    this.#isWarned = false
+    this.#stale = null
     void this.#notify('fresh', this.status)
   }
 
@@ -218,12 +235,25 @@ export class HeldConfig implements Config, FollowerEvents {
     void this.#notify('problem', error)
   }
 
+  #logStale(): void {
+    const error = this.#stale
+    if (error === null || !this.#isOpen || this.#listeners.stale.size > 0) return
+    this.#isWarned = this.#listeners.problem.size === 0
+    if (this.#isWarned) warn(`${error.message} (${error.code})`)
+    else this.problem(error)
+  }
+
   #notify<E extends keyof ConfigEvents>(
     event: E,
     payload: ConfigEvents[E],
   ): readonly Promise<readonly unknown[]>[] {
     return Array.from(this.#listeners[event], (listener) => callAlone(() => listener(payload)))
   }
+}
+
+/** Writes to the log of a service that does not listen, or cannot yet. The text may come from a node. */
+export function warn(text: string): void {
+  process.emitWarning(text.replace(/\p{Cc}/gu, ' '), 'CountersignWarning')
 }
 
 /**

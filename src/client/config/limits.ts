@@ -9,7 +9,5 @@ export const usualStartMs = 5_000
 export const validateMsMax = 10_000
 
 // Users do not meet the rest.
-/** Pause before a new watch, after one has ended with an error that it does not retry. */
-export const followAgainMs = 1_000
 /** How often an unchanged cache is rewritten. This bounds the error of the values' age after a restart. */
 export const keepConfirmedEveryMs = 60_000

@@ -1,9 +1,13 @@
 /** Connects the parts that keep the configuration of a service up to date. */
+import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isDrillName, isLayoutPath, type Reader, type UnitProblem } from '../../approval/index.js'
+import { pause } from '../../base/backoff.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
 import type { Adoption } from '../../incidents/index.js'
 import { sha256Hex } from '../../signing/index.js'
+import { Follower, Upstreams } from '../follow/index.js'
 import {
   connect,
   readClusterDirectory,
@@ -23,9 +27,9 @@ import {
   type ValuesView,
 } from '../unit/index.js'
 import { CacheFile, type CachedValues } from './cache-file.js'
-import { HeldConfig, type Config, type ConfigValues, type Source } from './config.js'
-import { Follower } from './follower.js'
+import { HeldConfig, warn, type Config, type ConfigValues, type Source } from './config.js'
 import { keepConfirmedEveryMs, usualStartMs, validateMsMax } from './limits.js'
+import { Receiver } from './receiver.js'
 import {
   checkUnitOptions,
   reportKeyOf,
@@ -92,7 +96,9 @@ export async function openConfig(options: ConfigOptions): Promise<Config> {
   return (await openUnit(options)).config
 }
 
-interface UnitOptions extends Omit<ConfigOptions, 'validate'> {
+export interface UnitOptions extends Omit<ConfigOptions, 'validate' | 'cluster'> {
+  /** Upstreams are started here, and stopped by the caller. */
+  readonly cluster: ConfigOptions['cluster'] | Upstreams
   readonly validate?: (candidate: HeldConfig) => unknown
 }
 
@@ -129,7 +135,8 @@ export async function openUnit(options: UnitOptions, supervised?: Supervised): P
   // Without a `reader`, staged rollouts treat the whole service as one unit, as the nodes do.
   const reader = options.reader ?? (service === undefined ? undefined : { unit: service })
   checkUnitOptions({ ...options, ...(reader && { reader }) })
-  const { trust, ...place } = await placeOf(options)
+  const upstreams = await upstreamsOf(options)
+  const { trust = upstreams.trust } = options
   if (options.revertAfterMs !== undefined && trust === undefined) {
     const message =
       '`revertAfterMs` needs `trust`, because only a receipt shows that a change is a rollback.'
@@ -141,19 +148,18 @@ export async function openUnit(options: UnitOptions, supervised?: Supervised): P
   belongsTo.push(...(trust?.restores ?? []).filter(isDrillName))
   const cache = cacheDir === undefined ? null : new CacheFile(cacheDir, prefix, belongsTo)
   const kept = (await cache?.read()) ?? null
-  const where = { ...place, ...(place.ca === undefined && { plaintext: true }) }
   const dial = (notCounted: NonNullable<ReadAs['notCounted']>): CountersignClient =>
     connect({
-      ...where,
+      ...upstreams.place,
       // A stale first read is fine, because a watch follows. Edges serve local reads only.
       local: true,
       ...(trust && { trust }),
       ...(reader && { reader }),
       ...(key && { readAs: { ...key, notCounted, isRequired: supervised !== undefined } }),
     })
-  const aside = connect(where)
+  const aside = connect(upstreams.place)
   const parts = { options, supervised, prefix, reader, key, cache, kept, dial, aside }
-  const source = new ConfigSource(parts)
+  const source = new ConfigSource({ ...parts, upstreams, trust })
   try {
     await source.start()
     return source
@@ -163,23 +169,18 @@ export async function openUnit(options: UnitOptions, supervised?: Supervised): P
   }
 }
 
-async function placeOf({
-  cluster,
-  trust,
-}: UnitOptions): Promise<ClusterPlace & Pick<ConfigOptions, 'trust'>> {
-  if (typeof cluster !== 'string') return { ...cluster, ...(trust && { trust }) }
-  const { nodes, caNow: ca, genesisBytes, restores } = await readClusterDirectory(cluster)
-  const addresses = nodes.map(({ client }) => client)
-  return { addresses, ca, trust: trust ?? { genesis: genesisBytes, restores } }
+async function upstreamsOf({ cluster, cacheDir }: UnitOptions): Promise<Upstreams> {
+  if (cluster instanceof Upstreams) return cluster
+  const files = cacheDir === undefined ? [] : [join(cacheDir, 'nodes.json')]
+  if (typeof cluster !== 'string') {
+    return new Upstreams({ addresses: cluster.addresses, ca: cluster.ca, files })
+  }
+  const folder = await readClusterDirectory(cluster)
+  return new Upstreams({ folder, ca: folder.caNow, files })
 }
 
 function hashOf(file: Uint8Array | string | undefined): string {
   return file === undefined ? '' : sha256Hex(Buffer.from(file))
-}
-
-/** Until `openConfig` has resolved, the service can have no listener. */
-function warnAtStart(text: string): void {
-  process.emitWarning(text, 'CountersignWarning')
 }
 
 interface Parts {
@@ -190,6 +191,8 @@ interface Parts {
   readonly key: ReportKey | undefined
   readonly cache: CacheFile | null
   readonly kept: CachedValues | null
+  readonly upstreams: Upstreams
+  readonly trust: TrustOptions | undefined
   readonly dial: (notCounted: (why: string) => void) => CountersignClient
   /** For reports and for asking whether the cluster is there. A call that times out closes its connection. */
   readonly aside: CountersignClient
@@ -203,7 +206,12 @@ class ConfigSource implements Source, Unit {
   readonly #received: Values
   readonly #reporter: Reporter | undefined
   readonly #uptake: Uptake
+  readonly #receiver: Receiver
   readonly #follower: Follower
+  readonly #stop = new AbortController()
+  /** Aborts when the follower first knows whether the values are fresh. */
+  readonly #answered = new AbortController()
+  #following: Promise<void> = Promise.resolve()
   #isKeyRefused = false
   #isWaiting = false
   #cachedAt = 0
@@ -211,8 +219,8 @@ class ConfigSource implements Source, Unit {
   #closed: Promise<void> | undefined
 
   constructor(parts: Parts) {
-    const { options, prefix, reader, kept } = parts
-    const { service, revertAfterMs } = options
+    const { options, prefix, kept } = parts
+    const { revertAfterMs } = options
     this.#parts = parts
     const client = parts.dial((why) => {
       const message = `${why}. The service reads only what everybody may read, and cannot report.`
@@ -234,40 +242,47 @@ class ConfigSource implements Source, Unit {
     })
     this.config = new HeldConfig(prefix, this.#uptake.running, this.#secrets)
     this.config.followedBy(this)
-    this.#follower = new Follower({
-      ...{ client, prefix, values: this.#received, uptake: this.#uptake, listener: this.config },
-      ...(service !== undefined && { service }),
-      ...(reader && { reader }),
-      confirmedAt: kept?.confirmedAt ?? Date.now(),
-      confirmed: () => {
-        if (Date.now() - this.#cachedAt >= keepConfirmedEveryMs) void this.#keep()
+    this.#receiver = new Receiver({
+      ...{ client, values: this.#received, uptake: this.#uptake, signal: this.#stop.signal },
+      unproven: (error) => {
+        // A stale service has been told, and would get this again with each retry.
+        if (this.#follower.freshness.why?.code !== error.code) this.config.problem(error)
       },
     })
+    this.#follower = this.#newFollower()
   }
 
   async start(): Promise<void> {
-    const { options, prefix, kept } = this.#parts
+    const { options, prefix, kept, upstreams, trust } = this.#parts
     const { startWithinMs = usualStartMs } = options
     const uptake = this.#uptake
+    upstreams.start({ client: this.#client, trust })
     this.#reporter?.start()
     if (kept === null) {
       const listed = await this.#client.list(prefix, { deadlineMs: startWithinMs })
       const { revision, paths } = this.#received.replace({ ...listed, entries: listed.value })
       uptake.receive(revision, this.#received.editsOf(paths), { isListed: true })
     }
-    await this.#follower.start(startWithinMs)
-    if (this.#follower.isFresh) await this.#reporter?.announced()
-    const isReached = this.#follower.isFresh || (await this.#isReachedInTime())
+    this.#following = this.#follower.run(this.#stop.signal)
+    await pause(startWithinMs, this.#answered.signal)
+    if (!this.#answered.signal.aborted) this.#follower.markStale()
+    const { isFresh } = this.#follower.freshness
+    if (isFresh) await this.#reporter?.announced()
+    const isReached = isFresh || (await this.#isReachedInTime())
     const accepted = new Promise<void>((resolve) => (this.#onValues = resolve))
     const refusal = await uptake.start({ isReached })
     if (refusal !== null && !uptake.isWaiting) throw refusal
     this.#isWaiting = true
+    // Also a service that still waits for its first values must hear that it has lost the cluster.
+    setImmediate(() => {
+      this.config.opened()
+    })
     await accepted
     this.#isWaiting = false
   }
 
   get rolledBackAt(): number {
-    return this.#follower.latest.rolledBackAt
+    return this.#receiver.latest.rolledBackAt
   }
 
   onValues(listener: () => void): void {
@@ -279,7 +294,7 @@ class ConfigSource implements Source, Unit {
   }
 
   async adoption(signal: AbortSignal): Promise<Adoption | undefined> {
-    const changeIds = [this.#follower.latest.changeId]
+    const changeIds = [this.#receiver.latest.changeId]
     const asked = this.#client.adoption({ changeIds }, { signal, deadlineMs: usualStartMs })
     return (await asked.catch(() => undefined))?.value[0]
   }
@@ -293,7 +308,7 @@ class ConfigSource implements Source, Unit {
 
   /** Ends a start that has failed. The unit does not say that it has left, so that its refusal stays known. */
   async abandon(): Promise<void> {
-    await Promise.all([this.#follower.stop(), this.#uptake.stop()])
+    await this.#stopFollowing()
     await this.#reporter?.stop({ hasLeft: this.#uptake.problem === undefined })
     this.#client.close()
     this.#parts.aside.close()
@@ -301,8 +316,7 @@ class ConfigSource implements Source, Unit {
 
   status(): ReturnType<Source['status']> {
     const { problem } = this.#uptake
-    const ageMs = Math.max(0, Date.now() - this.#follower.confirmedAt)
-    return { isFresh: this.#follower.isFresh, ageMs, ...(problem && { problem }) }
+    return { ...this.#follower.freshness, ...(problem && { problem }) }
   }
 
   close({ hasLeft } = { hasLeft: true }): Promise<void> {
@@ -310,10 +324,43 @@ class ConfigSource implements Source, Unit {
   }
 
   async #close(hasLeft: boolean): Promise<void> {
-    await Promise.all([this.#follower.stop(), this.#uptake.stop()])
+    await this.#stopFollowing()
     await Promise.all([this.#keep(), this.#reporter?.stop({ hasLeft })])
     this.#client.close()
     this.#parts.aside.close()
+  }
+
+  async #stopFollowing(): Promise<void> {
+    const { options, upstreams } = this.#parts
+    this.#stop.abort()
+    if (upstreams !== options.cluster) upstreams.stop()
+    await Promise.all([this.#following, this.#uptake.stop()])
+  }
+
+  #newFollower(): Follower {
+    const { options, prefix, reader, kept, upstreams } = this.#parts
+    return new Follower({
+      client: this.#client,
+      upstreams,
+      watch: { prefix, ...definedFields({ reader, consumer: options.service }) },
+      revision: () => this.#received.revision,
+      confirmedAt: kept?.confirmedAt,
+      take: async (event) => {
+        await this.#receiver.take(event)
+        const unkeptMs = this.#follower.confirmedAt - this.#cachedAt
+        if (event.kind === 'progress' && unkeptMs >= keepConfirmedEveryMs) void this.#keep()
+      },
+      listener: {
+        stale: (error) => {
+          this.config.stale(error)
+          this.#answered.abort()
+        },
+        fresh: () => {
+          this.config.fresh()
+          this.#answered.abort()
+        },
+      },
+    })
   }
 
   #newReporter(): Reporter | undefined {
@@ -354,9 +401,9 @@ class ConfigSource implements Source, Unit {
         if (failures.length > 0) throw new Error(`a listener failed: ${messageOf(failures[0])}`)
       },
       keep: () => this.#keep(),
-      waiting: warnAtStart,
+      waiting: warn,
       problem: (error) => {
-        if (this.#isWaiting) warnAtStart(error.message)
+        if (this.#isWaiting) warn(error.message)
         this.config.problem(error)
       },
     }

@@ -35,6 +35,7 @@ export class CountersignProvider implements Provider {
   initialize(): Promise<void> {
     const { events } = this
     const config = this.#config
+    let isReady = config.status.isFresh
     this.#unsubscribes = [
       config.on('change', ({ paths }) => {
         const flagsChanged = this.#keysOf(paths)
@@ -42,17 +43,18 @@ export class CountersignProvider implements Provider {
         events.emit(ServerProviderEvents.ConfigurationChanged, { flagsChanged })
       }),
       config.on('stale', ({ message }) => {
-        events.emit(ServerProviderEvents.Stale, { message })
+        if (isReady) events.emit(ServerProviderEvents.Stale, { message })
       }),
       config.on('fresh', () => {
         events.emit(ServerProviderEvents.Ready)
       }),
     ]
-    if (!config.status.isFresh) {
+    if (!isReady) {
       // The SDK emits Ready after `initialize` resolves, so Stale has to come later.
-      const message = 'No node or edge answers. Using the cached flags.'
       setImmediate(() => {
-        if (!config.status.isFresh) events.emit(ServerProviderEvents.Stale, { message })
+        isReady = true
+        const { isFresh, why } = config.status
+        if (!isFresh) events.emit(ServerProviderEvents.Stale, { message: why?.message ?? '' })
       })
     }
     return Promise.resolve()

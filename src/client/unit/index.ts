@@ -2,7 +2,6 @@
 export { revertAfterMsMin, timerMsMax } from './limits.js'
 export { OpenedSecrets, textsIn, withoutSecrets } from './reasons.js'
 export { Reporter } from './reporter.js'
-export { settle, type SettledEvent } from './settle.js'
 export { withinTime } from './time.js'
 export { Uptake, keptValuesIn, type KeptValues, type Service } from './uptake.js'
 export {

@@ -1,29 +1,42 @@
 /**
  * A verified copy of the configuration that follows its upstreams. The edge and the admission webhook are built on it.
  */
+import path from 'node:path'
 import { decodeGenesis } from '../../approval/index.js'
 import { parseTrustPolicy } from '../../audit/index.js'
 import type { ProvenLevel, RestoreTrust, Trust } from '../../audit/receipt/index.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import {
+  Upstreams,
+  type Freshness,
+  type FreshnessEvents,
+  type UpstreamOptions,
+} from '../../client/follow/index.js'
+import {
   connect,
   type ConnectOptions,
   type CountersignClient,
   type ReadAs,
+  type TrustOptions,
 } from '../../client/index.js'
 import type { WatchBatch } from '../../node/ports/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import { EdgeStore } from '../../storage/index.js'
-import { Alarms, Follower, type Alarm } from './follower.js'
+import { Alarms, type Alarm } from './alarms.js'
+import { CopyFollower } from './follower.js'
 import type { RestoreSwitch } from './held-restore.js'
 import { seenAtMs } from './known-log.js'
 import { defaultPace, type Pace } from './limits.js'
 import { Replica } from './replica.js'
 
 export interface CopyOptions {
-  /** The upstreams: `host:port` of the client ports of nodes or other edges. */
-  readonly join: readonly string[]
+  /** The upstreams: `host:port` of the client ports of nodes or other edges. Default: the nodes of `source`. */
+  readonly join?: readonly string[]
+  /** The cluster folder, which is reread, and further files of learned nodes. */
+  readonly source?: Pick<UpstreamOptions, 'folder' | 'files'>
+  /** True if a restore that the folder names later is accepted. */
+  readonly trustsFolder?: boolean
   /**
    * The CA of the upstreams' certificates, as `connect` takes it. If absent, the copy connects to loopback without TLS.
    */
@@ -42,6 +55,7 @@ export interface CopyOptions {
   readonly wallMs: () => number
   /** Called when the copy first becomes complete. Not called if it was complete at the start. */
   readonly completed: () => void
+  readonly listener?: FreshnessEvents
   readonly alarmed: (alarm: Alarm) => void
   /** Called once per error code when the upstreams keep sending data that the copy refuses. */
   readonly stuck?: (error: CountersignError) => void
@@ -63,6 +77,7 @@ export interface CopyStatus {
   readonly clusterId: string
   /** True if the copy is complete and not stuck. */
   readonly ready: boolean
+  readonly freshness: Freshness
   /** The reason why the copy cannot follow upstreams that do answer, or null. */
   readonly stuck: { readonly code: ErrorCode; readonly message: string } | null
   /** The time since the nodes signed the confirmed checkpoint, or null if there is none yet. */
@@ -88,7 +103,7 @@ export interface Copy {
   /** The connection to the upstreams. */
   readonly client: Pick<CountersignClient, 'report'>
   /** The follower is not started yet. Stop it before calling {@link close}. */
-  readonly follower: Follower
+  readonly follower: CopyFollower
   /** Returns the time, but no earlier than the nodes' last signature. A slow clock would keep expired things valid. */
   nowMs(): number
   status(): CopyStatus
@@ -100,24 +115,27 @@ export interface Copy {
  * the errors of {@link EdgeStore.open}.
  */
 export async function openCopy(options: CopyOptions, events: CopyEvents): Promise<Copy> {
-  const { join, wallMs, level, failed, completed, alarmed, switched, restores = [] } = options
+  const { wallMs, level, failed, completed, alarmed, switched, restores = [] } = options
   const founding = decodeGenesis(options.genesis)
   if (founding.kind === 'refused') throw CountersignError.fromRefusal(founding.refusal)
   const { genesis, clusterId } = founding
-  const trust = { ...trustOf(options, clusterId), restores }
+  const upstreams = upstreamsOf(options)
+  const isNamed = options.trustsFolder === true ? upstreams.trust?.accepts : undefined
+  const trust = { ...trustOf(options, clusterId), restores, ...(isNamed && { accepts: isNamed }) }
   let accepts: NonNullable<RestoreTrust['accepts']> = () => false
-  const ofRestores: RestoreTrust = { restores, namedIn: 'option', accepts: (one) => accepts(one) }
+  const clientTrust: TrustOptions & RestoreTrust = {
+    genesis: options.genesis,
+    ...(options.policy && { policy: options.policy }),
+    level,
+    restores,
+    namedIn: isNamed ? 'file' : 'option',
+    accepts: (one) => accepts(one),
+  }
   const client = connect({
-    addresses: join,
+    ...upstreams.place,
     local: true,
-    ...(options.ca === undefined ? { plaintext: true } : { ca: options.ca }),
     ...(options.readAs && { readAs: options.readAs }),
-    trust: {
-      genesis: options.genesis,
-      ...(options.policy && { policy: options.policy }),
-      level,
-      ...ofRestores,
-    },
+    trust: clientTrust,
   })
   let store: EdgeStore | undefined
   const release = async (): Promise<void> => {
@@ -131,8 +149,11 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
     const replica = await Replica.read({ store, genesis, clusterId, trust, ...listeners })
     accepts = (restore) => replica.accepts(restore)
     const alarms = await Alarms.read(store)
-    const follower = new Follower({
+    const follower = new CopyFollower({
       client,
+      upstreams,
+      trust: clientTrust,
+      listener: options.listener ?? { stale: () => undefined, fresh: () => undefined },
       replica,
       alarms,
       wallMs,
@@ -155,13 +176,14 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
         return {
           clusterId,
           ready: confirmed !== null && stuck === null,
+          freshness: follower.freshness,
           stuck: stuck && { code: stuck.code, message: stuck.message },
           viewAgeMs: confirmed && replica.ageMs(wallMs()),
           viewSeenAt: seenAt(),
           revision: view.revision,
           paths: view.size,
           above: {
-            addresses: join,
+            addresses: client.addresses,
             following,
             refused,
             problem: problem && { code: problem.code, message: problem.message },
@@ -178,6 +200,11 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
     await release()
     throw thrown
   }
+}
+
+function upstreamsOf({ join, source, ca, directory }: CopyOptions): Upstreams {
+  const files = [path.join(directory, 'nodes.json'), ...(join ? [] : (source?.files ?? []))]
+  return new Upstreams({ folder: source?.folder, addresses: join, ca, files })
 }
 
 function trustOf({ policy }: CopyOptions, clusterId: string): Trust {

@@ -88,6 +88,7 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
       (await startConfigApi({
         ...grpc,
         source: port,
+        whyStale: () => follower.freshness.why?.code,
         callers: access,
         reports: reports.intake,
         limits: { ...edgeApiLimits, connectionsMax: Math.floor(connectionsMax * share) },

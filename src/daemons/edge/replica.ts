@@ -175,7 +175,7 @@ export class Replica {
    * genesis and trusts no other.
    */
   accepts(restore: RestoreDocument): boolean {
-    if (restore.name === this.#restore) return true
+    if (restore.name === this.#restore || this.#options.trust.accepts?.(restore)) return true
     if (this.#confirmed === null) return false
     if (isAbandoned(restore, seenAtMs(this.#confirmed.certified))) return false
     return isSignedByCurrentKeys(this.view, this.#options, restore)

@@ -1,6 +1,6 @@
 /** The probe, status and metrics routes of a daemon that follows the cluster with a copy of its configuration. */
 import type { FastifyInstance } from 'fastify'
-import type { Registry } from 'prom-client'
+import { Gauge, type Registry } from 'prom-client'
 import { CountersignError } from '../../base/errors.js'
 import { answerError } from '../../server/http/index.js'
 import type { CopyStatus } from './copy.js'
@@ -16,12 +16,25 @@ export function addStatusRoutes(
   server: FastifyInstance,
   { status, metrics, notReady }: StatusRoutes,
 ): void {
+  new Gauge({
+    name: 'countersign_reader_fresh',
+    help: '1 while an upstream confirms the values. Otherwise 0, with the error code as `why`.',
+    labelNames: ['why'],
+    registers: [metrics],
+    collect() {
+      const { isFresh, why } = status().freshness
+      this.reset()
+      this.set({ why: why?.code ?? '' }, Number(isFresh))
+    },
+  })
   server.get('/healthz', () => ({ status: 'ok' }))
   server.get('/readyz', (_request, reply) => {
-    const { ready, viewAgeMs, stuck } = status()
-    if (ready) return { ready, viewAgeMs }
+    const { ready, viewAgeMs, stuck, freshness } = status()
+    // A stale copy stays ready: a probe must not take the last source of values out of service.
+    if (ready) return { ready, viewAgeMs, freshness }
     const message = stuck ? `${notReady.stuck} ${stuck.message}` : notReady.loading
-    return answerError(reply, new CountersignError('NODE_STARTING', message))
+    const details = { freshness: { ...freshness } }
+    return answerError(reply, new CountersignError('NODE_STARTING', message, { details }))
   })
   server.get('/status', status)
   server.get('/metrics', async (_request, reply) =>

@@ -1,6 +1,7 @@
 /** Runs a program with the values that the library has verified and accepted. */
 import type { CountersignError } from '../../base/errors.js'
-import { openUnit, type ConfigOptions } from '../../client/config/open-config.js'
+import { openUnit, type UnitOptions } from '../../client/config/open-config.js'
+import { freshText } from '../../client/follow/index.js'
 import { Environments, type EnvironmentOptions } from './environments.js'
 import { ProcessTree } from './process-tree.js'
 import type { Ending } from './program.js'
@@ -12,7 +13,7 @@ export const usualStopMs = 10_000
 
 export interface RunOptions
   extends EnvironmentOptions, Omit<SupervisorOptions, 'tree' | 'ignored' | 'reportsAs'> {
-  readonly reading: Omit<ConfigOptions, 'prefix' | 'validate' | 'identity'>
+  readonly reading: Omit<UnitOptions, 'prefix' | 'validate' | 'identity'>
   /** A job takes no changes and sends no reports. */
   readonly isJob: boolean
   readonly problem: (error: CountersignError) => void
@@ -35,11 +36,12 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
     { isJob, labels: isDelivered ? [] : [{ name: 'countersign/on-change', value: onChange }] },
   )
   const { config } = unit
-  const noteOutage = (): void => {
-    note(`Cannot follow the cluster. Using the values of index ${config.status.revision}.`)
-  }
-  if (!config.status.isFresh) noteOutage()
-  config.on('stale', noteOutage)
+  config.on('stale', ({ code, message }) => {
+    note(`${message} (${code})`)
+  })
+  config.on('fresh', () => {
+    note(freshText)
+  })
   config.on('problem', options.problem)
   if (isJob) await config.close()
   const reportsAs = reading.report === undefined ? undefined : reading.reader?.unit

@@ -1,13 +1,13 @@
 /** Gives each configuration to the service of a file agent, retries after a failure, and reports the outcome. */
 import { limits } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import type { SettledEvent } from '../../client/follow/index.js'
 import {
   reachOf,
   textsIn,
   Uptake,
   type Reporter,
   type Service,
-  type SettledEvent,
   type ValuesView,
 } from '../../client/unit/index.js'
 import { runCommand } from '../run-command.js'

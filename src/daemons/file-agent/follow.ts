@@ -1,8 +1,13 @@
 /** Runs the agent: reads the configuration, follows it, and hands it to the plan's installer. */
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
+import {
+  Follower,
+  staleError,
+  type SettledEvent,
+  type Upstreams,
+} from '../../client/follow/index.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
-import { settle, type SettledEvent } from '../../client/unit/index.js'
 import type { Json } from '../../signing/index.js'
 import type { EntryView } from '../../queries/index.js'
 import { FileInstaller } from './file-installer.js'
@@ -16,6 +21,7 @@ import { ReleaseInstaller } from './release/release-installer.js'
 interface AgentOptions extends InstallerOptions {
   /** It must verify what it reads. */
   readonly client: CountersignClient
+  readonly upstreams: Upstreams
 }
 
 /** Also restores the files of an interrupted update. If that fails, it is retried before the next write. */
@@ -40,8 +46,9 @@ export async function openMemory(
 
 /** Resolves after one update with `isOnce`, and otherwise after an interrupt. */
 export async function runAgent(options: AgentOptions): Promise<void> {
-  const { plan, client, reader, isOnce, onInterrupt, report } = options
-  const { prefix, configuration, isReached } = await readConfiguration(options)
+  const { plan, client, upstreams, reader, isOnce, onInterrupt, report, warn } = options
+  const { prefix, configuration, outage } = await readConfiguration(options)
+  const isReached = outage === undefined
   const stop = new AbortController()
   const { signal } = stop
   const end = (): void => {
@@ -53,6 +60,7 @@ export async function runAgent(options: AgentOptions): Promise<void> {
       ? new FileInstaller(options)
       : new ReleaseInstaller({ ...options, release, end })
   if (isOnce) {
+    if (outage) warn(`${staleError(outage, configuration.revision).message} (${outage.code})`)
     await installer.start(configuration, isReached).finally(() => installer.stop())
     return
   }
@@ -61,22 +69,36 @@ export async function runAgent(options: AgentOptions): Promise<void> {
     done()
     end()
   })
-  const afterRevision = configuration.revision
-  const events = client.watch({ prefix, consumer, signal, afterRevision, reader })
   let current = configuration
-  let isInOutage = false
-  try {
-    await installer.start(configuration, isReached)
-    for await (const event of settle(events)) {
-      if (event.kind === 'started') isInOutage = false
-      // An outage is reported once, and not with each retry.
-      if (event.kind === 'resuming' && !isInOutage) {
-        isInOutage = true
-        report({ event: 'resuming', error: event.error })
-      }
+  /** An error of the installer ends the agent. Those of the watch do not. */
+  let fatal: CountersignError | undefined
+  const follower = new Follower({
+    client,
+    upstreams,
+    watch: { prefix, consumer, reader },
+    revision: () => current.revision,
+    async take(event) {
+      if (event.kind === 'resuming' && event.error === fatal) throw fatal
       current = applyEvent(current, event)
-      await installer.use(current, event)
-    }
+      try {
+        await installer.use(current, event)
+      } catch (thrown) {
+        throw (fatal = CountersignError.from(thrown))
+      }
+    },
+    listener: {
+      stale: (error) => {
+        report({ event: 'resuming', error })
+      },
+      fresh: (wasStale) => {
+        if (wasStale) report({ event: 'fresh', revision: current.revision })
+      },
+    },
+  })
+  try {
+    if (outage) follower.markStale(outage)
+    await installer.start(configuration, isReached)
+    await follower.run(signal)
   } catch (thrown) {
     if (!signal.aborted) throw thrown
   } finally {
@@ -87,30 +109,24 @@ export async function runAgent(options: AgentOptions): Promise<void> {
 interface Start {
   readonly prefix: string
   readonly configuration: Configuration
-  readonly isReached: boolean
+  /** Why the configuration is the remembered one. */
+  readonly outage?: CountersignError
 }
 
 /** During an outage, returns the remembered configuration. */
-async function readConfiguration({
-  plan,
-  memory,
-  client,
-  reader,
-  warn,
-}: AgentOptions): Promise<Start> {
+async function readConfiguration({ plan, memory, client, reader }: AgentOptions): Promise<Start> {
   try {
     const prefix = await prefixWithLayout(plan, (path) => client.get(path, { reader }))
     const { value, revision } = await client.list(prefix, { reader })
-    return { prefix, configuration: { revision, values: valuesOf(value) }, isReached: true }
+    return { prefix, configuration: { revision, values: valuesOf(value) } }
   } catch (thrown) {
-    const { code } = CountersignError.from(thrown)
+    const outage = CountersignError.from(thrown)
+    const { code } = outage
     const { configuration } = memory
-    const isPassing = errorTable[code].retryable || code === 'UNPROVEN'
+    const isPassing =
+      errorTable[code].retryable || code === 'UNPROVEN' || code === 'CERTIFICATE_MISFIT'
     if (configuration === null || !isPassing) throw thrown
-    const since = `index ${configuration.revision}`
-    const now = plan.release ? 'Applying nothing meanwhile' : `Using the last ones, from ${since}`
-    warn(`Cannot get verified values from the cluster. ${now}. (${code})`)
-    return { prefix: rememberedPrefix(plan, configuration.values), configuration, isReached: false }
+    return { prefix: rememberedPrefix(plan, configuration.values), configuration, outage }
   }
 }
 

@@ -1,8 +1,9 @@
 /** What the installers of files and of releases share. */
 import { limits, type Reader } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
+import type { SettledEvent } from '../../client/follow/index.js'
 import type { CountersignClient, ReadAs } from '../../client/index.js'
-import { Reporter, withoutSecrets, type SettledEvent } from '../../client/unit/index.js'
+import { Reporter, withoutSecrets } from '../../client/unit/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import { runCommand } from '../run-command.js'
 import type { Configuration, Memory } from './memory.js'
@@ -11,7 +12,7 @@ import type { Plan } from './read-plan.js'
 /** With `--json`, the command prints these as they are. */
 export type AgentEvent =
   | { readonly event: 'placed'; readonly revision: number; readonly files: readonly string[] }
-  | { readonly event: 'applying' | 'applied' | 'idle'; readonly revision: number }
+  | { readonly event: 'applying' | 'applied' | 'idle' | 'fresh'; readonly revision: number }
   | { readonly event: 'deleted'; readonly revision: number; readonly object: string }
   | {
       readonly event: 'refused' | 'failing'

@@ -58,7 +58,7 @@ import { reportHandlers, type AdoptionSource } from './report-handlers.js'
 import { signalsService } from './signals-service.js'
 import { addHealth, addReflection } from './standard-services.js'
 import { toGrpcStatus } from './to-grpc-status.js'
-import { Watches } from './watches.js'
+import { Watches, type WhyStale } from './watches.js'
 
 export interface ApiOptions extends PortOptions {
   readonly node: NodePort
@@ -85,6 +85,7 @@ export interface PortOptions {
   readonly callers?: Callers
   readonly logger?: Logger
   readonly tracing?: Tracing
+  readonly whyStale?: WhyStale
   /** If absent, reports of units are refused. */
   readonly reports?: ReportIntake | undefined
 }
@@ -192,7 +193,13 @@ async function serve(
   })
   const gate = new Gate(limits)
   const cut = (peer: string): void => listener?.cut(peer)
-  const watches = new Watches({ isReady: () => source.status().ready, limits, logger, cut })
+  const watches = new Watches({
+    isReady: () => source.status().ready,
+    whyStale: options.whyStale,
+    limits,
+    logger,
+    cut,
+  })
   removal?.addEventListener('abort', () => watches.endAll(removal.reason))
   const { tracing, wallMs = Date.now } = options
   const callers = options.callers ?? new Callers({ present: source.present })

@@ -35,12 +35,14 @@ export class WatchOutbox {
   readonly #limits: ApiLimits
   readonly #budget: QueueBudget
   readonly #receiptOf: ReceiptOf | null
+  readonly #whyHeld: string
   readonly #emptied: () => void
   readonly #failed: (error: unknown) => void
   #queue: QueuedMessage[] = []
   #queuedBytes = 0
   #isWriting = false
   #awaitsReceipt = false
+  #askedAtMs = 0
   #isClosed = false
   /** The time at which the message that the client has not yet read was written, or null. */
   #writtenAtMs: number | null = null
@@ -52,6 +54,8 @@ export class WatchOutbox {
     readonly limits: ApiLimits
     readonly budget: QueueBudget
     readonly receiptOf: ReceiptOf | null
+    /** The error code for a receipt that does not come. */
+    readonly whyHeld: string
     /** Called after each write that leaves the queue empty. */
     readonly emptied: () => void
     readonly failed: (error: unknown) => void
@@ -60,6 +64,7 @@ export class WatchOutbox {
     this.#limits = options.limits
     this.#budget = options.budget
     this.#receiptOf = options.receiptOf
+    this.#whyHeld = options.whyHeld
     this.#emptied = options.emptied
     this.#failed = options.failed
   }
@@ -104,7 +109,9 @@ export class WatchOutbox {
   /** Repeats the last progress message, to keep the watch alive while it waits. */
   sendKeepAlive(): void {
     if (this.#isWriting) return
-    const response = { kind: 'progress', revision: this.#reportedRevision } as const
+    const isLate = performance.now() - this.#askedAtMs > this.#limits.watchProgressMs
+    const stale = this.#awaitsReceipt && isLate && { stale: this.#whyHeld }
+    const response = { kind: 'progress', revision: this.#reportedRevision, ...stale } as const
     this.#write({ response, bytes: encoded(response) })
   }
 
@@ -138,6 +145,7 @@ export class WatchOutbox {
 
   async #attachReceipt(batch: Batch, receiptOf: ReceiptOf): Promise<void> {
     this.#awaitsReceipt = true
+    this.#askedAtMs = performance.now()
     try {
       const receipt = await receiptOf(batch)
       // Thousands of watches may get the same receipt at once. Spread them over turns.

@@ -1,6 +1,7 @@
 /** All watches of a server, with their shared queue budget and timer. */
 import type { ServerWritableStream } from '@grpc/grpc-js'
 import { epochStartIndex } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { turns } from '../../base/turns.js'
 import type { WatchBatch, WatchRequest, WatchSubscription } from '../../node/ports/index.js'
@@ -15,8 +16,12 @@ import {
   type WatchedLevel,
 } from './watch-outbox.js'
 
+/** Returns the error code for which an edge cannot follow the cluster. */
+export type WhyStale = () => string | undefined
+
 export class Watches {
   readonly #isReady: () => boolean
+  readonly #whyStale: WhyStale | undefined
   readonly #limits: ApiLimits
   readonly #logger: Logger
   readonly #cut: (peer: string) => void
@@ -28,12 +33,14 @@ export class Watches {
 
   constructor(options: {
     readonly isReady: () => boolean
+    readonly whyStale?: WhyStale | undefined
     readonly limits: ApiLimits
     readonly logger: Logger
     /** Closes the connection of a peer that does not even read its final status. */
     readonly cut: (peer: string) => void
   }) {
     this.#isReady = options.isReady
+    this.#whyStale = options.whyStale
     this.#limits = options.limits
     this.#logger = options.logger
     this.#cut = options.cut
@@ -68,6 +75,8 @@ export class Watches {
       request: { ...request, isProven: receipts !== null },
       limits: this.#limits,
       budget: this.#budget,
+      whyStale: this.#whyStale,
+      whyHeld: receipts === 'witnessed' ? 'UNWITNESSED' : 'NOT_CERTIFIED',
       receiptOf:
         receipts === null
           ? null
@@ -138,6 +147,7 @@ class WatchStream {
   readonly #limits: ApiLimits
   readonly #closed: (why: 'ended' | 'stalled') => void
   readonly #cut: (peer: string) => void
+  readonly #whyStale: WhyStale | undefined
   readonly #peer: string
   readonly #outbox: WatchOutbox
   #isOver = false
@@ -161,6 +171,8 @@ class WatchStream {
       readonly request: WatchRequest
       readonly limits: ApiLimits
       readonly budget: QueueBudget
+      readonly whyStale: WhyStale | undefined
+      readonly whyHeld: string
       /** Gets the receipt of each batch. Null for a watch without receipts. */
       readonly receiptOf: ReceiptOf | null
       readonly closed: (why: 'ended' | 'stalled') => void
@@ -173,6 +185,7 @@ class WatchStream {
     this.#limits = options.limits
     this.#closed = options.closed
     this.#cut = options.cut
+    this.#whyStale = options.whyStale
     this.#peer = call.getPeer()
     this.#completeRevision =
       options.request.afterRevision ?? options.node.status().machine.appliedIndex
@@ -242,7 +255,8 @@ class WatchStream {
   #reportProgress(): void {
     const delivered = this.#subscription?.delivered() ?? this.#completeRevision
     this.#reportedRevision = Math.max(this.#reportedRevision, delivered)
-    this.#outbox.send({ kind: 'progress', revision: this.#reportedRevision })
+    const stale = definedFields({ stale: this.#whyStale?.() })
+    this.#outbox.send({ kind: 'progress', revision: this.#reportedRevision, ...stale })
   }
 
   /** Reports without waiting for the next tick, because a starting service waits for this message. */

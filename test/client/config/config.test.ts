@@ -1,5 +1,6 @@
 // @slow
 /** The configuration of a service: proven, followed, and kept for the day on which nobody answers. */
+import { once } from 'node:events'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
@@ -16,7 +17,13 @@ import { CountersignError } from '../../../src/base/errors.js'
 import { encodeCanonical, sha256OfText, type Json } from '../../../src/signing/index.js'
 import { generateSigner } from '../../../src/signing/key-file.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
-import { upstream, edgeBelow, newHarness, type Upstream } from '../../daemons/edge/upstream.js'
+import {
+  upstream,
+  edgeBelow,
+  newHarness,
+  type Upstream,
+  type EdgeHarness,
+} from '../../daemons/edge/upstream.js'
 
 interface Setup extends Upstream {
   readonly cacheDir: string
@@ -353,4 +360,50 @@ await t.test('a key that the cluster does not know is a problem, and values go o
   on.write('/prod/limit', 11)
   await changed
   t.equal(config.get('limit', 5), 11)
+})
+
+await t.test('a service that starts from its cache is told, whatever it listens to', async (t) => {
+  const on = await setup(t)
+  const revision = on.write('/prod/limit', 10)
+  await (await on.open()).close()
+  const open = () => on.open({ cluster: { addresses: ['127.0.0.1:1'] } })
+  const message = new RegExp(`^Cannot follow the cluster. Using the values of index ${revision}.`)
+  for (const event of ['stale', 'problem'] as const) {
+    const config = await open()
+    t.match(await next(config, event), { code: 'UNREACHABLE', message }, event)
+    t.match(config.status, { isFresh: false, why: { code: 'UNREACHABLE', message } })
+  }
+  await open()
+  t.match(await once(process, 'warning'), [{ name: 'CountersignWarning', message }])
+})
+
+await t.test('a service is stale while a change waits for its receipt', async (t) => {
+  const on = await setup(t, { watchProgressMs: 20 })
+  const config = await on.open()
+  const receipt = on.node.receipt.bind(on.node)
+  on.node.receipt = () => Promise.reject(new CountersignError('NOT_CERTIFIED', 'Not yet.'))
+  on.write('/prod/limit', 10)
+  t.match(await next(config, 'stale'), { code: 'NOT_CERTIFIED' })
+  on.node.receipt = receipt
+  await next(config, 'change')
+  t.equal(config.get('limit'), 10)
+})
+
+await t.test('an edge that is cut off tells its probe, its metrics and its readers', async (t) => {
+  const on = await setup(t)
+  on.write('/prod/limit', 10)
+  const directory = path.join(on.cacheDir, 'edge')
+  const through = ({ edge }: EdgeHarness) =>
+    on.open({ cluster: { addresses: [edge.grpcAddress ?? ''] } })
+  const first = await edgeBelow(t, on.harness, { join: on.addresses, directory })
+  await (await through(first)).close()
+  t.match(await first.get('/readyz'), [200, { freshness: { isFresh: true } }])
+  await first.edge.stop()
+
+  const cut = await edgeBelow(t, on.harness, { join: ['127.0.0.1:1'], directory })
+  t.match(await next(await through(cut), 'stale'), { message: /The edge at .* is stale itself/ })
+  const freshness = { isFresh: false, why: { code: 'UNREACHABLE' } }
+  t.match(await cut.get('/readyz'), [200, { ready: true, freshness }])
+  const metrics = await (await fetch(`${cut.edge.url}/metrics`)).text()
+  t.match(metrics, 'countersign_reader_fresh{why="UNREACHABLE"} 0')
 })

@@ -140,7 +140,7 @@ await t.test('without a cluster the last verified configuration serves', async (
   await agent(standing(1), '--once')
   await rm(at('a.conf'))
   const ran = await agent(away, '--once')
-  t.match(ran.stderr, /Using the last ones, from index \d+\. \(UNREACHABLE\)/)
+  t.match(ran.stderr, /Using the values of index \d+\. nobody answers\. Check .* \(UNREACHABLE\)/)
   t.equal(await read(), 'a = 1\n')
 
   await agent(standing('bad'), '--once')

@@ -1,6 +1,7 @@
 /** Gives each release of a target to Kubernetes, ends the work on the one before, and reports the outcome. */
 import { CountersignError } from '../../../base/errors.js'
-import type { Reporter, SettledEvent } from '../../../client/unit/index.js'
+import type { SettledEvent } from '../../../client/follow/index.js'
+import type { Reporter } from '../../../client/unit/index.js'
 import { canonicalText } from '../../../signing/index.js'
 import { createReporter, type Installer, type InstallerOptions } from '../installer.js'
 import type { Configuration } from '../memory.js'

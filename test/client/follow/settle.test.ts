@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream'
 import t from 'tap'
-import { settle } from '../../../src/client/unit/index.js'
+import { settle } from '../../../src/client/follow/settle.js'
 
 const batch = (revision: number, path: string, more: object = {}) => ({
   ...{ kind: 'batch', revision, written: [{ path }], more: false, ...more },

@@ -3,21 +3,21 @@
  *
  * - A node is added if a receipt proves that it was approved, and it answers with the CA's certificate for its id.
  * - An address is replaced in the same way, but only if the old one is silent.
- * - A node is dropped if it is silent, and half of the nodes, at least two, say that it is no member.
+ * - A node is dropped if half of the nodes, at least two, say that it is no member.
  */
-import { isAddress, isId } from '../approval/index.js'
-import { membersOf } from '../base/unknown-json.js'
-import {
-  valueOf,
-  type ClusterDirectory,
-  type ClusterNode,
-  type ConnectOptions,
-  type CountersignClient,
-} from '../client/index.js'
-import { areSameNodes, type NamedMember } from './learned-nodes.js'
+import { isAddress, isId } from '../../approval/index.js'
+import { membersOf } from '../../base/unknown-json.js'
+import type { ClusterNode } from '../cluster-directory.js'
+import { valueOf } from '../raw.js'
+import type { ConnectOptions, CountersignClient, TrustOptions } from '../types.js'
+import { areSameNodes, type NamedMember } from './kept-nodes.js'
 
 export interface Learning {
-  readonly cluster: Pick<ClusterDirectory, 'nodes' | 'caNow' | 'genesisBytes' | 'restores'>
+  readonly ca: NonNullable<ConnectOptions['ca']>
+  /** Undefined for a reader that verifies nothing. */
+  readonly trust: TrustOptions | undefined
+  /** A reader also drops a removed node that still answers. A command keeps it, so that an operator sees it. */
+  readonly dropsRunning?: boolean
   readonly connect: (options: ConnectOptions) => Promise<CountersignClient>
   /** For each call. */
   readonly deadlineMs: number
@@ -36,8 +36,10 @@ interface Answer {
 const claimsMax = 16
 
 /** Returns the known list itself if nothing has changed. A node that fails counts as silent, so this never throws. */
-export async function learnNodes(given: Learning): Promise<readonly ClusterNode[]> {
-  const known = given.cluster.nodes
+export async function learnNodes(
+  known: readonly ClusterNode[],
+  given: Learning,
+): Promise<readonly ClusterNode[]> {
   const over = new AbortController()
   const learning = { ...given, signal: AbortSignal.any([given.signal, over.signal]) }
   const agreeing = new Set<string | null>()
@@ -78,12 +80,27 @@ export async function learnNodes(given: Learning): Promise<readonly ClusterNode[
     all.map(async (node) => {
       const denying = voices.filter(({ members }) => members.every(({ id }) => id !== node.id))
       const isDenied = new Set(denying.map(({ id }) => id)).size >= Math.max(2, all.length / 2)
-      if (!isDenied || found.has(node.id) || !isSilent(node)) return [node]
+      // Its machine may run another member by now.
+      const isItself = answers.some(({ address, id }) => address === node.client && id === node.id)
+      const mayGo = isSilent(node) || (isItself && given.dropsRunning === true)
+      if (!isDenied || found.has(node.id) || !mayGo) return [node]
       return node.joined === true && !(await wasMember(learning, node, denying)) ? [node] : []
     }),
   )
   const nodes = kept.flat()
   return found.size === 0 && nodes.length === known.length ? known : nodes
+}
+
+/** Returns the node at an address, if its certificate names it and it announces that address itself. */
+export async function identify(learning: Learning, address: string): Promise<ClusterNode | null> {
+  const answer = await ask(learning, address)
+  const own = answer?.members.find(({ id, client }) => id === answer.id && client === address)
+  return answer && own ? nodeAt(own, answer) : null
+}
+
+function nodeAt({ id, client }: NamedMember, { statusPort }: Answer): ClusterNode | null {
+  const status = client.replace(/\d+$/, String(statusPort))
+  return isAddress(status) ? { id, client, status } : null
 }
 
 /** A node that knows of its own removal does not name itself. */
@@ -106,10 +123,11 @@ async function meet(
   { id, client: address }: NamedMember,
   claimant: string,
 ): Promise<{ readonly node: ClusterNode; readonly answer: Answer } | null> {
-  const { cluster, signal } = learning
-  const trust = { genesis: cluster.genesisBytes, restores: cluster.restores }
-  const proven = await call(learning, { addresses: [claimant], trust }, (client) =>
-    client.get(`/sys/nodes/${id}`, { local: true, signal }),
+  const { trust, signal } = learning
+  const proven = await call(
+    learning,
+    { addresses: [claimant], ...(trust && { trust }) },
+    (client) => client.get(`/sys/nodes/${id}`, { local: true, signal }),
   )
   const answer = proven && (await ask(learning, address))
   if (proven === null || answer?.id !== id || !isOfMember(answer)) return null
@@ -119,8 +137,8 @@ async function meet(
   )
   if (own === null || own.incarnation !== membersOf(valueOf(proven.value.content))['incarnation'])
     return null
-  const status = address.replace(/\d+$/, String(answer.statusPort))
-  return isAddress(status) ? { node: { id, client: address, status }, answer } : null
+  const node = nodeAt({ id, client: address }, answer)
+  return node && { node, answer }
 }
 
 /** `node add` lists a node before it is approved. Such a node stays listed. */
@@ -137,13 +155,13 @@ async function wasMember(
 }
 
 async function call<Result>(
-  { connect, cluster, deadlineMs }: Learning,
+  { connect, ca, deadlineMs }: Learning,
   how: Pick<ConnectOptions, 'addresses' | 'trust' | 'nodeCertified'>,
   use: (client: CountersignClient) => Promise<Result>,
 ): Promise<Result | null> {
   let client: CountersignClient | undefined
   try {
-    client = await connect({ ...how, ca: cluster.caNow, deadlineMs })
+    client = await connect({ ...how, ca, deadlineMs })
     return await use(client)
   } catch {
     return null

@@ -1,10 +1,11 @@
-/** Decides when a unit may take what its watch has delivered. */
-import type { WatchEvent } from '../index.js'
+/** Decides when a reader may take what its watch has delivered. */
+import type { WatchEvent } from '../types.js'
 
 type Batch = Extract<WatchEvent, { readonly kind: 'batch' }>
 
 /** The writes of all activations that share a revision, with the id of the last. */
 interface WholeBatch extends Pick<Batch, 'kind' | 'revision' | 'changeId' | 'written'> {
+  readonly activations: readonly Batch[]
   /** The paths that a rollback has written. */
   readonly rolledBack: ReadonlySet<string>
 }
@@ -14,10 +15,12 @@ export type SettledEvent = (Exclude<WatchEvent, Batch> | WholeBatch) & {
   readonly isSettled: boolean
 }
 
+/** `wasSettled` is how the previous watch ended. */
 export async function* settle(
   events: AsyncIterable<WatchEvent>,
+  wasSettled = true,
 ): AsyncGenerator<SettledEvent, void> {
-  let isSettled = true
+  let isSettled = wasSettled
   /** They outlast a broken stream, because the watch does not deliver them again. */
   let batches: Batch[] = []
   for await (const event of events) {
@@ -33,8 +36,16 @@ export async function* settle(
     const written = batches.flatMap((batch) => batch.written)
     const undone = batches.flatMap((batch) => (batch.isRollback ? batch.written : []))
     const rolledBack = new Set(undone.map(({ path }) => path))
-    batches = []
     const { revision, changeId } = event
-    yield { kind: 'batch', revision, changeId, written, rolledBack, isSettled }
+    yield {
+      kind: 'batch',
+      revision,
+      changeId,
+      written,
+      activations: batches,
+      rolledBack,
+      isSettled,
+    }
+    batches = []
   }
 }

@@ -1,0 +1,64 @@
+/** Puts what a watch delivers into the values of a service. */
+import type { CountersignError } from '../../base/errors.js'
+import type { SettledEvent } from '../follow/index.js'
+import { howSigned, noteSigned } from '../held-sealed.js'
+import type { CountersignClient } from '../index.js'
+import type { Uptake, Values } from '../unit/index.js'
+
+interface ReceiverOptions {
+  readonly client: Pick<CountersignClient, 'get'>
+  /** The newest values of the cluster. The service may run with older ones. */
+  readonly values: Values
+  readonly uptake: Pick<Uptake, 'receive' | 'take'>
+  readonly unproven: (error: CountersignError) => void
+  readonly signal: AbortSignal
+}
+
+export class Receiver {
+  /** The latest change that was delivered, and the revision of the latest rollback. */
+  readonly latest = { changeId: '', rolledBackAt: 0 }
+  readonly #options: ReceiverOptions
+
+  constructor(options: ReceiverOptions) {
+    this.#options = options
+  }
+
+  async take(event: SettledEvent): Promise<void> {
+    const { values, uptake, unproven } = this.#options
+    switch (event.kind) {
+      case 'started':
+        await this.#askHowSigned()
+        return
+      case 'resuming':
+        if (event.error.code === 'UNPROVEN') unproven(event.error)
+        return
+      case 'batch': {
+        const { written, rolledBack } = event
+        this.latest.changeId = event.changeId
+        if (rolledBack.size > 0) this.latest.rolledBackAt = event.revision
+        const { revision } = values.take(event.revision, written)
+        uptake.receive(revision, values.editsOf(written.map(({ path }) => path)), { rolledBack })
+        break
+      }
+      case 'snapshot': {
+        const { revision, paths } = values.replace(event)
+        uptake.receive(revision, values.editsOf(paths), { isListed: true })
+        break
+      }
+      case 'progress':
+        break
+    }
+    if (event.isSettled) await uptake.take()
+  }
+
+  /** A watch does not send cached values again. One that cannot be read now is asked for with the next watch. */
+  async #askHowSigned(): Promise<void> {
+    const { client, values, signal } = this.#options
+    for (const [path, { value, revision }] of values) {
+      if (howSigned(value) !== 'assumed') continue
+      const entry = (await client.get(path, { signal }).catch(() => undefined))?.value
+      if (entry?.modRevision !== revision) continue
+      noteSigned(value, entry.content.kind === 'sealed' ? 'sealed' : 'plain')
+    }
+  }
+}

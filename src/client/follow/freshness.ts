@@ -1,0 +1,54 @@
+/** The one answer to "how fresh am I, and why?", for events, logs, metrics and probes. */
+import type { ErrorCode } from '../../base/error-table.js'
+import type { CountersignError } from '../../base/errors.js'
+import { withAdvice } from '../../base/failures.js'
+
+export interface Freshness {
+  /** False while no node or edge confirms the values, so they may be out of date. */
+  readonly isFresh: boolean
+  /** Time since a node or an edge last confirmed that the values are up to date. */
+  readonly ageMs: number
+  /** Why they are not fresh. The message ends with the next step. */
+  readonly why?: { readonly code: ErrorCode; readonly message: string }
+}
+
+export interface FreshnessEvents {
+  /** Called once for each error code of an outage. The message is a whole line for a log. */
+  stale(error: CountersignError): void
+  /** `wasStale` is false for the first confirmation of an ordinary start. */
+  fresh(wasStale: boolean): void
+}
+
+export const freshText = 'Following the cluster again.'
+
+const checkNodes = 'Run `countersign status`, and start the nodes that are down.'
+const beNamed = 'Give this reader a key, and have it named under /sys/readers/.'
+
+/** The table of errors advises a person at a terminal. These steps are for the owner of a running reader. */
+const nextSteps: Partial<Record<ErrorCode, string>> = {
+  UNREACHABLE:
+    'Check the nodes and the network. If the nodes have moved or were restored, give this reader the new cluster.json or addresses.',
+  CERTIFICATE_MISFIT: 'If the cluster has a new CA, give this reader the new ca.pem.',
+  NODE_ISOLATED: 'Run `countersign status`, and give this reader the addresses of the other nodes.',
+  NODE_STARTING: checkNodes,
+  NO_QUORUM: checkNodes,
+  NOT_CERTIFIED: checkNodes,
+  UNWITNESSED: 'Run `countersign status`, and start the witnesses that are down.',
+  TOKEN_NEEDED: beNamed,
+  NOT_A_READER: beNamed,
+  TOKEN_REFUSED: 'Check the clock of this machine, or restart this reader with an active key.',
+}
+
+export function staleError(cause: CountersignError, revision: number): CountersignError {
+  const next = nextStep(cause)
+  const held = revision === 0 ? '' : ` Using the values of index ${revision}.`
+  const reason = cause.message.replace(/\.{0,2}$/, '.')
+  return withAdvice(cause, next, `Cannot follow the cluster.${held} ${reason} ${next}`)
+}
+
+function nextStep({ code, details: { next, finding } }: CountersignError): string {
+  if (typeof next === 'string') return next
+  // A change that also writes a restricted path has no receipt for this reader.
+  if (/^(TOKEN_NEEDED|NOT_A_READER):/.test(String(finding))) return beNamed
+  return nextSteps[code] ?? 'See docs/following.md#when-a-reader-is-stale.'
+}

@@ -1,0 +1,221 @@
+/**
+ * The nodes or edges that a running reader calls. It starts with what it was given, learns which nodes have joined, moved
+ * or left, and rereads its cluster folder.
+ */
+import { isDrillName } from '../../approval/index.js'
+import type { RestoreTrust } from '../../audit/receipt/index.js'
+import { Backoff, pause } from '../../base/backoff.js'
+import { CountersignError } from '../../base/errors.js'
+import { connect } from '../client.js'
+import {
+  readClusterDirectory,
+  type ClusterDirectory,
+  type ClusterNode,
+} from '../cluster-directory.js'
+import type { ConnectOptions, CountersignClient, TrustOptions } from '../types.js'
+import {
+  areSameNodes,
+  baseOf,
+  digestOf,
+  keepNodes,
+  readNodes,
+  isNode,
+  type NamedMember,
+} from './kept-nodes.js'
+import { identify, learnNodes, type Learning } from './learn-nodes.js'
+import { followAgainMs, learnAgainMsMax, learnCallMs, membersEveryMs } from './limits.js'
+
+export interface UpstreamOptions {
+  readonly folder?: ClusterDirectory | undefined
+  /** Replace the folder's nodes. Only a node's own address leads to others, so a proxy or an edge stays the only way. */
+  readonly addresses?: readonly string[] | undefined
+  /** True if nothing but `addresses` may be called. */
+  readonly isPinned?: boolean
+  /** Without a CA there is no TLS, and so no proof of which node answers: nothing is learned. */
+  readonly ca?: ConnectOptions['ca'] | undefined
+  /** Where the learned nodes are kept for the next start. The first usable file counts. */
+  readonly files?: readonly string[]
+  readonly connect?: Learning['connect']
+}
+
+type Place = Pick<ConnectOptions, 'addresses' | 'addressesNow' | 'ca' | 'plaintext'>
+
+/** The reader's own client, whose connection is open already, and what it trusts. */
+interface Reading {
+  readonly client: Pick<CountersignClient, 'mailbox'>
+  readonly trust: TrustOptions | undefined
+}
+
+export class Upstreams {
+  readonly #options: UpstreamOptions
+  readonly #stop = new AbortController()
+  #folder: ClusterDirectory | undefined
+  #nodes: readonly ClusterNode[]
+  /** The given addresses that are not known to be those of nodes. */
+  #others: readonly string[]
+  /** Those of them that know no members. An edge has too many readers to be asked again and again. */
+  readonly #edges = new Set<string>()
+  /** The upstream of the reader's watch. Null while it is broken, and undefined before the first. */
+  #watched: string | null | undefined
+  #turn = 0
+  #wake = new AbortController()
+  #round: Promise<void> = Promise.resolve()
+  /** The difference that was last looked into. It may stay, as for a member behind a firewall. */
+  #tried = { digest: '', againAtMs: 0 }
+  readonly #backoff = new Backoff({
+    minMs: followAgainMs,
+    maxMs: learnAgainMsMax,
+    random: Math.random,
+  })
+
+  constructor(options: UpstreamOptions) {
+    const { folder, addresses, files = [], isPinned = false } = options
+    this.#options = options
+    this.#folder = folder
+    const [kept] = isPinned ? [] : files.flatMap((file) => readNodes(file, this.#base) ?? [])
+    this.#nodes = kept?.nodes ?? (addresses === undefined ? (folder?.nodes ?? []) : [])
+    this.#others = addresses ?? []
+  }
+
+  get addresses(): readonly string[] {
+    return [...new Set([...this.#nodes.map(({ client }) => client), ...this.#others])]
+  }
+
+  /** The options of `connect` for a client that calls these upstreams. */
+  get place(): Place {
+    const { ca } = this.#options
+    const security = ca === undefined ? { plaintext: true } : { ca }
+    return { addresses: this.addresses, addressesNow: () => this.addresses, ...security }
+  }
+
+  /** The folder's genesis, with the restores that it names now or later. */
+  get trust(): (TrustOptions & Required<Pick<RestoreTrust, 'accepts'>>) | undefined {
+    return (
+      this.#folder && {
+        genesis: this.#folder.genesisBytes,
+        restores: this.#folder.restores,
+        accepts: ({ name }) => this.#folder?.restores.includes(name) === true,
+      }
+    )
+  }
+
+  isNode(address: string): boolean {
+    return this.#nodes.some(({ client }) => client === address)
+  }
+
+  watching(address: string | null): void {
+    // A node ends its watches when it is removed, and may be stopped a moment later.
+    if (address === null && this.#watched !== null) this.#wake.abort()
+    if (address === null) this.#edges.clear()
+    this.#watched = address
+  }
+
+  start(reading: Reading): void {
+    void this.#run(reading)
+  }
+
+  /** Resolves when what is being learned is kept. A short job waits for this, for the sake of its next run. */
+  settled(): Promise<void> {
+    return this.#round
+  }
+
+  stop(): void {
+    this.#stop.abort()
+    this.#wake.abort()
+  }
+
+  /** One round of learning. It never rejects. */
+  async refresh(reading: Reading): Promise<void> {
+    await this.#rereadFolder()
+    const { ca, isPinned = false } = this.#options
+    if (ca === undefined || isPinned) return
+    const members = await this.#askForMembers(reading)
+    if (!this.#isNews(members)) return
+    const learning: Learning = {
+      ca,
+      trust: reading.trust,
+      connect: this.#options.connect ?? ((options) => Promise.resolve(connect(options))),
+      deadlineMs: learnCallMs,
+      signal: this.#stop.signal,
+      dropsRunning: true,
+    }
+    const unknown = this.#others.filter((address) => !this.isNode(address))
+    const found = await Promise.all(unknown.map((address) => identify(learning, address)))
+    const known = [...this.#nodes, ...found.flatMap((node) => node ?? [])]
+    const nodes = await learnNodes(known, learning)
+    this.#others = this.#others.filter((address) => known.every(({ client }) => client !== address))
+    if (digestOf(nodes) !== digestOf(this.#nodes)) this.#keep(nodes)
+  }
+
+  get #base(): string {
+    const { addresses } = this.#options
+    const folder = this.#folder
+    return folder && addresses === undefined
+      ? baseOf(folder)
+      : digestOf([addresses, folder?.restores])
+  }
+
+  async #run(reading: Reading): Promise<void> {
+    const { signal } = this.#stop
+    while (!signal.aborted) {
+      this.#wake = new AbortController()
+      await (this.#round = this.refresh(reading))
+      await pause(followAgainMs, signal)
+      if (this.#watched !== null) await pause(membersEveryMs - followAgainMs, this.#wake.signal)
+    }
+  }
+
+  /** A folder that is half written, or that has become that of another cluster or of a drill, changes nothing. */
+  async #rereadFolder(): Promise<void> {
+    const before = this.#folder
+    const folder = before && (await readClusterDirectory(before.directory).catch(() => undefined))
+    if (!folder || folder.clusterId !== before.clusterId || folder.nodes.length === 0) return
+    const restores = folder.restores.filter((name) => !before.restores.includes(name))
+    if (baseOf(folder) === baseOf(before) || restores.some(isDrillName)) return
+    if (!folder.nodes.every(isNode)) return
+    this.#folder = folder
+    const { addresses } = this.#options
+    const listed = addresses === undefined ? folder.nodes : []
+    // The new file may know less than this reader has learned. After a restore, the old nodes are of no use.
+    const isLearned = ({ id, client }: ClusterNode): boolean =>
+      [...listed, ...(addresses === undefined ? before.nodes : [])].every(
+        (node) => node.id !== id && node.client !== client,
+      )
+    this.#others = addresses ?? []
+    this.#keep([...listed, ...(restores.length > 0 ? [] : this.#nodes.filter(isLearned))])
+  }
+
+  /** One node's word, which only decides whether to ask the others. */
+  async #askForMembers({ client }: Reading): Promise<readonly NamedMember[]> {
+    const { addresses } = this
+    const address = this.#watched ?? addresses[this.#turn++ % addresses.length] ?? ''
+    if (this.#edges.has(address)) return []
+    try {
+      // A deadline would close the connection, which the watch shares.
+      const signal = AbortSignal.timeout(learnCallMs)
+      return (await client.mailbox.members(address, { signal, deadlineMs: 2 * learnCallMs }))
+        .members
+    } catch (thrown) {
+      const isUnsupported = CountersignError.from(thrown).code === 'MALFORMED_REQUEST'
+      if (isUnsupported && !this.isNode(address)) this.#edges.add(address)
+      return []
+    }
+  }
+
+  #isNews(members: readonly NamedMember[]): boolean {
+    if (members.length === 0 || areSameNodes(members, this.#nodes)) return false
+    const isGiven = ({ client }: NamedMember): boolean => this.#others.includes(client)
+    if (this.#nodes.length === 0 && !members.some(isGiven)) return false
+    const [digest, nowMs] = [digestOf([members, this.#nodes]), performance.now()]
+    if (digest !== this.#tried.digest) this.#backoff.reset()
+    else if (nowMs < this.#tried.againAtMs) return false
+    this.#tried = { digest, againAtMs: nowMs + this.#backoff.nextMs() }
+    return true
+  }
+
+  #keep(nodes: readonly ClusterNode[]): void {
+    if (this.#stop.signal.aborted) return
+    this.#nodes = nodes
+    for (const file of this.#options.files ?? []) keepNodes(file, { base: this.#base, nodes })
+  }
+}
