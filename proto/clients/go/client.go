@@ -5,18 +5,14 @@ package countersign
 
 import (
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
-	"os"
-	"path/filepath"
+	"log"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 
 	pb "example.com/countersign/countersignv1"
@@ -43,61 +39,50 @@ type Config struct {
 	Labels map[string]string
 	// OnResume is told why a watch goes on with another node.
 	OnResume func(error)
+	// Log is told when a watch cannot follow the cluster, and when it can again. The default is the standard logger.
+	Log *log.Logger
+
+	folder *folder
 }
 
-// LoadConfig reads cluster.json and ca.pem of a folder such as .countersign.
+// LoadConfig reads cluster.json and ca.pem of a folder such as .countersign. The client rereads the
+// addresses and the CA there, unless you set your own.
 func LoadConfig(directory string) (Config, error) {
-	var config Config
-	var cluster struct {
-		ClusterID string
-		Nodes     []struct{ Client string }
-	}
-	data, err := os.ReadFile(filepath.Join(directory, "cluster.json"))
-	if err == nil {
-		err = json.Unmarshal(data, &cluster)
-	}
-	if err == nil {
-		config.CA, err = os.ReadFile(filepath.Join(directory, "ca.pem"))
-	}
+	f, err := readFolder(directory)
 	if err != nil {
-		return Config{}, refuse("INPUT_INVALID", "%s needs the cluster.json and ca.pem of a cluster: %v.", directory, err)
+		return Config{}, err
 	}
-	config.ClusterID = cluster.ClusterID
-	for _, node := range cluster.Nodes {
-		config.Addresses = append(config.Addresses, node.Client)
-	}
-	return config, nil
+	return Config{Addresses: f.addresses(), CA: f.ca, ClusterID: f.ClusterID, folder: f}, nil
 }
 
 // Client finds the leader and retries requests. Goroutines can share one.
 type Client struct {
-	config      Config
-	credentials credentials.TransportCredentials
-	reader      *pb.Reader
-	leader      atomic.Value
-	closed      context.Context
-	close       context.CancelFunc
+	config  Config
+	members *members
+	reader  *pb.Reader
+	leader  atomic.Value
+	closed  context.Context
+	close   context.CancelFunc
 	// unset has the prefixes that were found empty, and have had no value since.
 	unset sync.Map
 
 	mutex       sync.Mutex
-	connections map[string]*grpc.ClientConn
+	connections map[string]*connection
 }
 
 // New connects to a node only when it is needed.
 func New(config Config) (*Client, error) {
-	roots := x509.NewCertPool()
-	if len(config.Addresses) == 0 || !roots.AppendCertsFromPEM(config.CA) || !hex32(config.ClusterID) {
+	if len(config.Addresses) == 0 || !x509.NewCertPool().AppendCertsFromPEM(config.CA) || !hex32(config.ClusterID) {
 		return nil, refuse("INPUT_INVALID", "The configuration needs Addresses, a CA in PEM, and a ClusterID of 64 hex digits.")
 	}
 	if config.Timeout == 0 {
 		config.Timeout = 30 * time.Second
 	}
-	c := &Client{
-		config:      config,
-		credentials: credentials.NewTLS(&tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}),
-		connections: map[string]*grpc.ClientConn{},
+	if config.Log == nil {
+		config.Log = log.Default()
 	}
+	c := &Client{config: config, connections: map[string]*connection{}}
+	c.members = newMembers(config, learner{config.ClusterID, c.ask})
 	if config.Reader != "" {
 		c.reader = &pb.Reader{Unit: config.Reader}
 		for _, name := range sortedNames(config.Labels) {

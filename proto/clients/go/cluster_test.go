@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log"
 	"net"
 	"net/http"
 	"os"
@@ -12,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	pb "example.com/countersign/countersignv1"
 )
@@ -283,6 +286,82 @@ func TestClusterOneAddressLeadsToTheLeaderAndNoneIsAnError(t *testing.T) {
 	equal(t, "get", CodeOf(err), "UNREACHABLE")
 	equal(t, "its cause", errors.Is(err, context.DeadlineExceeded), true)
 	equal(t, "watch", CodeOf(client.Watch(c.ctx, "/", FromNow, nil)), "UNREACHABLE")
+}
+
+// lying alters the answers of one type.
+func lying[T proto.Message](c *cluster, lie func(T)) learner {
+	return learner{c.config.ClusterID, func(address, id, method string, request, response proto.Message) error {
+		err := c.ask(address, id, method, request, response)
+		if answer, ok := response.(T); ok && err == nil {
+			lie(answer)
+		}
+		return err
+	}}
+}
+
+func TestClusterMembersAreLearnedOnlyWithProof(t *testing.T) {
+	c := newCluster(t)
+	all, otherID := c.config.folder.nodeIDs(), c.activated(setting("/prod/no-node", 1))
+	one, two := c.config.Addresses[0], c.config.Addresses[1]
+	swapping := lying(c, func(files *pb.GetFilesResponse) {
+		files.Members[1].Client, files.Members[2].Client = files.Members[2].Client, files.Members[1].Client
+	})
+	equal(t, "from one address", c.members.learn(nodeIDs{one: ""}), all)
+	for what, liar := range map[string]learner{
+		"certificate": swapping,
+		"genesis":     lying(c, func(files *pb.GetFilesResponse) { files.Genesis = strings.ReplaceAll(files.Genesis, "alice", "alina") }),
+		"receipt":     lying(c, func(found *pb.GetEntryResponse) { found.Entry.ChangeId = otherID }),
+		"incarnation": lying(c, func(status *pb.StatusResponse) { status.Incarnation = strings.Repeat("0", 32) }),
+	} {
+		equal(t, what, liar.learn(nodeIDs{one: ""}), nodeIDs{one: "node-1"})
+	}
+	proxy := lying(c, func(files *pb.GetFilesResponse) { files.Members[0].Client = "" })
+	equal(t, "a proxy", proxy.learn(nodeIDs{one: ""}), nodeIDs{one: ""})
+	gone := strings.Replace(one, ":7200", ":7201", 1)
+	alone := nodeIDs{one: "node-1", gone: "node-9"}
+	equal(t, "dropped", c.members.learn(alone), all)
+	equal(t, "not on one node's word", swapping.learn(alone), alone)
+	equal(t, "moved", c.members.learn(nodeIDs{one: "node-1", gone: "node-2"}), all)
+	equal(t, "replaced in place", c.members.learn(nodeIDs{one: "node-1", two: "node-9"}), all)
+}
+
+type logLines chan string
+
+func (l logLines) Write(line []byte) (int, error) {
+	l <- string(line)
+	return len(line), nil
+}
+
+func TestClusterAStaleWatchSaysSoOnceAndRereadsItsFolder(t *testing.T) {
+	c, directory, lines := newCluster(t), t.TempDir(), make(logLines, 100)
+	c.activated(setting("/prod/reread", 1))
+	good := string(must(os.ReadFile(filepath.Join(c.config.folder.directory, "cluster.json"))))
+	write := func(name, text string) {
+		equal(t, name, os.WriteFile(filepath.Join(directory, name), []byte(text), 0o600), nil)
+	}
+	write("ca.pem", string(c.config.CA))
+	write("cluster.json", strings.ReplaceAll(good, ":7200", ":7201"))
+	client := connect(t, func(config *Config) {
+		*config = must(LoadConfig(directory))
+		config.Log = log.New(lines, "", 0)
+	})
+	go func() {
+		defer close(lines)
+		_ = client.Watch(c.ctx, "/prod/reread", 0, func(batch Batch) error {
+			lines <- batch.Entries[0].Path
+			return nil
+		})
+	}()
+	line := <-lines
+	equal(t, line, strings.HasSuffix(line, "cluster.json. (UNREACHABLE)\n"), true)
+	for _, ignored := range []string{
+		good[:40], strings.Replace(good, c.config.ClusterID, strings.Repeat("ab", 32), 1), `{"restores":["drill:ab"],` + good[1:],
+	} {
+		write("cluster.json", ignored)
+		equal(t, ignored, client.config.folder.reread(), client.config.folder)
+	}
+	write("cluster.json", good)
+	equal(t, "then", []string{<-lines, <-lines}, []string{"/prod/reread", "countersign: Following the cluster again.\n"})
 }
 
 func TestClusterWritesAndAWatchGoOnWhileNodesFail(t *testing.T) {

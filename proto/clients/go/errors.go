@@ -13,6 +13,8 @@ type Error struct {
 	cause   error
 	// No attempt took effect, and the node asks to wait longer than the timeout, as for a key without budget.
 	isFinal bool
+	// The node or edge answers, but says that it is stale itself.
+	isOfUpstream bool
 }
 
 func (e *Error) Error() string { return e.Message + " (" + e.Code + ")" }

@@ -2,6 +2,7 @@ package countersign
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"math/rand"
@@ -10,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
@@ -20,15 +22,15 @@ import (
 // A node that hangs refuses nothing, so another one is tried after this long.
 const attemptTimeout = 5 * time.Second
 
+// The name of such a node may lead to another machine by now.
+var outOfService = []string{"UNREACHABLE", "NODE_ISOLATED", "NO_QUORUM", "NODE_STOPPING", "NODE_STARTING"}
+
+var passing = append([]string{"NOT_LEADER", "UNKNOWN_OUTCOME", "BUSY", "RATE_LIMITED", "SLOW_WATCHER", "NOT_CERTIFIED"}, outOfService...)
+
 // isPassing says whether another node, or the same one a little later, may answer.
 func isPassing(err error) bool {
-	switch CodeOf(err) {
-	case "UNREACHABLE", "NOT_LEADER", "NODE_ISOLATED", "NO_QUORUM", "UNKNOWN_OUTCOME", "NODE_STOPPING", "NODE_STARTING",
-		"BUSY", "RATE_LIMITED", "SLOW_WATCHER", "NOT_CERTIFIED":
-		var refusal *Error
-		return errors.As(err, &refusal) && !refusal.isFinal
-	}
-	return false
+	var refusal *Error
+	return errors.As(err, &refusal) && !refusal.isFinal && (refusal.isOfUpstream || contains(passing, refusal.Code))
 }
 
 // call finds the leader, and sends the same bytes again until a node answers
@@ -41,13 +43,16 @@ func (c *Client) call(ctx context.Context, method string, request, response prot
 func (c *Client) callEach(ctx context.Context, each time.Duration, method string, request, response proto.Message) error {
 	ctx, cancel := context.WithTimeout(ctx, c.config.Timeout)
 	defer cancel()
-	address, next := c.leader.Load().(string), c.inTurn()
+	address, next := c.leader.Load().(string), c.members.inTurn()
 	deadline, _ := ctx.Deadline()
 	hasNoEffect := true
 	for failures := 0; ; failures++ {
 		trailer, err := c.attempt(ctx, each, address, method, request, response)
 		if err == nil {
 			c.leader.Store(address)
+			c.members.refresh(address, askEvery)
+		} else if contains(outOfService, CodeOf(err)) {
+			c.members.refresh("", askEveryWhileFailing)
 		}
 		if !isPassing(err) {
 			return err
@@ -75,12 +80,52 @@ func (c *Client) attempt(ctx context.Context, within time.Duration, address, met
 	if ctx, err = c.withReadToken(ctx); err != nil {
 		return nil, err
 	}
+	return c.invoke(ctx, within, conn, method, request, response)
+}
+
+// ask calls one node once. With an id, its certificate must name that id. No read token goes to it.
+func (c *Client) ask(address, id, method string, request, response proto.Message) (err error) {
+	var conn *grpc.ClientConn
+	if id == "" && c.members.has(address) {
+		conn, err = c.connection(address)
+	} else if conn, err = c.dial(address, id); err == nil {
+		defer conn.Close()
+	}
+	if err == nil {
+		_, err = c.invoke(c.closed, attemptTimeout, conn, method, request, response)
+	}
+	return err
+}
+
+func (c *Client) invoke(ctx context.Context, within time.Duration, conn *grpc.ClientConn, method string, request, response proto.Message) (trailer metadata.MD, err error) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	if err := conn.Invoke(ctx, "/countersign.v1."+method, request, response, grpc.Trailer(&trailer)); err != nil {
-		return trailer, errorOf(err, trailer, address)
+	if err = conn.Invoke(ctx, "/countersign.v1."+method, request, response, grpc.Trailer(&trailer)); err != nil {
+		err = errorOf(err, trailer, conn.Target())
 	}
-	return nil, nil
+	if contains(outOfService, CodeOf(err)) {
+		c.retire(conn.Target())
+	}
+	return trailer, err
+}
+
+type connection struct {
+	*grpc.ClientConn
+	openedAt time.Time
+}
+
+// retire makes the next call look the name up again, and take the current CA. The connections of former members go too.
+func (c *Client) retire(failed string) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	for address := range c.connections {
+		// However many calls fail, a node gets one new connection a second.
+		if conn := c.connections[address]; (address == failed || !c.members.has(address)) && time.Since(conn.openedAt) >= time.Second {
+			delete(c.connections, address)
+			// Other goroutines may still wait for an answer on it.
+			time.AfterFunc(attemptTimeout, func() { conn.Close() })
+		}
+	}
 }
 
 func (c *Client) connection(address string) (*grpc.ClientConn, error) {
@@ -90,19 +135,23 @@ func (c *Client) connection(address string) (*grpc.ClientConn, error) {
 		return nil, errClosed
 	}
 	if c.connections[address] == nil {
-		conn, err := c.dial(address)
+		conn, err := c.dial(address, "")
 		if err != nil {
 			return nil, err
 		}
-		c.connections[address] = conn
+		c.connections[address] = &connection{conn, time.Now()}
 	}
-	return c.connections[address], nil
+	return c.connections[address].ClientConn, nil
 }
 
-func (c *Client) dial(address string) (*grpc.ClientConn, error) {
+func (c *Client) dial(address, id string) (*grpc.ClientConn, error) {
+	trust := &tls.Config{RootCAs: c.members.roots(), MinVersion: tls.VersionTLS12}
+	if id != "" {
+		trust.ServerName = id + ".node"
+	}
 	reconnect := backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 2, Jitter: 0.2, MaxDelay: time.Second}
 	conn, err := grpc.Dial(address,
-		grpc.WithTransportCredentials(c.credentials),
+		grpc.WithTransportCredentials(credentials.NewTLS(trust)),
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: attemptTimeout}),
 		grpc.WithDefaultCallOptions(grpc.ForceCodec(codec{}), grpc.MaxCallRecvMsgSize(64<<20)),
 	)
@@ -110,15 +159,6 @@ func (c *Client) dial(address string) (*grpc.ClientConn, error) {
 		return nil, refuse("UNREACHABLE", "%q is not the address of a node: %v.", address, err)
 	}
 	return conn, nil
-}
-
-// inTurn gives the addresses one after another, for ever. Clients start at different ones.
-func (c *Client) inTurn() func() string {
-	turn := time.Now().Nanosecond() / 1000
-	return func() string {
-		turn++
-		return c.config.Addresses[turn%len(c.config.Addresses)]
-	}
 }
 
 // pause returns false if ctx ended first. The first failures only find the leader, so it starts short.

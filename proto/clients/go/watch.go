@@ -16,6 +16,9 @@ const FromNow uint64 = math.MaxUint64
 // Nodes report progress on a watch every 3 seconds. Tests shorten it.
 var silenceMax = 10 * time.Second
 
+// A watch then moves on, so that one node cannot hide the other members for long.
+const stayMax = 5 * time.Minute
+
 // Batch is what one change wrote under the prefix of a watch. Apply it as a whole.
 type Batch struct {
 	ChangeID string
@@ -32,15 +35,17 @@ type Batch struct {
 // timeout. After a restore it can fail with COMPACTED: list again, and watch from there.
 func (c *Client) Watch(ctx context.Context, prefix string, afterRevision uint64, handle func(Batch) error) error {
 	w := &watch{prefix: prefix, complete: afterRevision, delivered: map[string]bool{}}
+	w.freshness = freshness{log: c.config.Log, progressAt: time.Now()}
 	w.handle = func(batch Batch) error {
 		for _, entry := range batch.Entries {
 			c.noteGiven(entry.Path)
 		}
 		return handle(batch)
 	}
-	next, giveUpAt := c.inTurn(), time.Now().Add(c.config.Timeout)
+	next, giveUpAt := c.members.inTurn(), time.Now().Add(c.config.Timeout)
 	for {
-		err := c.watchAt(ctx, next(), w)
+		address := next()
+		err := c.watchAt(ctx, address, w)
 		switch {
 		case w.err != nil:
 			return w.err
@@ -48,17 +53,21 @@ func (c *Client) Watch(ctx context.Context, prefix string, afterRevision uint64,
 			return ctx.Err()
 		case c.closed.Err() != nil:
 			return errClosed
+		case err == nil:
+			continue
 		case !isPassing(err), !w.hasStarted && time.Now().After(giveUpAt):
 			return err
 		case c.config.OnResume != nil:
 			c.config.OnResume(err)
 		}
+		w.failed(address, err.(*Error), c.members.nodes())
 		pause(ctx, w.failures)
+		c.members.refresh("", askEveryWhileFailing)
 		w.failures++
 	}
 }
 
-// watchAt has a connection of its own, so that a dead one is never used again.
+// watchAt has a connection of its own, so that a dead one is never used again. It returns nil when it is time to move on.
 func (c *Client) watchAt(ctx context.Context, address string, w *watch) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -73,12 +82,12 @@ func (c *Client) watchAt(ctx context.Context, address string, w *watch) error {
 	if err != nil {
 		return err
 	}
-	conn, err := c.dial(address)
+	conn, err := c.dial(address, "")
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	silence := time.AfterFunc(silenceMax, cancel)
+	silence := time.AfterFunc(w.patience(), cancel)
 	defer silence.Stop()
 	stream, err := conn.NewStream(authorized, &grpc.StreamDesc{ServerStreams: true}, "/countersign.v1.Config/Watch")
 	if err != nil {
@@ -91,21 +100,40 @@ func (c *Client) watchAt(ctx context.Context, address string, w *watch) error {
 	// If these fail, RecvMsg says why.
 	_ = stream.SendMsg(request)
 	_ = stream.CloseSend()
-	for {
+	for leaveAt := time.Now().Add(stayMax); ; {
 		var response pb.WatchResponse
 		if err := stream.RecvMsg(&response); err != nil {
 			return errorOf(err, stream.Trailer(), address)
 		}
 		// The time that handle takes is no silence of the node.
 		silence.Stop()
+		if w.hasStarted {
+			c.members.refresh(address, askEvery)
+		} else {
+			c.members.refresh(address, 0)
+		}
 		if w.err = w.take(&response); w.err != nil {
 			return w.err
 		}
-		silence.Reset(silenceMax)
+		if code := response.GetProgress().GetStale(); code != "" {
+			behind, known := &Error{Code: code, Message: address + " is itself behind.", isOfUpstream: true}, c.members.nodes()
+			if len(known) > 1 {
+				return behind
+			}
+			w.failed(address, behind, known)
+		} else if response.GetStarted() == nil {
+			w.failures = 0
+			w.progressed(response.GetProgress() != nil)
+		}
+		if !c.members.has(address) || time.Now().After(leaveAt) {
+			return nil
+		}
+		silence.Reset(w.patience())
 	}
 }
 
 type watch struct {
+	freshness
 	prefix string
 	handle func(Batch) error
 	// Everything up to this revision was delivered.
@@ -119,7 +147,7 @@ type watch struct {
 }
 
 func (w *watch) take(response *pb.WatchResponse) error {
-	w.hasStarted, w.failures = true, 0
+	w.hasStarted = true
 	var revision uint64
 	switch message := response.Message.(type) {
 	case *pb.WatchResponse_Started:

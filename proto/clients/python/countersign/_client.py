@@ -13,6 +13,7 @@ from . import _forms as forms
 from ._canonical import canonical_json
 from ._envelope import Signer, detached_part, digest
 from ._errors import CountersignError, require
+from ._folder import Folder
 from ._nodes import Nodes, is_passing
 from ._reporter import Reporter
 from ._review import Review, review_of
@@ -83,17 +84,15 @@ class Client:
         self._labels = [{'name': name, 'value': value} for name, value in sorted((labels or {}).items())]
         self._reader = None if reader is None else config_pb2.Reader(unit=reader, labels=self._labels)
         self._unset: set[str] = set()  # What was found empty, and has had no value since.
-        self._nodes = Nodes(addresses, ca, timeout, self._authorization)
+        self._nodes = Nodes(addresses, ca, cluster_id, timeout, self._authorization)
 
     @classmethod
     def from_directory(cls, directory: str | os.PathLike[str], **options: Any) -> 'Client':
-        """For the cluster of a folder with cluster.json and ca.pem, such as `.countersign`."""
-        try:
-            cluster, ca = json.loads(Path(directory, 'cluster.json').read_bytes()), Path(directory, 'ca.pem').read_bytes()
-            addresses, cluster_id = [node['client'] for node in cluster['nodes']], cluster['clusterId']
-        except (OSError, ValueError, KeyError, TypeError) as error:
-            raise CountersignError('INPUT_INVALID', f'{directory} needs the cluster.json and ca.pem of a cluster: {error}') from None
-        return cls(addresses, ca=ca, cluster_id=cluster_id, **options)
+        """For the cluster of a folder with cluster.json and ca.pem, such as `.countersign`. It rereads both."""
+        folder = Folder.read(Path(directory))
+        client = cls([*folder.nodes], ca=folder.ca, cluster_id=folder.cluster_id, **options)
+        client._nodes.members.follow(folder)
+        return client
 
     def close(self) -> None:
         """Also ends all watches."""
@@ -133,7 +132,7 @@ class Client:
         def request() -> Any:
             return config_pb2.WatchRequest(prefix=prefix, after_revision=complete, reader=self._reader)
 
-        for response in self._nodes.stream('Config/Watch', request, config_pb2.WatchResponse):
+        for response in self._nodes.watch(request):
             kind = response.WhichOneof('message')
             message = getattr(response, kind) if kind else None
             if message is None or (complete is not None and message.revision <= complete):

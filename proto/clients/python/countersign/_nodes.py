@@ -1,30 +1,33 @@
 """Calls to the nodes: finds the leader, and sends the same bytes again until one answers (docs/protocol.md#retries)."""
 import itertools
 import json
-import logging
+import math
 import random
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing
 from typing import Any
 
 import grpc
 from google.protobuf.message import DecodeError
 
 from ._errors import CountersignError, require
+from ._freshness import Freshness, UpstreamBehind
+from ._members import Members
+from .v1.config_pb2 import WatchResponse
 from .v1.envelope_pb2 import Refusal
-
-_log = logging.getLogger('countersign')
 
 #: A node that hangs refuses nothing, so another one is tried after this long.
 _ATTEMPT_SECONDS = 5
 #: Nodes report progress on a watch every 3 seconds.
 _SILENCE_SECONDS = 10
+#: A watch then moves on, so that one node cannot hide the other members for long.
+_STAY_SECONDS = 300
+#: The name of such a node may lead to another machine by now.
+_OUT_OF_SERVICE = {'UNREACHABLE', 'NODE_ISOLATED', 'NO_QUORUM', 'NODE_STOPPING', 'NODE_STARTING'}
 #: Another node, or the same one a little later, may answer.
-_PASSING = {
-    'UNREACHABLE', 'NOT_LEADER', 'NODE_ISOLATED', 'NO_QUORUM', 'UNKNOWN_OUTCOME', 'NODE_STOPPING', 'NODE_STARTING',
-    'BUSY', 'RATE_LIMITED', 'SLOW_WATCHER', 'NOT_CERTIFIED',
-}
+_PASSING = _OUT_OF_SERVICE | {'NOT_LEADER', 'UNKNOWN_OUTCOME', 'BUSY', 'RATE_LIMITED', 'SLOW_WATCHER', 'NOT_CERTIFIED'}
 _OPTIONS = (
     ('grpc.max_receive_message_length', 64 * 2**20),
     ('grpc.max_reconnect_backoff_ms', 1000),
@@ -34,15 +37,15 @@ _OPTIONS = (
 
 
 class Nodes:
-    def __init__(self, addresses: Sequence[str], ca: bytes, timeout: float, metadata: Callable[[], Any]):
+    def __init__(self, addresses: Sequence[str], ca: bytes, cluster_id: str, timeout: float, metadata: Callable[[], Any]):
         require(addresses and not isinstance(addresses, str), 'INPUT_INVALID', 'Give a list of node addresses.')
-        self._addresses = list(addresses)
-        self._credentials = grpc.ssl_channel_credentials(ca)
+        self.members = Members(addresses, ca, cluster_id, self.ask)
         self._timeout = timeout
         self._metadata = metadata
-        self._leader = self._addresses[0]
+        self._leader = addresses[0]
         self._lock = threading.Lock()
-        self._channels: dict[str, grpc.Channel] = {}
+        #: By address, each with the time at which it was opened.
+        self._channels: dict[str, tuple[grpc.Channel, float]] = {}
         self._streams: set[Any] = set()
         self._closed = threading.Event()
 
@@ -51,7 +54,7 @@ class Nodes:
             self._closed.set()
             for stream in self._streams:
                 stream.cancel()
-            for channel in self._channels.values():
+            for channel, _ in self._channels.values():
                 channel.close()
 
     def call(self, method: str, request: Any, response_class: Any, within: float | None = None) -> Any:
@@ -61,21 +64,21 @@ class Nodes:
         """
         attempt_seconds = _ATTEMPT_SECONDS if within is None else within / 2
         data, deadline = request.SerializeToString(), time.monotonic() + (within or self._timeout)
-        address, others = self._leader, self._in_turn()
+        address, others = self._leader, self.members.in_turn()
         has_no_effect = True
         for attempt in itertools.count():
             try:
                 seconds = min(attempt_seconds, deadline - time.monotonic())
-                with self._lock:
-                    require(not self._closed.is_set(), 'CANCELLED', 'The client is closed.')
-                    if address not in self._channels:
-                        self._channels[address] = self._connect(address)
-                    rpc = self._channels[address].unary_unary(f'/countersign.v1.{method}')
-                answer = rpc(data, timeout=seconds, metadata=self._metadata())
+                metadata = self._metadata()
+                answer = self._channel(address).unary_unary(f'/countersign.v1.{method}')(data, timeout=seconds, metadata=metadata)
                 self._leader = address
+                self.members.refresh(address)
                 return response_class.FromString(answer)
             except grpc.RpcError as failure:
                 error, pause = _error_of(failure, address), _pause(attempt)
+                if error.code in _OUT_OF_SERVICE:
+                    self.members.refresh(None)
+                    self._retire(address)
                 has_no_effect = has_no_effect and error.code in ('NOT_LEADER', 'RATE_LIMITED')
                 if has_no_effect and error.details.get('retryAfterMs', 0) > 1000 * max(0, deadline - time.monotonic()):
                     raise _FinalRefusal(error.code, error.message, error.details) from None
@@ -84,48 +87,105 @@ class Nodes:
                 address = _trailer(failure, 'countersign-leader') or next(others)
                 self._closed.wait(pause)
 
-    def stream(self, method: str, request: Callable[[], Any], response_class: Any) -> Iterator[Any]:
+    def ask(self, address: str, node_id: str, method: str, request: Any, response_class: Any) -> Any:
+        """Calls one node once. With `node_id`, its certificate must name that id. No read token goes to it."""
+        def send(channel: grpc.Channel) -> Any:
+            rpc = channel.unary_unary(f'/countersign.v1.{method}', response_deserializer=response_class.FromString)
+            return rpc(request.SerializeToString(), timeout=_ATTEMPT_SECONDS)
+
+        require(not self._closed.is_set(), 'CANCELLED', 'The client is closed.')
+        try:
+            if node_id or address not in self.members.known:
+                with self._connect(address, node_id) as channel:
+                    return send(channel)
+            return send(self._channel(address))
+        except grpc.RpcError as failure:
+            error = _error_of(failure, address)
+        except ValueError:
+            error = CountersignError('CANCELLED', 'The client is closed.')
+        if error.code in _OUT_OF_SERVICE:
+            self._retire(address)
+        raise error
+
+    def watch(self, request: Callable[[], Any]) -> Iterator[Any]:
         """The messages of one node after another, until the client is closed. Asks `request` again for each node.
 
         Gives up only if no node has ever answered within the timeout: then an address or the CA is likely wrong.
         """
-        deadline, failures = time.monotonic() + self._timeout, 0
-        for address in self._in_turn():
+        deadline, failures, freshness = time.monotonic() + self._timeout, 0, Freshness(_SILENCE_SECONDS)
+        for address in self.members.in_turn():
             try:
-                for data in self._stream_of(address, method, request()):
-                    deadline, failures = float('inf'), 0
-                    yield response_class.FromString(data)
-                error = CountersignError('UNREACHABLE', f'{address} ended the stream.')
-            except grpc.RpcError as failure:
-                error = _error_of(failure, address)
-            if self._closed.is_set():
-                return
-            if not is_passing(error) or time.monotonic() >= deadline:
-                raise error
-            _log.warning('The watch resumes on another node: %s', error)
-            self._closed.wait(_pause(failures))
-            failures += 1
+                for response in self._watch_at(address, request(), freshness):
+                    self.members.refresh(address, at_once=deadline < math.inf)
+                    deadline = math.inf
+                    yield response
+                    if not response.HasField('started') and not response.progress.stale:
+                        failures = 0
+                        freshness.progressed(is_caught_up=response.HasField('progress'))
+            except CountersignError as error:
+                if self._closed.is_set():
+                    return
+                if not is_passing(error) or time.monotonic() >= deadline:
+                    raise
+                freshness.failed(address, error, self.members.known)
+                self._closed.wait(_pause(failures))
+                self.members.refresh(None)
+                failures += 1
 
-    def _stream_of(self, address: str, method: str, request: Any) -> Iterator[bytes]:
+    def _watch_at(self, address: str, request: Any, freshness: Freshness) -> Iterator[Any]:
+        """Returns when it is time to move on, and raises if the node fails."""
+        leave_at = time.monotonic() + _STAY_SECONDS
+        try:
+            with closing(self._stream_of(address, request, freshness.patience)) as stream:
+                for response in map(WatchResponse.FromString, stream):
+                    yield response
+                    known = self.members.known
+                    if response.progress.stale:
+                        behind = UpstreamBehind(response.progress.stale, f'{address} is itself behind.')
+                        if len(known) > 1:
+                            raise behind
+                        freshness.failed(address, behind, known)
+                    if address not in known or time.monotonic() >= leave_at:
+                        return
+        except grpc.RpcError as failure:
+            raise _error_of(failure, address) from None
+        raise CountersignError('UNREACHABLE', f'{address} ended the stream.')
+
+    def _stream_of(self, address: str, request: Any, patience: Callable[[], float]) -> Iterator[bytes]:
         with self._connect(address) as channel:
             with self._lock:
                 if self._closed.is_set():
                     return
-                rpc = channel.unary_stream(f'/countersign.v1.{method}')
+                rpc = channel.unary_stream('/countersign.v1.Config/Watch')
                 stream = rpc(request.SerializeToString(), metadata=self._metadata())
                 self._streams.add(stream)
             try:
-                while (data := _next_or_cancel(stream)) is not None:
+                while (data := _next_or_cancel(stream, patience())) is not None:
                     yield data
             finally:
                 with self._lock:
                     self._streams.discard(stream)
 
-    def _connect(self, address: str) -> grpc.Channel:
-        return grpc.secure_channel(address, self._credentials, _OPTIONS)
+    def _channel(self, address: str) -> grpc.Channel:
+        with self._lock:
+            require(not self._closed.is_set(), 'CANCELLED', 'The client is closed.')
+            if address not in self._channels:
+                self._channels[address] = (self._connect(address), time.monotonic())
+            return self._channels[address][0]
 
-    def _in_turn(self) -> Iterator[str]:
-        return itertools.cycle(random.sample(self._addresses, len(self._addresses)))
+    def _retire(self, failed: str) -> None:
+        """The next call looks the name up again, and takes the current CA. The channels of former members go too."""
+        with self._lock:
+            for address, (channel, opened_at) in [*self._channels.items()]:
+                # However many calls fail, a node gets one new connection a second.
+                if (address == failed or address not in self.members.known) and time.monotonic() - opened_at >= 1:
+                    del self._channels[address]
+                    # Other threads may still wait for an answer on it.
+                    _after(_ATTEMPT_SECONDS, channel.close)
+
+    def _connect(self, address: str, node_id: str = '') -> grpc.Channel:
+        name = [('grpc.ssl_target_name_override', f'{node_id}.node')] if node_id else []
+        return grpc.secure_channel(address, grpc.ssl_channel_credentials(self.members.ca), [*_OPTIONS, *name])
 
 
 class _FinalRefusal(CountersignError):
@@ -133,14 +193,19 @@ class _FinalRefusal(CountersignError):
 
 
 def is_passing(error: CountersignError) -> bool:
-    return error.code in _PASSING and not isinstance(error, _FinalRefusal)
+    return isinstance(error, UpstreamBehind) or (error.code in _PASSING and not isinstance(error, _FinalRefusal))
 
 
-def _next_or_cancel(stream: Any) -> bytes | None:
-    """Only the time spent waiting counts as silence, not the time that the caller takes for a message."""
-    timer = threading.Timer(_SILENCE_SECONDS, stream.cancel)
+def _after(seconds: float, act: Callable[[], Any]) -> threading.Timer:
+    timer = threading.Timer(seconds, act)
     timer.daemon = True
     timer.start()
+    return timer
+
+
+def _next_or_cancel(stream: Any, seconds: float) -> bytes | None:
+    """Only the time spent waiting counts as silence, not the time that the caller takes for a message."""
+    timer = _after(seconds, stream.cancel)
     try:
         return next(stream, None)
     finally:

@@ -2,7 +2,9 @@
 import json
 import os
 import queue
+import shutil
 import socket
+import tempfile
 import threading
 import time
 import unittest
@@ -12,6 +14,8 @@ from pathlib import Path
 from unittest import mock
 
 from countersign import DELETED, Client, CountersignError, Sealed, Signer, verify_receipt
+from countersign._folder import Folder
+from countersign._learn import learn
 from countersign._review import review_of
 from countersign.v1 import config_pb2
 
@@ -215,6 +219,75 @@ class Cluster(unittest.TestCase):
                     client.get('/sys/people/bob')
                 with self.refused('UNREACHABLE'):
                     next(client.watch('/'))
+
+    def test_members_are_learned_only_with_proof(self):
+        members, other_id = Folder.read(FOLDER).nodes, self.activated({'/prod/no-node': 1})
+        first, second, third = members
+
+        def learned(known, method='', lie=None):
+            def ask(address, node_id, called, *rest):
+                answer = self.client._nodes.ask(address, node_id, called, *rest)
+                if called == method:
+                    lie(answer)
+                return answer
+            return learn(ask, self.client.cluster_id, known)
+
+        def swap(files):
+            for each in files.members:
+                each.client = {second: third, third: second}.get(each.client, each.client)
+
+        self.assertEqual(learned({first: ''}), members)
+        for method, lie in (
+            ('Invitations/GetFiles', swap),
+            ('Invitations/GetFiles', lambda files: setattr(files, 'genesis', files.genesis.replace('alice', 'alina'))),
+            ('Config/Get', lambda found: setattr(found.entry, 'change_id', other_id)),
+            ('Cluster/Status', lambda status: setattr(status, 'incarnation', '0' * 32)),
+        ):
+            self.assertEqual(learned({first: ''}, method, lie), {first: 'node-1'}, method)
+        as_proxy = learned({first: ''}, 'Invitations/GetFiles', lambda files: setattr(files.members[0], 'client', ''))
+        self.assertEqual(as_proxy, {first: ''})
+        gone = first.replace(':7200', ':7201')
+        self.assertEqual(learned({**members, gone: 'node-9'}), members)
+        self.assertEqual(learned({first: 'node-1', gone: 'node-2'}), members)
+        self.assertEqual(learned({first: 'node-1', second: 'node-9'}), members)
+        alone = {first: 'node-1', gone: 'node-9'}
+        self.assertEqual(learned(alone, 'Invitations/GetFiles', swap), alone)
+
+    def test_a_stale_watch_says_so_once_and_rereads_its_folder(self):
+        self.activated({'/prod/reread': 1})
+        folder, good = Path(tempfile.mkdtemp()), json.loads((FOLDER / 'cluster.json').read_bytes())
+        self.addCleanup(shutil.rmtree, folder)
+        shutil.copy(FOLDER / 'ca.pem', folder)
+        write = (folder / 'cluster.json').write_text
+        write(json.dumps(good).replace(':7200', ':7201'))
+        before, lines = Folder.read(folder), queue.Queue()
+        with (Client.from_directory(folder, timeout=WAIT_SECONDS) as client,
+              mock.patch('countersign._freshness._log.warning', lambda text, *parts: 'resumes' in text or lines.put(text % parts))):
+            threading.Thread(target=lambda: [lines.put(each.entries[0].path) for each in client.watch('/prod/reread', 0)]).start()
+            self.assertRegex(lines.get(timeout=WAIT_SECONDS), r'^Cannot follow the cluster\..*cluster\.json\. \(UNREACHABLE\)$')
+            for ignored in ({'clusterId': 'ab' * 32}, {'restores': ['drill:' + 'ab' * 32]}, {'nodes': []}, {'nodes': 3}):
+                write(json.dumps(good | ignored))
+                self.assertIs(before.reread(), before)
+            write(json.dumps(good))
+            self.assertEqual([lines.get(timeout=WAIT_SECONDS) for _ in range(2)], ['/prod/reread', 'Following the cluster again.'])
+
+    def test_a_watch_leaves_an_upstream_that_is_behind_and_any_after_a_while(self):
+        for stale, stay in (('UNPROVEN', 300), ('', 0)):
+            asked = []
+
+            def stream_of(address, *_):
+                asked.append(address)
+                yield config_pb2.WatchResponse(progress={'stale': stale if len(asked) < 6 else ''}).SerializeToString()
+                yield config_pb2.WatchResponse(progress={}).SerializeToString()
+
+            with (mock.patch.object(self.client._nodes, '_stream_of', stream_of), mock.patch('countersign._nodes._STAY_SECONDS', stay),
+                  mock.patch('countersign._freshness._log') as log):
+                responses = self.client._nodes.watch(lambda: None)
+                for _ in range(7):
+                    next(responses)
+            self.assertEqual(len(set(asked[:3])), 3)
+            said = [each.args[-1] for each in log.warning.call_args_list if 'resumes' not in each.args[0]]
+            self.assertEqual(said, ['UNPROVEN', 'Following the cluster again.'] if stale else [])
 
     def test_a_lost_answer_is_an_unknown_outcome(self):
         call = self.client._nodes.call

@@ -108,7 +108,7 @@ class WithoutNodes(unittest.TestCase):
     def test_a_watch_that_breaks_within_a_revision_delivers_each_change_once(self):
         asked = []
 
-        def stream(_method, request, _class):
+        def stream(request):
             for messages in (
                 [{'started': {'revision': 3}}, {'batch': {'revision': 5, 'change_id': 'a', 'more': True}}],
                 [{'started': {'revision': 3}}, {'batch': {'revision': 5, 'change_id': 'a', 'more': True}},
@@ -119,7 +119,7 @@ class WithoutNodes(unittest.TestCase):
                 asked.append(request().after_revision if request().HasField('after_revision') else None)
                 yield from (WatchResponse(**each) for each in messages)
 
-        with Client(['127.0.0.1:1'], ca=b'', cluster_id='') as client, mock.patch.object(client._nodes, 'stream', stream):
+        with Client(['127.0.0.1:1'], ca=b'', cluster_id='') as client, mock.patch.object(client._nodes, 'watch', stream):
             self.assertEqual([(each.revision, each.change_id) for each in client.watch('/')], [(5, 'a'), (5, 'b'), (8, 'a')])
         self.assertEqual(asked, [None, 3, 7])
 
