@@ -247,7 +247,8 @@ export type WatchEvent =
   | { readonly kind: 'resuming'; readonly error: CountersignError }
   /**
    * The full state under the prefix, sent when the nodes have compacted the missed revisions or the cluster was
-   * restored (COMPACTED). Replace your copy with it: paths that were deleted meanwhile are simply absent.
+   * restored (COMPACTED), or to get past a change that this reader may not read. Replace your copy with it: paths
+   * that were deleted meanwhile are simply absent.
    */
   | {
       readonly kind: 'snapshot'

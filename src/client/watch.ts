@@ -95,9 +95,32 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
       yield { kind: 'resuming', error }
       await pause(backoff.nextMs(), signal)
     } else {
-      throw error
+      yield await snapshotPast(error, plan, cursor)
+      unverified.clear()
     }
   }
+}
+
+/** Reports whether a change has no receipt for this reader, because it also writes a path that it may not read. */
+export function isPartlyRestricted({ details }: CountersignError): boolean {
+  return /^(TOKEN_NEEDED|NOT_A_READER):/.test(String(details['finding']))
+}
+
+/**
+ * Once later changes have replaced the values of a partly restricted one, a listing gets past it. Throws the error in
+ * every other case, and for a cache, which needs each change.
+ */
+async function snapshotPast(
+  error: CountersignError,
+  plan: WatchPlan,
+  cursor: Cursor,
+): Promise<WatchEvent> {
+  if (!isPartlyRestricted(error) || plan.everyStage === true) throw error
+  const listed = await plan.snapshot().catch(() => undefined)
+  if (listed === undefined || listed.revision <= (cursor.complete ?? 0)) throw error
+  const { value: entries, ...shown } = listed
+  cursor.completeAt(shown.revision)
+  return { kind: 'snapshot', ...shown, entries, reason: error }
 }
 
 /**

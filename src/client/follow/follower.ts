@@ -3,7 +3,7 @@
  * The client's watch verifies each activation and fails over. What the watch gives up on is retried here, because a new
  * CA, the name of a restore or a read permission may come at any time.
  */
-import { pause } from '../../base/backoff.js'
+import { pause, Backoff } from '../../base/backoff.js'
 import { isErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
@@ -34,6 +34,8 @@ const usualPace = { followAgainMs, stayMsMax, unconfirmedMsMax }
 export class Follower {
   readonly #options: FollowerOptions
   readonly #pace: typeof usualPace
+  /** A refused attempt may have cost a node a whole listing. */
+  readonly #backoff: Backoff
   /** Ends the current watch, so that the next one goes to another upstream. */
   #leave = new AbortController()
   #address: string | null = null
@@ -52,6 +54,8 @@ export class Follower {
   constructor(options: FollowerOptions) {
     this.#options = options
     this.#pace = { ...usualPace, ...options.pace }
+    const minMs = this.#pace.followAgainMs
+    this.#backoff = new Backoff({ minMs, maxMs: 4 * minMs, random: Math.random, perRound: 3 })
     this.#confirmedAt = options.confirmedAt ?? Date.now()
   }
 
@@ -83,7 +87,7 @@ export class Follower {
     try {
       while (!stop.aborted && (await this.#watch(stop))) {
         this.#follow(null)
-        await pause(this.#pace.followAgainMs, stop)
+        await pause(this.#backoff.nextMs(), stop)
       }
     } finally {
       clearTimeout(this.#silence)
@@ -177,6 +181,7 @@ export class Follower {
     this.#confirmedAt = Date.now()
     this.#failures = []
     this.#told.clear()
+    this.#backoff.reset()
     const before = this.#state
     this.#state = 'fresh'
     if (before !== 'fresh') this.#options.listener.fresh(before !== 'starting')

@@ -2,6 +2,7 @@
 import type { ErrorCode } from '../../base/error-table.js'
 import type { CountersignError } from '../../base/errors.js'
 import { withAdvice } from '../../base/failures.js'
+import { isPartlyRestricted } from '../watch.js'
 
 export interface Freshness {
   /** False while no node or edge confirms the values, so they may be out of date. */
@@ -46,9 +47,9 @@ export function staleError(cause: CountersignError, revision: number): Countersi
   return withAdvice(cause, next, `Cannot follow the cluster.${held} ${reason} ${next}`)
 }
 
-function nextStep({ code, details: { next, finding } }: CountersignError): string {
+function nextStep(cause: CountersignError): string {
+  const { next } = cause.details
   if (typeof next === 'string') return next
-  // A change that also writes a restricted path has no receipt for this reader.
-  if (/^(TOKEN_NEEDED|NOT_A_READER):/.test(String(finding))) return beNamed
-  return nextSteps[code] ?? 'See docs/following.md#when-a-reader-is-stale.'
+  if (isPartlyRestricted(cause)) return beNamed
+  return nextSteps[cause.code] ?? 'See docs/following.md#when-a-reader-is-stale.'
 }

@@ -407,3 +407,24 @@ await t.test('an edge that is cut off tells its probe, its metrics and its reade
   const metrics = await (await fetch(`${cut.edge.url}/metrics`)).text()
   t.match(metrics, 'countersign_reader_fresh{why="UNREACHABLE"} 0')
 })
+
+await t.test(
+  'a service gets past a change that it may not read, once that is replaced',
+  async (t) => {
+    const on = await setup(t)
+    on.write('/prod/limit', 1)
+    const config = await on.open()
+    const hidden = on.harness.activated({ '/prod/limit': 2 })
+    const receipt = on.node.receipt.bind(on.node)
+    on.node.receipt = (changeId, how) =>
+      changeId === hidden
+        ? Promise.reject(new CountersignError('TOKEN_NEEDED', 'Only named readers can read it.'))
+        : receipt(changeId, how)
+    on.cluster.deliver()
+    t.match(await next(config, 'stale'), { code: 'UNPROVEN', message: '/sys/readers/' })
+    t.equal(config.get('limit'), 1)
+    on.write('/prod/limit', 3)
+    await next(config, 'fresh')
+    t.equal(config.get('limit'), 3)
+  },
+)
