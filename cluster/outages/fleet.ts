@@ -8,6 +8,7 @@ import http from 'node:http'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { loopbackHosts } from '../harness/loopback.js'
+import { MeasuredFleet } from './harm.js'
 
 export const fleetSize = 20
 const port = 7900
@@ -35,13 +36,7 @@ export interface UnitPlan extends FleetOptions {
   readonly releases: readonly number[]
 }
 
-export interface Harm {
-  readonly units: number
-  /** From the first failed request to the end of the last one. */
-  readonly lastedMs: number
-}
-
-export class Fleet {
+export class Fleet extends MeasuredFleet<string> {
   readonly size: number = fleetSize
   readonly #children = new Map<string, ChildProcess>()
   readonly #stop = new AbortController()
@@ -49,8 +44,6 @@ export class Fleet {
   readonly #database = databaseServer()
   /** The good answers in a row of each unit. */
   readonly #good = new Map<string, number>()
-  readonly #harmed = new Set<string>()
-  #harm = { fromMs: Infinity, toMs: -Infinity }
   #loops: readonly Promise<void>[] = []
 
   async start(options: FleetOptions): Promise<void> {
@@ -89,17 +82,6 @@ export class Fleet {
     return [...this.#good].flatMap(([name, count]) => (count >= 8 ? [] : name))
   }
 
-  /** The harm since `forgetHarm`. */
-  get harm(): Harm {
-    const { fromMs, toMs } = this.#harm
-    return { units: this.#harmed.size, lastedMs: Math.max(0, toMs - fromMs) }
-  }
-
-  forgetHarm(): void {
-    this.#harmed.clear()
-    this.#harm = { fromMs: Infinity, toMs: -Infinity }
-  }
-
   readonly #killAll = (): void => {
     for (const child of this.#children.values()) child.kill('SIGKILL')
   }
@@ -122,11 +104,7 @@ export class Fleet {
       const answer = await askUnit(how)
       if (answer === 'hangs') child?.kill('SIGKILL')
       this.#good.set(name, answer === 200 ? (this.#good.get(name) ?? 0) + 1 : 0)
-      if (answer !== 200) {
-        this.#harmed.add(name)
-        const fromMs = Math.min(this.#harm.fromMs, askedMs)
-        this.#harm = { fromMs, toMs: performance.now() + askEveryMs }
-      }
+      if (answer !== 200) this.noteHarm(name, askedMs, performance.now() + askEveryMs)
       await this.#pause(askEveryMs)
     }
   }

@@ -2,7 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { CountersignError } from '../../src/base/errors.js'
 import type { ProcessCluster } from '../harness/process-cluster.js'
-import type { Fleet, Harm } from './fleet.js'
+import type { Fleet } from './fleet.js'
+import type { Harm } from './harm.js'
 import type { Settings } from './shop.js'
 import { carry, run } from './shop-cluster.js'
 

@@ -4,7 +4,8 @@ import { once } from 'node:events'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { loopbackHosts } from '../../harness/loopback.js'
-import { askUnit, type Harm } from '../fleet.js'
+import { askUnit } from '../fleet.js'
+import { MeasuredFleet } from '../harm.js'
 import type { WatchedFleet } from '../replay.js'
 import { prepareUnit, sitePath, type Place } from './launchers.js'
 import type { Service } from './stories.js'
@@ -32,7 +33,7 @@ interface Slot {
   isRemoved?: boolean
 }
 
-export class ProgramFleet implements WatchedFleet {
+export class ProgramFleet extends MeasuredFleet<Slot> implements WatchedFleet {
   /** The most units that did not serve at one time, in ordinary restarts too. */
   mostDown = 0
   readonly #service: Service
@@ -43,10 +44,9 @@ export class ProgramFleet implements WatchedFleet {
     printed: '',
   }))
   readonly #loops: readonly Promise<void>[]
-  readonly #harmed = new Set<Slot>()
-  #harm = { fromMs: Infinity, toMs: -Infinity }
 
   constructor(service: Service, where: Where) {
+    super()
     this.#service = service
     this.#where = where
     process.once('exit', this.#killAll)
@@ -69,16 +69,6 @@ export class ProgramFleet implements WatchedFleet {
     return this.#slots.flatMap(({ port, good = 0, printed }) =>
       good >= 8 ? [] : `${port} (${printed})`,
     )
-  }
-
-  get harm(): Harm {
-    const { fromMs, toMs } = this.#harm
-    return { units: this.#harmed.size, lastedMs: Math.max(0, toMs - fromMs) }
-  }
-
-  forgetHarm(): void {
-    this.#harmed.clear()
-    this.#harm = { fromMs: Infinity, toMs: -Infinity }
   }
 
   /** Replaces each unit when the one before serves again. */
@@ -165,12 +155,7 @@ export class ProgramFleet implements WatchedFleet {
     slot.good = 0
     this.mostDown = Math.max(this.mostDown, this.#slots.filter((one) => one.gap).length)
     gap.isHarm ||= isHarm || atMs - gap.fromMs > restartMsMax
-    if (!gap.isHarm) return
-    this.#harmed.add(slot)
-    this.#harm = {
-      fromMs: Math.min(this.#harm.fromMs, gap.fromMs),
-      toMs: performance.now() + askEveryMs,
-    }
+    if (gap.isHarm) this.noteHarm(slot, gap.fromMs, performance.now() + askEveryMs)
   }
 }
 
