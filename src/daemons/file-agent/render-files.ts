@@ -4,6 +4,7 @@ import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { sealedSetting } from '../../client/held-sealed.js'
 import { openSealedJson, type SealedContent } from '../../client/index.js'
+import { textsIn } from '../../client/unit/index.js'
 import type { Configuration } from './memory.js'
 import type { Plan, PlannedFile } from './read-plan.js'
 import type { Values } from './template-scope.js'
@@ -50,11 +51,26 @@ export function renderFiles(
   { values, opened = [] }: OpenedValues,
   warn?: (text: string) => void,
 ): readonly RenderedFile[] {
-  return files.map((file) => ({
-    ...file,
-    text: file.template.render(values, warn),
-    hasSecret: opened.some((path) => file.template.reads.some((from) => isAtOrBelow(path, from))),
-  }))
+  return files.map((file) => {
+    const { render, reads, hasIni } = file.template
+    const secrets = opened.filter((path) => reads.some((from) => isAtOrBelow(path, from)))
+    const rendered = { ...file, text: render(values, warn), hasSecret: secrets.length > 0 }
+    if (hasIni) for (const path of secrets) refuseHiddenLines(rendered, path, values)
+    return rendered
+  })
+}
+
+/** Only some readers take an indented line as part of a value. Others would get a setting that no approver has seen. */
+function refuseHiddenLines({ to, text }: RenderedFile, path: string, values: Values): void {
+  // MySQL takes a name alone as a switch. The end of base64 is no assignment.
+  const setting = to.endsWith('.cnf') ? /./ : /^[[!]|^(?!(?:[A-Za-z\d+/=]{4})+$).*=|=[^=]/
+  const lines = textsIn(values.get(path) ?? null).flatMap((one) => one.split('\n').slice(1))
+  if (values.get(path) === text) return
+  if (!lines.some((line) => setting.test(line) && text.includes(`\n    ${line}`))) return
+  throw badInput(
+    `The secret at ${path} has a further line that a reader of INI may take for a setting.`,
+    'Seal it as one line, or write it to a file of its own.',
+  )
 }
 
 /** Many services accept an empty file, and lose their configuration. */

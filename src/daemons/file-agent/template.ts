@@ -29,6 +29,8 @@ export interface Template {
   readonly mayMean: readonly string[]
   /** Those of `reads` whose output depends on a layout, which may lie in a prefix above them. */
   readonly laidOut: readonly string[]
+  /** True if it may write values in the form of INI. */
+  readonly hasIni: boolean
   /**
    * Throws UNKNOWN_PATH for a path that is not set, and INPUT_INVALID for a value of the wrong type. A warning never
    * quotes a value, which may be secret.
@@ -56,6 +58,7 @@ export function parseTemplate(text: string, name: string, to = ''): Template {
     reads: [...reads],
     mayMean: [...mayMean],
     laidOut: [...laidOut],
+    hasIni: parts.some((part) => typeof part === 'object' && /^ini\s/.test(part.words)),
     render: (values, warn = () => undefined) =>
       whole({ values, warn, cache: new Map(), iterations: { count: 0 } }),
   }

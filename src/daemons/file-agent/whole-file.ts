@@ -26,7 +26,9 @@ export interface WholeFile {
 export function wholeFile(file: WholeFile): Template {
   const { from } = file
   const mayMean = from.endsWith('/') ? [] : [`${from}/`]
-  return { reads: [from], mayMean, laidOut: [from], render: (values) => textOf(file, values) }
+  const hasIni = (file.format ?? formatOf(file.to)) === 'ini'
+  const render: Template['render'] = (values) => textOf(file, values)
+  return { reads: [from], mayMean, laidOut: [from], hasIni, render }
 }
 
 function textOf({ from, to, format: given, allowEmpty }: WholeFile, values: Values): string {

@@ -81,3 +81,21 @@ await t.test(
     t.strictSame(await sealedPaths(), ['/plain', '/keys/a'])
   },
 )
+
+await t.test('a secret adds no setting to an INI file', async (t) => {
+  const file = path.join(t.testdir({ tag: 'key = {{ ini /db/key }}' }), 'plan.yaml')
+  const render = async (entry: string, secret: Json, opened = ['/db/key']) => {
+    await writeFile(file, `service: db\nfiles: [{${entry}}]`)
+    return renderFiles(await readPlan(file), { values: new Map([['/db/key', secret]]), opened })[0]
+      ?.text
+  }
+  const refusal = { message: /^The secret at \/db\/key has a further line/ }
+  await t.rejects(render('from: /db/, to: php.ini', 'x\ndisplay_errors = On'), refusal)
+  await t.rejects(render('from: /db/, to: a, format: ini', { a: 'x\n[client]' }), refusal)
+  await t.rejects(render('template: tag, to: my.cnf', 'x\nskip-grant-tables'), refusal)
+  const pem = '-----BEGIN KEY-----\nYQ==\n-----END KEY-----'
+  t.match(await render('from: /db/, to: a.ini', pem), '    YQ==\n')
+  t.match(await render('from: /db/, to: a.yaml', 'x\na = 1'), 'a = 1')
+  t.equal(await render('from: /db/key, to: a.ini', '[x]\na = 1'), '[x]\na = 1')
+  t.match(await render('from: /db/, to: a.ini', 'x\na = 1', []), 'a = 1', 'approvers saw this one')
+})
