@@ -16,6 +16,7 @@ export { decodeBody, type SignedBody } from './bodies/decode-body.js'
 export { validateCheckReport } from './bodies/check.js'
 export { decodeReadToken, decodeReport, decodeSamples } from './bodies/unlogged.js'
 export { decodePlainReport, reasonOf, textBytesOf } from './bodies/report.js'
+export { waitingLabel, withLabel } from './report-labels.js'
 export {
   clockPath,
   featureLevelMax,
@@ -118,6 +119,7 @@ export {
   sealedPlace,
   writeSealedFor,
 } from './sealing.js'
+export { isSealedJson, jsonMark } from './sealed-json.js'
 
 // Staged rollouts.
 export {

@@ -5,6 +5,8 @@
  * The library is loaded on first use, so that programs without sealed values do not pay for it.
  */
 import {
+  isSealedJson,
+  jsonMark,
   placeStanza,
   readAgeHeader,
   readSealedFor,
@@ -88,12 +90,6 @@ export function sealJson(
   return seal({ path, mark: jsonMark }, canonicalText(value), services)
 }
 
-/**
- * This body of the path's stanza says that the secret is JSON. Nodes and older readers ignore the body, and age
- * authenticates it with the rest of the header.
- */
-const jsonMark = 'json'
-
 async function seal(
   { path, mark }: { readonly path: Path; readonly mark: string },
   secret: Uint8Array | string,
@@ -152,9 +148,7 @@ export async function openSealedJson(
   identities: string,
 ): Promise<Json> {
   const text = textOf(path, await openSealed(path, sealed, identities))
-  const stanzas = readAgeHeader(fromBase64(sealed.ciphertext) ?? new Uint8Array(0))
-  const mark = stanzas?.find(({ words }) => words[0] === placeStanza)?.body
-  if (new TextDecoder().decode(mark) !== jsonMark) return text
+  if (!isSealedJson(sealed.ciphertext)) return text
   try {
     return JSON.parse(text) as Json
   } catch {

@@ -393,7 +393,7 @@ export interface CountersignClient {
   report(report: ReportRequest, options?: CallOptions): Promise<void>
   /**
    * Returns how many units run each change, as one node knows it. A path stands for the change that last wrote it.
-   * Changes that were never active are left out.
+   * A prefix stands for those that its readers lack, which come first. Changes that were never active are left out.
    */
   adoption(
     of: { readonly changeIds?: readonly Hex16[]; readonly paths?: readonly Path[] },

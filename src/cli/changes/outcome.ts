@@ -31,7 +31,8 @@ export async function reportSubmitted(
 ): Promise<void> {
   const { output, environment } = session
   const change = await changeAfter(client, result)
-  output.result({ ...submittedJson(result, contentDigest), ...json }, () => [
+  const warnings = definedFields({ stageWarnings: change?.stageWarnings })
+  output.result({ ...submittedJson(result, contentDigest), ...warnings, ...json }, () => [
     stateLine(result.changeId ?? '', result, output.style) +
       (result.repeated ? '  (already sent; this is the original result)' : ''),
   ])

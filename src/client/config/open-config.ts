@@ -111,8 +111,8 @@ export interface Unit {
   onValues(listener: () => void): void
   /** Reports what the process runs with. Until then, the unit is waiting. */
   report(revision: number, failure: UnitProblem | undefined): void
-  /** How far the other units are with the latest change. Undefined if no node says. */
-  adoption(signal: AbortSignal): Promise<Adoption | undefined>
+  /** How far the other units are with the changes that they lack, and with the latest. Empty if no node says. */
+  adoptions(signal: AbortSignal): Promise<readonly Adoption[]>
   close(last: { readonly hasLeft: boolean }): Promise<void>
 }
 
@@ -257,12 +257,13 @@ class ConfigSource implements Source, Unit {
     const { startWithinMs = usualStartMs } = options
     const uptake = this.#uptake
     upstreams.start({ client: this.#client, trust })
-    this.#reporter?.start()
     if (kept === null) {
       const listed = await this.#client.list(prefix, { deadlineMs: startWithinMs })
       const { revision, paths } = this.#received.replace({ ...listed, entries: listed.value })
       uptake.receive(revision, this.#received.editsOf(paths), { isListed: true })
     }
+    // A start that fails before it has read anything must not count against the latest change.
+    this.#reporter?.start()
     this.#following = this.#follower.run(this.#stop.signal)
     await pause(startWithinMs, this.#answered.signal)
     if (!this.#answered.signal.aborted) this.#follower.markStale()
@@ -293,10 +294,11 @@ class ConfigSource implements Source, Unit {
     this.#uptake.runsWith(revision, failure)
   }
 
-  async adoption(signal: AbortSignal): Promise<Adoption | undefined> {
+  async adoptions(signal: AbortSignal): Promise<readonly Adoption[]> {
     const changeIds = [this.#receiver.latest.changeId]
-    const asked = this.#client.adoption({ changeIds }, { signal, deadlineMs: usualStartMs })
-    return (await asked.catch(() => undefined))?.value[0]
+    const of = { changeIds: changeIds.filter((id) => id !== ''), paths: [this.#parts.prefix] }
+    const asked = this.#client.adoption(of, { signal, deadlineMs: usualStartMs })
+    return (await asked.catch(() => undefined))?.value ?? []
   }
 
   /** A first attempt that fails, as on a busy host, is no reason to go back from a change that is on trial. */

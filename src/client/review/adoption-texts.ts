@@ -52,7 +52,9 @@ function seemsComplete({ of, units, reached, applied, isComplete }: Adoption): b
 function countText({ of, units, reached, applied }: Adoption): string {
   if (units === 0) return 'no unit reports'
   if (of === 'rollback') {
-    return reached === 0 ? 'no unit had the change' : `old values on ${applied} of ${reached}`
+    return reached === 0
+      ? 'no running unit had the change'
+      : `old values on ${applied} of ${reached}`
   }
   const later = units > reached ? `; ${units - reached} not reached yet` : ''
   return `applied by ${applied} of ${units}${later}`

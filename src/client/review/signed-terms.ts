@@ -2,7 +2,8 @@
  * Words each signed field of a proposal, for the terminal, the page and MCP. The types demand a row for every field, so
  * that nobody signs one that nothing shows.
  */
-import { clockPath, kindOfPath, type Op, type ProposeBody } from '../../approval/index.js'
+import { clockPath, isSealedJson, kindOfPath } from '../../approval/index.js'
+import type { Op, ProposeBody } from '../../approval/index.js'
 import { membersOf } from '../../base/unknown-json.js'
 import { canonicalText, sha256OfText, type Json } from '../../signing/index.js'
 import type { SignedRevision } from './content.js'
@@ -294,6 +295,7 @@ function sealedTerms({ body: { ops, rollback } }: TermContext): readonly Term[] 
           ciphertext: (text) => `ciphertext ${sha256OfText(text).slice(0, 16)}`,
           keyReference: (key) => `, key ${escapeLine(key)}`,
         }),
+        isSealedJson(op.sealed.ciphertext) ? '. It is JSON, so it can hide further settings' : '',
       ])
     })
   return [...listSealed(ops, ''), ...listSealed(rollback?.ops ?? [], ' in the rollback plan')]

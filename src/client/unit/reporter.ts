@@ -5,6 +5,8 @@
 import { randomBytes } from 'node:crypto'
 import {
   reasonOf,
+  waitingLabel,
+  withLabel,
   type Reader,
   type ReportBody,
   type UnitProblem,
@@ -45,6 +47,7 @@ export class Reporter {
   /** Aborted when there is something new to report. */
   #wake = new AbortController()
   #revision = 0
+  #isWaiting = false
   #problem: UnitProblem | undefined
   /** When it last took newer values. If it goes back from them, the harm began then. */
   #appliedAt: number | undefined
@@ -84,7 +87,8 @@ export class Reporter {
   }
 
   /** Sets the revision that the unit runs with, and why it lacks a later one. */
-  set(revision: number, problem: UnitProblem | undefined): void {
+  set(revision: number, problem: UnitProblem | undefined, isWaiting = false): void {
+    this.#isWaiting = isWaiting
     if (revision === this.#revision && isSameProblem(problem, this.#problem)) return
     if (revision > this.#revision && problem?.kind !== 'reverted')
       this.#appliedAt = this.#clock.now()
@@ -175,13 +179,14 @@ export class Reporter {
     const { reader, reads, isOnce = false } = this.#options
     const revision = this.#revision
     const problem = this.#dated(this.#problem) ?? this.#unwell
-    return {
+    const report: UnitReport = {
       ...{ unit: reader.unit, reads, revision },
       ...(reader.labels && { labels: reader.labels }),
       ...(!isOnce && { run: this.#source }),
       ...(problem && { problem: { ...problem, why: await this.#shown(problem.why ?? '') } }),
       ...(hasLeft && { presence: 'left' }),
     }
+    return this.#isWaiting ? withLabel(report, waitingLabel, 'yes') : report
   }
 
   #dated(problem: UnitProblem | undefined): UnitProblem | undefined {

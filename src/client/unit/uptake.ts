@@ -236,6 +236,8 @@ export class Uptake {
     this.#pending.clear()
     this.#refusal = undefined
     this.#hasValues = true
+    // A program that takes long to start no longer waits.
+    if (this.#used.revision === 0) this.#report()
     this.#use([...edits.keys()])
     reporter?.watchHealth()
     return null
@@ -352,6 +354,7 @@ export class Uptake {
 
   #report(): void {
     const { revision, failure } = this.#used
-    this.#options.reporter?.set(revision, this.problem ?? failure)
+    const isWaiting = revision === 0 && isUnset(this.#running)
+    this.#options.reporter?.set(revision, this.problem ?? failure, isWaiting)
   }
 }

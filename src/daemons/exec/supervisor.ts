@@ -159,18 +159,19 @@ export class Supervisor {
     if (run.state === 'starting') return this.#startedInMs === undefined
     if (run.turn === undefined) {
       run.turn = new AbortController()
-      void this.#awaitTurn(run.turn, revision)
+      void this.#awaitTurn(run.turn, revision, run.revision)
     }
     return run.turn.signal.aborted
   }
 
-  async #awaitTurn(turn: AbortController, revision: number): Promise<void> {
+  async #awaitTurn(turn: AbortController, revision: number, running: number): Promise<void> {
     const { reportsAs: unit, spreadMs, stopMs } = this.#options
     const { signal } = turn
     await pause(Math.random() * (spreadMs ?? 0), signal)
     if (unit !== undefined && spreadMs !== 0) {
-      const adoption: Unit['adoption'] = (until) => this.#unit.adoption(until)
-      await awaitTurn({ unit, revision, adoption, startMs: this.#startedInMs ?? 0, stopMs, signal })
+      const adoptions: Unit['adoptions'] = (until) => this.#unit.adoptions(until)
+      const startMs = this.#startedInMs ?? 0
+      await awaitTurn({ unit, revision, running, adoptions, startMs, stopMs, signal })
     }
     turn.abort()
     this.#wake()

@@ -1,9 +1,10 @@
 /**
- * Lets the units of a fleet restart in turns. The leader lists the units that have yet to apply a change, in one order
+ * Lets the units of a fleet restart in turns. The leader lists the units that have yet to apply each change, in one order
  * for all who ask, so they need no lock. Its answer can only delay a restart, and not for ever.
  */
 import { pause } from '../../base/backoff.js'
 import type { Unit } from '../../client/config/open-config.js'
+import type { Adoption } from '../../incidents/index.js'
 
 /** A fleet restarts in about this many parts. */
 const parts = 4
@@ -12,9 +13,10 @@ const queueMax = 100
 
 interface TurnOptions {
   readonly unit: string
-  /** The revision that delivered the change. */
+  /** The revision that delivered the change, and the one that the program runs with. */
   readonly revision: number
-  readonly adoption: Unit['adoption']
+  readonly running: number
+  readonly adoptions: Unit['adoptions']
   /** How long the program has taken to start, and how long it may take to end. */
   readonly startMs: number
   readonly stopMs: number
@@ -22,24 +24,44 @@ interface TurnOptions {
 }
 
 export async function awaitTurn(options: TurnOptions, wait = pause): Promise<void> {
-  const { unit, revision, startMs, stopMs, signal } = options
-  let shortest = Infinity
+  const { startMs, stopMs, signal } = options
+  const shortest = new Map<string, number>()
   let stalledMs = 0
   while (!signal.aborted && stalledMs < stopMs + 3 * startMs) {
-    const adoption = await options.adoption(signal)
-    const pending = adoption?.states.pending ?? 0
-    if (adoption === undefined || pending > queueMax) break
-    const { stragglers, units } = adoption
-    // A unit that fails with the change keeps its turn, which gives the rollback time to come.
-    const down = stragglers.filter((one) => one.state === 'failing' && one.revision >= revision)
-    const queue = stragglers.filter(({ state }) => state === 'pending')
-    const place = queue.findIndex((one) => one.unit === unit)
-    const ahead = down.length + (place < 0 ? pending : place)
-    if (ahead < Math.max(1, Math.floor(units / parts))) return
-    if (pending < shortest) [shortest, stalledMs] = [pending, 0]
+    const adoptions = await options.adoptions(signal)
+    if (adoptions.length === 0 || adoptions.some((one) => pendingOf(one) > queueMax)) break
+    const ahead = countAhead(adoptions, options)
+    if (adoptions.every(({ units }) => ahead < Math.max(1, Math.floor(units / parts)))) return
+    for (const adoption of adoptions) {
+      if (pendingOf(adoption) >= (shortest.get(adoption.changeId) ?? Infinity)) continue
+      shortest.set(adoption.changeId, pendingOf(adoption))
+      stalledMs = 0
+    }
     const pauseMs = 300 + 30 * ahead
     await wait(pauseMs, signal)
     stalledMs += pauseMs
   }
   await wait(Math.random() * 2 * parts * startMs, signal)
+}
+
+const pendingOf = ({ states }: Adoption): number => states.pending ?? 0
+
+/** The units of earlier changes come first, so a later change lets nobody pass those that are restarting. */
+function countAhead(adoptions: readonly Adoption[], own: TurnOptions): number {
+  // A unit that fails with the change keeps its turn, which gives the rollback time to come.
+  const down = adoptions
+    .flatMap(({ stragglers }) => stragglers)
+    .filter((one) => one.state === 'failing' && one.revision >= own.revision)
+  const ahead = new Set(down.map(({ unit }) => unit))
+  let unnamed = 0
+  for (const adoption of adoptions) {
+    const queue = adoption.stragglers.filter(({ state }) => state === 'pending')
+    for (const { unit, revision } of queue) {
+      // Until its latest report arrives, a unit is listed at the place that it has just used.
+      if (unit === own.unit && revision >= own.running) return ahead.size + unnamed
+      ahead.add(unit)
+    }
+    unnamed = Math.max(unnamed, pendingOf(adoption) - queue.length)
+  }
+  return ahead.size + unnamed
 }

@@ -1,5 +1,5 @@
 /** The labels by which our own programs say more about a unit. Released nodes refuse new fields in a report. */
-import { limits, textBytesOf, type UnitReport } from '../../approval/index.js'
+import { waitingLabel, withLabel, type UnitReport } from '../../approval/index.js'
 import type { KnownUnit } from './types.js'
 
 const processesLabel = 'countersign/processes'
@@ -16,12 +16,8 @@ export function processesOf(unit: KnownUnit): number {
   return unit.processes ?? (Number.parseInt(labelOf(unit, processesLabel) ?? '') || 1)
 }
 
-/** A relay adds the label only if it fits, because the nodes would refuse its whole batch. */
+export const isWaiting = (unit: KnownUnit): boolean => labelOf(unit, waitingLabel) !== undefined
+
 export function withProcesses(report: UnitReport, processes: number): UnitReport {
-  if (processes < 2) return report
-  const labels = [...(report.labels ?? []), { name: processesLabel, value: String(processes) }]
-  const marked = { ...report, labels }
-  const fits =
-    labels.length <= limits.readerLabelsMax && textBytesOf(marked) <= limits.reportedUnitBytesMax
-  return fits ? marked : report
+  return processes < 2 ? report : withLabel(report, processesLabel, String(processes))
 }

@@ -2,8 +2,9 @@
  * A unit that leaves with a change keeps its place, because a clean exit and a probe's stop look like a deployment. The
  * units without the change tell them apart, and so does what happens next in that place.
  */
-import { durationMs, type Delivery } from '../../approval/index.js'
+import { durationMs, type Delivery, type Ms } from '../../approval/index.js'
 import type { History } from './blame.js'
+import type { Reporter } from './reporters.js'
 import { settleMsOf, briefMsAfter } from './services.js'
 import { isReached, type Standing } from './standing.js'
 
@@ -24,6 +25,23 @@ export function withPlaces(
   if (!own.some(({ unit, stops }) => unit.presence === 'left' || stops !== undefined)) return own
   const places = new Places(own, delivery, history)
   return own.flatMap((one) => places.standingOf(one) ?? [])
+}
+
+/**
+ * True if the current stage got its units before this node listened, and none of them has reported since. The change may
+ * have stopped them, so their places are not free.
+ */
+export function hasUnheardPlaces(
+  standings: readonly Standing[],
+  counts: (reporter: Reporter) => boolean,
+  { moves, selections }: Delivery,
+  listensSince: Ms,
+): boolean {
+  const begunAt = moves.at(-1)?.index ?? 0
+  const { index = -1, at: selectedAt = 0 } = selections?.at(-1) ?? {}
+  if (index < begunAt || selectedAt >= listensSince) return false
+  const isOfStage = (one: Standing): boolean => isReached(one) && (one.at ?? 0) >= begunAt
+  return !standings.some((one) => [one, ...stopsOf(one)].some(isOfStage) && counts(one.unit))
 }
 
 const stopsOf = (one: Standing): readonly Standing[] =>

@@ -18,7 +18,7 @@ export interface DeliveredChange {
   /** The revision at which each of these paths was written again. Later stages do not deliver it. */
   readonly overwritten?: Readonly<Record<Path, Revision>> | undefined
   /** The log index of its rollback. */
-  readonly rolledBackAt?: Revision
+  readonly rolledBackAt?: Revision | undefined
 }
 
 interface Remembered {
@@ -65,9 +65,7 @@ export class Reach {
 
   /** False if no unit got anything from this change or its rollback after that revision. It takes no hash. */
   mayDeliverAfter(revision: Revision): boolean {
-    const { delivery, rolledBackAt = 0 } = this.change
-    const moved = delivery.moves.at(-1)?.index ?? 0
-    return Math.max(rolledBackAt, moved, delivery.selections?.at(-1)?.index ?? 0) > revision
+    return lastStepOf(this.change) > revision
   }
 
   deliveredAt(reader: Reader): Revision | undefined {
@@ -126,6 +124,11 @@ export class Reach {
       if (names.size > 2 * units + spareNames) names.clear()
     }
   }
+}
+
+export function lastStepOf({ delivery, rolledBackAt }: Omit<DeliveredChange, 'paths'>): Revision {
+  const { moves, selections } = delivery
+  return Math.max(rolledBackAt ?? 0, moves.at(-1)?.index ?? 0, selections?.at(-1)?.index ?? 0)
 }
 
 function areSame(a: readonly Label[], b: readonly Label[]): boolean {

@@ -1,6 +1,7 @@
 /** Says whether the units are well again after a rollback. */
 import type { Revision } from '../../approval/index.js'
 import { isProblemOlder } from './blame.js'
+import { isWaiting } from './own-labels.js'
 import { hasRestartedAfter, type Standing } from './standing.js'
 import { countsOf, isEnough, type Criteria, type Reporters } from './verdicts.js'
 
@@ -20,7 +21,8 @@ export function survivorsOf(
     .filter(({ unit }) => rolledBackAt === undefined || !isGone(unit))
     .map((one): Standing => {
       const { state, unit } = one
-      if (state === 'heir') return { unit, at: undefined, state: 'unreached' }
+      const hasNothingToUndo = rolledBackAt !== undefined && state === 'pending' && isWaiting(unit)
+      if (state === 'heir' || hasNothingToUndo) return { unit, at: undefined, state: 'unreached' }
       if (state !== 'died' || !hasRestartedAfter(unit, rolledBackAt)) return one
       return { ...one, state: 'applied', unit: { ...unit, isSettling: true } }
     })

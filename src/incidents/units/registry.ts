@@ -153,6 +153,10 @@ export class UnitRegistry {
     return [...this.#sources.values()].every(({ relays, entries }) => entries >= relays)
   }
 
+  get startedAt(): Ms {
+    return this.#options.startedAt
+  }
+
   get size(): number {
     return this.#units.size
   }

@@ -2,6 +2,7 @@
 import { groupedBy } from '../../base/grouped-by.js'
 import { shortId } from '../../base/short-id.js'
 import { isOnlySignalled } from './own-labels.js'
+import { hasUnheardPlaces } from './places.js'
 import type { Reporter } from './reporters.js'
 import { someOf } from './stage-warnings.js'
 import type { Standing } from './standing.js'
@@ -23,6 +24,7 @@ export interface SignalProblem {
 export interface StageTerms {
   readonly applied: number
   readonly counts: (reporter: Reporter) => boolean
+  readonly listensSince?: number
   /** The watched signals that are not good. */
   readonly signals?: readonly SignalProblem[]
   /** True if no report would move it now, as in a pause or a freeze. */
@@ -39,12 +41,19 @@ interface Reason {
 export function explainWait(
   { delivery, history }: Pick<Criteria, 'delivery' | 'history'>,
   readers: readonly Standing[],
-  { applied, counts, signals = [], isHeld = false, isWaivable = false }: StageTerms,
+  {
+    applied,
+    counts,
+    signals = [],
+    isHeld = false,
+    isWaivable = false,
+    listensSince = 0,
+  }: StageTerms,
 ): Pick<Adoption, 'waitsFor' | 'nextSteps'> {
   const criteria = { delivery, applied, history }
   const reporters = reportersOf(readers, counts, criteria)
   const reasons = [
-    ...(isHeld ? [] : reasonsOfUnits(readers, reporters, counts, criteria)),
+    ...(isHeld ? [] : reasonsOfUnits(readers, reporters, counts, criteria, listensSince)),
     ...signals.map(({ name, problem }) => ({
       why: `the watched signal ${name} ${problem}`,
       remedy: 'To see the signals and their sources: countersign signal list',
@@ -81,7 +90,13 @@ function reasonsOfUnits(
   reporters: Reporters,
   counts: StageTerms['counts'],
   criteria: Criteria,
+  listensSince: number,
 ): readonly Reason[] {
+  if (hasUnheardPlaces(readers, counts, criteria.delivery, listensSince)) {
+    const why = 'the units that it selected have not reported since this node started'
+    const remedy = `The change may have stopped them. Start them again, or: countersign rollback ${shortId(criteria.delivery.changeId)}`
+    return [{ why, remedy }]
+  }
   const why = lackOf(reporters, criteria)
   if (why === null) return []
   const standings = reporters.flat()

@@ -291,6 +291,8 @@ export interface UnitsPort {
   units(): readonly KnownUnit[]
   /** False while units may be missing because the node has just started. Conclude nothing until then. */
   isComplete(): boolean
+  /** When the node began to listen. It knows nothing of the units that ended before. */
+  listensSince(): number
 }
 
 /** Records how long the stages of a request take. A node has none while tracing is off. */

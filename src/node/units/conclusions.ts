@@ -14,6 +14,7 @@ import {
   selectionOf,
   standingsOf,
   hasLasted,
+  hasUnheardPlaces,
   settled,
   survivorsOf,
   type Criteria,
@@ -33,6 +34,7 @@ export type Conclusion =
 
 export interface Situation {
   readonly nowMs: Ms
+  readonly listensSince: Ms
   readonly units: readonly KnownUnit[]
   /** The units that have a problem, or have been stopped more than once. */
   readonly troubled: readonly KnownUnit[]
@@ -111,6 +113,7 @@ export class Conclusions {
       return this.#isCertain(changeId, failure, nowMs) ? { kind: 'failure', failure } : null
     }
     if (isAnySilent) this.#silenceCountsAt.set(changeId, Infinity)
+    if (hasUnheardPlaces(some, counts, delivery, situation.listensSince)) return null
     return isRollingOut ? yield* this.#stage(change, reporters, criteria, situation) : null
   }
 

@@ -115,6 +115,7 @@ export class UnitResponder {
     this.#keep(changes)
     const situation: Situation = {
       nowMs: clock.wallMs(),
+      listensSince: units.listensSince(),
       units: units.units(),
       troubled: units
         .units()

@@ -38,7 +38,7 @@ export function reportHandlers(
       if (source === undefined) throw askANode('does not know all units. Ask a node')
       const query = {
         changeIds: request.changeIds.map(fields.changeId),
-        paths: request.paths.map(fields.path),
+        paths: request.paths.map((one) => (one.endsWith('/') ? fields.prefix : fields.path)(one)),
         seesAllOf: source.node.seesAllOf(),
       }
       const how = { consistency: fields.consistency(request), caller }

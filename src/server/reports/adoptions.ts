@@ -1,10 +1,12 @@
 /** Compares what a node knows of units with its changes: for one reader's question, and for the metrics. */
-import type { Hex16, Path } from '../../approval/index.js'
+import type { Hex16, Path, Revision } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import {
   adoptionOf,
   countingReporters,
+  lastStepOf,
   Reach,
   type Adoption,
   type KnownUnit,
@@ -34,6 +36,7 @@ export interface Fleet extends UnitsPort {
 export const noUnits: Fleet = {
   units: () => [],
   isComplete: () => false,
+  listensSince: () => 0,
   deliveries: () => [],
   signalProblems: () => [],
 }
@@ -71,8 +74,9 @@ export function* adoptionsOf(
     const message = `Ask for at most ${adoptionsMax} changes and paths at once.`
     throw new CountersignError('INPUT_INVALID', message, { details: { field: 'change_ids' } })
   }
-  const ids = new Set(changeIds)
-  for (const path of paths) {
+  const prefixes = paths.filter((path) => path.endsWith('/'))
+  const ids = new Set([...(yield* changesLackedUnder(prefixes, now, port)), ...changeIds])
+  for (const path of paths.filter((one) => !prefixes.includes(one))) {
     ids.add(now().get(path, 'tree')?.changeId ?? '')
     yield 0
   }
@@ -101,9 +105,8 @@ function termsOf(
 ) {
   if (reports === undefined) return {}
   const stage = { signals: port.signalProblems(watch), isHeld: !wants.includes('pass'), isWaivable }
-  return {
-    reports: { applied: reports.applied, counts: countingReporters(reads, reports), ...stage },
-  }
+  const heard = { counts: countingReporters(reads, reports), listensSince: port.listensSince() }
+  return { reports: { applied: reports.applied, ...heard, ...stage } }
 }
 
 /** A reason may quote any value that its unit reads, also outside the change. */
@@ -118,28 +121,50 @@ function withoutClosedReasons(
   })
 }
 
-/** Counts the reporting units that lack one of these changes, or its rollback, although it has reached them. */
-export function* countStragglers(
-  port: UnitsPort,
-  changes: readonly DeliveredChange[],
-): Steps<number> {
-  const reporting = port
+/** Every waiting unit asks again and again, so one question must stay cheap. */
+const lackedChangesMax = 8
+
+/** Returns the changes that the readers of these prefixes lack, in the order in which they were delivered. */
+function* changesLackedUnder(
+  prefixes: readonly string[],
+  now: () => ConfigReads,
+  port: Fleet,
+): Steps<readonly Hex16[]> {
+  if (prefixes.length === 0) return []
+  const readers = port
     .units()
-    .filter(
-      ({ presence, isReplaced }) =>
-        presence !== 'unreporting' && presence !== 'left' && !isReplaced,
-    )
+    .filter(({ reads, problem }) => !problem && reads.some((one) => prefixes.includes(one)))
+  const { lackedFrom } = yield* findStragglers(port, readers, yield* paced(port.deliveries))
+  const ids = [...lackedFrom].sort(([, a], [, b]) => a - b).map(([id]) => id)
+  return ids.slice(-lackedChangesMax).filter((id) => now().pathsOf(id).length > 0)
+}
+
+/** Finds the reporting units that lack one of these changes, or its rollback, although it has reached them. */
+export function* findStragglers(
+  port: UnitsPort,
+  units: readonly KnownUnit[],
+  changes: readonly DeliveredChange[],
+): Steps<{ readonly count: number; readonly lackedFrom: ReadonlyMap<Hex16, Revision> }> {
+  const reporting = units.filter(
+    ({ presence, isReplaced }) => presence !== 'unreporting' && presence !== 'left' && !isReplaced,
+  )
+  const oldest = reporting.reduce((least, { revision }) => Math.min(least, revision), Infinity)
   const stragglers = new Set<KnownUnit>()
+  const lackedFrom = new Map<Hex16, Revision>()
   for (const change of changes) {
+    const { changeId, delivery, rollback } = change
+    if (lastStepOf({ delivery, rolledBackAt: rollback?.index }) <= oldest) continue
     const reach = reachOf(port, change)
     const behind = reporting.filter(
       (unit) => reach.mayDeliverAfter(unit.revision) && reach.isReadBy(unit),
     )
     yield* reach.map(behind, (unit) => {
       const at = reach.deliveredAt(unit)
-      if (at !== undefined && unit.revision < reach.dueAt(unit, at)) stragglers.add(unit)
+      if (at === undefined || unit.revision >= reach.dueAt(unit, at)) return
+      stragglers.add(unit)
+      lackedFrom.set(changeId, Math.min(at, lackedFrom.get(changeId) ?? at))
     })
     yield 0
   }
-  return stragglers.size
+  return { count: stragglers.size, lackedFrom }
 }

@@ -6,7 +6,7 @@ import type { KnownUnit, Taken } from '../../incidents/index.js'
 import type { Clock, PassedReports, PeerReports, PresentState } from '../../node/ports/index.js'
 import type { Envelope, Signer } from '../../signing/index.js'
 import { activeOwnerOf } from '../access/index.js'
-import { countStragglers, type Fleet } from './adoptions.js'
+import { findStragglers, type Fleet } from './adoptions.js'
 import { ReportIntake } from './intake.js'
 import { waitingReportBytesMax } from './limits.js'
 import { Listening, reportTickMs } from './listening.js'
@@ -77,10 +77,14 @@ export class NodeReports implements Fleet {
     return this.#listening.registry.isComplete(this.#listening.now())
   }
 
+  listensSince(): number {
+    return this.#listening.registry.startedAt
+  }
+
   async stragglers(): Promise<number> {
     if (this.units().length === 0) return 0
     const changes = await turns.run(paced(this.#options.deliveries))
-    return turns.run(countStragglers(this, changes))
+    return (await turns.run(findStragglers(this, this.units(), changes))).count
   }
 
   /** Call it every `reportTickMs`. Never rejects. */

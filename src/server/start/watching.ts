@@ -1,3 +1,4 @@
+import { Recent } from '../../base/recent.js'
 import { durationMs } from '../../approval/index.js'
 import { turns } from '../../base/turns.js'
 import type { SignalProblem } from '../../incidents/index.js'
@@ -102,11 +103,13 @@ async function startUnits(
   signalProblems: Fleet['signalProblems'],
   stopOrder: StopOrder,
 ): Promise<NodeReports> {
+  // Units that wait for their turn ask for them many times at one index.
+  const known = new Recent<number, ReturnType<Fleet['deliveries']>>(1)
   const units = new NodeReports({
     present: node.present,
     clock: node.clock,
     peers: node.peerReports,
-    deliveries: () => machine.reads.deliveries(),
+    deliveries: () => known.of(machine.status().appliedIndex, () => machine.reads.deliveries()),
     signalProblems,
     key: await readServiceKey(config, 'detector'),
   })

@@ -111,3 +111,12 @@ await t.test(
     t.match((await cs([...proposal, ...two])).stderr, /Only one secret can come from stdin/)
   },
 )
+
+await t.test('approvers are told if a sealed value may hold further settings', async (t) => {
+  await writeFile(at('db.json'), '{"db": {"password": "Xk3jd93kdlwp", "ssl": false}}')
+  const how = ['--below=/prod/till/', '--levels=1', '--seal-secrets=shop', '--as=alice']
+  const { json } = await cs(['import', 'db.json', ...how, '--yes', '--json'])
+  const [{ changeId }] = json.result['changes'] as [{ changeId: string }]
+  t.match((await cs(['approve', changeId, '--as=bob', '--yes'])).stderr, 'further settings')
+  t.notMatch((await carry(toShop)).stderr, 'further settings')
+})

@@ -13,6 +13,7 @@ import {
   type ConfigValues,
 } from '../../../src/client/config/index.js'
 import { generateIdentity, sealValue } from '../../../src/client/index.js'
+import { Reporter } from '../../../src/client/unit/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { encodeCanonical, sha256OfText, type Json } from '../../../src/signing/index.js'
 import { generateSigner } from '../../../src/signing/key-file.js'
@@ -314,6 +315,19 @@ await t.test('a reporting service waits for the values that it misses', async (t
   t.match(await warned, /^Waiting for the first values.*\/prod\/limit/)
   on.write('/prod/limit', 10)
   t.equal((await opened).get('limit'), 10)
+})
+
+await t.test('a unit that has read nothing does not report as running', async (t) => {
+  const on = await setup(t)
+  on.write('/prod/limit', 10)
+  const starts = t.capture(Reporter.prototype, 'start')
+  const genesis = encodeCanonical({ ...on.harness.genesis, name: 'other' } as unknown as Json)
+  await t.rejects(on.open({ report: true, service: 'shop', trust: { genesis } }), {
+    code: 'UNPROVEN',
+  })
+  t.equal(starts().length, 0)
+  await on.open({ report: true, service: 'shop' })
+  t.equal(starts().length, 1)
 })
 
 await t.test('a restart gets the newest values, and none in between', async (t) => {

@@ -9,6 +9,7 @@ import {
   type KnownUnit,
 } from '../../../src/incidents/index.js'
 import { withProcesses } from '../../../src/incidents/units/own-labels.js'
+import type { Reporter } from '../../../src/incidents/units/reporters.js'
 import type { StageTerms } from '../../../src/incidents/units/stage-wait.js'
 import { canary, fleet, naming, problem, rollout, shares, unit } from './fleet.js'
 
@@ -72,3 +73,12 @@ await t.test(
     t.match(waiting([unit('a', { revision: 11, ...problem('failing', 11) })]), /rollback cccccccc$/)
   },
 )
+
+await t.test('a restarted node says that it has not heard the selected units', async (t) => {
+  const restarted = { listensSince: 1, counts: ({ person }: Reporter) => person === 'shop' }
+  const held =
+    /^the units that it selected have not reported since this node started.*rollback cccccccc/
+  t.match(waiting([unit('b')], restarted), held)
+  t.match(waiting([unit('b'), unit('a', { person: 'stranger' })], restarted), held)
+  t.match(waiting([unit('b'), unit('a', { revision: 11 })], restarted), /time of the stage$/)
+})

@@ -27,7 +27,7 @@ function cluster(staging: Partial<Rule> = { ...reported, bake: { ...reported.bak
           ...{ nodeId: `node-${n}`, key: signerOf(`detector-${n}`), mode: 'act', clock },
           ...{ clusterId: harness.clusterId, machine: harness.machine, agreementMs: minute },
           isInTouch: () => true,
-          units: { units: () => units, isComplete: () => true },
+          units: { units: () => units, isComplete: () => true, listensSince: () => 0 },
           node: {
             onApplied: () => ({ close: () => undefined }),
             pass: (statement) =>

@@ -23,6 +23,7 @@ const roundMs = 500
 class Node extends StateMachineHarness {
   readonly clock = new ManualClock()
   readonly changeId: string
+  listensSince = 0
   #listener: AppliedListener | undefined
   #units: readonly KnownUnit[] = []
   #sent: Statement[] = []
@@ -38,7 +39,11 @@ class Node extends StateMachineHarness {
       ...{ machine: this.machine, clock: this.clock, agreementMs: minute },
       isSignalGood: () => true,
       isInTouch: () => true,
-      units: { units: () => this.#units, isComplete: () => true },
+      units: {
+        units: () => this.#units,
+        isComplete: () => true,
+        listensSince: () => this.listensSince,
+      },
       node: {
         onApplied: (listener) => {
           this.#listener = listener
@@ -113,4 +118,15 @@ await t.test('a refused tally does not keep the node from reporting a failure', 
     sent.map((command) => command.kind === 'submit' && payloadWord(command.envelope.type)),
     ['detect'],
   )
+})
+
+await t.test('a restarted node gives away no place whose unit it has never heard', async (t) => {
+  const selectsAfter = async (isRestarted: boolean): Promise<boolean> => {
+    const node = new Node()
+    for (const other of [2, 3]) tally(node, other, node.changeId, selecting(['shop-1'], 0))
+    if (isRestarted) node.listensSince = node.now + second
+    while (node.clock.nowMs < minute) if ((await node.hear('shop-2')).length > 0) return true
+    return false
+  }
+  t.same([await selectsAfter(false), await selectsAfter(true)], [true, false])
 })

@@ -133,9 +133,16 @@ await t.test('a unit waits for its first values, and again after their rollback'
   await reported(id, 'the health check failed with exit code 1')
   await countersign('rollback', id, '--as=bob', '--yes')
   await ran.printed('Stopping the program')
+  await reported(id, '"isComplete":true')
   await change('--set', '/prod/new/N=2')
   await ran.printed('run 2')
   t.equal(ran.said.stdout, 'run 1\nrun 2\n')
+})
+
+await t.test('a script that proposes stages is told when they protect nothing', async (t) => {
+  const stages = ['--stage=10%:1m', '--stage=100%:15m', '--title=Set', '--as=alice', '--yes']
+  const { json } = await countersign('propose', '--set=/prod/unread/N=1', ...stages)
+  t.match(json.result['stageWarnings'], [/^No unit/])
 })
 
 await t.test('neither a job nor a signalled program applies a change', async (t) => {

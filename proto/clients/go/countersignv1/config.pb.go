@@ -1918,7 +1918,7 @@ type AdoptionRequest struct {
 
 	// At most 100 ids and paths together.
 	ChangeIds []string `protobuf:"bytes,1,rep,name=change_ids,json=changeIds,proto3" json:"change_ids,omitempty"`
-	// Each stands for the change that last wrote it.
+	// Each stands for the change that last wrote it; a prefix for up to 8 that its readers lack, which come first.
 	Paths []string `protobuf:"bytes,2,rep,name=paths,proto3" json:"paths,omitempty"`
 	Local bool     `protobuf:"varint,3,opt,name=local,proto3" json:"local,omitempty"`
 }

@@ -175,6 +175,7 @@ export class SimCluster {
       isInTouch: () => !this.#isElecting(),
       units: {
         units: () => registry.units(),
+        listensSince: () => registry.startedAt,
         isComplete: () => registry.isComplete(clock.wallMs()),
       },
       node: {
