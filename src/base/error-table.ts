@@ -20,7 +20,7 @@ type GrpcStatusName =
 
 export const exitCodes = {
   0: 'done',
-  1: 'a checked file looks wrong, or differs from the cluster',
+  1: 'check, drift, verify-artifact or status --check found something',
   2: 'wrong usage or input',
   3: 'malformed message',
   4: 'refused by the state of the cluster',

@@ -131,8 +131,8 @@ const operating: CommandRows = {
     },
   },
   status: {
-    summary: 'show every node: role, term, lag, state digest',
-    examples: ['status', 'status --json'],
+    summary: 'say whether the cluster is healthy, and show every node',
+    examples: ['status', 'status --check', 'status --json'],
     learnsNodes: 'first',
     load: () => import('./cluster/status.js'),
   },

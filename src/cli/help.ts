@@ -1,5 +1,6 @@
 /** The help that is about no single command: the first screen, the groups of commands, and the topics. */
 import { Help, type Command, type Option } from 'commander'
+import { exitCodes } from '../base/error-table.js'
 import { commandGroups, type CommandGroup, type CommandRows } from './command-table.js'
 import { topicSummaries } from './help-topics.js'
 
@@ -97,33 +98,9 @@ function optionsText(program: Command): string {
   ])
 }
 
-const exitCodes: readonly Item[] = [
-  ['0', 'done'],
-  ['1', 'check, drift or verify-artifact found something'],
-  ['2', 'wrong command line or input file'],
-  ['3', 'malformed message'],
-  ['4', 'refused in the current state of the cluster'],
-  ['5', 'not authenticated, or not allowed'],
-  ['6', 'not found'],
-  ['7', 'limit reached'],
-  ['8', 'not available now; try again'],
-  ['9', 'evidence of damage or a fork'],
-  ['10', 'cannot be verified; evidence is missing'],
-  ['11', 'a log contradicts itself'],
-  ['12', 'a deployment was rejected or withdrawn'],
-  ['13', 'a deployment has expired'],
-  ['14', 'a deployment is stale'],
-  ['15', 'a deployment is not decided yet'],
-  ['16', 'a deployment was revoked'],
-  ['17', '--wait: the change was rolled back'],
-  ['18', '--wait: not all units run it in time'],
-  ['19', 'a later release has superseded this one'],
-  ['70', 'internal error'],
-  ['130', 'cancelled'],
-]
-
 function exitCodesText(): string {
-  return textOf(['Exit codes:', ...itemLines(exitCodes, termWidth(exitCodes))])
+  const items = Object.entries(exitCodes)
+  return textOf(['Exit codes:', ...itemLines(items, termWidth(items))])
 }
 
 /** Lays out the items like the options in the help of a command. */

@@ -82,6 +82,9 @@ for (const role of ['follower', 'leader']) {
       for (const path of ['/', '/healthz', '/status', '/metrics', '/config/sys/nodes/', receipt]) {
         t.equal((await fetch(url + path)).status, 200, path)
       }
+      for (const path of ['/healthz', '/readyz', '/status']) {
+        t.match(await (await fetch(url + path)).text(), /"removed":true|was removed/, path)
+      }
       t.match(await only.status(address), { removed: true, ready: false })
 
       await cluster.govern({ '/prod/limit': 8 })

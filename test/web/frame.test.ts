@@ -9,7 +9,7 @@ const changes = Array.from({ length: 120 }, (_, n): FakeChange => {
 
 await t.test('a node that is missing is named on every view', async (t) => {
   const { page } = await pageHarness(t)
-  const sentence = /^2 of 3 nodes; one more failure stops all changes\. No contact with node-3/
+  const sentence = /^No contact with node-3.*; one more failure stops all changes\./
   const health = page.getByRole('banner').getByRole('link', { name: sentence })
   for (const view of ['changes', 'incidents', 'key', 'verify', 'nowhere']) {
     await page.goto(new URL(`#/${view}`, page.url()).href)

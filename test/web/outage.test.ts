@@ -31,7 +31,7 @@ await t.test('dead nodes get no figures, and without a majority nothing is offer
   await rollBack.waitFor()
   await stage.cluster.node(second.id).kill()
   await page.getByRole('alert').getByText('No majority: 1 of 3 nodes in contact').waitFor()
-  await main.getByText(`${serving.id} reaches no majority`).first().waitFor()
+  await main.getByText('No majority: 1 of 3 nodes').first().waitFor()
   t.equal(await rollBack.count(), 0)
   await picture(page, 'no-majority')
   t.strictSame(await faultsOf(page), [])

@@ -102,13 +102,14 @@ await t.test('a new leader, or none, is shown', async (t) => {
   node.raft = { ...node.raft, role: 'follower', leader: null, peers: [] }
   node.ready = false
   node.connected = false
-  await page.getByText('No leader is known.').waitFor()
+  const alarm = page.locator('.overview-alarms').getByText('No majority')
+  await alarm.waitFor()
   t.match(await row(page, 'node-2'), /unknown\s+no connection/)
-  await page.getByText('1 of 3 nodes; no change can be made here.').waitFor()
+  await page.locator('.connection').getByText('No majority: 1 of 3 nodes in contact').waitFor()
   await picture(page, 'no-leader')
   node.raft = { ...node.raft, leader: 'node-3' }
   node.connected = true
-  await page.getByText('No leader is known.').waitFor({ state: 'detached' })
+  await alarm.waitFor({ state: 'detached' })
   t.match(await row(page, 'node-3'), /leader/)
 })
 

@@ -56,7 +56,6 @@ export function define(command: Command, open: OpenSession): void {
       }
       const distribution = await distributeCa(
         session,
-        cluster,
         `${kept.toString().trimEnd()}\n`,
         ({ certificates }) => certificates.filter(({ kind }) => kind === 'ca').length === 1,
       )

@@ -38,7 +38,6 @@ export function define(command: Command, open: OpenSession): void {
       const fingerprint = made === undefined ? '' : summaryOf(made).fingerprint
       const distribution = await distributeCa(
         session,
-        cluster,
         `${cluster.ca.trimEnd()}\n${certificate}`,
         (answer) => trusts(answer, fingerprint),
       )

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import type { ClusterDirectory, ClusterNode } from '../../client/index.js'
+import type { ClusterNode } from '../../client/index.js'
 import { askEveryNode } from '../nodes/ask-every-node.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -24,11 +24,11 @@ interface CaDistribution {
 
 export async function distributeCa(
   session: Session,
-  { directory }: ClusterDirectory,
   trusted: string,
   /** Returns whether a node has loaded the new CAs, or null if the node cannot report that. */
   isDone: (answer: NodeCertificates) => boolean | null,
 ): Promise<CaDistribution> {
+  const { directory } = session
   const file = path.join(directory, 'ca.pem')
   const nodes = await listedMembers(session)
   const places = await nodeCertificateFiles(directory)

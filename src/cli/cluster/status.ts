@@ -1,22 +1,14 @@
 import type { Command } from 'commander'
-import { features, hasFeature, noiseAcknowledgedPath } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import type { AuditLogStatusView, StatusView } from '../../client/index.js'
-import { plainWords } from '../../client/review/index.js'
+import { compareStates, judgeCluster } from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import { CountersignError } from '../../base/errors.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { failureJson } from '../output.js'
-import {
-  healthText,
-  identityLines,
-  lagText,
-  noLeaderText,
-  promotionText,
-  roleText,
-} from '../present/node-health.js'
-import { badSignalLine, badSignalsOf } from '../incidents/bad-signals.js'
+import { lagText, promotionText, roleText, verdictLines } from '../present/node-health.js'
+import { badSignalsOf } from '../incidents/bad-signals.js'
 import { ratificationText } from '../present/state.js'
 import { rolloutText } from '../present/rollout.js'
 import { openLogWarning } from './open-log.js'
@@ -30,9 +22,13 @@ interface Answer {
   readonly error?: CountersignError
 }
 
+const checkExitCodes = { healthy: 0, degraded: 1, unavailable: 8 } as const
+
 export function define(command: Command, open: OpenSession): void {
-  command.action(async () => {
-    const { output, client: connect, environment, eachNodeMs, clusterIfThere } = open()
+  command.option('--check', 'exit with 1 if the cluster is degraded, and 8 if it is unavailable')
+  command.action(async ({ check }: { readonly check?: true }) => {
+    const session = open()
+    const { output, client: connect, environment, eachNodeMs, clusterIfThere } = session
     const client = await connect()
     output.progress('asking every node ...')
     const answers = await Promise.all(
@@ -44,40 +40,42 @@ export function define(command: Command, open: OpenSession): void {
         }
       }),
     )
-    const reached = answers.filter((answer) => answer.status !== undefined)
+    const known = answers.flatMap(({ status }) => status ?? [])
     const failed = answers.find(({ error }) => error !== undefined && error.code !== 'UNREACHABLE')
-    if (reached.length === 0 && failed?.error !== undefined) throw failed.error
-    if (reached.length === 0) {
+    if (known.length === 0 && failed?.error !== undefined) throw failed.error
+    if (known.length === 0) {
       throw new CountersignError(
         'UNREACHABLE',
         `None of the ${answers.length} nodes answers: ${client.addresses.join(', ')}.`,
         { details: { next: startNodes } },
       )
     }
-    const names = new Map((await clusterIfThere())?.nodes.map(({ client, id }) => [client, id]))
-    const addresses = reached.map(({ address }) => address)
-    const badSignals = await badSignalsOf(client, addresses, eachNodeMs)
-    const raise = findLevelGains(
-      Math.max(...reached.map(({ status }) => status?.featureLevel ?? 0)),
-    )
     const { nodes = [] } = (await clusterIfThere()) ?? {}
+    const names = new Map(nodes.map(({ client, id }) => [client, id]))
+    const addresses = answers.filter(({ status }) => status).map(({ address }) => address)
+    const badSignals = await badSignalsOf(client, addresses, eachNodeMs)
+    const raise = findLevelGains(Math.max(...known.map(({ featureLevel }) => featureLevel)))
     const answering = nodes.filter((node) => addresses.includes(node.client))
     const warning = await openLogWarning(client, answering, eachNodeMs)
     if (warning !== null) output.warn(escapeLine(warning))
+    const verdict = judgeCluster(answers.map(({ status }) => status ?? null))
+    if (check) session.exitCode = checkExitCodes[verdict.state]
     output.result(
       {
+        verdict,
         nodes: answers.map(({ address, status, error }) => ({
           address,
           ...(status !== undefined && { status: plainJson(status) }),
           ...(error !== undefined && { error: failureJson(error) }),
         })),
-        agreement: agreement(reached.flatMap(({ status }) => status ?? [])),
+        agreement: compareStates(known),
         ...(badSignals.length > 0 && { badSignals }),
         ...(raise && { raise }),
       },
       () => [
+        ...verdictLines(verdict, output.style),
+        '',
         ...humanLines(answers, names, output.style, environment.wallMs()),
-        ...badSignals.map((bad) => output.style.red(badSignalLine(bad, environment.wallMs()))),
         ...(raise ? levelGainLines(raise) : []),
       ],
     )
@@ -134,7 +132,8 @@ function humanLines(
       `changes: ${counts.length === 0 ? 'none' : counts.map(([state, count]) => `${count} ${escapeLine(state)}`).join(', ')}; refused attempts: ${first.refusals}`,
     )
     if (first.auditLog !== null) lines.push(auditLogLine(first.auditLog))
-    lines.push(...noiseLines(first, style))
+    const acknowledged = first.noiseAcknowledged ? ', all acknowledged' : ''
+    if (first.noise > 0) lines.push(`ignored entries in the log: ${first.noise}${acknowledged}`)
   }
   for (const { changeId, title, ...review } of first?.unratified ?? []) {
     const name = `emergency ${shortId(changeId)} "${escapeLine(title)}"`
@@ -144,41 +143,10 @@ function humanLines(
     const name = `change ${shortId(changeId)} "${escapeLine(title)}"`
     lines.push(`${name} ${rolloutText(rollout, { style, nowMs })}`)
   }
-  for (const health of (leader ?? first)?.health ?? []) {
-    const text = healthText(health, { leads: health.nodeId === leader?.nodeId, nowMs })
-    if (text !== null) lines.push(style.yellow(text))
-  }
-  for (const id of first?.isolated ?? []) {
-    const next = 'See `countersign autopilot show`.'
-    lines.push(style.yellow(`${escapeLine(id)} is isolated and serves no clients. ${next}`))
-  }
-  lines.push(...misplacedLines(known).map((line) => style.yellow(line)))
-  for (const problem of certificateProblems(answers)) lines.push(style.yellow(escapeLine(problem)))
-  for (const line of identityLines(known)) lines.push(style.red(line))
-  const heldBack = leader?.timeHeldBack ?? null
-  if (heldBack !== null)
-    lines.push(style.yellow(`log time has stopped: ${escapeLine(plainWords(heldBack))}`))
-  const clockProblem = (leader ?? first)?.clockProblem ?? null
-  if (clockProblem !== null) lines.push(style.yellow(escapeLine(clockProblem)))
   for (const peer of leader?.peers ?? []) {
     const lacks = promotionText(peer)
     if (lacks !== null)
       lines.push(style.yellow(`${escapeLine(peer.nodeId)} is not a voter yet: ${lacks}`))
-  }
-  if (leader === undefined) {
-    lines.push(style.yellow(noLeaderText(answers.map(({ status }) => status ?? null))))
-  }
-  const differing = new Set(known.flatMap(({ auditLog }) => auditLog?.differing ?? []))
-  for (const id of differing) {
-    const what = `${escapeLine(id)} has a different audit log from the other nodes (DIVERGED)`
-    lines.push(
-      style.red(what),
-      '  Either it was altered, or the others run on older copies of their disks.',
-      '  Delete nothing. See docs/runbook.md#a-node-has-diverged',
-    )
-  }
-  if (agreement(known) === 'differs') {
-    lines.push(style.red('nodes at the same index have DIFFERENT states: stop and investigate'))
   }
   return lines
 }
@@ -200,46 +168,6 @@ function unlistedLines(
   ]
 }
 
-function noiseLines(status: StatusView, style: Style): readonly string[] {
-  const { noise, lastNoiseIndex, noiseAcknowledged, featureLevel } = status
-  if (noise === 0) return []
-  if (noiseAcknowledged) return [`ignored entries in the log: ${noise}, all acknowledged`]
-  const set = `${noiseAcknowledgedPath}=${lastNoiseIndex}`
-  return [
-    style.red(`forged entries in the log: ${noise}. A leader may have been tampered with.`),
-    '  They had no effect. See docs/runbook.md#forged-entries-in-the-log',
-    !hasFeature(featureLevel, 'safeguards')
-      ? `  To acknowledge them, first raise the cluster to feature level ${features.safeguards}.`
-      : `  Once you know why: countersign propose --set ${set} --title WHY`,
-  ]
-}
-
-/** Reports moved nodes. Such a node knows only its old address, but the peers that it dials see the new one. */
-function misplacedLines(known: readonly StatusView[]): readonly string[] {
-  const all = known.flatMap(({ misplaced }) => misplaced)
-  const ids = [...new Set(all.map(({ nodeId }) => nodeId))]
-  return ids.flatMap((id) => {
-    const found = all.filter(({ nodeId }) => nodeId === id)
-    const one = found.find(({ from }) => from !== null) ?? found[0]
-    if (one === undefined) return []
-    const to = one.from === null ? 'HOST' : escapeLine(one.from)
-    const next = `countersign node move ${escapeLine(id)} --to ${to}`
-    return [
-      `${escapeLine(id)} is not reachable at ${escapeLine(one.address)}. If it has moved: ${next}`,
-    ]
-  })
-}
-
-/** Lists each problem once. A node's report about its own certificate overrides what its peers have seen. */
-function certificateProblems(answers: readonly Answer[]): readonly string[] {
-  const known = answers.flatMap(({ status }) => status ?? [])
-  const speaking = new Set(known.map(({ nodeId }) => nodeId))
-  const found = known.flatMap(({ nodeId, certificates }) =>
-    certificates.filter(({ name }) => name === nodeId || !speaking.has(name)),
-  )
-  return [...new Set(found.flatMap(({ problem }) => problem ?? []))]
-}
-
 function auditLogLine({ size, certifiedSize, certifiedAgeMs }: AuditLogStatusView): string {
   const certified =
     certifiedSize === 0
@@ -253,14 +181,4 @@ function memberText(newest: StatusView | undefined, id: string): string {
   const role = newest?.members.find(({ nodeId }) => nodeId === id)?.role ?? 'none'
   const rounds = newest?.peers.find(({ nodeId }) => nodeId === id)?.catchUpRounds ?? 0
   return rounds === 0 || role !== 'learner' ? role : `learner, round ${rounds}`
-}
-
-/** Nodes at an equal applied index must hold an equal state. */
-function agreement(known: readonly StatusView[]): 'agrees' | 'differs' | 'not comparable' {
-  const byIndex = new Map<number, Set<string>>()
-  for (const { appliedIndex, stateDigest } of known) {
-    byIndex.set(appliedIndex, (byIndex.get(appliedIndex) ?? new Set()).add(stateDigest))
-  }
-  if ([...byIndex.values()].some((digests) => digests.size > 1)) return 'differs'
-  return known.length > 1 && byIndex.size < known.length ? 'agrees' : 'not comparable'
 }

@@ -1,7 +1,5 @@
-/** The signals that are bad now, for `countersign status`. Each node has its own samples, so all are asked. */
-import { distanceText } from '../../base/time-text.js'
+/** The signals that are bad now, for `countersign status --json`. Each node has its own samples, so all are asked. */
 import type { CountersignClient } from '../../client/index.js'
-import { escapeLine } from '../terminal-text.js'
 
 interface BadSignal {
   readonly name: string
@@ -31,10 +29,4 @@ export async function badSignalsOf(
     }
   }
   return [...found.values()]
-}
-
-export function badSignalLine({ name, why, since, nodes }: BadSignal, nowMs: number): string {
-  return escapeLine(
-    `signal ${name} went bad ${distanceText(since, nowMs)}, seen by ${nodes.join(', ')} (${why}). See \`countersign signal show ${name}\`.`,
-  )
 }

@@ -15,13 +15,11 @@ export function define(command: Command, open: OpenSession): void {
     const statuses = await askEveryNode(client, eachNodeMs)
     const statusById = new Map(statuses.map((status) => [status.nodeId, status]))
     const rows = nodes.map((node) => ({ node, status: statusById.get(node.id) }))
-    const peers = [...statusById.values()].find(({ role }) => role === 'leader')?.peers ?? []
+    const peers = statuses.find(({ role }) => role === 'leader')?.peers ?? []
     const lacks = new Map(peers.map((peer) => [peer.nodeId, promotionText(peer)]))
     const members = new Set(nodes.map(({ id }) => id))
     // Removed nodes that are still running. The operator should stop them.
-    const left = [...statusById.values()].filter(
-      ({ nodeId, removed }) => removed && !members.has(nodeId),
-    )
+    const left = statuses.filter(({ nodeId, removed }) => removed && !members.has(nodeId))
     output.result(
       {
         nodes: rows.map(({ node, status }) => ({

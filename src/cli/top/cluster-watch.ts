@@ -6,6 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { openStates } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, StatusView } from '../../client/index.js'
+import { judgeCluster } from '../../client/review/index.js'
 import type { ChangeListed, ChangeView, IncidentSummary } from '../../queries/index.js'
 
 /** More would not fit on a screen. */
@@ -169,11 +170,7 @@ export interface ClusterSnapshot {
 
 export function newestStatus({ nodes }: Pick<ClusterSnapshot, 'nodes'>): StatusView | undefined {
   const known = nodes.flatMap(({ status }) => status ?? [])
-  return known.reduce<StatusView | undefined>(
-    (newest, each) =>
-      newest === undefined || each.appliedIndex > newest.appliedIndex ? each : newest,
-    undefined,
-  )
+  return known.sort((a, b) => b.appliedIndex - a.appliedIndex)[0]
 }
 
 /** If several nodes claim to be leader, the highest term wins. */
@@ -205,6 +202,7 @@ export function snapshotJson(snapshot: ClusterSnapshot): object {
   const lag = new Map(leader?.peers.map((peer) => [peer.nodeId, peer]))
   const health = new Map((leader ?? newest)?.health.map((each) => [each.nodeId, each.symptoms]))
   return {
+    verdict: judgeCluster(nodes.map(({ status }) => status)),
     leader: leader?.nodeId ?? null,
     entriesPerSecond: perSecond?.entries ?? null,
     changesPerSecond: perSecond?.changes ?? null,

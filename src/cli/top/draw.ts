@@ -3,11 +3,11 @@ import { shortId } from '../../base/short-id.js'
 import { cut, table } from '../columns.js'
 import { escapeLine, escapeSentence, type Style } from '../terminal-text.js'
 import { incidentStateText } from '../incidents/incident-report.js'
-import { lagText, noLeaderText, roleText } from '../present/node-health.js'
+import { lagText, roleText, verdictLines } from '../present/node-health.js'
 import { ratificationText, stateText } from '../present/state.js'
 import { rolloutText } from '../present/rollout.js'
 import { distanceText, timeText } from '../../base/time-text.js'
-import { tookText } from '../../client/review/index.js'
+import { judgeCluster, tookText } from '../../client/review/index.js'
 import {
   leaderStatus,
   newestStatus,
@@ -101,13 +101,12 @@ function headLines(snapshot: ClusterSnapshot, { style, nowMs }: Viewport): strin
       : `leader ${escapeLine(leader.nodeId)}, term ${leader.term}`
   return [
     newest === undefined
-      ? style.red('no node answers')
+      ? led
       : `${style.bold(escapeLine(newest.clusterName))}: ${led}, feature level ${newest.featureLevel}`,
     `${timeText(nowMs).slice(11)}   entries/s ${rate(perSecond?.entries)}   new changes/s ${rate(perSecond?.changes)}` +
       (problem === null ? '' : `   ${style.yellow(`changes are out of date (${problem})`)}`),
-    ...(leader === undefined && newest !== undefined
-      ? [style.red(noLeaderText(snapshot.nodes.map(({ status }) => status)))]
-      : []),
+    // The nodes must stay on the screen, so `status` has the further reasons.
+    ...verdictLines(judgeCluster(snapshot.nodes.map(({ status }) => status)), style).slice(0, 2),
   ]
 }
 

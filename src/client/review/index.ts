@@ -47,7 +47,8 @@ export {
   waitsForText,
   type Liveness,
 } from './adoption-texts.js'
-export { isProgressKnown, noMajorityText, roleWord } from './node-texts.js'
+export { compareStates, judgeCluster, type ClusterVerdict } from './cluster-verdict.js'
+export { isProgressKnown, roleWord, silentAfterMs } from './node-texts.js'
 export {
   measuredText,
   recoveredText,

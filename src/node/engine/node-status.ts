@@ -33,7 +33,6 @@ export function nodeStatus(parts: NodeStatusParts): NodeStatus {
   const { identity, raft, machine, peers, ticks } = options
   const { membership, submissions, oldestTick } = engine
   const raftStatus = raft.status()
-  const isolated = machine.reads.isolated()
   const tickMs = oldestTick.ms()
   const links = peers.links()
   const stallMs = ticks.electionTicksMax * ticks.tickMs
@@ -43,7 +42,7 @@ export function nodeStatus(parts: NodeStatusParts): NodeStatus {
     version: options.version,
     startedAt: parts.startedAt,
     ready: isReady(parts),
-    isolated,
+    isolated: machine.reads.isolated(),
     clientAddress: options.clientAddress,
     leaderClientAddress: engine.hint.addressOf(raftStatus.leader),
     // Raft counts ReadIndex rounds, and many reads share one round.

@@ -2,7 +2,6 @@
  * Applies the membership in the replicated state (`/sys/nodes/`). The leader changes the Raft configuration to match
  * it, and every node connects to the members it names.
  */
-import type { Logger } from 'pino'
 import type {
   Configuration,
   ConfigurationInForce,
@@ -29,7 +28,6 @@ interface GovernedMembershipParts {
 
 export class GovernedMembership {
   readonly #options: ClusterNodeOptions
-  readonly #log: Logger
   readonly #members: Members
   readonly #driver: MembershipDriver
   readonly #misplaced: Misplaced
@@ -42,7 +40,6 @@ export class GovernedMembership {
   constructor({ options, removal, mayAsk, push }: GovernedMembershipParts) {
     const { machine, raft, log, identity } = options
     this.#options = options
-    this.#log = log
     this.#removal = removal
     this.#leaderlessSinceMs = options.clock.monotonicMs()
     this.#members = new Members({
@@ -101,7 +98,7 @@ export class GovernedMembership {
   }
 
   configurationChanged({ configuration, index }: ConfigurationInForce): void {
-    this.#log.info({ ...configuration, index }, 'membership configuration is active')
+    this.#options.log.info({ ...configuration, index }, 'membership configuration is active')
     this.applied()
   }
 

@@ -8,10 +8,10 @@ import { CountersignError } from '../../base/errors.js'
 import type { ConfigReads, ResponsePort, SignalsPort } from '../../node/ports/index.js'
 import type { MachineEvent } from '../../state-machine/index.js'
 import type { NodeReads } from '../access/index.js'
-import { readForAll, readInTurns } from '../reading/index.js'
+import { readForAll, readInTurns, type ViewClock } from '../reading/index.js'
 import { changeRows, changesView } from './changes-view.js'
 import { changesInEventMax, liveListenersMax, liveStuckAfterMs } from './limits.js'
-import { statusView, type ViewClock } from './status-view.js'
+import { statusView } from './status-view.js'
 
 /** Each field is one line of JSON. */
 export interface LiveEvents {

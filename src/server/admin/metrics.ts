@@ -13,8 +13,7 @@ import {
   type Sample,
   type Scrape,
 } from './metric-catalogue.js'
-import type { Watching } from './status-view.js'
-import { readForAll, readPaced } from '../reading/index.js'
+import { readForAll, readPaced, type Watching } from '../reading/index.js'
 import type { NodeReports } from '../reports/index.js'
 import { collectProcessMetrics } from './process-metrics.js'
 

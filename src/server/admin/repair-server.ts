@@ -28,7 +28,10 @@ export async function startRepairStatus(options: RepairStatusOptions): Promise<S
     done()
   })
   server.get('/healthz', () => ({ status: 'ok' }))
+  const text = `${nodeId} is repairing its log.`
+  const reasons = [{ kind: 'repairing', text, detail: 'Keep the other nodes running.' }]
   server.get('/status', () => ({
+    verdict: { state: 'unavailable', summary: text, reasons },
     node: { id: nodeId, ready: false },
     state: 'repairing',
     ...facts(),

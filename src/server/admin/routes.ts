@@ -9,7 +9,7 @@ import type {
 } from '../../node/ports/index.js'
 import type { NodeReads } from '../access/index.js'
 import { answerError, readFor, securityHeaders, withQuery, type RouteRow } from '../http/index.js'
-import { incidentsPage, readInTurns } from '../reading/index.js'
+import { incidentsPage, readInTurns, type ViewClock } from '../reading/index.js'
 import { changeFilters, statesIn } from './change-filters.js'
 import { changesView, type ChangesView } from './changes-view.js'
 import { addExportRoute } from './export-route.js'
@@ -19,7 +19,7 @@ import { joinRoutes } from './join-routes.js'
 import type { LiveStreams } from './live-streams.js'
 import type { Metrics } from './metrics.js'
 import type { ReaderOf } from './page-reader.js'
-import { statusView, type ViewClock } from './status-view.js'
+import { statusView, type StatusView } from './status-view.js'
 import { timelineRoutes } from './timeline-routes.js'
 
 const prefix = '/tlog/'
@@ -199,17 +199,11 @@ interface ChangesQuery {
 export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
   const { node, readerOf, signals, response, metrics, live, clock } = parts
 
-  server.get('/healthz', () => ({ status: 'ok' }))
+  server.get('/healthz', () => ({ status: 'ok', ...(node.status().removed && { removed: true }) }))
   server.get('/readyz', (_request, reply) => {
     const status = node.status()
     if (status.ready) return { ready: true, role: status.raft.role }
-    const why = status.isolated.includes(status.nodeId)
-      ? 'it is isolated'
-      : status.raft.leader === null
-        ? 'no leader is known'
-        : 'it is still catching up'
-    const message = `The node is not ready: ${why}.`
-    return answerError(reply, new CountersignError('NODE_STARTING', message))
+    return answerError(reply, explainNotReady(statusView(status, clock())))
   })
   server.get('/status', () => statusView(node.status(), clock(), { signals, response }))
   server.get<{ Querystring: ChangesQuery }>('/changes', withQuery(changesQuery), (request, reply) =>
@@ -252,6 +246,15 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
     reply.hijack()
     stream.add(reply.raw, securityHeaders)
   })
+}
+
+function explainNotReady({ node, verdict }: StatusView): CountersignError {
+  const outage = verdict.state === 'unavailable' ? verdict.reasons[0] : undefined
+  const own = node.isolated ? 'It is isolated.' : 'It is still catching up.'
+  const message = `The node is not ready. ${outage ? `${outage.text} ${outage.detail}` : own}`
+  if (node.removed || node.isolated) return new CountersignError('NODE_ISOLATED', message)
+  const isStarting = outage === undefined || outage.kind === 'joining'
+  return new CountersignError(isStarting ? 'NODE_STARTING' : 'NO_QUORUM', message)
 }
 
 function addIncidentRoutes(

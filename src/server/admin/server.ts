@@ -43,7 +43,7 @@ import { createMetrics } from './metrics.js'
 import { auditLogGuard, pageReaders } from './page-reader.js'
 import { addPageRoutes } from './page-routes.js'
 import { addRoutes, routes } from './routes.js'
-import type { ViewClock } from './status-view.js'
+import type { ViewClock } from '../reading/index.js'
 import { addTimelineRoutes } from './timeline-routes.js'
 import { addValueRoutes } from './value-routes.js'
 

@@ -1,22 +1,26 @@
 /** The response of `GET /status`: this node's own view as JSON. Its shape is documented and stable. */
 import { commit } from '../../base/version.js'
+import { judgeCluster, type ClusterVerdict } from '../../client/review/index.js'
 import type {
-  AuditLogFacts,
-  LogFacts,
   MemberFacts,
   NodeStatus,
   ProposalsRefused,
   ResponseFacts,
-  ResponsePort,
   SignalFacts,
-  SignalsPort,
-  SnapshotFacts,
-  WitnessFacts,
 } from '../../node/ports/index.js'
+import { reportStatus, shownHealth, type ViewClock, type Watching } from '../reading/index.js'
 
 type CatchUpStatus = NonNullable<NodeStatus['raft']['peers'][number]['catchUp']>
 
-export interface StatusView {
+/** These fields are passed on as they are, and explained where the node defines them. */
+type PassedOn = Pick<NodeStatus, 'snapshot' | 'log' | 'audit' | 'witnesses' | 'watchers'> &
+  Pick<NodeStatus, 'health' | 'measuredLinks' | 'handovers' | 'diskStalled' | 'timeHeldBack'> &
+  Pick<NodeStatus, 'misplaced' | 'setBack' | 'copies' | 'certificates' | 'configuration'> &
+  Pick<NodeStatus['machine'], 'stateDigest' | 'unratified' | 'rollouts' | 'refusals'> &
+  Pick<NodeStatus['machine'], 'noise' | 'lastNoiseIndex' | 'noiseAcknowledged'>
+
+export interface StatusView extends PassedOn {
+  readonly verdict: ClusterVerdict
   readonly node: {
     readonly id: string
     readonly incarnation: string
@@ -43,8 +47,6 @@ export interface StatusView {
     readonly configurationIndex: number
     readonly configurationCommitted: boolean
   }
-  /** Members that have moved away from the address in their node document. */
-  readonly misplaced: NodeStatus['misplaced']
   readonly role: string
   readonly term: number
   /** Null while no leader is known. */
@@ -57,52 +59,19 @@ export interface StatusView {
     /** The first index that is still in the log. */
     readonly first: number
   }
-  readonly snapshot: SnapshotFacts
-  readonly log: LogFacts
-  /** Null below the feature level that introduces the audit log. */
-  readonly audit: AuditLogFacts | null
-  readonly witnesses: readonly WitnessFacts[]
   /** The signals that this node collects, ordered by name. */
   readonly signals: readonly SignalFacts[]
+  readonly badSignals: ReturnType<typeof reportStatus>['badSignals']
   /** The state of automatic incident response. Null if this node runs no anomaly detector. */
   readonly response: ResponseFacts | null
-  /** The health of the members, as this node sees it. */
-  readonly health: NodeStatus['health']
-  /** The latest measurements of the links between all members, as each end reported them. */
-  readonly measuredLinks: NodeStatus['measuredLinks']
   /** The offset of each node's clock from the majority's clock, or from this node's while no majority agrees. */
   readonly clocks: NodeStatus['clocks']['clocks']
   /** Says which clock is wrong and how to fix it. Null if no clock is known to be wrong. */
   readonly clockProblem: string | null
-  /** Members that run on an older copy of their disk, until they are replaced. */
-  readonly setBack: NodeStatus['setBack']
-  /** Node identities that two processes have used in the last few minutes. */
-  readonly copies: NodeStatus['copies']
-  /** How often this node, as an unhealthy leader, has asked another node to take over since it started. */
-  readonly handovers: number
-  /** True while a log write has been pending for longer than an election timeout. */
-  readonly diskStalled: boolean
-  /** Why this leader does not advance log time. Null while log time advances. */
-  readonly timeHeldBack: string | null
-  /** The certificates of this node, of the CA, and of the peers that this node has seen. */
-  readonly certificates: NodeStatus['certificates']
-  /** Equal on every node at an equal applied index. */
-  readonly stateDigest: string
   /** Log time (the cluster's clock, as recorded in the Raft log), in milliseconds since the Unix epoch. */
   readonly logTimeMs: number
   readonly peers: readonly PeerView[]
   readonly changes: { readonly open: number; readonly byState: Readonly<Record<string, number>> }
-  /** Emergency changes that need ratification, the most urgent first. */
-  readonly unratified: NodeStatus['machine']['unratified']
-  /** Staged rollouts in progress, the oldest first. */
-  readonly rollouts: NodeStatus['machine']['rollouts']
-  readonly refusals: number
-  readonly noise: number
-  /** Index of the last forged log entry. To acknowledge it, write it to `/sys/cluster/noiseAcknowledged`. */
-  readonly lastNoiseIndex: number
-  /** True if the log contains forged entries and people have acknowledged all of them. */
-  readonly noiseAcknowledged: boolean
-  readonly watchers: number
   readonly raft: {
     readonly votedFor: string | null
     readonly transferTarget: string | null
@@ -118,8 +87,6 @@ export interface StatusView {
     }
     readonly counters: Readonly<Record<string, number>>
   }
-  /** The effective configuration, without secrets. */
-  readonly configuration: Readonly<Record<string, unknown>>
 }
 
 export interface PeerView {
@@ -148,24 +115,15 @@ export interface PeerView {
   } | null
 }
 
-export interface ViewClock {
-  readonly nowMs: number
-  readonly tickMs: number
-}
-
-/** The node's signal collection and incident response, where it has them. */
-export interface Watching {
-  readonly signals?: Pick<SignalsPort, 'list'> | undefined
-  readonly response?: ResponsePort | undefined
-}
-
 export function statusView(
   status: NodeStatus,
   clock: ViewClock,
   { signals, response }: Watching = {},
 ): StatusView {
   const { raft, machine } = status
+  const reported = reportStatus(status, clock, { signals, response })
   return {
+    verdict: judgeCluster([reported]),
     node: {
       id: status.nodeId,
       incarnation: status.incarnation,
@@ -205,8 +163,9 @@ export function statusView(
     audit: status.audit,
     witnesses: status.witnesses,
     signals: signals?.list() ?? [],
+    badSignals: reported.badSignals,
     response: response?.facts() ?? null,
-    health: status.health,
+    health: shownHealth(status),
     measuredLinks: status.measuredLinks,
     clocks: status.clocks.clocks,
     clockProblem: status.clocks.problem,
@@ -218,7 +177,7 @@ export function statusView(
     certificates: status.certificates,
     stateDigest: machine.stateDigest,
     logTimeMs: machine.logTime,
-    peers: status.links.map((link) => peerView(status, link.id, clock)),
+    peers: status.links.map((link) => peerView(status, link, clock)),
     changes: { open: openChanges(machine.changesByState), byState: machine.changesByState },
     unratified: machine.unratified,
     rollouts: machine.rollouts,
@@ -244,16 +203,19 @@ export function statusView(
   }
 }
 
-function peerView(status: NodeStatus, id: string, clock: ViewClock): PeerView {
-  const link = status.links.find((candidate) => candidate.id === id)
-  const progress = status.raft.peers.find((peer) => peer.id === id)
+function peerView(
+  status: NodeStatus,
+  link: NodeStatus['links'][number],
+  clock: ViewClock,
+): PeerView {
+  const progress = status.raft.peers.find((peer) => peer.id === link.id)
   return {
-    id,
-    address: link?.address ?? '',
-    connected: link?.connected ?? false,
-    clientAddress: link?.hello?.clientAddress ?? null,
-    pageUrl: link?.hello?.pageUrl ?? null,
-    lastError: link?.lastError ?? null,
+    id: link.id,
+    address: link.address,
+    connected: link.connected,
+    clientAddress: link.hello?.clientAddress ?? null,
+    pageUrl: link.hello?.pageUrl ?? null,
+    lastError: link.lastError,
     replication:
       progress === undefined
         ? null

@@ -6,7 +6,7 @@ import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads, NodeFailure, SignalFacts, SignalsPort } from '../../node/ports/index.js'
 import type { FreezeSpan, Period, TimelineEvents } from '../../queries/index.js'
 import { isAdmitted, readFor, withQuery, type RouteRow } from '../http/index.js'
-import { readInTurns } from '../reading/index.js'
+import { readInTurns, type ViewClock } from '../reading/index.js'
 import { changeRows } from './changes-view.js'
 import {
   freezeNoticeMs,
@@ -16,7 +16,6 @@ import {
   timelineSeriesMax,
 } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
-import type { ViewClock } from './status-view.js'
 
 export const timelineRoutes: readonly RouteRow[] = [
   {

@@ -137,7 +137,7 @@ export function startApi(options: ApiOptions): Promise<Api> {
       ),
     )
     addService(clusterMethods, (reader) =>
-      clusterService({ ...context, tickMs }, nodeFor(node, reader)),
+      clusterService({ ...context, tickMs, signals, response }, nodeFor(node, reader)),
     )
     addService(incidentsMethods, (reader) => incidentsService(context, nodeFor(node, reader)))
     if (options.invitations !== undefined) {

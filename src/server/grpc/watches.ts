@@ -116,8 +116,7 @@ export class Watches {
    */
   async #tick(): Promise<void> {
     if (this.#open.size === 0) return
-    const isReady = this.#isReady()
-    const error = isReady ? null : notReady()
+    const error = this.#isReady() ? null : notReady()
     for (const stream of [...this.#open]) {
       stream.tick(error)
       if (turns.isSpent()) await turns.next()

@@ -4,3 +4,4 @@ export { changesPage, entriesPage, incidentsPage, rowsOf, valueAt } from './list
 export type { Ranked } from './urgency.js'
 export { rankWaiting, type WaitingReader } from './waiting.js'
 export { readForAll, readInTurns, readPaced, readWhenDue, type Caller } from './read-in-turns.js'
+export { reportStatus, shownHealth, type ViewClock, type Watching } from './status.js'

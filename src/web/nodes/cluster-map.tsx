@@ -7,7 +7,8 @@ import { Table } from '../parts/table.js'
 import { duration } from '../parts/time.js'
 import { linkTo } from '../routes.js'
 import type { StatusView } from '../store.js'
-import { linksOf, silentAfterMs, type Member, type NodeLink } from './members.js'
+import { silentAfterMs } from '../../client/review/index.js'
+import { linksOf, type Member, type NodeLink } from './members.js'
 
 const width = 360
 /** Space under the lowest node, for its name. */

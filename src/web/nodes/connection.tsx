@@ -1,8 +1,7 @@
 import { Badge } from '../parts/badge.js'
 import { Time } from '../parts/time.js'
 import { linkTo } from '../routes.js'
-import { useLive } from '../store.js'
-import { healthOf } from './health.js'
+import { useLive, type StatusView } from '../store.js'
 import { lostMajorityText } from './majority.js'
 import { pageOf } from './other-pages.js'
 
@@ -10,8 +9,8 @@ export function HealthLine() {
   const connection = useLive((live) => live.connection)
   const node = useLive(({ nodeState }) => nodeState?.status.node.id) ?? 'This node'
   // Select strings, because the status is a new object every second.
-  const tone = useLive(({ nodeState }) => nodeState && healthOf(nodeState.status).tone)
-  const sentence = useLive(({ nodeState }) => nodeState && healthOf(nodeState.status).sentence)
+  const tone = useLive(({ nodeState }) => nodeState && toneOf(nodeState.status))
+  const sentence = useLive(({ nodeState }) => nodeState?.status.verdict.summary)
   const isTroubled = useLive(({ trouble }) => trouble !== null)
   return (
     <p class="connection" role="status" data-connection={connection}>
@@ -25,6 +24,11 @@ export function HealthLine() {
       )}
     </p>
   )
+}
+
+function toneOf({ verdict, badSignals }: StatusView): 'good' | 'warn' | 'bad' {
+  if (verdict.state === 'healthy') return 'good'
+  return verdict.state === 'unavailable' || badSignals.length > 0 ? 'bad' : 'warn'
 }
 
 /** A prominent warning that the data on the page may be out of date, because this node or the majority is gone. */

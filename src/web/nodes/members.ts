@@ -1,5 +1,5 @@
 /** One row per node: from its own report if it answers, else from what this node sees of it. */
-import { isProgressKnown, roleWord } from '../../client/review/index.js'
+import { isProgressKnown, roleWord, silentAfterMs } from '../../client/review/index.js'
 import type { OtherNode, StatusView } from '../store.js'
 
 export interface Member {
@@ -108,9 +108,6 @@ export interface NodeLink {
   /** How long one end has received nothing, or null while messages flow both ways. */
   readonly silentMs: number | null
 }
-
-/** Nodes exchange a message every second, and two missed ones are no cause for alarm. */
-export const silentAfterMs = 3000
 
 /** Returns one link for each measured pair of nodes, with its ends sorted by id. */
 export function linksOf(measured: StatusView['measuredLinks']): readonly NodeLink[] {

@@ -4,7 +4,6 @@ import { useMemo, useRef, useState } from 'preact/hooks'
 import type { TimelineAnswer } from '../../server/admin/index.js'
 import { useAnswer, type Answer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
-import { badSignalsIn } from '../nodes/health.js'
 import { Answered } from '../parts/answered.js'
 import { Panel } from '../parts/layout.js'
 import { Time, useBeat } from '../parts/time.js'
@@ -60,7 +59,7 @@ function useTimeline({ range, signal }: Choice): {
   const beat = useBeat(isRecent ? 5000 : 30_000)
   const news = useLive(({ nodeState }) => {
     if (nodeState === null) return ''
-    const bad = badSignalsIn(nodeState.status).map(({ name }) => name)
+    const bad = nodeState.status.badSignals.map(({ name }) => name)
     return [nodeState.status.changes.byState['ROLLED_BACK'], ...bad].join()
   })
   const version = [beat, news, useSigner()?.keyId].join()

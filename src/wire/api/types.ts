@@ -66,6 +66,11 @@ export interface StatusView {
   readonly configurationCommitted: boolean
   /** True if this node was removed from the cluster. */
   readonly removed: boolean
+  /** Members that this node has no contact with; empty from older builds. */
+  readonly away: readonly string[]
+  readonly diskStalled: boolean
+  /** `state` completes a sentence that begins with the name. */
+  readonly badSignals: readonly Readonly<{ name: string; state: string; since: number }>[]
   /** Isolated members vote and store entries, but do not lead or serve clients. */
   readonly isolated: readonly string[]
   /** Members that run on an older copy of their disk, until they are replaced. */

@@ -12,6 +12,7 @@ await run(['init', '--example'], { workingDirectory })
 const lone = await loneMachine(path.join(workingDirectory, '.countersign'))
 const addresses = [1, 2, 3].map((number) => `127.0.41.${number}:7200`)
 
+let options: readonly string[] = []
 let joined: readonly string[] = []
 let featureLevel: number = featureLevelMax
 
@@ -27,10 +28,12 @@ function statusWith(...roles: readonly StatusView['role'][]) {
       ...lone.machine.status(),
       ...{ nodeId, role, term: 2, ready: true, clusterName: 'example', auditLog: null },
       ...{ featureLevel, members, peers: [], misplaced: [], certificates: [] },
+      ...{ leaderId: roles.includes('leader') ? 'node-1' : null, away: [], isolated: [] },
+      ...{ health: [], badSignals: [], timeHeldBack: null, clockProblem: null },
       ...{ setBack: [], copies: [], voters: ['node-1', 'node-2', 'node-3'] },
     } as unknown as StatusView)
   }
-  return run(['status'], {
+  return run(['status', ...options], {
     workingDirectory,
     client: { ...lone, addresses, status },
     isTerminal: true,
@@ -46,15 +49,26 @@ await t.test('the nodes stay in a table', async (t) => {
   ] as const
   for (const roles of cases) {
     const { stdout, stderr } = await statusWith(...roles)
-    t.match(stdout, /^NODE +ADDRESS .* STATE\n(?:\S+ +127\.0\.41\.\d:7200 .*\n){3}\n/, stderr)
+    t.match(stdout, /\n\nNODE +ADDRESS .* STATE\n(?:\S+ +127\.0\.41\.\d:7200 .*\n){3}\n/, stderr)
   }
 })
 
 await t.test('a lost majority is told apart from an election, in plain words', async (t) => {
   const alone = (await statusWith('preCandidate')).stdout
   t.match(alone, /node-1 +\S+ +electing/)
-  t.match(alone, 'No majority: 1 of 3 nodes in contact, 2 needed. Bring back node-2 or node-3.')
-  t.match((await statusWith('candidate', 'follower')).stdout, '\nNo leader: ')
+  t.match(alone, 'No majority: 1 of 3 nodes in contact, 2 needed.\n  Bring back node-2 or node-3.')
+  t.match((await statusWith('candidate', 'follower')).stdout, /^UNAVAILABLE: No leader: /)
+})
+
+await t.test('the verdict sets the exit code only with --check', async (t) => {
+  t.teardown(() => {
+    options = []
+  })
+  t.match(await statusWith('preCandidate'), { exit: 0 })
+  options = ['--check']
+  t.match(await statusWith('leader', 'follower', 'follower'), { exit: 0, stdout: /^Healthy\./ })
+  t.match(await statusWith('leader', 'follower'), { exit: 1, stdout: /^DEGRADED: No contact/ })
+  t.match(await statusWith('preCandidate'), { exit: 8 })
 })
 
 await t.test(

@@ -8,7 +8,7 @@ import type {
 } from '../../../src/client/index.js'
 import { decodeDocument } from '../../../src/approval/index.js'
 import { parseYaml } from '../../../src/formats/documents/read-document.js'
-import { badSignalLine, badSignalsOf } from '../../../src/cli/incidents/bad-signals.js'
+import { badSignalsOf } from '../../../src/cli/incidents/bad-signals.js'
 import { plotText, valueText } from '../../../src/cli/incidents/signals.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { Json } from '../../../src/signing/index.js'
@@ -107,12 +107,9 @@ await t.test('show: each node and source, with its past and what went wrong', as
 
 await t.test('status names a bad signal, and the nodes that see it', async (t) => {
   const found = await badSignalsOf(client, client.addresses, 1000)
-  t.strictSame(
-    found.map((bad) => badSignalLine(bad, nowMs)),
-    [
-      'signal errors went bad 9s ago, seen by node-1 (prom: too many). See `countersign signal show errors`.',
-    ],
-  )
+  t.strictSame(found, [
+    { name: 'errors', why: 'prom: too many', since: nowMs - 9000, nodes: ['node-1'] },
+  ])
 })
 
 await t.test('post: one message for every node', async (t) => {

@@ -59,7 +59,10 @@ await t.test('readiness says why not', async (t) => {
     error: { code: 'NODE_STARTING', message: /still catching up/, retryable: true },
   })
   node.raft = { ...node.raft, leader: null, role: 'candidate' }
-  t.match(await json(server, '/readyz'), { error: { message: /no leader is known/ } })
+  t.match(await json(server, '/readyz'), { error: { code: 'NO_QUORUM', message: /No leader/ } })
+  node.connected = false
+  t.match(await json(server, '/readyz'), { error: { code: 'NO_QUORUM', message: /No majority/ } })
+  t.match((await server.inject('/status')).body, /^\{"verdict":\{"state":"unavailable"/)
 })
 
 await t.test('an isolated node hands out no configuration, and tells how it fares', async (t) => {

@@ -143,6 +143,12 @@ type StatusResponse struct {
 	SetBack []*SetBackMember `protobuf:"bytes,37,rep,name=set_back,json=setBack,proto3" json:"set_back,omitempty"`
 	// Node ids under which two processes run.
 	Copies []*CopiedNode `protobuf:"bytes,38,rep,name=copies,proto3" json:"copies,omitempty"`
+	// Members that this node has no contact with.
+	Away []string `protobuf:"bytes,100,rep,name=away,proto3" json:"away,omitempty"`
+	// A log write has been pending for longer than an election timeout.
+	DiskStalled bool `protobuf:"varint,101,opt,name=disk_stalled,json=diskStalled,proto3" json:"disk_stalled,omitempty"`
+	// Signals that are bad in total, or in the units that have a staged change.
+	BadSignals []*BadSignal `protobuf:"bytes,102,rep,name=bad_signals,json=badSignals,proto3" json:"bad_signals,omitempty"`
 }
 
 func (x *StatusResponse) Reset() {
@@ -492,6 +498,92 @@ func (x *StatusResponse) GetCopies() []*CopiedNode {
 	return nil
 }
 
+func (x *StatusResponse) GetAway() []string {
+	if x != nil {
+		return x.Away
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetDiskStalled() bool {
+	if x != nil {
+		return x.DiskStalled
+	}
+	return false
+}
+
+func (x *StatusResponse) GetBadSignals() []*BadSignal {
+	if x != nil {
+		return x.BadSignals
+	}
+	return nil
+}
+
+type BadSignal struct {
+	state         protoimpl.MessageState
+	sizeCache     protoimpl.SizeCache
+	unknownFields protoimpl.UnknownFields
+
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Completes a sentence that begins with the name.
+	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	// Milliseconds since the Unix epoch.
+	Since uint64 `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+}
+
+func (x *BadSignal) Reset() {
+	*x = BadSignal{}
+	if protoimpl.UnsafeEnabled {
+		mi := &file_countersign_v1_cluster_proto_msgTypes[2]
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		ms.StoreMessageInfo(mi)
+	}
+}
+
+func (x *BadSignal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BadSignal) ProtoMessage() {}
+
+func (x *BadSignal) ProtoReflect() protoreflect.Message {
+	mi := &file_countersign_v1_cluster_proto_msgTypes[2]
+	if protoimpl.UnsafeEnabled && x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BadSignal.ProtoReflect.Descriptor instead.
+func (*BadSignal) Descriptor() ([]byte, []int) {
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *BadSignal) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *BadSignal) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *BadSignal) GetSince() uint64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
 type NodeClock struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -508,7 +600,7 @@ type NodeClock struct {
 func (x *NodeClock) Reset() {
 	*x = NodeClock{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[2]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[3]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -521,7 +613,7 @@ func (x *NodeClock) String() string {
 func (*NodeClock) ProtoMessage() {}
 
 func (x *NodeClock) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[2]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[3]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -534,7 +626,7 @@ func (x *NodeClock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeClock.ProtoReflect.Descriptor instead.
 func (*NodeClock) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{2}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *NodeClock) GetNodeId() string {
@@ -580,7 +672,7 @@ type MisplacedNode struct {
 func (x *MisplacedNode) Reset() {
 	*x = MisplacedNode{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[3]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[4]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -593,7 +685,7 @@ func (x *MisplacedNode) String() string {
 func (*MisplacedNode) ProtoMessage() {}
 
 func (x *MisplacedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[3]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[4]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -606,7 +698,7 @@ func (x *MisplacedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MisplacedNode.ProtoReflect.Descriptor instead.
 func (*MisplacedNode) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{3}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *MisplacedNode) GetNodeId() string {
@@ -652,7 +744,7 @@ type CertificateStatus struct {
 func (x *CertificateStatus) Reset() {
 	*x = CertificateStatus{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[4]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[5]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -665,7 +757,7 @@ func (x *CertificateStatus) String() string {
 func (*CertificateStatus) ProtoMessage() {}
 
 func (x *CertificateStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[4]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[5]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -678,7 +770,7 @@ func (x *CertificateStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CertificateStatus.ProtoReflect.Descriptor instead.
 func (*CertificateStatus) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{4}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CertificateStatus) GetKind() string {
@@ -738,7 +830,7 @@ type SetBackMember struct {
 func (x *SetBackMember) Reset() {
 	*x = SetBackMember{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[5]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[6]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -751,7 +843,7 @@ func (x *SetBackMember) String() string {
 func (*SetBackMember) ProtoMessage() {}
 
 func (x *SetBackMember) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[5]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[6]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -764,7 +856,7 @@ func (x *SetBackMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackMember.ProtoReflect.Descriptor instead.
 func (*SetBackMember) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{5}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SetBackMember) GetNodeId() string {
@@ -801,7 +893,7 @@ type CopiedNode struct {
 func (x *CopiedNode) Reset() {
 	*x = CopiedNode{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[6]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[7]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -814,7 +906,7 @@ func (x *CopiedNode) String() string {
 func (*CopiedNode) ProtoMessage() {}
 
 func (x *CopiedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[6]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[7]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -827,7 +919,7 @@ func (x *CopiedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedNode.ProtoReflect.Descriptor instead.
 func (*CopiedNode) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{6}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CopiedNode) GetNodeId() string {
@@ -862,7 +954,7 @@ type NodeHealth struct {
 func (x *NodeHealth) Reset() {
 	*x = NodeHealth{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[7]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[8]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -875,7 +967,7 @@ func (x *NodeHealth) String() string {
 func (*NodeHealth) ProtoMessage() {}
 
 func (x *NodeHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[7]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[8]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -888,7 +980,7 @@ func (x *NodeHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeHealth.ProtoReflect.Descriptor instead.
 func (*NodeHealth) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{7}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *NodeHealth) GetNodeId() string {
@@ -939,7 +1031,7 @@ type RunningRollout struct {
 func (x *RunningRollout) Reset() {
 	*x = RunningRollout{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[8]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[9]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -952,7 +1044,7 @@ func (x *RunningRollout) String() string {
 func (*RunningRollout) ProtoMessage() {}
 
 func (x *RunningRollout) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[8]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[9]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -965,7 +1057,7 @@ func (x *RunningRollout) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunningRollout.ProtoReflect.Descriptor instead.
 func (*RunningRollout) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{8}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RunningRollout) GetChangeId() string {
@@ -1005,7 +1097,7 @@ type WaitingReview struct {
 func (x *WaitingReview) Reset() {
 	*x = WaitingReview{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[9]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[10]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -1018,7 +1110,7 @@ func (x *WaitingReview) String() string {
 func (*WaitingReview) ProtoMessage() {}
 
 func (x *WaitingReview) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[9]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[10]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1031,7 +1123,7 @@ func (x *WaitingReview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitingReview.ProtoReflect.Descriptor instead.
 func (*WaitingReview) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{9}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *WaitingReview) GetChangeId() string {
@@ -1080,7 +1172,7 @@ type AuditLogStatus struct {
 func (x *AuditLogStatus) Reset() {
 	*x = AuditLogStatus{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[10]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[11]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -1093,7 +1185,7 @@ func (x *AuditLogStatus) String() string {
 func (*AuditLogStatus) ProtoMessage() {}
 
 func (x *AuditLogStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[10]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[11]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1106,7 +1198,7 @@ func (x *AuditLogStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditLogStatus.ProtoReflect.Descriptor instead.
 func (*AuditLogStatus) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{10}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AuditLogStatus) GetSize() uint64 {
@@ -1151,7 +1243,7 @@ type Member struct {
 func (x *Member) Reset() {
 	*x = Member{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[11]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[12]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -1164,7 +1256,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[11]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[12]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1177,7 +1269,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{11}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Member) GetNodeId() string {
@@ -1231,7 +1323,7 @@ type PeerStatus struct {
 func (x *PeerStatus) Reset() {
 	*x = PeerStatus{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[12]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[13]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -1244,7 +1336,7 @@ func (x *PeerStatus) String() string {
 func (*PeerStatus) ProtoMessage() {}
 
 func (x *PeerStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[12]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[13]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1257,7 +1349,7 @@ func (x *PeerStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeerStatus.ProtoReflect.Descriptor instead.
 func (*PeerStatus) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{12}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PeerStatus) GetNodeId() string {
@@ -1356,7 +1448,7 @@ type StateCount struct {
 func (x *StateCount) Reset() {
 	*x = StateCount{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[13]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[14]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -1369,7 +1461,7 @@ func (x *StateCount) String() string {
 func (*StateCount) ProtoMessage() {}
 
 func (x *StateCount) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[13]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[14]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1382,7 +1474,7 @@ func (x *StateCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateCount.ProtoReflect.Descriptor instead.
 func (*StateCount) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{13}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *StateCount) GetState() string {
@@ -1410,7 +1502,7 @@ type GetHealingRequest struct {
 func (x *GetHealingRequest) Reset() {
 	*x = GetHealingRequest{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[14]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[15]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -1423,7 +1515,7 @@ func (x *GetHealingRequest) String() string {
 func (*GetHealingRequest) ProtoMessage() {}
 
 func (x *GetHealingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[14]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[15]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1436,7 +1528,7 @@ func (x *GetHealingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHealingRequest.ProtoReflect.Descriptor instead.
 func (*GetHealingRequest) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{14}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetHealingRequest) GetLocal() bool {
@@ -1469,7 +1561,7 @@ type GetHealingResponse struct {
 func (x *GetHealingResponse) Reset() {
 	*x = GetHealingResponse{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[15]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[16]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -1482,7 +1574,7 @@ func (x *GetHealingResponse) String() string {
 func (*GetHealingResponse) ProtoMessage() {}
 
 func (x *GetHealingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[15]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[16]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1495,7 +1587,7 @@ func (x *GetHealingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHealingResponse.ProtoReflect.Descriptor instead.
 func (*GetHealingResponse) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{15}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetHealingResponse) GetRevision() uint64 {
@@ -1576,7 +1668,7 @@ type AutopilotInForce struct {
 func (x *AutopilotInForce) Reset() {
 	*x = AutopilotInForce{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[16]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[17]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -1589,7 +1681,7 @@ func (x *AutopilotInForce) String() string {
 func (*AutopilotInForce) ProtoMessage() {}
 
 func (x *AutopilotInForce) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[16]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[17]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1602,7 +1694,7 @@ func (x *AutopilotInForce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AutopilotInForce.ProtoReflect.Descriptor instead.
 func (*AutopilotInForce) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{16}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AutopilotInForce) GetDocumentJson() []byte {
@@ -1653,7 +1745,7 @@ type IsolatedNode struct {
 func (x *IsolatedNode) Reset() {
 	*x = IsolatedNode{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[17]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[18]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -1666,7 +1758,7 @@ func (x *IsolatedNode) String() string {
 func (*IsolatedNode) ProtoMessage() {}
 
 func (x *IsolatedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[17]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[18]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1679,7 +1771,7 @@ func (x *IsolatedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IsolatedNode.ProtoReflect.Descriptor instead.
 func (*IsolatedNode) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{17}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *IsolatedNode) GetNode() string {
@@ -1756,7 +1848,7 @@ type HealingEpisode struct {
 func (x *HealingEpisode) Reset() {
 	*x = HealingEpisode{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[18]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[19]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -1769,7 +1861,7 @@ func (x *HealingEpisode) String() string {
 func (*HealingEpisode) ProtoMessage() {}
 
 func (x *HealingEpisode) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[18]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[19]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1782,7 +1874,7 @@ func (x *HealingEpisode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealingEpisode.ProtoReflect.Descriptor instead.
 func (*HealingEpisode) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{18}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *HealingEpisode) GetNode() string {
@@ -1880,7 +1972,7 @@ type HealingExperience struct {
 func (x *HealingExperience) Reset() {
 	*x = HealingExperience{}
 	if protoimpl.UnsafeEnabled {
-		mi := &file_countersign_v1_cluster_proto_msgTypes[19]
+		mi := &file_countersign_v1_cluster_proto_msgTypes[20]
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		ms.StoreMessageInfo(mi)
 	}
@@ -1893,7 +1985,7 @@ func (x *HealingExperience) String() string {
 func (*HealingExperience) ProtoMessage() {}
 
 func (x *HealingExperience) ProtoReflect() protoreflect.Message {
-	mi := &file_countersign_v1_cluster_proto_msgTypes[19]
+	mi := &file_countersign_v1_cluster_proto_msgTypes[20]
 	if protoimpl.UnsafeEnabled && x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1906,7 +1998,7 @@ func (x *HealingExperience) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HealingExperience.ProtoReflect.Descriptor instead.
 func (*HealingExperience) Descriptor() ([]byte, []int) {
-	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{19}
+	return file_countersign_v1_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *HealingExperience) GetAction() string {
@@ -1962,7 +2054,7 @@ var file_countersign_v1_cluster_proto_rawDesc = []byte{
 	0x53, 0x74, 0x61, 0x74, 0x75, 0x73, 0x52, 0x65, 0x71, 0x75, 0x65, 0x73, 0x74, 0x12, 0x23, 0x0a,
 	0x0d, 0x73, 0x69, 0x6c, 0x65, 0x6e, 0x74, 0x5f, 0x6c, 0x65, 0x61, 0x64, 0x65, 0x72, 0x18, 0x01,
 	0x20, 0x01, 0x28, 0x09, 0x52, 0x0c, 0x73, 0x69, 0x6c, 0x65, 0x6e, 0x74, 0x4c, 0x65, 0x61, 0x64,
-	0x65, 0x72, 0x22, 0xa9, 0x0e, 0x0a, 0x0e, 0x53, 0x74, 0x61, 0x74, 0x75, 0x73, 0x52, 0x65, 0x73,
+	0x65, 0x72, 0x22, 0x9c, 0x0f, 0x0a, 0x0e, 0x53, 0x74, 0x61, 0x74, 0x75, 0x73, 0x52, 0x65, 0x73,
 	0x70, 0x6f, 0x6e, 0x73, 0x65, 0x12, 0x17, 0x0a, 0x07, 0x6e, 0x6f, 0x64, 0x65, 0x5f, 0x69, 0x64,
 	0x18, 0x01, 0x20, 0x01, 0x28, 0x09, 0x52, 0x06, 0x6e, 0x6f, 0x64, 0x65, 0x49, 0x64, 0x12, 0x1d,
 	0x0a, 0x0a, 0x63, 0x6c, 0x75, 0x73, 0x74, 0x65, 0x72, 0x5f, 0x69, 0x64, 0x18, 0x02, 0x20, 0x01,
@@ -2076,7 +2168,19 @@ var file_countersign_v1_cluster_proto_rawDesc = []byte{
 	0x63, 0x6f, 0x70, 0x69, 0x65, 0x73, 0x18, 0x26, 0x20, 0x03, 0x28, 0x0b, 0x32, 0x1a, 0x2e, 0x63,
 	0x6f, 0x75, 0x6e, 0x74, 0x65, 0x72, 0x73, 0x69, 0x67, 0x6e, 0x2e, 0x76, 0x31, 0x2e, 0x43, 0x6f,
 	0x70, 0x69, 0x65, 0x64, 0x4e, 0x6f, 0x64, 0x65, 0x52, 0x06, 0x63, 0x6f, 0x70, 0x69, 0x65, 0x73,
-	0x42, 0x0c, 0x0a, 0x0a, 0x5f, 0x77, 0x61, 0x6c, 0x6c, 0x5f, 0x74, 0x69, 0x6d, 0x65, 0x22, 0x75,
+	0x12, 0x12, 0x0a, 0x04, 0x61, 0x77, 0x61, 0x79, 0x18, 0x64, 0x20, 0x03, 0x28, 0x09, 0x52, 0x04,
+	0x61, 0x77, 0x61, 0x79, 0x12, 0x21, 0x0a, 0x0c, 0x64, 0x69, 0x73, 0x6b, 0x5f, 0x73, 0x74, 0x61,
+	0x6c, 0x6c, 0x65, 0x64, 0x18, 0x65, 0x20, 0x01, 0x28, 0x08, 0x52, 0x0b, 0x64, 0x69, 0x73, 0x6b,
+	0x53, 0x74, 0x61, 0x6c, 0x6c, 0x65, 0x64, 0x12, 0x3a, 0x0a, 0x0b, 0x62, 0x61, 0x64, 0x5f, 0x73,
+	0x69, 0x67, 0x6e, 0x61, 0x6c, 0x73, 0x18, 0x66, 0x20, 0x03, 0x28, 0x0b, 0x32, 0x19, 0x2e, 0x63,
+	0x6f, 0x75, 0x6e, 0x74, 0x65, 0x72, 0x73, 0x69, 0x67, 0x6e, 0x2e, 0x76, 0x31, 0x2e, 0x42, 0x61,
+	0x64, 0x53, 0x69, 0x67, 0x6e, 0x61, 0x6c, 0x52, 0x0a, 0x62, 0x61, 0x64, 0x53, 0x69, 0x67, 0x6e,
+	0x61, 0x6c, 0x73, 0x42, 0x0c, 0x0a, 0x0a, 0x5f, 0x77, 0x61, 0x6c, 0x6c, 0x5f, 0x74, 0x69, 0x6d,
+	0x65, 0x22, 0x4b, 0x0a, 0x09, 0x42, 0x61, 0x64, 0x53, 0x69, 0x67, 0x6e, 0x61, 0x6c, 0x12, 0x12,
+	0x0a, 0x04, 0x6e, 0x61, 0x6d, 0x65, 0x18, 0x01, 0x20, 0x01, 0x28, 0x09, 0x52, 0x04, 0x6e, 0x61,
+	0x6d, 0x65, 0x12, 0x14, 0x0a, 0x05, 0x73, 0x74, 0x61, 0x74, 0x65, 0x18, 0x02, 0x20, 0x01, 0x28,
+	0x09, 0x52, 0x05, 0x73, 0x74, 0x61, 0x74, 0x65, 0x12, 0x14, 0x0a, 0x05, 0x73, 0x69, 0x6e, 0x63,
+	0x65, 0x18, 0x03, 0x20, 0x01, 0x28, 0x04, 0x52, 0x05, 0x73, 0x69, 0x6e, 0x63, 0x65, 0x22, 0x75,
 	0x0a, 0x09, 0x4e, 0x6f, 0x64, 0x65, 0x43, 0x6c, 0x6f, 0x63, 0x6b, 0x12, 0x17, 0x0a, 0x07, 0x6e,
 	0x6f, 0x64, 0x65, 0x5f, 0x69, 0x64, 0x18, 0x01, 0x20, 0x01, 0x28, 0x09, 0x52, 0x06, 0x6e, 0x6f,
 	0x64, 0x65, 0x49, 0x64, 0x12, 0x19, 0x0a, 0x08, 0x61, 0x68, 0x65, 0x61, 0x64, 0x5f, 0x6d, 0x73,
@@ -2279,57 +2383,59 @@ func file_countersign_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_countersign_v1_cluster_proto_rawDescData
 }
 
-var file_countersign_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_countersign_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_countersign_v1_cluster_proto_goTypes = []interface{}{
 	(*StatusRequest)(nil),      // 0: countersign.v1.StatusRequest
 	(*StatusResponse)(nil),     // 1: countersign.v1.StatusResponse
-	(*NodeClock)(nil),          // 2: countersign.v1.NodeClock
-	(*MisplacedNode)(nil),      // 3: countersign.v1.MisplacedNode
-	(*CertificateStatus)(nil),  // 4: countersign.v1.CertificateStatus
-	(*SetBackMember)(nil),      // 5: countersign.v1.SetBackMember
-	(*CopiedNode)(nil),         // 6: countersign.v1.CopiedNode
-	(*NodeHealth)(nil),         // 7: countersign.v1.NodeHealth
-	(*RunningRollout)(nil),     // 8: countersign.v1.RunningRollout
-	(*WaitingReview)(nil),      // 9: countersign.v1.WaitingReview
-	(*AuditLogStatus)(nil),     // 10: countersign.v1.AuditLogStatus
-	(*Member)(nil),             // 11: countersign.v1.Member
-	(*PeerStatus)(nil),         // 12: countersign.v1.PeerStatus
-	(*StateCount)(nil),         // 13: countersign.v1.StateCount
-	(*GetHealingRequest)(nil),  // 14: countersign.v1.GetHealingRequest
-	(*GetHealingResponse)(nil), // 15: countersign.v1.GetHealingResponse
-	(*AutopilotInForce)(nil),   // 16: countersign.v1.AutopilotInForce
-	(*IsolatedNode)(nil),       // 17: countersign.v1.IsolatedNode
-	(*HealingEpisode)(nil),     // 18: countersign.v1.HealingEpisode
-	(*HealingExperience)(nil),  // 19: countersign.v1.HealingExperience
-	(*Rollout)(nil),            // 20: countersign.v1.Rollout
+	(*BadSignal)(nil),          // 2: countersign.v1.BadSignal
+	(*NodeClock)(nil),          // 3: countersign.v1.NodeClock
+	(*MisplacedNode)(nil),      // 4: countersign.v1.MisplacedNode
+	(*CertificateStatus)(nil),  // 5: countersign.v1.CertificateStatus
+	(*SetBackMember)(nil),      // 6: countersign.v1.SetBackMember
+	(*CopiedNode)(nil),         // 7: countersign.v1.CopiedNode
+	(*NodeHealth)(nil),         // 8: countersign.v1.NodeHealth
+	(*RunningRollout)(nil),     // 9: countersign.v1.RunningRollout
+	(*WaitingReview)(nil),      // 10: countersign.v1.WaitingReview
+	(*AuditLogStatus)(nil),     // 11: countersign.v1.AuditLogStatus
+	(*Member)(nil),             // 12: countersign.v1.Member
+	(*PeerStatus)(nil),         // 13: countersign.v1.PeerStatus
+	(*StateCount)(nil),         // 14: countersign.v1.StateCount
+	(*GetHealingRequest)(nil),  // 15: countersign.v1.GetHealingRequest
+	(*GetHealingResponse)(nil), // 16: countersign.v1.GetHealingResponse
+	(*AutopilotInForce)(nil),   // 17: countersign.v1.AutopilotInForce
+	(*IsolatedNode)(nil),       // 18: countersign.v1.IsolatedNode
+	(*HealingEpisode)(nil),     // 19: countersign.v1.HealingEpisode
+	(*HealingExperience)(nil),  // 20: countersign.v1.HealingExperience
+	(*Rollout)(nil),            // 21: countersign.v1.Rollout
 }
 var file_countersign_v1_cluster_proto_depIdxs = []int32{
-	12, // 0: countersign.v1.StatusResponse.peers:type_name -> countersign.v1.PeerStatus
-	13, // 1: countersign.v1.StatusResponse.changes_by_state:type_name -> countersign.v1.StateCount
-	11, // 2: countersign.v1.StatusResponse.members:type_name -> countersign.v1.Member
-	10, // 3: countersign.v1.StatusResponse.audit_log:type_name -> countersign.v1.AuditLogStatus
-	9,  // 4: countersign.v1.StatusResponse.unratified:type_name -> countersign.v1.WaitingReview
-	8,  // 5: countersign.v1.StatusResponse.rollouts:type_name -> countersign.v1.RunningRollout
-	7,  // 6: countersign.v1.StatusResponse.health:type_name -> countersign.v1.NodeHealth
-	2,  // 7: countersign.v1.StatusResponse.clocks:type_name -> countersign.v1.NodeClock
-	3,  // 8: countersign.v1.StatusResponse.misplaced:type_name -> countersign.v1.MisplacedNode
-	4,  // 9: countersign.v1.StatusResponse.certificates:type_name -> countersign.v1.CertificateStatus
-	5,  // 10: countersign.v1.StatusResponse.set_back:type_name -> countersign.v1.SetBackMember
-	6,  // 11: countersign.v1.StatusResponse.copies:type_name -> countersign.v1.CopiedNode
-	20, // 12: countersign.v1.RunningRollout.rollout:type_name -> countersign.v1.Rollout
-	16, // 13: countersign.v1.GetHealingResponse.autopilot:type_name -> countersign.v1.AutopilotInForce
-	17, // 14: countersign.v1.GetHealingResponse.isolated:type_name -> countersign.v1.IsolatedNode
-	18, // 15: countersign.v1.GetHealingResponse.episodes:type_name -> countersign.v1.HealingEpisode
-	19, // 16: countersign.v1.GetHealingResponse.experience:type_name -> countersign.v1.HealingExperience
-	0,  // 17: countersign.v1.Cluster.Status:input_type -> countersign.v1.StatusRequest
-	14, // 18: countersign.v1.Cluster.GetHealing:input_type -> countersign.v1.GetHealingRequest
-	1,  // 19: countersign.v1.Cluster.Status:output_type -> countersign.v1.StatusResponse
-	15, // 20: countersign.v1.Cluster.GetHealing:output_type -> countersign.v1.GetHealingResponse
-	19, // [19:21] is the sub-list for method output_type
-	17, // [17:19] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	13, // 0: countersign.v1.StatusResponse.peers:type_name -> countersign.v1.PeerStatus
+	14, // 1: countersign.v1.StatusResponse.changes_by_state:type_name -> countersign.v1.StateCount
+	12, // 2: countersign.v1.StatusResponse.members:type_name -> countersign.v1.Member
+	11, // 3: countersign.v1.StatusResponse.audit_log:type_name -> countersign.v1.AuditLogStatus
+	10, // 4: countersign.v1.StatusResponse.unratified:type_name -> countersign.v1.WaitingReview
+	9,  // 5: countersign.v1.StatusResponse.rollouts:type_name -> countersign.v1.RunningRollout
+	8,  // 6: countersign.v1.StatusResponse.health:type_name -> countersign.v1.NodeHealth
+	3,  // 7: countersign.v1.StatusResponse.clocks:type_name -> countersign.v1.NodeClock
+	4,  // 8: countersign.v1.StatusResponse.misplaced:type_name -> countersign.v1.MisplacedNode
+	5,  // 9: countersign.v1.StatusResponse.certificates:type_name -> countersign.v1.CertificateStatus
+	6,  // 10: countersign.v1.StatusResponse.set_back:type_name -> countersign.v1.SetBackMember
+	7,  // 11: countersign.v1.StatusResponse.copies:type_name -> countersign.v1.CopiedNode
+	2,  // 12: countersign.v1.StatusResponse.bad_signals:type_name -> countersign.v1.BadSignal
+	21, // 13: countersign.v1.RunningRollout.rollout:type_name -> countersign.v1.Rollout
+	17, // 14: countersign.v1.GetHealingResponse.autopilot:type_name -> countersign.v1.AutopilotInForce
+	18, // 15: countersign.v1.GetHealingResponse.isolated:type_name -> countersign.v1.IsolatedNode
+	19, // 16: countersign.v1.GetHealingResponse.episodes:type_name -> countersign.v1.HealingEpisode
+	20, // 17: countersign.v1.GetHealingResponse.experience:type_name -> countersign.v1.HealingExperience
+	0,  // 18: countersign.v1.Cluster.Status:input_type -> countersign.v1.StatusRequest
+	15, // 19: countersign.v1.Cluster.GetHealing:input_type -> countersign.v1.GetHealingRequest
+	1,  // 20: countersign.v1.Cluster.Status:output_type -> countersign.v1.StatusResponse
+	16, // 21: countersign.v1.Cluster.GetHealing:output_type -> countersign.v1.GetHealingResponse
+	20, // [20:22] is the sub-list for method output_type
+	18, // [18:20] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_countersign_v1_cluster_proto_init() }
@@ -2364,7 +2470,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[2].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*NodeClock); i {
+			switch v := v.(*BadSignal); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2376,7 +2482,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[3].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*MisplacedNode); i {
+			switch v := v.(*NodeClock); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2388,7 +2494,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[4].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*CertificateStatus); i {
+			switch v := v.(*MisplacedNode); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2400,7 +2506,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[5].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*SetBackMember); i {
+			switch v := v.(*CertificateStatus); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2412,7 +2518,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[6].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*CopiedNode); i {
+			switch v := v.(*SetBackMember); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2424,7 +2530,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[7].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*NodeHealth); i {
+			switch v := v.(*CopiedNode); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2436,7 +2542,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[8].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*RunningRollout); i {
+			switch v := v.(*NodeHealth); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2448,7 +2554,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[9].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*WaitingReview); i {
+			switch v := v.(*RunningRollout); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2460,7 +2566,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[10].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*AuditLogStatus); i {
+			switch v := v.(*WaitingReview); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2472,7 +2578,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[11].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*Member); i {
+			switch v := v.(*AuditLogStatus); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2484,7 +2590,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[12].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*PeerStatus); i {
+			switch v := v.(*Member); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2496,7 +2602,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[13].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*StateCount); i {
+			switch v := v.(*PeerStatus); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2508,7 +2614,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[14].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*GetHealingRequest); i {
+			switch v := v.(*StateCount); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2520,7 +2626,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[15].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*GetHealingResponse); i {
+			switch v := v.(*GetHealingRequest); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2532,7 +2638,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[16].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*AutopilotInForce); i {
+			switch v := v.(*GetHealingResponse); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2544,7 +2650,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[17].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*IsolatedNode); i {
+			switch v := v.(*AutopilotInForce); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2556,7 +2662,7 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[18].Exporter = func(v interface{}, i int) interface{} {
-			switch v := v.(*HealingEpisode); i {
+			switch v := v.(*IsolatedNode); i {
 			case 0:
 				return &v.state
 			case 1:
@@ -2568,6 +2674,18 @@ func file_countersign_v1_cluster_proto_init() {
 			}
 		}
 		file_countersign_v1_cluster_proto_msgTypes[19].Exporter = func(v interface{}, i int) interface{} {
+			switch v := v.(*HealingEpisode); i {
+			case 0:
+				return &v.state
+			case 1:
+				return &v.sizeCache
+			case 2:
+				return &v.unknownFields
+			default:
+				return nil
+			}
+		}
+		file_countersign_v1_cluster_proto_msgTypes[20].Exporter = func(v interface{}, i int) interface{} {
 			switch v := v.(*HealingExperience); i {
 			case 0:
 				return &v.state
@@ -2587,7 +2705,7 @@ func file_countersign_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: file_countersign_v1_cluster_proto_rawDesc,
 			NumEnums:      0,
-			NumMessages:   20,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,97 @@
+/** The verdict on a cluster, from one node's status and from those of all. */
+import t from 'tap'
+import { verdictLines } from '../../../src/cli/present/node-health.js'
+import { plainStyle } from '../../../src/cli/terminal-text.js'
+import { judgeCluster } from '../../../src/client/review/index.js'
+import { statusView } from '../../../src/server/admin/status-view.js'
+import { reportStatus } from '../../../src/server/reading/index.js'
+import { clusterMethods, type StatusView } from '../../../src/wire/index.js'
+import { FakeNode } from '../../support/fake-admin-node.js'
+import { fakeSignals } from '../../support/fake-signals.js'
+
+const clock = { nowMs: 60_000, tickMs: 10 }
+const healthy: StatusView = {
+  ...reportStatus(new FakeNode().status(), clock, {}),
+  ...{ nodeId: 'a', leaderId: 'a', voters: ['a', 'b', 'c'], members: [] },
+  ...{ away: [], isolated: [], health: [], clockProblem: null },
+}
+const judge = (...answers: readonly (Partial<StatusView> | null)[]) =>
+  judgeCluster(answers.map((own) => own && { ...healthy, ...own }))
+const shown = (own: Partial<StatusView>): string => verdictLines(judge(own), plainStyle).join('\n')
+const b = { nodeId: 'b', role: 'follower' } as const
+
+await t.test('each trouble has its state and reason, once', async (t) => {
+  const cases: readonly (readonly [string, ...(Partial<StatusView> | null)[]])[] = [
+    ['healthy', {}],
+    ['healthy', { nodeId: 'old', removed: true, ready: false, term: 9, away: ['a', 'b'] }, {}],
+    ['degraded no-contact', { away: ['c'] }],
+    ['degraded no-contact', {}, null, null],
+    [
+      'degraded no-contact',
+      { ...b, leaderId: null, ready: false, away: ['a', 'c'] },
+      { away: ['b'] },
+    ],
+    ['degraded not-ready', {}, { ...b, ready: false }],
+    ['degraded isolated', { ...b, ready: false, isolated: ['b'] }],
+    ['degraded diverged', {}, { ...b, stateDigest: 'other' }],
+    ['degraded forged-entries', {}, { ...b, noiseAcknowledged: false }],
+    ['degraded disk-stalled', {}, { ...b, diskStalled: true }],
+    ['degraded log-time clock', { timeHeldBack: 'why', clockProblem: 'ahead' }],
+    ['unavailable no-majority', { away: ['b', 'c'] }],
+    ['unavailable no-majority', { ...b, leaderId: null }, null, null],
+    ['unavailable no-leader', { ...b, leaderId: null, ready: false }],
+    ['unavailable joining', { nodeId: 'new', leaderId: null, away: ['a', 'b', 'c'] }],
+    ['unavailable removed', { removed: true }],
+  ]
+  for (const [expected, ...answers] of cases) {
+    const { state, reasons } = judge(...answers)
+    t.equal([state, ...reasons.map(({ kind }) => kind)].join(' '), expected)
+  }
+})
+
+await t.test('the summary says how much is left', async (t) => {
+  t.equal(shown({ voters: ['a'] }), 'Healthy. a leads, 1 of 1 node.')
+  t.match(shown({ away: ['c'] }), 'c; one more failure stops all changes. a leads, 2 of 3 nodes.')
+  t.match(
+    shown({ voters: ['a', 'b', 'c', 'd', 'e'], away: ['c'] }),
+    'with c. a leads, 4 of 5 nodes.',
+  )
+})
+
+await t.test('/status and a client of gRPC reach the same verdict', async (t) => {
+  const status = new FakeNode().status()
+  const watching = { signals: fakeSignals([{ name: 'errors', samples: [], badSince: 1 }]) }
+  const { response } = clusterMethods.status
+  const sent = response.decode(response.encode(reportStatus(status, clock, watching)))
+  const { verdict } = statusView(status, clock, watching)
+  t.strictSame(judgeCluster([sent]), verdict)
+  t.equal(verdict.summary, 'errors is above its threshold. node-1 leads, 2 of 3 nodes.')
+})
+
+await t.test('a node without a majority does not say that nothing is wrong', async (t) => {
+  const node = new FakeNode()
+  node.connected = false
+  node.raft = { ...node.raft, leader: null }
+  const fine = { score: 0, symptoms: [], since: 0, why: 'nothing is wrong' }
+  const health = ['node-1', 'node-2'].map((id) => ({ ...fine, node: id }))
+  t.match(statusView({ ...node.status(), health }, clock).health, [
+    { why: 'no leader is known' },
+    { why: 'node-1 has no contact with it' },
+  ])
+})
+
+await t.test('an unhealthy node is explained, and cannot write on the terminal', async (t) => {
+  const slow = { nodeId: 'c', score: 1, symptoms: ['slow-disk'], since: 20_000, why: '612 ms' }
+  t.match(shown({ health: [slow] }), /c is unhealthy.*\n {2}For 40s \(slow-disk\): 612 ms\.$/)
+  t.match(shown({ health: [{ ...slow, nodeId: 'a' }] }), 'will hand over')
+  t.notMatch(shown({ health: [{ ...slow, nodeId: '\u001b[2J', why: '\u001b[2J' }] }), '\u001b')
+})
+
+await t.test('it advises replacing a minority on older disks, never a majority', async (t) => {
+  const said = (...ids: string[]): string =>
+    shown({ setBack: ids.map((nodeId) => ({ nodeId, hadIndex: 9, noticed: 1 })) })
+  t.match(said('b', 'learner'), 'countersign node replace b')
+  t.match(said('c', 'b'), /set back to older disks: b, c.*\n.*Only a may still have them/)
+  t.notMatch(said('b', 'c'), 'node replace')
+  t.match(said('a', 'b', 'c'), 'Only a backup')
+})
