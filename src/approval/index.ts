@@ -41,7 +41,7 @@ export { isWeakening, overlay } from './documents/transition.js'
 // Governed documents.
 export { decodePolicy } from './documents/policy.js'
 export { service } from './documents/service.js'
-export { federationPath } from './documents/federation.js'
+export { federationPath, followedSince } from './documents/federation.js'
 export { schemaDocument, findSchemaFaults } from './schemas/check-schema.js'
 export { validateAgainst } from './schemas/check-value.js'
 export { findMissingNeighbours } from './schemas/outline.js'

@@ -184,7 +184,7 @@ const federation: Wording<FederatedCluster> = {
   ),
   since: (before, after = 0) => [
     clause(
-      `changes after its index ${after}${insteadOf(before)} are accepted`,
+      `changes after its index ${after}${insteadOf(before)} are accepted${after > (before ?? after) ? '. From feature level 15, so are earlier ones under the prefixes that are followed already' : ''}`,
       after < (before ?? 0) && 'access',
     ),
   ],

@@ -58,6 +58,7 @@ export {
   chooseSuccessor,
   examine,
   HealthRecord,
+  majorityValue,
   pauseWindowMs,
   type LinkVitals,
   type NodeDuty,

@@ -60,8 +60,7 @@ interface Member {
   readonly vitals: Vitals | undefined
   /** The links to the other voters. */
   readonly links: readonly LinkVitals[]
-  /** The number of those links that a majority requires. */
-  readonly needs: number
+  readonly voters: readonly string[]
 }
 
 /** The limit, as a multiple of the other nodes' median. */
@@ -174,7 +173,7 @@ function memberOf(
   latest: ReadonlyMap<string, Vitals>,
 ): Member {
   const links = voters.flatMap((other) => (other === id ? [] : (linkOf(latest, id, other) ?? [])))
-  return { vitals: latest.get(id), links, needs: Math.floor(voters.length / 2) }
+  return { vitals: latest.get(id), links, voters }
 }
 
 /** Both ends measure a link. The worse value counts, because the better one may be out of date. */
@@ -194,12 +193,12 @@ function linkOf(latest: ReadonlyMap<string, Vitals>, a: string, b: string): Link
 }
 
 /** Returns the worst value among the best links that make up a majority, or null if too few links are known. */
-function majorityValue(
-  { links, needs }: Member,
+export function majorityValue(
+  { links, voters }: Omit<Member, 'vitals'>,
   valueOf: (link: LinkVitals) => number | null,
 ): number | null {
   const values = links.flatMap((link) => valueOf(link) ?? []).sort((a, b) => a - b)
-  return values[needs - 1] ?? null
+  return values[Math.floor(voters.length / 2) - 1] ?? null
 }
 
 const milliseconds = (ms: number): string => `${Math.round(ms)} ms`

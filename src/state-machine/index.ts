@@ -11,5 +11,6 @@ export type { AuditFacts, CertifiedCheckpoint, NodeLogKeys } from './audit/certi
 export { StateIndexer, StateSum } from './state/restore.js'
 export { beginEpoch, planEpoch, type BegunEpoch, type EndedState } from './epoch/begin-epoch.js'
 export { RestoredState } from './audit/state-parts.js'
-export { carriedOps, checkOrigin, type ProvenOrigin } from './federation/check-origin.js'
+export { carriedOps, checkOrigin, pathHere, type ProvenOrigin } from './federation/check-origin.js'
 export type { CheckResultView, CheckState, CheckSummary, CheckView } from './checks/standing.js'
+export { isSame } from './rollback/plan.js'

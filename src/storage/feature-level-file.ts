@@ -4,8 +4,8 @@
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { replaceFile, systemFiles } from './files.js'
 import { dataFiles } from './keys.js'
+import { keepText } from './small-files.js'
 
 /**
  * Returns 0 if the file is missing or damaged. The level is stored twice, so that a flipped bit cannot lock a node out.
@@ -17,7 +17,5 @@ export async function notedFeatureLevel(directory: string): Promise<number> {
 
 export async function noteFeatureLevel(directory: string, level: number): Promise<void> {
   if (level <= (await notedFeatureLevel(directory))) return
-  const bytes = new TextEncoder().encode(`${level} ${level}\n`)
-  await replaceFile(join(directory, dataFiles.featureLevel), bytes, systemFiles)
-  await systemFiles.syncDirectory(directory)
+  await keepText(join(directory, dataFiles.featureLevel), `${level} ${level}\n`)
 }

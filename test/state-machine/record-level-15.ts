@@ -6,22 +6,36 @@
  */
 import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
-import { rule } from '../support/state-machine/harness.js'
+import { json, rule } from '../support/state-machine/harness.js'
 import { textOfLog } from './record-level-1.js'
 import {
   authorityHarness,
   authorityStories,
   Scene,
 } from '../support/state-machine/authority-stories.js'
+import {
+  bringFields,
+  documentOf,
+  documentOfEu,
+  euHarness,
+  proofOf,
+} from '../support/state-machine/federation.js'
 import { manySettings } from '../support/state-machine/many-settings.js'
 import { approved, undoable } from '../support/state-machine/required-rollouts.js'
 
-export function recordLevelFifteen(): string {
+export async function recordLevelFifteen(): Promise<string> {
   const harness = authorityHarness(14)
   const old = new Scene(harness, 'old')
   old.rules(rule('all', ['**']), rule('db', ['db/**']))
   old.set({ 'db.port': 1 }, { activate: 'manual' })
   approved(harness, { set: { '/sys/cluster/featureLevel': 15 } })
+  // A change of another cluster still comes after the document was updated.
+  const eu = euHarness()
+  const proof = await proofOf(eu, eu.activated({ '/prod/followed': 1 }))
+  for (const since of [0, 1000])
+    approved(harness, { set: { [documentOfEu]: json(documentOf(eu, { since })) } })
+  const { changeId } = harness.propose(bringFields({ eu, us: harness }, proof, { by: 'alice' }))
+  if (harness.change(changeId).state !== 'OPEN') throw new Error('The change has not come.')
   for (const [at, { run }] of authorityStories.entries()) run(new Scene(harness, `new${at}`))
   const large = new Scene(harness, 'large')
   large.rules(rule('all', ['**'], undoable))
@@ -31,4 +45,4 @@ export function recordLevelFifteen(): string {
 }
 
 const isMain = import.meta.url === pathToFileURL(process.argv[1] ?? '').href
-if (isMain) writeFileSync('test/fixtures/logs/level-15.ndjson', recordLevelFifteen())
+if (isMain) writeFileSync('test/fixtures/logs/level-15.ndjson', await recordLevelFifteen())

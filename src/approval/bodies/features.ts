@@ -93,6 +93,8 @@ export const features = {
   provenPromotions: 15,
   /** A change of settings can have thousands of paths. Its leaves leave out what does not fit. */
   largeChanges: 15,
+  /** An update of a federation document does not move the index from which a prefix is followed. */
+  unbrokenFederation: 15,
 } as const
 
 export type Feature = keyof typeof features

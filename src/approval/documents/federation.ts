@@ -50,7 +50,7 @@ export interface FederatedCluster {
   readonly carry: readonly { readonly from: string; readonly to: string }[]
   /** How long a change must have been active there. */
   readonly after: Duration
-  /** Changes activated there up to this log index are not accepted. */
+  /** Changes activated there up to this log index are not accepted, but see {@link followedSince}. */
   readonly since: Revision
 }
 
@@ -60,6 +60,27 @@ interface FederatedPerson extends KeyDescription {
 }
 
 export const federationPath = (name: Id): Path => `${federationRow.path}${name}`
+
+/**
+ * Returns the lowest `since` of the versions, newest first, that have carried one of these paths without a break. So an
+ * update loses no waiting change, and a new prefix brings no history.
+ */
+export function followedSince(
+  cluster: FederatedCluster,
+  versions: readonly (FederatedCluster | undefined)[],
+  paths: readonly Path[],
+): Revision {
+  let { since } = cluster
+  for (const { from, to } of cluster.carry) {
+    if (!paths.some((path) => path.startsWith(from))) continue
+    for (const version of versions) {
+      if (version?.clusterId !== cluster.clusterId) break
+      if (!version.carry.some((one) => one.from === from && one.to === to)) break
+      since = Math.min(since, version.since)
+    }
+  }
+  return since
+}
 
 const publicKey: Check = (value, at) => {
   const decoded = typeof value === 'string' ? decodePublicKey(value) : null

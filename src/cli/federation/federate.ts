@@ -4,30 +4,34 @@ import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { plainWords } from '../../client/review/index.js'
-import type { ChangeSummary } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import {
-  lookMs,
+  findOutdated,
   readFollowed,
-  retryAfterMs,
-  soonMs,
   survey,
   takeStep,
+  type Author,
   type Followed,
   type Route,
+  type Surveyed,
 } from '../../client/federation/index.js'
-import { openRoutes } from './routes.js'
-import { failureJson, type Output } from '../output.js'
+import { openRoutes, routeHelp } from './routes.js'
+import { failureJson } from '../output.js'
 import type { Session } from '../session.js'
+
+const lookMs = 10_000
+/** The wait before a failed step is retried, and between two looks at all changes. */
+const retryAfterMs = 10 * 60 * 1000
+/** The shorter wait for a step that only needs the other cluster's nodes to cosign again. */
+const soonMs = 60 * 1000
+/** The other looks cover only the newest changes under each prefix. */
+const newest = { limit: 200 }
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument(
-      '<cluster...>',
-      'NAME=FOLDER: its name under /sys/federation/, and the folder with its public files',
-    )
-    .option('--once', 'check for changes once, then exit')
+    .argument('<cluster...>', routeHelp)
+    .option('--once', 'check for changes once, then exit; fail if one could not be brought')
     .addHelpText('after', remarks)
     .action(async (texts: readonly string[], { once }: { readonly once?: true }) => {
       const session = open()
@@ -40,15 +44,13 @@ export function define(command: Command, open: OpenSession): void {
       await session.confirm(`Propose every verified change from these clusters as ${person}?`)
       if (once !== true) session.environment.outliveOutput()
       const { stop, done } = session.abortOnInterrupt()
-      const kept = {
-        report: new ProgressReport(session.output),
-        retryAt: new Map<string, number>(),
-      }
+      const importers = routes.map((route) => importerOf(session, route, { person, signer }))
       try {
         do {
-          for (const route of routes) {
+          for (const look of importers) {
             if (stop.signal.aborted) break
-            await importChanges(session, route, { person, signer }, kept)
+            const exitCode = await look()
+            if (once === true) session.exitCode ||= exitCode
           }
           if (once !== true) await pause(lookMs, stop.signal)
         } while (once !== true && !stop.signal.aborted)
@@ -65,8 +67,8 @@ this one. The folder of another cluster needs its cluster.json, genesis.json and
 ca.pem, and no keys. It keeps no state: you can restart it or run several.
 It can sign as a service whose key has the use "propose". Such a key can propose
 only verified changes (docs/federation.md).
-With --json each event is one line. result.event is brought, refused or
-unreachable.`
+With --json each event is one line. result.event is brought, noted, outdated,
+refused or unreachable.`
 
 /**
  * Describes which changes will be imported. Later changes are signed without another prompt, under the federation
@@ -81,81 +83,81 @@ function carriedLines(name: string, { cluster }: Followed): readonly string[] {
 }
 
 /** Imports one cluster's due changes. Errors are only reported, so a failed or malicious cluster blocks no other. */
-async function importChanges(
-  session: Session,
-  route: Route,
-  author: Omit<Parameters<typeof takeStep>[3], 'nowMs'>,
-  { report, retryAt }: { readonly report: ProgressReport; readonly retryAt: Map<string, number> },
-): Promise<void> {
-  try {
-    const followed = await readFollowed(route)
-    for (const surveyed of await survey(route, followed)) {
-      const { there, next, dueAt = 0 } = surveyed
-      const nowMs = session.environment.wallMs()
-      const step = `${route.name} ${there.changeId} ${next}`
-      if (next === 'none' || nowMs < Math.max(dueAt, retryAt.get(step) ?? 0)) continue
-      // Back off after a failure: a receipt is costly for the other cluster, and most failures are permanent.
-      retryAt.set(step, nowMs + retryAfterMs)
-      try {
-        const here = await takeStep(route, followed, surveyed, { ...author, nowMs })
-        if (here === undefined) continue
-        retryAt.delete(step)
-        report.brought(route.name, there, here)
-      } catch (thrown) {
-        const error = CountersignError.from(thrown)
-        if (errorTable[error.code].retryable) retryAt.delete(step)
+function importerOf({ environment, output }: Session, route: Route, author: Omit<Author, 'nowMs'>) {
+  const cluster = route.name
+  const retryAt = new Map<string, number>()
+  const reported = new Set<string>()
+  let lookAtAllMs = 0
+  let exitCode = 0
+
+  /** Returns the exit code of the first failure, or 0. */
+  return async function look(): Promise<number> {
+    try {
+      const followed = await readFollowed(route)
+      for (const note of await findOutdated(route, followed))
+        warn(note, { event: 'outdated', note })
+      const isAll = environment.wallMs() >= lookAtAllMs
+      for (const one of await survey(route, followed, isAll ? {} : newest))
+        await bring(followed, one)
+      if (isAll) lookAtAllMs = environment.wallMs() + retryAfterMs
+      if (reported.delete(route.name)) output.note(`${route.name} is reachable again`)
+    } catch (thrown) {
+      const error = CountersignError.from(thrown)
+      fail(route.name, error, {
+        event: error.code === 'ORIGIN_INVALID' ? 'refused' : 'unreachable',
+      })
+    }
+    return exitCode
+  }
+
+  async function bring(followed: Followed, surveyed: Surveyed): Promise<void> {
+    const there = surveyed.there.changeId
+    const { next, dueAt = 0, note, lacking, isReplaced } = surveyed
+    const subject = `${cluster} ${shortId(there)}`
+    if (isReplaced && lacking.length > 0) {
+      const message = `It was ${note ?? ''}. Set the rest here by hand: ${lacking.join(', ')}.`
+      fail(subject, new CountersignError('ORIGIN_STALE', message), { event: 'refused', there })
+    } else if (note !== undefined) warn(`${subject}: ${note}`, { event: 'noted', there, note })
+
+    const nowMs = environment.wallMs()
+    // A new document may fix what has failed under the old one.
+    const step = `${followed.modRevision} ${there} ${next}`
+    if (next === 'none' || nowMs < Math.max(dueAt, retryAt.get(step) ?? 0)) return
+    // Back off after a failure: a receipt is costly for the other cluster, and most failures are permanent.
+    retryAt.set(step, nowMs + retryAfterMs)
+    try {
+      const here = await takeStep(route, followed, surveyed, { ...author, nowMs })
+      if (here === undefined) return
+      retryAt.delete(step)
+      const { changeId, state, kind, title } = here
+      output.result({ event: 'brought', cluster, there, changeId, kind, state }, () => [
+        `${subject} -> ${shortId(changeId)}  ${state}  ${escapeLine(title)}`,
+      ])
+    } catch (thrown) {
+      const error = CountersignError.from(thrown)
+      if (errorTable[error.code].retryable) retryAt.delete(step)
+      if (error.code === 'ORIGIN_TOO_EARLY') {
         // The proof is not recent enough yet. Retry later: idle nodes cosign their state only every two minutes.
-        if (error.code === 'ORIGIN_TOO_EARLY') retryAt.set(step, nowMs + soonMs)
-        else report.refused(route.name, there, error)
+        retryAt.set(step, nowMs + soonMs)
+        output.note(`${subject} waits until the nodes there have signed its time`)
+      } else if (next !== 'propose' || lacking.length > 0) {
+        fail(subject, error, { event: 'refused', there })
       }
     }
-    report.reached(route.name)
-  } catch (thrown) {
-    report.unreachable(route.name, CountersignError.from(thrown))
-  }
-}
-
-/** Reports each problem once, however often it is retried. */
-class ProgressReport {
-  readonly #output: Output
-  readonly #reported = new Set<string>()
-
-  constructor(output: Output) {
-    this.#output = output
   }
 
-  brought(cluster: string, there: ChangeSummary, here: ChangeSummary): void {
-    const { changeId, state, kind } = here
-    const result = { event: 'brought', cluster, there: there.changeId, changeId, kind, state }
-    this.#output.result(result, () => [
-      `${cluster} ${shortId(there.changeId)} -> ${shortId(changeId)}  ${state}  ${escapeLine(here.title)}`,
-    ])
+  function fail(subject: string, error: CountersignError, event: object): void {
+    exitCode ||= errorTable[error.code].exit
+    const key = 'there' in event ? `${subject} ${error.code}` : subject
+    const line = `${subject}: ${plainWords(error.message)} (${error.code})`
+    warn(line, { ...event, error: failureJson(error) }, key)
   }
 
-  refused(cluster: string, there: ChangeSummary, error: CountersignError): void {
-    if (!this.#isNew(`${cluster} ${there.changeId} ${error.code}`)) return
-    this.#output.warn(
-      `${cluster} ${shortId(there.changeId)}: ${escapeLine(plainWords(error.message))} (${error.code})`,
-    )
-    if (!this.#output.json) return
-    const result = { event: 'refused', cluster, there: there.changeId, error: failureJson(error) }
-    this.#output.result(result, () => [])
-  }
-
-  unreachable(cluster: string, error: CountersignError): void {
-    if (!this.#isNew(cluster)) return
-    this.#output.warn(`${cluster}: ${escapeLine(error.message)} Will try again. (${error.code})`)
-    if (!this.#output.json) return
-    this.#output.result({ event: 'unreachable', cluster, error: failureJson(error) }, () => [])
-  }
-
-  reached(cluster: string): void {
-    if (this.#reported.delete(cluster)) this.#output.note(`${cluster} is reachable again`)
-  }
-
-  #isNew(text: string): boolean {
-    const isNew = !this.#reported.has(text)
-    this.#reported.add(text)
-    return isNew
+  /** Reports each problem once, however often it is retried. */
+  function warn(line: string, event: object, key: string = line): void {
+    if (reported.has(key)) return
+    reported.add(key)
+    output.warn(escapeLine(line))
+    output.result({ ...event, cluster }, () => [])
   }
 }

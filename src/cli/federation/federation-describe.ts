@@ -1,14 +1,6 @@
 import type { Command } from 'commander'
-import {
-  epochPath,
-  isDrillName,
-  type FederatedCluster,
-  type GenesisNode,
-  type Person,
-  type PersonKey,
-} from '../../approval/index.js'
-import type { CountersignClient } from '../../client/index.js'
-import { copyKeyDescription } from '../../signing/index.js'
+import { isDrillName, type FederatedCluster } from '../../approval/index.js'
+import { readSigners } from '../../client/federation/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
 import { gather } from '../shared-options.js'
@@ -39,7 +31,6 @@ export function define(command: Command, open: OpenSession): void {
       }
       // The other cluster will trust this document, so every value in it is verified.
       const client = await session.client({ proven: true })
-      const { value: nodes } = await client.list('/sys/nodes/')
       const { revision } = await client.listChanges({ limit: 1 })
       const count = Number(need)
       if (!Number.isSafeInteger(count))
@@ -47,11 +38,7 @@ export function define(command: Command, open: OpenSession): void {
       const document: FederatedCluster = {
         name,
         clusterId,
-        ...(await epochOf(client)),
-        nodes: (documentsIn(nodes) as readonly GenesisNode[])
-          .filter(({ role }) => role === 'voter')
-          .map(({ id, logKey, cosignerKey }) => ({ id, logKey, cosignerKey })),
-        people: await approversOf(client),
+        ...(await readSigners(client)),
         need: count,
         carry: carry.map(prefixesIn),
         after,
@@ -66,35 +53,6 @@ const remarks = `
 Run it with the folder of the cluster to follow. The people of the other cluster
 review the output and propose it there as /sys/federation/<name>. It lists the
 current nodes and people: create it again when they change.`
-
-/** Reads the epoch of a restored cluster, which is part of its log's origin. */
-async function epochOf(client: CountersignClient): Promise<Pick<FederatedCluster, 'epoch'>> {
-  const [epoch] = documentsIn((await client.list(epochPath)).value)
-  return typeof epoch === 'number' ? { epoch } : {}
-}
-
-async function approversOf(client: CountersignClient): Promise<FederatedCluster['people']> {
-  const [people, keys] = await Promise.all(
-    ['/sys/people/', '/sys/keys/'].map(async (prefix) => (await client.list(prefix)).value),
-  )
-  const humans = new Set(
-    (documentsIn(people ?? []) as readonly Person[]).flatMap(({ id, kind, status }) =>
-      kind === 'human' && status === 'active' ? [id] : [],
-    ),
-  )
-  const registered = documentsIn(keys ?? []) as readonly PersonKey[]
-  return registered.flatMap(({ person, status, uses, ...key }) =>
-    status === 'active' && uses.includes('approve') && humans.has(person)
-      ? [{ person, ...copyKeyDescription(key) }]
-      : [],
-  )
-}
-
-type Entries = Awaited<ReturnType<CountersignClient['list']>>['value']
-
-function documentsIn(entries: Entries): readonly unknown[] {
-  return entries.flatMap(({ content }) => (content.kind === 'value' ? [content.value] : []))
-}
 
 function prefixesIn(text: string): FederatedCluster['carry'][number] {
   const [from = '', to = from, ...more] = text.split('=')

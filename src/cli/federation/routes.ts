@@ -3,6 +3,9 @@ import { usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import type { Route } from '../../client/federation/index.js'
 
+export const routeHelp =
+  'NAME=FOLDER: its name under /sys/federation/, and the folder with its public files'
+
 /** Connects to the followed clusters. `eu=../eu/.countersign` names a federation document and a cluster folder. */
 export async function openRoutes(
   session: Session,
@@ -24,7 +27,7 @@ export async function openRoutes(
         ca: known.caNow,
         deadlineMs: session.timeoutMs(),
       })
-      return { name: text.slice(0, at), clusterId, here, there }
+      return { name: text.slice(0, at), clusterId, sourceId: known.clusterId, here, there }
     }),
   )
 }

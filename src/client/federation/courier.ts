@@ -8,7 +8,6 @@ import {
   type FederatedCluster,
   type Op,
   type Origin,
-  type ProposeBody,
 } from '../../approval/index.js'
 import {
   composeAction,
@@ -27,7 +26,8 @@ import { carriedOps, checkOrigin, type ProvenOrigin } from '../../state-machine/
 import type { ChangeSummary } from '../../queries/index.js'
 import { decodeReceiptFile, excerptOf, renderExcerpt } from '../../audit/receipt/index.js'
 import { decodePersonKey, detachedDigest, type AsyncSigner } from '../../signing/index.js'
-import type { Followed, Route, Surveyed } from './survey.js'
+import { readSigners, type Followed, type Route } from './followed.js'
+import { replacedComment, type Surveyed } from './survey.js'
 
 export interface Author {
   readonly person: string
@@ -59,12 +59,12 @@ export async function takeStep(
   if (next === 'withdraw') {
     const { changeId = '', contentDigest = '' } = surveyed.here.last ?? {}
     const { value: change } = await here.getChange(changeId, { asker: person })
-    const comment = `Rolled back in ${name}`
+    const comment = surveyed.isReplaced ? replacedComment : `Rolled back in ${name}`
     const about = { ...own, change, contentDigest, comment }
     await here.withdraw(await signAsync(composeAction({ ...about, action: 'withdraw' }), signer))
     return (await here.getChange(changeId)).value
   }
-  const verified = await fetchOrigin(route, followed.cluster, there, author.nowMs)
+  const verified = await fetchOrigin(route, followed, surveyed, author.nowMs)
   const change =
     next === 'propose'
       ? await carried(route, followed.cluster, verified)
@@ -72,6 +72,7 @@ export async function takeStep(
   if (change.ops.length === 0) return undefined
   const { nextId: changeId } = next === 'propose' ? surveyed.here : surveyed.back
   const asserts = [{ path: federationPath(name), modRevision: followed.modRevision }]
+  const source = surveyed.note === undefined ? name : `${name} (${surveyed.note})`
   const message = composePropose({
     ...own,
     ...change,
@@ -80,7 +81,7 @@ export async function takeStep(
     origin: verified.origin,
     // A local rule may require a ticket, and the courier has none but that of the original change.
     ...definedFields({ ticket: verified.proven.body.ticket }),
-    title: titleOf({ reason: change.title ?? `${name}: ${there.title}` }) ?? name,
+    title: titleOf({ reason: change.title ?? `${source}: ${there.title}` }) ?? name,
   })
   const signed = await signAsync(message, signer)
   // Preview first, because a refused proposal would be recorded in the log at every attempt.
@@ -93,8 +94,8 @@ export async function takeStep(
 /** Fetches the proof of origin and verifies it as the local nodes will, so that a bad one is never sent. */
 async function fetchOrigin(
   { name: from, there }: Route,
-  cluster: FederatedCluster,
-  { changeId, contentDigest }: ChangeSummary,
+  { cluster, versions }: Followed,
+  { there: { changeId, contentDigest }, time, next }: Surveyed,
   now: number,
 ): Promise<VerifiedOrigin> {
   const decoded = decodeReceiptFile(await there.receipt(changeId))
@@ -102,20 +103,27 @@ async function fetchOrigin(
     throw new CountersignError('ORIGIN_INVALID', `${from} did not send a valid receipt.`)
   }
   const { receipt } = decoded.value
-  const keys = cluster.people.map((person) => decodePersonKey(person))
+  // A key that was revoked there brings no more changes, but those that it brought can still be rolled back.
+  const { people } = next === 'propose' ? await readSigners(there) : cluster
+  const keys = cluster.people
+    .filter(({ publicKey }) => people.some((one) => one.publicKey === publicKey))
+    .map((person) => decodePersonKey(person))
   const known = new Set(keys.flatMap((key) => (key.kind === 'ok' ? [key.keyId] : [])))
   const proof = excerptOf(receipt, ({ keyId }) => known.has(keyId))
   const named = { from, changeId, contentDigest }
   const origin: Origin = { ...named, stood: '0s', proofDigest: '' }
-  const verdict = checkOrigin({ cluster, origin, proof, now, level: featureLevelMax })
+  const verdict = checkOrigin({ cluster, versions, origin, proof, now, level: featureLevelMax })
   if (verdict.kind === 'refused') throw CountersignError.fromRefusal(verdict.refusal)
   const { proven } = verdict
+  const stoodMs = time ? Math.min(proven.stoodMs, Math.min(time.until, now) - time.from) : 0
   return {
     proven,
-    origin: { ...named, stood: durationText(proven.stoodMs), proof: renderExcerpt(proof) },
+    origin: { ...named, stood: durationText(stoodMs), proof: renderExcerpt(proof) },
     parts: new Map(receipt.parts.map((part) => [detachedDigest(part), part])),
   }
 }
+
+const pathsOf = (ops: readonly { readonly path: string }[]): string[] => ops.map(({ path }) => path)
 
 type Carried = Pick<ProposeInput, 'ops' | 'base' | 'kind' | 'target'> & { readonly title?: string }
 
@@ -125,14 +133,11 @@ async function carried(
   { proven, parts }: VerifiedOrigin,
 ): Promise<Carried> {
   const ops = carriedOps(proven.body.ops, cluster)
-  const { base } = await readCurrent(
-    here,
-    ops.map(({ path }) => path),
-  )
+  const { base } = await readCurrent(here, pathsOf(ops))
   const isHere = new Set(base.flatMap(({ path, modRevision }) => (modRevision > 0 ? [path] : [])))
   // Like the nodes, skip the deletion of a path that does not exist locally.
   const able = ops.filter(({ action, path }) => action === 'put' || isHere.has(path))
-  const written = new Set(able.map(({ path }) => path))
+  const written = new Set(pathsOf(able))
   return {
     ops: able.map((op) => proposedOp(op, parts)),
     base: base.filter(({ path }) => written.has(path)),
@@ -151,10 +156,6 @@ function proposedOp(op: Op, parts: VerifiedOrigin['parts']): ProposedOp {
 async function inverse({ here: { last } }: Surveyed, { here }: Route): Promise<Carried> {
   const { value: change } = await here.getChange(last?.changeId ?? '')
   const { ops, target, title } = await requestOfInverse(here, change)
-  const { base } = await readCurrent(
-    here,
-    ops.map(({ path }) => path),
-  )
-  const kind: ProposeBody['kind'] = 'rollback'
-  return { ops, base, kind, ...(target && { target }), ...(title !== undefined && { title }) }
+  const { base } = await readCurrent(here, pathsOf(ops))
+  return { ops, base, kind: 'rollback', ...definedFields({ target, title }) }
 }

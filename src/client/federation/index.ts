@@ -1,12 +1,4 @@
 /** Carries approved changes from a followed cluster into the local one. */
-export { takeStep } from './courier.js'
-export {
-  lookMs,
-  readFollowed,
-  retryAfterMs,
-  soonMs,
-  survey,
-  type Followed,
-  type Route,
-  type Surveyed,
-} from './survey.js'
+export { takeStep, type Author } from './courier.js'
+export { findOutdated, readFollowed, readSigners, type Followed, type Route } from './followed.js'
+export { survey, type Surveyed } from './survey.js'

@@ -1,83 +1,108 @@
 /** Compares a followed cluster's changes with their local proposals. The courier stores nothing itself. */
-import {
-  durationMs,
-  federationPath,
-  isOpen,
-  type ChangeState,
-  type FederatedCluster,
-  type Hex16,
-} from '../../approval/index.js'
+import { durationMs, followedSince, isOpen, type ChangeState } from '../../approval/index.js'
+import type { Hex16, Path } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { readCurrent, type CountersignClient } from '../index.js'
+import { mapInGroups } from '../../base/map-in-groups.js'
+import type { ChangeSummary, ChangeView } from '../../queries/index.js'
 import { sha256OfText } from '../../signing/index.js'
-import type { ChangeSummary } from '../../queries/index.js'
-import { badInput } from '../../base/failures.js'
+import { pathHere } from '../../state-machine/index.js'
+import type { Followed, Route } from './followed.js'
+import { findStanding, isSameValue, replacedBy, type Standing } from './standing.js'
 
-export interface Surveyed {
+export interface Surveyed extends Standing {
   readonly there: ChangeSummary
   readonly here: Proposals
   /** The local proposals to roll the change back. */
   readonly back: Proposals
   readonly next: NextStep
-  /** The earliest time for the `propose` step. A staged rollout in the followed cluster can delay it further. */
+  /** The earliest time for the `propose` step. */
   readonly dueAt?: number
+  /** The local paths that wait for its values. People settle a path by writing it themselves. */
+  readonly lacking: readonly Path[]
 }
 
 interface Proposals {
-  readonly last?: ChangeSummary
-  /** The id of the next proposal. A second courier computes the same id and finds it taken. */
+  readonly last?: ChangeSummary | undefined
+  /** The state of the last proposal, unless another may follow it. */
+  readonly state?: ChangeState
+  /** The id of the proposal that has `state`, or else of the next. A second courier computes the same id and finds it taken. */
   readonly nextId: Hex16
 }
 
-/** Lists the followed cluster's changes in the order of their activation, each with its next step. */
-export async function survey(route: Route, { cluster }: Followed): Promise<readonly Surveyed[]> {
-  const found = new Map<Hex16, ChangeSummary>()
-  for (const { from } of cluster.carry) {
-    const { value: changes } = await route.there.listChanges({
-      states: ['ACTIVE', 'ROLLED_BACK'],
-      prefix: from,
-      limit: changesMax,
-    })
-    for (const change of changes) {
-      const isNew = (change.activatedIndex ?? 0) > cluster.since
-      if (change.kind === 'config' && isNew) found.set(change.changeId, change)
-    }
-  }
-  const changes = [...found.values()].sort(
-    (a, b) => (a.activatedIndex ?? 0) - (b.activatedIndex ?? 0),
-  )
-  return Promise.all(
-    changes.map(async (there) => {
-      const [here, back] = await Promise.all([
-        proposalsOf(route, there, 'carry'),
-        there.state === 'ROLLED_BACK' ? proposalsOf(route, there, 'take back') : none,
-      ])
-      const states = { there: there.state, ...stateOf('here', here), ...stateOf('back', back) }
-      const next = nextStep(states)
-      const dueAt = next === 'propose' ? { dueAt: await dueOf(route, there, cluster) } : {}
-      return { there, here, back, next, ...dueAt }
-    }),
-  )
-}
+/** The comment on a withdrawal that people have not decided, so that the change may come again. It must not change. */
+export const replacedComment = 'Replaced in the followed cluster'
 
-async function dueOf(
-  { there: client }: Route,
-  { changeId }: ChangeSummary,
-  { after }: FederatedCluster,
-): Promise<number> {
-  const { value: change } = await client.getChange(changeId)
-  return (change.activation?.at ?? 0) + durationMs(after)
+/** Lists the followed cluster's changes in the order of their activation, each with its next step. */
+export async function survey(
+  route: Route,
+  followed: Followed,
+  newest: { readonly limit?: number } = {},
+): Promise<readonly Surveyed[]> {
+  const { cluster } = followed
+  const all: Surveyed[] = []
+  const nextWriters = new Map<Path, ChangeSummary>()
+  const changes = await mapInGroups(await listFollowed(route, followed, newest), async (there) => ({
+    there,
+    here: await proposalsOf(route, there, 'carry'),
+    back: there.state === 'ACTIVE' ? none : await proposalsOf(route, there, 'take back'),
+  }))
+  const imported = new Set(changes.flatMap(({ here, back }) => [here.nextId, back.nextId]))
+  for (const { there, here, back } of changes.toReversed()) {
+    const isActive = there.state === 'ACTIVE'
+    const later = there.paths.flatMap((path) => nextWriters.get(path) ?? []).sort(byActivation)
+    if (isActive) for (const path of there.paths) nextWriters.set(path, there)
+
+    let standing: Standing = { kept: [] }
+    if (isActive && (here.state === undefined || isOpen(here.state))) {
+      if (later.length === there.paths.length) standing = replacedBy(later[0])
+      else if (there.kind === 'config')
+        standing = await findStanding(route.there, cluster, there, later[0])
+      else standing = { kept: [], note: 'an emergency, which only people can propose here' }
+    }
+    const { time, isReplaced, kept } = standing
+    const step = nextStep({
+      there: isReplaced ? 'REPLACED' : there.state,
+      here: here.state,
+      back: back.state,
+    })
+    const next = step === 'propose' && time === undefined ? 'none' : step
+    const due = next === 'propose' && time && { dueAt: time.from + durationMs(cluster.after) }
+    const lacking = await mapInGroups(due || isReplaced ? kept : [], async (write) => {
+      const path = pathHere(write.path, cluster.carry) ?? write.path
+      // A path that cannot be read fails in its own step, and must not hold up the other changes.
+      const read = await route.here.history(path, { limit: 1 }).catch(() => null)
+      if (read === null) return [path]
+      const [local] = read.value
+      const isByHand = local !== undefined && local.at > write.at && !imported.has(local.changeId)
+      return isByHand || isSameValue(local, write) ? [] : [path]
+    })
+    all.push({ there, here, back, next, ...standing, ...due, lacking: lacking.flat() })
+  }
+  return all.reverse()
 }
 
 const none: Proposals = { nextId: '' }
 
-function stateOf<Name extends string>(
-  name: Name,
-  { last }: Proposals,
-): { readonly [key in Name]?: ChangeSummary['state'] } {
-  return last === undefined
-    ? {}
-    : ({ [name]: last.state } as { [key in Name]: ChangeSummary['state'] })
+const byActivation = (a: ChangeSummary, b: ChangeSummary): number =>
+  (a.activatedIndex ?? 0) - (b.activatedIndex ?? 0)
+
+/** Each change lists only its carried paths. A rollback shows in the state of its target. */
+async function listFollowed(
+  { there }: Route,
+  { cluster, versions }: Followed,
+  newest: object,
+): Promise<readonly ChangeSummary[]> {
+  const found = new Map<Hex16, ChangeSummary>()
+  for (const { from } of cluster.carry) {
+    const query = { states: ['ACTIVE', 'ROLLED_BACK'], prefix: from, ...newest } as const
+    for (const change of (await there.listChanges(query)).value) {
+      const paths = change.paths.filter((path) => pathHere(path, cluster.carry) !== null)
+      const isNew = (change.activatedIndex ?? 0) > followedSince(cluster, versions, paths)
+      if (isNew && paths.length > 0 && change.kind !== 'rollback')
+        found.set(change.changeId, { ...change, paths })
+    }
+  }
+  return [...found.values()].sort(byActivation)
 }
 
 /**
@@ -93,24 +118,19 @@ async function proposalsOf(
   for (let attempt = 0; ; attempt += 1) {
     const text = `${clusterId} ${changeId} ${purpose} ${attempt}`
     const nextId = sha256OfText(text).slice(0, 32)
-    const change = await changeAt(here, nextId)
-    if (change === undefined || attempt === proposalsMax) return { nextId, ...(last && { last }) }
-    last = change
-    if (!mayProposeAgain(change.state)) return { nextId, last }
+    const change = await here.getChange(nextId).catch((thrown: unknown) => {
+      if (CountersignError.from(thrown).code !== 'UNKNOWN_CHANGE') throw thrown
+    })
+    if (change === undefined) return { nextId, last }
+    last = change.value
+    if (!mayProposeAgain(last.state) && !wasReplaced(change.value))
+      return { nextId, last, state: last.state }
   }
 }
 
-async function changeAt(
-  client: CountersignClient,
-  changeId: Hex16,
-): Promise<ChangeSummary | undefined> {
-  try {
-    return (await client.getChange(changeId)).value
-  } catch (thrown) {
-    const error = CountersignError.from(thrown)
-    if (error.code === 'UNKNOWN_CHANGE') return undefined
-    throw error
-  }
+function wasReplaced({ actions }: ChangeView): boolean {
+  const comments = actions.find(({ action }) => action === 'withdraw')?.detached ?? []
+  return comments.some((part) => new TextDecoder().decode(part).includes(replacedComment))
 }
 
 /** The local action that follows from a change's state in the other cluster. */
@@ -118,11 +138,11 @@ export type NextStep = 'propose' | 'withdraw' | 'take-back' | 'none'
 
 export interface ChangeStates {
   /** The change's state in the followed cluster. */
-  readonly there: ChangeState
+  readonly there: ChangeState | 'REPLACED'
   /** The state of its latest local proposal. */
-  readonly here?: ChangeState
+  readonly here?: ChangeState | undefined
   /** The state of the latest local proposal to roll it back. */
-  readonly back?: ChangeState
+  readonly back?: ChangeState | undefined
 }
 
 /** A proposal that ended without a decision may be made again, based on the current values. */
@@ -132,46 +152,7 @@ function mayProposeAgain(state: ChangeState | undefined): boolean {
 
 export function nextStep({ there, here, back }: ChangeStates): NextStep {
   if (there === 'ACTIVE') return mayProposeAgain(here) ? 'propose' : 'none'
-  if (there !== 'ROLLED_BACK') return 'none'
   if (here !== undefined && isOpen(here)) return 'withdraw'
+  if (there !== 'ROLLED_BACK') return 'none'
   return here === 'ACTIVE' && mayProposeAgain(back) ? 'take-back' : 'none'
 }
-
-/** The clients for a followed cluster and for the local cluster. */
-export interface Route {
-  /** The name of the followed cluster's federation document. */
-  readonly name: string
-  readonly clusterId: string
-  readonly here: CountersignClient
-  readonly there: CountersignClient
-}
-
-export interface Followed {
-  readonly cluster: FederatedCluster
-  /** The revision of the federation document. Proposals assert it. */
-  readonly modRevision: number
-}
-
-export async function readFollowed({ here, name }: Route): Promise<Followed> {
-  const path = federationPath(name)
-  const { entries, base } = await readCurrent(here, [path])
-  const content = entries.get(path)?.content
-  if (content?.kind !== 'value') {
-    throw badInput(
-      `This cluster does not follow a cluster named ${name}.`,
-      `Create its document with \`countersign federation describe\`, and propose it at ${path}.`,
-    )
-  }
-  const cluster = content.value as unknown as FederatedCluster
-  return { cluster, modRevision: base[0]?.modRevision ?? 0 }
-}
-
-/** Only this many of the newest changes under a prefix are carried. Older ones must be proposed by hand. */
-const changesMax = 200
-/** The most proposals for one change. A new one is made each time the last goes stale or expires. */
-const proposalsMax = 20
-/** The wait before a failed step is retried. */
-export const retryAfterMs = 10 * 60 * 1000
-/** The shorter wait for a step that only needs the other cluster's nodes to cosign again. */
-export const soonMs = 60 * 1000
-export const lookMs = 10_000

@@ -191,7 +191,7 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
           contentDigest: followsFromId,
           stood: (stood) => `, active there for ${stood}`,
           // The nodes check the proof when the change is proposed.
-          proofDigest: () => ' (verified)',
+          proofDigest: () => ' (verified, except that no other change has written its paths there)',
         }),
       ),
     compared: ['proven by', json],

@@ -13,6 +13,7 @@ import {
   breakWindowMs,
   examine,
   HealthRecord,
+  majorityValue,
   type LinkVitals,
   type NodeDuty,
   type NodeHealth,
@@ -164,24 +165,16 @@ export class HealthWatch implements HealthPort {
     const all = this.all('lead')
     this.#handover.examined(all)
     if (this.#options.raft.status().role === 'leader') this.#beats.led(everyMs)
+    const { voters } = this.#options.raft.status()
+    const toVoters = links.filter(({ peer }) => voters.includes(peer))
     const measured = {
       gapMs: this.#beats.gapMs,
       usualGapMs: this.#beats.usualGapMs,
-      roundTripMs: this.#toMajorityMs(links),
+      roundTripMs: majorityValue({ links: toVoters, voters }, (link) => link.roundTripMs),
       diskMs,
       pausedMs,
     }
     this.#pace?.measured(measured, this.#yields(all))
-  }
-
-  /** Returns the round-trip time to a majority; null if too few links are measured. */
-  #toMajorityMs(links: readonly LinkVitals[]): number | null {
-    const { voters } = this.#options.raft.status()
-    const trips = links
-      .filter(({ peer }) => voters.includes(peer))
-      .flatMap(({ roundTripMs }) => roundTripMs ?? [])
-      .sort((a, b) => a - b)
-    return trips[Math.floor(voters.length / 2) - 1] ?? null
   }
 
   /**
@@ -242,7 +235,7 @@ const tripCountsForMs = 5_000
 interface Link {
   receivedAtMs: number
   trips: readonly { readonly atMs: number; readonly ms: number }[]
-  breaksAtMs: readonly number[]
+  breaks: readonly { readonly atMs: number }[]
 }
 
 /** Measures this node's links to its peers: round-trip time, silence and disconnects. */
@@ -260,12 +253,12 @@ export class LinkWatch {
 
   tripTook(peer: NodeId, ms: number): void {
     const link = this.#linkTo(peer)
-    link.trips = [...this.#recentTrips(link), { atMs: this.#nowMs(), ms }]
+    link.trips = [...this.#since(link.trips, tripCountsForMs), { atMs: this.#nowMs(), ms }]
   }
 
   broke(peer: NodeId): void {
     const link = this.#linkTo(peer)
-    link.breaksAtMs = [...this.#recentBreaks(link), this.#nowMs()]
+    link.breaks = [...this.#since(link.breaks, breakWindowMs), { atMs: this.#nowMs() }]
   }
 
   /** Returns whole milliseconds. A peer's silence counts from the first call that includes it. */
@@ -273,32 +266,27 @@ export class LinkWatch {
     for (const id of this.#links.keys()) if (!peers.includes(id)) this.#links.delete(id)
     return peers.map((peer) => {
       const link = this.#linkTo(peer)
-      const trips = this.#recentTrips(link).map(({ ms }) => ms)
+      const trips = this.#since(link.trips, tripCountsForMs).map(({ ms }) => ms)
       const middle = upperMedianOf(trips)
       return {
         peer,
         roundTripMs: middle === undefined ? null : Math.round(middle),
         // The clock is read after a new link has read it. Peers refuse a negative silence.
         silentMs: Math.round(this.#nowMs() - link.receivedAtMs),
-        breaks: this.#recentBreaks(link).length,
+        breaks: this.#since(link.breaks, breakWindowMs).length,
       }
     })
   }
 
-  #recentBreaks({ breaksAtMs }: Link): readonly number[] {
-    const sinceMs = this.#nowMs() - breakWindowMs
-    return breaksAtMs.filter((atMs) => atMs > sinceMs)
-  }
-
-  #recentTrips({ trips }: Link): readonly { readonly atMs: number; readonly ms: number }[] {
-    const sinceMs = this.#nowMs() - tripCountsForMs
-    return trips.filter(({ atMs }) => atMs > sinceMs)
+  #since<Item extends { readonly atMs: number }>(items: readonly Item[], agoMs: number): Item[] {
+    const sinceMs = this.#nowMs() - agoMs
+    return items.filter(({ atMs }) => atMs > sinceMs)
   }
 
   #linkTo(peer: NodeId): Link {
     let link = this.#links.get(peer)
     if (link === undefined) {
-      link = { receivedAtMs: this.#nowMs(), trips: [], breaksAtMs: [] }
+      link = { receivedAtMs: this.#nowMs(), trips: [], breaks: [] }
       this.#links.set(peer, link)
     }
     return link

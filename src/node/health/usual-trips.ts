@@ -33,7 +33,7 @@ export class UsualTrips {
     return trip === undefined ? null : Math.round(trip.ms)
   }
 
-  /** A peer at another address may be at another distance, so its time is learned anew. */
+  /** A peer at another address may be at another distance, so its time is learned again. */
   measured({ id: node, address }: Pick<PeerLink, 'id' | 'address'>, tripMs: number): void {
     const before = this.#trips.get(node)
     const ms = before?.address === address ? Math.min(tripMs, before.ms + riseMs) : tripMs

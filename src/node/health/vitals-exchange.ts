@@ -54,7 +54,7 @@ export class VitalsExchange {
     const sentAt = this.#sentAt.get(answeredId)
     if (sentAt === undefined) return
     const elapsedMs = now.monotonicMs - sentAt.monotonicMs
-    // Ids begin anew at a restart. A message that was held since before this one was sent came from an earlier process.
+    // Ids begin again at a restart. A message that was held since before this one was sent came from an earlier process.
     if (heldMs > Math.ceil(elapsedMs)) return
     const tripMs = Math.max(0, elapsedMs - heldMs)
     this.#options.tripTook(from, tripMs)

@@ -8,7 +8,7 @@
  */
 import { decodeBody } from '../../approval/bodies/decode-body.js'
 import { laterSignature, signatureFormsAt } from '../../approval/bodies/features.js'
-import type { FederatedCluster } from '../../approval/documents/federation.js'
+import { followedSince, type FederatedCluster } from '../../approval/documents/federation.js'
 import { durationMs } from '../../approval/forms/duration.js'
 import { logOriginName } from '../../approval/recovery.js'
 import type {
@@ -40,9 +40,11 @@ import { messageDigest, verifyEnvelope, type Envelope } from '../../signing/enve
 import { compareCodeUnits, type Json, type JsonObject } from '../../signing/json.js'
 import { decodePersonKey } from '../../signing/person-key.js'
 import type { PublicKey } from '../../signing/verify.js'
+import { refuse, type Refused } from '../refused.js'
 
 export interface OriginClaim {
   readonly cluster: FederatedCluster
+  readonly versions?: readonly (FederatedCluster | undefined)[]
   readonly origin: Origin
   readonly proof: ReceiptExcerpt
   /** The log time and committed feature level of this cluster. */
@@ -63,14 +65,12 @@ export interface ProvenOrigin {
   readonly stoodMs: Ms
 }
 
-type OriginVerdict =
-  | { readonly kind: 'proven'; readonly proven: ProvenOrigin }
-  | { readonly kind: 'refused'; readonly refusal: Refusal }
+type OriginVerdict = { readonly kind: 'proven'; readonly proven: ProvenOrigin } | Refused
 
 /** Refuses with ORIGIN_INVALID, ORIGIN_STALE or ORIGIN_TOO_EARLY. */
 export function checkOrigin(claim: OriginClaim): OriginVerdict {
   const { cluster, origin, proof, now, level } = claim
-  const { clusterId, need, since } = cluster
+  const { clusterId, need } = cluster
   const log = logOriginName(cluster, clusterId, cluster.epoch)
   const activation = decodeActivationLeaf(proof.leaf, signatureFormsAt(level))
   if (activation.kind === 'refused') return invalid(`the leaf: ${activation.why}`)
@@ -100,6 +100,8 @@ export function checkOrigin(claim: OriginClaim): OriginVerdict {
     return refused('ORIGIN_STALE', 'the proof is too old', { certifiedAt })
   }
   const { index } = facts
+  const paths = body.ops.map(({ path }) => path)
+  const since = followedSince(cluster, claim.versions ?? [], paths)
   if (index <= since) {
     return refused('ORIGIN_STALE', originText.beforeFollowed, { index, since })
   }
@@ -149,7 +151,7 @@ function authorKeys(keys: readonly KnownKey[], author: ProposeBody): readonly He
   return [author.keyId, ...own.map(({ keyId }) => keyId)]
 }
 
-function invalid(why: string): OriginVerdict {
+export function invalid(why: string): Refused {
   return refused('ORIGIN_INVALID', why)
 }
 
@@ -157,9 +159,8 @@ function refused(
   code: 'ORIGIN_INVALID' | 'ORIGIN_STALE' | 'ORIGIN_TOO_EARLY',
   why: string,
   details?: Refusal['details'],
-): OriginVerdict {
-  const message = machineText.originInvalid({ text: why })
-  return { kind: 'refused', refusal: refusal(code, message, details) }
+): Refused {
+  return refuse(refusal(code, machineText.originInvalid({ text: why }), details))
 }
 
 /** A key of a person in the other cluster, as configured here. That cluster's own records of people are not trusted. */
@@ -279,7 +280,7 @@ export function carriedOps(
   return carried.sort((a, b) => compareCodeUnits(a.path, b.path))
 }
 
-function pathHere(path: Path, carry: FederatedCluster['carry']): Path | null {
+export function pathHere(path: Path, carry: FederatedCluster['carry']): Path | null {
   const found = carry.find(({ from }) => path.startsWith(from))
   return found === undefined ? null : found.to + path.slice(found.from.length)
 }

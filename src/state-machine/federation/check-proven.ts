@@ -2,17 +2,17 @@
  * Checks a proposal that comes with proof from another cluster: the proof against that cluster's document, the ops
  * against those activated there, and both against the changes already imported from there.
  */
-import { signatureFormsAt } from '../../approval/bodies/features.js'
-import { federationPath } from '../../approval/documents/federation.js'
+import { hasFeature, signatureFormsAt } from '../../approval/bodies/features.js'
+import { federationPath, type FederatedCluster } from '../../approval/documents/federation.js'
 import type { Hex32, Id, Op, Origin, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
-import { carriedOps, checkOrigin, type ProvenOrigin } from './check-origin.js'
+import { carriedOps, checkOrigin, invalid, type ProvenOrigin } from './check-origin.js'
 import { decodeExcerpt } from '../../audit/frozen/fields.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import type { Parts } from '../state/config-tree.js'
-import { takenRowId, type ChangeRow } from '../state/records.js'
+import { takenRowId, writeRowId, type ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import type { ApplyContext } from '../apply-context.js'
 
@@ -36,19 +36,13 @@ export function checkForeignProof(
   const { state } = context
   const cluster = state.governance.federation.get(origin.from)
   if (cluster === undefined) {
-    return refused(`there is no document ${federationPath(origin.from)}`)
+    return invalid(`there is no document ${federationPath(origin.from)}`)
   }
-  const { logTime: now, governance } = state
-  const forms = signatureFormsAt(governance.featureLevel)
-  const proof = decodeExcerpt(parts.get(origin.proofDigest) ?? null, forms)
-  if (proof.kind === 'refused') return refused(proof.why)
-  const verdict = checkOrigin({
-    cluster,
-    origin,
-    now,
-    proof: proof.value,
-    level: governance.featureLevel,
-  })
+  const [now, level] = [state.logTime, state.governance.featureLevel]
+  const proof = decodeExcerpt(parts.get(origin.proofDigest) ?? null, signatureFormsAt(level))
+  if (proof.kind === 'refused') return invalid(proof.why)
+  const versions = hasFeature(level, 'unbrokenFederation') ? readVersions(state, origin.from) : []
+  const verdict = checkOrigin({ cluster, versions, origin, now, level, proof: proof.value })
   if (verdict.kind === 'refused') return verdict
   const { proven } = verdict
   const fault =
@@ -115,7 +109,9 @@ function peopleOf({ state }: ApplyContext, keyIds: readonly Hex32[]): readonly I
   return [...new Set(people)].sort(compareCodeUnits)
 }
 
-function refused(why: string): OriginCheck {
-  const message = machineText.originInvalid({ text: why })
-  return { kind: 'refused', refusal: refusal('ORIGIN_INVALID', message) }
+function readVersions(state: State, name: Id): readonly (FederatedCluster | undefined)[] {
+  const path = federationPath(name)
+  return [...state.writeIndex.revisionsBefore(path)]
+    .map((revision) => state.writes.get(writeRowId(path, revision))?.content)
+    .map((one) => (one && 'value' in one ? (one.value as unknown as FederatedCluster) : undefined))
 }

@@ -370,3 +370,25 @@ await t.test('below feature level 8 nothing of it is there', (t) => {
   })
   t.end()
 })
+
+await t.test('from level 15, an update of the document loses no waiting change', async (t) => {
+  const eu = euHarness()
+  const proof = await proofOf(eu, eu.activated({ '/prod/a': 1 }))
+  const otherPrefix = documentOf(eu, { carry: [{ from: '/prod/b/', to: '/prod/b/' }] })
+  const otherCluster = documentOf(eu, { clusterId: 'ab'.repeat(32) })
+  for (const [name, featureLevel, between, expected] of [
+    ['two updates', 15, documentOf(eu, { since: 500 }), 'OPEN'],
+    ['the old level', 14, documentOf(eu, { since: 500 }), 'ORIGIN_STALE'],
+    ['the prefix was not carried', 15, otherPrefix, 'ORIGIN_STALE'],
+    ['another cluster was followed', 15, otherCluster, 'ORIGIN_STALE'],
+    ['the document was deleted', 15, null, 'ORIGIN_STALE'],
+  ] as const) {
+    const us = usHarness({}, featureLevel)
+    follow(us, documentOf(eu))
+    if (between === null)
+      us.carry({ by: 'uma', ops: [{ action: 'delete', path: documentOfEu }] }, usQuorum)
+    else follow(us, between)
+    follow(us, documentOf(eu, { since: 1000 }))
+    t.equal(outcome(bring({ eu, us }, proof)), expected, name)
+  }
+})

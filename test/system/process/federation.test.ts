@@ -6,7 +6,7 @@ import { runProgram } from '../../../cluster/harness/program.js'
 import { ProcessCluster, type Outcome } from '../../../cluster/harness/process-cluster.js'
 import type { Json } from '../../../src/signing/index.js'
 
-const [eu, us] = await Promise.all([ProcessCluster.open(), ProcessCluster.open()])
+const [eu, us] = await Promise.all([ProcessCluster.open(), ProcessCluster.open({ nodes: 1 })])
 t.teardown(() => Promise.all([eu.close(), us.close()]))
 
 /** One look of a courier in `us`; each line that it says. */
@@ -52,6 +52,123 @@ await t.test('a change comes with proof, once, and follows when it is taken back
   await t.rejects(us.client.get('/prod/all/limit'), { code: 'UNKNOWN_PATH' })
 })
 
+/** The exit code and all output of a command in `us`. */
+async function inUs(...words: readonly string[]): Promise<{ code: number | null; text: string }> {
+  const { code, stdout, stderr } = await runProgram([
+    ...words,
+    `eu=${eu.directory}`,
+    '--dir',
+    us.directory,
+  ])
+  return { code, text: stdout + stderr }
+}
+const once = () => inUs('federate', '--once', '--as', 'alice', '--yes')
+const openHere = async () =>
+  (await us.client.listChanges({ states: ['OPEN'] })).value.map(({ title }) => title)
+
+async function follow(prefix: string, after = '0s'): Promise<void> {
+  const described = await eu.countersign(
+    'federation',
+    'describe',
+    '--carry',
+    prefix,
+    '--after',
+    after,
+  )
+  if (!described.ok) throw new Error(described.error.message)
+  await us.carry('Follow eu', { '/sys/federation/eu': described.result as Json })
+}
+
+async function approvedInEu(...words: readonly string[]): Promise<void> {
+  const proposed = await eu.countersign(...words, '--as', 'alice')
+  if (!proposed.ok) throw new Error(proposed.error.message)
+  for (const person of ['bob', 'carol']) {
+    await eu.countersign('approve', String(proposed.result['changeId']), '--as', person)
+  }
+}
+
+await t.test(
+  'a waiting change outlives an update, and is offered only while in force',
+  async (t) => {
+    await eu.carry('Typo', { '/prod/all/size': 0 })
+    await eu.carry('Good', { '/prod/all/size': 7, '/prod/eu/size': 1 })
+    await eu.carry('Not carried', { '/prod/eu/size': 2 })
+    await follow('/prod/all/')
+    t.match(await once(), { code: 0, text: /replaced there by/ })
+    t.same(await openHere(), ['eu: Good'])
+
+    const later = await eu.carry('Later', { '/prod/all/size': 8 })
+    await once()
+    t.same(await openHere(), ['eu: Later'])
+    await approvedInEu('rollback', later, '--propose')
+    await once()
+    t.same(await openHere(), ['eu: Good'], 'the rollback has brought it back')
+  },
+)
+
+await t.test('a partly replaced change comes whole, or fails until people settle it', async (t) => {
+  await follow('/prod/db/', '1h')
+  await eu.carry('Move', { '/prod/db/host': 'b', '/prod/db/port': 0 })
+  await eu.carry('Correct', { '/prod/db/port': 5432 })
+  t.match(await once(), { code: 4, text: /partly replaced .* by hand: \/prod\/db\/host\./ })
+  t.same(await openHere(), [])
+  await us.carry('By hand', { '/prod/db/host': 'our own' })
+  t.match(await once(), { code: 0 })
+  await follow('/prod/db/')
+  await once()
+  t.match(await openHere(), ['eu: Correct', /partly replaced there by .*: Move/])
+})
+
+await t.test('a change waits while its units fail, and hidden paths are reported', async (t) => {
+  const bake = { for: '1s', reports: { from: ['operators'] } }
+  const rule = {
+    id: 'web',
+    paths: ['/prod/web/**'],
+    need: [{ count: 2, group: 'operators' }],
+    bake,
+  }
+  await eu.carry('Rules', {
+    '/sys/policies/web': { format: 1, rules: [rule] },
+    '/sys/readers/web': { paths: ['/prod/web/secret'], people: [], groups: ['operators'] },
+  })
+  await follow('/prod/web/')
+  const changeId = await eu.carry('Threads', { '/prod/web/app/threads': 0 })
+  const { modRevision: revision } = (await eu.client.get('/prod/web/app/threads')).value
+  const token = (await runProgram(['token', '--as', 'alice', '--dir', eu.directory])).stdout.trim()
+  const problem = { kind: 'failing', revision, why: 'no threads' }
+  const units = [{ unit: 'web-1', reads: ['/prod/web/app/'], revision, problem }]
+  const answer = await fetch(`http://${eu.cluster.file.nodes[0]!.status}/reports`, {
+    method: 'POST',
+    headers: { authorization: `Bearer ${token}` },
+    body: JSON.stringify({ everyMs: 30_000, units }),
+  })
+  if (!answer.ok) throw new Error(await answer.text())
+  await eu.until(
+    'the report',
+    () => eu.client.adoption({ changeIds: [changeId] }),
+    ({ value }) => value[0]?.failed === 1,
+  )
+  t.match(await once(), { code: 0, text: /restricts paths under[^]*unhealthy on 1 of 1 units/ })
+  t.same(await openHere(), [])
+})
+
+await t.test('a key that the source has revoked is reported, and brings nothing', async (t) => {
+  await follow('/prod/keys/')
+  await eu.carry('Doubtful', { '/prod/keys/a': 1 })
+  // The rules there need a third approver before one can go.
+  await eu.countersign('key', 'new', 'dave')
+  const request = path.join(eu.directory, 'people', 'dave.key-request.json')
+  await approvedInEu('person', 'add', 'dave', '--group', 'operators', '--key-file', request)
+  await eu.countersign('key', 'ack', '--as', 'dave')
+  await approvedInEu('key', 'revoke', 'bob')
+  t.match(await inUs('federation', 'status'), {
+    code: 0,
+    text: /bob was revoked.*dave is not listed/,
+  })
+  t.match(await once(), { code: 4, text: /a key of bob was revoked[^]*ORIGIN_INVALID/ })
+  t.same(await openHere(), [])
+})
+
 await t.test('another cluster in its place proves nothing', async (t) => {
   await us.carry('Something else', { '/prod/all/other': 1 })
   const said = await look(us.directory)
@@ -66,6 +183,8 @@ await t.test('a cluster that is gone stops nobody', async (t) => {
   t.match(await look(eu.directory), [{ result: { event: 'unreachable' } }])
   const status = await us.countersign('federation', 'status', `eu=${path.resolve(eu.directory)}`)
   t.match(status, { result: { clusters: [{ error: { code: 'UNREACHABLE' } }] } })
+  t.not((await inUs('federate', '--once', '--as', 'alice', '--yes', '--timeout', '1s')).code, 0)
+  t.not((await inUs('federation', 'status', '--timeout', '1s')).code, 0)
   await us.carry('By ourselves', { '/prod/all/limit': 30 })
   t.equal(await valueHere('/prod/all/limit'), 30)
 })
