@@ -6,7 +6,7 @@
 import { pause, Backoff } from '../../base/backoff.js'
 import { isErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import { failure } from '../../base/failures.js'
+import { failure, withAdvice } from '../../base/failures.js'
 import type { CountersignClient, WatchOptions } from '../types.js'
 import { staleError, type Freshness, type FreshnessEvents } from './freshness.js'
 import { followAgainMs, stayMsMax, unconfirmedMsMax } from './limits.js'
@@ -15,7 +15,7 @@ import type { Upstreams } from './upstreams.js'
 
 interface FollowerOptions {
   readonly client: Pick<CountersignClient, 'watch' | 'addresses'>
-  readonly upstreams: Pick<Upstreams, 'watching' | 'isNode'>
+  readonly upstreams: Pick<Upstreams, 'watching' | 'isNode' | 'folderFault'>
   readonly watch: Omit<WatchOptions, 'afterRevision' | 'signal'>
   /** The reader has everything up to this revision. */
   readonly revision: () => number
@@ -47,7 +47,7 @@ export class Follower {
   #state: 'starting' | 'fresh' | CountersignError = 'starting'
   /** The latest failures since the last confirmation, at most as many as there are upstreams. */
   #failures: readonly CountersignError[] = []
-  /** The codes of this outage that the listener has been told. */
+  /** The reasons of this outage that the listener has been told. */
   readonly #told = new Set<string>()
   #silence: NodeJS.Timeout | undefined
 
@@ -101,11 +101,14 @@ export class Follower {
 
   /** Says that the reader is stale. Without a cause, the failures so far are the reason, or else the silence. */
   markStale(cause: CountersignError = this.#mostTelling()): void {
-    const { listener, revision } = this.#options
-    const error = staleError(cause, revision())
+    const { listener, revision, upstreams } = this.#options
+    const { folderFault = '' } = upstreams
+    const advice = `Correct the cluster folder, which is ignored: ${folderFault}`
+    const error = staleError(folderFault === '' ? cause : withAdvice(cause, advice), revision())
     this.#state = error
-    if (this.#told.has(error.code)) return
-    this.#told.add(error.code)
+    const reason = error.code + folderFault
+    if (this.#told.has(reason)) return
+    this.#told.add(reason)
     listener.stale(error)
   }
 

@@ -14,7 +14,7 @@ export interface Freshness {
 }
 
 export interface FreshnessEvents {
-  /** Called once for each error code of an outage. The message is a whole line for a log. */
+  /** Called once for each reason of an outage. The message is a whole line for a log. */
   stale(error: CountersignError): void
   /** `wasStale` is false for the first confirmation of an ordinary start. */
   fresh(wasStale: boolean): void
@@ -29,7 +29,8 @@ const beNamed = 'Give this reader a key, and have it named under /sys/readers/.'
 const nextSteps: Partial<Record<ErrorCode, string>> = {
   UNREACHABLE:
     'Check the nodes and the network. If the nodes have moved or were restored, give this reader the new cluster.json or addresses.',
-  CERTIFICATE_MISFIT: 'If the cluster has a new CA, give this reader the new ca.pem.',
+  CERTIFICATE_MISFIT:
+    'Give this reader the current ca.pem, or run `countersign certificate renew` for an expired one.',
   NODE_ISOLATED: 'Run `countersign status`, and give this reader the addresses of the other nodes.',
   NODE_STARTING: checkNodes,
   NO_QUORUM: checkNodes,
@@ -43,7 +44,9 @@ const nextSteps: Partial<Record<ErrorCode, string>> = {
 export function staleError(cause: CountersignError, revision: number): CountersignError {
   const next = nextStep(cause)
   const held = revision === 0 ? '' : ` Using the values of index ${revision}.`
-  const reason = cause.message.replace(/\.{0,2}$/, '.')
+  // Where a step above applies, the further sentences are advice for another kind of caller.
+  const [said = ''] = cause.code in nextSteps ? cause.message.split('. ') : [cause.message]
+  const reason = said.replace(/^This node/, 'A node').replace(/\.{0,2}$/, '.')
   return withAdvice(cause, next, `Cannot follow the cluster.${held} ${reason} ${next}`)
 }
 

@@ -5,7 +5,7 @@
 import { isDrillName } from '../../approval/index.js'
 import type { RestoreTrust } from '../../audit/receipt/index.js'
 import { Backoff, pause } from '../../base/backoff.js'
-import { CountersignError } from '../../base/errors.js'
+import { CountersignError, messageOf } from '../../base/errors.js'
 import { connect } from '../client.js'
 import {
   readClusterDirectory,
@@ -47,6 +47,8 @@ interface Reading {
 }
 
 export class Upstreams {
+  /** Why the cluster folder is ignored as it is now. */
+  folderFault: string | undefined
   readonly #options: UpstreamOptions
   readonly #stop = new AbortController()
   #folder: ClusterDirectory | undefined
@@ -105,8 +107,11 @@ export class Upstreams {
 
   watching(address: string | null): void {
     // A node ends its watches when it is removed, and may be stopped a moment later.
-    if (address === null && this.#watched !== null) this.#wake.abort()
-    if (address === null) this.#edges.clear()
+    if (address === null && this.#watched !== null) {
+      this.#edges.clear()
+      this.#tried = { digest: '', againAtMs: 0 }
+      this.#wake.abort()
+    }
     this.#watched = address
   }
 
@@ -165,14 +170,13 @@ export class Upstreams {
     }
   }
 
-  /** A folder that is half written, or that has become that of another cluster or of a drill, changes nothing. */
   async #rereadFolder(): Promise<void> {
     const before = this.#folder
-    const folder = before && (await readClusterDirectory(before.directory).catch(() => undefined))
-    if (!folder || folder.clusterId !== before.clusterId || folder.nodes.length === 0) return
-    const restores = folder.restores.filter((name) => !before.restores.includes(name))
-    if (baseOf(folder) === baseOf(before) || restores.some(isDrillName)) return
-    if (!folder.nodes.every(isNode)) return
+    if (before === undefined) return
+    const folder = await readAgain(before)
+    this.folderFault = typeof folder === 'string' ? folder : undefined
+    if (typeof folder === 'string' || baseOf(folder) === baseOf(before)) return
+    const isRestored = folder.restores.some((name) => !before.restores.includes(name))
     this.#folder = folder
     const { addresses } = this.#options
     const listed = addresses === undefined ? folder.nodes : []
@@ -182,7 +186,7 @@ export class Upstreams {
         (node) => node.id !== id && node.client !== client,
       )
     this.#others = addresses ?? []
-    this.#keep([...listed, ...(restores.length > 0 ? [] : this.#nodes.filter(isLearned))])
+    this.#keep([...listed, ...(isRestored ? [] : this.#nodes.filter(isLearned))])
   }
 
   /** One node's word, which only decides whether to ask the others. */
@@ -218,4 +222,17 @@ export class Upstreams {
     this.#nodes = nodes
     for (const file of this.#options.files ?? []) keepNodes(file, { base: this.#base, nodes })
   }
+}
+
+/** Returns the folder as it is now, or why a running reader must not use it. */
+async function readAgain(before: ClusterDirectory): Promise<ClusterDirectory | string> {
+  const { directory, clusterId, restores } = before
+  const folder = await readClusterDirectory(directory).catch(messageOf)
+  if (typeof folder === 'string') return folder
+  if (folder.clusterId !== clusterId) return `${directory} belongs to another cluster.`
+  if (folder.restores.some((name) => isDrillName(name) && !restores.includes(name))) {
+    return `${directory} belongs to a drill.`
+  }
+  const hasNodes = folder.nodes.length > 0 && folder.nodes.every(isNode)
+  return hasNodes ? folder : `${directory} must list nodes with addresses of the form host:port.`
 }

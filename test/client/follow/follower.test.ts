@@ -6,11 +6,11 @@ import { Follower, staleError } from '../../../src/client/follow/index.js'
 import type { WatchEvent, WatchOptions } from '../../../src/client/index.js'
 
 /** An error is thrown by the watch. `silence` lasts until the reader says that it is stale. */
-type Step = WatchEvent | CountersignError | 'silence' | 'removed'
+type Step = WatchEvent | CountersignError | 'silence' | 'removed' | 'bad folder'
 
 const started: Step = { kind: 'started', revision: 1, address: 'a:1' }
 const progress = { kind: 'progress', revision: 1 } as const
-const thrown = (code: ErrorCode) => new CountersignError(code, 'Broken')
+const thrown = (code: ErrorCode) => new CountersignError(code, 'Broken. Try --dir.')
 const broke = (code: ErrorCode): Step => ({ kind: 'resuming', error: thrown(code) })
 const down = broke('UNREACHABLE')
 
@@ -20,6 +20,7 @@ async function heardIn(given: readonly Step[], pace = {}): Promise<string> {
   const heard: string[] = []
   const told = new AbortController()
   let isNode = true
+  const upstreams = { watching: () => undefined, isNode: () => isNode, folderFault: '' }
   async function* watch({ signal }: WatchOptions): AsyncGenerator<WatchEvent> {
     heard.push('watch')
     while (signal?.aborted !== true) {
@@ -28,12 +29,13 @@ async function heardIn(given: readonly Step[], pace = {}): Promise<string> {
       if (step instanceof CountersignError) throw step
       if (step === 'silence') await once(told.signal, 'abort')
       else if (step === 'removed') isNode = false
+      else if (step === 'bad folder') upstreams.folderFault = 'It is not JSON.'
       else yield step
     }
   }
   const follower: Follower = new Follower({
     client: { watch, addresses: ['a:1', 'b:1'] },
-    upstreams: { watching: () => undefined, isNode: () => isNode },
+    upstreams,
     watch: { prefix: '/' },
     revision: () => 1,
     take: (event) => {
@@ -60,6 +62,7 @@ const cutOff: Step = { ...progress, stale: 'UNREACHABLE' }
 const stories: readonly (readonly [string, readonly Step[], string, object?])[] = [
   ['one node restarts', [started, progress, down, started, progress, down], 'fresh'],
   ['nobody answers at the start', [down, down, down, down, started, progress], 'UNREACHABLE again'],
+  ['a bad file is handed out', [down, down, 'bad folder', down, down], 'UNREACHABLE UNREACHABLE'],
   ['two outages', [down, down, progress, down, down], 'UNREACHABLE again UNREACHABLE'],
   [
     'the last node has no leader',
@@ -90,7 +93,7 @@ await t.test('a reader says once why it is stale, and when that is over', async 
 await t.test('the line has the index, the reason and the next step', (t) => {
   t.equal(
     staleError(thrown('CERTIFICATE_MISFIT'), 7).message,
-    'Cannot follow the cluster. Using the values of index 7. Broken. If the cluster has a new CA, give this reader the new ca.pem.',
+    'Cannot follow the cluster. Using the values of index 7. Broken. Give this reader the current ca.pem, or run `countersign certificate renew` for an expired one.',
   )
   const details = { finding: 'TOKEN_NEEDED: Only named readers can read change 1.' }
   t.match(staleError(new CountersignError('UNPROVEN', '', { details }), 7).message, '/sys/readers/')

@@ -99,6 +99,7 @@ await t.test('the folder of a drill or another cluster, or a broken one, is igno
   for (const edit of edits) {
     write(edit)
     t.same(await one.among([]), addressesOf(a, b, c), JSON.stringify(edit))
+    t.match(one.upstreams.folderFault, folder.directory)
   }
   writeFileSync(path.join(folder.directory, 'genesis.json'), '[]')
   write({ nodes: [d] })
