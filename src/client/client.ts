@@ -245,8 +245,8 @@ export function connect(options: ConnectOptions): CountersignClient {
     receipt: (changeId, readOptions = {}) =>
       plain.receipt(changeId, { ...readOptions, level: readOptions.level ?? 'certified' }),
 
-    checkpoint: (address, { known, size, ...callOptions } = {}) =>
-      ask(auditMethods.getCheckpoint, { known: known ?? 0, size: size ?? 0 }, address, callOptions),
+    checkpoint: (address, { known = 0, size = 0, olderReader = false, ...callOptions } = {}) =>
+      ask(auditMethods.getCheckpoint, { known, size, olderReader }, address, callOptions),
 
     notAfter: async () => (await signingTime.now()) + messageLifeMs,
     status,

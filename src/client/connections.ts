@@ -12,6 +12,7 @@ import {
   type ClientOptions,
   type Interceptor,
 } from '@grpc/grpc-js'
+import { featureLevelMax } from '../approval/index.js'
 import { isLoopback, splitAddress } from '../base/address.js'
 import { CountersignError } from '../base/errors.js'
 import { encodeRefusal, readerHeader, readNotCounted, refusalTrailer } from '../wire/index.js'
@@ -30,6 +31,7 @@ const lookUpEveryMs = 5_000
 export const greetingName = 'countersign.invalid'
 
 export const channelOptions: ClientOptions = {
+  'grpc.primary_user_agent': `countersign-level/${featureLevelMax}`,
   'grpc.max_receive_message_length': receiveBytesMax,
   // A channel in backoff repeats its last error without dialling, so a restarted node still looks down. Failed channels
   // are therefore dropped. The new channel dials at once only if it does not share the subchannel pool.

@@ -431,8 +431,8 @@ export interface ChangeView extends ChangeSummary {
   readonly revokedSigners?: readonly Id[]
   /** Set while people can let the current stage pass without reports of units. */
   readonly waiver?: Pick<ReviewView, 'seats' | 'floor'> & { readonly candidates: readonly Id[] }
-  /** Why its stages protect less than they seem to, by what the answering node has heard of the units. */
-  readonly stageWarnings?: readonly string[]
+  /** By what the answering node has heard: why its stages protect less than they seem to, or it stops older readers. */
+  readonly warnings?: readonly string[]
   /** The next `seq` that the person named in the query may use on this change. */
   readonly nextSeq: number
   /** The value of `seen` for a decision on the current revision, from feature level 11 on. */
@@ -447,7 +447,7 @@ export interface DiffView {
 }
 
 /** The result of gRPC Preview, which runs the checks without writing. */
-export interface PreviewView extends Pick<ChangeView, 'stageWarnings'> {
+export interface PreviewView extends Pick<ChangeView, 'warnings'> {
   readonly result:
     { readonly kind: 'accepted' } | { readonly kind: 'refused'; readonly refusal: Refusal }
   readonly diff: readonly DiffView[]

@@ -1,11 +1,12 @@
 /** Combines the findings of all analyses into one report with one risk tier (docs/risk.md). */
+import { auditFromPath, featureLevelPath } from '../approval/index.js'
 import { listOf, membersOf, textOf } from '../base/unknown-json.js'
 import { compareCodeUnits, type Json } from '../signing/index.js'
 import { ratingOf, readBasis, type Basis, type Rating } from './basis/basis.js'
 import { fitted } from './fitted.js'
 import { findLayoutEffects, withoutLayouts } from './layouts.js'
 import { planFindings, planSubjects } from './own-plan.js'
-import { severities, type Finding, type Severity, type Subject } from './subject.js'
+import { severities, type Edit, type Finding, type Severity, type Subject } from './subject.js'
 
 interface Forecast {
   /** The probability of a bad outcome, in parts per million. */
@@ -84,6 +85,7 @@ export function assess(
   const stays = found.flatMap(({ ruleId, path }) =>
     ruleId.startsWith('way-back.') && path !== undefined ? [path] : [],
   )
+  stays.push(...subject.edits.filter(isFinal).map(({ path }) => path))
   const written = subject.edits.length + (subject.sealed?.length ?? 0)
   const tier = tierOf(scorePpm)
   const explained = analyses.explain?.(subject, plans.at(-1))
@@ -102,6 +104,12 @@ export function assess(
     analyser,
   }
 }
+
+/** The nodes never lower these numbers, and never bring back a removed person or a revoked key. */
+const isFinal = ({ path, after }: Edit): boolean =>
+  [featureLevelPath, auditFromPath].includes(path) ||
+  (/^\/sys\/(people|keys)\//.test(path) &&
+    ['removed', 'revoked'].includes(membersOf(after)['status'] as string))
 
 /** Every rule keeps its most severe finding, so that a hundred findings of one rule cannot push out those of another. */
 function listed(sorted: readonly Finding[]): readonly Finding[] {

@@ -9,6 +9,7 @@ import {
   message,
   named,
   oneOf,
+  optional,
   orNull,
   text,
   texts,
@@ -160,6 +161,7 @@ const otherFrame = oneOf(() => peer.Frame, 'frame', 'The frame', {
   reports: message(() => peer.Reports, {
     envelopes: named('The report', list(envelope)),
     missed: texts,
+    olderReader: optional(flag),
   }),
   vitals: under('report', vitalsReport),
   /** Another process dials from `address` and claims to be the receiver's node. */

@@ -69,6 +69,7 @@ export {
   isIdentityRequired,
   newRequestId,
   readerHeader,
+  readVerifiedLevel,
   readNotCounted,
   readTraceparent,
   requestIdHeader,

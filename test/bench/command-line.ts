@@ -19,6 +19,7 @@ const options = {
   stalls: { type: 'boolean' },
   only: { type: 'string' },
   dir: { type: 'string' },
+  large: { type: 'boolean' },
   import: { type: 'boolean' },
 } as const
 

@@ -19,6 +19,7 @@ async function chosen(flags: BenchFlags): Promise<Benchmark> {
   if (flags.agent) return (await import('./agent/report.js')).runAgent
   if (flags['fan-out']) return (await import('./fan-out/report.js')).runFanOut
   if (flags.stalls) return (await import('./stalls/report.js')).runStalls
+  if (flags.large) return (await import('./import/large-change.js')).runLargeChange
   if (flags.import) return (await import('./import/report.js')).runImport
   return (await import('./goals/report.js')).runGoals
 }

@@ -98,3 +98,14 @@ await t.test('the extent of a change', (t) => {
   t.match(checkExtent(subject(1)), [{ ruleId: 'extent.removes', path: '/a/0' }])
   t.end()
 })
+
+await t.test('what the nodes never undo is not counted as reversible', async (t) => {
+  const edits = [
+    { path: '/sys/cluster/featureLevel', before: 14, after: 15 },
+    { path: '/sys/keys/a', before: { status: 'active' }, after: { status: 'revoked' } },
+    { path: '/sys/people/bob', before: { status: 'active' }, after: { status: 'suspended' } },
+    { path: '/prod/offer', before: { status: 'active' }, after: { status: 'removed' } },
+  ]
+  const { wayBack } = assess({ ...subject(0), edits }, { find: [] }, 'test')
+  t.same(wayBack, { restores: 2, stays: ['/sys/cluster/featureLevel', '/sys/keys/a'] })
+})

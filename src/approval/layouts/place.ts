@@ -32,6 +32,16 @@ export const looksWhole = (value: number): boolean => /^-?\d+$/.test(String(valu
 export const boundMark = (place: string, value: string | number): string =>
   placeIn(place, `=${value}`)
 
+const boundByMarks = new WeakMap<ReadonlySet<string>, ReadonlySet<string>>()
+
+function boundPlaces(marks: ReadonlySet<string>): ReadonlySet<string> {
+  const places =
+    boundByMarks.get(marks) ??
+    new Set([...marks].filter((mark) => /\/=[^/]*$/.test(mark)).map(folderOfPath))
+  boundByMarks.set(marks, places)
+  return places
+}
+
 const noNames: readonly string[] = []
 
 /** Well-formed layouts by their paths. */
@@ -66,13 +76,14 @@ export class LayoutPlace {
     return new LayoutPlace(this.layout, `${this.exact}/${index}`, `${this.general}/*`)
   }
 
-  /** Returns the mark of `field` that holds here, for any value or for this one. */
+  /** Returns the mark of `field` that holds here. Beside a bound mark, a plain one is only for older readers. */
   mark(field: 'bare' | 'float' | 'bareNames', value?: string | number): string | undefined {
     const marks = this.layout[field]
     if (marks.size === 0) return undefined
     const places = [this.exact, this.general]
-    const bound = value === undefined ? [] : places.map((place) => boundMark(place, value))
-    return [...bound, ...places].find((mark) => marks.has(mark))
+    const isBound = value !== undefined && places.some((place) => boundPlaces(marks).has(place))
+    const wanted = isBound ? places.map((place) => boundMark(place, value)) : places
+    return wanted.find((mark) => marks.has(mark))
   }
 }
 

@@ -22,7 +22,7 @@ import { escapeLine } from '../terminal-text.js'
 import { plainJson } from '../present/plain-json.js'
 import { reviewLines } from '../present/review.js'
 import { previewLines } from '../present/risk.js'
-import { rollbackLines, stageWarningLines, ungrantedPlanLines } from '../present/rollout.js'
+import { rollbackLines, nodeWarningLines, ungrantedPlanLines } from '../present/rollout.js'
 import { maskSecrets, pathsWithSecrets, withoutMaskFindings } from '../../client/import/index.js'
 import { withoutPlainSecrets } from '../../risk/index.js'
 import { shortCode } from '../../signing/index.js'
@@ -73,7 +73,7 @@ export function define(command: Command, open: OpenSession): void {
           shortCode: shortCode(reviewed.contentDigest),
           diff: plainJson(reviewed.diff),
           ...definedFields(message.body, ['stages']),
-          ...definedFields(answer, ['stageWarnings']),
+          ...definedFields(answer, ['warnings']),
           rules: plainJson(preview.rules),
           rulesDigest: preview.rulesDigest,
           ...(preview.explanation !== undefined && { explanation: plainJson(preview.explanation) }),
@@ -111,7 +111,7 @@ export function define(command: Command, open: OpenSession): void {
             isStaged: message.body.stages !== undefined,
           })
           rollback.unshift(...ungrantedPlanLines(reviewed.body, preview.wayBack, style))
-          rollback.unshift(...stageWarningLines(preview, style))
+          rollback.unshift(...nodeWarningLines(preview, style))
           if (rollback.length > 0) lines.push('', ...rollback)
           const risk = withoutMaskFindings(preview.risk, refusal === null ? [] : writes)
           if (risk !== null) lines.push('', ...previewLines(risk, style))

@@ -31,7 +31,7 @@ import { contentLine, type Content } from '../present/content.js'
 import { namesOf } from '../present/diff.js'
 import { proposalQuestion, reviewLines, signatoryLines } from '../present/review.js'
 import { gistIn, previewLines } from '../present/risk.js'
-import { stageWarningLines, ungrantedPlanLines } from '../present/rollout.js'
+import { nodeWarningLines, ungrantedPlanLines } from '../present/rollout.js'
 import type { Session } from '../session.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
@@ -110,7 +110,7 @@ async function confirmUnchanged(
       proposalQuestion([{ title, ...gistIn(preview?.risk) }], revision),
       [
         ...ungrantedPlanLines(reviewed.body, preview?.wayBack, output.remarkStyle),
-        ...stageWarningLines(preview, output.remarkStyle),
+        ...nodeWarningLines(preview, output.remarkStyle),
         ...riskLines(preview, output.remarkStyle),
         ...droppedLines(shown, output.remarkStyle),
         ...(news.length === 0 ? [] : ['', ...news]),

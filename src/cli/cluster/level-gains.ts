@@ -5,6 +5,9 @@ import {
   type Feature,
   type features,
 } from '../../approval/index.js'
+import type { StatusView } from '../../client/index.js'
+import { olderReadersText } from '../../describe/index.js'
+import { escapeLine } from '../terminal-text.js'
 
 /** The type demands a row for each new level. */
 const gainOfLevel: Readonly<Record<Exclude<(typeof features)[Feature], 1>, string>> = {
@@ -41,12 +44,17 @@ export function findLevelGains(current: number): LevelGains | undefined {
   }
 }
 
-export function levelGainLines({ to, gains, command }: LevelGains): readonly string[] {
+export function levelGainLines(
+  { to, gains, command }: LevelGains,
+  answers: readonly { readonly status?: StatusView }[],
+): readonly string[] {
+  const older = [...new Set(answers.flatMap(({ status }) => status?.olderReadersAt ?? []))]
   return [
     '',
     `Raising the feature level to ${to} adds:`,
     ...gains.map(({ level, text }) => `  ${String(level).padStart(2)}  ${text}`),
     'It cannot be undone. First upgrade all nodes, edges, readers and verifiers (docs/operating.md#upgrade), then:',
     `  ${command}`,
+    ...(older.length === 0 ? [] : [escapeLine(olderReadersText(older))]),
   ]
 }

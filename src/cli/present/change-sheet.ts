@@ -27,7 +27,7 @@ import { fact, reviewLines, type DecisionWord } from './review.js'
 import { diffLines, namesOf } from './diff.js'
 import { sourceLines } from './release.js'
 import { riskLines } from './risk.js'
-import { rolloutLines, rollbackLines, stageWarningLines, ungrantedPlanLines } from './rollout.js'
+import { rolloutLines, rollbackLines, nodeWarningLines, ungrantedPlanLines } from './rollout.js'
 import { sinceLines } from './since-revision.js'
 
 interface Options {
@@ -61,7 +61,7 @@ export function decisionSheet(found: OpenChange & UnitsOfChange, options: Option
         ],
     ratificationLines(change, { style, nowMs }),
     rolloutLines(change, { style, nowMs, adoption: found.adoption }),
-    stageWarningLines(change, style),
+    nodeWarningLines(change, style),
     ungrantedPlanLines(reviewed.body, change.wayBack, style),
     // After a rejection, "To undo this" would seem to mean the rejection.
     options.word === 'reject' ? [] : rollbackLines(change.wayBack, { style, nowMs, isStaged }),
@@ -148,7 +148,7 @@ export function wholeChangeLines(
     objectionLines(found, style),
     ratificationLines(change, { style, nowMs }),
     rolloutLines(change, { style, nowMs, adoption: found.adoption }),
-    stageWarningLines(change, style),
+    nodeWarningLines(change, style),
     rollback,
     titled('Decisions', decisionLines(change, style)),
     conversationLines(change, style),

@@ -85,7 +85,9 @@ function reportLines(report: RiskReport, style: Style): string[] {
     }),
     stays.length === 0
       ? `  reversible: ${counted(restores, 'path')}`
-      : `  reversible: ${counted(restores, 'path')}, but not ${stays.map(escapeLine).join(', ')}`,
+      : restores === 0
+        ? `  not reversible: ${stays.map(escapeLine).join(', ')}`
+        : `  reversible: ${counted(restores, 'path')}, but not ${stays.map(escapeLine).join(', ')}`,
   ]
 }
 

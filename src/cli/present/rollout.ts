@@ -138,13 +138,11 @@ function names(people: readonly string[]): string {
   return people.map(escapeLine).join(', ')
 }
 
-export function stageWarningLines(
-  view: Pick<ChangeView, 'stageWarnings'> | undefined,
+export function nodeWarningLines(
+  view: Pick<ChangeView, 'warnings'> | undefined,
   style: Style,
 ): string[] {
-  return (view?.stageWarnings ?? []).map(
-    (text) => `${style.yellow('warning')}: ${escapeLine(text)}`,
-  )
+  return (view?.warnings ?? []).map((text) => `${style.yellow('warning')}: ${escapeLine(text)}`)
 }
 
 export function ungrantedPlanLines(

@@ -10,7 +10,7 @@ import { composeChange, previewMessage, tierIn } from '../../client/changes/inde
 import { ratingAuthor } from '../changes/rating-author.js'
 import type { PromptedChange } from '../present/review.js'
 import { gistIn, previewLines } from '../present/risk.js'
-import { stageWarningLines } from '../present/rollout.js'
+import { nodeWarningLines } from '../present/rollout.js'
 import { fieldTerms, needText, plainText } from '../../client/review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -159,7 +159,7 @@ export async function prepareChanges(
         `${remarkStyle.bold(escapeLine(request.title))}: ${ops.length} paths${needs && `, needs ${needs}`}`,
         ...retried.map((line) => `  ${line}`),
         ...terms.map(({ name, lines }) => `  ${name} ${plainText(lines)}`),
-        ...stageWarningLines(preview, remarkStyle),
+        ...nodeWarningLines(preview, remarkStyle),
         ...(risk === null ? [] : previewLines(risk, remarkStyle)),
       ],
     })

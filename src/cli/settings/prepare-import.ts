@@ -1,4 +1,5 @@
 /** Compares the files with the cluster, and has the nodes check the changes that follow. Nothing is proposed yet. */
+import { limits } from '../../approval/index.js'
 import { refusalOfSecrets } from '../../client/changes/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
@@ -11,9 +12,11 @@ import {
   type ImportPlan,
 } from '../../client/import/index.js'
 import { readLevel, type CountersignClient } from '../../client/index.js'
+import { olderReadersLevel, olderReadersText } from '../../describe/index.js'
 import { withoutPlainSecrets, type PlainWrite } from '../../risk/index.js'
 import type { DiffView } from '../../queries/index.js'
 import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
 import { quotaUsedUp, readQuota, type Quota } from './import-quota.js'
 import { refuseRolledBack } from './import-retry.js'
 import type { ImportTask } from './import-task.js'
@@ -42,11 +45,17 @@ export async function prepareImport(
 ): Promise<PreparedImport> {
   const { request, options, single } = task
   const { origin, sealFor } = request
-  const plan = await planImport(client, { ...request, alsoSecret })
+  const inForce = await readLevel(client)
+  const mayAdapt = inForce > olderReadersLevel && options.perChange === undefined
+  // Without an answer the import stays whole, and its preview still warns.
+  const older = mayAdapt ? (await client.status().catch(() => null))?.olderReadersAt : undefined
+  const level = older ? olderReadersLevel : inForce
+  const order = { ...request.order, suitsOlderReaders: older !== undefined }
+  const plan = await planImport(client, { ...request, alsoSecret, order })
   const { entries, overtaken } = plan
   const rolledBack = await rolledBackAmong(client, origin.below, plan.differences)
   refuseRolledBack(rolledBack, options.retry)
-  const { batches, why } = splitImport(plan.differences, await readLevel(client), options.perChange)
+  const { batches, why } = splitImport(plan.differences, level, options.perChange)
   const needed = batches.length
   if (single !== undefined && needed > 1) {
     const next = 'Split the pull request, or import these files once without --pull-request.'
@@ -61,7 +70,9 @@ export async function prepareImport(
       ? []
       : [
           `This import is ${needed} separate changes. Each is approved, activated and rolled back on its own, so services may run with only a part of it.`,
-          `  ${why}`,
+          older
+            ? `  ${escapeLine(olderReadersText(older))} They would stop at a larger change. To make one anyway, add --per-change ${limits.largeOpsMax}.`
+            : `  ${why}`,
         ]
   const freed = single?.replaces === true ? 1 : overtaken.length
   const quota = await readQuota(session, client, freed)

@@ -32,6 +32,8 @@ export interface OrderChoice {
   /** `--keep-order` or `--no-keep-order`. */
   readonly asked: boolean | undefined
   readonly isNewCluster: boolean
+  /** Leaves out a layout that rules for other paths would bind, since older readers cannot verify that. */
+  readonly suitsOlderReaders?: boolean
 }
 
 export interface LayoutPlan {
@@ -116,7 +118,8 @@ export function planLayouts({
   const allowed: DiffView[] = []
   const remarks = order.asked === false ? [] : [...lossLines(lost)]
   for (const item of planned) {
-    const around = hasEffects ? undefined : ruleAroundLayout(governed, item.path)
+    const mayReach = hasEffects && order.suitsOlderReaders !== true
+    const around = mayReach ? undefined : ruleAroundLayout(governed, item.path)
     if (around === undefined) allowed.push(item)
     else remarks.push(`The order of names is not kept: ${layoutRefusal(item.path, around).message}`)
   }

@@ -91,6 +91,7 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
         whyStale: () => follower.freshness.why?.code,
         callers: access,
         reports: reports.intake,
+        onOlderReader: () => (follower.hasOlderReader = true),
         limits: { ...edgeApiLimits, connectionsMax: Math.floor(connectionsMax * share) },
       }))
     undo.push(() => api?.stop())

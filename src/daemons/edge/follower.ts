@@ -48,6 +48,8 @@ interface UpstreamState {
 }
 
 export class CopyFollower {
+  /** Set when an older verifying reader uses this edge. The next poll tells the upstream. */
+  hasOlderReader = false
   readonly #ports: FollowerPorts
   readonly #stop = new AbortController()
   readonly #follower: Follower
@@ -142,8 +144,10 @@ export class CopyFollower {
     // A stale upstream may itself be partitioned, so try another one.
     const isOld = replica.ageMs(wallMs()) > staleMs && wallMs() - this.#sinceMs > staleMs
     if (isOld && client.addresses.length > 1) this.#follower.moveOn()
-    const how = { deadlineMs: answerMs, signal: this.#stop.signal }
+    const olderReader = this.hasOlderReader
+    const how = { deadlineMs: answerMs, signal: this.#stop.signal, olderReader }
     const { checkpoint, revision } = await client.checkpoint(address, how)
+    if (olderReader) this.hasOlderReader = false
     try {
       await replica.checkpoint(checkpoint, revision, this.#proofs())
     } catch (thrown) {

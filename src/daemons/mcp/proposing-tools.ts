@@ -244,7 +244,7 @@ export function proposingTools(
       ...(message.body.stages && {
         stages: message.body.stages.map((stage) => `${stageText(stage)} for ${stage.bake}`),
       }),
-      ...definedFields({ stageWarnings: value.stageWarnings }),
+      ...definedFields({ warnings: value.warnings }),
       ...(explanation && seatsOf(explanation)),
       risk: previewedRisk(risk),
     }

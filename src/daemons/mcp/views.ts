@@ -216,7 +216,7 @@ export function changeOf(found: OpenChange & UnitsOfChange, wording: Wording): J
     }),
     ...(adoption !== undefined && { units: unitsOf(adoption) }),
     ...definedFields({ recovered, revokedKey: revokedKeyText(change) }),
-    ...definedFields({ stageWarnings: change.stageWarnings }),
+    ...definedFields({ warnings: change.warnings }),
     ...(holds.length > 0 && { stageHeldBy: holds.map(({ message }) => plainWords(message)) }),
     ...(found.objections.length > 0 && { saidBefore: found.objections.map(({ text }) => text) }),
     ...(change.sources && { promotedFrom: sourcesOf(found) }),

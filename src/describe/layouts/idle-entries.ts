@@ -31,7 +31,11 @@ export class IdleEntries {
   }
 
   noteMark({ place, field, mark }: Markable): void {
-    if (mark !== undefined) this.#usedOf(place.layout).add(keyOf(field, mark))
+    if (mark === undefined) return
+    // A bound mark accounts for the plain one that says the same to older readers.
+    const plain = [place.exact, place.general]
+    for (const each of plain.includes(mark) ? [mark] : [mark, ...plain])
+      this.#usedOf(place.layout).add(keyOf(field, each))
   }
 
   between(path: string, was = emptyLayout, is = emptyLayout): readonly IdleEffect[] {

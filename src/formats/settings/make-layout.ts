@@ -90,18 +90,19 @@ export function makeLayout(values: readonly Placed[], kept?: Layout, bindsMarks 
     if (spelling?.quote !== undefined) quotes.set(place.exact, spelling.quote)
   }
 
-  function markAt(place: Places, value: string | number): Places {
-    if (!bindsMarks) return place
-    return { exact: boundMark(place.exact, value), general: boundMark(place.general, value) }
+  /** Older readers know only the plain mark, so it is written beside the bound one. */
+  function noteMark(found: Found<boolean>, at: Places, value: string | number, has: boolean): void {
+    note(found, at, has)
+    if (!bindsMarks) return
+    note(found, { exact: boundMark(at.exact, value), general: boundMark(at.general, value) }, has)
   }
 
   function visit(written: RawValue, value: Json, place: LayoutPlace, isTyped: boolean): void {
     const text = isTyped && written instanceof Plain ? written.text : undefined
     if (typeof value === 'string') {
-      if (looksLikeOtherType(value)) note(strings, markAt(place, value), text !== undefined)
+      if (looksLikeOtherType(value)) noteMark(strings, place, value, text !== undefined)
     } else if (typeof value === 'number') {
-      if (looksWhole(value))
-        note(numbers, markAt(place, value), /^[-+]?[\d_]+[.e]/i.test(text ?? ''))
+      if (looksWhole(value)) noteMark(numbers, place, value, /^[-+]?[\d_]+[.e]/i.test(text ?? ''))
     } else if (isRawMap(written)) {
       note(mappings, place, [...written.keys()])
       const members = new Map<string, Json>(Object.entries(value ?? {}))

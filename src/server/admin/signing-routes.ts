@@ -253,7 +253,7 @@ const partsMax = limits.opsMax + 2
 /** There is no diff here, because the page computes it from the bytes that it signs. */
 export type PreviewAnswer = Pick<
   Preview,
-  'result' | 'rules' | 'explanation' | 'wayBack' | 'risk' | 'stageWarnings'
+  'result' | 'rules' | 'explanation' | 'wayBack' | 'risk' | 'warnings'
 >
 
 const messageSchema = {
@@ -297,7 +297,7 @@ export function addMessageRoutes(
       result,
       rules,
       risk,
-      ...definedFields(seen, ['explanation', 'wayBack', 'stageWarnings']),
+      ...definedFields(seen, ['explanation', 'wayBack', 'warnings']),
     }
   })
 }

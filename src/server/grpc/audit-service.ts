@@ -5,20 +5,27 @@ import type { ConfigPort } from '../../node/ports/index.js'
 import { auditMethods } from '../../wire/index.js'
 import * as fields from './fields.js'
 import { unary, type ServiceContext } from './handlers.js'
+import { noteIfOlder } from './older-readers.js'
 
 export function auditService(
   context: ServiceContext,
   node: ConfigPort,
 ): UntypedServiceImplementation {
+  const getReceipt = unary(context, auditMethods.getReceipt, async (request) => {
+    const level = fields.receiptLevel(request.level)
+    const how = { level, consistency: fields.consistency(request) }
+    const { changeId, lineage = false } = request
+    const id = changeId === restoreProofId ? changeId : fields.changeId(changeId)
+    return { receipt: await node.receipt(id, { ...how, lineage }) }
+  })
   return {
-    getReceipt: unary(context, auditMethods.getReceipt, async (request) => {
-      const level = fields.receiptLevel(request.level)
-      const how = { level, consistency: fields.consistency(request) }
-      const { changeId, lineage = false } = request
-      const id = changeId === restoreProofId ? changeId : fields.changeId(changeId)
-      return { receipt: await node.receipt(id, { ...how, lineage }) }
-    }),
-    getCheckpoint: unary(context, auditMethods.getCheckpoint, async ({ known, size }) => {
+    getReceipt(...[call, callback]: Parameters<typeof getReceipt>) {
+      noteIfOlder(context, call)
+      getReceipt(call, callback)
+    },
+    getCheckpoint: unary(context, auditMethods.getCheckpoint, async (request, { peer }) => {
+      const { known, size, olderReader } = request
+      if (olderReader) context.onOlderReader?.(peer)
       // A caller that gives a size already has its checkpoint and only wants a proof.
       if (size === 0) await node.audit.upToDate()
       const note = node.audit.checkpoint()

@@ -3,7 +3,7 @@ import { commandBytesMaxFor, durationText, limits, type Ms } from '../../approva
 import { toBuffer } from '../../base/bytes.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
-import type { ChangeFilter, ConfigReads, NodePort, UnitsPort } from '../../node/ports/index.js'
+import type { ChangeFilter, ConfigReads, NodePort } from '../../node/ports/index.js'
 import { isSignatureLength, payloadWord, type PayloadWord } from '../../signing/index.js'
 import type { PreviewView } from '../../queries/index.js'
 import type { Command, CommandResult } from '../../state-machine/index.js'
@@ -19,7 +19,7 @@ import {
 } from '../../wire/index.js'
 import { isNoise, type NodeReads, type ReaderIdentity } from '../access/index.js'
 import { changesPage, differenceOf, readInTurns, readPaced } from '../reading/index.js'
-import { warnedChange, warnedPreview } from '../reports/index.js'
+import { warnedChange, warnedPreview, type Fleet } from '../reports/index.js'
 import * as fields from './fields.js'
 import {
   IncomingRequest,
@@ -37,7 +37,7 @@ import { waitingList } from './waiting-list.js'
 const defaultLimit = 100
 
 export function changesService(
-  context: ServiceContext & { readonly submitStreamWindow: number; readonly units: UnitsPort },
+  context: ServiceContext & { readonly submitStreamWindow: number; readonly units: Fleet },
   node: Pick<NodePort, 'submit'>,
   reads: NodeReads,
   reader: ReaderIdentity,

@@ -2,17 +2,19 @@ import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import type { NodeReads } from '../access/index.js'
 import { clusterMethods } from '../../wire/index.js'
 import { reportStatus, type Watching } from '../reading/index.js'
+import type { Fleet } from '../reports/index.js'
 import * as fields from './fields.js'
 import { unary, type ServiceContext } from './handlers.js'
 
 export function clusterService(
-  context: ServiceContext & Watching & { readonly tickMs: number },
+  context: ServiceContext & Watching & { readonly tickMs: number; readonly units: Fleet },
   node: NodeReads,
 ): UntypedServiceImplementation {
   return {
     status: unary(context, clusterMethods.status, async ({ silentLeader }) => {
       if (silentLeader !== undefined) await node.leaderSilent(silentLeader)
-      return reportStatus(node.status(), { ...context, nowMs: Date.now() }, context)
+      const status = reportStatus(node.status(), { ...context, nowMs: Date.now() }, context)
+      return { ...status, olderReadersAt: context.units.olderReadersAt() }
     }),
     getHealing: unary(context, clusterMethods.getHealing, async (request) => {
       const { value, revision } = await node.read(fields.consistency(request), (reads) =>

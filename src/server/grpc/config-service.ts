@@ -8,6 +8,7 @@ import { entriesPage, readInTurns, valueAt } from '../reading/index.js'
 import * as fields from './fields.js'
 import { joined, serverStream, unary } from './handlers.js'
 import { listLimitMax } from './limits.js'
+import { noteIfOlder } from './older-readers.js'
 import type { ReportContext } from './report-handlers.js'
 import type { Watches } from './watches.js'
 
@@ -65,6 +66,7 @@ export function configService(
         ...(reader !== undefined && { reader }),
       }
       watches.open(node, call, query, fields.watchReceipts(receipts), lineage)
+      if (receipts) noteIfOlder(context, call)
       const over = reader && context.reports?.reading(reader, query.prefix, context.reader.person)
       // grpc-js reports every finished call as cancelled.
       if (over !== undefined) call.once('cancelled', over)

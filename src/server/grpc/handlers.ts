@@ -35,6 +35,8 @@ export interface ServiceContext {
   readonly wallMs: () => number
   /** Throws if clients should use another node. If absent, all calls are served. */
   readonly refuse?: ((method?: string, request?: unknown) => void) | undefined
+  /** Called with the address of a verifying reader from before feature level 15, or of its edge. */
+  readonly onOlderReader?: ((peer: string) => void) | undefined
   readonly cut?: (peer: string) => void
   readonly tracing?: Tracing
 }

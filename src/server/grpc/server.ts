@@ -75,7 +75,7 @@ export interface ApiOptions extends PortOptions {
   readonly tickMs?: number
 }
 
-export interface PortOptions {
+export interface PortOptions extends Pick<ServiceContext, 'onOlderReader'> {
   /** host:port; port 0 takes a free one. */
   readonly listen: string
   /** `plaintext` is refused on anything but loopback. */
@@ -137,7 +137,7 @@ export function startApi(options: ApiOptions): Promise<Api> {
       ),
     )
     addService(clusterMethods, (reader) =>
-      clusterService({ ...context, tickMs, signals, response }, nodeFor(node, reader)),
+      clusterService({ ...context, tickMs, signals, response, units }, nodeFor(node, reader)),
     )
     addService(incidentsMethods, (reader) => incidentsService(context, nodeFor(node, reader)))
     if (options.invitations !== undefined) {
@@ -211,6 +211,7 @@ async function serve(
     callers,
     wallMs,
     cut,
+    onOlderReader: options.onOlderReader,
     ...(tracing && { tracing }),
   }
   const { pageBytesMax } = limits

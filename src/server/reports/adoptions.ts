@@ -30,6 +30,8 @@ export interface Fleet extends UnitsPort {
   readonly deliveries: () => readonly DeliveredChange[]
   /** Returns those of these signals that are not good. */
   readonly signalProblems: (names: readonly string[]) => readonly SignalProblem[]
+  /** Returns the nodes that a verifying reader from before feature level 15 has lately used. */
+  olderReadersAt(): readonly string[]
 }
 
 /** For a node that takes no reports. */
@@ -39,6 +41,7 @@ export const noUnits: Fleet = {
   listensSince: () => 0,
   deliveries: () => [],
   signalProblems: () => [],
+  olderReadersAt: () => [],
 }
 
 /** Remembered for the latest questions, since a `Reach` hashes the name of every unit. */

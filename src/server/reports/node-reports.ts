@@ -1,5 +1,6 @@
 /** What one node hears of units: from its clients, from its own relay, and from the other nodes. */
 import type { Id, ReportBody } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { paced } from '../../base/pacing.js'
 import { turns } from '../../base/turns.js'
 import type { KnownUnit, Taken } from '../../incidents/index.js'
@@ -26,11 +27,14 @@ const frameEveryMs = 25
 const frameBytes = 64 * 1024
 /** The registry takes a peer's units for unknown, and not silent, if it is not heard this often. */
 const heartbeatMs = 2 * reportTickMs
+/** An older reader counts for this long after its last call, which outlasts its restart. */
+const olderReaderMs = 10 * 60_000
 
 interface Outgoing {
   readonly reports: Envelope[]
   readonly missed: Set<Id>
   bytes: number
+  olderReader?: true
 }
 
 export class NodeReports implements Fleet {
@@ -41,6 +45,7 @@ export class NodeReports implements Fleet {
   readonly #listening: Listening
   readonly #relay: ReportRelay
   readonly #outgoing = new Map<string, Outgoing>()
+  readonly #olderReaderSeenMs = new Map<string, number>()
   #incomingBytes = 0
   #incoming = Promise.resolve()
   #sentAtMs = 0
@@ -79,6 +84,18 @@ export class NodeReports implements Fleet {
 
   listensSince(): number {
     return this.#listening.registry.startedAt
+  }
+
+  /** Tells all nodes that an older reader uses this one, whose id is `nodeId`. */
+  noteOlderReader(nodeId: string): void {
+    this.#olderReaderSeenMs.set(nodeId, this.#options.clock.wallMs())
+    for (const peer of this.#options.peers.ids()) this.#to(peer).olderReader = true
+    this.#flushSoon()
+  }
+
+  olderReadersAt(): readonly string[] {
+    const sinceMs = this.#options.clock.wallMs() - olderReaderMs
+    return [...this.#olderReaderSeenMs].flatMap(([id, atMs]) => (atMs > sinceMs ? id : [])).sort()
   }
 
   async stragglers(): Promise<number> {
@@ -146,7 +163,9 @@ export class NodeReports implements Fleet {
       envelopes.push(envelope)
       bytes += envelope.body.length
     }
-    if (this.#options.peers.send(peer, { envelopes, missed: [...outgoing.missed] })) {
+    const news = { missed: [...outgoing.missed], ...definedFields(outgoing, ['olderReader']) }
+    if (this.#options.peers.send(peer, { envelopes, ...news })) {
+      delete outgoing.olderReader
       outgoing.reports.splice(0, envelopes.length)
       outgoing.bytes -= bytes
       outgoing.missed.clear()
@@ -156,6 +175,7 @@ export class NodeReports implements Fleet {
 
   /** A frame that is dropped here does not count as heard, so its units do not fall silent. */
   #received(from: string, passed: PassedReports): void {
+    if (passed.olderReader) this.#olderReaderSeenMs.set(from, this.#options.clock.wallMs())
     if (this.#incomingBytes > waitingReportBytesMax) return
     const bytes = passed.envelopes.reduce((sum, { body }) => sum + body.length, 256)
     this.#incomingBytes += bytes

@@ -60,8 +60,19 @@ export async function startPorts(
       members: members.map(({ id }) => ({ id, client: clientOf(id) })),
     }
   }
+  const isOlderCluster = parts.genesis.featureLevel < features.authorities
+  const logged = new RateLimit({ burst: 1, perSecond: 1 / 600 })
+  const onOlderReader = (peer: string): void => {
+    units.noteOlderReader(config.nodeId)
+    const host = peer.replace(/:\d+$/, '')
+    if (logged.waitMs(host) > 0) return
+    logged.charge(host)
+    log.info({ host }, 'an older verifying reader uses this node')
+  }
   const api = await startApi({
     ...shared,
+    // Older readers refuse the genesis of a newer cluster, so there a caller that names no level is not one of them.
+    ...(isOlderCluster && { onOlderReader }),
     invitations: { mailbox, files, addresses },
     listen: config.listen.client,
     limits: { connectionsMax: connections.client },
@@ -89,7 +100,6 @@ export async function startPorts(
     client.close()
   })
   const leader = client.proposeStream()
-  const isOlderCluster = parts.genesis.featureLevel < features.authorities
   const isLogOpen = (config.access.auditLog ?? (isOlderCluster ? 'open' : 'readers')) === 'open'
   if (isLogOpen) warnOnceRestricted(node, log)
   const status = await startStatus({

@@ -25,7 +25,7 @@ export function Objections({ shown }: { readonly shown: OpenedChange }) {
   return (
     <>
       {revoked !== undefined && <Notice tone="warn">{revoked}</Notice>}
-      {shown.change.stageWarnings?.map((text) => (
+      {shown.change.warnings?.map((text) => (
         <Notice key={text} tone="warn">
           {escapeLine(text)}
         </Notice>

@@ -86,7 +86,7 @@ export async function prepare(
   const warnings = await Promise.all(moved.map(({ path }) => warningFor(path)))
   const diff = await verifyDiff({ ...proposal, base: proposal.message.body.base }, clusterId)
   const answer = valueIn(await preview(proposal.message, signer))
-  warnings.push(...(answer.stageWarnings ?? []).map(escapeLine))
+  warnings.push(...(answer.warnings ?? []).map(escapeLine))
   const diffs = await delivered({ ...proposal, diff }, clusterId)
   return { ...proposal, ...diffs, warnings, answer, rationale: reason, replaced }
 }

@@ -35,6 +35,7 @@ export const auditMethods = {
       known: uint64,
       /** Tree size to prove consistency with; 0 for the checkpoint in the answer. */
       size: uint64,
+      olderReader: optional(flag),
     }),
     answer(() => v1.GetCheckpointResponse, {
       checkpoint: bytes,

@@ -317,7 +317,7 @@ export const change = message(() => v1.Change, {
   sources: optional(list(promotionSource)),
   revokedSigners: optional(list(text)),
   waiver: optional(waiver),
-  stageWarnings: optional(list(text)),
+  warnings: optional(list(text)),
   nextSeq: uint64,
   challenge: optional(message(() => v1.Challenge, { size: uint64, root: text })),
 }) satisfies Converts<ChangeView>

@@ -123,7 +123,7 @@ const preview = message(() => v1.PreviewResponse, {
   explanation: optional(explanation),
   wayBack: optional(rollback),
   transitions: as('events', transitions),
-  stageWarnings: optional(list(text)),
+  warnings: optional(list(text)),
 }) satisfies Converts<PreviewView>
 
 const risk = custom<Json | null, Uint8Array>(

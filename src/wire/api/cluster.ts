@@ -152,6 +152,7 @@ const status = answer(() => v1.StatusResponse, {
   health: list(health),
   clocks: list(clock),
   clockProblem: orNull(text),
+  olderReadersAt: optional(list(text)),
   auditLog: orNull(auditLog),
   certificates: list(certificate),
 }) satisfies Codec<StatusView>

@@ -199,6 +199,11 @@ await t.test('a mark holds only for the value that was imported', async (t) => {
   write('bound.json', '{"ids": [12345678901234567890], "weight": 1.0}')
   await imported('bound.json --below /prod/bound/')
   t.equal(await active('/prod/bound/'), '{"ids": [12345678901234567890], "weight": 1.0}')
+  t.match(
+    JSON.stringify(await client.get('/prod/bound/~layout')),
+    /"\/weight",\s*"\/weight\/=1"/,
+    'for older readers too',
+  )
   await approved('--set /prod/bound/ids=["7"] --set /prod/bound/weight=2')
   t.equal(await active('/prod/bound/'), '{"ids": ["7"], "weight": 2}')
 })

@@ -233,3 +233,13 @@ await t.test('only a relay of the same group stands in, and never for a reporter
   t.ok(standsIn('edge-a', 'blog', 'blog'), 'a unit that no rule counts is shown once')
   t.end()
 })
+
+await t.test('every node hears of an older reader, and forgets it after ten minutes', async (t) => {
+  const { a, b, clock, until } = twoNodes()
+  const fromMs = clock.wallMs()
+  a.noteOlderReader('a')
+  await until(() => b.olderReadersAt().length > 0)
+  t.same([a.olderReadersAt(), b.olderReadersAt()], [['a'], ['a']])
+  await until(() => b.olderReadersAt().length === 0)
+  t.same([a.olderReadersAt(), Math.round((clock.wallMs() - fromMs) / 60_000)], [[], 10])
+})

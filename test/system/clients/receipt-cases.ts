@@ -5,6 +5,7 @@
 import fc from 'fast-check'
 import type { Rule, Stage, Tier } from '../../../src/approval/index.js'
 import { renderReceipt, type Receipt } from '../../../src/audit/receipt/index.js'
+import { emptyLineage } from '../../../src/audit/receipt/lineage.js'
 import {
   canonicalText,
   encodeDetached,
@@ -17,19 +18,27 @@ import { quorum, ReceiptHarness } from '../../support/state-machine/receipt-harn
 import '../../support/property-seed.js'
 import { approve, deviceBound, keyedHarness } from '../../support/state-machine/authenticators.js'
 import { approved, check, withChecks } from '../../support/state-machine/checks.js'
-import { activeEmergency, withEmergencies } from '../../support/state-machine/emergencies.js'
+import {
+  activeEmergency,
+  breakGlass,
+  emergency,
+  withEmergencies,
+} from '../../support/state-machine/emergencies.js'
 import {
   day,
   exampleAgent,
+  group,
   json,
   minute,
   nodeAt,
   person,
+  policy,
   signerOf,
 } from '../../support/state-machine/harness.js'
 import { isThorough } from '../../support/thorough.js'
 import { bodyOf, forged, type Forgery } from './forged-receipt.js'
 import { forgedLineages, honestLineages } from '../../audit/receipt/lineage-cases.js'
+import { certifiedLie } from '../../audit/receipt/lying-nodes.js'
 import { forgedReached, grantedBy, honestReached } from '../../audit/receipt/reached-cases.js'
 import { provenBy, type ReceiptCase } from './receipt-verdict.js'
 import { withOneMoreStep } from './step-cases.js'
@@ -89,6 +98,7 @@ export async function receiptCases(): Promise<readonly ReceiptCase[]> {
     ),
     ...(await withAuthenticators()),
     ...(await large()),
+    ...(await ratifiedOnce()),
     ...(await beyondTheClients()),
     ...drafts.filter((_, at) => isThorough || at % 8 === 0).map((make) => make()),
   ]
@@ -135,6 +145,44 @@ async function honestReceipts() {
     discussed: await discussed(),
     ...{ ofAgent: await ofAgent(), withZeroId: await withZeroId(), checked: await checked() },
   }
+}
+
+/** Two rules ask for two and for one ratifier. Under `distinct: global` that takes three people, from level 15 on. */
+async function ratifiedOnce(): Promise<readonly ReceiptCase[]> {
+  const first = breakGlass.rules[0] as Rule
+  const ratify = { need: [{ count: 1, group: 'leads' }], within: '24h', else: 'inverse' } as const
+  const document = policy(first, { ...first, id: 'second', distinct: 'global', ratify })
+  const groups = [
+    group('oncall', ['alice', 'bob', 'carol']),
+    group('leads', ['alice', 'carol', 'dave', 'erin']),
+  ]
+  const ratifiedAt = (level: number, people: readonly string[]): Promise<Receipt> => {
+    const harness = begun(
+      { ...withEmergencies, groups, policies: [{ name: 'glass', document }] },
+      level,
+    )
+    const { changeId } = harness.carry(emergency({ '/prod/a': 1 }), quorum)
+    for (const by of people) harness.decide('ratify', by, changeId)
+    harness.certify()
+    return harness.receipt(changeId)
+  }
+  const two = ['carol', 'dave']
+  const byThree = await ratifiedAt(15, [...two, 'erin'])
+  const { lineage = emptyLineage, state, revision } = byThree
+  const key = `change/${bodyOf(revision)['changeId'] as string}`
+  const review = { ratified: { by: two.map((id) => ({ person: id })) } }
+  const ratifications = lineage.ratifications.filter((one) => bodyOf(one)['person'] !== 'erin')
+  const byTwo = {
+    ...certifiedLie(byThree, {
+      records: { [key]: { ...(state.records[key] as JsonObject), review } },
+    }),
+    lineage: { ...lineage, ratifications },
+  }
+  return [
+    caseOf('distinct: global, ratified by three', byThree),
+    caseOf('distinct: global, ratified by two', byTwo, { code: 'PROOF_UNDECIDED' }),
+    caseOf('distinct: global, ratified by two at an older level', await ratifiedAt(14, two)),
+  ]
 }
 
 /** A pass activates the change, and a result for another change is the last leaf of the log. */

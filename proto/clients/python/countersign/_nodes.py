@@ -13,6 +13,7 @@ import grpc
 from google.protobuf.message import DecodeError
 
 from ._errors import CountersignError, require
+from ._forms import FEATURE_LEVEL_MAX
 from ._freshness import Freshness, UpstreamBehind
 from ._members import Members
 from .v1.config_pb2 import WatchResponse
@@ -29,6 +30,7 @@ _OUT_OF_SERVICE = {'UNREACHABLE', 'NODE_ISOLATED', 'NO_QUORUM', 'NODE_STOPPING',
 #: Another node, or the same one a little later, may answer.
 _PASSING = _OUT_OF_SERVICE | {'NOT_LEADER', 'UNKNOWN_OUTCOME', 'BUSY', 'RATE_LIMITED', 'SLOW_WATCHER', 'NOT_CERTIFIED'}
 _OPTIONS = (
+    ('grpc.primary_user_agent', f'countersign-level/{FEATURE_LEVEL_MAX}'),
     ('grpc.max_receive_message_length', 64 * 2**20),
     ('grpc.max_reconnect_backoff_ms', 1000),
     # So that a new channel is a new connection, and not the dead one of another channel.

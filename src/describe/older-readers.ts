@@ -1,0 +1,41 @@
+/** Says what readers from before feature level 15 cannot verify (docs/large-changes.md#older-readers). */
+import { featureLevelPath, features } from '../approval/bodies/features.js'
+import type { EffectiveRule, PolicyDocument } from '../approval/documents/types.js'
+import { limits } from '../approval/limits.js'
+import { ruleMatches } from '../approval/rules/effective.js'
+import type { Op, ProposeBody } from '../approval/types.js'
+import { laterFieldsOf } from './later-fields.js'
+
+/** The highest feature level that they know. */
+export const olderReadersLevel = features.largeChanges - 1
+
+export const olderReadersText = (nodes: readonly string[]): string =>
+  `Verifying readers of version 0.2 or older have lately used ${nodes.join(', ')}. Upgrade them first (docs/large-changes.md#older-readers).`
+
+/** Returns a sentence that follows {@link olderReadersText}, or null if the change does them no harm. */
+export function whyOlderReadersStop(
+  { ops, kind }: ProposeBody,
+  bytes: number,
+  rules: readonly EffectiveRule[],
+  cluster: { readonly featureLevel: number; readonly rollouts: readonly unknown[] },
+): string | null {
+  if (cluster.featureLevel <= olderReadersLevel)
+    return ops.some(raisesBeyondThem) ? 'After this raise, some changes would stop them.' : null
+  if (ops.some(hasLaterRule))
+    return 'They do not know a field of this policy, and can stop at every later change.'
+  if (ops.length > limits.opsMax || bytes > limits.bodyBytesMax)
+    return 'Those that read these paths stop at a change of this size.'
+  if (rules.some(({ rule }) => !ops.some(({ path }) => ruleMatches(rule, path))))
+    return 'Those that read these paths can stop at this change, since a rule for other paths binds it.'
+  return kind === 'emergency' && cluster.rollouts.length > 0
+    ? 'They stop if this emergency overwrites a running rollout and is not ratified.'
+    : null
+}
+
+const raisesBeyondThem = (op: Op): boolean =>
+  op.path === featureLevelPath && 'value' in op && Number(op.value) > olderReadersLevel
+
+const hasLaterRule = (op: Op): boolean =>
+  op.path.startsWith('/sys/policies/') &&
+  'value' in op &&
+  laterFieldsOf(op.value as unknown as PolicyDocument, olderReadersLevel).length > 0

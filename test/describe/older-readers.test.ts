@@ -1,0 +1,35 @@
+import t from 'tap'
+import type { ProposeBody } from '../../src/approval/index.js'
+import { whyOlderReadersStop } from '../../src/describe/index.js'
+import { manySettings } from '../support/state-machine/many-settings.js'
+import { policy, rule } from '../support/state-machine/harness.js'
+
+function why(
+  set: object,
+  { kind = 'config', bytes = 900, glob = '/**', featureLevel = 15, rollouts = [1] } = {},
+) {
+  const ops = Object.entries(set).map(([path, value]: [string, unknown]) => ({ path, value }))
+  const rules = [{ policy: 'p', rule: rule('r', [glob]) }]
+  return whyOlderReadersStop({ kind, ops } as unknown as ProposeBody, bytes, rules, {
+    featureLevel,
+    rollouts,
+  })
+}
+
+await t.test('only what older readers cannot verify gets a warning', async (t) => {
+  const one = { '/prod/db.port': 1 }
+  t.equal(why(manySettings(256, 1), { bytes: 40 * 1024 }), null)
+  t.match(why(manySettings(257, 1)), 'this size')
+  t.match(why(one, { bytes: 40 * 1024 + 1 }), 'this size')
+  t.match(why(one, { glob: '/prod/db/**' }), 'a rule for other paths')
+  t.match(why(one, { kind: 'emergency' }), 'not ratified')
+  t.equal(why(one, { kind: 'emergency', rollouts: [] }), null)
+  t.equal(why({ '/sys/cluster/featureLevel': 14 }, { featureLevel: 13 }), null)
+  t.match(why({ '/sys/cluster/featureLevel': 15 }, { featureLevel: 13 }), 'this raise')
+  const promoting = (more: object) => {
+    const promote = { from: '/test/', to: '/prod/', stood: '1h', ...more }
+    return { '/sys/policies/p': policy(rule('r', ['/prod/**'], { promote })) }
+  }
+  t.equal(why(promoting({})), null)
+  t.match(why(promoting({ except: ['/prod/url'] })), 'every later change')
+})
