@@ -19,6 +19,8 @@ export const limits = {
   largeCommandBytesMax: 2 * 1024 * 1024,
   /** Detached values of a large revision and its rollback plan. One leaf lists them all. */
   largePartsMax: 512,
+  /** Signed bodies above 40 KiB among one person's open changes. Decoded, they can take 20 times as much. Exceeded: `QUOTA_EXCEEDED`. */
+  largeOpenBytesMax: 12 * 1024 * 1024,
   /** Paths in `asserts`. */
   assertsMax: 256,
   /** Changes in `dependsOn`. */

@@ -28,6 +28,7 @@ import { dayMs, dayOf, revisionRowId, type Accepted, type ChangeRow } from './st
 import { refuse, type Refused } from './refused.js'
 import { checkSealedValues, checkValues, checkSchemaAuthor } from './check-values.js'
 import { checkPlan, checkStaged, checkTarget } from './rollback/plan.js'
+import { checkOpenBytes, largeBytesOf } from './open-bytes.js'
 import { checkPromotion } from './promotion/obstacle.js'
 import { checkRequiredStages } from './stages/required.js'
 import { inOwnTurn } from './state/large-change.js'
@@ -70,8 +71,8 @@ export function propose(
   const origin = checkForeignProof(context, body, admitted.parts)
   if (origin?.kind === 'refused') return origin
   const row = buildChangeRow(context, admitted, before, body, origin)
-  const unreachable = checkReachable(context, row, binding)
-  if (unreachable !== null) return refuse(unreachable)
+  const unfit = checkReachable(context, row, binding) ?? checkOpenBytes(state, row)
+  if (unfit !== null) return refuse(unfit)
   return open(context, admitted, { row, before, body })
 }
 
@@ -207,7 +208,7 @@ function checkEpoch({ state }: ApplyContext, body: ProposeBody): Refusal | null 
 
 function buildChangeRow(
   context: ApplyContext,
-  { messageDigest }: Admitted,
+  { messageDigest, envelope }: Admitted,
   before: ChangeRow | undefined,
   body: ProposeBody,
   proven: Extract<OriginCheck, { kind: 'proven' }> | undefined,
@@ -231,6 +232,7 @@ function buildChangeRow(
     authorSet: extendAuthorSet(state, earlier, body.person, body.sponsor),
     ...(challenge && { challenge }),
     paths: body.ops.map((op) => op.path),
+    ...largeBytesOf(envelope.body),
     ...(proven && { origin: proven.origin }),
     ...(body.asserts !== undefined && { asserted: body.asserts.map(({ path }) => path) }),
     openedAt: before?.openedAt ?? state.logTime,

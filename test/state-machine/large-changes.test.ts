@@ -183,3 +183,16 @@ await t.test('another cluster takes it with its proof, if it is at level 15 too'
   })
   t.same(outcomes, ['OPEN', 'TOO_LARGE'])
 })
+
+await t.test("one person's large open changes have a budget of bytes", async (t) => {
+  const harness = begun()
+  const set = { '/prod/a': 'x'.repeat(limits.largeBodyBytesMax - 2000) }
+  const all = Array.from({ length: 17 }, () => harness.propose({ by: 'alice', set }))
+  t.same(all.slice(-2).map(outcome), ['OPEN', 'QUOTA_EXCEEDED'])
+  t.equal(outcome(harness.propose({ by: 'bob', set })), 'OPEN')
+  const small = harness.propose({ by: 'alice', set: { '/prod/b': 1 } })
+  const revised = (changeId: string) => outcome(harness.revise(changeId, { by: 'alice', set }))
+  t.same([small.changeId, all[0]!.changeId].map(revised), ['QUOTA_EXCEEDED', 'OPEN'])
+  harness.carry({ by: 'bob', set: { '/prod/a': 1 } }, ['alice', 'carol'])
+  t.equal(outcome(harness.propose({ by: 'alice', set })), 'OPEN', 'closed changes free it')
+})

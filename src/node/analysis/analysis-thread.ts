@@ -11,6 +11,8 @@ import { headOf, SubjectSender } from './subject-data.js'
 
 /** An analysis that takes longer is abandoned, and its thread is terminated. */
 const timeoutMs = 20_000
+/** Added for each path, so that a large change is rated on a busy machine too. */
+const timeoutPerPathMs = 15
 /** By default V8 lets each thread's young generation grow to 48 MiB, and keeps that memory. */
 const resourceLimits = { maxYoungGenerationSizeMb: 3 }
 
@@ -67,7 +69,7 @@ export class AnalysisThread {
       if (this.#thread !== thread) throw new Error('The thread has ended.')
       const request: AnalysisRequest = { subject: headOf(subject), ...secrets }
       thread.postMessage(request)
-      const signal = AbortSignal.timeout(timeoutMs)
+      const signal = AbortSignal.timeout(timeoutMs + timeoutPerPathMs * subject.edits.length)
       return ((await once(thread, 'message', { signal })) as [AnalysisReply])[0]
     } catch (cause) {
       await this.#end()

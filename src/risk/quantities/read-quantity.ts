@@ -1,6 +1,7 @@
 /** Reads numbers with their units: `90s`, `PT1H`, `512Mi`, `250m`, `15%`, `100r/s`. */
 import parseDuration from 'parse-duration'
 import { definedFields } from '../../base/defined-fields.js'
+import { memoized } from '../memoized.js'
 
 /** The base units are milliseconds, bytes, events per second, percent and one. */
 const dimensions = ['time', 'size', 'rate', 'share', 'count'] as const
@@ -65,10 +66,10 @@ function unitOf(unit: string, name: readonly string[]): Amounts | undefined {
 }
 
 /** Units of time are lower case, because `M` and `MS` mean other things. */
-function timeOf(unit: string): number | undefined {
+const timeOf = memoized((unit): number | undefined => {
   if (!/^[a-zµ]{1,14}$/.test(unit)) return undefined
   return parseDuration(`1${javaUnits.get(unit) ?? unit}`) ?? undefined
-}
+})
 
 const javaUnits: ReadonlyMap<string, string> = new Map([
   ...['milli', 'millis', 'msec', 'msecs'].map((unit) => [unit, 'ms'] as const),

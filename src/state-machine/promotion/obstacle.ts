@@ -2,6 +2,7 @@
 import { hasFeature } from '../../approval/bodies/features.js'
 import { isOpen } from '../../approval/change-state.js'
 import { later } from '../../approval/forms/duration.js'
+import { atPath } from '../../approval/forms/path-list.js'
 import {
   requiredPromotions,
   findUnpromotable,
@@ -12,13 +13,13 @@ import { findMembers } from '../../approval/rules/effect.js'
 import { mayRead } from '../../approval/read-rights.js'
 import type { Ms, Path, ProposeBody } from '../../approval/types.js'
 import { definedFields } from '../../base/defined-fields.js'
-import { groupedBy } from '../../base/grouped-by.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'
 import type { EntryContent } from '../events.js'
 import { isSame } from '../rollback/plan.js'
 import { undoesRecentChange } from '../stages/required.js'
 import { contentAfter, type Parts } from '../state/config-tree.js'
+import { inOwnTurn, loadValues } from '../state/large-change.js'
 import { writeRowId, type ChangeRow, type WriteRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { Namesakes } from './namesakes.js'
@@ -107,14 +108,16 @@ const known = new WeakMap<
 export function standings(context: ReadContext, change: ChangeRow): readonly Standing[] {
   // The values of one change have stood equally long.
   const found = new Map<string, Stood>()
-  return comparisons(context, change).map((one) => {
+  const withTime = (one: Compared): Standing => {
     const { write, fault, requiredMs } = one
     if (write === undefined) return fault === undefined ? { ...one, at: 0 } : one
     const key = [write.changeId, write.modRevision, write.restsOn, requiredMs].join()
     const stood = found.get(key) ?? hasStood(context, write, requiredMs, change.openedIndex)
     found.set(key, stood)
     return { ...one, ...stood }
-  })
+  }
+  const all = comparisons(context, change)
+  return inOwnTurn(context.state, `standings of ${change.changeId}`, all, () => all.map(withTime))
 }
 
 function comparisons({ state, reader }: ReadContext, change: ChangeRow): readonly Compared[] {
@@ -141,20 +144,23 @@ function isPromoted(state: State, body: ProposeBody, { rules }: BindingRules): b
 /** Leaves out the excepted paths, unless they can stand in for a promoted one. */
 function promotionsOf(
   state: State,
-  { ops, rollback }: ProposeBody,
-  { rules, effect }: BindingRules,
+  { changeId, ops, rollback }: ProposeBody,
+  { rules, digest, effect }: BindingRules,
   parts: Parts,
 ): readonly Promotion[] {
   const namesakes = new Namesakes(state)
-  const opsAt = groupedBy([...ops, ...(rollback?.ops ?? [])], ({ path }) => path)
-  return requiredPromotions(rules, effect).filter(({ path, promote }) => {
+  const isRequired = ({ path, promote }: Promotion): boolean => {
     if (!isExcepted(promote, path)) return true
-    const written = (opsAt.get(path) ?? []).map((op) => contentAfter(op, parts))
+    const own = [ops, rollback?.ops ?? []].flatMap((list) => atPath(list, path) ?? [])
+    const written = own.map((op) => contentAfter(op, parts))
     const hasMembers = [state.entries.get(path)?.content, ...written]
       .map((content) => findMembers(content))
       .some((members) => members === 'unknown' || members.size > 0)
     return namesakes.find(promote, path, hasMembers) !== undefined
-  })
+  }
+  return inOwnTurn(state, `promotions of ${changeId} under ${digest}`, ops, () =>
+    requiredPromotions(rules, effect).filter(isRequired),
+  )
 }
 
 function compareWithSources(
@@ -163,24 +169,28 @@ function compareWithSources(
   promotions: readonly Promotion[],
   parts: Parts,
 ): readonly Compared[] {
-  const contents = new Map(body.ops.map((op) => [op.path, contentAfter(op, parts)]))
-  return promotions.map((promotion) => {
+  const compare = (promotion: Promotion): Compared => {
     const { path, source } = promotion
+    const op = atPath(body.ops, path)
     const last = state.writeIndex.lastRevision(source)
     const write = last === undefined ? undefined : state.writes.get(writeRowId(source, last))
     const fault = isInPlan(body, path)
       ? 'Its rollback plan has a value of its own there. Leave out the plan.'
-      : (whyDifferent(state, promotion, contents.get(path)) ?? whyAbandoned(state, write))
+      : (whyDifferent(state, promotion, op && contentAfter(op, parts)) ??
+        whyAbandoned(state, write))
     if (fault !== undefined) return { ...promotion, fault }
     if (write === undefined) return promotion
     // The result is cached, so it must not hold on to a large value.
     const { content: _content, ...written } = write
     return { ...promotion, write: written }
-  })
+  }
+  const sources = promotions.map(({ source }) => ({ path: source }))
+  loadValues(state, sources)
+  return inOwnTurn(state, `sources of ${body.changeId}`, promotions, () => promotions.map(compare))
 }
 
 function isInPlan({ rollback }: ProposeBody, path: Path): boolean {
-  return rollback?.ops?.some((op) => op.path === path) === true
+  return atPath(rollback?.ops ?? [], path) !== undefined
 }
 
 /** Nodes cannot compare sealed values, so a sealed value needs a newer sealed value than the one that it replaces. */

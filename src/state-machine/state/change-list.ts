@@ -143,9 +143,11 @@ function isListedAlike(one: ChangeRow, other: ChangeRow): boolean {
 
 function encodeEntry(change: ChangeRow): string {
   const { changeId, state, author, authorSet, paths, revision, openedAt, title } = change
-  let begin = paths[0]?.slice(0, pathLengthMax) ?? ''
-  for (const path of paths) begin = begin.slice(0, commonLength(begin, path))
-  const ends = paths.map((path) => path.slice(begin.length)).join(',')
+  // The paths are sorted, and a longer list than this one cannot fit.
+  const some = paths.slice(0, pathEndsLengthMax)
+  const first = paths[0]?.slice(0, pathLengthMax) ?? ''
+  const begin = first.slice(0, commonLength(first, paths.at(-1) ?? ''))
+  const ends = some.map((path) => path.slice(begin.length)).join(',')
   const head = [
     ...[changeId, state, author, isTimed(change) ? 't' : '', begin],
     revision > 1 || ends.length > pathEndsLengthMax ? '*' : ends,

@@ -90,6 +90,8 @@ export interface ChangeRow {
   readonly paths: readonly Path[]
   /** Set for a change with proof from another cluster. `index` is its activation there (feature level 8). */
   readonly origin?: { readonly from: Id; readonly changeId: Hex16; readonly index: Revision }
+  /** The size of the signed body, if it is above `limits.bodyBytesMax` (feature level 15). */
+  readonly largeBytes?: number
   /** The paths that it asserts without writing them. */
   readonly asserted?: readonly Path[]
   /** While it is open: the paths whose next write outdates a result of its checks, sorted (feature level 12). */

@@ -10,7 +10,14 @@ const goalMs = 50
 
 const by = (count: number) => [{ count, group: 'operators' }]
 const plain = { id: 'all', paths: ['/big/**'], propose: { groups: ['operators'] }, need: by(2) }
-const undoable = { ...plain, bake: { for: '15m' }, rollback: { plan: 'inverse', by: by(1) } }
+const undoable = {
+  ...plain,
+  id: 'live',
+  paths: ['/live/**'],
+  promote: { from: '/big/', to: '/live/', stood: '1s' },
+  bake: { for: '15m' },
+  rollback: { plan: 'inverse', by: by(1) },
+}
 
 /** Resolves to the exit status: 1 if a turn took more processor time than the goal allows. */
 export async function runLargeChange(): Promise<number> {
@@ -54,21 +61,28 @@ async function measure(stage: ProcessCluster, turns: TurnFile, file: string): Pr
   }
 
   row(`${settings} settings`, ['turn, processor', 'turn, clock', 'whole step'])
+  await stage.carry('Set the rules', {
+    '/sys/policies/big': { format: 1, rules: [plain, undoable] },
+  })
+  const lines = Array.from({ length: settings }, (_, n) => `POOL_${n}_TIMEOUT_MS=${1000 + n}\n`)
+  await writeFile(file, lines.join(''))
+  await turns.takeWhenQuiet()
   let id = ''
-  for (const [round, rule] of [plain, undoable].entries()) {
-    await stage.carry('Set the rule', { '/sys/policies/big': { format: 1, rules: [rule] } })
-    const lines = Array.from(
-      { length: settings },
-      (_, n) => `POOL_${n}_TIMEOUT_MS=${1000 + n + round}\n`,
-    )
-    await writeFile(file, lines.join(''))
-    await turns.takeWhenQuiet()
-    await step(round === 0 ? 'import new values' : 'import over them', async () => {
-      const { changes } = await signed('alice', 'import', file, '--below', '/big/shop/')
-      id = (changes as [{ changeId: string }])[0].changeId
-    })
+  for (const [name, below] of Object.entries({
+    import: '/big/',
+    'import as a promotion': '/live/',
+  })) {
+    const { changes } = await step(name, () => signed('alice', 'import', file, '--below', below))
+    id = (changes as [{ changeId: string }])[0].changeId
     await step('  review and approve', () => signed('bob', 'approve', id))
-    await step('  approve and activate', () => signed('carol', 'approve', id))
+    await step('  approve and activate', async () => {
+      await signed('carol', 'approve', id)
+      await stage.until(
+        'the activation',
+        () => stage.client.list(below, { limit: 1 }),
+        ({ value }) => value.length > 0,
+      )
+    })
     await step('  receipt', () => stage.client.receipt(id))
   }
   await step('roll back', () => signed('alice', 'rollback', id))

@@ -59,6 +59,8 @@ async function complete(run: Run, play: () => Promise<void>): Promise<Run> {
   return run
 }
 
-/** Leaves out what went wrong before the cluster had reached the level. */
+/** Leaves out what went wrong before the cluster had reached the level. No level excuses a reader. */
 export const faultsAt = (run: Run, level: number): readonly Fault[] =>
-  run.model.faults.filter((fault) => fault.level >= level)
+  run.model.faults.filter(
+    (fault) => fault.level >= level || fault.kind === 'plain value opened as sealed',
+  )
