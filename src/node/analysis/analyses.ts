@@ -6,7 +6,7 @@ import {
   findPlanRisks,
   findSealed,
   findWeakenings,
-  previewRollback,
+  findOneWayPaths,
   checkExtent,
   recallEarlierChanges,
   type Analyses,
@@ -45,7 +45,7 @@ export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({
       ),
     (subject) => findConflicts(subject),
     (subject) => findImpact(subject),
-    (subject) => previewRollback(subject).findings,
+    findOneWayPaths,
   ],
   predict: assessChange,
   explain: (subject, plan) =>
