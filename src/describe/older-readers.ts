@@ -10,7 +10,7 @@ import { laterFieldsOf } from './later-fields.js'
 export const olderReadersLevel = features.largeChanges - 1
 
 export const olderReadersText = (nodes: readonly string[]): string =>
-  `Verifying readers of version 0.2 or older have lately used ${nodes.join(', ')}. Upgrade them first (docs/large-changes.md#older-readers).`
+  `Verifying readers of version 0.2 or older have recently used ${nodes.join(', ')}. Upgrade them first (docs/large-changes.md#older-readers).`
 
 /** Returns a sentence that follows {@link olderReadersText}, or null if the change does them no harm. */
 export function whyOlderReadersStop(

@@ -30,7 +30,7 @@ export interface Fleet extends UnitsPort {
   readonly deliveries: () => readonly DeliveredChange[]
   /** Returns those of these signals that are not good. */
   readonly signalProblems: (names: readonly string[]) => readonly SignalProblem[]
-  /** Returns the nodes that a verifying reader from before feature level 15 has lately used. */
+  /** Returns the nodes that a verifying reader from before feature level 15 has recently used. */
   olderReadersAt(): readonly string[]
 }
 

@@ -97,7 +97,7 @@ export interface StatusView {
   readonly clocks: readonly NodeClockView[]
   /** Names the wrong clock and the remedy; null if none is known to be wrong. */
   readonly clockProblem: string | null
-  /** The nodes that a verifying reader from before feature level 15 has lately used. */
+  /** The nodes that a verifying reader from before feature level 15 has recently used. */
   readonly olderReadersAt?: readonly string[]
   /** Null below the feature level that adds the audit log. */
   readonly auditLog: AuditLogStatusView | null

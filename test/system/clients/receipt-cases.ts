@@ -147,14 +147,13 @@ async function honestReceipts() {
   }
 }
 
-/** Two rules ask for two and for one ratifier. Under `distinct: global` that takes three people, from level 15 on. */
+/** Two rules ask for two ratifiers each. Under `distinct: global` that takes four people, from level 15 on. */
 async function ratifiedOnce(): Promise<readonly ReceiptCase[]> {
   const first = breakGlass.rules[0] as Rule
-  const ratify = { need: [{ count: 1, group: 'leads' }], within: '24h', else: 'inverse' } as const
-  const document = policy(first, { ...first, id: 'second', distinct: 'global', ratify })
+  const document = policy(first, { ...first, id: 'second', distinct: 'global' })
   const groups = [
     group('oncall', ['alice', 'bob', 'carol']),
-    group('leads', ['alice', 'carol', 'dave', 'erin']),
+    group('leads', ['alice', 'bob', 'carol', 'dave', 'erin']),
   ]
   const ratifiedAt = (level: number, people: readonly string[]): Promise<Receipt> => {
     const harness = begun(
@@ -167,19 +166,21 @@ async function ratifiedOnce(): Promise<readonly ReceiptCase[]> {
     return harness.receipt(changeId)
   }
   const two = ['carol', 'dave']
-  const byThree = await ratifiedAt(15, [...two, 'erin'])
-  const { lineage = emptyLineage, state, revision } = byThree
+  const byFour = await ratifiedAt(15, [...two, 'bob', 'erin'])
+  const { lineage = emptyLineage, state, revision } = byFour
   const key = `change/${bodyOf(revision)['changeId'] as string}`
   const review = { ratified: { by: two.map((id) => ({ person: id })) } }
-  const ratifications = lineage.ratifications.filter((one) => bodyOf(one)['person'] !== 'erin')
+  const ratifications = lineage.ratifications.filter((one) =>
+    two.includes(bodyOf(one)['person'] as string),
+  )
   const byTwo = {
-    ...certifiedLie(byThree, {
+    ...certifiedLie(byFour, {
       records: { [key]: { ...(state.records[key] as JsonObject), review } },
     }),
     lineage: { ...lineage, ratifications },
   }
   return [
-    caseOf('distinct: global, ratified by three', byThree),
+    caseOf('distinct: global, ratified by four', byFour),
     caseOf('distinct: global, ratified by two', byTwo, { code: 'PROOF_UNDECIDED' }),
     caseOf('distinct: global, ratified by two at an older level', await ratifiedAt(14, two)),
   ]

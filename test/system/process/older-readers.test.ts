@@ -40,7 +40,7 @@ await t.test('people are warned of older readers, and an import suits them', asy
   t.teardown(() => [direct, behindEdge].forEach((each) => each.close()))
   for (const each of [direct, behindEdge]) await each.receipt(changeId, { local: true })
   t.same(await stage.until('both are known', known, (ids) => ids.length > 1), ['node-1', 'node-2'])
-  t.match(await said('status'), /Raising[^]*version 0.2 or older have lately used node-1, node-2/)
+  t.match(await said('status'), /Raising[^]*version 0.2 or older have recently used node-1, node-2/)
   const raise = await said('propose --as alice --title Raise --set /sys/cluster/featureLevel=15')
   t.match(raise, /warning: Verifying readers.*After this raise/)
   t.match(raise, 'not reversible: /sys/cluster/featureLevel')

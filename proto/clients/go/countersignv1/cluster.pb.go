@@ -135,7 +135,7 @@ type StatusResponse struct {
 	Clocks []*NodeClock `protobuf:"bytes,47,rep,name=clocks,proto3" json:"clocks,omitempty"`
 	// Names the wrong clock and the remedy; empty if none is known to be wrong.
 	ClockProblem string `protobuf:"bytes,48,opt,name=clock_problem,json=clockProblem,proto3" json:"clock_problem,omitempty"`
-	// The nodes that a verifying reader from before feature level 15 has lately used, directly or through an edge.
+	// The nodes that a verifying reader from before feature level 15 has recently used, directly or through an edge.
 	OlderReadersAt []string `protobuf:"bytes,55,rep,name=older_readers_at,json=olderReadersAt,proto3" json:"older_readers_at,omitempty"`
 	// Members that have moved, and are not reachable at their registered address.
 	Misplaced []*MisplacedNode `protobuf:"bytes,70,rep,name=misplaced,proto3" json:"misplaced,omitempty"`
