@@ -31,7 +31,7 @@ export async function reportSubmitted(
 ): Promise<void> {
   const { output, environment } = session
   const change = await changeAfter(client, result)
-  const warnings = definedFields({ stageWarnings: change?.stageWarnings })
+  const warnings = definedFields({ warnings: change?.warnings })
   output.result({ ...submittedJson(result, contentDigest), ...warnings, ...json }, () => [
     stateLine(result.changeId ?? '', result, output.style) +
       (result.repeated ? '  (already sent; this is the original result)' : ''),

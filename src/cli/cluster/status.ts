@@ -76,7 +76,7 @@ export function define(command: Command, open: OpenSession): void {
         ...verdictLines(verdict, output.style),
         '',
         ...humanLines(answers, names, output.style, environment.wallMs()),
-        ...(raise ? levelGainLines(raise, reached) : []),
+        ...(raise ? levelGainLines(raise, answers) : []),
       ],
     )
   })

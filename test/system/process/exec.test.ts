@@ -142,7 +142,7 @@ await t.test('a unit waits for its first values, and again after their rollback'
 await t.test('a script that proposes stages is told when they protect nothing', async (t) => {
   const stages = ['--stage=10%:1m', '--stage=100%:15m', '--title=Set', '--as=alice', '--yes']
   const { json } = await countersign('propose', '--set=/prod/unread/N=1', ...stages)
-  t.match(json.result['stageWarnings'], [/^No unit/])
+  t.match(json.result['warnings'], [/^No unit/])
 })
 
 await t.test('neither a job nor a signalled program applies a change', async (t) => {
