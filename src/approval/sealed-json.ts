@@ -1,3 +1,4 @@
+import { membersOf } from '../base/unknown-json.js'
 import { fromBase64 } from '../signing/base64.js'
 import { placeStanza, readAgeHeader } from './sealing.js'
 
@@ -11,4 +12,10 @@ export function isSealedJson(ciphertext: string): boolean {
   const stanzas = readAgeHeader(fromBase64(ciphertext) ?? new Uint8Array(0))
   const mark = stanzas?.find(({ words }) => words[0] === placeStanza)?.body
   return new TextDecoder().decode(mark) === jsonMark
+}
+
+/** Takes an op or the content of a path. */
+export function holdsSealedJson(content: object): boolean {
+  const { ciphertext } = membersOf('sealed' in content ? content.sealed : content)
+  return typeof ciphertext === 'string' && isSealedJson(ciphertext)
 }

@@ -26,6 +26,7 @@ import {
 } from '../forms/path.js'
 import type { NamedPolicy } from '../governed.js'
 import { isLayoutPath } from '../layout-path.js'
+import { holdsSealedJson } from '../sealed-json.js'
 import type { Glob, Path } from '../types.js'
 import { commonStart } from '../../base/text.js'
 import { aside } from '../../base/pacing.js'
@@ -59,7 +60,7 @@ interface Setting {
 }
 
 /** The words in the names of a value's members, at any depth. */
-export type Members = ReadonlySet<string> | 'unknown'
+export type Members = ReadonlySet<string> | 'unknown' | 'any'
 
 export class Effect {
   /** Set once an answer has depended on which paths have rules of their own, and so on every policy. */
@@ -157,14 +158,14 @@ export class Effect {
       return false
     const all =
       this.#members.get(path) ??
-      this.#membersAt(path).filter((one) => one === 'unknown' || one.size > 0)
+      this.#membersAt(path).filter((one) => typeof one === 'string' || one.size > 0)
     this.#members.set(path, all)
     return all.some((members) => {
       const splits = flat.splits.filter(
         ({ before }) => matchBeginning(before, name) === name.length,
       )
-      return members === 'unknown'
-        ? splits.some(({ isAnywhere }) => !isAnywhere) || globsOverlap(glob, below)
+      return typeof members === 'string'
+        ? splits.some((one) => members === 'any' || !one.isAnywhere) || globsOverlap(glob, below)
         : splits.some(({ after }) => after.every((word) => members.has(word)))
     })
   }
@@ -235,10 +236,11 @@ function allUnder(folder: readonly string[]): ParsedGlob {
 
 /**
  * Takes an op or the content of a path. Readers get the members of a mapping or a list as settings of their own, and a
- * sealed value may have some.
+ * sealed value may have some. Readers unfold one that is marked as JSON, so it can have any.
  */
 export function findMembers(content: object = {}): Members {
   if ('value' in content) return addWords(content.value, new Set())
+  if (holdsSealedJson(content)) return 'any'
   return ['sealed', 'ciphertext', 'detached'].some((field) => field in content)
     ? 'unknown'
     : new Set()

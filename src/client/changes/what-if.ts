@@ -87,7 +87,7 @@ export class WhatIf {
         { featureLevel, policies: () => policies },
         (path) => {
           paths.push(path)
-          return ['unknown']
+          return ['any']
         },
       )
       for (const { rule } of rules) effect.pathsReaching(rule.paths)

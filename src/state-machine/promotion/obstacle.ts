@@ -155,7 +155,7 @@ function promotionsOf(
     const written = own.map((op) => contentAfter(op, parts))
     const hasMembers = [state.entries.get(path)?.content, ...written]
       .map((content) => findMembers(content))
-      .some((members) => members === 'unknown' || members.size > 0)
+      .some((members) => typeof members === 'string' || members.size > 0)
     return namesakes.find(promote, path, hasMembers) !== undefined
   }
   return inOwnTurn(state, `promotions of ${changeId} under ${digest}`, ops, () =>

@@ -2,6 +2,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { Effect, findMembers, pathOfName, type Rule } from '../../../src/approval/index.js'
+import { generateIdentity, sealJson } from '../../../src/client/index.js'
 import { treeOf } from '../../../src/formats/settings/tree.js'
 import { variablesOf } from '../../../src/formats/settings/write/write-env.js'
 import type { Json } from '../../../src/signing/index.js'
@@ -58,6 +59,18 @@ await t.test('a write reaches what a reader can take it for', async (t) => {
   ]
   for (const [glob, path, value, expected] of rows) {
     t.equal(reaches(glob, path, value), expected, `${path} = ${JSON.stringify(value)}, ${glob}`)
+  }
+})
+
+await t.test('a sealed mapping reaches all that a plain one could', async (t) => {
+  const { recipient } = await generateIdentity()
+  const [path, governed] = ['/p/db/replica', { featureLevel: 15, policies: () => [] }]
+  for (const value of [{ ssl: false }, 'a password']) {
+    const content = await sealJson(path, value, [{ name: 'shop', recipient }])
+    for (const form of [content, { sealed: content }]) {
+      const effect = new Effect([path], governed, () => [findMembers(form)])
+      t.equal(effect.reaches(['/p/*/ssl']), reaches('/p/*/ssl', path, value))
+    }
   }
 })
 
