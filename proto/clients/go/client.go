@@ -65,6 +65,8 @@ type Client struct {
 	close   context.CancelFunc
 	// unset has the prefixes that were found empty, and have had no value since.
 	unset sync.Map
+	// ended has, by prefix, what a watch had logged when it failed, as after a restore. The next one logs the recovery.
+	ended sync.Map
 
 	mutex       sync.Mutex
 	connections map[string]*connection
@@ -82,7 +84,7 @@ func New(config Config) (*Client, error) {
 		config.Log = log.Default()
 	}
 	c := &Client{config: config, connections: map[string]*connection{}}
-	c.members = newMembers(config, learner{config.ClusterID, c.ask})
+	c.members = newMembers(config, learner{clusterID: config.ClusterID, ask: c.ask})
 	if config.Reader != "" {
 		c.reader = &pb.Reader{Unit: config.Reader}
 		for _, name := range sortedNames(config.Labels) {

@@ -290,7 +290,7 @@ func TestClusterOneAddressLeadsToTheLeaderAndNoneIsAnError(t *testing.T) {
 
 // lying alters the answers of one type.
 func lying[T proto.Message](c *cluster, lie func(T)) learner {
-	return learner{c.config.ClusterID, func(address, id, method string, request, response proto.Message) error {
+	return learner{clusterID: c.config.ClusterID, ask: func(address, id, method string, request, response proto.Message) error {
 		err := c.ask(address, id, method, request, response)
 		if answer, ok := response.(T); ok && err == nil {
 			lie(answer)

@@ -21,6 +21,8 @@ type learner struct {
 	clusterID string
 	// ask calls one node once. The certificate must name the id, or the address if the id is empty.
 	ask func(address, id, method string, request, response proto.Message) error
+	// The names of the restores in the cluster folder.
+	restores []string
 }
 
 type membersAnswer struct {
@@ -140,7 +142,7 @@ func (l learner) approved(claimant, id string) (document object) {
 	if l.ask(claimant, "", "Audit/GetReceipt", &pb.GetReceiptRequest{ChangeId: found.Entry.ChangeId, Local: true}, &proof) != nil {
 		return nil
 	}
-	change, err := VerifyReceipt(proof.Receipt, l.clusterID)
+	change, err := verifyAcrossRestores(proof.Receipt, l.clusterID, l.restores)
 	if err != nil || change.Rollback != nil || change.UndoneBy != nil {
 		return nil
 	}

@@ -98,6 +98,9 @@ func (m *members) refresh(answering string, within time.Duration) {
 		return
 	}
 	m.isAsking = true
+	if m.folder != nil {
+		m.restores = m.folder.Restores
+	}
 	go func(known nodeIDs) {
 		learned := m.compare(answering, known)
 		m.mutex.Lock()

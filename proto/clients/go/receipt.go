@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 	"encoding/json"
+	"fmt"
 	"strings"
 	"time"
 
@@ -61,11 +62,17 @@ type Rollback struct {
 //
 // All trust comes from clusterID. Compute it with ClusterIDOf from a genesis.json that you trust.
 func VerifyReceipt(receipt []byte, clusterID string) (*VerifiedChange, error) {
+	return verifyAcrossRestores(receipt, clusterID, nil)
+}
+
+// verifyAcrossRestores also takes a receipt from after a named restore, without its lineage. That is enough to
+// learn of a node.
+func verifyAcrossRestores(receipt []byte, clusterID string, restores []string) (*VerifiedChange, error) {
 	file, err := decodeReceipt(receipt)
 	if err != nil {
 		return nil, err
 	}
-	v := &verifier{file: file, clusterID: clusterID, facts: file.object("leaf").object("body")}
+	v := &verifier{file: file, clusterID: clusterID, restores: restores, facts: file.object("leaf").object("body")}
 	if v.proof, err = parseProof(file.text("proof")); err != nil {
 		return nil, err
 	}
@@ -112,6 +119,8 @@ func VerifyReceiptWithLineage(receipt []byte, clusterID string) (*VerifiedChange
 type verifier struct {
 	file, facts       object
 	clusterID, origin string
+	restores          []string
+	firstNodes        []object
 	proof             *proof
 	proposal          object
 	writes            []Write
@@ -148,17 +157,27 @@ func (v *verifier) checkCluster() error {
 		return invalid("The receipt belongs to another cluster.")
 	case !genesisForm(v.file["genesis"]):
 		return undecided("This version cannot read the genesis of the cluster." + useTheVerifier)
-	case v.file.has("epoch"):
+	}
+	genesis := v.file.object("genesis")
+	v.origin, v.firstNodes = genesis.text("name")+"/"+v.clusterID, genesis.objects("nodes")
+	if !v.file.has("epoch") {
+		return nil
+	}
+	// The name of a restore is the digest of its document, so it vouches for all of it.
+	body := decodeBase64(v.file.object("epoch").text("payload"))
+	isItsName := func(name string) bool { return strings.TrimPrefix(name, "drill:") == digest("recover", body) }
+	var restore object
+	if !some(v.restores, isItsName) || json.Unmarshal(body, &restore) != nil {
 		return undecided("This client cannot verify receipts of a restored cluster." + useTheVerifier)
 	}
-	v.origin = v.file.object("genesis").text("name") + "/" + v.clusterID
+	v.origin, v.firstNodes = fmt.Sprintf("%s/epoch/%d", v.origin, restore.number("epoch")), restore.objects("nodes")
 	return nil
 }
 
 // checkLog follows the nodes from genesis to today. A majority of the previous nodes has cosigned
 // each change of them, and a majority of today's the tree of the receipt.
 func (v *verifier) checkLog() error {
-	before, steps := v.file.object("genesis").objects("nodes"), v.file.objects("members")
+	before, steps := v.firstNodes, v.file.objects("members")
 	nodes := object{}
 	for _, node := range before {
 		nodes[node.text("id")] = map[string]any(node)
@@ -476,6 +495,10 @@ func (v *verifier) ratifiedBy() []string {
 }
 
 func (v *verifier) checkLineage() error {
+	if v.file.has("epoch") {
+		v.keysFrom = "nodes"
+		return nil
+	}
 	err := proveLineage(v.file, v.clusterID, v.restored, v.ratifiedBy())
 	switch {
 	case err == nil:

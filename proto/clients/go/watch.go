@@ -36,6 +36,9 @@ type Batch struct {
 func (c *Client) Watch(ctx context.Context, prefix string, afterRevision uint64, handle func(Batch) error) error {
 	w := &watch{prefix: prefix, complete: afterRevision, delivered: map[string]bool{}}
 	w.freshness = freshness{log: c.config.Log, progressAt: time.Now()}
+	if said, ok := c.ended.LoadAndDelete(prefix); ok {
+		w.said = said.([]string)
+	}
 	w.handle = func(batch Batch) error {
 		for _, entry := range batch.Entries {
 			c.noteGiven(entry.Path)
@@ -56,6 +59,7 @@ func (c *Client) Watch(ctx context.Context, prefix string, afterRevision uint64,
 		case err == nil:
 			continue
 		case !isPassing(err), !w.hasStarted && time.Now().After(giveUpAt):
+			c.ended.Store(prefix, w.said)
 			return err
 		case c.config.OnResume != nil:
 			c.config.OnResume(err)

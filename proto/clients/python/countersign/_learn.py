@@ -6,14 +6,14 @@
 """
 import json
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from ._envelope import cluster_id_of
 from ._errors import CountersignError
 from ._past_state import member
-from ._receipt import verify_receipt
+from ._receipt import verify_across_restores
 from .v1 import audit_pb2, cluster_pb2, config_pb2, invitations_pb2
 
 #: Bounds the work that one node's answer can cause.
@@ -48,7 +48,7 @@ def members_at(ask: Ask, address: str, node_id: str = '') -> dict[str, str]:
     return {each.id: each.client for each in files.members}
 
 
-def learn(ask: Ask, cluster_id: str, known: Mapping[str, str]) -> dict[str, str]:
+def learn(ask: Ask, cluster_id: str, known: Mapping[str, str], restores: Collection[str] = ()) -> dict[str, str]:
     """Takes and returns node ids by address. The id of a given address is empty until a node announces it."""
     answers = {address: answer for address, node_id in known.items() if (answer := _hear(ask, address, node_id))}
     for claimant, said in [*answers.items()]:
@@ -56,7 +56,7 @@ def learn(ask: Ask, cluster_id: str, known: Mapping[str, str]) -> dict[str, str]
         claims = [(node_id, address) for node_id, address in said.members.items()
                   if node_id not in heard and address not in answers and known.get(address) != node_id]
         for node_id, address in claims[:_CLAIMS_MAX]:
-            if answer := _meet(ask, cluster_id, claimant, node_id, address):
+            if answer := _meet(ask, cluster_id, restores, claimant, node_id, address):
                 answers[address] = answer
     answering = {address: each.node_id for address, each in answers.items()}
     nodes = {address: node_id for address, node_id in known.items() if node_id not in answering.values()} | answering
@@ -75,10 +75,10 @@ def _hear(ask: Ask, address: str, node_id: str) -> _Answer | None:
     return _Answer(node_id, members) if members else None
 
 
-def _meet(ask: Ask, cluster_id: str, claimant: str, node_id: str, address: str) -> _Answer | None:
+def _meet(ask: Ask, cluster_id: str, restores: Collection[str], claimant: str, node_id: str, address: str) -> _Answer | None:
     """The node that makes a claim must also prove it, so that no other one can hold the proof back."""
     try:
-        incarnation = _ADDRESS.fullmatch(address) and member(_approved(ask, cluster_id, claimant, node_id), 'incarnation')
+        incarnation = _ADDRESS.fullmatch(address) and member(_approved(ask, cluster_id, restores, claimant, node_id), 'incarnation')
         answer = incarnation and _hear(ask, address, node_id)
         if not answer or not answer.is_of_member:
             return None
@@ -89,13 +89,14 @@ def _meet(ask: Ask, cluster_id: str, claimant: str, node_id: str, address: str) 
         return None
 
 
-def _approved(ask: Ask, cluster_id: str, claimant: str, node_id: str) -> Any:
+def _approved(ask: Ask, cluster_id: str, restores: Collection[str], claimant: str, node_id: str) -> Any:
     """The document of a node, if a receipt or genesis proves it."""
     path = f'/sys/nodes/{node_id}'
     entry = ask(claimant, '', 'Config/Get', config_pb2.GetEntryRequest(path=path, local=True), config_pb2.GetEntryResponse).entry
     if entry.change_id:
         request = audit_pb2.GetReceiptRequest(change_id=entry.change_id, local=True)
-        change = verify_receipt(ask(claimant, '', 'Audit/GetReceipt', request, audit_pb2.GetReceiptResponse).receipt, cluster_id)
+        receipt = ask(claimant, '', 'Audit/GetReceipt', request, audit_pb2.GetReceiptResponse).receipt
+        change = verify_across_restores(receipt, cluster_id, restores)
         return None if change.rollback or change.undone_by else change.writes.get(path)
     genesis = ask(claimant, '', 'Invitations/GetFiles', invitations_pb2.GetFilesRequest(), invitations_pb2.GetFilesResponse).genesis
     founders = json.loads(genesis)['nodes'] if cluster_id_of(genesis.encode()) == cluster_id else ()

@@ -67,7 +67,7 @@ class Members:
         last, pause, due = self._differences.get(address, ({}, 0, 0))
         if said == last and time.monotonic() < due:
             return
-        learned = learn(self._ask, self._cluster_id, known)
+        learned = learn(self._ask, self._cluster_id, known, self._folder.restores if self._folder else ())
         pause = min(2 * pause, _BACKOFF_SECONDS_MAX) if said == last else 1
         self._differences[address] = (said, pause, time.monotonic() + pause)
         with self._lock:

@@ -49,6 +49,8 @@ class Nodes:
         #: By address, each with the time at which it was opened.
         self._channels: dict[str, tuple[grpc.Channel, float]] = {}
         self._streams: set[Any] = set()
+        #: By prefix, of watches that ended with an error, as after a restore. The next one logs the recovery.
+        self._ended: dict[str, Freshness] = {}
         self._closed = threading.Event()
 
     def close(self) -> None:
@@ -114,7 +116,9 @@ class Nodes:
 
         Gives up only if no node has ever answered within the timeout: then an address or the CA is likely wrong.
         """
-        deadline, failures, freshness = time.monotonic() + self._timeout, 0, Freshness(_SILENCE_SECONDS)
+        deadline, failures, prefix = time.monotonic() + self._timeout, 0, request().prefix
+        freshness = self._ended.pop(prefix, None) or Freshness(_SILENCE_SECONDS)
+        freshness.progressed(is_caught_up=False)
         for address in self.members.in_turn():
             try:
                 for response in self._watch_at(address, request(), freshness):
@@ -128,6 +132,7 @@ class Nodes:
                 if self._closed.is_set():
                     return
                 if not is_passing(error) or time.monotonic() >= deadline:
+                    self._ended[prefix] = freshness
                     raise
                 freshness.failed(address, error, self.members.known)
                 self._closed.wait(_pause(failures))

@@ -1,7 +1,9 @@
 """Verifies a receipt offline, by the steps of docs/receipts.md#receipts. It follows src/audit/receipt/."""
 import base64
 import hashlib
+import json
 import re
+from collections.abc import Collection
 from dataclasses import dataclass
 from typing import Any
 
@@ -73,15 +75,22 @@ def verify_receipt(receipt: bytes, cluster_id: str, *, require_lineage: bool = F
     `require_lineage` refuses a receipt whose keys rest on the word of the nodes. For a cluster that was founded at
     feature level 11 or later, that is always refused.
     """
+    return verify_across_restores(receipt, cluster_id, (), require_lineage)
+
+
+def verify_across_restores(receipt: bytes, cluster_id: str, restores: Collection[str], require_lineage: bool = False) -> VerifiedChange:
+    """Also takes a receipt from after a named restore, without its lineage. That is enough to learn of a node."""
     file = _decode(receipt)
     proof = Proof.parse(file['proof'])
     genesis = file['genesis']
     _valid(digest('genesis', canonical_json(genesis)) == cluster_id, 'The receipt belongs to another cluster.')
     _known(forms.genesis(genesis), f'This version cannot read the genesis of the cluster. {_USE_THE_VERIFIER}')
-    _known('epoch' not in file, f'This client cannot verify receipts of a restored cluster. {_USE_THE_VERIFIER}')
-    origin = f"{genesis['name']}/{cluster_id}"
+    origin, first_nodes = f"{genesis['name']}/{cluster_id}", genesis['nodes']
+    if 'epoch' in file:
+        restore = _named_restore(file['epoch'], restores)
+        origin, first_nodes = f"{origin}/epoch/{restore['epoch']}", restore['nodes']
 
-    nodes = _follow_members(file['members'], genesis['nodes'], origin, cluster_id)
+    nodes = _follow_members(file['members'], first_nodes, origin, cluster_id)
     proof.check(file['leaf'], origin, nodes, nodes)
     proposal, writes = _check_content(file, origin, cluster_id)
     facts = file['leaf']['body']
@@ -108,7 +117,7 @@ def verify_receipt(receipt: bytes, cluster_id: str, *, require_lineage: bool = F
         ratified_by=ratified_by,
         rollback=rollback,
         undone_by=undone_by,
-        keys_from=_keys_from(file, cluster_id, restored, ratified_by, require_lineage),
+        keys_from='nodes' if 'epoch' in file else _keys_from(file, cluster_id, restored, ratified_by, require_lineage),
     )
 
 
@@ -121,6 +130,17 @@ def _decode(receipt: bytes) -> dict[str, Any]:
     _known(not is_other_proof, f'This client cannot verify promises, or values from before a restore. {_USE_THE_VERIFIER}')
     require(forms.receipt(file), 'PROOF_MALFORMED', 'The file is not a receipt.')
     return file
+
+
+def _named_restore(envelope: dict[str, Any], restores: Collection[str]) -> Any:
+    """The name of a restore is the digest of its document, so it vouches for all of it."""
+    try:
+        body = base64.b64decode(envelope['payload'])
+    except (KeyError, TypeError, ValueError):
+        body = b''
+    is_named = digest('recover', body) in {name.removeprefix('drill:') for name in restores}
+    _known(is_named, f'This client cannot verify receipts of a restored cluster. {_USE_THE_VERIFIER}')
+    return json.loads(body)
 
 
 def _follow_members(steps: list[Any], founders: list[Any], origin: str, cluster_id: str) -> list[Any]:

@@ -282,7 +282,7 @@ class Cluster(unittest.TestCase):
 
             with (mock.patch.object(self.client._nodes, '_stream_of', stream_of), mock.patch('countersign._nodes._STAY_SECONDS', stay),
                   mock.patch('countersign._freshness._log') as log):
-                responses = self.client._nodes.watch(lambda: None)
+                responses = self.client._nodes.watch(config_pb2.WatchRequest)
                 for _ in range(7):
                     next(responses)
             self.assertEqual(len(set(asked[:3])), 3)
