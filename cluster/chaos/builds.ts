@@ -36,12 +36,14 @@ export async function unsyncedBuild({ directory }: ClusterPlan): Promise<string>
 
 const levelFile = 'src/approval/bodies/features.ts'
 
+export const programOf = (build: string): string => path.resolve(build, 'src', 'cli', 'main.js')
+
 /**
- * Returns `dist/` of the last commit with a lower feature level, and builds it on first use. Returns undefined outside
- * a git checkout, or in one without history.
+ * Returns `dist/` of a commit, by default the last one with a lower feature level, and builds it on first use. Returns
+ * undefined outside a git checkout, or in one without history.
  */
-export async function olderBuild(): Promise<string | undefined> {
-  const commit = lastOfLowerLevel()
+export async function olderBuild(name?: string): Promise<string | undefined> {
+  const commit = name === undefined ? lastOfLowerLevel() : commitOf(name)
   if (commit === undefined) return undefined
   // Not in .countersign/: `npm start` refuses to create its cluster in a folder that holds other files.
   const folder = path.join(root, '.builds', commit)
@@ -60,6 +62,14 @@ export async function olderBuild(): Promise<string | undefined> {
     await rm(making, { recursive: true, force: true })
   }
   return dist
+}
+
+function commitOf(name: string): string | undefined {
+  try {
+    return git('rev-parse', '--verify', `${name}^{commit}`).toString().trim()
+  } catch {
+    return undefined
+  }
 }
 
 /** Returns the newest ancestor of HEAD that has a lower feature level. */

@@ -61,8 +61,9 @@ export class ChaosCluster {
   readonly unexpectedExits: string[] = []
   /** The number of processes ended with SIGKILL. */
   kills = 0
+  /** Whether the cluster's folder stays after `close`. */
+  keep: boolean
   readonly #plan: ClusterPlan
-  readonly #keep: boolean
   /** The exit code that is expected of a node, by node id. Null allows any. */
   readonly #allowedExits = new Map<string, number | null>()
   readonly #frozen = new Set<string>()
@@ -80,7 +81,7 @@ export class ChaosCluster {
     this.cluster = cluster
     this.links = links
     this.journal = options.journal
-    this.#keep = options.keep
+    this.keep = options.keep
     for (const node of cluster.nodes) this.#reportUnexpectedExit(node)
   }
 
@@ -90,9 +91,6 @@ export class ChaosCluster {
     const addressPool = new AddressPool(options.basePort)
     const nodes = Array.from({ length: options.nodes }, (_, n) => `node-${n + 1}`)
     const plan: ClusterPlan = { directory, nodes, environment: {}, cleanUps: [] }
-    plan.cleanUps.push(async () => {
-      if (!options.keep) await rm(folder, { recursive: true, force: true })
-    })
     try {
       const addresses = nodes.map((id) => nodeOption(id, addressPool.node()))
       const words = ['init', '--example', '--dir', directory, ...addresses]
@@ -113,7 +111,7 @@ export class ChaosCluster {
       const cluster = await launch({ directory, environment, ...(program && { program }) })
       return new ChaosCluster(plan, cluster, { links, addressPool }, options)
     } catch (error) {
-      await cleanUp(plan)
+      await cleanUp(plan, options.keep)
       throw error
     }
   }
@@ -194,8 +192,8 @@ export class ChaosCluster {
     for (const id of this.#frozen) this.thaw(id)
     for (const { id } of this.nodes) this.#allowedExits.set(id, null)
     await this.cluster.stop()
-    await cleanUp(this.#plan)
-    if (this.#keep) this.journal.note('phase', `kept in ${this.directory}`)
+    await cleanUp(this.#plan, this.keep)
+    if (this.keep) this.journal.note('phase', `kept in ${this.directory}`)
   }
 
   async #start(id: string, other?: OtherBuild, output?: 'a closed pipe'): Promise<void> {
@@ -233,8 +231,9 @@ export class ChaosCluster {
   }
 }
 
-async function cleanUp({ cleanUps }: ClusterPlan): Promise<void> {
+async function cleanUp({ cleanUps, directory }: ClusterPlan, keep: boolean): Promise<void> {
   for (const step of [...cleanUps].reverse()) await step()
+  if (!keep) await rm(path.dirname(directory), { recursive: true, force: true })
 }
 
 const configFile = (directory: string, id: string) =>

@@ -17,7 +17,7 @@ export async function countersign(
 
 /** Runs a command that proposes a change, and has the two other people approve the change. */
 export async function governedChange(
-  { chaos, random }: Strike,
+  { chaos, random }: Pick<Strike, 'chaos' | 'random'>,
   ...words: readonly string[]
 ): Promise<void> {
   const [author = '', ...approvers] = random.shuffled(['alice', 'bob', 'carol'])

@@ -19,7 +19,7 @@ export interface RunResult {
   readonly seconds: number
 }
 
-class NotExercised extends Error {}
+export class NotExercised extends Error {}
 
 export async function runNemesis(
   nemesis: Nemesis,

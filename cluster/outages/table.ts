@@ -1,4 +1,5 @@
 /** Holds the results against the goal, and prints them as a Markdown table. */
+import { markdownOf } from '../harness/markdown.js'
 import type { Outage } from './changes.js'
 import { fleetSize } from './fleet.js'
 import { programFleetSize } from './programs/program-fleet.js'
@@ -64,9 +65,4 @@ export function storyCells(result: StoryResult): readonly string[] {
 export function storyTableOf(results: readonly StoryResult[]): string {
   const head = ['replay', 'what happens', 'units harmed', 'most down', 'harmless through', 'goal']
   return markdownOf(head, results.map(storyCells))
-}
-
-function markdownOf(head: readonly string[], cells: readonly (readonly string[])[]): string {
-  const lines = [head, head.map(() => '---'), ...cells]
-  return lines.map((line) => `| ${line.join(' | ')} |`).join('\n')
 }

@@ -139,6 +139,7 @@ export const steps = [
   nemesis('expired-certificate', { paths: ['src/node/transport/', ...nemeses('certificates.ts')] }),
   nemesis('mixed-version', { seconds: 95, ...stableLeader,
     paths: ['src/wire/', 'src/approval/bodies/features.ts', 'cluster/chaos/builds.ts', ...nemeses('versions.ts')] }),
+  { name: 'chaos life', npm: 'run chaos:life', seconds: 260, ...wholeMachine, tools: ['python', 'go'], notExercisedCode: 2 },
 
   // Most seeds simulate only the Raft core, which is faster.
   simulation('core', 95, 15, { seconds: 30, always: true, partOf: '570 core seeds' }),

@@ -23,7 +23,7 @@ await t.test('--all runs every suite, in its full size', async (t) => {
   const wanted = [
     ...['check', 'check:alerts', 'docs', 'test:all', 'test:page', 'test:python', 'test:go'],
     ...['test:kubernetes', 'test:gitea', 'test:install', 'demo', 'incident-demo', 'deploy-demo'],
-    ...['attack', 'crash-points', 'corruption-sweep', 'scenario -- 18'],
+    ...['attack', 'chaos:life', 'crash-points', 'corruption-sweep', 'scenario -- 18'],
     'outages -- --only blank-field,health-check,removed-minimum,crash-loop --harmless 2 --staged-only --heartbeat-ms 6000',
     'formal -- --traces 200 --steps 40',
     'mutants -- --ten --seeds 0 --jobs 1',

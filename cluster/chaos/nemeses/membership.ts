@@ -16,7 +16,7 @@ interface Joiner {
   readonly peer: string
 }
 
-function joinerAt({ chaos }: Strike): Joiner {
+export function joinerAt({ chaos }: Pick<Strike, 'chaos'>): Joiner {
   const { host, peerPort, statusPort } = chaos.addressPool.node()
   const id = chaos.newId()
   const status = `${host}:${statusPort}`
@@ -29,7 +29,10 @@ function joinerAt({ chaos }: Strike): Joiner {
   return { node, status, peer: `${host}:${peerPort}` }
 }
 
-async function start({ chaos }: Strike, { node }: Joiner): Promise<void> {
+export async function startJoiner(
+  { chaos }: Pick<Strike, 'chaos'>,
+  { node }: Joiner,
+): Promise<void> {
   await configure(chaos.directory, node.id, { raft: raftSettings })
   node.start()
   await node.ready(60_000)
@@ -73,11 +76,11 @@ export const membership: Nemesis = {
     try {
       chaos.journal.note('fault', 'is added', [old])
       await governedChange(strike, 'node', 'add', old, '--peer', first.peer)
-      await start(strike, first)
+      await startJoiner(strike, first)
       await pause(random.between(200, 1000), signal)
       chaos.journal.note('fault', `is replaced by ${young}`, [old])
       await governedChange(strike, 'node', 'replace', old, '--with', young, '--peer', second.peer)
-      await start(strike, second)
+      await startJoiner(strike, second)
       await outliveRemoval(strike, first)
       chaos.journal.note('fault', 'is removed', [young])
       await governedChange(strike, 'node', 'remove', young)

@@ -3,15 +3,13 @@
  * and must be refused once it is raised.
  */
 import { access } from 'node:fs/promises'
-import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { featureLevelMax } from '../../../src/client/index.js'
 import { configure, raftSettings } from '../chaos-cluster.js'
-import { olderBuild } from '../builds.js'
+import { olderBuild, programOf } from '../builds.js'
 import { pause, type Nemesis, type Strike } from '../nemesis.js'
 import { countersign, governedChange } from '../operator.js'
 
-const programOf = (build: string) => path.resolve(build, 'src', 'cli', 'main.js')
 const levelPath = '/sys/cluster/featureLevel'
 
 /** The number of strikes before the level is raised. */
@@ -66,14 +64,14 @@ export const mixedVersion: Nemesis = {
   },
 }
 
-const proposal = [
+export const levelProposal = [
   ...['propose', '--set', `${levelPath}=${featureLevelMax}`],
   ...['--title', 'Raise the feature level'],
 ]
 
 /** Checks that the level cannot be raised while a node runs a build that does not support it. */
 async function refusedToRaise(strike: Strike): Promise<void> {
-  const said = await countersign(strike.chaos, ...proposal, '--as', 'alice').then(
+  const said = await countersign(strike.chaos, ...levelProposal, '--as', 'alice').then(
     ({ changeId }) => `accepted as ${String(changeId)}`,
     (error: unknown) => String(error),
   )
@@ -87,7 +85,7 @@ async function refusedToRaise(strike: Strike): Promise<void> {
 /** Raises the feature level. That rules out a downgrade, so snapshots are turned on again. */
 async function raise(strike: Strike): Promise<void> {
   const { chaos } = strike
-  await governedChange(strike, ...proposal)
+  await governedChange(strike, ...levelProposal)
   chaos.journal.note('phase', `the feature level is ${featureLevelMax} from now on`)
   for (const id of chaos.ids) {
     await configure(chaos.directory, id, { raft: raftSettings })
