@@ -290,6 +290,8 @@ export class StoredAuditLog implements AuditLogStore {
   /** Sets the tail. Pending files beyond it are removed, because their leaves will be recreated. */
   async #place(base: Frontier, pending: readonly PendingLeaf[]): Promise<'ready'> {
     this.#tail.place(base, pending)
+    // A new node makes its first leaf from genesis, but the log of a restored cluster begins with another one.
+    if (this.#hasGap && this.#tiles.size === 1n) await this.#tiles.giveUp(0n, base)
     this.#trees.forget()
     await this.#pendingFiles.removeFrom(pending.length === 0 ? 0 : this.size)
     if (pending.length > 0) this.#flushSoon()

@@ -139,7 +139,7 @@ const lies: Readonly<Record<string, Answers>> = {
 }
 
 await t.test('a gap is filled, wherever it begins', async (t) => {
-  for (const held of [0, 1, 255, 256, 270]) {
+  for (const held of [0, 2, 255, 256, 270]) {
     const auditLog = await lacking(held)
     t.same(auditLog.gap, { from: held, to: whole })
     const backfill = new Backfill({
@@ -154,6 +154,19 @@ await t.test('a gap is filled, wherever it begins', async (t) => {
     t.ok(await isWhole(auditLog), `${held} were held`)
     await backfill.stop()
   }
+})
+
+await t.test('a node that joins a restored cluster replaces its first leaf', async (t) => {
+  const auditLog = new MemoryAuditLogDisk().open()
+  await auditLog.continueAt({ size: 0, frontier: [] })
+  await auditLog.append(told.leaves.slice(5, 6))
+  await auditLog.startAt(whole)
+  t.same(auditLog.gap, { from: 0, to: whole })
+  const backfill = new Backfill({ auditLog, ...peersOf({ honest }), clock: hurried, machine, log })
+  t.teardown(() => backfill.stop())
+  backfill.start()
+  await until(() => auditLog.gap === null)
+  t.ok(await isWhole(auditLog))
 })
 
 await t.test('a peer that lies is left, and the next one asked', async (t) => {
