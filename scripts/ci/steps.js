@@ -84,8 +84,8 @@ export const steps = [
   slowTests('the server', 25, ['test/server/', ...processes('tracing open-log')], { paths: under('src', 'server/ wire/ queries/') }),
   slowTests('the client', 15, ['test/client/'], { paths: under('src', 'client/ describe/') }),
   slowTests('the command line', 50, ['test/cli/'], { paths: under('src', 'cli/ client/ describe/ provisioning/') }),
-  slowTests('daemons', 100, ['test/daemons/', ...processes('edge exec witness deployments')], {
-    paths: [...gate, ...under('src', 'daemons/ cli/daemons/ client/config/')] }),
+  slowTests('daemons', 100, ['test/daemons/', ...processes('edge exec witness deployments older-readers')], {
+    paths: [...gate, ...under('src', 'daemons/ cli/daemons/ client/config/ client/follow/')] }),
   slowTests('founding', 155, processes('founding invitations certificates identity own-node-keys federation'), {
     paths: under('src', 'provisioning/ server/invitations/ cli/init/ cli/join/ cli/certificates/ cli/federation/') }),
   slowTests('backups', 70, processes('backup restore pruned-log downgrade'), {
