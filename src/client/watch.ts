@@ -187,7 +187,6 @@ async function* messages(
   cursor: Cursor,
   signal: AbortSignal,
 ): AsyncGenerator<WatchResponse | CountersignError> {
-  if (signal.aborted as boolean) return
   const { connections, search } = plan.attempts
   const client = connections.to(address)
   const afterRevision = cursor.complete
@@ -207,6 +206,8 @@ async function* messages(
     call.cancel()
   }
   signal.addEventListener('abort', cancel, { once: true })
+  // The caller may have given up while the address was chosen.
+  if (signal.aborted) cancel()
   try {
     for await (const bytes of withSilence(call, plan.silenceMs)) {
       if (signal.aborted) return

@@ -33,6 +33,7 @@ const nextSteps: Partial<Record<ErrorCode, string>> = {
     'Give this reader the current ca.pem, or run `countersign certificate renew` for an expired one.',
   NODE_ISOLATED: 'Run `countersign status`, and give this reader the addresses of the other nodes.',
   NODE_STARTING: checkNodes,
+  NODE_STOPPING: checkNodes,
   NO_QUORUM: checkNodes,
   NOT_CERTIFIED: checkNodes,
   UNWITNESSED: 'Run `countersign status`, and start the witnesses that are down.',
