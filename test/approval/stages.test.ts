@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { deliveredAt, type Reader, type Stage } from '../../src/approval/index.js'
 import { isReached, checkStages } from '../../src/approval/stages.js'
+import '../support/property-seed.js'
 
 const europe = [{ name: 'region', value: 'eu' }]
 const share = (percent: number): Stage => ({ share: percent, bake: '5m' })

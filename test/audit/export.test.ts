@@ -13,6 +13,7 @@ import {
   type LeafFields,
 } from '../../src/audit/index.js'
 import { toHex } from '../../src/signing/index.js'
+import '../support/property-seed.js'
 
 const origin = 'example/00'
 const hostile = 'a|b=c\\d"e]f\n externalId=99 "unmapped":{"index":99, [leaf@32473 index="99"'

@@ -8,6 +8,7 @@ import {
   decodeLeniently,
 } from '../../src/base/text.js'
 import { savedForms } from '../support/saved-forms.js'
+import '../support/property-seed.js'
 
 const utf16 = (text: string) => Buffer.from(`\ufeff${text}`, 'utf16le')
 

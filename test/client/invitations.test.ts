@@ -9,6 +9,7 @@ import {
   type Invitation,
 } from '../../src/client/invitations/index.js'
 import { generateSigner } from '../../src/signing/key-file.js'
+import '../support/property-seed.js'
 
 const digest = (digit: string): string => digit.repeat(64)
 const nodes = [1, 2, 3].map((n) => ({

@@ -4,6 +4,7 @@ import t from 'tap'
 import { layoutEffects } from '../../src/describe/index.js'
 import { treeOf, writeSettings } from '../../src/formats/index.js'
 import type { Json } from '../../src/signing/index.js'
+import '../support/property-seed.js'
 
 type Values = Readonly<Record<string, Json>>
 type Writes = Readonly<Record<string, Json | undefined>>

@@ -2,6 +2,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { readTypedJson } from '../../src/web/values/typed-json.js'
+import '../support/property-seed.js'
 
 await t.test('nothing is rounded or dropped in silence', (t) => {
   for (const [text, why] of [

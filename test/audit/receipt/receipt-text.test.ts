@@ -5,6 +5,7 @@ import t from 'tap'
 import { dense, spaced } from '../../../src/audit/receipt/receipt.js'
 import { LastCheck } from '../../../src/audit/receipt/last-check.js'
 import { canonicalText, type Json } from '../../../src/signing/index.js'
+import '../../support/property-seed.js'
 
 const text = fc.string({ unit: fc.constantFrom(...'a19 "\\\n\t{}[]:,é'.split('')) })
 const { json } = fc.letrec<{ json: Json }>((tie) => ({

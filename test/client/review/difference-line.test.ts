@@ -3,6 +3,7 @@ import t from 'tap'
 import { differenceLine, reviewLimits, type LineWrite } from '../../../src/client/review/index.js'
 import type { Json } from '../../../src/signing/index.js'
 import { approvalOf, imageOf, shopPath, shopRelease, web } from '../../support/shop-release.js'
+import '../../support/property-seed.js'
 
 const content = (value: Json | undefined) =>
   value === undefined ? undefined : ({ kind: 'value', value } as const)

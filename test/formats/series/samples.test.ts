@@ -5,6 +5,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { readSamples as readBlameSamples } from '../../../src/cli/incidents/blame-input.js'
 import { readSamples, readSeries } from '../../../src/formats/series/read-series.js'
+import '../../support/property-seed.js'
 
 // What has no time zone is read in that of the machine.
 process.env['TZ'] = 'Europe/Berlin'

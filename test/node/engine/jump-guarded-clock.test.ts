@@ -5,6 +5,7 @@ import {
   type ClockJumpEvent,
 } from '../../../src/node/engine/jump-guarded-clock.js'
 import type { ClockAnchor } from '../../../src/storage/index.js'
+import '../../support/property-seed.js'
 
 const second = 1000
 const minute = 60 * second

@@ -1,6 +1,7 @@
 import t from 'tap'
 import fc from 'fast-check'
 import { fittingTiming, type Measured } from '../../../src/node/health/elections.js'
+import '../../support/property-seed.js'
 
 /** As of the default configuration. */
 const bounds = {

@@ -14,6 +14,7 @@ import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { activeEmergency, harnessOf } from '../../support/state-machine/emergencies.js'
 import { day, hour, minute, signerOf } from '../../support/state-machine/harness.js'
 import { noticesOf } from './scan.js'
+import '../../support/property-seed.js'
 
 type Entry = Partial<NodeConfig['webhooks'][number]>
 

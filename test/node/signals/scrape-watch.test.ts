@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { scrapeTimesQuery } from '../../../src/node/signals/scrape-times.js'
 import { ScrapeWatch } from '../../../src/node/signals/prometheus.js'
+import '../../support/property-seed.js'
 
 await t.test('the question for the scrapes names every series that a query reads', (t) => {
   const timesOf = (...selectors: readonly string[]): string =>

@@ -7,6 +7,7 @@ import { nodeCode } from '../../../src/client/review/index.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { planned } from '../../support/state-machine/restores.js'
 import { day, nodeOf } from '../../support/state-machine/harness.js'
+import '../../support/property-seed.js'
 
 await t.test('no text of the document leaves its line', (t) => {
   const evil = 'x\u001b[2J\u202e\nshort code'

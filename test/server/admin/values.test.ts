@@ -9,6 +9,7 @@ import type { Json } from '../../../src/signing/index.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { json, signerOf, StateMachineHarness } from '../../support/state-machine/harness.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
+import '../../support/property-seed.js'
 
 function setup(t: Test, harness: StateMachineHarness, more: Partial<StatusOptions> = {}) {
   const node = Object.assign(new FakeNode(), { machine: harness.machine })
