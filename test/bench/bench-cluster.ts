@@ -74,8 +74,19 @@ export function loopbackNodes(size: number): readonly string[] {
   ])
 }
 
-/** `featureLevel` defaults to the highest level. */
-export async function startBenchCluster(size = 3, featureLevel?: number): Promise<BenchCluster> {
+export interface BenchOptions {
+  /** Default: the highest level. */
+  readonly featureLevel?: number
+  /** Runs the nodes in place of this build's command line. */
+  readonly program?: string
+  readonly environment?: Readonly<Record<string, string>>
+}
+
+export async function startBenchCluster(
+  size = 3,
+  options: BenchOptions = {},
+): Promise<BenchCluster> {
+  const { featureLevel, program, environment } = options
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-bench-'))
   const directory = path.join(folder, 'cluster')
   const signers = generateSigners()
@@ -90,7 +101,9 @@ export async function startBenchCluster(size = 3, featureLevel?: number): Promis
   if (made.code !== 0) throw new Error(`init failed:\n${made.stderr}`)
   const running = await launch({
     directory,
+    ...(program !== undefined && { program }),
     environment: {
+      ...environment,
       COUNTERSIGN_LOG_LEVEL: 'warn',
       // One person sends all the load, so the limits per person are lifted.
       COUNTERSIGN_LIMITS_KEY_BYTES_PER_DAY: String(2 ** 40),

@@ -8,6 +8,7 @@ const options = {
   entries: { type: 'string' },
   load: { type: 'boolean' },
   peer: { type: 'string' },
+  floor: { type: 'boolean' },
   curve: { type: 'boolean' },
   audit: { type: 'boolean' },
   risk: { type: 'boolean' },

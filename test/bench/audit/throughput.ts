@@ -4,10 +4,8 @@
  */
 import { startBenchCluster, type BenchCluster } from '../bench-cluster.js'
 import { median } from '../cost.js'
+import { clusterUpTo } from '../floor/layers.js'
 import { commandLoad, type LoadFigures } from '../load.js'
-
-/** The highest feature level without an audit log. */
-const unauditedLevel = 2
 
 export interface AuditCost {
   readonly rounds: number
@@ -29,7 +27,7 @@ export async function auditCost(options: {
   const { rounds, progress } = options
   const audited = await startBenchCluster()
   try {
-    const unaudited = await startBenchCluster(3, unauditedLevel)
+    const unaudited = await startBenchCluster(3, clusterUpTo('apply'))
     try {
       const turn = (cluster: BenchCluster) => measure(cluster, options)
       progress('warming up')

@@ -3,7 +3,7 @@ import path from 'node:path'
 import type { CountersignClient } from '../../../src/client/index.js'
 import { changesMethods, configMethods } from '../../../src/wire/index.js'
 import type { NodeProcess } from '../../../src/provisioning/launcher/node-process.js'
-import { startBenchCluster, type BenchCluster } from '../bench-cluster.js'
+import { startBenchCluster, type BenchCluster, type BenchOptions } from '../bench-cluster.js'
 import { approval, freshPath, proposal, rulesDigestOf, withdrawal } from '../messages.js'
 import { MemberCalls } from './member-calls.js'
 import type { Attempt, Call, Lane, Member, System } from './system.js'
@@ -12,8 +12,11 @@ const readPath = '/prod/bench/read'
 /** Longer than any failover, so that an attempt can wait for the new leader. */
 const attemptMs = 5_000
 
-export async function startCountersignSystem(valueBytes: number): Promise<System> {
-  const cluster = await startBenchCluster()
+export async function startCountersignSystem(
+  valueBytes: number,
+  options?: BenchOptions,
+): Promise<System> {
+  const cluster = await startBenchCluster(3, options)
   return new CountersignSystem(cluster, valueBytes)
 }
 

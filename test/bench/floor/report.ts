@@ -1,0 +1,92 @@
+/**
+ * `npm run bench -- --floor`: what each layer adds to the cost of a write. Each cluster takes turns with etcd, so that a
+ * machine whose speed drifts affects both.
+ */
+import { progress, type BenchFlags } from '../command-line.js'
+import { cores, cpuSeconds, median } from '../cost.js'
+import { startCountersignSystem } from '../peer/countersign-system.js'
+import { startEtcdSystem } from '../peer/etcd-system.js'
+import { rateOf } from '../peer/load.js'
+import { meanCommandBytes } from '../peer/payload.js'
+import type { System } from '../peer/system.js'
+import { clusterUpTo, layerTitles, type Layer } from './layers.js'
+
+const clients = 64
+/** V8 is still optimising a node after several thousand commands. */
+const full = { warmUp: 10_240, rounds: 3, together: 2560, alone: 200 }
+const quick: typeof full = { warmUp: 2560, rounds: 1, together: 2560, alone: 200 }
+
+interface Cost {
+  readonly perSecond: number
+  /** The latency of a single client. */
+  readonly aloneMs: number
+  /** The processor time of all three members for a command. */
+  readonly cpuMs: number
+}
+
+/** Resolves to the exit status. */
+export async function runFloor(flags: BenchFlags): Promise<number> {
+  const sizes = flags.quick === true ? quick : full
+  const ratios = new Map<Layer, Cost>()
+  const etcd = await startEtcdSystem(meanCommandBytes())
+  try {
+    await warmUp(etcd, sizes)
+    for (const layer of Object.keys(layerTitles) as Layer[]) {
+      progress(layerTitles[layer])
+      ratios.set(layer, await compareLayer(layer, etcd, sizes))
+    }
+  } finally {
+    progress('')
+    await etcd.stop()
+  }
+  if (flags.json === true)
+    console.log(JSON.stringify({ cores, ratios: Object.fromEntries(ratios) }))
+  else print(ratios)
+  return 0
+}
+
+/** Returns the median ratios to etcd. */
+async function compareLayer(layer: Layer, etcd: System, sizes: typeof full): Promise<Cost> {
+  const system = await startCountersignSystem(meanCommandBytes(), clusterUpTo(layer))
+  try {
+    await warmUp(system, sizes)
+    const rounds: { readonly ours: Cost; readonly theirs: Cost }[] = []
+    while (rounds.length < sizes.rounds) {
+      rounds.push({ theirs: await measure(etcd, sizes), ours: await measure(system, sizes) })
+    }
+    const ratio = (name: keyof Cost): number =>
+      median(rounds.map(({ ours, theirs }) => ours[name] / theirs[name]))
+    return { perSecond: ratio('perSecond'), aloneMs: ratio('aloneMs'), cpuMs: ratio('cpuMs') }
+  } finally {
+    await system.stop()
+  }
+}
+
+async function warmUp(system: System, sizes: typeof full): Promise<void> {
+  await system.leader()
+  await rateOf(system.commands(sizes.warmUp, clients))
+  await rateOf(system.commands(sizes.alone, 1))
+}
+
+async function measure(system: System, { together, alone }: typeof full): Promise<Cost> {
+  const spentMs = (): number =>
+    system.members().reduce((sum, { pid }) => sum + 1000 * cpuSeconds(pid), 0)
+  const lanes = system.commands(together, clients)
+  const beforeMs = spentMs()
+  const { perSecond } = await rateOf(lanes)
+  const cpuMs = (spentMs() - beforeMs) / together
+  const { p50Ms } = await rateOf(system.commands(alone, 1))
+  return { perSecond, aloneMs: p50Ms, cpuMs }
+}
+
+function print(ratios: ReadonlyMap<Layer, Cost>): void {
+  console.log(`${cores} cores, Node ${process.version}; three nodes; ratios to etcd's puts\n`)
+  console.log(
+    `| layers | commands a second, ${clients} clients | their processor time | one command |`,
+  )
+  console.log('|---|---|---|---|')
+  for (const [layer, { perSecond, cpuMs, aloneMs }] of ratios) {
+    const cells = [layerTitles[layer], perSecond.toFixed(2), cpuMs.toFixed(1), aloneMs.toFixed(1)]
+    console.log(`| ${cells.join(' | ')} |`)
+  }
+}
