@@ -30,6 +30,12 @@ import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'
 import { undoable } from '../support/state-machine/required-rollouts.js'
 import { approvers, plan, stagedHarness } from '../support/state-machine/staged-changes.js'
 
+/** These logs are too large to keep as files. Like those of recorded logs, their digests never change. */
+const digests = {
+  limits: '4dd84f77ae266367c8b9a175d23c219c035f5e3c3e9862bcf2d035636610281e',
+  budget: '0dd57374d3e1746aed851f0c60616abe491857b5ed35c2047f18622653334e1a',
+}
+
 function begun(level = 15): ReceiptHarness {
   const harness = new ReceiptHarness({ prod: undoable }, level)
   harness.tick(minute)
@@ -64,6 +70,7 @@ await t.test(
       'BODY_INVALID',
     ])
     t.ok(harness.leaves.every(({ bytes }) => bytes.length <= leafBytesMax))
+    t.equal(harness.machine.status().stateDigest, digests.limits)
   },
 )
 
@@ -195,4 +202,5 @@ await t.test("one person's large open changes have a budget of bytes", async (t)
   t.same([small.changeId, all[0]!.changeId].map(revised), ['QUOTA_EXCEEDED', 'OPEN'])
   harness.carry({ by: 'bob', set: { '/prod/a': 1 } }, ['alice', 'carol'])
   t.equal(outcome(harness.propose({ by: 'alice', set })), 'OPEN', 'closed changes free it')
+  t.equal(harness.machine.status().stateDigest, digests.budget)
 })

@@ -1,6 +1,7 @@
 /**
  * Records test/fixtures/logs/level-13.ndjson: a cluster that is refused a tally at level 12, is raised to level 13, and
- * meets its rules. The format and the rules of recording are those of record-level-1.ts.
+ * meets its rules. Beside it, files-at-13.ndjson has layouts and rules about secrets, as the build ea37eba5 wrote it.
+ * The format and the rules of recording are those of record-level-1.ts.
  *
  *   npm run build && node dist/test/state-machine/record-level-13.js
  */
@@ -59,5 +60,24 @@ function recordTallies(harness: StateMachineHarness, changeId: string): void {
   for (const node of [1, 2, 3, 3]) tally(harness, node, changeId, recovered)
 }
 
+export function recordFiles(): string {
+  const secrets = { secrets: 'sealed', notSecret: ['/prod/public_key'] } as const
+  const harness = new StateMachineHarness({ prod: secrets, genesis: { featureLevel: 13 } })
+  harness.tick(minute)
+  const rules = policy(rule('db', ['/prod/shop/db/**'], secrets))
+  approved(harness, { set: { '/sys/policies/db': json(rules) } })
+  const numbers = { paths: ['/prod/mail/**'], schema: { type: 'number' } }
+  approved(harness, { set: { '/sys/schemas/mail': numbers } })
+  const layout = { order: { '': ['b', 'a'] } }
+  // The schema does not apply to the first layout. The second would order the values of another rule.
+  approved(harness, { set: { '/prod/mail/a': 1, '/prod/mail/b': 2, '/prod/mail/~layout': layout } })
+  harness.propose({ by: 'alice', set: { '/prod/shop/~layout': layout } })
+  harness.apply(harness.checkpointCommand())
+  return textOfLog(harness)
+}
+
 const isMain = import.meta.url === pathToFileURL(process.argv[1] ?? '').href
-if (isMain) writeFileSync('test/fixtures/logs/level-13.ndjson', recordLevelThirteen())
+if (isMain) {
+  writeFileSync('test/fixtures/logs/level-13.ndjson', recordLevelThirteen())
+  writeFileSync('test/fixtures/logs/files-at-13.ndjson', recordFiles())
+}

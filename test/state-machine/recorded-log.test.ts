@@ -1,10 +1,12 @@
 import t from 'tap'
+import { features } from '../../src/approval/bodies/features.js'
 import { decodeGenesis } from '../../src/approval/index.js'
 import { createMachine, type Machine } from '../../src/queries/machine.js'
 import { fromBase64, verifyStrict } from '../../src/signing/index.js'
 import { decodeCommand } from '../../src/wire/index.js'
 import { readRepositoryFile } from '../support/repository.js'
 import { recordFederated } from './record-federated.js'
+import { recordFoundedAtFifteen } from './record-founded-at-15.js'
 import { recordLevelOne } from './record-level-1.js'
 import { recordLevelTwo, recordRaised } from './record-level-2.js'
 import { recordLevelThree } from './record-level-3.js'
@@ -16,7 +18,7 @@ import { recordLevelNine } from './record-level-9.js'
 import { recordLevelTen, recordRefusedAtNine } from './record-level-10.js'
 import { recordAcknowledged, recordLevelEleven } from './record-level-11.js'
 import { recordLevelTwelve } from './record-level-12.js'
-import { recordLevelThirteen } from './record-level-13.js'
+import { recordFiles, recordLevelThirteen } from './record-level-13.js'
 import { otherClientData } from '../signing/client-data-forms.js'
 import { recordLevelFourteen, recordZoned } from './record-level-14.js'
 import { recordLevelFifteen } from './record-level-15.js'
@@ -38,8 +40,10 @@ const logs = {
   'acknowledged-at-11': recordAcknowledged,
   'level-12': recordLevelTwelve,
   'level-13': recordLevelThirteen,
+  'files-at-13': recordFiles,
   'level-14': recordLevelFourteen,
   'zoned-at-14': recordZoned,
+  'founded-at-15': recordFoundedAtFifteen,
   'level-15': recordLevelFifteen,
   'refused-at-9': recordRefusedAtNine,
 } as const
@@ -62,6 +66,24 @@ for (const [name, record] of Object.entries(logs)) {
     t.equal(await record(), textOf(name))
   })
 }
+
+// Many older features cannot be switched off here, because tables copy their levels when they are loaded.
+for (const [feature, level] of Object.entries(features).filter(([, level]) => level >= 15)) {
+  await t.test(`a log of level ${level} needs the feature ${feature}`, async (t) => {
+    const names = Object.keys(logs).filter((name) => name.endsWith(`-${level}`))
+    Object.assign(features, { [feature]: level + 1 })
+    try {
+      t.notOk(names.every(givesItsDigest))
+    } finally {
+      Object.assign(features, { [feature]: level })
+    }
+  })
+}
+
+await t.test('the story with files keeps its rules about secrets, and one layout', async (t) => {
+  const machine = replayed(linesOf('files-at-13'))
+  t.match(machine.status(), { changesByState: { ACTIVE: 3, OPEN: 0 }, refusals: 1 })
+})
 
 await t.test('the story of level 1 brings changes to every state', async (t) => {
   const lines = linesOf('level-1')
@@ -92,6 +114,12 @@ await t.test('that story accepts other client data only from level 14 on', async
   t.strictSame(decisionsUnder('/prod/').reverse(), [...each(0), ...each(1), 0])
   t.strictSame(decisionsUnder('/sys/keys/'), [0, 2, 2, 2, 2], 'the phone was proposed once')
 })
+
+function givesItsDigest(name: string): boolean {
+  const lines = linesOf(name)
+  if (decodeGenesis(bytesOf(lines[0]?.genesis)).kind === 'refused') return false
+  return replayed(lines).status().stateDigest === lines.at(-1)?.digest
+}
 
 function linesOf(name: string): readonly Line[] {
   return textOf(name)
