@@ -1,6 +1,4 @@
-import { definedFields } from '../base/defined-fields.js'
 import { shortId } from '../base/short-id.js'
-import { Dependencies, jointBreak, type Invariant } from './joint-breaks.js'
 import {
   isSame,
   type BakingChange,
@@ -10,25 +8,19 @@ import {
 } from './subject.js'
 import { utcText } from './utc-text.js'
 
-/**
- * Reports conflicts with other open changes, in any order of activation. An invariant, which constrains several values,
- * is reported here only if this change breaks it in combination with others.
- */
+/** Reports conflicts with other open changes, in any order of activation. */
 export function findConflicts(
   subject: Pick<
     Subject,
     'changeId' | 'title' | 'edits' | 'dependsOn' | 'configuration' | 'open' | 'baking'
   >,
-  invariants: readonly Invariant[] = [],
 ): readonly Finding[] {
   const others = subject.open.filter(({ changeId }) => changeId !== subject.changeId)
-  const dependencies = new Dependencies([subject, ...others])
   return [
     ...staleEdits(subject),
-    ...waitsForItself(subject, dependencies),
+    ...waitsForItself(subject, others),
     ...overlappingPaths(subject, others).map((overlap) => overlapFinding(subject, overlap)),
-    ...breaksTogether(subject, others, dependencies, invariants),
-    ...bakesBeside(subject, invariants),
+    ...bakesBeside(subject),
   ]
 }
 
@@ -47,8 +39,28 @@ function staleEdits({
     }))
 }
 
-function waitsForItself(change: OpenChange, dependencies: Dependencies): readonly Finding[] {
-  const cycle = dependencies.cycleFrom(change)
+/** Returns the first cycle that the change depends on, in dependency order. */
+function cycleFrom(
+  change: OpenChange,
+  others: readonly OpenChange[],
+): readonly OpenChange[] | null {
+  const unvisited = new Map(others.map((other) => [other.changeId, other]))
+  const follow = (way: readonly OpenChange[]): readonly OpenChange[] | null => {
+    for (const id of way.at(-1)?.dependsOn ?? []) {
+      const at = way.findIndex(({ changeId }) => changeId === id)
+      if (at >= 0) return way.slice(at)
+      const next = unvisited.get(id)
+      unvisited.delete(id)
+      const cycle = next === undefined ? null : follow([...way, next])
+      if (cycle !== null) return cycle
+    }
+    return null
+  }
+  return follow([change])
+}
+
+function waitsForItself(change: OpenChange, others: readonly OpenChange[]): readonly Finding[] {
+  const cycle = cycleFrom(change, others)
   if (cycle === null) return []
   const names = [...cycle, ...cycle.slice(0, 1)].map(nameOf)
   return [
@@ -86,43 +98,6 @@ function overlapFinding(change: OpenChange, { other, same, nested }: Overlap): F
       ? 'Revise this change once the other one is active.'
       : 'Withdraw one of the two, or revise the second once the first is active.',
   }
-}
-
-function breaksTogether(
-  subject: Pick<Subject, 'changeId' | 'title' | 'edits' | 'dependsOn' | 'configuration'>,
-  open: readonly OpenChange[],
-  dependencies: Dependencies,
-  invariants: readonly Invariant[],
-): readonly Finding[] {
-  const own = new Set(subject.edits.map(({ path }) => path))
-  const concerned = invariants.filter(({ reads }) => reads.some((path) => own.has(path)))
-  if (concerned.length === 0) return []
-  const read = new Set(concerned.flatMap(({ reads }) => reads))
-  const others = new Map<string, OpenChange[]>()
-  for (const change of open) {
-    for (const { path } of change.edits) {
-      if (!read.has(path)) continue
-      const writers = others.get(path)
-      if (writers === undefined) others.set(path, [change])
-      else writers.push(change)
-    }
-  }
-  const { configuration } = subject
-  return concerned.flatMap((invariant) => {
-    const active = jointBreak(invariant, subject, { configuration, others, dependencies })
-    if (active === null) return []
-    const path = invariant.reads.find((read) => own.has(read))
-    return [
-      {
-        ruleId: 'conflict.joint-invariant',
-        severity: 'high',
-        ...definedFields({ path }),
-        message: `together with ${[...active].map(nameOf).join(', ')}, this change breaks a constraint: ${invariant.sentence}`,
-        advice:
-          'Choose values that work with both changes, or revise this change once the other is active.',
-      },
-    ]
-  })
 }
 
 function nameOf({ changeId, title }: OpenChange): string {
@@ -177,13 +152,10 @@ function* parentsOf(path: string): Iterable<string> {
 }
 
 /**
- * Reports changes still under watch (baking) whose paths, or related values, this one writes. Neither could then be
+ * Reports changes still under watch (baking) whose paths this one writes. Neither could then be
  * blamed for an incident, and an overwritten change cannot be rolled back.
  */
-function bakesBeside(
-  subject: Pick<Subject, 'edits' | 'baking'>,
-  invariants: readonly Invariant[],
-): readonly Finding[] {
+function bakesBeside(subject: Pick<Subject, 'edits' | 'baking'>): readonly Finding[] {
   const { baking = [] } = subject
   if (baking.length === 0) return []
   const written = baking.map((change) => ({
@@ -196,7 +168,6 @@ function bakesBeside(
       { same, nested },
     ]),
   )
-  const own = new Set(subject.edits.map(({ path }) => path))
   return baking.flatMap((change): readonly Finding[] => {
     const { same: [same] = [], nested: [nested] = [] } = overlaps.get(change) ?? {}
     if (same !== undefined) {
@@ -206,15 +177,8 @@ function bakesBeside(
           : 'This change waits for the end of that bake, unless it is an emergency.'
       return [bakeFinding(change, same, 'wrote this path', advice)]
     }
-    if (nested !== undefined)
-      return [bakeFinding(change, nested, 'wrote a parent or child of this path', wait)]
-    const relation = invariants.find(
-      ({ reads }) =>
-        reads.some((path) => own.has(path)) && reads.some((path) => change.paths.includes(path)),
-    )
-    const path = relation?.reads.find((read) => own.has(read))
-    if (relation === undefined || path === undefined) return []
-    return [bakeFinding(change, path, `wrote a related value (${relation.sentence})`, wait)]
+    if (nested === undefined) return []
+    return [bakeFinding(change, nested, 'wrote a parent or child of this path', wait)]
   })
 }
 

@@ -23,13 +23,3 @@ const monthDays = (year: number, month: number): number =>
   (lengths[month] ?? Infinity) + (month === 1 && isLeap(year) ? 1 : 0)
 
 const twoDigits = (number: number): string => String(number).padStart(2, '0')
-
-/** Returns NaN if the calendar has no such day. January is month 1. */
-export function daysSince1970(year: number, month: number, day: number): number {
-  if (month < 1 || month > 12 || day < 1 || day > monthDays(year, month - 1)) return NaN
-  const leapDaysBefore = (each: number): number =>
-    Math.floor((each - 1) / 4) - Math.floor((each - 1) / 100) + Math.floor((each - 1) / 400)
-  let days = (year - 1970) * 365 + leapDaysBefore(year) - leapDaysBefore(1970) + day - 1
-  for (let earlier = 0; earlier < month - 1; earlier++) days += monthDays(year, earlier)
-  return days
-}

@@ -2,7 +2,6 @@ import fc from 'fast-check'
 import t from 'tap'
 import { findConflicts } from '../../src/risk/index.js'
 import type { OpenChange } from '../../src/risk/index.js'
-import type { Invariant } from '../../src/risk/joint-breaks.js'
 import { afterChanges, type ConfigurationView } from '../../src/risk/subject.js'
 import type { Json } from '../../src/signing/index.js'
 import '../support/property-seed.js'
@@ -21,12 +20,8 @@ const change = (
 
 const zeros = viewOf({ '/a': 0, '/b': 0, '/c': 0, '/d': 0, '/d/e': 0 })
 
-const rulesOf = (
-  own: OpenChange,
-  open: readonly OpenChange[],
-  invariants: readonly Invariant[] = [],
-): string[] =>
-  findConflicts({ ...own, configuration: zeros, open }, invariants).map(
+const rulesOf = (own: OpenChange, open: readonly OpenChange[]): string[] =>
+  findConflicts({ ...own, configuration: zeros, open }).map(
     ({ ruleId, path }) => `${ruleId.replace('conflict.', '')} ${path ?? '-'}`,
   )
 
@@ -82,13 +77,6 @@ const keyOf = (active: readonly OpenChange[]): string =>
     .sort()
     .join()
 
-const sumBelow = (reads: readonly string[], limit: number): Invariant => ({
-  id: 'sum',
-  sentence: `${reads.join(' + ')} <= ${limit}`,
-  reads,
-  holds: (view) => reads.reduce((sum, path) => sum + Number(view.valueAt(path)), 0) <= limit,
-})
-
 await t.test('exactly what trying every order finds', (t) => {
   const paths = ['/a', '/b', '/c', '/d']
   const ids = ['1', '2', '3', '4', '5']
@@ -103,28 +91,11 @@ await t.test('exactly what trying every order finds', (t) => {
   const changes = fc
     .array(fc.tuple(values, dependsOn), { minLength: 2, maxLength: 5 })
     .map((all) => all.map(([written, waits], at) => change(ids[at]!, written, waits)))
-  const invariant = fc
-    .tuple(fc.subarray(paths, { minLength: 2 }), fc.integer({ min: 1, max: 6 }))
-    .map(([reads, limit]) => sumBelow(reads, limit))
-  const seen = { breaks: 0, cycles: 0 }
+  let cycles = 0
 
   fc.assert(
-    fc.property(changes, invariant, ([own, ...open], sum) => {
-      const found = rulesOf(own!, open, [sum])
-      const { reachable } = new EveryOrder([own!, ...open])
-      const holds = (active: readonly OpenChange[]): boolean =>
-        sum.holds(afterChanges(zeros, active))
-      const withOwn = [...reachable.values()].filter((active) => active.includes(own!))
-      const least = withOwn.reduce<readonly OpenChange[] | null>(
-        (best, active) => (best !== null && best.length <= active.length ? best : active),
-        null,
-      )
-      const breaks = withOwn.some((active) => {
-        const before = active.filter((one) => one !== own)
-        return reachable.has(keyOf(before)) && holds(before) && !holds(active)
-      })
-      const expected = least !== null && holds(least) && breaks
-      if (expected) seen.breaks += 1
+    fc.property(changes, ([own, ...open]) => {
+      const found = rulesOf(own!, open)
       const meets = open.filter((other) => {
         const { reachable: both } = new EveryOrder(
           [own!, other].map((one) => ({ ...one, dependsOn: [] })),
@@ -135,74 +106,61 @@ await t.test('exactly what trying every order finds', (t) => {
         all.map((one) => ({ ...one, edits: [] }))
       const ever = new EveryOrder(unwritten([own!, ...open])).reachable
       const isStuck = ![...ever.keys()].some((key) => key.split(',').includes(own!.changeId))
-      if (isStuck) seen.cycles += 1
+      if (isStuck) cycles += 1
       return (
-        found.some((rule) => rule.startsWith('joint-invariant')) === expected &&
         found.filter((rule) => rule.startsWith('same-path')).length === meets.length &&
         found.includes('dependency-cycle -') === isStuck
       )
     }),
     { numRuns: 600 },
   )
-  t.ok(seen.breaks > 20 && seen.cycles > 10, `both cases are met: ${JSON.stringify(seen)}`)
+  t.ok(cycles > 10, `cycles are met: ${cycles}`)
   t.end()
 })
 
-await t.test(
-  'what is still watched beside this change: its paths, and what goes with them',
-  (t) => {
-    const hour = 3_600_000
-    const baking = [
-      { changeId: '2', title: 'two', paths: ['/a', '/b'], until: Date.UTC(2026, 0, 5, 14, 30) },
-      { changeId: '3', title: 'three', paths: ['/d'] },
-    ]
-    const found = (values: Readonly<Record<string, Json>>) =>
-      findConflicts({ ...change('1', values), configuration: zeros, open: [], baking }, [
-        { ...sumBelow(['/b', '/c'], 9 * hour), sentence: 'b and c go together' },
-      ])
-        .filter(({ ruleId }) => ruleId === 'conflict.bake')
-        .map(({ path, message }) => `${path ?? ''} ${message}`)
-    const watched = 'and is baking until 2026-01-05 14:30 UTC'
-    t.same(found({ '/a': 1 }), [`/a 2 (two) wrote this path ${watched}`])
-    t.same(found({ '/c': 1 }), [
-      `/c 2 (two) wrote a related value (b and c go together) ${watched}`,
-    ])
-    t.match(found({ '/d/e': 1 }), [/^.d.e 3 .three. wrote a parent or child of this path/])
-    t.same(found({ '/e': 1 }), [])
+await t.test('what is still watched beside this change', (t) => {
+  const baking = [
+    { changeId: '2', title: 'two', paths: ['/a', '/b'], until: Date.UTC(2026, 0, 5, 14, 30) },
+    { changeId: '3', title: 'three', paths: ['/d'] },
+  ]
+  const found = (values: Readonly<Record<string, Json>>) =>
+    findConflicts({ ...change('1', values), configuration: zeros, open: [], baking })
+      .filter(({ ruleId }) => ruleId === 'conflict.bake')
+      .map(({ path, message }) => `${path ?? ''} ${message}`)
+  const watched = 'and is baking until 2026-01-05 14:30 UTC'
+  t.same(found({ '/a': 1 }), [`/a 2 (two) wrote this path ${watched}`])
+  t.match(found({ '/d/e': 1 }), [/^.d.e 3 .three. wrote a parent or child of this path/])
+  t.same(found({ '/e': 1 }), [])
 
-    const paths = fc.uniqueArray(fc.constantFrom<string>('/a', '/b', '/c', '/d', '/d/e'), {
-      minLength: 1,
-      maxLength: 3,
-    })
-    fc.assert(
-      fc.property(paths, fc.array(paths, { maxLength: 4 }), paths, (own, others, reads) => {
-        const watched = others.map((written, i) => ({
-          changeId: String(i),
-          title: 't',
-          paths: written,
-        }))
-        const subject = change('own', Object.fromEntries(own.map((path) => [path, 1])))
-        const findings = findConflicts(
-          { ...subject, configuration: zeros, open: [], baking: watched },
-          [sumBelow(reads, 9)],
-        )
-        const meets = (a: string, b: string): boolean =>
-          a === b ||
-          a.startsWith(`${b}/`) ||
-          b.startsWith(`${a}/`) ||
-          (reads.includes(a) && reads.includes(b))
-        const expected = watched.filter((one) =>
-          one.paths.some((a) => own.some((b) => meets(a, b))),
-        )
-        const said = findings
-          .filter(({ ruleId }) => ruleId === 'conflict.bake')
-          .map(({ message }) => message.split(' ')[0])
-        return said.join() === expected.map(({ changeId }) => changeId).join()
-      }),
-    )
-    t.end()
-  },
-)
+  const paths = fc.uniqueArray(fc.constantFrom<string>('/a', '/b', '/c', '/d', '/d/e'), {
+    minLength: 1,
+    maxLength: 3,
+  })
+  fc.assert(
+    fc.property(paths, fc.array(paths, { maxLength: 4 }), (own, others) => {
+      const watched = others.map((written, i) => ({
+        changeId: String(i),
+        title: 't',
+        paths: written,
+      }))
+      const subject = change('own', Object.fromEntries(own.map((path) => [path, 1])))
+      const findings = findConflicts({
+        ...subject,
+        configuration: zeros,
+        open: [],
+        baking: watched,
+      })
+      const meets = (a: string, b: string): boolean =>
+        a === b || a.startsWith(`${b}/`) || b.startsWith(`${a}/`)
+      const expected = watched.filter((one) => one.paths.some((a) => own.some((b) => meets(a, b))))
+      const said = findings
+        .filter(({ ruleId }) => ruleId === 'conflict.bake')
+        .map(({ message }) => message.split(' ')[0])
+      return said.join() === expected.map(({ changeId }) => changeId).join()
+    }),
+  )
+  t.end()
+})
 
 await t.test('the configuration after changes keeps its order', (t) => {
   const view: ConfigurationView = afterChanges(viewOf({ '/p/b': 1, '/p/d': 2, '/q': 3 }), [

@@ -246,7 +246,9 @@ function worstText(changes: readonly PromptedChange[]): string {
     .sort((a, b) => severityRank[b.worst.severity] - severityRank[a.worst.severity])
   const [first] = found
   if (first === undefined || first.worst.severity === 'low') {
-    const unknown = changes.filter(({ rating }) => rating === 'unknown').length
+    const unknown = changes.filter(
+      ({ rating, isQuietImport }) => rating === 'unknown' && isQuietImport !== true,
+    ).length
     if (unknown === changes.length) return ' The risk is unknown.'
     if (unknown > 0) return ` The risk of ${unknown} of them is unknown.`
   }

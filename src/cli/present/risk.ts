@@ -82,6 +82,7 @@ export interface RiskGist {
   readonly rating?: Rating
   /** The most severe finding. */
   readonly worst?: Finding
+  readonly isQuietImport?: boolean
 }
 
 export function gistOf(change: ChangeView): RiskGist {
@@ -93,7 +94,11 @@ export function gistOf(change: ChangeView): RiskGist {
 /** A report lists its most severe finding first. */
 export function gistIn(json: Json | undefined): RiskGist {
   const report = readReport(json)
-  return definedFields({ rating: report?.rating, worst: report?.findings[0] })
+  return definedFields({
+    rating: report?.rating,
+    worst: report?.findings[0],
+    isQuietImport: report === null ? undefined : isQuietImport(report),
+  })
 }
 
 const reportLines = { brief: briefLines, whole: wholeLines } as const
@@ -128,6 +133,13 @@ function withoutRepeats(findings: readonly Finding[], above?: DiffAbove): readon
   )
 }
 
+/** First values never have old ones to compare with, so "unknown" would tell their reader nothing. */
+function isQuietImport({ tier, basis }: RiskReport): boolean {
+  if (tier !== 'low' || basis === null || basis.firstValues < 2 || basis.earlierValues > 0)
+    return false
+  return basis.unevaluated.every(({ why }) => why !== 'sealed')
+}
+
 function briefLines(
   head: string,
   report: RiskReport,
@@ -139,10 +151,11 @@ function briefLines(
   const kept = briefFindings(findings)
   const shown = joinCommon(withoutRepeats(kept, above))
   const left = findings.length - kept.length
+  const isFirst = isQuietImport(report)
   const summary = [
-    head,
+    isFirst ? head.replace('unknown', 'no fault found in these first values') : head,
     placedText(shown, placed),
-    briefVerdictText(report) ?? [],
+    isFirst ? [] : (briefVerdictText(report) ?? []),
     basisFacts(basis).flatMap(([name, text]) => (name === 'not read' ? `${name}: ${text}` : [])),
     left === 0 ? [] : `--verbose adds ${counted(left, 'note')}`,
   ]

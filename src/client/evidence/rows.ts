@@ -21,7 +21,7 @@ export interface Row extends Pick<
   readonly paths: readonly string[]
   readonly kind: string
   readonly title: string
-  /** Of the change, or for another event of those who asked for it. */
+  /** The reason given for the change. For other events, the reason of those who asked for them. */
   readonly reason: string
   readonly difference: string
   readonly author: string

@@ -12,7 +12,7 @@ import { isKnownSwitch } from '../quantities/switches.js'
 import { breaksOf } from '../relations/find-faults.js'
 import { isSame, type Edit, type Subject } from '../subject.js'
 import { formByName } from '../values/known-values.js'
-import { readSwitch } from '../values/read-value.js'
+import { isBoolean } from '../values/read-value.js'
 import { obstacles, type Obstacle } from './basis.js'
 import type { SchemaProbe } from './schema-probe.js'
 
@@ -86,7 +86,7 @@ function obstacleAt(leaf: ChangedLeaf, edit: Edit, known: Known): Obstacle | und
   if (typeof after === 'string' && after.trim().includes('\n')) return 'unopened'
   if (namesCode(leaf, after)) return 'code'
   const wasUsed = leaf.inside === '' && earlier.get(leaf.path)?.includes(after) === true
-  const isFlipped = before !== undefined && /^(true|false|on|off|yes|no)$/i.test(String(after))
+  const isFlipped = before !== undefined && isBoolean(String(after))
   if (isFlipped && !wasUsed && !isKnownSwitch(leaf.words.slice(-4).join(' '))) return 'switch'
   if (isMeasurable(leaf, after)) {
     if (before !== undefined && isMeasurable(leaf, before)) return undefined
@@ -126,5 +126,5 @@ function isMeasurable({ name }: Place, value: Scalar): boolean {
   const text = String(value)
   if (text.length > measurableLengthMax || identifierWords.has(name.at(-1) ?? '')) return false
   if (typeof value === 'number' || schedule.test(text) || isKnownWord(name)) return true
-  return readSwitch(text) !== undefined || readQuantity(text, name) !== undefined
+  return isBoolean(text) || readQuantity(text, name) !== undefined
 }

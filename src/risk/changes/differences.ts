@@ -1,5 +1,6 @@
 /** The result of comparing the old and the new values of a change. The rules read it, and walk no value themselves. */
 import { compareCodeUnits, type Json, type JsonObject } from '../../signing/index.js'
+import type { Edit } from '../subject.js'
 
 export type Scalar = string | number | boolean | null
 
@@ -9,13 +10,25 @@ export interface Sides<Value> {
   readonly after: Value | undefined
 }
 
-export interface Place {
+/** A folder, a path, a member or an item. */
+export interface Node extends Sides<Json> {
+  readonly parent: Node | undefined
+  readonly depth: number
   /** The configuration path that holds the value. */
   readonly path: string
   /** The location within the value, such as `listeners[0].tls`, with the new positions. Empty for the value itself. */
   readonly inside: string
   /** The nearest name as it is written. The items of a list have the name of the list. */
   readonly key: string
+  readonly isItem: boolean
+  /** What tells an item of a changed list from the others, such as the value of its `name`. */
+  readonly identity?: string | undefined
+  /** Set for a folder: the paths below it. */
+  readonly paths?: readonly Edit[] | undefined
+}
+
+/** Where a changed node is, with the names and the record around it. */
+export interface Place extends Pick<Node, 'path' | 'inside' | 'key' | 'isItem'> {
   /** The lower-case words of `key`. */
   readonly name: readonly string[]
   /** The words of the enclosing names, from the last two segments of the path on, followed by `name`. */
@@ -28,40 +41,23 @@ export interface Place {
   readonly parent: Place | undefined
   /** Whether the enclosing record or list is itself added or removed by the change. */
   readonly within: 'kept' | 'added' | 'removed'
-  /** True for an item of a list. */
-  readonly isItem: boolean
 }
 
 /** A single value that was set, removed or replaced. */
 export interface ChangedLeaf extends Place, Sides<Scalar> {}
 
-/** The positions of one item in the old and the new list. */
-export interface Match {
-  readonly from: number
-  readonly to: number
-}
-
-export interface ChangedList extends Place, Sides<readonly Json[]> {
-  /** The items that are in both lists, changed or not, in their new order. */
-  readonly matches: readonly Match[]
-  /** The matches whose item has changed. */
-  readonly edited: readonly Match[]
-  /** Positions in `after`. */
-  readonly added: readonly number[]
-  /** Positions in `before`. */
-  readonly removed: readonly number[]
-  /** The field that identifies the items, if they have one. */
-  readonly identity: string | undefined
+/** A list, a record or a folder, with those of its entries that differ. */
+export interface Collection<Value = JsonObject | readonly Json[]> extends Place, Sides<Value> {
+  readonly added: readonly Node[]
+  readonly removed: readonly Node[]
+  readonly edited: readonly Node[]
   readonly isReordered: boolean
-}
-
-export interface ChangedRecord extends Place, Sides<JsonObject> {
-  readonly added: readonly string[]
-  readonly removed: readonly string[]
-  readonly changed: readonly string[]
   /** Set if the members are the paths below `path`. `partly` means that some unchanged ones are left out. */
   readonly ofPaths?: 'all' | 'partly'
 }
+
+export type ChangedList = Collection<readonly Json[]>
+export type ChangedRecord = Collection<JsonObject>
 
 /** A text that holds a document or a list on at least one side. */
 export interface ChangedText extends Place, Sides<string> {

@@ -1,9 +1,17 @@
 /** Matches the items of two lists by identity, then by content, then by similarity. */
 import { compareCodeUnits, type Json } from '../../signing/index.js'
 import { wordsOf } from '../values/names.js'
-import { contentOf, isList, isRecord, memberOf, type ChangedList } from './differences.js'
+import { contentOf, isList, isRecord, memberOf } from './differences.js'
 
-type Matching = Pick<ChangedList, 'matches' | 'added' | 'removed' | 'identity' | 'isReordered'>
+interface Matching {
+  /** The old and new positions of the items that are in both lists, in their new order. */
+  readonly matches: readonly { readonly from: number; readonly to: number }[]
+  readonly added: readonly number[]
+  readonly removed: readonly number[]
+  /** The field that identifies the items, if they have one. */
+  readonly identity: string | undefined
+  readonly isReordered: boolean
+}
 
 export function matchItems(before: readonly Json[], after: readonly Json[]): Matching {
   const identity = identityField(before, after)

@@ -1,6 +1,7 @@
 /** Finds the structure in a value that is written another way: a document in a text, or a record as a list. */
 import type { Json, JsonObject } from '../../signing/index.js'
-import { isList, isRecord, memberOf, type Format } from './differences.js'
+import { wordsOf } from '../values/names.js'
+import { isList, isRecord, memberOf, type Format, type Sides } from './differences.js'
 import { readJson, readYaml, type YamlBudget } from './read-documents.js'
 import {
   linesOf,
@@ -13,13 +14,13 @@ import {
   recordOf,
 } from './read-settings.js'
 
-export interface Opened {
+interface Opened {
   readonly format: Format
   readonly value: Json
 }
 
 /** Returns undefined for a text that is a single value. */
-export function openText(whole: string, budget: YamlBudget): Opened | undefined {
+function openText(whole: string, budget: YamlBudget): Opened | undefined {
   const text = whole.trim()
   if (!/[\s,;=[{]/.test(text) && !text.startsWith('-')) return undefined
   const json = as('json', readJson(text))
@@ -87,4 +88,57 @@ export function openQuery(text: Json | undefined): JsonObject | undefined {
   if (typeof text !== 'string' || !/^[a-z][\w+:-]{0,30}:\/\/\S+$/i.test(text)) return undefined
   const at = text.indexOf('?')
   return at < 0 ? {} : readAssignments(text.slice(at + 1).split('&'))
+}
+
+export interface OpenedTexts {
+  readonly format: Sides<Format>
+  /** True if a side was too long to be parsed, so its format is unknown. */
+  readonly isTooLong: boolean
+  /** Undefined if the two texts have no structure in common. */
+  readonly contents: Sides<Json> | undefined
+}
+
+/** Opens the old and the new text of a setting alike. Returns undefined if both are single values. */
+export function openTexts(
+  key: string,
+  { before, after }: Sides<string>,
+  budget: YamlBudget,
+): OpenedTexts | undefined {
+  const { refusals } = budget
+  const old = openText(before ?? '', budget)
+  const now = before === after ? old : openText(after ?? '', budget)
+  const isTooLong = budget.refusals > refusals
+  if (old === undefined && now === undefined) return undefined
+  if (isSecretLine(key, before, old) || isSecretLine(key, after, now)) return undefined
+  const format = { before: old?.format, after: now?.format }
+  const [from, to] = [contentsOf(before, old, now), contentsOf(after, now, old)]
+  const isComparable =
+    from === undefined ||
+    to === undefined ||
+    (isList(from) === isList(to) && (format.before === 'lines') === (format.after === 'lines')) ||
+    (isList(from) && isList(to) && (old === undefined || now === undefined))
+  const isOpen = isComparable && from !== null && to !== null
+  return { format, isTooLong, contents: isOpen ? { before: from, after: to } : undefined }
+}
+
+/** A password such as `a=b;c=d` would be read as a record, and findings name the members of a record. */
+function isSecretLine(key: string, text = '', opened?: Opened): boolean {
+  if (opened === undefined || opened.format === 'json' || isList(opened.value)) return false
+  const isSecret = /^(pass(word|wd|phrase)?|pwd|secret|token)$/.test(wordsOf(key).at(-1) ?? '')
+  return isSecret && !text.trim().includes('\n')
+}
+
+/** A text that is too short to show its format is read like the other side. Returns null if that fails. */
+function contentsOf(
+  text: string | undefined,
+  own: Opened | undefined,
+  other: Opened | undefined,
+): Json | undefined {
+  if (text === undefined || own !== undefined) return own?.value
+  const line = text.trim()
+  if (line === '') return isList(other?.value) ? [] : {}
+  if (other?.format === 'list') return /\s/.test(line) ? null : [line]
+  if (other?.format === 'lines') return line.includes('\n') ? null : [line]
+  if (other?.format === 'arguments') return { arguments: line.split(/\s+/) }
+  return other?.format === 'settings' ? (openList([line]) ?? null) : null
 }

@@ -107,7 +107,7 @@ function range(from: number, to: number): Characters {
 }
 
 const everything = range(0, 128)
-export const anyInLine = everything & ~range(10, 10)
+const anyInLine = everything & ~range(10, 10)
 const digit = range(48, 57)
 export const space = range(9, 13) | range(32, 32)
 const classes = { digit, space, word: digit | range(65, 90) | range(95, 95) | range(97, 122) }

@@ -1,24 +1,21 @@
-/** Runs the rules about numbers, switches, versions, schedules, dates, networks and patterns (docs/findings.md). */
+/** Runs the rules about numbers, switches, versions, schedules and patterns (docs/findings.md). */
 import type { Json } from '../../signing/index.js'
 import { differencesOf } from '../changes/compare.js'
 import {
   isRecord,
-  memberOf,
   type ChangedLeaf,
   type ChangedRecord,
+  type Node,
   type Place,
 } from '../changes/differences.js'
 import { findingAt, type Wording } from '../changes/wording.js'
 import type { Finding, Subject } from '../subject.js'
 import { checkAmount } from './amounts.js'
 import { changedSetting, phraseOf, type ChangedSetting } from './changed-setting.js'
-import { checkDate } from './dates.js'
 import { leavesInText } from './in-text.js'
 import { checkRange, checkStep } from './known-ranges.js'
 import { checkMode } from './modes.js'
-import { checkNetwork, newNetworkBudget } from './networks.js'
 import { checkPattern, newPatternBudget } from './patterns.js'
-import { checkRenamedUnit } from './records.js'
 import { checkSchedule } from './schedules.js'
 import { checkSwitch } from './switches.js'
 import { checkVersion } from './versions.js'
@@ -27,11 +24,10 @@ import { checkWeights, weightName } from './weights.js'
 type Check = (setting: ChangedSetting) => Wording | undefined
 
 export function findQuantityFaults(
-  subject: Pick<Subject, 'edits' | 'configuration' | 'now'>,
+  subject: Pick<Subject, 'edits' | 'configuration'>,
 ): readonly Finding[] {
   const { leaves, lists, records, texts } = differencesOf(subject)
   const budget = newPatternBudget()
-  const networks = newNetworkBudget()
   const pattern: Check = (setting) => checkPattern(setting, budget)
   // A value gets one finding, and the rules that know more about it come first.
   const checks: readonly Check[] = [
@@ -39,8 +35,6 @@ export function findQuantityFaults(
     checkSwitch,
     checkMode,
     checkStep,
-    (setting) => checkNetwork(setting, networks),
-    (setting) => checkDate(setting, subject.now),
     checkSchedule,
     checkVersion,
     checkAmount,
@@ -70,31 +64,18 @@ export function findQuantityFaults(
     if (found === undefined)
       for (const inner of leavesInText(leaf)) report(inner, worstOf(inner, checks))
   }
-  if (replaced.length + added.length > valuesMax)
-    findings.push(tooMany(replaced.length > valuesMax))
   // A mode can be a list of words, as in `Cache-Control`.
   for (const text of texts.filter(isOurs))
     if (text.format.before === 'list' || text.format.after === 'list')
       report(text, worstOf(text, [checkMode]))
   for (const record of records.filter(isOurs)) {
-    report(record, checkRenamedUnit(record))
     for (const key of patternKeys(record)) report(record, worstOf(key, [pattern]))
   }
   return findings
 }
 
-/** Bounds the time of one report. */
+/** Bounds the time of one report. `extent.many-values` reports a larger change. */
 const valuesMax = 5000
-
-/** Many new values are an import. Among many replaced ones, a harmful one could hide. */
-function tooMany(areReplaced: boolean): Finding {
-  return {
-    ruleId: 'quantity.unchecked',
-    severity: areReplaced ? 'medium' : 'low',
-    message: `only the first ${valuesMax} changed values were checked for their effect`,
-    advice: 'Split the change.',
-  }
-}
 
 function worstOf(leaf: ChangedLeaf, checks: readonly Check[]): Wording | undefined {
   const setting = changedSetting(leaf)
@@ -128,15 +109,13 @@ function isExperiment({ names, context, name }: ChangedSetting, { ruleId }: Word
 /** A pattern can be a key, as in `location ~ ^/a { ... }`. */
 function patternKeys(record: ChangedRecord): readonly ChangedLeaf[] {
   return record.added
-    .filter((key) => /[*+]/.test(key))
-    .map((key) => ({ ...record, before: undefined, after: key.replace(/^\w+ ~\*? /, '') }))
+    .filter(({ key }) => /[*+]/.test(key))
+    .map(({ key }) => ({ ...record, before: undefined, after: key.replace(/^\w+ ~\*? /, '') }))
 }
 
 /** Most records change a plain number, and then their unchanged members need not be read. */
-function mayBeGroup({ name, before, after, added, removed, changed }: ChangedRecord): boolean {
-  const isMember = (key: string): boolean => {
-    const value = memberOf(after, key) ?? memberOf(before, key)
-    return isRecord(value) || weightName.test(phraseOf(key))
-  }
-  return weightName.test(name.join(' ')) || [...changed, ...added, ...removed].some(isMember)
+function mayBeGroup({ name, added, removed, edited }: ChangedRecord): boolean {
+  const isMember = ({ key, before, after }: Node): boolean =>
+    isRecord(after ?? before) || weightName.test(phraseOf(key))
+  return weightName.test(name.join(' ')) || [...edited, ...added, ...removed].some(isMember)
 }

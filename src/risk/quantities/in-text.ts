@@ -1,15 +1,12 @@
 /** Finds the values that changed inside a line that has no known format: SQL, a directive, a header, XML, a crontab. */
 import type { ChangedLeaf } from '../changes/differences.js'
+import { isProse } from '../structure/meanings.js'
 import { wordsOf } from '../values/names.js'
-import { anyOf } from './changed-setting.js'
 import { readQuantity } from './read-quantity.js'
 
 const lengthMax = 2000
 /** A line in which more values change is data. */
 const changedMax = 6
-const prose = anyOf(
-  'description | notes? | comments? | title | message | text | subject | summary | label | help | body | banner',
-)
 
 /** A number with a unit in words is one token, and so is a closing tag. */
 const token =
@@ -21,7 +18,7 @@ export function leavesInText(leaf: ChangedLeaf): readonly ChangedLeaf[] {
   const { before, after } = leaf
   if (typeof before !== 'string' || typeof after !== 'string') return []
   if (Math.max(before.length, after.length) > lengthMax || !/[ =<]/.test(after)) return []
-  if (prose.test(leaf.name.join(' ')) || readQuantity(after) !== undefined) return []
+  if (isProse(leaf) || readQuantity(after) !== undefined) return []
   const inner = (key: string, from: string, to: string): ChangedLeaf => {
     const name = wordsOf(key)
     const inside = leaf.inside === '' ? key : `${leaf.inside}.${key}`

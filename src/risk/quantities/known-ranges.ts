@@ -128,17 +128,6 @@ const steps: readonly Step[] = [
     advice: staged,
   },
   {
-    ruleId: 'switch.danger-on',
-    name: anyOf(share),
-    within: anyOf(
-      'faults? | chaos | inject\\w* | abort | (drop|shed|reject) (percent\\w*|pct|rate|ratio|fraction)',
-    ),
-    isShare: true,
-    hurts: (from, to) => to >= 10 && to >= from * 5,
-    what: 'makes a large share of the requests fail on purpose',
-    advice: 'Start with a small share, and set a time at which it ends.',
-  },
-  {
     ruleId: 'quantity.rollout',
     name: anyOf(`${share} | rollout | canary | traffic | batch | step | exposure | allocation`),
     within: anyOf(
@@ -148,32 +137,6 @@ const steps: readonly Step[] = [
     hurts: (from, to) => from <= 20 && to >= 80,
     what: 'goes from a few to nearly all in one step',
     advice: staged,
-  },
-  {
-    ruleId: 'quantity.grown',
-    name: anyOf(
-      'utili[sz]ation | target (cpu|memory) | (cpu|memory) target | watermark | (disk|memory|cpu)( \\w+)? (threshold|percent|pct) | ram percentage',
-    ),
-    isShare: true,
-    hurts: (from, to) => from <= 90 && to >= 98,
-    what: 'leaves no room to react before the resource is used up',
-    advice: 'Keep a reserve for the time that a reaction takes.',
-  },
-  {
-    ruleId: 'quantity.health-check',
-    name: /(failure|error|errors) (rate|ratio|percent\w*|threshold percent\w*)( threshold)?$/,
-    isShare: true,
-    hurts: (from, to) => from <= 75 && to >= 99,
-    what: 'fires only when everything fails',
-    advice: 'Keep a threshold that a partial outage reaches.',
-  },
-  {
-    ruleId: 'quantity.retry-storm',
-    name: anyOf('multiplier | factor | coefficient | exponent'),
-    within: anyOf('retry | retries | back ?off'),
-    hurts: (from, to) => from >= 1.5 && to <= 1,
-    what: 'stops the pauses between retries from growing',
-    advice: 'Keep a factor of about 2.',
   },
   {
     ruleId: 'quantity.layout',

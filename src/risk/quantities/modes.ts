@@ -1,6 +1,6 @@
 /** Reports a word that selects a riskier way of working than the old one. */
 import type { Wording } from '../changes/wording.js'
-import { anyOf, change, phraseOf, rounded, type ChangedSetting } from './changed-setting.js'
+import { anyOf, change, phraseOf, type ChangedSetting } from './changed-setting.js'
 
 interface Mode {
   readonly name: RegExp
@@ -26,28 +26,10 @@ const modes: readonly Mode[] = [
     effect: 'confirmed writes can be lost',
   },
   {
-    name: anyOf('severity | urgency'),
-    from: 'critical|page|high',
-    to: 'none|info|debug|ignore',
-    effect: 'nobody is called',
-  },
-  {
-    name: /time ?zone$|(^| )tz$/,
-    from: '(etc )?(utc|gmt)',
-    to: '(?!.*(utc|gmt)$).+',
-    effect: 'schedules and stored times shift',
-  },
-  {
     name: /cache control$/,
     from: '.*(private|no store).*',
     to: '(?!.*(private|no store)).*(public|max ?age).*',
     effect: "a shared cache can give one user's answer to another",
-  },
-  {
-    name: /cache control$/,
-    from: '(?!.*private).*max ?age [1-9].*',
-    to: '.*no (store|cache).*',
-    effect: 'every request reaches the origin',
   },
   {
     name: anyOf('reclaim | deletion | delete | removal | cleanup | retention | expir\\w+ | action'),
@@ -73,34 +55,16 @@ const modes: readonly Mode[] = [
     effect: 'clients retry at once, and add load during an outage',
   },
   {
-    name: anyOf('default | fallback | otherwise'),
-    from: 'allow|accept|permit|pass',
-    to: 'deny|drop|reject|block',
-    effect: 'everything that no rule names is refused',
-  },
-  {
     name: /(^| )(effect|action|verdict|access|policy)$/,
     from: 'allow|accept|permit',
     to: 'deny|drop|reject|block',
     effect: 'anybody who relies on this rule is locked out',
   },
   {
-    name: anyOf('default | fallback | otherwise | on (error|failure) | fail\\w*'),
-    from: 'deny|drop|reject|block|(fail )?closed?',
-    to: 'allow|accept|permit|pass|(fail )?open',
-    effect: 'what was refused is let through',
-  },
-  {
     name: anyOf('on (error|failure|timeout) | fail\\w*'),
     from: 'ignore|allow|(fail )?open',
     to: 'fail|deny|reject|block|(fail )?closed?',
     effect: 'when the check itself fails, everything is refused',
-  },
-  {
-    name: anyOf('mode | engine | enforcement'),
-    from: 'monitor|log( only)?|count|detect\\w*( only)?|report( only)?|audit|shadow|simulate|dry run',
-    to: 'block(ing)?|enforc\\w+|deny|prevent\\w*',
-    effect: 'matches that were only recorded are refused',
   },
   {
     name: anyOf('mode | engine | enforcement'),
@@ -127,31 +91,9 @@ const modes: readonly Mode[] = [
     effect: 'stored data is dropped once the memory is full',
   },
   {
-    name: anyOf('restart'),
-    from: 'always|on failure|unless stopped',
-    to: 'never|no',
-    effect: 'a crashed process stays down',
-  },
-  {
-    name: anyOf('concurrency'),
-    from: 'forbid|replace',
-    to: 'allow',
-    effect: 'slow runs pile up',
-  },
-  {
-    name: anyOf('offset reset | start(ing)? (position|offsets?|from)'),
-    to: 'earliest|latest|beginning|trim horizon',
-    effect: 'a consumer without a position repeats or skips all stored messages',
-  },
-  {
     name: anyOf('storage | store | backend | engine | driver | medium'),
     to: '(in )?memory|tmpfs|ephemeral|empty ?dir|null|noop|blackhole',
     effect: 'the data does not survive a restart',
-  },
-  {
-    name: /(^| )(currency|(hash|hashing|sharding|partitioning) (function|algorithm|seed|scheme)|(shard|partition) key|partitioner|seriali[sz](er|ation)( format)?)$/,
-    to: '.+',
-    effect: 'data that is already stored is read differently',
   },
 ]
 
@@ -172,7 +114,7 @@ export function checkMode(setting: ChangedSetting): Wording | undefined {
     (each) => each.to.test(now) && each.from.test(old) && each.name.test(near),
   )
   // Kafka writes "all" as -1.
-  if (mode === undefined || after === '-1') return checkMachine(setting, before)
+  if (mode === undefined || after === '-1') return undefined
   // One logger among many is how a fault is looked into.
   const isOneLogger =
     near !== name &&
@@ -183,27 +125,4 @@ export function checkMode(setting: ChangedSetting): Wording | undefined {
     what: `is a riskier mode: ${mode.effect}`,
     advice: 'Keep the old mode, or say in your reason why this is safe here.',
   })
-}
-
-const machine = anyOf('(instance|machine|node|vm) (type|class|size) | flavor | sku | tier')
-
-function checkMachine(setting: ChangedSetting, before: string): Wording | undefined {
-  if (!machine.test(setting.name)) return undefined
-  const factor = coresOf(before) / coresOf(setting.after)
-  if (!(factor >= 4)) return undefined
-  return change(setting, {
-    ruleId: 'quantity.cut',
-    severity: 'medium',
-    what: `is a machine about ${rounded(factor)} times smaller: it may not carry the load`,
-    advice: 'Go down one size at a time, and watch the effect.',
-  })
-}
-
-const sizes = ['nano', 'micro', 'small', 'medium', 'large', 'xlarge']
-
-/** Estimates the size of `m5.4xlarge`, `n2-standard-16` or `Standard_D8s_v5` in cores. NaN for other names. */
-function coresOf(type: string): number {
-  const [, times = '', size = ''] = /[.-](\d*)(nano|micro|small|medium|x?large)$/.exec(type) ?? []
-  if (size !== '') return Number(times || 1) * 2 ** (sizes.indexOf(size) - 3)
-  return Number(/(?:-(?:standard|highmem|highcpu|custom)-|^Standard_[A-Z]+)(\d+)/.exec(type)?.[1])
 }

@@ -1,9 +1,8 @@
-/** Reports a regular expression that backtracks, does not compile, or matches everything. It is never run. */
+/** Reports a regular expression that backtracks or does not compile. It is never run. */
 import { RegExpParser, RegExpSyntaxError, type AST } from '@eslint-community/regexpp'
 import { shown, type Wording } from '../changes/wording.js'
 import type { Severity } from '../subject.js'
 import {
-  anyInLine,
   charactersOf,
   isExponential,
   longestChain,
@@ -42,7 +41,6 @@ export function checkPattern(setting: ChangedSetting, budget: Budget): Wording |
   const wasSound = before !== '' && syntax.test(before)
   if (before !== '' && faultOf(before, budget) === fault) return undefined
   if (fault === invalid && !isNamed && !wasSound && !after.startsWith('^')) return undefined
-  if (fault === matchesAll && (before === '' || leaf.isItem)) return undefined
   if (fault === unchecked && !isNamed && syntax === unmistakable) return undefined
   return { ...fault, what: `${shown(leaf, after)} ${fault.what}` }
 }
@@ -80,12 +78,6 @@ const invalid = fault(
   'is not a valid regular expression',
   'Check its brackets and escapes.',
 )
-const matchesAll = fault(
-  'matches-all',
-  'medium',
-  'matches every text',
-  'Name what it should match, and look for a stray |.',
-)
 const unchecked = fault(
   'unchecked',
   'low',
@@ -102,7 +94,6 @@ function faultOf(text: string, budget: Budget): Wording | undefined {
     const pattern = new RegExpParser().parsePattern(inJavaScript(text), 0, undefined, {
       unicode: false,
     })
-    if (pattern.alternatives.some(takesAll)) return matchesAll
     // Possessive repetitions and atomic groups are how other engines avoid backtracking.
     return /[*+]\+|\(\?>/.test(text.replace(/\\./g, '')) ? undefined : costOf(pattern, own)
   } catch (error) {
@@ -142,22 +133,4 @@ function costOf(pattern: AST.Pattern, budget: Budget): Wording | undefined {
 function trimsEnd({ elements: [run, end] }: AST.Alternative): boolean {
   if (run?.type !== 'Quantifier' || run.max !== Infinity || end?.raw !== '$') return false
   return (charactersOf(run.element) & 0xffff_ffff_ffff_ffffn) === space
-}
-
-function takesAll({ elements }: AST.Alternative): boolean {
-  const rest = elements.filter(({ raw }) => raw !== '^' && raw !== '$')
-  const isAnchored = elements.length - rest.length >= 2
-  // Every path starts with a slash.
-  const [first, ...more] = rest[0]?.raw === '/' && rest.length > 1 ? rest.slice(1) : rest
-  if (first === undefined) return !isAnchored
-  const isAny = (element: AST.Element): boolean =>
-    element.type === 'Quantifier'
-      ? element.min <= 1 &&
-        element.max === Infinity &&
-        (charactersOf(element.element) & anyInLine) === anyInLine
-      : (element.type === 'Group' || element.type === 'CapturingGroup') &&
-        element.alternatives.some(
-          (each) => (each.elements.length > 0 || !isAnchored) && takesAll(each),
-        )
-  return [first, ...more].every(isAny)
 }

@@ -95,7 +95,9 @@ const purposes: readonly Purpose[] = [
     name: anyOf(
       'ttl | lifetime | max age | maxage | expir\\w+ | validity | valid for | time to live | duration',
     ),
-    within: anyOf('tokens? | sessions? | jwt | credentials? | otp | password | signed | presigned'),
+    within: anyOf(
+      'tokens? | sessions? | cookies? | jwt | credentials? | otp | password | signed | presigned',
+    ),
     cut: [6, 'users and clients must sign in far more often'],
     grown: [10, 'a stolen credential stays valid far longer'],
     zero: 'credentials expire at once, or never',
@@ -153,11 +155,6 @@ const purposes: readonly Purpose[] = [
   },
   { name: anyOf('discount | bonus'), grown: [8, money] },
   { name: anyOf('delay | sleep | pause'), cut: [10, tuning], grown: [20, tuning] },
-  {
-    name: anyOf('overcommit | oversubscri\\w+ | multiplier'),
-    cut: [8, tuning],
-    grown: [5, tuning],
-  },
   {
     name: anyOf('sampl\\w+'),
     grown: [10, 'what collects the samples may be overloaded'],

@@ -1,5 +1,6 @@
 /** Reports a safeguard that is turned off, and a dangerous switch that is turned on. */
 import type { Wording } from '../changes/wording.js'
+import { readSwitch } from '../values/read-value.js'
 import { anyOf, change, type ChangedSetting } from './changed-setting.js'
 
 type Switches = readonly (readonly [name: RegExp, effect: string])[]
@@ -77,12 +78,7 @@ const dangers: Switches = [
     ),
     'it is meant for tests',
   ],
-  [
-    anyOf(
-      'privileged | host (network|pid) | run as root | privilege escalation | publicly accessible | fail open',
-    ),
-    'it removes a barrier',
-  ],
+  [anyOf('fail open'), 'it removes a barrier'],
   [
     anyOf(
       'fall ?through | everyone | everybody | all (users|tenants|customers|accounts|regions|hosts)',
@@ -98,11 +94,6 @@ const cosmetic = anyOf(
 )
 /** A read-only mount is a hardening step. */
 const mount = anyOf('\\w*mounts? | volumes? | filesystem')
-
-export function readSwitch(text: string | undefined): boolean | undefined {
-  if (/^(true|yes|on|enabled?|1)$/i.test(text ?? '')) return true
-  return /^(false|no|off|disabled?|none|never|0)$/i.test(text ?? '') ? false : undefined
-}
 
 export function isKnownSwitch(name: string): boolean {
   return cosmetic.test(name) || [...safeguards, ...dangers].some(([pattern]) => pattern.test(name))

@@ -1,4 +1,4 @@
-/** Reports a version or an image that goes far back or ahead, stops being pinned, or becomes a prerelease. */
+/** Reports a version or an image that goes far back, or stops being pinned. */
 import coerce from 'semver/functions/coerce.js'
 import type SemVer from 'semver/classes/semver.js'
 import validRange from 'semver/ranges/valid.js'
@@ -16,14 +16,10 @@ interface Reference {
 const versionName =
   /(^| )(versions?|tag|images?|ref|revision|release|chart|runtime|firmware|build)$|^from$/
 const packages = anyOf('dependencies | packages | requirements | versions | plugins | images')
-const counter = /(^| )(serial|epoch|generation|sequence|migration)( number)?$/
 
 export function checkVersion(setting: ChangedSetting): Wording | undefined {
   const { name, names, before, after } = setting
   if (before === undefined || Math.max(before.length, after.length) > 300) return undefined
-  if (counter.test(name) && Number(after) < Number(before)) {
-    return change(setting, back('goes back, so readers may ignore what comes with it'))
-  }
   const [old, now] = [referenceOf(before), referenceOf(after)]
   const isNamed = versionName.test(name) || packages.test(names.at(-2) ?? '')
   if (!isNamed && !/^v?\d+\.\d+\.\d+([-+]|$)/.test(old.tag)) return undefined
@@ -31,7 +27,7 @@ export function checkVersion(setting: ChangedSetting): Wording | undefined {
   const isBare = old.of !== '' && now.of === '' && now.tag === old.of
   const found =
     checkPin(old, isBare ? { ...now, tag: 'latest' } : now) ??
-    (old.of === now.of ? checkDistance(name, old.tag, now.tag) : undefined)
+    (old.of === now.of ? checkDistance(old.tag, now.tag) : undefined)
   return found && change(setting, found)
 }
 
@@ -83,15 +79,12 @@ function versionOf(tag: string): SemVer | null {
   return coerce((dated ?? digits).replace(/\b0+(?=\d)/g, ''))
 }
 
-const prerelease =
-  /[\d._-](alpha|beta|rc|pre|preview|snapshot|dev|nightly|canary|experimental|debug)(?![a-z])/i
-
 function back(what: string, severity: Severity = 'medium'): Wording {
   const advice = 'Check the number. Older code may not read data that newer code has written.'
   return { ruleId: 'version.back', severity, what, advice }
 }
 
-function checkDistance(name: string, before: string, after: string): Wording | undefined {
+function checkDistance(before: string, after: string): Wording | undefined {
   const [old, now] = [versionOf(before), versionOf(after)]
   if (old === null || now === null) return undefined
   const isDated = old.major >= 2000 && old.major < 2100
@@ -110,21 +103,5 @@ function checkDistance(name: string, before: string, after: string): Wording | u
         : majors > 1 || (majors === 1 ? old.minor > 0 : minors >= 4)
     return isFar ? back('goes far back') : back('goes back', 'low')
   }
-  if (prerelease.test(after) && !prerelease.test(before)) {
-    const advice = 'Use a released version.'
-    return { ruleId: 'version.prerelease', severity: 'medium', what: 'is a prerelease', advice }
-  }
-  const ahead = isComparable && !isDated && !isCounter ? now.major - old.major : 0
-  const isMinimum = /(^| )(min|minimum|required) /.test(name)
-  if (ahead < 1) return undefined
-  return {
-    ruleId: 'version.ahead',
-    severity: ahead >= 3 || (ahead === 2 && old.major < 10) || isMinimum ? 'medium' : 'low',
-    what: isMinimum
-      ? 'shuts out all older major versions'
-      : ahead === 1
-        ? 'is a new major version'
-        : `is ${ahead} major versions ahead`,
-    advice: 'Check the number, and the upgrade notes of each major version.',
-  }
+  return undefined
 }

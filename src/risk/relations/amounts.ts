@@ -1,12 +1,14 @@
 /** The index of the quantities around a change, each with its dimension. */
+import { groupedBy } from '../../base/grouped-by.js'
 import type { Json } from '../../signing/index.js'
-import { isList, type Sides } from '../changes/differences.js'
+import { isList, type Node, type Sides } from '../changes/differences.js'
+import type { Tree } from '../changes/tree.js'
 import { phraseOf } from '../quantities/changed-setting.js'
 import { readQuantity, type Quantity } from '../quantities/read-quantity.js'
 import { isProse } from '../structure/meanings.js'
 import { wordsOf } from '../values/names.js'
+import { boundedThing } from './known-orders.js'
 import { keysOf, textOf } from './places.js'
-import type { Node, Tree } from './tree.js'
 
 export interface Amount extends Sides<Quantity> {
   readonly node: Node
@@ -19,6 +21,7 @@ export class Amounts {
   readonly tree: Tree
   readonly #at = new Map<Node, Amount | undefined>()
   readonly #among = new Map<readonly Node[], readonly Amount[]>()
+  readonly #bounds = new Map<Node, ReadonlyMap<string | undefined, readonly Node[]>>()
 
   constructor(tree: Tree) {
     this.tree = tree
@@ -38,6 +41,17 @@ export class Amounts {
     }
   }
 
+  /** Returns the members of an amount's record that bound the same thing, however large the record is. */
+  boundsBeside({ node: { key, parent } }: Amount): readonly Node[] {
+    const thing = boundedThing(phraseOf(key))
+    if (thing === undefined || parent === undefined) return []
+    const bounds =
+      this.#bounds.get(parent) ??
+      groupedBy(this.tree.childrenOf(parent), (each) => boundedThing(phraseOf(each.key)))
+    this.#bounds.set(parent, bounds)
+    return bounds.get(thing) ?? []
+  }
+
   #read(node: Node): Amount | undefined {
     // A quorum depends on the length of a list of members.
     const isGroup =
@@ -50,9 +64,14 @@ export class Amounts {
     const phrases = keysOf(node, 3).map(phraseOf)
     const nameOf = (count: number): string => phrases.slice(-count).join(' ')
     const before = node.before === node.after ? after : read(node.before)
-    return { node, before, after, names: [nameOf(1), nameOf(2), nameOf(3)] }
+    const own = nameOf(isReservation(nameOf(2)) ? 2 : 1)
+    return { node, before, after, names: [own, nameOf(2), nameOf(3)] }
   }
 }
+
+/** A program may use more than is reserved for it, so a reservation bounds nothing. */
+export const isReservation = (name: string): boolean =>
+  /(requests?|reservations?) (memory|cpu)$|mem(ory)? (requests?|guarantee|reservation)$/.test(name)
 
 const durationInText = /(?<=\bsleep )\d+\b|(?<=\[)\d+[smhd](?=\])/
 

@@ -1,7 +1,7 @@
 /** A relation between two places that held before a change, and does not after it. */
+import type { Node } from '../changes/differences.js'
 import { isHidden, shown, shownPlace } from '../changes/wording.js'
 import { textOf, wordsAt } from './places.js'
-import type { Node } from './tree.js'
 
 export interface Break {
   readonly ruleId: string

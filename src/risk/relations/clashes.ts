@@ -1,5 +1,5 @@
 /** Finds terms that were apart, and that a change makes equal or overlap. */
-import { isDenial, vocabulary } from '../structure/meanings.js'
+import { isDenial, isDestructive, vocabulary } from '../structure/meanings.js'
 import { nameOf, shownAt, weights, type Break } from './breaks.js'
 import type { Occurrence, Occurrences } from './occurrences.js'
 import { areInTwins, forkOf, textOf, wordsAt } from './places.js'
@@ -34,6 +34,7 @@ export function findClashes(index: Occurrences): readonly Break[] {
 
 function ruleOf(index: Occurrences, one: Occurrence, other: Occurrence): string | undefined {
   if (one.kind === 'port') return isTaken(index, one, other) ? 'quantity.port' : undefined
+  if (one.kind === 'file' && takesOver(one, other)) return 'reference.same-target'
   if (!one.isWhole || !other.isWhole) return undefined
   const [refuses, isRefused] = [one, other].map(
     ({ node }) => isDenial(wordsAt(node, 1)) && !/cidr.?block/i.test(node.key),
@@ -45,9 +46,20 @@ function ruleOf(index: Occurrences, one: Occurrence, other: Occurrence): string 
   if (one.kind === 'network' && one.value.includes('/')) {
     return wereDisjoint(index, one, other) ? 'network.overlap' : undefined
   }
-  return one.value === other.value && haveTwoRoles(index, one, other)
+  return (one.value === other.value || one.kind === 'file') && haveTwoRoles(index, one, other)
     ? 'reference.same-target'
     : undefined
+}
+
+const isMount = vocabulary('mount volume tmpfs')
+const isProgram = vocabulary('command cmd entrypoint exec')
+
+/** A folder that is newly cleaned up loses what others keep in it, and a new mount hides the program below it. */
+function takesOver(one: Occurrence, other: Occurrence): boolean {
+  if (!covers(one, other)) return false
+  const [own, its] = [wordsAt(one.node, 3), wordsAt(other.node, 3)]
+  if (isMount(wordsAt(one.node, 1))) return one.value !== other.value && isProgram(its)
+  return one.node.before !== undefined && isDestructive(own) && !isDestructive(its)
 }
 
 const isAccessList = vocabulary(

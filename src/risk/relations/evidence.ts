@@ -1,11 +1,11 @@
 /** Weighs a relation by whether it held in earlier versions, and whether it holds in other environments. */
 import type { Json } from '../../signing/index.js'
-import type { Compared } from '../changes/compare.js'
+import type { Node } from '../changes/differences.js'
+import { Tree, type Compared } from '../changes/tree.js'
 import type { PastChange } from '../subject.js'
 import { didHarm } from '../values/accepted-values.js'
 import type { Break } from './breaks.js'
 import { textOf } from './places.js'
-import { Tree, type Node } from './tree.js'
 
 export interface Witnesses extends Compared {
   readonly history?: readonly PastChange[]

@@ -1,16 +1,19 @@
 /** Finds what held between the values around a change, and reports what the change breaks (docs/findings.md). */
+import { isSystemPath } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
+import { differencesOf } from '../changes/compare.js'
+import type { Tree } from '../changes/tree.js'
 import { findingAt } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
 import { Amounts } from './amounts.js'
 import { weights, type Break } from './breaks.js'
 import { findClashes } from './clashes.js'
+import { findBrokenUses } from './entries.js'
 import { evidenceOf, type Witnesses } from './evidence.js'
 import { findBrokenLinks } from './links.js'
 import { findLoops } from './loops.js'
 import { Occurrences } from './occurrences.js'
 import { findBrokenOrders } from './orders.js'
-import { isChanged, treeOf } from './tree.js'
 
 /** These bound the work for one report. */
 const changedMax = 10_000
@@ -39,26 +42,24 @@ export function findBrokenRelations(subject: Witnesses): readonly Finding[] {
     )
 }
 
-const known = new WeakMap<
-  Witnesses['edits'],
-  readonly [Witnesses['configuration'], readonly Break[]]
->()
+const known = new WeakMap<Tree, readonly Break[]>()
 
 /** Also returns the breaks that are too doubtful to report. The surest comes first. */
 export function breaksOf(subject: Witnesses): readonly Break[] {
-  const [viewed, earlier] = known.get(subject.edits) ?? []
-  if (earlier !== undefined && viewed === subject.configuration) return earlier
-  const tree = treeOf(subject)
-  const changed = tree.walk(tree.root, changedMax, isChanged)
+  const { tree, nodes } = differencesOf(subject)
+  const earlier = known.get(tree)
+  if (earlier !== undefined) return earlier
+  const changed = nodes.filter(({ path }) => !isSystemPath(`${path}/`)).slice(0, changedMax)
   const terms = new Occurrences(tree, changed)
   const found = [
     ...findLoops(terms),
     ...findBrokenLinks(terms),
     ...findClashes(terms),
+    ...findBrokenUses(terms, changed),
     ...findBrokenOrders(new Amounts(tree), changed),
   ]
     .filter(({ weight }) => weight > weights.none)
     .sort(byWeight)
-  known.set(subject.edits, [subject.configuration, found])
+  known.set(tree, found)
   return found
 }

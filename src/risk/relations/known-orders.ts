@@ -24,10 +24,15 @@ const members = ending(
 export const knownOrders: readonly KnownOrder[] = [
   ...['cpu', '(memory|mem)'].map((resource) => ({
     less: ending(
-      `(requests?|reservations?) ${resource} | ${resource} (requests?|guarantee|reservation) | ^guarantee`,
+      `(requests?|reservations?) ${resource} | ${resource} (requests?|guarantee|reservation) `,
     ),
     more: ending(`limits? ${resource} | ${resource} limit | ^limit`),
     effect: 'a request above its limit is refused',
+  })),
+  ...['cpu', 'memory'].map((resource) => ({
+    less: ending(`requests? ${resource}`),
+    more: ending(`(allocatable|node|max|hard|quota) ${resource}`),
+    effect: 'there may be no room for it',
   })),
   {
     less: ending(
@@ -90,9 +95,9 @@ export const knownOrders: readonly KnownOrder[] = [
     effect: 'the window holds fewer than two samples',
   },
   {
-    less: ending('(backup|snapshot) (interval|every)'),
+    less: ending('interval | every'),
     more: ending('retention( period)?'),
-    effect: 'one copy is deleted before the next is made',
+    effect: 'data is deleted before the next run',
   },
   {
     less: ending(
@@ -148,16 +153,20 @@ export const knownOrders: readonly KnownOrder[] = [
 ]
 
 const lowerBound = anyOf(
-  'min | minimum | floor | lower | default | initial | core | ^from$ | ^(start|first)(?= port|$)',
+  'min | minimum | floor | lower | soft | default | initial | core | ^from$ | ^(start|first)(?= port|$)',
 )
-const upperBound = anyOf('max | maximum | ceiling | cap | upper | ^to$ | ^(end|last)(?= port|$)')
+const upperBound = anyOf(
+  'max | maximum | ceiling | cap | upper | hard | ^to$ | ^(end|last)(?= port|$)',
+)
 /** These words do not say what is bounded: `minIdle` and `maxPoolSize` bound the same pool. */
 const filler = /\b(bound|limit|size|count|pool|idle|active|total|open|value)\b/g
 
 const boundedBy = (name: string, bound: RegExp): string | undefined =>
   bound.test(name) ? name.replace(bound, '').replace(filler, '').replaceAll(' ', '') : undefined
 
-export const isBound = (name: string): boolean => lowerBound.test(name) || upperBound.test(name)
+/** Returns what a name is the lower or upper bound of. */
+export const boundedThing = (name: string): string | undefined =>
+  boundedBy(name, lowerBound) ?? boundedBy(name, upperBound)
 
 /** Returns true for the two bounds of one thing, whatever it is called. */
 export function areBounds(less: string, more: string): boolean {
@@ -165,9 +174,32 @@ export function areBounds(less: string, more: string): boolean {
   return bounded !== undefined && bounded === boundedBy(more, upperBound)
 }
 
-/** Each instance has a pool of its own, and the server must take them all. */
-export const poolFactors = [
-  new RegExp(`${members.source}|max replicas$`),
-  ending('pool( max)?'),
-  ending('max connections'),
+const instances = new RegExp(`${members.source}|(max replicas|parallelism)$`)
+
+/** A number of things, what each of them takes, and what there is for all. */
+export const knownProducts: readonly (readonly [count: RegExp, each: RegExp, total: RegExp])[] = [
+  [instances, ending('pool( max)?'), ending('max connections')],
+  ...['cpu', 'memory'].map(
+    (resource) =>
+      [
+        instances,
+        ending(`resources requests ${resource}`),
+        ending(`(hard|quota)( requests)? ${resource}`),
+      ] as const,
+  ),
+  [
+    ending('workers | processes | children | concurrency'),
+    ending('memory per \\w+ | (worker|max) memory | memory limit'),
+    ending('limits memory | ram'),
+  ],
+  [
+    ending('files? | backups | rotate'),
+    ending('(max|file) size'),
+    ending('(volumes?|disks?|persistence)( \\w+)? size'),
+  ],
+  [
+    ending('attempts | retries | tries'),
+    ending('(try|attempt) time ?out'),
+    ending('(total|overall|request|route) time ?out | deadline'),
+  ],
 ]

@@ -1,13 +1,13 @@
 /** Finds terms that were equal to another, a member of it or contained in it, and that a change separates. */
 import { isScalar } from '../changes/differences.js'
+import type { Tree } from '../changes/tree.js'
 import { isDenial, isSelector, vocabulary } from '../structure/meanings.js'
 import { isMisspelling } from '../structure/removed-settings.js'
 import { wordsOf } from '../values/names.js'
 import { nameOf, shownAt, weights, type Break } from './breaks.js'
-import type { Occurrence, Occurrences } from './occurrences.js'
+import { defines, type Occurrence, type Occurrences } from './occurrences.js'
 import { areInTwins, arePeers, besideOf, forkOf, keysOf, textOf, wordsAt } from './places.js'
 import { covers, isDistinctive, isLocal, termsOf } from './terms.js'
-import type { Tree } from './tree.js'
 
 const { none, possible, likely, sure } = weights
 /** A term with more partners is too common to tie any two of them together. */
@@ -19,13 +19,15 @@ export function findBrokenLinks(index: Occurrences): readonly Break[] {
   )
 }
 
-const defines = ({ role }: Occurrence): boolean => role === 'key' || role === 'identity'
 const remains = ({ state }: Occurrence): boolean => state !== 'removed'
 const selects = ({ node }: Occurrence): boolean => isSelector(wordsAt(node, 3))
 const isLabel = (one: Occurrence): boolean =>
   /labels$/i.test(one.node.parent?.key ?? '') && !selects(one)
 const isRefused = ({ node }: Occurrence): boolean =>
   isDenial(wordsAt(node, 1)) && !/cidr|ip.?block/i.test(node.key)
+
+const areVariables = (one: Occurrence, other: Occurrence): boolean =>
+  one.isVariable === true && other.isVariable === true && one.node.key === other.node.key
 
 function areAlternatives({ tree }: Occurrences, one: Occurrence, other: Occurrence): boolean {
   return one.column === other.column || arePeers(tree, one.node, other.node)
@@ -47,17 +49,24 @@ function isMatched(index: Occurrences, one: Occurrence, home: Occurrence): boole
 function leftBehind(index: Occurrences, old: Occurrence): readonly Break[] {
   const now = index.counterpartOf(old)
   if (isRefused(old)) return []
+  // A folder or a network may move together with what is in it, and still lose it.
+  const movesToo = (other: Occurrence): boolean =>
+    other.state === 'removed' && !covers(old, other) && index.counterpartOf(other) !== undefined
   const partners = index
     .relatedTo(old)
-    .filter((other) => other.state === 'kept' && !isRefused(other))
+    .filter((other) => (other.state === 'kept' || movesToo(other)) && !isRefused(other))
   return partners.slice(0, partnersMax).flatMap((other) => {
     const [fork, otherFork] = forkOf(old.node, other.node)
-    if (fork === otherFork || areAlternatives(index, old, other)) return []
+    // Variants of a text, such as its translations, are filled in from the same variables.
+    const isFree = !areVariables(old, other) && areAlternatives(index, old, other)
+    if (fork === otherFork || isFree) return []
     const provides = old.value === other.value ? rankOf(old) > rankOf(other) : covers(old, other)
     const link = { old, now, other, provides }
     if (survives(index, link)) return []
     return {
-      ...wordingOf(link),
+      ...wordingOf(
+        other.state === 'kept' ? link : { ...link, other: index.counterpartOf(other) ?? other },
+      ),
       node: old.node,
       other: other.node,
       weight: weightOf(index, link),
@@ -105,7 +114,7 @@ function nameOfColumn({ node, role }: Occurrence, from: Occurrence): string {
   return nameOf(role === 'key' ? (node.parent ?? node) : node, from.node).replace(/\[\d+\]/g, '')
 }
 
-/** Of two equal terms, the one with the higher rank provides what the other needs. */
+/** A definition ranks above a member of a list, and that above a use. */
 function rankOf(one: Occurrence): number {
   if (one.kind === 'port') return Number(one.role === 'member')
   // A volume and its mount both have a `name`. The definition is the one further out.
@@ -136,6 +145,7 @@ function weightOf(index: Occurrences, link: Link): number {
   if (old.kind === 'port') return weightOfPorts(tree, old, other)
   const [home, user] = provides ? [old, other] : [other, old]
   if (user.role === 'key') return none
+  if (now?.isVariable && areVariables(old, other) && index.relatedTo(now).length === 0) return sure
   // Entries of one kind refer to each other only by their names.
   if (!defines(home) && areInTwins(tree, old.node, other.node)) return possible
   if (old.kind === 'file' && old.node.key === other.node.key) return possible
@@ -157,8 +167,14 @@ function isShared({ node }: Occurrence, other: Occurrence): boolean {
 function weightOfNames(index: Occurrences, { old, now, other, provides }: Link): number {
   const [home, user] = provides ? [old, other] : [other, old]
   const isRare = isDistinctive(old.value)
+  const isDropped = old.role === 'member' && now === undefined
   if (isLabel(home) && selects(user) && old.node.key === other.node.key) return sure
-  if (isLabel(user) || isLabel(home) || selects(home) || (!home.isWhole && !old.isWhole))
+  if (
+    isLabel(user) ||
+    isLabel(home) ||
+    (selects(home) && !isDropped) ||
+    (!home.isWhole && !old.isWhole)
+  )
     return possible
   // An object, its container and its Service often share a name without referring to each other.
   if (user.role === 'identity' && ![home, user].every(({ node }) => node.parent?.isItem))

@@ -1,9 +1,10 @@
 /** The index of the typed terms in a change and around it, in values and in keys. */
+import type { Node } from '../changes/differences.js'
+import { isChanged, serviceDepth, type Tree } from '../changes/tree.js'
 import { isProse } from '../structure/meanings.js'
 import { wordsOf } from '../values/names.js'
 import { columnOf, forkOf, keysOf, textOf } from './places.js'
 import { covers, isDistinctive, termsOf, type Term } from './terms.js'
-import { isChanged, serviceDepth, type Node, type Tree } from './tree.js'
 
 export interface Occurrence extends Term {
   readonly node: Node
@@ -13,6 +14,8 @@ export interface Occurrence extends Term {
   readonly column: string
   readonly state: 'kept' | 'added' | 'removed'
 }
+
+export const defines = ({ role }: Occurrence): boolean => role === 'key' || role === 'identity'
 
 /** These bound the work for one report. */
 const nodesMax = 6000
@@ -135,14 +138,17 @@ const termsOfKey = ({ key, isItem }: Node): readonly Term[] =>
   isItem ? [] : termsOf(key.slice(key.lastIndexOf(' ') + 1), '')
 
 const termsOfSide = (node: Node, side: 'before' | 'after'): readonly Term[] =>
-  termsOf(textOf(node[side]), node.key === 'number' ? (node.parent?.key ?? '') : node.key)
+  termsOf(
+    textOf(node[side]),
+    /^(number|domain)$/.test(node.key) ? keysOf(node, 2).join('.') : node.key,
+  )
 
 function inKey(node: Node): readonly Occurrence[] {
   const { parent, before, after } = node
   if (node.isItem || parent === undefined || node.depth < serviceDepth) return []
   const state = before === undefined ? 'added' : after === undefined ? 'removed' : 'kept'
   return termsOfKey(node)
-    .filter(({ isWhole }) => isWhole)
+    .filter(({ isWhole, isVariable }) => isWhole && !isVariable)
     .map((term) => ({ node, role: 'key', column: `${columnOf(parent)}.*`, state, ...term }))
 }
 

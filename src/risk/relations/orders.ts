@@ -1,11 +1,11 @@
 /** Finds an amount that was no greater than another of its dimension, and that a change takes past it. */
+import type { Node } from '../changes/differences.js'
 import { memoized } from '../memoized.js'
 import { inSameUnit, type Quantity } from '../quantities/read-quantity.js'
-import { quantityAt, type Amount, type Amounts } from './amounts.js'
+import { isReservation, quantityAt, type Amount, type Amounts } from './amounts.js'
 import { nameOf, weights, type Break } from './breaks.js'
-import { areBounds, isBound, knownOrders, poolFactors, type KnownOrder } from './known-orders.js'
-import { areInTwins, besideOf, forkOf } from './places.js'
-import type { Node } from './tree.js'
+import { areBounds, knownOrders, knownProducts, type KnownOrder } from './known-orders.js'
+import { areInTwins, forkOf } from './places.js'
 
 /** These bound the work for one report. */
 const changedMax = 2000
@@ -17,7 +17,11 @@ export function findBrokenOrders(index: Amounts, changed: readonly Node[]): read
     .filter(({ before, after }) => before?.number !== after.number || before.unit !== after.unit)
     .slice(0, changedMax)
     .flatMap(
-      (one) => known(index, one) ?? bounds(index, one) ?? pools(index, one) ?? passed(index, one),
+      (one) =>
+        known(index, one) ??
+        bounds(index, one) ??
+        knownProducts.flatMap((names) => product(index, one, names) ?? [])[0] ??
+        passed(index, one),
     )
 }
 
@@ -61,7 +65,7 @@ function broken(one: Amount, other: Amount, relation: string, effect?: string): 
   }
 }
 
-const patterns = [...knownOrders.flatMap(({ less, more }) => [less, more]), ...poolFactors]
+const patterns = [...knownOrders.flatMap(({ less, more }) => [less, more]), ...knownProducts.flat()]
 const patternsOf = memoized((name) => patterns.filter((pattern) => pattern.test(name)))
 const isNamed = ({ names }: Amount, pattern: RegExp): boolean =>
   names.some((name) => patternsOf(name).includes(pattern))
@@ -91,8 +95,8 @@ function known(index: Amounts, one: Amount): Break | undefined {
 }
 
 function bounds(index: Amounts, one: Amount): Break | undefined {
-  if (!isBound(one.names[0])) return undefined
-  for (const other of besideOf(index.tree, one.node).flatMap((node) => index.at(node) ?? [])) {
+  const beside = index.boundsBeside(one).slice(0, passedMax)
+  for (const other of beside.flatMap((node) => index.at(node) ?? [])) {
     const [[own], [its]] = [one.names, other.names]
     if (areBounds(own, its) && breaks(atMost, one, other)) return broken(one, other, 'is above')
     if (areBounds(its, own) && breaks(reversed(atMost), one, other))
@@ -101,19 +105,24 @@ function bounds(index: Amounts, one: Amount): Break | undefined {
   return undefined
 }
 
-function pools(index: Amounts, one: Amount): Break | undefined {
-  const own = poolFactors.find((name) => isNamed(one, name))
+function product(index: Amounts, one: Amount, names: readonly RegExp[]): Break | undefined {
+  const own = names.find((name) => isNamed(one, name))
   if (own === undefined) return undefined
-  const [count, size, most] = poolFactors.map((name) =>
+  const [counts = [], [each] = [], totals = []] = names.map((name) =>
     name === own
-      ? one
-      : nearest(index, one, name).toSorted((a, b) => b.after.number - a.after.number)[0],
+      ? [one]
+      : nearest(index, one, name).toSorted((a, b) => b.after.number - a.after.number),
   )
-  if (!count?.before || !size?.before || !most?.before) return undefined
-  const held = count.before.number * size.before.number <= most.before.number
-  if (!held || count.after.number * size.after.number <= most.after.number) return undefined
-  const effect = `${count.after.number} instances open ${size.after.number} connections each`
-  return broken(one, most === one ? size : most, 'does not fit', effect)
+  const [count] = counts
+  if (count?.before === undefined || each === undefined) return undefined
+  const [was, is] = [count.before.number, count.after.number]
+  const total = totals.find(
+    ({ before, after }) =>
+      fits((part, all) => part * was <= all, each.before, before) === true &&
+      fits((part, all) => part * is <= all, each.after, after) === false,
+  )
+  const effect = `${is} times ${written(each.after)} are needed`
+  return total && broken(one, total === one ? each : total, 'does not fit', effect)
 }
 
 /** Durations and sizes have an order whatever they are called. Plain numbers may count anything. */
@@ -131,6 +140,7 @@ function passed(index: Amounts, one: Amount): readonly Break[] {
       other.node.key !== node.key && (inSameUnit(after, other.after)?.[2] ?? 'count') !== 'count',
   )
   return comparable
+    .filter((other) => ![one, other].some(({ names }) => isReservation(names[0])))
     .filter((other) => other.before !== undefined && breaks(test, one, other))
     .slice(0, passedMax)
     .filter((other) => !areInTwins(index.tree, node, other.node))

@@ -1,7 +1,8 @@
 /** How two places in the tree lie to each other. */
 import type { Json } from '../../signing/index.js'
+import type { Node } from '../changes/differences.js'
+import type { Tree } from '../changes/tree.js'
 import { wordsOf } from '../values/names.js'
-import type { Node, Tree } from './tree.js'
 
 export const textOf = (value: Json | undefined): string =>
   typeof value === 'string' || typeof value === 'number' ? String(value) : ''

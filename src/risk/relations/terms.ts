@@ -9,11 +9,10 @@ export interface Term {
   readonly value: string
   /** False for a part of a longer text. */
   readonly isWhole: boolean
+  readonly isVariable?: true
   /** The host that a port is written with. */
   readonly host?: string | undefined
 }
-
-export const networkOf = memoized(parseNetwork)
 
 const lengthMax = 600
 const termsMax = 24
@@ -32,6 +31,8 @@ const isPortKey = memoized((key) =>
 /** Only its key tells a port from another number. */
 export function termsOf(text: string, key: string): readonly Term[] {
   const port = isPortKey(key) ? /^(?:\d+:)?(\d{2,5})(?:$|[ /])/.exec(text)?.[1] : undefined
+  // A cookie is also sent to the hosts below its domain.
+  if (/cookie.?domain$/i.test(key) && domain.test(text)) return termsIn(text.replace(/^\.?/, '.'))
   return port === undefined ? termsIn(text) : [{ kind: 'port', value: port, isWhole: true }]
 }
 
@@ -40,19 +41,22 @@ const termsIn = memoized((text): readonly Term[] => {
   // The user and the parameters of a URL may be credentials.
   const open = text.replace(/(?<=\/\/)\S*@|(?<!\S)[^\s/@:]*:[^\s/]*@|\?\S*/g, '')
   if (/[\s=]/.test(open) && isHidden({ words: [] }, open)) return []
-  const variables = open.match(/(?<=\$[{(]?)[A-Za-z_]\w+\b(?!:?[-=?])/g) ?? []
+  const variables =
+    open.match(/(?<=\$[{(]?)[A-Za-z_]\w+\b(?!:?[-=?])|(?<=\{ ?)[A-Za-z_]\w+(?= ?\})/g) ?? []
   return [
-    ...variables.map((value): Term => ({ kind: 'name', value, isWhole: true })),
+    ...variables.map((value): Term => ({ kind: 'name', value, isWhole: true, isVariable: true })),
     ...open.split(/[^\w*.:/+-]+/, termsMax).flatMap((word) => termsOfWord(word, word === open)),
   ]
 })
 
 function termsOfWord(word: string, isWhole: boolean): readonly Term[] {
-  const network = networkOf(word)
+  const network = parseNetwork(word)
   if (network !== null) {
     return network.prefix === 0 || isLocal(word) ? [] : [{ kind: 'network', value: word, isWhole }]
   }
-  if (/^\/[\w.]/.test(word)) {
+  // The prefix of objects in a bucket is a folder too.
+  if (isWhole && /^[\w-][\w/-]*\/\*?$/.test(word)) return termsOfWord(`/${word}`, true)
+  if (/^(\.?\/|[\w-]+:\/)[\w.]/.test(word)) {
     return word
       .split(':')
       .filter((part) => /^\/[\w.]/.test(part))
@@ -72,7 +76,7 @@ function termsOfWord(word: string, isWhole: boolean): readonly Term[] {
   if (port !== undefined) terms.push({ kind: 'port', value: port, isWhole: false, host })
   if (isLocal(host)) return terms
   if (host.includes('.')) {
-    const kind = networkOf(host) === null ? 'host' : 'network'
+    const kind = parseNetwork(host) === null ? 'host' : 'network'
     terms.push({ kind, value: host.replace(/\.$/, ''), isWhole: isWhole && host === word })
   }
   const labels = host.split('.').filter((label, at) => at === 0 || isDistinctive(label))
@@ -100,6 +104,6 @@ export function covers(outer: Term, inner: Term): boolean {
     return outer.value.startsWith('*') && outer.value === inner.value.replace(/^[^.]+/, '*')
   }
   if (outer.kind !== 'network') return false
-  const [wide, narrow] = [networkOf(outer.value), networkOf(inner.value)]
+  const [wide, narrow] = [parseNetwork(outer.value), parseNetwork(inner.value)]
   return wide !== null && narrow !== null && containsNetwork(wide, narrow)
 }

@@ -100,8 +100,7 @@ function checkApprovals(edits: readonly Edit[], history: Subject['history']): re
 }
 
 /** The general rules that speak about the same fields as those of this folder. */
-const overlapping =
-  /^(quantity\.(cut|zero)|removed\.safeguard|security\.privileged|switch\.danger-on)$/
+const overlapping = /^(quantity\.(cut|zero)|removed\.safeguard|security\.privileged)$/
 
 /** Returns `own`, and those of `general` that say more about their field. One mistake is scored once. */
 export function withReleaseFaults(

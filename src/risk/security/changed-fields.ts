@@ -1,7 +1,8 @@
 /** The fields that a change sets, as the security rules read them. They mostly recognise one by the words of its name. */
 import { firstFew } from '../../base/wording.js'
-import { differencesOf, type Compared } from '../changes/compare.js'
+import { differencesOf } from '../changes/compare.js'
 import { isScalar, type Place, type Scalar, type Sides } from '../changes/differences.js'
+import type { Compared } from '../changes/tree.js'
 import { findingAt, shown, type Wording } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
 

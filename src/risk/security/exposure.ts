@@ -1,5 +1,6 @@
 /** Reports a setting that gives a container the rights of its host, opens a resource to all, or stops refusing. */
 import type { Finding, Severity } from '../subject.js'
+import { off, on } from '../values/read-value.js'
 import { finding, hasAny, wordOf, wordSet, type ChangedField } from './changed-fields.js'
 
 export function findExposure(field: ChangedField): Finding | null {
@@ -28,8 +29,6 @@ interface Exposure {
   readonly advice: string
 }
 
-const on = /^(true|yes|on|1|enabled)$/
-const off = /^(false|no|off|0|disabled)$/
 const turnedOn = { safe: off, unsafe: on }
 const turnedOff = { safe: on, unsafe: off }
 

@@ -1,5 +1,6 @@
-import { differencesOf, type Compared } from '../changes/compare.js'
-import type { Finding } from '../subject.js'
+import { differencesOf } from '../changes/compare.js'
+import { serviceDepth, type Compared } from '../changes/tree.js'
+import type { Finding, Subject } from '../subject.js'
 import { changedFields, type ChangedField } from './changed-fields.js'
 import { findExposure } from './exposure.js'
 import { findWiderMode } from './file-modes.js'
@@ -12,18 +13,20 @@ import { findWidening } from './widening.js'
  * the new values. Such a path gets only that finding, so that no other message quotes its value.
  */
 export function findSecurityFaults(
-  subject: Compared,
+  subject: Compared & Pick<Subject, 'isTierCounted'>,
   known: readonly KnownSecret[] = [],
 ): readonly Finding[] {
   const leaking = new Set(known.map(({ path }) => path))
   const fields = changedFields(subject).filter(({ path }) => !leaking.has(path))
   const findings = known.map(knownSecret)
+  const imported = firstImportsOf(subject)
   for (const field of fields) {
     const secret = findSecret(field)
     const isCertain = secret !== null && secret.severity !== 'low'
     if (isCertain) leaking.add(field.path)
     const found = isCertain ? secret : (findWeakening(field) ?? secret)
-    if (found !== null) findings.push(found)
+    if (found !== null)
+      findings.push(imported.has(field.path) ? asDefault(found, subject.isTierCounted) : found)
   }
   // A secret may be in a part of a text that no field has, such as a comment.
   let judged: ReadonlySet<string> | undefined
@@ -42,4 +45,27 @@ function findWeakening(field: ChangedField): Finding | null {
   return (
     findExposure(field) ?? findSwitchedOff(field) ?? findWiderMode(field) ?? findWidening(field)
   )
+}
+
+/** In a service with fewer settings, each was chosen. */
+const importedMin = 5
+
+/** Returns the paths of the services that the change brings in whole. */
+function firstImportsOf(subject: Compared): ReadonlySet<string> {
+  if (subject.configuration === undefined) return new Set()
+  const { nodes, tree } = differencesOf(subject)
+  const services = nodes
+    .filter(({ depth, before }) => depth === serviceDepth && before === undefined)
+    .filter((service) => tree.walk(service, importedMin + 1).length > importedMin)
+  return new Set(services.flatMap((service) => service.paths ?? [service]).map(({ path }) => path))
+}
+
+/** A first import lists the defaults of its chart, and turns nothing off. Encryption often ends at a proxy. */
+function asDefault(found: Finding, isTierCounted = false): Finding {
+  if (!found.ruleId.endsWith('-off') || found.severity === 'low') return found
+  return {
+    ...found,
+    severity: found.ruleId === 'security.tls-off' && !isTierCounted ? 'low' : 'medium',
+    advice: 'If this is a default, check that it suits this environment.',
+  }
 }

@@ -1,5 +1,6 @@
 /** Reads IP networks (RFC 4632, RFC 4291) into a form that is quick to compare with many others. */
 import ipaddr from 'ipaddr.js'
+import { memoized } from '../memoized.js'
 
 export interface Network {
   readonly bits: number
@@ -10,7 +11,7 @@ export interface Network {
 }
 
 /** Returns null if the text is not a network. A bare `0.0.0.0` or `::` means every address, as in a listen address. */
-export function parseNetwork(text: string): Network | null {
+export const parseNetwork = memoized((text): Network | null => {
   // The library also takes `10` and `0x7f.1` for addresses, and is slow to refuse other texts.
   const [, written, length] =
     /^(\d{1,3}(?:\.\d{1,3}){3}|[\da-f]{0,4}:[\da-f]{0,4}:[\da-f:]{0,35})(?:\/(\d{1,3}))?$/i.exec(
@@ -22,7 +23,7 @@ export function parseNetwork(text: string): Network | null {
   const address = bytes.reduce((sum, byte) => (sum << 8n) | BigInt(byte), 0n)
   const prefix = length === undefined ? (address === 0n ? 0 : bits) : Number(length)
   return prefix <= bits ? { bits, address, prefix, bare: length === undefined } : null
-}
+})
 
 export function containsNetwork(outer: Network, inner: Network): boolean {
   if (outer.bits !== inner.bits || outer.prefix > inner.prefix) return false

@@ -120,8 +120,7 @@ function widerNetworks(
   lists: Lists<string>,
 ): Finding | null {
   if (named !== 'denies' && isInDenyRule(field)) return null
-  const known = new Map([...lists.before, ...lists.after].map((text) => [text, parseNetwork(text)]))
-  const read = (text: string): Network => known.get(text) as Network
+  const read = (text: string): Network => parseNetwork(text) as Network
   const { added, wider, keepsAll } = gainOf(
     lists,
     (outer, inner) => containsNetwork(read(outer), read(inner)),

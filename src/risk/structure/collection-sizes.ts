@@ -1,10 +1,15 @@
-/** Reports a collection that loses most of its entries or their use, or that grows by a multiple. */
+/** Reports a collection that loses most of its entries, or that grows by a multiple. */
 import { counted } from '../../base/wording.js'
-import type { Json } from '../../signing/index.js'
-import { isRecord, isScalar, memberOf, type Differences } from '../changes/differences.js'
+import {
+  isList,
+  isRecord,
+  isScalar,
+  type Collection,
+  type Differences,
+} from '../changes/differences.js'
 import { findingAt } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
-import { collectionsOf, peersOf, type Collection } from './collections.js'
+import { collectionsOf, entriesOf, peersOf } from './collections.js'
 import {
   isDispensable,
   isEssential,
@@ -18,24 +23,31 @@ import { isMoved } from './moves.js'
 
 export function findResizedCollections(differences: Differences): readonly Finding[] {
   return collectionsOf(differences).flatMap((collection) => {
-    const isLoss = collection.after.length < collection.before.length
-    if (!isLoss)
-      return multiplied(collection) ?? unboundedLabel(collection) ?? switchedOff(collection) ?? []
+    if (collection.removed.length <= collection.added.length)
+      return multiplied(collection) ?? unboundedLabel(collection) ?? []
     if (isMoved(differences, collection.removed)) return []
-    return emptied(collection) ?? lastOneLeft(collection) ?? shrunk(collection) ?? []
+    return (
+      emptied(collection) ??
+      fewerStages(collection) ??
+      lastOneLeft(collection) ??
+      shrunk(collection) ??
+      []
+    )
   })
 }
 
-function isSpare({ place, removed, kind }: Collection): boolean {
-  if (isDispensable(place.name) || isProse(place) || place.name.includes('command')) return true
-  return removed.every(([key, value]) =>
-    isDispensable(wordsIn(kind === 'list' && typeof value === 'string' ? value : key)),
+function isSpare(collection: Collection): boolean {
+  if (isDispensable(collection.name) || isProse(collection) || collection.name.includes('command'))
+    return true
+  return collection.removed.every(({ key, isItem, before }) =>
+    isDispensable(wordsIn(isItem && typeof before === 'string' ? before : key)),
   )
 }
 
 /** A table has entries of one kind. The members of another record are settings, which have defaults. */
-function isTable({ kind, before }: Collection): boolean {
-  if (kind === 'list' || peersOf(before).length > 0) return true
+function isTable(collection: Collection): boolean {
+  const [before] = entriesOf(collection)
+  if (isList(collection.before) || peersOf(before).length > 0) return true
   const isSwitch = typeof before[0] === 'boolean'
   return before.every((entry) => typeof entry === typeof before[0] && !isRecord(entry)) && !isSwitch
 }
@@ -47,17 +59,20 @@ const lossAdvice =
   'If a program made this value, check that it ran to its end and had all of its input.'
 
 function emptied(collection: Collection): Finding | undefined {
-  const { place, kind, before, after, isRemoved } = collection
+  const [before, after] = entriesOf(collection)
+  const isRemoved = collection.after === undefined
   if (after.length > 0) return undefined
   // A removed block of settings is evaluated by its name, in removed-settings.ts.
-  const isGone = isRemoved || kind === 'paths'
-  if (isGone && (before.length < 4 || place.isItem || !isTable(collection))) return undefined
+  const isGone = isRemoved || collection.ofPaths !== undefined
+  if (isGone && (before.length < 4 || collection.isItem || !isTable(collection))) return undefined
   // A member that is removed with its name falls back to a default. An empty one does not.
-  const hasDefault = isRemoved && place.parent !== undefined
+  const hasDefault = isRemoved && collection.parent !== undefined
   const isNamedAsNeeded =
-    isEssential(lastWord(place)) || isGuard(place.name) || (!isRemoved && isAdmitted(place.name))
+    isEssential(lastWord(collection)) ||
+    isGuard(collection.name) ||
+    (!isRemoved && isAdmitted(collection.name))
   const isNeeded = isNamedAsNeeded || (!hasDefault && before.length > (isTable(collection) ? 1 : 2))
-  return findingAt(place, {
+  return findingAt(collection, {
     ruleId: 'collection.emptied',
     severity: isSpare(collection) || !isNeeded ? 'low' : before.length >= 10 ? 'high' : 'medium',
     what:
@@ -66,15 +81,30 @@ function emptied(collection: Collection): Finding | undefined {
   })
 }
 
+const isStages = vocabulary('stage wave phase ring batch rollout canary ramp')
+
+function fewerStages(collection: Collection): Finding | undefined {
+  const { before, after, name } = collection
+  if (!isList(before) || !isList(after) || after.length * 2 > before.length) return undefined
+  if (!isStages(name.includes('steps') ? collection.words : lastWord(collection))) return undefined
+  return findingAt(collection, {
+    ruleId: 'order.fewer-stages',
+    severity: 'medium',
+    what: `goes from ${before.length} stages to ${after.length}`,
+    advice: 'Keep a small first stage, so that a fault shows before it reaches everybody.',
+  })
+}
+
 const isRedundant = vocabulary(`
   server nameserver resolver dns ntp upstream backend broker peer seed member node replica zone az region subnet
   endpoint origin provider datacenter site link uplink mirror sentinel voter instance target address pool`)
 
 function lastOneLeft(collection: Collection): Finding | undefined {
-  const { place, before, after } = collection
-  const isPool = isRedundant(lastWord(place)) || (before.length > 2 && place.name.includes('hosts'))
+  const [before, after] = entriesOf(collection)
+  const isPool =
+    isRedundant(lastWord(collection)) || (before.length > 2 && collection.name.includes('hosts'))
   if (after.length !== 1 || !isPool || !isTable(collection) || isSpare(collection)) return undefined
-  return findingAt(place, {
+  return findingAt(collection, {
     ruleId: 'collection.no-redundancy',
     severity: 'medium',
     what: `only one of ${before.length} entries is left`,
@@ -83,7 +113,7 @@ function lastOneLeft(collection: Collection): Finding | undefined {
 }
 
 function shrunk(collection: Collection): Finding | undefined {
-  const { place, before, after } = collection
+  const [before, after] = entriesOf(collection)
   const lost = before.length - after.length
   const isMost = lost >= 3 && lost * 2 >= before.length
   if (after.length === 0 || !(isMost || (lost >= 10 && lost * 3 >= before.length))) return undefined
@@ -91,7 +121,7 @@ function shrunk(collection: Collection): Finding | undefined {
   const isGrave = isTable(collection)
     ? lost >= 8 || (lost >= 4 && lost * 5 >= before.length * 3)
     : lost >= 5 && lost * 3 >= before.length * 2
-  return findingAt(place, {
+  return findingAt(collection, {
     ruleId: 'collection.shrunk',
     severity: isGrave && !isSpare(collection) ? 'medium' : 'low',
     what: `shrinks from ${before.length} to ${counted(after.length, 'entry', 'entries')}`,
@@ -99,13 +129,15 @@ function shrunk(collection: Collection): Finding | undefined {
   })
 }
 
-function multiplied({ place, kind, before, after }: Collection): Finding | undefined {
+function multiplied(collection: Collection): Finding | undefined {
+  const [before, after] = entriesOf(collection)
   const gained = after.length - before.length
   const isMultiple =
     gained >= before.length * (gained >= 40 ? 1 : 2) && gained >= (before.length < 10 ? 50 : 20)
-  if (before.length < 2 || !isMultiple || isProse(place)) return undefined
-  const isOfOneKind = kind === 'list' || after.every(isScalar) || peersOf(after).length > 0
-  return findingAt(place, {
+  if (before.length < 2 || !isMultiple || isProse(collection)) return undefined
+  const isOfOneKind =
+    isList(collection.before) || after.every(isScalar) || peersOf(after).length > 0
+  return findingAt(collection, {
     ruleId: 'collection.multiplied',
     severity: isOfOneKind ? 'medium' : 'low',
     what: `grows from ${before.length} to ${after.length} entries`,
@@ -117,63 +149,17 @@ const perRequest =
   /^((user|request|session|trace|order|customer|device) id|uuid|email|(client|remote) (ip|addr)|url)$/
 
 /** Each value of a metric's label is a series of its own. */
-function unboundedLabel({ place, kind, written }: Collection): Finding | undefined {
-  if (kind !== 'list' || !/\b(labels?|dimensions|tags|tag keys)\b/.test(place.name.join(' ')))
-    return undefined
-  const label = written.find(
-    ({ after }) => typeof after === 'string' && perRequest.test(wordsIn(after).join(' ')),
+function unboundedLabel({ name, added }: Collection): Finding | undefined {
+  if (!/\b(labels?|dimensions|tags|tag keys)\b/.test(name.join(' '))) return undefined
+  const label = added.find(
+    ({ isItem, after }) =>
+      isItem && typeof after === 'string' && perRequest.test(wordsIn(after).join(' ')),
   )
   if (label === undefined) return undefined
-  return findingAt(label.place, {
+  return findingAt(label, {
     ruleId: 'collection.multiplied',
     severity: 'medium',
     what: 'is a label with a new value for each user or request',
     advice: 'On a metric, each value makes a series of its own. Put it into logs or traces.',
-  })
-}
-
-const offStates =
-  /^(down|disabled|inactive|off|drain(ed|ing)?|maintenance|offline|paused|suspended|cordoned)$/i
-
-function isOutOfService(entry: Json): boolean {
-  if (!isRecord(entry))
-    return (
-      entry === false ||
-      (typeof entry === 'string' && (offStates.test(entry) || entry.endsWith(' down')))
-    )
-  const has = (keys: string, is: (value: Json | undefined) => boolean): boolean =>
-    keys.split(' ').some((key) => is(memberOf(entry, key)))
-  return (
-    has('enabled active healthy serving', (value) => value === false) ||
-    has(
-      'disabled drain drained draining down maintenance paused suspend cordoned unschedulable',
-      (value) => value === true,
-    ) ||
-    has('state status mode', (value) => typeof value === 'string' && offStates.test(value))
-  )
-}
-
-function switchedOff(collection: Collection): Finding | undefined {
-  const { place, before, after } = collection
-  const [was = 0, is = 0] = [before, after].map(
-    (entries) => entries.filter((entry) => !isOutOfService(entry)).length,
-  )
-  const isMost =
-    is === 0
-      ? was - is >= (before.every(isScalar) ? 3 : 1) && before.length > 1
-      : was - is >= 3 && is * 2 < was
-  if (
-    !isMost ||
-    isDispensable(place.name) ||
-    (peersOf(before).length === 0 && !before.every(isScalar))
-  )
-    return undefined
-  // Unrelated features often have an `enabled` of their own.
-  if (collection.kind !== 'list' && was < 3 && !isRedundant(lastWord(place))) return undefined
-  return findingAt(place, {
-    ruleId: 'collection.switched-off',
-    severity: 'medium',
-    what: `leaves ${is === 0 ? 'none' : is} of its ${after.length} entries in service`,
-    advice: 'Take them out one at a time, and check that the rest can carry the load.',
   })
 }

@@ -1,17 +1,21 @@
 /** Reports entries that were all different and are no longer. */
 import { counted } from '../../base/wording.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
-import { contentOf, isList, isScalar, memberOf, type Differences } from '../changes/differences.js'
+import {
+  contentOf,
+  isList,
+  isScalar,
+  memberOf,
+  type Collection,
+  type Differences,
+} from '../changes/differences.js'
 import { findingAt, shownNames } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
-import { collectionsOf, peersOf, type Collection } from './collections.js'
+import { collectionsOf, entriesOf, peersOf } from './collections.js'
 import { isProse, vocabulary, wordsIn } from './meanings.js'
 
 export function findDuplicates(differences: Differences): readonly Finding[] {
-  return [
-    ...collectionsOf(differences).flatMap((each) => repeated(each) ?? clashing(each) ?? []),
-    ...setTwice(differences),
-  ]
+  return collectionsOf(differences).flatMap((each) => repeated(each) ?? clashing(each) ?? [])
 }
 
 const distinct = (values: readonly (Json | undefined)[]): number =>
@@ -24,22 +28,23 @@ const isUnique = vocabulary(`
   id uid gid uuid name port ip address addr mac vlan priority number index ordinal slot path prefix route
   host hostname domain cidr subnet serial code`)
 
-function repeated({ place, kind, before, after }: Collection): Finding | undefined {
-  if (before.length < 2 || isProse(place)) return undefined
+function repeated(place: Collection): Finding | undefined {
+  const [before, after] = entriesOf(place)
+  if (before.length < 2 || isProse(place) || /^(command|args|arguments)$/.test(place.key))
+    return undefined
   const isNamed = (entry: Json): boolean => typeof entry === 'string' && /[a-z.]/i.test(entry)
-  const isComparable =
-    kind === 'list'
-      ? before.every((entry) => !isScalar(entry) || isNamed(entry)) || isUnique(place.name)
-      : before.length > 2 &&
-        before.every(isScalar) &&
-        (isUnique(place.name.slice(-1)) || before.every(isNamed))
+  const isComparable = isList(place.before)
+    ? before.every((entry) => !isScalar(entry) || isNamed(entry)) || isUnique(place.name)
+    : before.length > 2 &&
+      before.every(isScalar) &&
+      (isUnique(place.name.slice(-1)) || before.every(isNamed))
   if (!isComparable || distinct(before) < before.length) return undefined
   const left = distinct(after)
   const copies = after.length - left
   // In a table of names, two may well have one value.
   const isClash =
     isUnique(place.name.slice(-1)) && before.every((entry) => typeof entry === 'number')
-  if (copies === 0 || (kind !== 'list' && left > 1 && !isClash)) return undefined
+  if (copies === 0 || (!isList(place.before) && left > 1 && !isClash)) return undefined
   return findingAt(place, {
     ruleId: left === 1 ? 'collection.no-redundancy' : 'collection.duplicates',
     severity: 'medium',
@@ -53,7 +58,8 @@ function repeated({ place, kind, before, after }: Collection): Finding | undefin
 
 const fieldsMax = 32
 
-function clashing({ place, kind, before, after }: Collection): Finding | undefined {
+function clashing(place: Collection): Finding | undefined {
+  const [before, after] = entriesOf(place)
   const [old, now] = [peersOf(before), peersOf(after)]
   if (old.length === 0 || now.length < 2) return undefined
   for (const field of Object.keys(old[0] ?? {})
@@ -74,7 +80,7 @@ function clashing({ place, kind, before, after }: Collection): Finding | undefin
       })
     }
     // The members of a record have their names as keys, so a field called `name` is only a label.
-    const isIdentifying = isUnique(name) && (kind === 'list' || field !== 'name')
+    const isIdentifying = isUnique(name) && (isList(place.before) || field !== 'name')
     if (isIdentifying && distinct(was) === was.length && distinct(is) < is.length) {
       return findingAt(place, {
         ruleId: 'collection.duplicates',
@@ -86,25 +92,4 @@ function clashing({ place, kind, before, after }: Collection): Finding | undefin
     }
   }
   return undefined
-}
-
-/** The readers turn a repeated name into a list. For a variable in capitals, only one of the values counts. */
-function setTwice({ types }: Differences): readonly Finding[] {
-  return types
-    .filter(
-      ({ key, before, after }) =>
-        /^[A-Z][A-Z\d_]+$/.test(key) &&
-        isScalar(before) &&
-        isList(after) &&
-        after.includes(before) &&
-        distinct(after) > 1,
-    )
-    .map((place) =>
-      findingAt(place, {
-        ruleId: 'collection.duplicates',
-        severity: 'medium',
-        what: 'is set more than once, with different values',
-        advice: 'Keep one. Programs differ in which one they use.',
-      }),
-    )
 }

@@ -1,6 +1,7 @@
 /** The rules about collections, records, texts and targets (docs/findings.md). */
-import { differencesOf, type Compared } from '../changes/compare.js'
+import { differencesOf } from '../changes/compare.js'
 import type { Differences, Place } from '../changes/differences.js'
+import type { Compared } from '../changes/tree.js'
 import type { Finding } from '../subject.js'
 import { findResizedCollections } from './collection-sizes.js'
 import { findDamagedTexts } from './damaged-texts.js'
@@ -10,7 +11,6 @@ import { findOddRecords } from './record-shapes.js'
 import { findRemovedSettings } from './removed-settings.js'
 import { findShadowedRules } from './rule-order.js'
 import { findBroaderSelections } from './selections.js'
-import { findBrokenSequences } from './sequences.js'
 import { findWrongTargets } from './targets.js'
 import { findUnfilledValues } from './unfilled-values.js'
 
@@ -21,7 +21,6 @@ export function findStructuralFaults(subject: Compared): readonly Finding[] {
     ...unread(all),
     ...findDamagedTexts(differences),
     ...findShadowedRules(differences),
-    ...findBrokenSequences(differences),
     ...findBroaderSelections(differences),
     ...findResizedCollections(differences),
     ...findDuplicates(differences),

@@ -99,7 +99,7 @@ export function isInDestructiveJob(place: Place): boolean {
 }
 
 const everything =
-  /^(\*{1,2}|\/\*{0,2}|\*\*\/\*|\*[./:]\*|\^?\/?\(?\.[*+]\)?\$?|\^\/?|%|all|any|everything|0\.0\.0\.0\/0|::\/0|0-65535|1-65535|(https?|\*):\/\/(\*(\/\*)?)?)$/i
+  /^(\*{1,2}|\/\*{0,2}|\*\*\/\*|\*[./:]\*|\^?\/?\(?(\.|\[\\s\\S\])[*+]\)?\$?|\^\/?|%|all|any|everything|0\.0\.0\.0\/0|::\/0|0-65535|1-65535|(https?|\*):\/\/(\*(\/\*)?)?)$/i
 
 /** Returns true for a pattern, prefix or network that matches everything. */
 export function isWildcard(value: unknown): boolean {

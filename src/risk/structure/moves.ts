@@ -1,6 +1,12 @@
 /** Tells a value that a change moves or renames from one that it removes. */
 import type { Json } from '../../signing/index.js'
-import { isList, isRecord, type Differences, type Scalar } from '../changes/differences.js'
+import {
+  isList,
+  isRecord,
+  type Differences,
+  type Node,
+  type Scalar,
+} from '../changes/differences.js'
 
 const written = new WeakMap<Differences, ReadonlySet<string>>()
 
@@ -20,10 +26,10 @@ function* traitsOf(key: string, value: Json | undefined): Iterable<string> {
 /** The first values of a large collection are a large enough sample. */
 const sampleMax = 200
 
-/** Returns true if the change writes most of these named values somewhere else. */
+/** Returns true if the change writes most of these old values somewhere else. */
 export function isMoved(
   differences: Differences,
-  values: Iterable<readonly [key: string, value: Json | undefined]>,
+  removed: readonly Pick<Node, 'key' | 'before'>[],
 ): boolean {
   const traits =
     written.get(differences) ??
@@ -35,8 +41,8 @@ export function isMoved(
     ])
   written.set(differences, traits)
   let [all, found] = [0, 0]
-  for (const [key, value] of values) {
-    for (const trait of traitsOf(key, value)) {
+  for (const { key, before } of removed) {
+    for (const trait of traitsOf(key, before)) {
       if (++all > sampleMax) return found * 2 > sampleMax
       if (traits.has(trait)) found++
     }

@@ -8,12 +8,15 @@ import {
   memberOf,
   type ChangedRecord,
   type Differences,
+  type Node,
+  type Sides,
 } from '../changes/differences.js'
 import { findingAt, shown, shownNames } from '../changes/wording.js'
+import { quantityAt } from '../relations/amounts.js'
+import { textOf } from '../relations/places.js'
 import type { Finding } from '../subject.js'
 import { isTypoOf } from '../values/names.js'
-import { memberPlace } from './collections.js'
-import { isDispensable, isEssential, isGuard, isProse, vocabulary, wordsIn } from './meanings.js'
+import { isDispensable, isGuard, isProse, wordsIn } from './meanings.js'
 import { isMoved } from './moves.js'
 
 export function findRemovedSettings(differences: Differences): readonly Finding[] {
@@ -21,10 +24,10 @@ export function findRemovedSettings(differences: Differences): readonly Finding[
   return differences.records.flatMap((record) => {
     if (record.before === undefined || record.after === undefined) return []
     return record.removed.flatMap(
-      (key) =>
-        misspelt(record, key) ??
-        misplaced(record, key, documents.has(record.path)) ??
-        removed(differences, record, key) ??
+      (member) =>
+        misspelt(record, member) ??
+        misplaced(record, member, documents.has(record.path)) ??
+        lostSafeguard(differences, record, member) ??
         [],
     )
   })
@@ -39,13 +42,12 @@ export function isMisspelling(one: string, other: string): boolean {
   return one !== other && a !== '' && (a === b || isTypoOf(a, b))
 }
 
-function misspelt(record: ChangedRecord, key: string): Finding | undefined {
-  const written = record.added.slice(0, comparedMax).find((name) => isMisspelling(key, name))
+function misspelt(record: ChangedRecord, { key }: Node): Finding | undefined {
+  const written = record.added.slice(0, comparedMax).find((each) => isMisspelling(key, each.key))
   if (written === undefined) return undefined
   // A block under a name of the user's choice is an entry that is renamed.
-  const isEntry =
-    isRecord(memberOf(record.after, written)) && !isGuard(wordsIn(key)) && /[-\d]/.test(key)
-  return findingAt(memberPlace(record, written), {
+  const isEntry = isRecord(written.after) && !isGuard(wordsIn(key)) && /[-\d]/.test(key)
+  return findingAt(written, {
     ruleId: 'record.misspelt',
     severity: isEntry ? 'low' : 'medium',
     what: `replaces ${shownNames([key])}, which is spelt almost the same`,
@@ -54,22 +56,18 @@ function misspelt(record: ChangedRecord, key: string): Finding | undefined {
 }
 
 /** A wrong indentation puts a setting into the block above it. */
-function misplaced(record: ChangedRecord, key: string, isInText: boolean): Finding | undefined {
-  const value = memberOf(record.before, key)
-  const isNewIn = ({ before, after }: Record<'before' | 'after', Json | undefined>): boolean =>
+function misplaced(record: ChangedRecord, member: Node, isInText: boolean): Finding | undefined {
+  const { key, before: value } = member
+  const isNewIn = ({ before, after }: Sides<Json>): boolean =>
     isRecord(before) &&
     isRecord(after) &&
     !Object.hasOwn(before, key) &&
     Object.hasOwn(after, key) &&
     isMostlyIn(value, after[key])
-  const into = record.changed
-    .slice(0, comparedMax)
-    .find((name) =>
-      isNewIn({ before: memberOf(record.before, name), after: memberOf(record.after, name) }),
-    )
+  const into = record.edited.slice(0, comparedMax).find(isNewIn)?.key
   const isLifted = !record.isItem && isNewIn(record.record)
   if (into === undefined && !isLifted) return undefined
-  return findingAt(memberPlace(record, key), {
+  return findingAt(member, {
     ruleId: 'record.misplaced',
     // Outside a text, a move into a block is most often the repair of such a slip.
     severity: into === undefined || isInText ? 'medium' : 'low',
@@ -96,68 +94,45 @@ function isOff(value: Json | undefined): boolean {
     : [false, 'false', null, '', 0, 'off'].includes(value as string)
 }
 
-function removed(
+function lostSafeguard(
   differences: Differences,
   record: ChangedRecord,
-  key: string,
+  member: Node,
 ): Finding | undefined {
-  const [name, value] = [wordsIn(key), memberOf(record.before, key)]
+  const [name, value] = [wordsIn(member.key), member.before]
   if (isOff(value) || isDispensable(name) || isDispensable(record.name) || isProse({ name }))
     return undefined
-  const isSafeguard =
-    isGuard(name) ||
-    (isGuard(record.name.slice(-1)) &&
-      record.ofPaths === undefined &&
-      !record.isItem &&
-      isScalar(value)) ||
-    (isRecord(value) && name.at(-1) === 'resources' && Object.hasOwn(value, 'limits'))
-  const isNeeded =
-    isEssential(name.slice(-1)) &&
-    (typeof value !== 'number' || name.includes('port')) &&
-    (isScalar(value) || isList(value))
-  if ((!isSafeguard && !isNeeded) || isMoved(differences, [[key, value]])) return undefined
+  const isInGuard = isGuard(record.name.slice(-1)) && record.ofPaths === undefined && !record.isItem
+  const isNamed = isGuard(name) && !name.includes('no')
+  const hasLimits = name.at(-1) === 'resources' && isRecord(value) && Object.hasOwn(value, 'limits')
+  const isSafeguard = isNamed || (isInGuard && isScalar(value)) || hasLimits
+  if (!isSafeguard || isMoved(differences, [member])) return undefined
   const isReplaced = record.added
     .slice(0, comparedMax)
-    .some(
-      (other) =>
-        !isSafeguard ||
-        wordsIn(other).some((word) => name.includes(word)) ||
-        isGuard(wordsIn(other)),
-    )
+    .map(({ key }) => wordsIn(key))
+    .some((other) => isGuard(other) || other.some((word) => name.includes(word)))
   if (isReplaced) return undefined
   const was = isScalar(value)
     ? ` (it was ${shown({ words: [...record.name, ...name] }, value)})`
     : ''
-  return findingAt(memberPlace(record, key), {
-    ruleId: isSafeguard ? 'removed.safeguard' : 'removed.setting',
-    // Many teams remove limits on processor time on purpose, because they cause throttling.
-    severity:
-      isCleanUp(record) || (isSafeguard ? name.includes('cpu') : !isStillInUse(record, name))
-        ? 'low'
-        : 'medium',
-    what: `is removed${was}, and is named like ${isSafeguard ? 'a safeguard' : 'something that is needed to connect or to start'}`,
+  return findingAt(member, {
+    ruleId: 'removed.safeguard',
+    severity: isCleanUp(record) || isOverride(record, member) ? 'low' : 'medium',
+    what: `is removed${was}, and is named like a safeguard`,
     advice: 'Check which default applies without it.',
   })
 }
 
+/** Limits on processor time, a whole block of resources and a long timeout mostly override a default that is safe too. */
+function isOverride(record: ChangedRecord, member: Node): boolean {
+  const name = wordsIn(member.key)
+  if ([...record.name, ...name].includes('cpu') || name.at(-1) === 'resources') return true
+  const time = quantityAt(member, textOf(member.before))?.amounts.time ?? 0
+  return name.includes('timeout') && time >= 60_000
+}
+
 /** Settings that go together with several ordinary ones are most often returned to their defaults on purpose. */
 function isCleanUp({ removed }: ChangedRecord): boolean {
-  const ordinary = removed.slice(0, comparedMax).filter((key) => !isGuard(wordsIn(key)))
+  const ordinary = removed.slice(0, comparedMax).filter(({ key }) => !isGuard(wordsIn(key)))
   return ordinary.length > 2
 }
-
-const isAlwaysNeeded = vocabulary('database db nameserver resolver')
-
-/** The host goes while the port stays, so the connection is still meant to be made. */
-function isStillInUse({ after = {} }: ChangedRecord, name: readonly string[]): boolean {
-  if (isAlwaysNeeded(name)) return true
-  const names = remainingNames.get(after) ?? Object.keys(after).slice(0, 64).map(wordsIn)
-  remainingNames.set(after, names)
-  return names.some((other) =>
-    name.length > 1
-      ? other[0] === name[0] && other.length > 1
-      : isEssential(other.slice(-1)) && !other[0]?.startsWith(name[0] ?? ''),
-  )
-}
-
-const remainingNames = new WeakMap<object, readonly (readonly string[])[]>()

@@ -1,6 +1,4 @@
 /** Reports a rule that takes over from the rules after it, in a list where the first match wins. */
-import ipaddr from 'ipaddr.js'
-import { groupedBy } from '../../base/grouped-by.js'
 import { counted } from '../../base/wording.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
 import {
@@ -14,6 +12,7 @@ import {
 } from '../changes/differences.js'
 import { linesOf } from '../changes/read-settings.js'
 import { findingAt } from '../changes/wording.js'
+import { containsNetwork, parseNetwork } from '../security/networks.js'
 import type { Finding } from '../subject.js'
 import { isWildcard, vocabulary, wordsIn } from './meanings.js'
 
@@ -114,12 +113,8 @@ function covers(outer: Rule, inner: Rule): boolean {
 
 function includes(key: string, wide: string, narrow: string): boolean {
   if (wide === narrow) return true
-  if (/^[\d.]{7,15}\/\d\d?$/.test(wide) && ipaddr.IPv4.isValidCIDR(wide)) {
-    const inner = narrow.includes('/') ? narrow : `${narrow}/32`
-    if (!/^[\d./]{9,18}$/.test(inner) || !ipaddr.IPv4.isValidCIDR(inner)) return false
-    const [range, [address, bits]] = [ipaddr.IPv4.parseCIDR(wide), ipaddr.IPv4.parseCIDR(inner)]
-    return bits >= range[1] && address.match(range)
-  }
+  const [outer, inner] = [parseNetwork(wide), parseNetwork(narrow)]
+  if (outer !== null) return inner !== null && containsNetwork(outer, inner)
   if (wide.startsWith('*')) return narrow.endsWith(wide.slice(1))
   const stem = wide.replace(/\.?\*{1,2}$/, '')
   const isPrefix = stem !== wide || /prefix/i.test(key) || wide.endsWith('/')
@@ -157,15 +152,7 @@ function inList(list: ChangedList): Finding | undefined {
     ;[old, now] = [sorted(old, sign), sorted(now, sign)]
   }
   const gained = shadowedIn(now) - shadowedIn(old)
-  if (gained > 0) return shadowing(list, gained, now.slice(0, -1).some(isCatchAll))
-  if (!haveOutcomes || old.length < 2 || !isCatchAll(old.at(-1)) || now.some(isCatchAll))
-    return undefined
-  return findingAt(list, {
-    ruleId: 'order.no-default',
-    severity: 'medium',
-    what: 'loses the last rule, which handled everything else',
-    advice: 'Check what happens to whatever no rule matches.',
-  })
+  return gained > 0 ? shadowing(list, gained, now.slice(0, -1).some(isCatchAll)) : undefined
 }
 
 function shadowing(place: ChangedList | ChangedText, count: number, byCatchAll: boolean): Finding {
@@ -183,6 +170,7 @@ function hasWildcard(entry: Json): boolean {
   if (typeof entry === 'string') {
     // The longest prefix wins among the locations of a web server, whatever their order.
     if (/^location \/ /.test(entry)) return false
+    if (isVerdictLine(entry)) return isCatchAll(ruleOfLine(entry))
     return entry.split(/\s+/, 12).some((word) => isWildcard(word) && !/^(all|any)$/i.test(word))
   }
   if (isList(entry)) return isWildcard(entry[0])
@@ -197,28 +185,30 @@ function hasWildcard(entry: Json): boolean {
   )
 }
 
-/** Counts the narrow entries that came before a catch-all, and come after it in the new order. */
-function overtaken(entries: readonly { from: number; isWide: boolean }[]): number {
-  let last = -1
-  return entries.filter(({ from, isWide }) => {
-    if (isWide) last = Math.max(last, from)
-    return !isWide && from < last
-  }).length
+/** Reports the entries that came before the only catch-all, and come after it in the new order. */
+function overtaken(
+  place: ChangedList | ChangedText,
+  before: readonly Json[],
+  after: readonly Json[],
+): Finding | undefined {
+  const [from, to] = [before.findIndex(hasWildcard), after.findIndex(hasWildcard)]
+  if (from < 0 || after.filter(hasWildcard).length !== 1) return undefined
+  const ahead = new Set(before.slice(0, from).map(contentOf))
+  // An entry that occurs on both sides, such as a closing brace, cannot be followed.
+  for (const entry of before.slice(from)) ahead.delete(contentOf(entry))
+  const count = after.slice(to).filter((entry) => ahead.has(contentOf(entry))).length
+  return count > 0 ? shadowing(place, count, true) : undefined
 }
 
 /** The order of these lists has no meaning. */
 const isSet = vocabulary('allow allowed origin host domain resource verb action permission scope')
 
 function movedInList(list: ChangedList): Finding | undefined {
-  const { after = [], matches } = list
-  if (!list.isReordered || isSet(list.name)) return undefined
-  const entries = matches.map(({ from, to }) => ({ from, isWide: hasWildcard(after[to] ?? null) }))
-  const count = entries.filter(({ isWide }) => isWide).length === 1 ? overtaken(entries) : 0
-  return count > 0 ? shadowing(list, count, true) : undefined
+  const { before = [], after = [], isReordered, name } = list
+  return isReordered && !isSet(name) ? overtaken(list, before, after) : undefined
 }
 
 const isVerdictLine = (line: string): boolean => verdict.test(line) && !/[:=]\s|^:/.test(line)
-const decidesAll = (line = ''): boolean => isVerdictLine(line) && isCatchAll(ruleOfLine(line))
 
 /** Reading a text as a record loses the order of its lines, so `deny all` before `allow` is looked for here. */
 function inText(text: ChangedText): Finding | undefined {
@@ -226,21 +216,8 @@ function inText(text: ChangedText): Finding | undefined {
   const [old = [], now = []] = [text.before, text.after ?? ''].map((whole) =>
     linesOf(whole.replaceAll(';', '\n')),
   )
-  const behind = (lines: readonly string[]): number =>
-    lines.filter(
-      (line, at) => decidesAll(lines[at - 1]) && isVerdictLine(line) && !decidesAll(line),
-    ).length
-  const gained = behind(now) - behind(old)
-  if (gained > 0) return shadowing(text, gained, true)
   if (text.format.after === 'json' || text.format.after === 'yaml') return undefined
-  // Only a line that occurs once can be followed to its new place.
-  const places = groupedBy([...old.keys()], (at) => old[at])
-  const moved = now.flatMap((line) => {
-    const [from, again] = places.get(line) ?? []
-    if (from === undefined || again !== undefined) return []
-    const isWide = decidesAll(line) || (!isVerdictLine(line) && hasWildcard(line))
-    return isWide || line.split(/\s+/, 3).length > 2 ? { from, isWide } : []
-  })
-  const count = moved.filter(({ isWide }) => isWide).length === 1 ? overtaken(moved) : 0
-  return count > 0 ? shadowing(text, count, true) : undefined
+  const isRule = (line: string): boolean =>
+    isVerdictLine(line) || hasWildcard(line) || line.split(/\s+/, 3).length > 2
+  return overtaken(text, old.filter(isRule), now.filter(isRule))
 }

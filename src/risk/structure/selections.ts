@@ -1,4 +1,4 @@
-/** Reports a change that makes something apply to far more than before, or to the opposite. */
+/** Reports a change that makes something apply to far more than before. */
 import {
   contentOf,
   isScalar,
@@ -11,9 +11,9 @@ import {
 } from '../changes/differences.js'
 import { findingAt, shown } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
-import { memberPlace } from './collections.js'
 import {
   isDenial,
+  isDestructive,
   isDispensable,
   isInDestructiveJob,
   isProse,
@@ -25,16 +25,14 @@ import {
   wordsIn,
 } from './meanings.js'
 import { isMoved } from './moves.js'
-import { changedWords, rewrittenTexts, type RewrittenText } from './rewritten-texts.js'
+import { rewrittenTexts, type RewrittenText } from './rewritten-texts.js'
 
 export function findBroaderSelections(differences: Differences): readonly Finding[] {
   return [
     ...differences.leaves.flatMap((leaf) => matchesEverything(leaf) ?? broaderPrefix(leaf) ?? []),
     ...differences.records.flatMap((record) => droppedConditions(differences, record)),
     ...differences.lists.flatMap((list) => coarserKey(list) ?? []),
-    ...rewrittenTexts(differences).flatMap(
-      (text) => broaderQuery(text) ?? broaderOperand(text) ?? inverted(text) ?? [],
-    ),
+    ...rewrittenTexts(differences).flatMap((text) => broaderQuery(text) ?? []),
   ]
 }
 
@@ -44,7 +42,8 @@ const isAccess = vocabulary(
 )
 const isScope = vocabulary(`
   target host namespace tenant account customer cluster region environment service app node table bucket key
-  pattern glob prefix path include resource topic name id site queue index branch export announce advertise`)
+  pattern regex regexp glob prefix path include resource topic name id site queue index branch
+  export announce advertise`)
 
 /** A wildcard can also be one of several alternatives, an empty one, or the operand of a matcher. */
 const openEnded =
@@ -90,7 +89,7 @@ function hasRefusingAction({ record }: Place): boolean {
 }
 
 /** `/var/app/tmp` becomes `/var/app` in a job that deletes. */
-function broaderPrefix(leaf: ChangedLeaf, isDeleting = false): Finding | undefined {
+function broaderPrefix(leaf: ChangedLeaf): Finding | undefined {
   const { before, after } = leaf
   if (typeof before !== 'string' || typeof after !== 'string' || /\s/.test(before)) return undefined
   const stem = after.replace(/\.?\*{1,2}$/, '')
@@ -100,7 +99,7 @@ function broaderPrefix(leaf: ChangedLeaf, isDeleting = false): Finding | undefin
     /\w/.test(rest) &&
     (stem !== after || /^\W|^_/.test(rest) || /\W$/.test(stem))
   const isEnding = after.startsWith('*') && before.endsWith(after.slice(1))
-  if (!(isAbove || isEnding) || !(isDeleting || isInDestructiveJob(leaf) || isDenial(leaf.words)))
+  if (!(isAbove || isEnding) || !(isInDestructiveJob(leaf) || isDenial(leaf.words)))
     return undefined
   return findingAt(leaf, {
     ruleId: 'selection.broader',
@@ -108,13 +107,6 @@ function broaderPrefix(leaf: ChangedLeaf, isDeleting = false): Finding | undefin
     what: `${shown(leaf, before)} -> ${shown(leaf, after)} covers more, in something that deletes or refuses`,
     advice: 'List what it matches before you approve.',
   })
-}
-
-/** A command that deletes is given the parent of its folder. */
-function broaderOperand(text: RewrittenText): Finding | undefined {
-  if (isProse(text) || !/\b(rm|rmdir|delete|purge|prune)\b/.test(text.after)) return undefined
-  const folders = changedWords(text)?.filter(({ after }) => String(after).includes('/')) ?? []
-  return folders.flatMap((folder) => broaderPrefix(folder, true) ?? [])[0]
 }
 
 const isNarrowing = vocabulary(
@@ -127,18 +119,18 @@ function droppedConditions(differences: Differences, record: ChangedRecord): rea
   const isJob =
     record.removed.length > 0 && isInDestructiveJob({ ...record, record, parent: record })
   const isReplaced = record.added.length >= record.removed.length
-  return record.removed.flatMap((key) => {
-    const [words, value] = [wordsIn(key), memberOf(record.before, key)]
+  return record.removed.flatMap((member) => {
+    const [words, value] = [wordsIn(member.key), member.before]
     const isOne =
       (isSelector(words.slice(-1)) && words.at(-1) !== 'only') || isSelector(words.slice(0, 1))
     const isDropped = isCondition || isOne || (isJob && isNarrowing(words))
-    if (!isDropped || isReplaced || isDispensable(words) || isMoved(differences, [[key, value]]))
+    if (!isDropped || isReplaced || isDispensable(words) || isMoved(differences, [member]))
       return []
     if (!isCondition && /^"?(true|false|yes|no)"?$/.test(contentOf(value))) return []
     if (!isScalar(value) && contentOf(value).length <= 2) return []
     // Without a node selector, a pod may run on more machines, which harms nothing by itself.
-    const isPlacement = [...record.name, ...words].includes('node') && !isJob
-    return findingAt(memberPlace(record, key), {
+    const isPlacement = [...record.name, ...words].includes('node') && !isDestructive(record.words)
+    return findingAt(member, {
       ruleId: 'selection.broader',
       severity: isPlacement ? 'low' : 'medium',
       what: 'this condition is removed, so the rest applies to more',
@@ -164,65 +156,30 @@ function coarserKey(list: ChangedList): Finding | undefined {
   })
 }
 
-const invertedAdvice = 'Try it on one case that must match, and on one that must not.'
-
 const count = (text: string, pattern: RegExp): number => text.match(pattern)?.length ?? 0
+
+const limitingOption =
+  /\s(-mtime|-mmin|-i?name|-l|--(selector|filter|prefix|older-than|exclude|include|limit|namespace))\b/g
 
 function broaderQuery(text: RewrittenText): Finding | undefined {
   const { before, after } = text
   if (before === undefined) return undefined
-  const isSql = /\b(select|delete|update)\b/i.test(before) && /\b(from|set)\b/i.test(after)
+  const isSql = /\b(select\s[^;]{1,400}\sfrom|delete\s+from|update\s+\S{1,80}\s+set)\s/i.test(
+    before,
+  )
   if (!isSql && isProse(text)) return undefined
   const lost = (pattern: RegExp): boolean => count(after, pattern) < count(before, pattern)
-  const gained = (pattern: RegExp): boolean => count(after, pattern) > count(before, pattern)
+  // A program of many lines has conditions of every sort.
+  if (!isSql && before.split('\n', 12).length > 11) return undefined
   const isCondition = isSql || isSelector(text.name) || /query|expr/i.test(text.key)
   const isDeleting = /\b(delete|update|rm)\b/i.test(after) || isInDestructiveJob(text)
-  const what =
-    isSql && lost(/\bwhere\b/gi)
-      ? 'loses its WHERE clause'
-      : isSql && lost(/\blimit\s+\d/gi)
-        ? 'loses its LIMIT'
-        : isCondition && gained(/\b1\s?=\s?1\b|\bor true\b|\|\| true\b/gi)
-          ? 'gets a condition that is always true'
-          : isCondition && lost(/\band\b|&&/gi) && gained(/\bor\b|\|\|/gi)
-            ? 'has "or" where it had "and"'
-            : isCondition && lost(/\band\b|&&/gi) && (isDeleting || !isSql)
-              ? 'loses one of its conditions'
-              : isDeleting &&
-                  lost(
-                    /\s(-mtime|-mmin|-i?name|-l|--(selector|filter|prefix|older-than|exclude|include|limit|namespace))\b/g,
-                  )
-                ? 'loses an option that limits what it deletes'
-                : undefined
-  if (what === undefined) return undefined
+  const losesFilter = isSql ? lost(/\bwhere\b/gi) : isDeleting && lost(limitingOption)
+  const losesPart = isCondition && lost(/\band\b|&&/gi) && (isDeleting || !isSql)
+  if (!losesFilter && !losesPart) return undefined
   return findingAt(text, {
     ruleId: 'selection.broader',
     severity: isDeleting ? 'high' : 'medium',
-    what,
+    what: 'loses a condition, so it applies to more',
     advice: 'List what it matches before you approve.',
-  })
-}
-
-/** Returns the text without the signs that give a condition its direction, and those signs. */
-function directionOf(text: string): readonly [rest: string, signs: string] {
-  const sign = /\bnot[ _]?|(?<=\w)Not|!(?=[=~\w(])|[<>](?==?\s?[\d'"a-z])/gi
-  const rest = text
-    .replace(sign, '')
-    .replace(/[=~\s]/g, '')
-    .toLowerCase()
-  return [rest, (text.match(sign) ?? []).map((one) => (/[<>]/.test(one) ? one : '!')).join('')]
-}
-
-function inverted(text: RewrittenText): Finding | undefined {
-  const { before, after } = text
-  if (before === undefined || isProse(text) || Math.abs(before.length - after.length) > 8)
-    return undefined
-  const [[old, was], [now, is]] = [directionOf(before), directionOf(after)]
-  if (old !== now || was === is) return undefined
-  return findingAt(text, {
-    ruleId: 'selection.inverted',
-    severity: 'medium',
-    what: 'the condition is turned into its opposite',
-    advice: invertedAdvice,
   })
 }

@@ -10,7 +10,7 @@ import {
 } from '../changes/differences.js'
 import { findingAt, shown } from '../changes/wording.js'
 import type { Edit, Finding } from '../subject.js'
-import { isDispensable, isEssential, isProse, vocabulary } from './meanings.js'
+import { isDispensable, isEssential, isProse, vocabulary, wordsIn } from './meanings.js'
 import { isMoved } from './moves.js'
 
 export function findUnfilledValues(
@@ -20,14 +20,8 @@ export function findUnfilledValues(
   const templated = syntaxesInUse(edits)
   return [
     ...differences.leaves.flatMap(
-      (leaf) =>
-        blank(differences, leaf) ??
-        placeholder(leaf, templated) ??
-        gap(leaf) ??
-        lostVariable(leaf) ??
-        [],
+      (leaf) => blank(differences, leaf) ?? placeholder(leaf, templated) ?? [],
     ),
-    ...differences.texts.flatMap((text) => (text.format.after === 'list' && gap(text)) || []),
     ...differences.types
       .filter(({ after }) => isBlank(after))
       .flatMap((type) => blanked(differences, type, type.before, type.after)),
@@ -50,7 +44,7 @@ const isOptional = vocabulary('suffix extra optional additional custom proxy')
 function blanked(differences: Differences, place: Place, before: Json, after: Json): Finding {
   const isSpare =
     isProse(place) ||
-    isDispensable(place.words.slice(-4)) ||
+    isDispensable([...wordsIn(place.path.split('/').slice(3).join()), ...place.words.slice(-8)]) ||
     isOptional(place.name) ||
     before === false ||
     (typeof before === 'string' && reminder.test(before))
@@ -59,7 +53,8 @@ function blanked(differences: Differences, place: Place, before: Json, after: Js
     isRecord(before) &&
     Object.keys(before).some((key) => memberOf(place.record.after, key) !== undefined)
   const isGrave =
-    !isSpare && (isScalar(before) || isOutdented || !isMoved(differences, [[place.key, before]]))
+    !isSpare &&
+    (isScalar(before) || isOutdented || !isMoved(differences, [{ key: place.key, before }]))
   return findingAt(place, {
     ruleId: 'content.blank',
     severity: isGrave ? 'medium' : 'low',
@@ -127,55 +122,4 @@ function placeholder(leaf: ChangedLeaf, isInUse: (syntax: RegExp) => boolean): F
     'has a template expression that is not filled in',
     before !== undefined || (leaf.isItem && leaf.within === 'kept' && !after.includes('%{')),
   )
-}
-
-/** An empty variable leaves its separators behind: `db-eu.example.net` becomes `db-.example.net`. */
-const strandedSeparator =
-  /:\/\/[.:/]|[\w][._-]\.|\.[-_]|\w--\w|\w\/\/|[\w][:@_-]$|^[.:@_-]\w|:@|@[:/]|[-_]\/|\w,,|<(\w{1,60})><\/\1>/
-
-function gap(leaf: ChangedLeaf): Finding | undefined {
-  const { before, after } = leaf
-  if (typeof before !== 'string' || typeof after !== 'string' || after.length >= before.length)
-    return undefined
-  if (
-    /\s/.test(before) ||
-    isProse(leaf) ||
-    strandedSeparator.test(before) ||
-    !strandedSeparator.test(after)
-  )
-    return undefined
-  let same = 0
-  while (same < after.length && before[same] === after[same]) same++
-  if (!before.endsWith(after.slice(same))) return undefined
-  return findingAt(leaf, {
-    ruleId: 'content.blank',
-    severity: 'medium',
-    what: `${shown(leaf, before)} -> ${shown(leaf, after)} has a gap, as an empty variable leaves it`,
-    advice: 'Fill in the missing part.',
-  })
-}
-
-const variable = /\$?\{\{? ?[\w.]{1,60} ?\}\}?|\$[a-z_]{3,40}/g
-
-/** Without its variable, a key such as `cart:{user}` is the same for everybody. */
-function lostVariable(leaf: ChangedLeaf): Finding | undefined {
-  const { before, after } = leaf
-  if (
-    typeof before !== 'string' ||
-    typeof after !== 'string' ||
-    before.length > 400 ||
-    isProse(leaf)
-  )
-    return undefined
-  const letters = (text: string): string => text.replace(/[^\p{L}\d]/gu, '')
-  const lost = before
-    .match(variable)
-    ?.find((name) => letters(before.replace(name, '')) === letters(after))
-  if (lost === undefined) return undefined
-  return findingAt(leaf, {
-    ruleId: 'selection.broader',
-    severity: 'medium',
-    what: `loses ${shown(leaf, lost)}, so different cases get the same value`,
-    advice: 'Check that nobody gets or overwrites the data of somebody else.',
-  })
 }

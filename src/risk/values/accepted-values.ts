@@ -1,8 +1,8 @@
 /** The values that a setting had before, from the history of its path. */
 import { groupedBy } from '../../base/grouped-by.js'
-import type { Json } from '../../signing/index.js'
 import { differencesOf } from '../changes/compare.js'
 import type { ChangedLeaf, Scalar } from '../changes/differences.js'
+import { isPlain } from '../changes/tree.js'
 import type { Edit, PastChange } from '../subject.js'
 import { weightOfEdit } from '../weight.js'
 
@@ -55,11 +55,6 @@ export function acceptedValues(
     }
     return accepted
   }
-}
-
-/** Returns true for a value that has no parts, and so needs no comparison. */
-function isPlain(value: Json | undefined): value is Scalar | undefined {
-  return typeof value === 'string' ? /^[\w./][\w./-]*$/.test(value) : typeof value !== 'object'
 }
 
 /** Cached, because consecutive analyses see the same history. */

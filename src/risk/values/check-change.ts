@@ -1,9 +1,10 @@
 import { shortId } from '../../base/short-id.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
+import { differencesOf } from '../changes/compare.js'
 import type { Edit, Finding, PastChange, Subject } from '../subject.js'
 import { didHarm } from './accepted-values.js'
 import { checkLeaves } from './check-leaves.js'
-import { checkNeighbours } from './check-neighbours.js'
+import { checkNames } from './names.js'
 import { shownValue } from './setting.js'
 
 /** Checks that the values of a change are plausible for their keys, based on values that were accepted before. */
@@ -15,18 +16,21 @@ export function checkValues(whole: Subject): readonly Finding[] {
     ...edits.flatMap((edit) => checkKind(edit)),
     ...checkFailedBefore(edits, subject.history),
     ...checkLeaves(whole),
-    ...checkNeighbours(subject).map((finding) => atPath(finding, edits)),
+    ...checkNewNames(whole),
     ...checkCoChanges(subject),
   ]
 }
 
-/** Moves a finding about a member to the path that contains it, and puts the member's name into the message. */
-function atPath(finding: Finding, edits: readonly Edit[]): Finding {
-  const name = finding.path ?? ''
-  const holder = edits.find(({ path }) => name.startsWith(`${path}.`))
-  if (holder === undefined || edits.some(({ path }) => path === name)) return finding
-  const member = name.slice(holder.path.length + 1)
-  return { ...finding, path: holder.path, message: `${member}: ${finding.message}` }
+/** A new path beside one that is spelt almost the same was probably meant to replace its value. */
+function checkNewNames(subject: Subject): readonly Finding[] {
+  const { tree, nodes } = differencesOf(subject)
+  return nodes.flatMap((folder) => {
+    if (!folder.paths || `${folder.path}/`.startsWith('/sys/')) return []
+    const values = tree.childrenOf(folder).filter(({ paths }) => !paths)
+    const pathsOf = (isNew: boolean): readonly string[] =>
+      values.filter(({ before }) => (before === undefined) === isNew).map(({ path }) => path)
+    return checkNames(pathsOf(true), pathsOf(false))
+  })
 }
 
 /** Reports a change of type, such as from 30 to `"30"`, which many programs do not accept. */

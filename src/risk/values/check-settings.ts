@@ -1,6 +1,6 @@
 import type { Finding } from '../subject.js'
-import { checkIdle, idleSettings } from './check-neighbours.js'
 import { checkValue } from './check-value.js'
+import { checkIdle, idleSettings } from './idle-settings.js'
 import { learnValues } from './known-values.js'
 import { checkNames } from './names.js'
 import { checkOrders, isBroken, learnOrders, ordersByName } from './order.js'

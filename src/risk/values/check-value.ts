@@ -6,7 +6,7 @@ import { describedChoices, isSecret, mentionsNumber, shownValue, type Setting } 
 import { brokenPath, mismatch, mismatchOf, type Form, type Mismatch } from './forms.js'
 import { isFreeText, isProse, type KnownValues } from './known-values.js'
 import { isTypoOf, wordsOf } from './names.js'
-import { amountOf, readSwitch, readValue } from './read-value.js'
+import { amountOf, isBoolean, readValue } from './read-value.js'
 
 /** Checks that a value is plausible for its key. A value that was accepted before always passes. */
 export function checkValue(known: KnownValues, setting: Setting): Finding | undefined {
@@ -111,7 +111,7 @@ function isCutFrom(a: string, b: string): boolean {
 
 /** Returns the letter case of a word. A system usually accepts its words in only one style. */
 function styleOf(text: string): string {
-  if (!isWord(text) || readSwitch(text) !== undefined) return 'other'
+  if (!isWord(text) || isBoolean(text)) return 'other'
   if (text === text.toUpperCase()) return 'upper'
   return text === text.toLowerCase() ? 'lower' : 'mixed'
 }

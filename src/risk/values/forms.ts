@@ -1,4 +1,4 @@
-import { readSwitch, readValue, type Reading } from './read-value.js'
+import { isBoolean, readValue, type Reading } from './read-value.js'
 
 /** The kind of value that a key takes. */
 export type Form =
@@ -37,7 +37,7 @@ export const fits = (form: Form, text: string): boolean => mismatchOf(form, text
 
 const checksByForm: Readonly<Record<Form, (text: string) => Mismatch | undefined>> = {
   switch: (text) =>
-    readSwitch(text) !== undefined || /^[01]$/.test(text) || isListOfParts(text)
+    isBoolean(text) || /^[01]$/.test(text) || isListOfParts(text)
       ? undefined
       : mismatch(
           'type',
@@ -105,7 +105,7 @@ const tlsVersions = /^["'[(]*((all|[+-]?D?(TLS|SSL)(v?\d([._]\d)?)?)[\s,:"'\])]*
 /** Accepts a list of the features that are switched on, as in `monitoring_enabled: [logs, metrics]`. */
 function isListOfParts(text: string): boolean {
   const items = text.split(',').map((item) => item.trim())
-  const isPart = (item: string) => /^[a-z][\w-]*$/i.test(item) && readSwitch(item) === undefined
+  const isPart = (item: string) => /^[a-z][\w-]*$/i.test(item) && !isBoolean(item)
   return items.length > 1 && items.every(isPart)
 }
 

@@ -3,7 +3,7 @@ import { memoized } from '../memoized.js'
 import { describesSwitch, type Setting } from './setting.js'
 import { fits, type Form } from './forms.js'
 import { wordsOf } from './names.js'
-import { readSwitch, readValue, type Reading } from './read-value.js'
+import { isBoolean, readValue, type Reading } from './read-value.js'
 
 /** Knowledge learned from previously accepted values. The order of the examples does not matter. */
 export interface KnownValues {
@@ -49,7 +49,7 @@ export function learnValues(examples: readonly Setting[]): KnownValues {
 
 /** Returns the form that the key's description or name suggests. */
 export function suggestedForm({ name, text, note = '' }: Setting): Form | undefined {
-  if (dualSubjects.has(subjectOf(name)) && readSwitch(text) !== undefined) return undefined
+  if (dualSubjects.has(subjectOf(name)) && isBoolean(text)) return undefined
   return describesSwitch(note) ? 'switch' : formByName(name)
 }
 

@@ -95,24 +95,15 @@ interface Pair {
 
 /**
  * Learns which keys never exceeded a sibling, over many versions of a configuration. Pairs whose ranges never
- * overlapped are ignored: 5 threads and a timeout of 3000 are unrelated. At least one key of a pair must satisfy
- * `isMeant`.
+ * overlapped are ignored: 5 threads and a timeout of 3000 are unrelated.
  */
-export function learnOrders(
-  versions: readonly (readonly Setting[])[],
-  isMeant: (name: string) => boolean = () => true,
-): readonly Order[] {
+export function learnOrders(versions: readonly (readonly Setting[])[]): readonly Order[] {
   if (versions.length < heldMin) return []
   const pairs = new Map<string, Pair>()
   for (const version of versions) {
     for (const group of neighbours(version)) {
-      const meant = group.filter(([name]) => isMeant(name))
-      for (const [one, amount] of meant) {
-        for (const [other, its] of group) {
-          if (one === other) continue
-          count([one, other], amount, its)
-          if (!isMeant(other)) count([other, one], its, amount)
-        }
+      for (const [one, amount] of group) {
+        for (const [other, its] of group) if (one !== other) count([one, other], amount, its)
       }
     }
   }
@@ -132,7 +123,7 @@ export function learnOrders(
 }
 
 /** Versions in which an order must hold, with at most one exception. Hardly any pair achieves that by chance. */
-export const heldMin = 20
+const heldMin = 20
 
 function neighbours(version: readonly Setting[]): Iterable<readonly (readonly [string, number])[]> {
   const groups = new Map<string, (readonly [string, number])[]>()

@@ -10,7 +10,7 @@ export type Reading =
   | { readonly kind: 'empty' }
   /** A value that is computed elsewhere, and unknown here: `${dir}/x`, `{{ port }}`, `$HOME`, `60 * 60`. */
   | { readonly kind: 'reference' }
-  | { readonly kind: 'bool'; readonly pair: string }
+  | { readonly kind: 'bool' }
   | { readonly kind: 'int'; readonly amount: number }
   | { readonly kind: 'fraction'; readonly amount: number }
   | { readonly kind: 'percentage' }
@@ -29,13 +29,16 @@ export type Reading =
   | { readonly kind: 'word' }
   | { readonly kind: 'text' }
 
-const pairs = ['true/false', 'yes/no', 'on/off']
-const pairOf = new Map(pairs.flatMap((pair) => pair.split('/').map((word) => [word, pair])))
+/** The ways in which programs write a switch. */
+export const on = /^(true|yes|on|enabled?|1)$/i
+export const off = /^(false|no|off|disabled?|none|never|0)$/i
 
-/** Returns the pair of words that a boolean is written in, such as `true/false`, or undefined for any other text. */
-export function readSwitch(text: string): string | undefined {
-  return pairOf.get(text.toLowerCase())
+export function readSwitch(text = ''): boolean | undefined {
+  return on.test(text) || (off.test(text) ? false : undefined)
 }
+
+/** Returns true for the words that can be nothing but a switch. */
+export const isBoolean = (text: string): boolean => /^(true|false|yes|no|on|off)$/i.test(text)
 
 /** Matches a placeholder, a function call or a product of numbers. */
 const elsewhere =
@@ -44,8 +47,7 @@ const elsewhere =
 export const readValue = memoized((text): Reading => {
   if (/^(|none|null|nil|~)$/i.test(text)) return { kind: 'empty' }
   if (elsewhere.test(text)) return { kind: 'reference' }
-  const pair = readSwitch(text)
-  if (pair !== undefined) return { kind: 'bool', pair }
+  if (isBoolean(text)) return { kind: 'bool' }
   if (/^[+-]?\d+[lL]?$/.test(text)) return { kind: 'int', amount: Number.parseInt(text, 10) }
   if (/^[+-]?(\d+\.\d*|\.\d+|\d+(?=[eE]))([eE][+-]?\d+)?[fFdD]?$/.test(text)) {
     return { kind: 'fraction', amount: Number.parseFloat(text) }

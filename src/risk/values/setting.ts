@@ -1,26 +1,9 @@
-import type { Json } from '../../signing/index.js'
-
 /** One key of a configuration and its value, as they are written. */
 export interface Setting {
   readonly name: string
   readonly text: string
   /** The key's description in the configuration file, such as the comment above it. */
   readonly note?: string
-}
-
-/** Flattens a value into settings. Object members, and the items of a list of objects, get dotted names. */
-export function settingsOf(path: string, value: Json | undefined): readonly Setting[] {
-  if (value === undefined) return []
-  if (value === null) return [{ name: path, text: '' }]
-  if (Array.isArray(value) && value.every((item) => typeof item !== 'object')) {
-    return [{ name: path, text: value.join(',') }]
-  }
-  if (typeof value === 'object') {
-    return Object.entries<Json>(value).flatMap(([name, item]) =>
-      settingsOf(`${path}.${name}`, item),
-    )
-  }
-  return [{ name: path, text: String(value) }]
 }
 
 /**

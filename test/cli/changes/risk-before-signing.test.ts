@@ -81,6 +81,22 @@ await t.test(
   },
 )
 
+await t.test('first values without a fault are not called an unknown risk', async (t) => {
+  const edits = ['/prod/c/x', '/prod/c/y'].map((path) => ({ path, before: undefined, after: 1 }))
+  const subject = { changeId: '1', title: 'y', author: 'alice', now: 0, dependsOn: [], edits }
+  const whole = { ...subject, configuration: viewOf({}), open: [], history: [] }
+  const risk = assess(whole, analysesWith([]), 'test') as unknown as Json
+  const ran = await cs('propose --as alice --title y --set /prod/c/x=1 --set /prod/c/y=1', {
+    ...lone,
+    async preview(message) {
+      const { value, revision } = await lone.preview(message)
+      return { value: { ...value, risk }, revision }
+    },
+  })
+  t.match(ran.stderr, '\nRisk: no fault found in these first values\n')
+  t.same(ran.asked, ['Propose "y"? [y/N] '])
+})
+
 await t.test('what the nodes would refuse is refused before anybody is asked', async (t) => {
   const ran = await cs('propose --as bob --title x --set /staging/x=1')
   t.equal(ran.exit, 5)

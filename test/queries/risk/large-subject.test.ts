@@ -78,7 +78,7 @@ await t.test('an import does not push earlier changes out of sight', (t) => {
 })
 
 await t.test('neighbours and rivals are found wherever the path sorts', (t) => {
-  t.same(rules({ '/prod/zone/pool_min': 9 }), ['conflict.same-path', 'values.order'])
+  t.same(rules({ '/prod/zone/pool_min': 9 }), ['conflict.same-path', 'quantity.relation'])
   t.match(subjectOf({ '/prod/zone/pool_min': 9 }).open, {
     length: 1,
     0: { changeId: rival.changeId },

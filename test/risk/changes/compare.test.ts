@@ -19,7 +19,7 @@ void t.test('items are matched by their identity, wherever they are', (t) => {
   const { leaves, lists } = compared([a, b], [{ ...b, size: 3 }, a])
   t.match(leaves, [{ inside: '[0].size', item: 'b', before: 2, after: 3, record: { before: b } }])
   t.equal(leaves.length, 1)
-  t.match(lists, [{ identity: 'host', isReordered: true }])
+  t.match(lists, [{ edited: [{ identity: 'b' }], isReordered: true }])
   t.end()
 })
 

@@ -5,7 +5,7 @@ import type { Json } from '../../../src/signing/index.js'
 
 type Values = Readonly<Record<string, Json>>
 
-/** The keys are paths under one service. The time is 1 March 2025. */
+/** The keys are paths under one service.  */
 export function findingsOf(
   before: Values,
   after: Values,
@@ -20,7 +20,6 @@ export function findingsOf(
   const subject = {
     edits,
     configuration: configurationOf(current),
-    now: Date.UTC(2025, 2, 1),
   }
   return [...findQuantityFaults(subject), ...findBrokenRelations(subject)]
 }

@@ -41,9 +41,8 @@ await t.test('ordinary patterns pass, also in the syntax of other engines', asyn
   )
 })
 
-await t.test('patterns that do not compile or match everything are reported', async (t) => {
+await t.test('patterns that do not compile are reported', async (t) => {
   checkRows(t, rowsOf('pattern.invalid', ['^(a|b$', '[z-a]', 'a)', 'a\\']))
-  checkRows(t, rowsOf('pattern.matches-all', ['.*', '^(.+)$', 'bot|spider|', '^/.*', '[\\s\\S]*']))
 })
 
 await t.test('globs and sentences are not read as patterns', async (t) => {

@@ -1,6 +1,5 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { daysSince1970 } from '../../../src/risk/utc-text.js'
 import type { Json } from '../../../src/signing/index.js'
 import { checkRows, findingsOf } from './findings.js'
 
@@ -29,7 +28,7 @@ await t.test('a switch is reported by what it is for', async (t) => {
   t.match(findingsOf({ debug: false }, { debug: true }, '/dev/shop/'), [{ severity: 'low' }])
 })
 
-await t.test('a version should be pinned, released, and near the old one', async (t) => {
+await t.test('a version should be pinned, and not go far back', async (t) => {
   const digest = `@sha256:${'ab12'.repeat(16)}`
   checkRows(t, [
     ['version.back', 'image', 'reg:5000/shop:v7.3.1', 'reg:5000/shop:v2.9.0'],
@@ -37,16 +36,13 @@ await t.test('a version should be pinned, released, and near the old one', async
     ['', 'version', '7.3.1', '7.2.9'],
     ['', 'version', '1.9', '1.10'],
     ['', 'tag', '9e1f3ab', '1234567'],
-    ['version.back', 'zone/serial', 2025022801, 2024010101],
     ['version.floating', 'image', 'shop:7.3.1', 'shop:latest'],
     ['version.floating', 'image', 'acme/shop:7.3.1', 'acme/shop'],
     ['version.floating', 'image', `shop:7${digest}`, 'shop:7'],
     ['', 'image', 'shop:7', `shop:7${digest}`],
     ['version.floating', 'dependencies', { left: '1.3.0' }, { left: '*' }],
     ['', 'dependencies', { left: '^1.3.0' }, { left: '^1.4.0' }],
-    ['version.prerelease', 'version', '7.3.1', '7.4.0-rc.1'],
     ['', 'image', 'node:20.1', 'node:20.2-alpine'],
-    ['version.ahead', 'engine_version', '11.4', '17.1'],
     ['', 'engine_version', '16.4', '17.1'],
   ])
 })
@@ -64,31 +60,13 @@ await t.test('a schedule is compared by how often it runs', async (t) => {
   ])
 })
 
-await t.test('a date is compared with the calendar and the time of the report', async (t) => {
-  checkRows(t, [
-    ['date.past', 'valid_until', '2025-12-31', '2024-12-31T00:00:00Z'],
-    ['', 'valid_until', '2025-12-31', '2025-03-01'],
-    ['date.past', 'expires_at', 1_800_000_000, 1_700_000_000],
-    ['date.invalid', 'launch', '2025-02-28', '2025-02-29'],
-  ])
-  const day = fc.integer({ min: -20_000, max: 200_000 })
-  const property = fc.property(day, (days) => {
-    const date = new Date(days * 86_400_000)
-    return daysSince1970(date.getUTCFullYear(), date.getUTCMonth() + 1, date.getUTCDate()) === days
-  })
-  fc.assert(property, { seed: 1 })
-})
-
-await t.test('a network is compared by its size and with its neighbours', async (t) => {
+await t.test('a network is compared with its neighbours', async (t) => {
   const parts = ['10.8.0.0/24', '10.8.1.0/24']
   const cluster = (pods: string) => ({ pod_cidr: pods, service_cidr: '10.9.0.0/16' })
   checkRows(t, [
-    ['network.shrunk', 'subnet', '10.8.0.0/18', '10.8.0.0/27'],
     ['', 'allowed', ['10.0.0.0/8'], ['10.8.0.0/16']],
     ['', 'allowed', ['0.0.0.0/0'], ['192.0.2.7/32']],
-    ['network.grown', 'blocked', ['192.0.2.0/24'], ['192.0.2.0/24', '64.0.0.0/4']],
     ['', 'blocked', ['192.0.2.0/24'], ['192.0.2.0/24', '198.51.100.0/23']],
-    ['network.invalid', 'subnet', '10.8.0.0/24', '10.8.0.0/34'],
     ['network.overlap', 'cluster', cluster('10.8.0.0/16'), cluster('10.9.0.0/17')],
     ['network.overlap', 'subnets', parts, [...parts, '10.8.1.128/25']],
     ['', 'subnets', parts, [...parts, '10.8.2.0/24']],

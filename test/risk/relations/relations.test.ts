@@ -59,6 +59,17 @@ for (const [name, valuesOf] of Object.entries(layouts)) {
   })
 }
 
+await t.test('two ends that both move must still fit', (t) => {
+  const after = edited([
+    '/var/spool/out => /srv/out',
+    'mountPath: /var/spool => mountPath: /srv/spool',
+  ])
+  t.match(findingsOf({ '/prod/shop/all': service }, { '/prod/shop/all': after }), [
+    { severity: 'medium', message: '/srv/out is outside /srv/spool' },
+  ])
+  t.end()
+})
+
 await t.test('another service counts only where it names the changed one', (t) => {
   const moved = (other: Json): readonly Finding[] => {
     const before = { '/prod/api/port': 8080, '/prod/web/settings': other }

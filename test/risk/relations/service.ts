@@ -43,6 +43,19 @@ app: "server.context-path=/box\nupload.max-size=20MB\nout.topic=sales.v1\nmetric
 proxy: "upstream pool {\n server 10.2.3.4:7000;\n}\nserver {\n client_max_body_size 25m;\n proxy_pass http://pool;\n}\n"
 mailer: {topics: [sales.v1, refunds.v1], origins: ["https://my.example.org", "https://b.example.org"]}
 alerts: {scrape_interval: 30s, rules: [{expr: "rate(sold_total[2m]) == 0"}]}
+features:
+  seat-map: {enabled: true, share: 5}
+  old-survey: {enabled: true, share: 6}
+  group-sale: {needs: [seat-map]}
+plans: {tiny: {rows: 20}, usual: {rows: 900}, roomy: {rows: 2000}}
+exports:
+  daily: {plan: usual, file: out/daily.csv}
+  weekly: {plan: roomy, file: out/weekly.csv}
+texts: {en: {hello: "Hello {guest}"}, sv: {hello: "Hej {guest}"}}
+scanner: {input: {prefix: scans/}, output: {prefix: pages/}, command: [/opt/scan/run], volumes: ["fonts:/usr/fonts"]}
+cleanup: {folder: /var/old}
+journal: {max_files: 8, max_size: 600MB, disk: {size: 10GB}}
+login: {url: "https://id.box.example.net", cookie: {domain: id.box.example.net}}
 network:
   cidr: 10.2.0.0/16
   pods: 10.8.0.0/14
@@ -87,4 +100,13 @@ export const pairs: readonly Pair[] = [
   ['quantity.relation', '20MB => 50MB', '20MB => 50MB', '25m => 60m'],
   ['quantity.relation', '64Mi => 256Mi', '1Gi => 1500Mi'],
   ['quantity.relation', '30s => 3m', '30s => 50s'],
+  ['quantity.relation', 'max_files: 8 => max_files: 20', 'max_files: 8 => max_files: 12'],
+  ['reference.dangling', 'true, share: 5 => false, share: 5', 'true, share: 6 => false, share: 6'],
+  ['reference.dangling', 'domain: id. => domain: www.', 'domain: id. => domain: '],
+  ['quantity.cut', 'plan: usual => plan: tiny', 'plan: usual => plan: roomy'],
+  ['reference.mismatch', 'Hej {guest} => Hej {kund}', 'Hej {guest} => Tjena {guest}'],
+  ['reference.same-target', 'out/weekly => out/daily', 'out/weekly => out/week'],
+  ['reference.same-target', 'pages/ => scans/pages/', 'pages/ => done/pages/'],
+  ['reference.same-target', '/usr/fonts => /opt/scan', '/usr/fonts => /opt/scan/fonts'],
+  ['reference.same-target', '/var/old => /var/spool', '/var/old => /var/older'],
 ]

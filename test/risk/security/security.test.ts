@@ -3,6 +3,7 @@ import t from 'tap'
 import { findSecurityFaults } from '../../../src/risk/rules.js'
 import type { Json } from '../../../src/signing/index.js'
 import '../../support/property-seed.js'
+import { viewOf } from '../view.js'
 
 type Row = readonly [
   path: string,
@@ -286,4 +287,17 @@ await t.test('an added entry is named, however long the list is', async (t) => {
   const before = Array.from({ length: 20_000 }, (_, at) => `${at}.example`)
   const edit = { path: '/prod/api/allowed_hosts', before, after: [...before, 'new.example'] }
   t.match(findSecurityFaults({ edits: [edit] }), [{ message: /^also allows new.example$/ }])
+})
+
+await t.test('a default in the first import of a service turns nothing off', (t) => {
+  const after = { replicas: 2, image: 'shop:1', port: 80, ssl: { enabled: false } }
+  const first = {
+    edits: [{ path: '/prod/shop/values', before: undefined, after }],
+    configuration: viewOf({}),
+  }
+  t.match(findSecurityFaults(first), [{ ruleId: 'security.tls-off', severity: 'low' }])
+  t.match(findSecurityFaults({ ...first, isTierCounted: true }), [{ severity: 'medium' }])
+  const configuration = viewOf({ '/prod/shop/name': 'shop' })
+  t.match(findSecurityFaults({ ...first, configuration }), [{ severity: 'high' }])
+  t.end()
 })

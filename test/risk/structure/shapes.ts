@@ -23,8 +23,6 @@ const ranked = (last: number): Json => [
   { priority: 20, cidr: '10.2.0.0/16', action: 'allow' },
   { priority: last, cidr: '0.0.0.0/0', action: 'deny' },
 ]
-const pem = (count: number): string =>
-  '-----BEGIN CERTIFICATE-----\nTUlJ\n-----END CERTIFICATE-----\n'.repeat(count)
 const pools = (name: string, used: string): Json => ({
   pools: { [name]: { size: 2 }, slow: { size: 1 } },
   jobs: [{ name: 'mail', pool: used }],
@@ -39,7 +37,6 @@ const chain = (last: string): Json => ({
   tin: {},
   lead: {},
 })
-const links = (off: number): Json => rows.map((each, at) => ({ ...each, drained: at < off }))
 
 /** A shape in which one part of the old value is replaced, in two ways. */
 function edited(
@@ -102,14 +99,6 @@ export const shapes: readonly Shape[] = [
     [...rows, row('fir', 7003, 'east')],
     [...rows, row('fir', 7004, 'east')],
   ],
-  [
-    'collection.duplicates',
-    'env',
-    'MODE=a\nSIZE=1\n',
-    'MODE=a\nSIZE=1\nMODE=b\n',
-    'MODE=a\nSIZE=1\nKIND=b\n',
-  ],
-  ['collection.switched-off', 'uplinks', links(0), links(3), links(1)],
   ['order.shadowed', 'routes', [shop, help, rest], [shop, rest, help], [help, shop, rest]],
   [
     'order.shadowed',
@@ -126,7 +115,6 @@ export const shapes: readonly Shape[] = [
     'deny all;\nallow 10.1.0.0/16;\n',
     'allow 10.3.0.0/16;\ndeny all;\n',
   ],
-  ['order.no-default', 'routes', [shop, help, rest], [shop, help], [shop, rest]],
   [
     'order.fewer-stages',
     'rings',
@@ -162,8 +150,6 @@ export const shapes: readonly Shape[] = [
     'UPDATE t SET a = 0 WHERE b = 1 OR c = 2',
     'UPDATE t SET a = 0 WHERE b = 1 AND c = 3',
   ],
-  ['selection.broader', 'slot', 'cart:{user}', 'cart', 'basket:{user}'],
-  ['selection.inverted', 'when', "plan == 'free'", "plan != 'free'", "plan == 'trial'"],
   [
     'content.blank',
     'shop',
@@ -171,7 +157,6 @@ export const shapes: readonly Shape[] = [
     { currency: null, note: 'x' },
     { currency: 'EUR', note: '' },
   ],
-  ['content.blank', 'host', 'db-west.example.org', 'db-.example.org', 'db.example.org'],
   ['content.blank', 'pod', 'caps:\n  files: 9\n', 'caps:\nfiles: 9\n', 'caps:\n    files: 9\n'],
   [
     'content.placeholder',
@@ -196,9 +181,6 @@ export const shapes: readonly Shape[] = [
     'a: 1\nb: 3\n',
   ],
   ['content.damaged', 'feed', 'one\ntwo\n', '<html><h1>Oops</h1></html>', 'one\ntwo\nthree\n'],
-  ['content.damaged', 'chain', pem(2), pem(1), pem(3)],
-  ['content.characters', 'queue', 'orders', 'orders\n', 'orders2'],
-  ['content.characters', 'queue', 'orders', '\u043erders', 'bestellüng'],
   [
     'removed.safeguard',
     'pod',
@@ -214,14 +196,6 @@ export const shapes: readonly Shape[] = [
     ['--max-deletes=5'],
   ],
   ['removed.safeguard', 'client', { timeout: '500ms', a: 1 }, { a: 1 }, { timeout_ms: 500, a: 1 }],
-  ['removed.safeguard', 'middleware', ['log', 'auth', 'gzip'], ['log', 'gzip'], ['log', 'auth']],
-  [
-    'removed.setting',
-    'env',
-    'SMTP_HOST=mx\nSMTP_PORT=25\nTZ=UTC\n',
-    'SMTP_PORT=25\nTZ=UTC\n',
-    'SMTP_HOST=mx\nSMTP_PORT=25\n',
-  ],
   ['record.misspelt', 'pool', { workers: 4 }, { wrokers: 4 }, { workers: 4, queue: 9 }],
   [
     'record.misplaced',
@@ -253,15 +227,7 @@ export const shapes: readonly Shape[] = [
     'https://pay2.example.org',
   ],
   ['target.environment', 'cache', 'redis://c1:6379', 'redis://localhost:6379', 'redis://c2:6379'],
-  [
-    'target.region',
-    'store',
-    { region: 'eu-west-1', bucket: 'files-eu' },
-    { region: 'eu-west-1', bucket: 'files-us' },
-    { region: 'eu-west-1', bucket: 'media-eu' },
-  ],
   ['target.role', 'write_host', 'db-1.example.org', 'db-replica.example.org', 'db-2.example.org'],
-  ['target.temporary', 'uploads', '/srv/uploads', '/tmp/uploads', '/mnt/uploads'],
   [
     'reference.dangling',
     'work',
@@ -361,6 +327,13 @@ export const shapes: readonly Shape[] = [
     '/private',
   ),
   edited('selection.everything', 'blocked', 'spider|crawler', 'crawler', 'crawler|', 'crawler|bot'),
+  ...['.*', '^(.+)$', 'bot|spider|', '^/.*', '[\\s\\S]*'].map((all): Shape => [
+    'selection.everything',
+    'regex',
+    '^old$',
+    all,
+    '^new$',
+  ]),
   edited('selection.everything', 'gate', refusal, 'score > 90', 'true', 'score > 95'),
   edited(
     'target.environment',
@@ -371,50 +344,12 @@ export const shapes: readonly Shape[] = [
     'prod2',
   ),
   edited(
-    'target.environment',
-    'answers',
-    ['192.0.2.1', '192.0.2.2'],
-    '192.0.2.1","192.0.2.2',
-    '127.0.0.1',
-    '192.0.2.1","192.0.2.3',
-  ),
-  edited('content.blank', 'mail', '<smtp><relay>mx1</relay></smtp>', 'mx1', '', 'mx'),
-  edited('content.blank', 'rates', 'from,to,fee\nEUR,USD,3\nEUR,GBP,2\n', 'GBP', '', 'CHF'),
-  edited(
-    'selection.broader',
-    'run',
-    'rm -r /srv/shop/spool/old',
-    'shop/spool/old',
-    'shop/spool',
-    'shop/spool/done',
-  ),
-  edited('content.characters', 'sale', { open: true }, 'true', '"false"', 'false'),
-  edited(
     'removed.safeguard',
     'unit',
     { restart: 'always', nice: 1 },
     '"restart":"always",',
     '',
     '"restart":"on-failure",',
-  ),
-  edited(
-    'removed.setting',
-    'lookup',
-    { resolver: '10.1.0.2', ndots: 1 },
-    '"resolver":"10.1.0.2",',
-    '',
-    '"resolver":"10.1.0.3",',
-  ),
-  edited(
-    'order.no-default',
-    'table',
-    [
-      { dst: '10.9.0.0/16', via: 'vpn' },
-      { dst: '0.0.0.0/0', via: 'nat' },
-    ],
-    ',{"dst":"0.0.0.0/0","via":"nat"}',
-    '',
-    ',{"dst":"0.0.0.0/0","via":"nat2"}',
   ),
   edited('collection.emptied', 'admins', ['maria'], '"maria"', '', '"omar"'),
   edited(

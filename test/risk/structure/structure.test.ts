@@ -84,6 +84,16 @@ void t.test('entries that move to another path are not lost', (t) => {
   t.end()
 })
 
+void t.test('the return to a default is only a note', (t) => {
+  const without = (setting: Values): readonly string[] =>
+    rulesOf('/prod/app/web', { ...setting, size: 1 }, { size: 1 })
+  t.same(without({ read_timeout: '5s' }), ['removed.safeguard'])
+  t.same(without({ read_timeout: '10m' }), [])
+  t.same(without({ limits: { memory: '1Gi' } }), ['removed.safeguard'])
+  t.same(without({ resources: { limits: { memory: '1Gi' } } }), [])
+  t.end()
+})
+
 void t.test('documents under /sys/ are left to their own rules', (t) => {
   t.same(rulesOf('/sys/groups/ops', { members: ['a', 'b', 'c'] }, { members: [] }), [])
   t.end()
@@ -92,7 +102,7 @@ void t.test('documents under /sys/ are left to their own rules', (t) => {
 void t.test('no finding repeats a secret', (t) => {
   const cases: readonly (readonly [Json, Json])[] = [
     [{ password: 'opensesame' }, { password: '' }],
-    [{ db_password: 'opensesame', a: 1 }, { a: 1 }],
+    [{ backup_password: 'opensesame', a: 1 }, { a: 1 }],
     [{ salt: 'opensesame' }, { salt: 'opensesame2' }],
     [{ encryption_key: 'opensesame' }, { encryption_key: 'other' }],
     ['pg://app:opensesame@db.example.org/a', 'pg://app:opensesame@localhost/a'],

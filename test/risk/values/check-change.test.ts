@@ -1,5 +1,5 @@
 import t from 'tap'
-import { type Edit, type Outcome, type PastChange, type Subject } from '../../../src/risk/index.js'
+import type { Edit, Outcome, PastChange, Subject } from '../../../src/risk/index.js'
 import { checkValues } from '../../../src/risk/rules.js'
 import type { Json } from '../../../src/signing/index.js'
 
@@ -57,14 +57,10 @@ await t.test('what a key had counts, however large the environment is', (t) => {
 })
 
 await t.test('members of an object are keys too', async (t) => {
-  const subject = change({}, { '/prod/pay/pool': { min: 9, max: 5, ports: [80, 99999] } })
+  const subject = change({}, { '/prod/pay/pool': { ports: [80, 99999] } })
   t.same(
     checkValues(subject).map(({ path, message }) => [path, message]),
-    [
-      ['/prod/pay/pool', 'ports[1]: 99999 is outside the port range'],
-      ['/prod/pay/pool', 'min: 9 is more than /prod/pay/pool.max, which is 5'],
-      ['/prod/pay/pool', 'max: 5 is less than /prod/pay/pool.min, which is 9'],
-    ],
+    [['/prod/pay/pool', 'ports[1]: 99999 is outside the port range']],
   )
 })
 
@@ -148,28 +144,6 @@ await t.test('a value that did harm is no example, and is remembered', async (t)
   t.match(findings, [
     { ruleId: 'values.failed-before', severity: 'high', message: /c-7, .* blamed/ },
   ])
-})
-
-await t.test('relations are checked as the change leaves them', async (t) => {
-  const now = { '/a/min': 3, '/a/max': 5 }
-  t.same(found(change(now, { '/a/min': 6 })), ['/a/min order'], 'only what it writes is its fault')
-  t.same(found(change(now, { '/a/min': 6, '/a/max': 9 })), [])
-  t.same(found(change({ '/a/tls': 'on', '/a/tls-key': 'k' }, { '/a/tls': 'off' })), [])
-  t.same(found(change({}, { '/a/tls': 'off', '/a/tls-key': 'k' })), ['/a/tls idle'])
-})
-
-await t.test('an order that the history kept is learned', async (t) => {
-  const steps = Array.from({ length: 20 }, (_, at) => ({
-    '/a/flush': 10 + at,
-    '/a/give-up': 20 + at,
-  }))
-  const history = steps.map((after, at) => ({
-    ...past(after),
-    edits: editsTo(after, steps[at - 1]),
-  }))
-  const crossed = { '/a/flush': 45, '/a/give-up': 40 }
-  t.same(found(change(steps.at(-1)!, crossed, history)), ['/a/flush order', '/a/give-up order'])
-  t.same(found(change(steps.at(-1)!, crossed, history.slice(10))), [], 'too short a history')
 })
 
 await t.test('keys that changed together are missed', async (t) => {

@@ -10,7 +10,7 @@ import { isToolMark, ownersOfItem, ownersOfMember, type Owner } from './field-ow
 import { fieldManager, type LiveObject } from './kubectl.js'
 import { digestAnnotation, kindOf, podSpecsOf } from './objects.js'
 
-/** Of these kinds, the next two tables have all that the API server fills in. */
+/** The next two tables list every default that the API server adds to these kinds. */
 const knownKinds =
   /^(Service|ServiceAccount|\w+\.(apps|batch|policy|rbac\.authorization\.k8s\.io)|(Ingress|NetworkPolicy)\.networking\.k8s\.io)$/
 
