@@ -54,11 +54,7 @@ export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({
 })
 
 function compareValues(subject: Subject, secrets: readonly KnownSecret[]): readonly Finding[] {
-  return [
-    ...findStructuralFaults(subject),
-    ...withoutRepeats(
-      [...checkValues(subject), ...findSecurityFaults(subject, secrets)],
-      [...findQuantityFaults(subject), ...findBrokenRelations(subject)],
-    ),
-  ]
+  const single = [...checkValues(subject), ...findSecurityFaults(subject, secrets)]
+  const related = withoutRepeats(single, findBrokenRelations(subject))
+  return [...findStructuralFaults(subject), ...withoutRepeats(related, findQuantityFaults(subject))]
 }

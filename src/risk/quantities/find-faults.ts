@@ -108,9 +108,11 @@ function isExperiment({ names, context, name }: ChangedSetting, { ruleId }: Word
 
 /** A pattern can be a key, as in `location ~ ^/a { ... }`. */
 function patternKeys(record: ChangedRecord): readonly ChangedLeaf[] {
-  return record.added
-    .filter(({ key }) => /[*+]/.test(key))
-    .map(({ key }) => ({ ...record, before: undefined, after: key.replace(/^\w+ ~\*? /, '') }))
+  const { before = {}, after = {}, added } = record
+  // The key of a node may be cut off.
+  return Object.keys(added.length === 0 ? {} : after)
+    .filter((key) => /[*+]/.test(key) && !Object.hasOwn(before, key))
+    .map((key) => ({ ...record, before: undefined, after: key.replace(/^\w+ ~\*? /, '') }))
 }
 
 /** Most records change a plain number, and then their unchanged members need not be read. */

@@ -2,7 +2,8 @@
 import { severities, type Finding } from '../subject.js'
 
 /** These rules speak about the same property of a value as the rules of this folder. */
-const overlapping = /^values\.(range|unit|address)$|^security\.(wider-network|\w+-off)$/
+const overlapping =
+  /^values\.(range|unit|address)$|^quantity\.relation$|^security\.(wider-network|\w+-off)$/
 
 /** Returns `earlier`, and those of `own` that say more about their field. */
 export function withoutRepeats(
