@@ -12,6 +12,13 @@ import { generateSigner } from '../../src/signing/key-file.js'
 /** Seven processes that start at once on two cores are slow to get ready. */
 const readyWithinMs = 120_000
 
+/** One person sends all the load, so the limits per person are lifted. */
+export const liftedLimits = {
+  COUNTERSIGN_LIMITS_KEY_BYTES_PER_DAY: String(2 ** 40),
+  COUNTERSIGN_LIMITS_PERSON_MESSAGES_PER_SECOND: '1000000',
+  COUNTERSIGN_LIMITS_PERSON_READS_PER_SECOND: '1000000',
+}
+
 const people = ['alice', 'bob', 'carol'] as const
 export type BenchPerson = (typeof people)[number]
 
@@ -102,14 +109,7 @@ export async function startBenchCluster(
   const running = await launch({
     directory,
     ...(program !== undefined && { program }),
-    environment: {
-      ...environment,
-      COUNTERSIGN_LOG_LEVEL: 'warn',
-      // One person sends all the load, so the limits per person are lifted.
-      COUNTERSIGN_LIMITS_KEY_BYTES_PER_DAY: String(2 ** 40),
-      COUNTERSIGN_LIMITS_PERSON_MESSAGES_PER_SECOND: '1000000',
-      COUNTERSIGN_LIMITS_PERSON_READS_PER_SECOND: '1000000',
-    },
+    environment: { ...environment, COUNTERSIGN_LOG_LEVEL: 'warn', ...liftedLimits },
     readyWithinMs,
   })
   const { file } = running

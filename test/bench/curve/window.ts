@@ -1,6 +1,6 @@
 /** Sends a number of commands through a cluster, and measures each node's processor time per command. */
 import type { CountersignClient, SignedMessage } from '../../../src/client/index.js'
-import type { BenchCluster } from '../bench-cluster.js'
+import type { BenchCluster, BenchPeople } from '../bench-cluster.js'
 import { cpuSeconds } from '../cost.js'
 import { freshPath, proposal, withdrawal } from '../messages.js'
 
@@ -11,19 +11,21 @@ const portion = 5000
 
 /** Proposes and withdraws in turn over one stream, until `count` more entries are committed. */
 export async function commit(
-  cluster: BenchCluster,
+  cluster: BenchPeople,
   client: CountersignClient,
   count: number,
+  lanes = inFlight,
 ): Promise<void> {
   for (let done = 0; done < count; done += portion) {
-    await commitPortion(cluster, client, Math.min(portion, count - done))
+    await commitPortion(cluster, client, Math.min(portion, count - done), lanes)
   }
 }
 
 async function commitPortion(
-  cluster: BenchCluster,
+  cluster: BenchPeople,
   client: CountersignClient,
   count: number,
+  lanes: number,
 ): Promise<void> {
   const pairs = Array.from({ length: Math.ceil(count / 2) }, () => {
     const proposed = proposal(cluster, { path: freshPath(), modRevision: 0, value: 1 })
@@ -36,7 +38,7 @@ async function commitPortion(
   const inTurn = async (pair: readonly SignedMessage[]) => {
     for (const message of pair) await stream.submit(message)
   }
-  await Promise.all(Array.from({ length: inFlight }, lane))
+  await Promise.all(Array.from({ length: lanes }, lane))
   await stream.end()
 }
 

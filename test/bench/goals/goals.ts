@@ -49,6 +49,8 @@ export const goals = {
   idle: goal('idle node, share of a core', '%', 1),
   commandOfHistory: goal('processor time of a command', 'ms', 1.2, 'at 10,000'),
   memoryOfHistory: goal('memory of a node', 'MiB', 1.2, 'at 10,000'),
+  restartOfHistory: goal('restart of a node', 'ms', 1.2, 'at 10,000'),
+  catchUpOfHistory: goal('catching up, for each 10,000,', 'ms', 1.2, 'at 10,000'),
 } as const satisfies Readonly<Record<string, Goal>>
 
 export type GoalName = keyof typeof goals

@@ -2,7 +2,7 @@
 import { agentTimes } from '../agent/report.js'
 import { progress, type BenchFlags } from '../command-line.js'
 import { cores, median } from '../cost.js'
-import { curveByEntries } from '../curve/by-entries.js'
+import { costsOfHistory } from '../curve/history.js'
 import { compareWithEtcd } from '../peer/compare.js'
 import { etcdVersion } from '../peer/etcd-process.js'
 import { figureKinds, type FigureKind } from '../peer/figures.js'
@@ -62,7 +62,7 @@ export async function runGoals(flags: BenchFlags): Promise<number> {
       `\n${met} of ${rows.length} goals met.`,
       '`npm test` (goal: 3 minutes) and `.ci/run` (20) print their own times.',
       ...(flags.entries === undefined
-        ? ['The last two goals are for a million entries: add --entries 1000000.']
+        ? ['The last four goals are for a million entries: add --entries 1000000.']
         : []),
       ...(process.env['NODE_EXTRA_CA_CERTS'] ? [slowBareNode] : []),
       ...(etcd === null ? ['For the ratios, install etcd-server and etcd-client.'] : []),
@@ -131,13 +131,12 @@ async function measureBesideEtcd(
   }
 }
 
-/** Each window is long enough to include its share of snapshots. */
 async function measureHistory(entries: number): Promise<Measurements> {
-  const windowAt = (point: number) => Math.max(shortLog, Math.round(point / 5))
-  const [short, long] = await curveByEntries({ points: [shortLog, entries], windowAt, progress })
-  if (short === undefined || long === undefined) return {}
+  const [short, long] = [await costsOfHistory(shortLog), await costsOfHistory(entries)]
   return {
-    commandOfHistory: { value: long.cpuMsEach, beside: short.cpuMsEach, entries },
+    commandOfHistory: { value: long.commandCpuMs, beside: short.commandCpuMs, entries },
+    restartOfHistory: { value: long.restartMs, beside: short.restartMs, entries },
+    catchUpOfHistory: { value: long.catchUpMs, beside: short.catchUpMs, entries },
     memoryOfHistory: { value: long.memoryMiB, beside: short.memoryMiB, entries },
   }
 }

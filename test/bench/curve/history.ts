@@ -1,0 +1,122 @@
+/** Measures a node that has a history of some length: a command, its memory, a restart, and a new node's catching up. */
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { runProgram } from '../../../cluster/harness/program.js'
+import { connect } from '../../../src/client/index.js'
+import { readClusterFile } from '../../../src/provisioning/launcher/cluster-file.js'
+import { launch } from '../../../src/provisioning/launcher/launch.js'
+import { NodeProcess } from '../../../src/provisioning/launcher/node-process.js'
+import { liftedLimits, loopbackNodes } from '../bench-cluster.js'
+import { progress } from '../command-line.js'
+import { cpuSeconds, median, residentMiB } from '../cost.js'
+import { readPeople } from '../stalls/people.js'
+import { growHistory } from './grow-history.js'
+import { commit } from './window.js'
+
+export interface HistoryCosts {
+  readonly commandCpuMs: number
+  readonly memoryMiB: number
+  readonly restartMs: number
+  /** For each 10,000 entries, because a new node has to fetch the whole state. */
+  readonly catchUpMs: number
+}
+
+/** The window has two snapshots. After the warm-up, a restart finds the log half-way between two. */
+const commands = { warmUp: 5000, window: 20_000 }
+/** A person of the example cluster may have 100 open changes. */
+const lanes = 96
+const readyWithinMs = 30 * 60_000
+
+export async function costsOfHistory(entries: number): Promise<HistoryCosts> {
+  const folder = await mkdtemp(path.join(tmpdir(), 'countersign-bench-'))
+  const directory = path.join(folder, 'cluster')
+  try {
+    await countersign(directory, 'init', '--example', ...loopbackNodes(1))
+    await growHistory(directory, (grown) => {
+      progress(`${grown} of ${entries} entries`)
+      return grown >= entries
+    })
+    return await measure(directory, entries)
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
+}
+
+async function measure(directory: string, entries: number): Promise<HistoryCosts> {
+  const running = await launch({ directory, environment: liftedLimits, readyWithinMs })
+  const { file } = running
+  const node = running.node('node-1')
+  const pid = node.pid ?? 0
+  const client = connect({ addresses: file.nodes.map((one) => one.client), ca: file.ca })
+  try {
+    const people = await readPeople(directory, file.clusterId)
+    await commit(people, client, commands.warmUp, lanes)
+    await afterFirstScrub(node)
+    const before = cpuSeconds(pid)
+    await commit(people, client, commands.window, lanes)
+    const commandCpuMs = ((cpuSeconds(pid) - before) * 1000) / commands.window
+    const memoryMiB = residentMiB(pid)
+    const restarts: number[] = []
+    while (restarts.length < 5) {
+      await node.stop()
+      restarts.push(await msUntilReady(node))
+    }
+    const catchUpMs =
+      ((await catchUp(directory)) * 10_000) / (entries + commands.warmUp + commands.window)
+    return { commandCpuMs, memoryMiB, restartMs: median(restarts), catchUpMs }
+  } finally {
+    client.close()
+    await running.stop()
+  }
+}
+
+/** A node checks its large files once after a start, which is no cost of a command. */
+async function afterFirstScrub(node: NodeProcess): Promise<void> {
+  while (node.isRunning && !node.log().includes('state files verified')) await delay(500)
+}
+
+async function msUntilReady(node: NodeProcess): Promise<number> {
+  const begin = performance.now()
+  node.start()
+  await node.ready(readyWithinMs)
+  return performance.now() - begin
+}
+
+async function catchUp(directory: string): Promise<number> {
+  const id = 'node-2'
+  const peer = `${loopbackNodes(1)[1]?.split('=')[1] ?? ''}:7100`
+  const added = await countersign(
+    directory,
+    'node',
+    'add',
+    id,
+    '--peer',
+    peer,
+    '--as',
+    'alice',
+    '--yes',
+  )
+  const { changeId } = (JSON.parse(added) as { result: { changeId: string } }).result
+  for (const person of ['bob', 'carol'])
+    await countersign(directory, 'approve', changeId, '--as', person, '--yes')
+  const listed = (await readClusterFile(directory))?.nodes.find((one) => one.id === id)
+  if (listed === undefined) throw new Error(`${id} is not in the cluster's file`)
+  const node = new NodeProcess({ ...listed, logFile: path.join(directory, 'logs', `${id}.log`) })
+  try {
+    const begin = performance.now()
+    await msUntilReady(node)
+    while (node.isRunning && !node.log().includes('snapshot installed')) await delay(100)
+    await node.ready(readyWithinMs)
+    return performance.now() - begin
+  } finally {
+    await node.stop()
+  }
+}
+
+async function countersign(directory: string, ...words: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await runProgram([...words, '--dir', directory, '--json'])
+  if (code !== 0) throw new Error(`${words.join(' ')} failed:\n${stdout}${stderr}`)
+  return stdout
+}
