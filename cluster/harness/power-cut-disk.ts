@@ -345,6 +345,10 @@ export function powerCutStateStore(below: StateStore): StateStore {
       await passAllBut(0)
       yield* below.readAll()
     },
+    async *readChanged(after) {
+      await passAllBut(0)
+      yield* below.readChanged(after)
+    },
     reader: () => {
       const [reader, seen] = [below.reader(), waiting]
       return {

@@ -90,7 +90,7 @@ export const steps = [
   slowTests('the first week', 70, processes('first-week'), { paths: ['docs/first-week.md', 'src/cli/join/'] }),
   slowTests('founding', 155, processes('founding invitations certificates identity own-node-keys federation'), {
     paths: under('src', 'provisioning/ server/invitations/ cli/init/ cli/join/ cli/certificates/ cli/federation/') }),
-  slowTests('backups', 70, processes('backup restore pruned-log downgrade'), {
+  slowTests('backups', 70, processes('backup restore pruned-log downgrade snapshot-increments'), {
     paths: under('src', 'cli/backup/ provisioning/restore/ state-machine/epoch/ node/snapshots/ storage/') }),
   slowTests('failing nodes', 50, processes('clock disk-full kill-loop power-cut'), { paths: node }),
   slowTests('deployment files', 15, processes('compose manifests systemd native-modules'), {

@@ -74,5 +74,6 @@ export {
 } from './peer-records.js'
 export { keepInvitations, readInvitations } from './invitations-file.js'
 export { keepDelivered, readDelivered } from './delivered-file.js'
+export type { RecordChange } from './snapshots/increments.js'
 export type { SnapshotRecord } from './snapshots/snapshot-file.js'
 export { keepRemoved, readRemoved } from './removed-file.js'

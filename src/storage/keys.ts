@@ -14,9 +14,11 @@
  * | `state/`   | `s`                                    | settled point               |
  * | `state/`   | `r` + key, UTF-16 big-endian           | one record of the state     |
  * | `state/`   | `w` + index, 8 bytes big-endian        | the step of that write      |
+ * | `state/`   | `x` + index, 8 bytes big-endian        | changed-records.ts          |
  * | `state/DOUBTS` | -                                  | doubts-file.ts              |
  * | `state/`   | number, 6 digits or more, `.pages`     | page-files.ts               |
  * | `snapshots/` | index, 16 digits, `.snapshot`        | snapshot-file.ts            |
+ * | `snapshots/` | index, 16 digits, `.increment`       | increments.ts               |
  * | `tlog/`    | stored-audit-log.ts                    | leaves, tiles, parts        |
  * | `identity` | -                                      | identity                    |
  * | `guard`    | two slots of 512 bytes                 | guard record each           |
@@ -57,6 +59,7 @@ const entryPrefix = 0x65 // e
 const listingPrefix = 0x70 // p
 const recordPrefix = 0x72 // r
 const stepPrefix = 0x77 // w
+const changeListPrefix = 0x78 // x
 
 export const raftKeys = {
   anchor: Buffer.from('a'),
@@ -81,6 +84,15 @@ export const stepsAfter = (index: number) =>
 
 /** The key range of the writes up to and including `index`. */
 export const stepsUpTo = (index: number) => ({ gte: stepKey(0), lte: stepKey(index) }) as const
+
+/** The key of the list of records that the write at this applied index changed. */
+export const changeListKey = (index: number): Buffer => indexKey(changeListPrefix, index)
+
+export const changeListsAfter = (index: number) =>
+  ({ gt: changeListKey(index), lt: Buffer.of(changeListPrefix + 1) }) as const
+
+export const changeListsUpTo = (index: number) =>
+  ({ gte: changeListKey(0), lte: changeListKey(index) }) as const
 
 function indexKey(prefix: number, index: number): Buffer {
   const key = Buffer.alloc(9)

@@ -12,6 +12,7 @@
  */
 import { CountersignError } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
+import { encodeChangeList, readChanged } from './changed-records.js'
 import {
   fewMappedTables,
   systemDisk,
@@ -22,6 +23,8 @@ import {
 import { DoubtsFile } from './doubts-file.js'
 import { damaged, openFailure, writeFailure } from './failure.js'
 import {
+  changeListKey,
+  changeListsUpTo,
   derivedKey,
   headKey,
   pageIdOf,
@@ -218,6 +221,14 @@ class LevelStateStore implements StateStore, VerifiableState {
     }
   }
 
+  async *readChanged(after: number): AsyncIterable<StateWrite> {
+    try {
+      yield* readChanged(this.#db, after)
+    } catch (thrown) {
+      throw openFailure(this.#file, thrown)
+    }
+  }
+
   reader(): StateReader {
     const view: View = {}
     this.#views.add(view)
@@ -266,8 +277,8 @@ class LevelStateStore implements StateStore, VerifiableState {
     try {
       await this.#makeDurable()
       const removals: BatchOperation[] = []
-      for await (const [key] of this.#db.iterator(stepsUpTo(index))) {
-        removals.push({ type: 'del', key })
+      for (const range of [stepsUpTo(index), changeListsUpTo(index)]) {
+        for await (const [key] of this.#db.iterator(range)) removals.push({ type: 'del', key })
       }
       const value = encodeSettled(index)
       await this.#db.batch([...removals, { type: 'put', key: stateKeys.settled, value }])
@@ -317,14 +328,21 @@ class LevelStateStore implements StateStore, VerifiableState {
     this.#appliedIndex = applied.index
     // The writes that fill an empty store record no step.
     const isStep = from !== null && applied.index > from
-    const step = isStep ? encodeStep({ from, to: applied.index }) : null
+    const step: BatchOperation[] = isStep
+      ? [
+          {
+            type: 'put',
+            key: stepKey(applied.index),
+            value: encodeStep({ from, to: applied.index }),
+          },
+          { type: 'put', key: changeListKey(applied.index), value: encodeChangeList(writes) },
+        ]
+      : []
     try {
       const { operations, pages } = this.#split(writes)
       const frame = pages.length === 0 ? null : await this.#pages.append(pages)
       await this.#db.batch([
-        ...(step === null
-          ? []
-          : [{ type: 'put', key: stepKey(applied.index), value: step } as const]),
+        ...step,
         ...operations,
         ...(frame?.operations ?? []),
         { type: 'put', key: stateKeys.applied, value: encodeApplied(applied) },

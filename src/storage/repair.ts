@@ -335,7 +335,8 @@ async function removeDamagedSnapshots(report: DamageReport, files: Files): Promi
   const directory = join(report.directory, dataFiles.snapshots)
   for (const { file } of report.damages) {
     const name = file.startsWith(directory) ? /(\d+)\.snapshot$/.exec(file) : null
-    if (name !== null && report.snapshots.info(Number(name[1])) === null) await files.remove(file)
+    const isStillDamaged = name !== null && report.snapshots.info(Number(name[1])) === null
+    if (isStillDamaged || file.endsWith('.increment')) await files.remove(file)
   }
 }
 

@@ -10,6 +10,8 @@ export interface StateWrite {
   readonly key: string
   /** Null deletes the key. */
   readonly value: Uint8Array | null
+  /** The hex hash of the record that was there before, as it counts in the state digest. */
+  readonly replaced?: string | undefined
 }
 
 export const isDerivedKey = (key: string): boolean => key.startsWith('~')
@@ -38,13 +40,18 @@ export interface StateStore {
   readApplied(): Promise<AppliedPoint | null>
   /** Yields every record in code-unit order of the keys. Writes after the iteration has started are not visible. */
   readAll(): AsyncIterable<readonly [key: string, value: Uint8Array]>
+  /**
+   * Like `readAll`, but yields one write for each record that changed after this applied index. `settle` forgets
+   * earlier writes, and others may be unknown too, so the caller must check the result against the state digest.
+   */
+  readChanged(after: number): AsyncIterable<StateWrite>
   reader(): StateReader
   /**
    * Returns true if `settle` has run, no write was lost since, and no damage was reported. Otherwise the node has to
    * verify all records at startup.
    */
   isWhole(): Promise<boolean>
-  /** Makes all writes durable. `index` is an applied index at which all records were verified. */
+  /** Makes all writes durable. `index` is an applied index up to which all writes were verified. */
   settle(index: number): Promise<void>
   /**
    * Records damage. `isWhole` stays false, even across restarts, until a new reader is created and `settle` runs. This

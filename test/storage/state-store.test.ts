@@ -186,6 +186,7 @@ await t.test('the suite notices a store that', async (t) => {
             const whole: StateStore = {
               readApplied: () => store.readApplied(),
               readAll: () => store.readAll(),
+              readChanged: (after) => store.readChanged(after),
               reader: () => store.reader(),
               isWhole: () => store.isWhole(),
               settle: (index) => store.settle(index),

@@ -182,6 +182,8 @@ export class MemoryStateDisk {
   readonly derived = new Map<string, Uint8Array>()
   applied: AppliedPoint | null = null
   steps: Step[] = []
+  /** The writes of each step, by its applied index. */
+  readonly changes = new Map<number, readonly StateWrite[]>()
   settled: number | null = null
   isDistrusted = false
 
@@ -215,6 +217,17 @@ class MemoryStateStore implements StateStore {
     for (const record of records) yield await Promise.resolve(record)
   }
 
+  async *readChanged(after: number): AsyncIterable<StateWrite> {
+    const { steps, changes, records } = this.#disk
+    const writes = steps.flatMap(({ to }) => (to > after ? (changes.get(to) ?? []) : []))
+    const oldest = new Map(writes.toReversed().map(({ key, replaced }) => [key, replaced]))
+    const changed = [...oldest]
+      .filter(([key, replaced]) => records.has(key) || replaced !== undefined)
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([key, replaced]) => ({ key, value: records.get(key) ?? null, replaced }))
+    for (const write of changed) yield await Promise.resolve(write)
+  }
+
   reader(): StateReader {
     const view: { copy?: ReadonlyMap<string, Uint8Array> } = {}
     this.#views.add(view)
@@ -235,6 +248,7 @@ class MemoryStateStore implements StateStore {
 
   settle(index: number): Promise<void> {
     this.#disk.steps = this.#disk.steps.filter(({ to }) => to > index)
+    for (const at of this.#disk.changes.keys()) if (at <= index) this.#disk.changes.delete(at)
     this.#disk.settled = index
     this.#disk.isDistrusted = this.#isDistrusted
     return Promise.resolve()
@@ -249,6 +263,10 @@ class MemoryStateStore implements StateStore {
     const disk = this.#disk
     if (disk.applied !== null && applied.index > disk.applied.index) {
       disk.steps.push({ from: disk.applied.index, to: applied.index })
+      disk.changes.set(
+        applied.index,
+        writes.filter(({ key }) => !isDerivedKey(key)),
+      )
     }
     for (const { key, value } of writes) {
       if (value === null) disk.placeOf(key).delete(key)

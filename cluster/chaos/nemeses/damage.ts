@@ -31,7 +31,7 @@ const whole = (size: number) => ({ from: 0, to: size })
 const victims: readonly Victim[] = [
   { what: 'log file', folder: 'raft', name: /\.log$/, range: tail },
   { what: 'table', folder: 'raft', name: /\.ldb$/, range: head },
-  { what: 'snapshot', folder: 'snapshots', name: /\.snapshot$/, range: whole },
+  { what: 'snapshot', folder: 'snapshots', name: /\.(snapshot|increment)$/, range: whole },
   { what: 'state table', folder: 'state', name: /\.ldb$/, range: head },
   { what: 'MANIFEST', folder: 'raft', name: /^MANIFEST-/, range: head },
   { what: 'CURRENT', folder: 'raft', name: /^CURRENT$/, range: head },

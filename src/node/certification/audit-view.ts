@@ -22,7 +22,7 @@ const pieceBytes = 1024 * 1024
 export class AuditView implements AuditPort {
   readonly #machine: Pick<Machine, 'audit'>
   readonly #store: AuditLogStore
-  readonly #snapshots: Pick<SnapshotStore, 'latest' | 'read'> | undefined
+  readonly #snapshots: Pick<SnapshotStore, 'whole' | 'read'> | undefined
   readonly #clock: Clock
   readonly #nodeAudit: AuditParts
   readonly #witnesses: Pick<Witnesses, 'joined' | 'latest'>
@@ -30,7 +30,7 @@ export class AuditView implements AuditPort {
   constructor(parts: {
     readonly machine: Pick<Machine, 'audit'>
     readonly auditLog: AuditLogStore
-    readonly snapshotStore?: Pick<SnapshotStore, 'latest' | 'read'>
+    readonly snapshotStore?: Pick<SnapshotStore, 'whole' | 'read'>
     readonly clock: Clock
     readonly nodeAudit: AuditParts
     readonly witnesses: Pick<Witnesses, 'joined' | 'latest'>
@@ -65,7 +65,7 @@ export class AuditView implements AuditPort {
   async #snapshot(path: string): Promise<Uint8Array | null> {
     if (this.#snapshots === undefined || this.#store.entriesFrom === 0) return null
     if (path === 'snapshot/latest') {
-      const info = this.#snapshots.latest()
+      const info = await this.#snapshots.whole({ index: 0, isPatient: true })
       return info && new TextEncoder().encode(JSON.stringify(info))
     }
     const [, index, piece] = snapshotPiece.exec(path) ?? []

@@ -413,8 +413,7 @@ const settings = {
     default: 10_000,
     minimum: 1,
     maximum: 100_000_000,
-    description:
-      'Save a snapshot and compact the log after this many applied entries. Once a snapshot is over 16 MiB, the next also waits until a tenth of that size, at most 64 MiB, has been applied, because each one writes the whole state.',
+    description: 'Save a snapshot and compact the log after this many applied entries.',
   },
   'raft.snapshotBytes': {
     type: 'integer',

@@ -19,6 +19,7 @@ export const rareSites = [
   /** The state store is written without waiting for more batches. */
   'state-writer: a portion is stored at once',
   'snapshot-maker: a snapshot is due early',
+  'snapshot-maker: a small state is saved as an increment',
   /** A finished snapshot is reported to the core late, when the log may have moved on. */
   'snapshot-maker: a snapshot is told late',
   /** A fetch is abandoned after one part. The next fetch resumes there. */

@@ -52,7 +52,7 @@ export interface StateWriterPorts {
 
 export class StateWriter {
   readonly #ports: StateWriterPorts
-  /** The latest write of each record. */
+  /** The latest write of each record, with the hash of the stored record that it replaces. */
   #writes = new Map<string, StateWrite>()
   #entries = 0
   #bytes = 0
@@ -73,7 +73,11 @@ export class StateWriter {
    */
   async add(batch: AppliedBatch): Promise<void> {
     const { clock, rare, snapshots } = this.#ports
-    for (const write of batch.writes) this.#writes.set(write.key, write)
+    for (const write of batch.writes) {
+      const earlier = this.#writes.get(write.key)
+      const joined = earlier === undefined ? write : { ...write, replaced: earlier.replaced }
+      this.#writes.set(write.key, joined)
+    }
     this.#entries += batch.entries
     this.#bytes += batch.bytes
     this.#latest = batch

@@ -67,7 +67,7 @@ async function* snapshotAnswers(
   snapshots: SnapshotStore,
   query: Extract<FetchQuery, { kind: 'snapshot' }>,
 ): AsyncGenerator<FetchAnswer> {
-  const snapshot = query.index === 0 ? snapshots.latest() : snapshots.info(query.index)
+  const snapshot = await snapshots.whole(query)
   if (snapshot === null) throw gone(`the snapshot at ${query.index}`)
   yield { kind: 'snapshot', snapshot }
   let { offset } = query

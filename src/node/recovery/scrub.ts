@@ -98,7 +98,8 @@ export class Scrub {
     try {
       await this.#verifySnapshot()
       await this.#options.stateStore.verify(() => this.#rest())
-      if (!isOfFilesOnly) {
+      if (isOfFilesOnly) this.#options.log.info('state files verified')
+      else {
         await this.#verifyRecords()
         await this.#verifyLog()
         await this.#verifyLeaves()
@@ -122,18 +123,13 @@ export class Scrub {
     const latest = snapshotStore.latest()
     if (latest === null) return
     const { index } = latest
-    try {
-      let records = 0
-      let parts = 0
-      for await (const portion of snapshotStore.records(index)) {
-        records += portion.length
-        if (++parts % partsAtOnce === 0) await this.#rest()
-      }
-      log.info({ index, records }, 'snapshot verified')
-    } catch (thrown) {
-      // A snapshot that was removed during the read is not damaged.
-      if (snapshotStore.info(index) !== null) throw thrown
+    let records = 0
+    let parts = 0
+    for await (const portion of snapshotStore.records(index)) {
+      records += portion.length
+      if (++parts % partsAtOnce === 0) await this.#rest()
     }
+    log.info({ index, records }, 'snapshot verified')
   }
 
   async #verifyRecords(): Promise<void> {

@@ -2,6 +2,9 @@
  * Saves the applied state as a snapshot, so that the log can be compacted. Records come from a consistent view of the
  * state store, and are checked against the state digest as they are written: the snapshot that replaces the log must be
  * exactly what was applied. One snapshot is made at a time, in the background.
+ *
+ * A large state is saved as an increment. Its changes must lead from the digest of the last snapshot to the current one.
+ * If they do not, the whole state is saved instead.
  */
 import { CountersignError } from '../../base/errors.js'
 import { minOf } from '../../base/lists.js'
@@ -12,23 +15,22 @@ import type {
   AppliedPoint,
   AuditLogStore,
   LogStore,
+  RecordChange,
   SnapshotInfo,
   SnapshotStore,
   StateStore,
   SnapshotRecord,
+  StateWrite,
 } from '../../storage/index.js'
 import type { StoredBatch } from '../engine/state-writer.js'
 import type { FaultPoint } from '../engine/rare-sites.js'
 
-/** Snapshots up to this size are cheap, and are made as soon as a threshold is reached. */
-const cheapBytes = 16 * 1024 * 1024
-/**
- * A larger snapshot waits until this share of its size has been applied. Each snapshot writes the whole state, so at a
- * fixed interval the cost per command would grow with the state. At a proportional interval it stays constant.
- */
-const appliedShare = 0.1
-/** Caps that wait, because a restart reads and checks the log since the last snapshot. */
-const awaitedBytesMax = 64 * 1024 * 1024
+/** A state up to this size is always saved whole. */
+const smallBytes = 4 * 1024 * 1024
+/** Below this feature level a node may be downgraded to a build that cannot read increments. */
+const incrementsLevel = 15
+/** Until then, a snapshot above `fromBytes` waits until a share of its size was applied, at most `bytesMax`. */
+const wholeOnlyWait = { fromBytes: 16 * 1024 * 1024, share: 0.1, bytesMax: 64 * 1024 * 1024 }
 
 export interface SnapshotThresholds {
   /** Applied entries since the last snapshot. */
@@ -53,6 +55,9 @@ export interface SnapshotMakerPorts extends SnapshotThresholds {
   readonly snapshotStore: SnapshotStore
   readonly turns: Turns
   readonly rare?: FaultPoint
+  readonly featureLevel: () => number
+  /** Schedules another call of `stored`, even if no entry arrives. */
+  readonly repeatStored: () => void
   readonly saved: (snapshot: SnapshotMeta) => void
   /** Called when older snapshots have been removed. `leaves` is the size of the audit log at this one. */
   readonly olderRemoved: (leaves: number) => Promise<void>
@@ -67,6 +72,8 @@ export class SnapshotMaker {
   #bytes: number
   /** A peer's repair waits for a snapshot at or above this index. */
   #neededIndex = 0
+  /** True from a failed increment until the whole state is saved in its place. */
+  #isWholeDue = false
   #run: Promise<void> | null = null
   #stopped = false
   #interrupted = false
@@ -90,17 +97,33 @@ export class SnapshotMaker {
     this.#bytes += batch.bytes
     const { snapshotEntries, snapshotBytes, stateStore, rare } = this.#ports
     const isDue =
+      this.#isWholeDue ||
       ((this.#entries >= snapshotEntries || this.#bytes >= snapshotBytes) && this.#isWorthIt()) ||
       rare?.('snapshot-maker: a snapshot is due early') === true
     if (!(isDue || this.#isNeeded()) || this.#run !== null || this.#stopped) return
     const applied = await stateStore.readApplied()
     if (applied === null || (!isDue && applied.index < this.#neededIndex)) return
-    const view = stateStore.readAll()[Symbol.asyncIterator]()
-    // The first read opens the view, which does not see later writes.
-    const first = await view.next()
+    const base = this.#baseFor(applied)
+    const content: Content =
+      base === null
+        ? { base, view: await openView(stateStore.readAll()) }
+        : { base, view: await openView(stateStore.readChanged(base.index)) }
     this.#entries = 0
     this.#bytes = 0
-    this.#run = this.#save({ applied, batch }, first, view)
+    this.#isWholeDue = false
+    this.#run = this.#save({ applied, batch }, content)
+  }
+
+  /** Returns the snapshot on which the next one builds, or null if that has to be whole. */
+  #baseFor(applied: AppliedPoint): SnapshotInfo | null {
+    const { snapshotStore, featureLevel, rare } = this.#ports
+    const latest = snapshotStore.latest()
+    if (latest === null || latest.index >= applied.index || this.#isWholeDue) return null
+    if (featureLevel() < incrementsLevel || !snapshotStore.takesIncrement(latest.index)) return null
+    const isLarge =
+      latest.size > smallBytes ||
+      rare?.('snapshot-maker: a small state is saved as an increment') === true
+    return isLarge ? latest : null
   }
 
   /**
@@ -118,8 +141,10 @@ export class SnapshotMaker {
   }
 
   #isWorthIt(): boolean {
+    if (this.#ports.featureLevel() >= incrementsLevel) return true
+    const { fromBytes, share, bytesMax } = wholeOnlyWait
     const size = this.#ports.snapshotStore.latest()?.size ?? 0
-    return size <= cheapBytes || this.#bytes >= Math.min(appliedShare * size, awaitedBytesMax)
+    return size <= fromBytes || this.#bytes >= Math.min(share * size, bytesMax)
   }
 
   /** Resets the counters after a peer's snapshot was installed. */
@@ -142,8 +167,7 @@ export class SnapshotMaker {
 
   async #save(
     at: { readonly applied: AppliedPoint; readonly batch: StoredBatch },
-    first: IteratorResult<SnapshotRecord>,
-    view: AsyncIterator<SnapshotRecord>,
+    { base, view }: Content,
   ): Promise<void> {
     const { clusterId, logStore, auditLog, snapshotStore, stateStore } = this.#ports
     const { rare, saved, olderRemoved, fed, failed } = this.#ports
@@ -158,7 +182,13 @@ export class SnapshotMaker {
       const { configuration, index: configurationIndex } = batch.configuration
       const meta = { index, term: term(applied.term), configuration, configurationIndex }
       const head = { ...meta, clusterId, chain, stateDigest: applied.digest }
-      const info = await snapshotStore.save(head, this.#checked(applied, first, view))
+      const info =
+        base === null
+          ? await snapshotStore.save(head, this.#checked(applied, view))
+          : await snapshotStore.saveIncrement(head, this.#checkedChanges(base, applied, view), {
+              after: base.index,
+              pause: () => this.#yield(),
+            })
       if (rare?.('snapshot-maker: a snapshot is told late') === true) await this.#yield()
       await stateStore.settle(info.index)
       saved(metaOf(info))
@@ -167,20 +197,45 @@ export class SnapshotMaker {
       // A peer that installs an older snapshot still needs that one's leaves.
       if (fedNow.length === 0) await olderRemoved(batch.leaves)
     } catch (thrown) {
-      if (!(thrown instanceof Interrupted)) failed(thrown)
+      if (thrown instanceof Interrupted) return
+      // A whole snapshot needs neither the earlier files nor the list of changes, and finds damage in the records.
+      if (base !== null && CountersignError.from(thrown).code === 'STORE_DAMAGED')
+        this.#isWholeDue = true
+      else failed(thrown)
     } finally {
-      await view.return?.()
+      await view.rest.return?.()
       this.#run = null
     }
+    if (this.#isWholeDue && !this.#interrupted) this.#ports.repeatStored()
+  }
+
+  async *#checkedChanges(
+    base: SnapshotInfo,
+    applied: AppliedPoint,
+    { first, rest }: View<StateWrite>,
+  ): AsyncGenerator<RecordChange> {
+    const digest = new MultisetDigest()
+    digest.startFrom(base.stateDigest)
+    for (let next = await first; next.done !== true; next = await rest.next()) {
+      const { key, value, replaced } = next.value
+      if (replaced !== undefined) digest.remove(BigInt(`0x${replaced}`))
+      if (value !== null) digest.add(recordHash(key, value))
+      yield [key, value]
+      if (this.#interrupted || this.#ports.turns.isSpent(value?.length)) await this.#yield()
+    }
+    if (digest.hex() === applied.digest) return
+    throw new CountersignError(
+      'STORE_DAMAGED',
+      'The known changes do not lead to the applied state.',
+    )
   }
 
   async *#checked(
     applied: AppliedPoint,
-    first: IteratorResult<SnapshotRecord>,
-    view: AsyncIterator<SnapshotRecord>,
+    { first, rest }: View<SnapshotRecord>,
   ): AsyncGenerator<SnapshotRecord> {
     const digest = new MultisetDigest()
-    for (let next = first; next.done !== true; next = await view.next()) {
+    for (let next = await first; next.done !== true; next = await rest.next()) {
       const [key, value] = next.value
       digest.add(recordHash(key, value))
       yield next.value
@@ -202,6 +257,23 @@ export class SnapshotMaker {
     await this.#ports.turns.next()
     if (this.#interrupted) throw new Interrupted()
   }
+}
+
+interface View<Item> {
+  readonly first: Promise<IteratorResult<Item>>
+  readonly rest: AsyncIterator<Item>
+}
+
+type Content =
+  | { readonly base: null; readonly view: View<SnapshotRecord> }
+  | { readonly base: SnapshotInfo; readonly view: View<StateWrite> }
+
+/** The first read opens the view, which does not see later writes. Its failure is left to the reader. */
+async function openView<Item>(items: AsyncIterable<Item>): Promise<View<Item>> {
+  const rest = items[Symbol.asyncIterator]()
+  const first = rest.next()
+  await Promise.allSettled([first])
+  return { first, rest }
 }
 
 /** Aborts an unfinished snapshot when the node stops or its state is replaced. */

@@ -33,7 +33,7 @@ interface SnapshotsOptions {
   readonly stateStore: StateStore
   readonly auditLog: AuditLogStore
   readonly signedTrees: SignedTreeStore
-  readonly machine: Pick<Machine, 'audit' | 'logSigners' | 'membership' | 'retention'>
+  readonly machine: Pick<Machine, 'audit' | 'logSigners' | 'membership' | 'retention' | 'status'>
   readonly peers: Pick<Peers, 'fetch' | 'links'>
   readonly clock: Clock
   readonly turns: Turns
@@ -56,6 +56,8 @@ export class Snapshots {
   #restoringSinceMs: number | null = null
   #lastRestoreMs: number | null = null
   #sentBytes = 0
+  /** Fetches that were refused while a file was prepared. They count as progress, so that Raft keeps its offer. */
+  #postponed = 0
 
   constructor(options: SnapshotsOptions) {
     this.#options = options
@@ -63,6 +65,7 @@ export class Snapshots {
     this.#maker = new SnapshotMaker({
       ...options,
       ...options.thresholds,
+      featureLevel: () => options.machine.status().featureLevel,
       saved: (snapshot) => {
         log.info({ index: snapshot.index }, 'snapshot saved')
         push({ kind: 'snapshotSaved', snapshot })
@@ -81,7 +84,10 @@ export class Snapshots {
       },
       gaveUp: ({ from, snapshot }, { code, message }) => {
         const facts = { from, index: snapshot.index, code, reason: message }
-        log.warn(facts, 'snapshot fetch failed: the leader will offer it again')
+        log[code === 'BUSY' ? 'info' : 'warn'](
+          facts,
+          'snapshot fetch failed: the leader will offer it again',
+        )
       },
     })
   }
@@ -118,16 +124,28 @@ export class Snapshots {
   ): AsyncGenerator<FetchAnswer> {
     const minIndex = query.kind === 'snapshot' ? query.minIndex : undefined
     if (minIndex !== undefined && this.#maker.need(minIndex)) this.#options.repeatStored()
-    let index = logIndex(0)
+    let index = logIndex(query.kind === 'snapshot' ? query.index : 0)
     let bytes = query.kind === 'snapshot' ? query.offset : 0
-    for await (const answer of answers) {
-      if (answer.kind === 'snapshot') index = logIndex(answer.snapshot.index)
-      if (answer.kind === 'part') {
-        this.#sentBytes += answer.part.byteLength
-        bytes += answer.part.byteLength
-        this.#options.push({ kind: 'snapshotServed', peer, index, bytes })
+    const reportProgress = (): void => {
+      this.#options.push({ kind: 'snapshotServed', peer, index, bytes: bytes + this.#postponed })
+    }
+    try {
+      for await (const answer of answers) {
+        if (answer.kind === 'snapshot') index = logIndex(answer.snapshot.index)
+        if (answer.kind === 'part') {
+          this.#sentBytes += answer.part.byteLength
+          bytes += answer.part.byteLength
+          reportProgress()
+        }
+        yield answer
       }
-      yield answer
+    } catch (thrown) {
+      const { code } = CountersignError.from(thrown)
+      if (code === 'BUSY') {
+        this.#postponed += 1
+        reportProgress()
+      }
+      throw thrown
     }
   }
 

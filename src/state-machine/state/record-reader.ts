@@ -18,6 +18,8 @@ export interface RecordSource {
 export interface StateWrite {
   readonly key: string
   readonly value: Uint8Array | null
+  /** The hash of the record that was there before. */
+  readonly replaced?: string | undefined
 }
 
 /** Derived data that must go into the same batch as the changed records. */

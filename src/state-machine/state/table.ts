@@ -256,14 +256,14 @@ export class Table<Row extends object> {
     if (before !== undefined) sink.digest.remove(toBigInt(before.hash))
     if (after === undefined) {
       sink.changed(this, key, null)
-      return { key, value: null }
+      return { key, value: null, replaced: before?.hash }
     }
     const value = this.encode(after.row as Row)
     after.hash = recordHashHex(key, value)
     after.bytes = value.length
     sink.digest.add(toBigInt(after.hash))
     sink.changed(this, key, after.hash)
-    return { key, value }
+    return { key, value, replaced: before?.hash }
   }
 
   private readonly idOf = ({ key }: IndexItem): string => this.layout.idOf(key) as string

@@ -1,27 +1,41 @@
 /**
  * Stores snapshots as files in one folder. A file is written under a temporary name, synced, read back and verified,
- * and renamed to `<index>.snapshot`; then the folder is synced. So a file with that name was once complete. Files with
- * other names are from interrupted writes, and are removed on opening.
+ * and renamed; then the folder is synced. So a file with its final name was once complete.
  *
- * A large snapshot is not fully verified on opening, unless the marker file `damaged` says that an earlier read failed.
+ * A snapshot is a chain: a whole file, and any number of increments (docs/decisions/075-history-lies-on-the-disk.md).
  */
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import { maxOf } from '../../base/lists.js'
 import { damaged, openFailure, writeFailure } from '../failure.js'
-import { replaceFile, type Files } from '../files.js'
+import { replaceFile } from '../files.js'
+import {
+  countUnmerged,
+  decodeChange,
+  encodeChange,
+  mergeLayers,
+  type ChangeBatches,
+  type RecordChange,
+} from './increments.js'
 import {
   blocksOf,
   encodeBlock,
   encodeHead,
-  infoAtEnds,
   partsOf,
   recordsOf,
   SnapshotScan,
   totalOf,
   type SnapshotRecord,
 } from './snapshot-file.js'
+import {
+  damagedName,
+  nameOf,
+  surveySnapshots,
+  verifySnapshot,
+  type SnapshotDamage,
+  type SnapshotFolder,
+} from './snapshot-folder.js'
 import { FileSnapshotReceiver } from './snapshot-receiver.js'
 import type {
   SnapshotHead,
@@ -29,108 +43,19 @@ import type {
   SnapshotReceiver,
   SnapshotStore,
   StateCheck,
+  WholeRequest,
 } from './snapshot-store.js'
 
-const snapshotName = /^(\d{16})\.snapshot$/
-const damagedName = 'damaged'
 /**
  * A snapshot is kept for this long after a peer's last read. Peers read every few seconds; a slower one has to restart.
  */
 const heldAfterReadMs = 60_000
 
-interface SnapshotDamage {
-  readonly file: string
-  readonly problem: string
-}
-
-interface SnapshotFolder {
-  readonly files: Files
-  readonly directory: string
-  readonly clusterId: string
-  /** On opening, only the first and last block of a larger snapshot are checked. The default is no limit. */
-  readonly checkedBytesMax?: number
-  /** A monotonic clock. */
-  readonly nowMs?: () => number
-}
-
 export async function openSnapshotStore(
   folder: SnapshotFolder,
 ): Promise<{ snapshots: FileSnapshotStore; damages: readonly SnapshotDamage[] }> {
-  const { files, directory } = folder
-  const damages: SnapshotDamage[] = []
-  const found: SnapshotInfo[] = []
-  let isUnchecked = false
-  try {
-    const names = await files.list(directory)
-    // Older data directories lack this folder. Its name must be durable before the log is compacted.
-    if (names.length === 0) {
-      await files.makeDirectory(directory)
-      await files.syncDirectory(dirname(directory))
-    }
-    const isSuspect = names.includes(damagedName)
-    for (const name of names) {
-      if (name === damagedName) continue
-      const file = join(directory, name)
-      if (!snapshotName.test(name)) {
-        await files.remove(file)
-        continue
-      }
-      const unchecked = isSuspect ? null : await infoOfLarge(folder, file)
-      if (unchecked !== null) isUnchecked = true
-      const verified = unchecked ?? (await verifySnapshot(folder, file))
-      if (typeof verified === 'string') damages.push({ file, problem: verified })
-      else if (name !== nameOf(verified.index)) damages.push({ file, problem: 'has another index' })
-      else found.push(verified)
-    }
-    if (isSuspect && damages.length === 0) await files.remove(join(directory, damagedName))
-  } catch (thrown) {
-    throw openFailure(directory, thrown)
-  }
+  const { found, damages, isUnchecked } = await surveySnapshots(folder)
   return { snapshots: new FileSnapshotStore(folder, found, isUnchecked), damages }
-}
-
-/**
- * Reads only the ends of a large snapshot. Returns null if it needs a full check, because it is small or looks damaged.
- */
-async function infoOfLarge(
-  { files, clusterId, checkedBytesMax }: SnapshotFolder,
-  path: string,
-): Promise<SnapshotInfo | null> {
-  if (checkedBytesMax === undefined) return null
-  const file = await files.open(path, 'read')
-  try {
-    const size = await file.size()
-    const info = size > checkedBytesMax ? await infoAtEnds(file, size).catch(() => null) : null
-    return info?.clusterId === clusterId ? info : null
-  } finally {
-    await file.close()
-  }
-}
-
-/** Reads the whole file, and returns its info or a description of the damage. */
-async function verifySnapshot(
-  { files, clusterId }: SnapshotFolder,
-  path: string,
-): Promise<SnapshotInfo | string> {
-  const file = await files.open(path, 'read')
-  try {
-    const scan = new SnapshotScan()
-    for await (const block of blocksOf(file, scan)) if ('why' in block) return block.why
-    const { info } = scan
-    if (info === null) return 'ends too early'
-    if ((await file.size()) !== info.size) return 'has extra data after its end'
-    return info.clusterId === clusterId ? info : 'belongs to another cluster'
-  } catch (thrown) {
-    const failure = openFailure(path, thrown)
-    if (failure.code !== 'STORE_DAMAGED') throw failure
-    return 'cannot be read'
-  } finally {
-    await file.close()
-  }
-}
-
-function nameOf(index: number): string {
-  return `${String(index).padStart(16, '0')}.snapshot`
 }
 
 export class FileSnapshotStore implements SnapshotStore {
@@ -138,8 +63,21 @@ export class FileSnapshotStore implements SnapshotStore {
   readonly isUnchecked: boolean
   readonly #folder: SnapshotFolder
   readonly #nowMs: () => number
+  /** The file at each index. */
   readonly #infos = new Map<number, SnapshotInfo>()
   readonly #readAt = new Map<number, number>()
+  /** Increments whose place a whole file has taken. They stay on the disk until nobody reads them. */
+  readonly #replaced = new Set<SnapshotInfo>()
+  readonly #chainsInUse = new Set<readonly SnapshotInfo[]>()
+  readonly #damaged = new WeakSet<SnapshotInfo>()
+  /** Never rejects. */
+  #joining: Promise<void> | null = null
+  #lastJoin: {
+    readonly index: number
+    readonly endedMs: number
+    readonly failure: Error | null
+  } | null = null
+  #isClosed = false
   #receiver: FileSnapshotReceiver | null = null
   #isSaving = false
 
@@ -152,17 +90,100 @@ export class FileSnapshotStore implements SnapshotStore {
 
   latest(atMost = Infinity): SnapshotInfo | null {
     const newest = maxOf([0, ...[...this.#infos.keys()].filter((index) => index <= atMost)])
-    return this.#infos.get(newest) ?? null
+    return this.info(newest)
   }
 
   info(index: number): SnapshotInfo | null {
-    return this.#infos.get(index) ?? null
+    const file = this.#infos.get(index)
+    return file === undefined ? null : { ...file, size: sizeOf(this.#chainOf(index)) }
+  }
+
+  /** Returns the files of a snapshot, the whole one first. */
+  #chainOf(index: number): readonly SnapshotInfo[] {
+    const file = this.#infos.get(index)
+    invariant(file !== undefined, 'Only a snapshot that is kept is read.', { index })
+    return file.follows === undefined ? [file] : [...this.#chainOf(file.follows.index), file]
+  }
+
+  takesIncrement(index: number): boolean {
+    const chain = this.#chainOf(index)
+    const hasRoom = sizeOf(chain.slice(1)) < sizeOf(chain.slice(0, 1))
+    return hasRoom && !chain.some((file) => this.#damaged.has(file))
   }
 
   async save(head: SnapshotHead, records: AsyncIterable<SnapshotRecord>): Promise<SnapshotInfo> {
     invariant(!this.#isSaving, 'Snapshots are saved one by one.')
     this.#isSaving = true
-    const draft = join(this.#folder.directory, `${nameOf(head.index)}.saving`)
+    try {
+      return await this.#saveAs(`${this.#pathOf(head)}.saving`, head, records)
+    } finally {
+      this.#isSaving = false
+    }
+  }
+
+  saveIncrement(
+    ...[head, changes, { after, pause }]: Parameters<SnapshotStore['saveIncrement']>
+  ): Promise<SnapshotInfo> {
+    const chain = this.#chainOf(after)
+    const kept = countUnmerged(chain.slice(1).map(({ size }) => size))
+    const { index, stateDigest } = chain[kept] as SnapshotInfo
+    const earlier = chain.slice(kept + 1).map((file) => this.#changesIn(file, pause))
+    async function* newest(): ChangeBatches {
+      for await (const change of changes) yield [change]
+    }
+    async function* records(): AsyncIterable<SnapshotRecord> {
+      // The earlier increments are merged first, because they come in large batches.
+      const layers = earlier.length === 0 ? [newest()] : [mergeLayers(earlier), newest()]
+      for await (const batch of mergeLayers(layers)) yield* batch.map(encodeChange)
+    }
+    return this.save({ ...head, follows: { index, stateDigest } }, records())
+  }
+
+  async whole(request: WholeRequest): Promise<SnapshotInfo | null> {
+    for (;;) {
+      const isRecent = this.#nowMs() - (this.#lastJoin?.endedMs ?? -Infinity) < heldAfterReadMs
+      const last = isRecent ? this.#lastJoin : null
+      // Under load there is a newer snapshot after each join, so asking for the newest would never end.
+      const isLastEnough = last?.failure === null && last.index >= (request.minIndex ?? 0)
+      const recent = isLastEnough ? last.index : (this.latest()?.index ?? 0)
+      const file = this.#infos.get(request.index === 0 ? recent : request.index)
+      if (file?.follows === undefined) return file ?? null
+      // A peer asks again at once, and must not keep filling a disk that has no room for the file.
+      if (last?.failure) throw last.failure
+      if (this.#joining !== null && request.isPatient !== true) {
+        throw new CountersignError('BUSY', 'This node is preparing a snapshot. Try again later.')
+      }
+      await (this.#joining ??= this.#join(file))
+    }
+  }
+
+  /** Writes a chain as the whole file that any node would write for this state. */
+  async #join({ follows: _follows, ...head }: SnapshotInfo): Promise<void> {
+    const { index } = head
+    let failure: Error | null = null
+    this.#readAt.set(index, Infinity)
+    try {
+      await this.#saveAs(`${this.#pathOf(head)}.joining`, head, this.#untilClosed(index))
+    } catch (thrown) {
+      failure = CountersignError.from(thrown)
+    }
+    this.#readAt.set(index, this.#nowMs())
+    this.#lastJoin = { index, endedMs: this.#nowMs(), failure }
+    this.#joining = null
+  }
+
+  async *#untilClosed(index: number): AsyncIterable<SnapshotRecord> {
+    for await (const batch of this.records(index)) {
+      if (this.#isClosed) throw new CountersignError('NODE_STOPPING', 'The node is stopping.')
+      yield* batch
+    }
+  }
+
+  async #saveAs(
+    draft: string,
+    head: SnapshotHead,
+    records: AsyncIterable<SnapshotRecord>,
+  ): Promise<SnapshotInfo> {
     const source = new TrackedRecords(records)
     try {
       await this.#write(draft, head, source)
@@ -173,8 +194,6 @@ export class FileSnapshotStore implements SnapshotStore {
       await this.#folder.files.remove(draft).catch(() => undefined)
       // An error from the records' source, such as an interruption, must not be reported as a fatal disk failure.
       throw source.hasFailed ? thrown : writeFailure(draft, thrown)
-    } finally {
-      this.#isSaving = false
     }
   }
 
@@ -211,16 +230,21 @@ export class FileSnapshotStore implements SnapshotStore {
     const info = await verifySnapshot(this.#folder, draft)
     if (typeof info === 'string') throw damaged(draft, 'the snapshot just written', info)
     if (isState !== undefined && !(await isState(info, this.#recordsIn(draft)))) return null
-    await files.rename(draft, join(directory, nameOf(info.index)))
+    await files.rename(draft, this.#pathOf(info))
     await files.syncDirectory(directory)
-    this.#infos.set(info.index, info)
+    const before = this.#infos.get(info.index)
+    if (before?.follows !== undefined) this.#replaced.add(before)
+    // A peer's whole file may have arrived while this increment was written.
+    if (before !== undefined && info.follows !== undefined) this.#replaced.add(info)
+    else this.#infos.set(info.index, info)
     return info
   }
 
   async read(index: number, offset: number, length: number): Promise<Uint8Array | null> {
-    if (!this.#infos.has(index)) return null
+    const info = this.#infos.get(index)
+    if (info === undefined || info.follows !== undefined) return null
     this.#readAt.set(index, this.#nowMs())
-    const path = this.#pathOf(index)
+    const path = this.#pathOf(info)
     try {
       const file = await this.#folder.files.open(path, 'read')
       try {
@@ -234,11 +258,30 @@ export class FileSnapshotStore implements SnapshotStore {
   }
 
   async *records(index: number): AsyncIterable<readonly SnapshotRecord[]> {
-    invariant(this.#infos.has(index), 'Only a snapshot that is kept is read.', { index })
+    const chain = this.#chainOf(index)
+    this.#chainsInUse.add(chain)
     try {
-      yield* this.#recordsIn(this.#pathOf(index))
+      for await (const batch of mergeLayers(chain.map((file) => this.#changesIn(file)))) {
+        yield batch.filter(isWritten)
+      }
+    } finally {
+      this.#chainsInUse.delete(chain)
+    }
+  }
+
+  async *#changesIn(file: SnapshotInfo, pause?: () => Promise<void>): ChangeBatches {
+    for await (const records of this.#checkedRecordsIn(file)) {
+      await pause?.()
+      yield file.follows === undefined ? records : records.map(decodeChange)
+    }
+  }
+
+  async *#checkedRecordsIn(file: SnapshotInfo): AsyncIterable<readonly SnapshotRecord[]> {
+    try {
+      yield* this.#recordsIn(this.#pathOf(file))
     } catch (thrown) {
-      if (this.#infos.has(index)) await this.#noteDamage()
+      this.#damaged.add(file)
+      await this.#noteDamage()
       throw thrown
     }
   }
@@ -279,7 +322,7 @@ export class FileSnapshotStore implements SnapshotStore {
     await files.makeDirectory(directory)
     this.#receiver = await FileSnapshotReceiver.begin({
       files,
-      draft: join(directory, `${nameOf(info.index)}.receiving`),
+      draft: `${this.#pathOf(info)}.receiving`,
       info,
       putInPlace: (received, isState) => this.#putInPlace(received, isState),
       ended: () => {
@@ -291,16 +334,30 @@ export class FileSnapshotStore implements SnapshotStore {
 
   async removeBelow(index: number): Promise<void> {
     const oldest = this.#nowMs() - heldAfterReadMs
-    for (const each of [...this.#infos.keys()]) {
-      if (each < index && (this.#readAt.get(each) ?? -Infinity) < oldest) await this.discard(each)
+    const isNeeded = (file: SnapshotInfo): boolean =>
+      file.index >= index ||
+      (this.#readAt.get(file.index) ?? -Infinity) >= oldest ||
+      [...this.#infos.values()].some(({ follows }) => follows?.index === file.index)
+    // The newest go first, so that a crash leaves no increment without its base.
+    for (const file of [...this.#infos.values(), ...this.#replaced].sort(
+      (a, b) => b.index - a.index,
+    )) {
+      if ([...this.#chainsInUse].some((chain) => chain.includes(file))) continue
+      if (this.#replaced.delete(file)) await this.#remove(file)
+      else if (!isNeeded(file)) await this.discard(file.index)
     }
   }
 
-  /** Removes a snapshot, even while a peer is reading it. */
+  /** Removes a snapshot on which no other builds, even while a peer is reading it. */
   async discard(index: number): Promise<void> {
-    const path = this.#pathOf(index)
+    const file = this.#infos.get(index)
     this.#infos.delete(index)
     this.#readAt.delete(index)
+    if (file !== undefined) await this.#remove(file)
+  }
+
+  async #remove(file: SnapshotInfo): Promise<void> {
+    const path = this.#pathOf(file)
     try {
       await this.#folder.files.remove(path)
       await this.#folder.files.syncDirectory(this.#folder.directory)
@@ -310,13 +367,20 @@ export class FileSnapshotStore implements SnapshotStore {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true
+    await this.#joining
     await this.#receiver?.abort()
   }
 
-  #pathOf(index: number): string {
-    return join(this.#folder.directory, nameOf(index))
+  #pathOf(head: SnapshotHead): string {
+    return join(this.#folder.directory, nameOf(head))
   }
 }
+
+const sizeOf = (files: readonly SnapshotInfo[]): number =>
+  files.reduce((sum, { size }) => sum + size, 0)
+
+const isWritten = (change: RecordChange): change is SnapshotRecord => change[1] !== null
 
 async function* partContents(
   path: string,

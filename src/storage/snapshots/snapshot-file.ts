@@ -11,6 +11,9 @@
  * | part  | 1, 2, ... | 256 KiB of the record stream; the last part is shorter              |
  * | end   | last + 1  | SHA-256("snapshot", digests of all blocks before)                   |
  *
+ * The head of an increment (increments.ts) has format 2, and ends with the index u64 and the stateDigest 32 of the
+ * snapshot that it follows.
+ *
  * The record stream is: key length u32, key as UTF-16 big-endian, value length u32, value; keys in
  * code-unit order. Equal states give equal files, so a transfer can resume from another peer. The
  * digest of the end block covers every byte before it, and serves as the digest of the file.
@@ -29,7 +32,7 @@ const partBytesMax = 256 * 1024
 const headBytesMax = 64 * 1024
 const frameBytes = 13
 const digestBytes = 32
-const snapshotFormat = 1
+const formats = { whole: 1, increment: 2 } as const
 const blockLabel = Buffer.from('snapshot block')
 
 const blockKinds = ['head', 'part', 'end'] as const
@@ -100,9 +103,9 @@ export function totalOf(digests: readonly Uint8Array[]): Buffer {
 }
 
 export function encodeHead(head: SnapshotHead): Buffer {
-  const { configuration } = head
+  const { configuration, follows } = head
   const writer = new FieldWriter()
-    .u8(snapshotFormat)
+    .u8(follows === undefined ? formats.whole : formats.increment)
     .hex(head.clusterId, 32)
     .u64(head.index)
     .u64(head.term)
@@ -114,12 +117,14 @@ export function encodeHead(head: SnapshotHead): Buffer {
   }
   writer.u8(configuration.target === null ? 0 : 1)
   if (configuration.target !== null) writeIds(writer, configuration.target)
+  if (follows !== undefined) writer.u64(follows.index).hex(follows.stateDigest, 32)
   return writer.take()
 }
 
 function decodeHead(content: Uint8Array): SnapshotHead | null {
   const reader = new FieldReader(content)
-  if (reader.u8() !== snapshotFormat) return null
+  const format = reader.u8()
+  if (format !== formats.whole && format !== formats.increment) return null
   const clusterId = reader.hex(32)
   const index = reader.u64() as LogIndex
   const term = reader.u64() as Term
@@ -132,8 +137,13 @@ function decodeHead(content: Uint8Array): SnapshotHead | null {
     learners: readIds(reader),
     target: reader.u8() === 0 ? null : readIds(reader),
   }
-  if (!reader.ended()) return null
-  return { clusterId, index, term, chain, stateDigest, configurationIndex, configuration }
+  const head = {
+    ...{ clusterId, index, term, chain, stateDigest, configurationIndex, configuration },
+    ...(format === formats.increment && {
+      follows: { index: reader.u64(), stateDigest: reader.hex(32) },
+    }),
+  }
+  return reader.ended() ? head : null
 }
 
 function writeIds(writer: FieldWriter, ids: readonly string[]): void {

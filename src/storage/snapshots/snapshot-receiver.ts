@@ -127,9 +127,10 @@ export class FileSnapshotReceiver implements SnapshotReceiver {
   }
 }
 
-/** The digest covers the file but not the announcement, so the announced fields are compared too. */
+/** The digest covers the file but not the announcement, so the announced fields are compared too. No increment is announced. */
 function isSame(received: SnapshotInfo, announced: SnapshotInfo): boolean {
   return (
+    received.follows === undefined &&
     received.digest === announced.digest &&
     received.size === announced.size &&
     received.index === announced.index &&

@@ -3,6 +3,7 @@
  * a temporary name, synced, verified and renamed. Only then may the log be compacted up to it.
  */
 import type { SnapshotMeta } from '../../raft/index.js'
+import type { RecordChange } from './increments.js'
 
 export interface SnapshotHead extends SnapshotMeta {
   /** 32 bytes in hex. A snapshot of another cluster is refused. */
@@ -11,10 +12,15 @@ export interface SnapshotHead extends SnapshotMeta {
   readonly chain: string
   /** The hex state digest at `index`. */
   readonly stateDigest: string
+  /**
+   * The snapshot on which an increment builds. It names a state and not a file, so a whole file of that state can take
+   * the place of all earlier increments.
+   */
+  readonly follows?: { readonly index: number; readonly stateDigest: string }
 }
 
 export interface SnapshotInfo extends SnapshotHead {
-  /** The size of the whole file in bytes. */
+  /** In bytes. A store gives the size of an increment together with the files on which it builds. */
   readonly size: number
   /** The hex digest of the file's last block, which covers all earlier blocks (see snapshot-file.ts). */
   readonly digest: string
@@ -43,6 +49,14 @@ export interface SnapshotReceiver {
   abort(): Promise<void>
 }
 
+export interface WholeRequest {
+  /** 0 asks for a recent snapshot, at or above `minIndex` if there is one. */
+  readonly index: number
+  readonly minIndex?: number | undefined
+  /** Wait while a file is made for an earlier request, instead of throwing BUSY. */
+  readonly isPatient?: boolean
+}
+
 export interface SnapshotStore {
   /** Returns the newest complete snapshot at or below `atMost`, or null. */
   latest(atMost?: number): SnapshotInfo | null
@@ -51,14 +65,27 @@ export interface SnapshotStore {
     head: SnapshotHead,
     records: AsyncIterable<readonly [key: string, value: Uint8Array]>,
   ): Promise<SnapshotInfo>
-  /** Reads bytes of the snapshot at this index for a peer. Returns null if the snapshot has been removed. */
+  /** False once the increments of this snapshot are as large as its whole file, or one of its files is damaged. */
+  takesIncrement(index: number): boolean
+  /**
+   * Like `save`, for the changes since the snapshot at `after`. `pause` is awaited between the steps of a merge with
+   * earlier increments, and may throw to abandon it.
+   */
+  saveIncrement(
+    head: SnapshotHead,
+    changes: AsyncIterable<RecordChange>,
+    options: { readonly after: number; readonly pause: () => Promise<void> },
+  ): Promise<SnapshotInfo>
+  /** Returns a snapshot as one file for `read`, and joins its increments first if it has any. Null if it is gone. */
+  whole(request: WholeRequest): Promise<SnapshotInfo | null>
+  /** Reads bytes of the whole file at this index for a peer. Returns null if there is none. */
   read(index: number, offset: number, length: number): Promise<Uint8Array | null>
   info(index: number): SnapshotInfo | null
   /** Yields all records in batches, each verified first. Throws STORE_DAMAGED. */
   records(index: number): AsyncIterable<readonly (readonly [key: string, value: Uint8Array])[]>
   /** Only one transfer runs at a time. Asking for the same snapshot resumes it, and asking for another aborts it. */
   receive(info: SnapshotInfo): Promise<SnapshotReceiver>
-  /** Removes the snapshots below `index`, except those that a peer has read recently. */
+  /** Removes the snapshots below `index`, except those that a peer has read recently, or that a kept one builds on. */
   removeBelow(index: number): Promise<void>
   close(): Promise<void>
 }

@@ -171,10 +171,10 @@ export const surroundingMutants: readonly Mutant[] = [
     source: 'B#461, nats#8425',
     file: 'src/node/snapshots/snapshot-maker.ts',
     level: 'cluster',
-    find: `      const info = await snapshotStore.save(head, this.#checked(applied, first, view))
+    find: `      const info =
 `,
     replace: `      saved(meta)
-      const info = await snapshotStore.save(head, this.#checked(applied, first, view))
+      const info =
 `,
   },
   {

@@ -79,6 +79,7 @@ function watched(store: StateStore) {
       seen.scans += 1
       yield* store.readAll()
     },
+    readChanged: (after) => store.readChanged(after),
     reader: () => {
       const reader = store.reader()
       const get = (key: string) => (seen.keys.push(key), reader.get(key))

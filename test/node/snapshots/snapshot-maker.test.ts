@@ -9,6 +9,7 @@ import {
 } from '../../../src/node/snapshots/snapshot-maker.js'
 import { configurationOf, logIndex, term } from '../../../src/raft/index.js'
 import type { LogStore, SnapshotStore, StateStore } from '../../../src/storage/index.js'
+import { openLevelStateStore } from '../../../src/storage/level-state-store.js'
 import {
   MemoryAuditLogDisk,
   MemoryLogDisk,
@@ -20,14 +21,7 @@ import { leavesOf, pointAt } from '../../storage/audit-log/audit-log-store-contr
 const clusterId = 'c1'.repeat(32)
 
 /** A maker on empty stores that saves after each entry. */
-async function setup(
-  ports: Partial<
-    Pick<
-      SnapshotMakerPorts,
-      'saved' | 'fed' | 'failed' | 'appliedBefore' | 'snapshotEntries' | 'auditLog'
-    >
-  >,
-): Promise<{
+async function setup(ports: Partial<SnapshotMakerPorts>): Promise<{
   readonly maker: SnapshotMaker
   readonly snapshotStore: SnapshotStore
   readonly logStore: LogStore
@@ -42,6 +36,8 @@ async function setup(
     appliedBefore: { entries: 0, bytes: 0 },
     ...{ clusterId, stateStore, logStore, auditLog, snapshotStore },
     turns,
+    featureLevel: () => 14,
+    repeatStored: () => undefined,
     saved: () => undefined,
     olderRemoved: () => Promise.resolve(),
     fed: () => [],
@@ -90,37 +86,40 @@ await t.test('a snapshot that a peer is being fed outlives a newer one', async (
   await maker.stop()
 })
 
-await t.test('a large snapshot waits until a tenth of its size was applied', async (t) => {
-  const { maker, snapshotStore, logStore, stateStore } = await setup({})
-  const row = { key: 'row/a', value: new Uint8Array(20 * 1024 * 1024) }
-  const digest = new MultisetDigest()
-  digest.add(recordHash(row.key, row.value))
-  const apply = async (index: number, bytes: number): Promise<void> => {
-    await logStore.write({
-      install: null,
-      purgeTo: null,
-      hardState: { term: term(1), votedFor: null, commit: logIndex(index) },
-      truncateAfter: null,
-      entries: [
-        { index: logIndex(index), term: term(1), kind: 'command', payload: new Uint8Array([1]) },
-      ],
-    })
-    await stateStore.write([row], { index, term: 1, digest: digest.hex() })
-    const configuration = { configuration: configurationOf(['1', '2', '3']), index: logIndex(0) }
-    await maker.stored({ entries: 1, bytes, leaves: 0, configuration })
-    while (maker.isRunning) await new Promise((resolve) => setImmediate(resolve))
-  }
-  const latest = (): number | undefined => snapshotStore.latest()?.index
+await t.test(
+  'below level 15, a large snapshot waits until a tenth of its size was applied',
+  async (t) => {
+    const { maker, snapshotStore, logStore, stateStore } = await setup({})
+    const row = { key: 'row/a', value: new Uint8Array(20 * 1024 * 1024) }
+    const digest = new MultisetDigest()
+    digest.add(recordHash(row.key, row.value))
+    const apply = async (index: number, bytes: number): Promise<void> => {
+      await logStore.write({
+        install: null,
+        purgeTo: null,
+        hardState: { term: term(1), votedFor: null, commit: logIndex(index) },
+        truncateAfter: null,
+        entries: [
+          { index: logIndex(index), term: term(1), kind: 'command', payload: new Uint8Array([1]) },
+        ],
+      })
+      await stateStore.write([row], { index, term: 1, digest: digest.hex() })
+      const configuration = { configuration: configurationOf(['1', '2', '3']), index: logIndex(0) }
+      await maker.stored({ entries: 1, bytes, leaves: 0, configuration })
+      while (maker.isRunning) await new Promise((resolve) => setImmediate(resolve))
+    }
+    const latest = (): number | undefined => snapshotStore.latest()?.index
 
-  await apply(1, 1)
-  t.equal(latest(), 1, 'the first one')
-  await apply(2, 1024 * 1024)
-  await apply(3, 1020 * 1024)
-  t.equal(latest(), 1, 'less than a tenth since')
-  await apply(4, 8 * 1024)
-  t.equal(latest(), 4)
-  await maker.stop()
-})
+    await apply(1, 1)
+    t.equal(latest(), 1, 'the first one')
+    await apply(2, 1024 * 1024)
+    await apply(3, 1020 * 1024)
+    t.equal(latest(), 1, 'less than a tenth since')
+    await apply(4, 8 * 1024)
+    t.equal(latest(), 4)
+    await maker.stop()
+  },
+)
 
 await t.test('what was applied in earlier lives of the process counts', async (t) => {
   const saved: number[] = []
@@ -211,4 +210,67 @@ await t.test('an interrupted snapshot leaves nothing and is no failure of the no
   t.notOk(maker.isRunning)
   t.same(failures, [])
   t.equal(snapshotStore.latest(), null)
+})
+
+await t.test('a large state is saved as its changes, if these lead to its digest', async (t) => {
+  const directory = t.testdir()
+  const { logStore, snapshotStore } = await setup({})
+  const digest = new MultisetDigest()
+  const state = new Map<string, Uint8Array>()
+  let index = logIndex(0)
+  /** Each write has a process of its own. Returns the index on which the newest snapshot builds. */
+  const write = async (
+    key: string,
+    value: Uint8Array | null,
+    { entries = 1, level = 15, isListLost = false } = {},
+  ) => {
+    const stateStore = await openLevelStateStore(directory)
+    const { maker } = await setup({
+      stateStore,
+      logStore,
+      snapshotStore,
+      featureLevel: () => level,
+    })
+    index = logIndex(index + 1)
+    await logStore.write({
+      ...{ install: null, purgeTo: null, truncateAfter: null },
+      hardState: { term: term(1), votedFor: null, commit: index },
+      entries: [{ index, term: term(1), kind: 'command', payload: new Uint8Array([1]) }],
+    })
+    const before = state.get(key)
+    const replaced = before && recordHash(key, before)
+    digest.remove(replaced ?? 0n)
+    digest.add(value === null ? 0n : recordHash(key, value))
+    if (value === null) state.delete(key)
+    else state.set(key, value)
+    await stateStore.write([{ key, value, replaced: replaced?.toString(16) }], {
+      index,
+      term: 1,
+      digest: digest.hex(),
+    })
+    if (isListLost) await stateStore.settle(index)
+    const configuration = { configuration: configurationOf(['1']), index: logIndex(0) }
+    for (const count of [entries, 0]) {
+      await maker.stored({ entries: count, bytes: 0, leaves: 0, configuration })
+      while (maker.isRunning) await new Promise((resolve) => setImmediate(resolve))
+    }
+    await stateStore.close()
+    return snapshotStore.latest()?.follows?.index
+  }
+
+  await write('a', Uint8Array.of(1))
+  t.equal(await write('large', new Uint8Array(5 << 20)), undefined, 'the state was small')
+  await write('b', Uint8Array.of(1), { entries: 0 })
+  await write('a', null, { entries: 0 })
+  t.equal(await write('b', Uint8Array.of(2)), 2, 'the changes are known across restarts')
+  const found: unknown[] = []
+  for await (const batch of snapshotStore.records(index))
+    for (const [key, value] of batch) found.push([key, value[0]])
+  t.same(found, [
+    ['b', 2],
+    ['large', 0],
+  ])
+  t.equal(await write('c', Uint8Array.of(1), { isListLost: true }), undefined, 'one is unknown')
+  t.equal(await write('c', Uint8Array.of(2)), 6)
+  t.equal(await write('c', Uint8Array.of(3), { level: 14 }), undefined, 'a downgrade is possible')
 })

@@ -110,6 +110,9 @@ await t.test('the suite notices a store that', async (t) => {
         info: (index) => store.info(index),
         records: (index) => store.records(index),
         receive: (info) => store.receive(info),
+        takesIncrement: (index) => store.takesIncrement(index),
+        whole: (request) => store.whole(request),
+        saveIncrement: (...given) => store.saveIncrement(...given),
         removeBelow: (index) => store.removeBelow(index),
         close: () => store.close(),
       }

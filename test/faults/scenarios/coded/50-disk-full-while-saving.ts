@@ -44,6 +44,8 @@ async function save(full: boolean): Promise<SaveResults> {
   const auditLog = new MemoryAuditLogDisk().open()
   await auditLog.startAt({ size: 0, frontier: [] })
   const maker = new SnapshotMaker({
+    featureLevel: () => 15,
+    repeatStored: () => undefined,
     appliedBefore: { entries: 0, bytes: 0 },
     clusterId,
     stateStore,
@@ -74,6 +76,9 @@ function withSave(store: SnapshotStore, save: SnapshotStore['save']): SnapshotSt
     info: (index) => store.info(index),
     records: (index) => store.records(index),
     receive: (info) => store.receive(info),
+    takesIncrement: (index) => store.takesIncrement(index),
+    whole: (request) => store.whole(request),
+    saveIncrement: (...given) => store.saveIncrement(...given),
     removeBelow: (index) => store.removeBelow(index),
     close: () => store.close(),
   }

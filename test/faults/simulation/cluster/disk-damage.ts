@@ -22,7 +22,7 @@ import {
   type StoredLog,
 } from './stored-log.js'
 
-const snapshotFile = /(\d{16})\.snapshot$/
+const snapshotFile = /(\d{16})\.(snapshot|increment)$/
 
 export class DiskDamage {
   wasStruck = false

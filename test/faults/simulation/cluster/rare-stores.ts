@@ -28,6 +28,8 @@ export function rareStateStore(store: StateStore, pauseAt: PauseAt): StateStore 
       return store.readApplied()
     },
     readAll: () => slowly(store.readAll(), () => pauseAt('state: records come slowly')),
+    readChanged: (after) =>
+      slowly(store.readChanged(after), () => pauseAt('state: records come slowly')),
     reader: () => store.reader(),
     isWhole: () => store.isWhole(),
     settle: async (index) => {
@@ -59,6 +61,14 @@ export function rareSnapshotStore(
     save: async (head, records) => {
       await pauseAt('snapshots: a save starts late')
       const info = await store.save(head, records)
+      await pauseAt('snapshots: a save is confirmed late')
+      return info
+    },
+    takesIncrement: (index) => store.takesIncrement(index),
+    whole: (request) => store.whole(request),
+    saveIncrement: async (...given) => {
+      await pauseAt('snapshots: a save starts late')
+      const info = await store.saveIncrement(...given)
       await pauseAt('snapshots: a save is confirmed late')
       return info
     },

@@ -152,6 +152,7 @@ export class SimDisk {
     return {
       readApplied: () => inner.readApplied(),
       readAll: () => inner.readAll(),
+      readChanged: (after) => inner.readChanged(after),
       reader: () => inner.reader(),
       isWhole: () => inner.isWhole(),
       settle: async (index) => {
@@ -191,6 +192,12 @@ export class SimDisk {
       save: async (head, records) => {
         this.refuseWhenFull()
         return inner.save(head, slowly(records, pause))
+      },
+      takesIncrement: (index) => inner.takesIncrement(index),
+      whole: (request) => inner.whole(request),
+      saveIncrement: async (head, changes, options) => {
+        this.refuseWhenFull()
+        return inner.saveIncrement(head, slowly(changes, pause), options)
       },
       receive: async (info) => {
         const receiver = await inner.receive(info)
