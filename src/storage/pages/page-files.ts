@@ -163,9 +163,11 @@ export class PageFiles {
   #list(target: PageFile, listing: Buffer): void {
     const start = target.number * fileSpan + target.size
     let position = start + frameHeadBytes
+    // A start reads every listing, and a DataView is quicker than the methods of Buffer.
+    const view = new DataView(listing.buffer, listing.byteOffset, listing.length)
     for (let at = 0; at < listing.length; at += listedBytes) {
-      const length = listing.readUInt32BE(at + 8)
-      this.#index.set(listing.readDoubleBE(at), position, length)
+      const length = view.getUint32(at + 8)
+      this.#index.set(view.getFloat64(at), position, length)
       position += length
     }
     target.frames.push(start)
