@@ -36,7 +36,7 @@ async function commitPortion(
     for (let pair = pairs.pop(); pair !== undefined; pair = pairs.pop()) await inTurn(pair)
   }
   const inTurn = async (pair: readonly SignedMessage[]) => {
-    for (const message of pair) await stream.submit(message)
+    for (const message of pair) await stream.submit(message, { deadlineMs: 120_000 })
   }
   await Promise.all(Array.from({ length: lanes }, lane))
   await stream.end()
