@@ -5,31 +5,21 @@ export {
   composeComment,
   composeDecision,
   composeStage,
-  type ActionInput,
   type Composed,
-  type DecisionInput,
   type ProposedOp,
-  type StageInput,
 } from './messages.js'
 export { createWriteCheck } from './check-writes.js'
 export { withDelivery } from './delivery.js'
 export { verifyOldValues, type ClaimedWrite } from './old-values.js'
-export { composeProposal, type Proposal, type ProposalSource } from './proposals/compose.js'
+export { composeProposal, type Proposal } from './proposals/compose.js'
 export { earlierObjections, type ObjectionSource } from './proposals/earlier-objections.js'
 export { readPolicies } from './proposals/policies.js'
 export { previousVersions, type VersionSource } from './proposals/previous-versions.js'
 export { requestOfInverse } from './proposals/inverse.js'
-export { earlierTierOf, requestOf, titleOf, type ProposalRequest } from './proposals/request.js'
+export { earlierTierOf, requestOf, type ProposalRequest } from './proposals/request.js'
 export { composeReadClaim, lifeMs as readTokenLifeMs } from './read-token.js'
 export { recipientsOf, sealValue, verifiedDocuments } from './sealing.js'
 export { clocksDifferMs, notAfterBy } from './signing-time.js'
-export {
-  diffWayBack,
-  nextRevisionOf,
-  openCheckResult,
-  openComment,
-  openRevision,
-  readCurrent,
-} from './raw.js'
+export { diffWayBack, nextRevisionOf, openComment, openRevision, readCurrent } from './raw.js'
 export type { OpenedRevision } from './signed-content.js'
 export { Reasons } from './proposals/reasons.js'

@@ -20,6 +20,18 @@ const closed = { type: 'object', additionalProperties: false }
 
 const durationPart = '(0|[1-9][0-9]{0,4})'
 
+function fields<Properties>(required: readonly string[], properties: Properties) {
+  return { ...closed, required, properties }
+}
+
+function list(maxItems: number, items: object) {
+  return { type: 'array', minItems: 1, maxItems, items }
+}
+
+function uniqueList(maxItems: number, items: object) {
+  return { type: 'array', minItems: 1, maxItems, uniqueItems: true, items }
+}
+
 export const policySchema = {
   $schema: 'http://json-schema.org/draft-07/schema#',
   title: 'Countersign policy document, format 1',
@@ -27,31 +39,26 @@ export const policySchema = {
   required: ['format', 'rules'],
   properties: {
     format: { const: 1 },
-    rules: { type: 'array', minItems: 1, maxItems: 64, items: { $ref: '#/definitions/rule' } },
+    rules: list(64, { $ref: '#/definitions/rule' }),
   },
   definitions: {
     name: { type: 'string', pattern: '^[a-z0-9][a-z0-9-]{0,62}$' },
-    names: { type: 'array', minItems: 1, maxItems: 32, uniqueItems: true, items: name },
+    names: uniqueList(32, name),
     glob: { type: 'string', maxLength: 512, pattern: '^(/[A-Za-z0-9._~*-]+)+$' },
     duration: {
       type: 'string',
       pattern: `^(?=[0-9])(${['d', 'h', 'm', 's'].map((unit) => durationPart + unit).join(')?(')})?$`,
     },
-    line: {
-      ...closed,
-      required: ['count', 'group'],
-      properties: { count: { type: 'integer', minimum: 1, maximum: 16 }, group: name },
-    },
-    lines: { type: 'array', minItems: 1, maxItems: 8, items: { $ref: '#/definitions/line' } },
+    line: fields(['count', 'group'], {
+      count: { type: 'integer', minimum: 1, maximum: 16 },
+      group: name,
+    }),
+    lines: list(8, { $ref: '#/definitions/line' }),
     tier: { ...closed, minProperties: 1, properties: { need: lines, stages } },
-    label: {
-      ...closed,
-      required: ['name', 'value'],
-      properties: {
-        name: { type: 'string', minLength: 1, maxLength: 64 },
-        value: { type: 'string', maxLength: 64 },
-      },
-    },
+    label: fields(['name', 'value'], {
+      name: { type: 'string', minLength: 1, maxLength: 64 },
+      value: { type: 'string', maxLength: 64 },
+    }),
     stages: {
       type: 'array',
       minItems: 2,
@@ -63,41 +70,28 @@ export const policySchema = {
         maxProperties: 2,
         properties: {
           share: { type: 'integer', minimum: 1, maximum: 100 },
-          labels: {
-            type: 'array',
-            minItems: 1,
-            maxItems: 8,
-            items: { $ref: '#/definitions/label' },
-          },
+          labels: list(8, { $ref: '#/definitions/label' }),
           bake: duration,
         },
       },
     },
-    window: {
-      ...closed,
-      required: ['days', 'from', 'to'],
-      properties: {
-        days: {
-          type: 'array',
-          minItems: 1,
-          uniqueItems: true,
-          items: { enum: ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] },
-        },
-        from: duration,
-        to: duration,
-        zone: {
-          ...closed,
-          required: ['name', 'winter', 'summer', 'from', 'to'],
-          properties: {
-            name: { type: 'string', pattern: zoneNameForm.source },
-            winter: { type: 'string', pattern: offsetForm.source },
-            summer: { type: 'string', pattern: offsetForm.source },
-            from: { type: 'string', pattern: clockChangeForm.source },
-            to: { type: 'string', pattern: clockChangeForm.source },
-          },
-        },
+    window: fields(['days', 'from', 'to'], {
+      days: {
+        type: 'array',
+        minItems: 1,
+        uniqueItems: true,
+        items: { enum: ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] },
       },
-    },
+      from: duration,
+      to: duration,
+      zone: fields(['name', 'winter', 'summer', 'from', 'to'], {
+        name: { type: 'string', pattern: zoneNameForm.source },
+        winter: { type: 'string', pattern: offsetForm.source },
+        summer: { type: 'string', pattern: offsetForm.source },
+        from: { type: 'string', pattern: clockChangeForm.source },
+        to: { type: 'string', pattern: clockChangeForm.source },
+      }),
+    }),
     rule: {
       ...closed,
       required: ['id', 'paths'],
@@ -105,113 +99,70 @@ export const policySchema = {
         id: name,
         note: { type: 'string', maxLength: 1000 },
         kind: { enum: ['ordinary', 'rollback', 'emergency'] },
-        paths: { type: 'array', minItems: 1, maxItems: 32, uniqueItems: true, items: glob },
-        propose: {
-          ...closed,
-          required: ['groups'],
-          properties: { groups: names, agents: { enum: ['never', 'sponsored'] } },
-        },
+        paths: uniqueList(32, glob),
+        propose: fields(['groups'], { groups: names, agents: { enum: ['never', 'sponsored'] } }),
         need: lines,
         veto: lines,
         distinct: { enum: ['rule', 'global'] },
         keys: { enum: ['device-bound'] },
         secrets: { enum: ['sealed'] },
-        notSecret: { type: 'array', minItems: 1, maxItems: 32, uniqueItems: true, items: glob },
+        notSecret: uniqueList(32, glob),
         ticket: {
           if: { type: 'array' },
-          then: {
-            type: 'array',
-            minItems: 1,
-            maxItems: 8,
-            uniqueItems: true,
-            items: {
-              type: 'string',
-              maxLength: 500,
-              pattern: ticketForm.source,
-              not: { type: 'string', pattern: dotSegment.source },
-            },
-          },
+          then: uniqueList(8, {
+            type: 'string',
+            maxLength: 500,
+            pattern: ticketForm.source,
+            not: { type: 'string', pattern: dotSegment.source },
+          }),
           else: { enum: ['required'] },
         },
-        notify: { type: 'array', minItems: 1, maxItems: 8, uniqueItems: true, items: name },
-        checks: {
-          type: 'array',
-          minItems: 1,
-          maxItems: 8,
-          items: {
-            ...closed,
-            required: ['name', 'by'],
-            properties: {
-              name,
-              by: { type: 'array', minItems: 1, maxItems: 4, uniqueItems: true, items: name },
-            },
-          },
-        },
+        notify: uniqueList(8, name),
+        checks: list(
+          8,
+          fields(['name', 'by'], {
+            name,
+            by: uniqueList(4, name),
+          }),
+        ),
         risk: { ...closed, minProperties: 1, properties: { medium: tier, high: tier } },
-        windows: {
-          type: 'array',
-          minItems: 1,
-          maxItems: 16,
-          items: { $ref: '#/definitions/window' },
-        },
+        windows: list(16, { $ref: '#/definitions/window' }),
         open: duration,
         use: duration,
         weakeningDelay: duration,
         stages,
-        promote: {
-          ...closed,
-          required: ['from', 'to', 'stood'],
-          properties: {
-            from: prefix,
-            to: prefix,
-            stood: duration,
-            except: { type: 'array', minItems: 1, maxItems: 32, uniqueItems: true, items: glob },
-          },
-        },
-        bake: {
-          ...closed,
-          required: ['for'],
-          properties: {
-            for: duration,
-            watch: names,
-            reports: {
-              ...closed,
-              required: ['from'],
-              properties: {
-                from: names,
-                relays: names,
-                applied: { type: 'integer', minimum: 1, maximum: 100 },
-              },
-            },
-            overlap: { enum: ['allow'] },
-          },
-        },
+        promote: fields(['from', 'to', 'stood'], {
+          from: prefix,
+          to: prefix,
+          stood: duration,
+          except: uniqueList(32, glob),
+        }),
+        bake: fields(['for'], {
+          for: duration,
+          watch: names,
+          reports: fields(['from'], {
+            from: names,
+            relays: names,
+            applied: { type: 'integer', minimum: 1, maximum: 100 },
+          }),
+          overlap: { enum: ['allow'] },
+        }),
         rollback: {
           oneOf: [
-            { ...closed, required: ['plan'], properties: { plan: { const: 'none' } } },
-            {
-              ...closed,
-              required: ['plan', 'by'],
-              properties: { plan: { const: 'inverse' }, by: lines, freeze: duration },
-            },
+            fields(['plan'], { plan: { const: 'none' } }),
+            fields(['plan', 'by'], { plan: { const: 'inverse' }, by: lines, freeze: duration }),
           ],
         },
         ttl: duration,
-        origins: {
-          type: 'array',
-          minItems: 1,
-          maxItems: 8,
-          items: {
-            ...closed,
-            required: ['from', 'stood', 'need'],
-            properties: { from: name, stood: duration, need: lines },
-          },
-        },
-        ratify: {
-          ...closed,
-          required: ['need', 'within', 'else'],
-          properties: { need: lines, within: duration, else: { const: 'inverse' } },
-        },
+        origins: list(
+          8,
+          fields(['from', 'stood', 'need'], { from: name, stood: duration, need: lines }),
+        ),
+        ratify: fields(['need', 'within', 'else'], {
+          need: lines,
+          within: duration,
+          else: { const: 'inverse' },
+        }),
       },
       if: { required: ['kind'], properties: { kind: { const: 'emergency' } } },
       then: {

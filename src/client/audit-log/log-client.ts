@@ -14,7 +14,9 @@ import {
 } from '../../audit/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { causeMessageOf, CountersignError } from '../../base/errors.js'
+import { tryParseJson } from '../../base/parse-json.js'
 import { readBounded } from '../../base/read-bounded.js'
+import { membersOf } from '../../base/unknown-json.js'
 import { version } from '../../base/version.js'
 import { withTimeout } from '../../base/with-timeout.js'
 import { detachedDigest, malformed, noteBytesMax, type Parsed } from '../../signing/index.js'
@@ -190,14 +192,8 @@ interface NodeError {
 async function errorIn(response: Response): Promise<NodeError> {
   const body = await readBounded(response.body, refusalBytesMax)
   if (body === null) return {}
-  try {
-    return (
-      (JSON.parse(new TextDecoder().decode(body)) as { readonly error?: NodeError }).error ?? {}
-    )
-  } catch {
-    // A server that is not a Countersign node sends its own error page.
-    return {}
-  }
+  // A server that is not a Countersign node sends its own error page.
+  return membersOf(membersOf(tryParseJson(new TextDecoder().decode(body)))['error'])
 }
 
 function refusedReader(url: string, { code, message }: NodeError): CountersignError | null {

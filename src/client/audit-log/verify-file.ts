@@ -14,6 +14,8 @@ import {
 import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import { unlessRefused } from '../../base/failures.js'
+import { tryParseJson } from '../../base/parse-json.js'
+import { membersOf } from '../../base/unknown-json.js'
 import {
   decodePublicKey,
   noteKeyTypes,
@@ -116,13 +118,9 @@ interface Evidence {
 }
 
 function read(bytes: Uint8Array): Evidence {
-  try {
-    const { node, cluster, own } = JSON.parse(new TextDecoder().decode(bytes)) as Evidence
-    if (typeof node === 'string' && typeof cluster === 'string') {
-      return { node, cluster, own: typeof own === 'string' ? own : null }
-    }
-  } catch {
-    // Reported by the throw below.
+  const { node, cluster, own } = membersOf(tryParseJson(new TextDecoder().decode(bytes)))
+  if (typeof node === 'string' && typeof cluster === 'string') {
+    return { node, cluster, own: typeof own === 'string' ? own : null }
   }
   throw malformed('it lacks the node or the checkpoint')
 }

@@ -7,6 +7,7 @@ import {
   fieldLines,
   holdsFields,
   lineColumns,
+  valueIn,
   type WrittenContent,
 } from './content.js'
 import { escapeJson, escapeMore } from './escape.js'
@@ -87,10 +88,6 @@ function typeOf(value: Json): string {
   if (Array.isArray(value)) return 'a list'
   if (typeof value === 'object') return 'an object'
   return typeof value === 'string' ? 'a text' : `a ${typeof value}`
-}
-
-function valueIn(content: WrittenContent | undefined): Json | undefined {
-  return content?.kind === 'value' || content?.kind === 'detached' ? content.value : undefined
 }
 
 function linesOf(content: WrittenContent | undefined): readonly string[] {

@@ -23,6 +23,10 @@ export interface SignedRevision {
 export type WrittenContent =
   EntryContent | { readonly kind: 'deleted' } | { readonly kind: 'missing'; readonly digest: Hex32 }
 
+export function valueIn(content: WrittenContent | undefined): Json | undefined {
+  return content !== undefined && 'value' in content ? content.value : undefined
+}
+
 export function writtenAt(
   ops: readonly Op[],
   values: SignedRevision['values'],

@@ -9,7 +9,7 @@ import { truncate } from '../../base/wording.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import { deploymentAt, imagesOfRelease, readDeploymentValue } from '../deployments/index.js'
 import { compareFields, type FieldDifference } from './compare-fields.js'
-import type { WrittenContent } from './content.js'
+import { valueIn, type WrittenContent } from './content.js'
 import { escapeJson, escapeLine } from './escape.js'
 import { reviewLimits } from './limits.js'
 import { sentencesOf } from './sentences.js'
@@ -77,10 +77,6 @@ function partsOf(write: LineWrite, name: string): readonly Part[] {
   const fields = compareFields(was, is)
   if (fields.length === 0) return [() => `${name} (unchanged)`]
   return fields.map((field) => () => fieldText(`${name}.`, field))
-}
-
-function valueIn(content: WrittenContent | undefined): Json | undefined {
-  return content !== undefined && 'value' in content ? content.value : undefined
 }
 
 /** Returns the end of the path that tells it apart from the other paths shown. */

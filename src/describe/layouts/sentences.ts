@@ -3,6 +3,7 @@ import { groupedBy } from '../../base/grouped-by.js'
 import type { Json } from '../../signing/index.js'
 import { clause, withValues, type Sentence } from '../sentence.js'
 import type { LayoutEffect } from './effects.js'
+import type { IdleEffect } from './idle-entries.js'
 
 /** One line under a sentence: a setting or mapping, with its old and new state unless the sentence says all. */
 interface Line {
@@ -24,6 +25,11 @@ const unmarked = {
   float: 'whole numbers as integers now',
   bareNames: 'names in quotes now',
   quotes: 'strings without quotes in INI now',
+}
+
+const moved = {
+  reordered: 'The order of these names changes:',
+  inserted: 'New names come in front of others:',
 }
 
 export function describeEffects(effects: readonly LayoutEffect[]): readonly Sentence[] {
@@ -57,33 +63,14 @@ function lineOf(effect: Exclude<LayoutEffect, { readonly kind: 'idle' }>): Line 
     case 'name': {
       const [before, after] = [effect.before && nested(effect.before), nested(effect.after)]
       const isMoved = before !== undefined && before !== after
-      return isMoved
-        ? {
-            text: 'This moves or renames settings. Readers no longer find them under their old names:',
-            label,
-            before,
-            after,
-          }
-        : {
-            text: 'Readers find these settings under other names than their paths show:',
-            label,
-            after,
-          }
+      const text = isMoved
+        ? 'This moves or renames settings. Readers no longer find them under their old names:'
+        : 'Readers find these settings under other names than their paths show:'
+      return { text, label, after, ...(isMoved && { before }) }
     }
     case 'reordered':
-      return {
-        text: 'The order of these names changes:',
-        label,
-        before: effect.before,
-        after: effect.after,
-      }
     case 'inserted':
-      return {
-        text: 'New names come in front of others:',
-        label,
-        before: effect.before,
-        after: effect.after,
-      }
+      return { text: moved[effect.kind], label, before: effect.before, after: effect.after }
     case 'appended': {
       const old = new Set(effect.before)
       return {
@@ -115,11 +102,7 @@ function lineOf(effect: Exclude<LayoutEffect, { readonly kind: 'idle' }>): Line 
 const nested = (names: readonly string[]): string =>
   names.map((name) => (/[>"]/.test(name) ? JSON.stringify(name) : name)).join(' > ')
 
-function idleSentence({
-  field,
-  before,
-  after,
-}: Extract<LayoutEffect, { readonly kind: 'idle' }>): Sentence {
+function idleSentence({ field, before, after }: IdleEffect): Sentence {
   const what =
     field === 'order'
       ? 'names in this order. A name with / moves a setting out of its section'
