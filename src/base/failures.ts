@@ -50,6 +50,11 @@ export function ignoring(code: ErrorCode | 'ENOENT'): (thrown: unknown) => undef
   }
 }
 
+/** For `.catch()` on a read that one can do without: any of our errors becomes undefined. A bug is thrown again. */
+export function ignoreFailure(thrown: unknown): undefined {
+  if (!(thrown instanceof CountersignError)) throw thrown
+}
+
 /** Returns a result that is not a refusal, and throws a refusal as an error with its code. */
 export function unlessRefused<Accepted extends { readonly kind: 'ok' }>(
   result: Accepted | { readonly kind: 'refused'; readonly refusal: Refusal },

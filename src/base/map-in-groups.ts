@@ -7,10 +7,11 @@ const callsAtOnce = 16
 export async function mapInGroups<Item, T>(
   items: readonly Item[],
   ask: (item: Item) => Promise<T>,
+  size = callsAtOnce,
 ): Promise<T[]> {
   const answers: T[] = []
-  for (let from = 0; from < items.length; from += callsAtOnce) {
-    pushAll(answers, await Promise.all(items.slice(from, from + callsAtOnce).map(ask)))
+  for (let from = 0; from < items.length; from += size) {
+    pushAll(answers, await Promise.all(items.slice(from, from + size).map(ask)))
   }
   return answers
 }

@@ -14,8 +14,9 @@ import {
   type PersonKey,
 } from '../approval/index.js'
 import { unlessRefused } from '../base/failures.js'
-import type { CountersignClient } from '../client/index.js'
+import type { CountersignClient, ProposedOp } from '../client/index.js'
 import type { ChangeSummary, EntryView, KeyStanding } from '../queries/index.js'
+import type { Json } from '../signing/index.js'
 
 export interface Governance {
   readonly people: readonly Person[]
@@ -61,6 +62,10 @@ function putOf({ path, content }: EntryView): Op[] {
   return content.kind === 'value' ? [{ action: 'put', path, value: content.value }] : []
 }
 
+export function putDocument(path: string, document: object): ProposedOp {
+  return { action: 'put', path, value: document as Json }
+}
+
 export const nodePath = (id: string): string => `/sys/nodes/${id}`
 
 /** Returns the approved nodes, sorted by id. */
@@ -98,10 +103,8 @@ export async function readFreezes(client: CountersignClient): Promise<readonly N
   const { value } = await client.list(freezePrefix)
   const found = value.flatMap(({ path, content }): NamedFreeze[] => {
     if (content.kind !== 'value') return []
-    const decoded = decodeDocuments(
-      [{ action: 'put', path, value: content.value }],
-      featureLevelMax,
-    )
+    const put: Op = { action: 'put', path, value: content.value }
+    const decoded = decodeDocuments([put], featureLevelMax)
     const [document] = decoded.kind === 'ok' ? decoded.documents : []
     if (document?.kind !== 'freeze') return []
     return [{ ...(content.value as unknown as Freeze), id: path.slice(freezePrefix.length) }]

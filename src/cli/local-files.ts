@@ -1,8 +1,8 @@
 /** Reads the cluster folder and the key files in it. */
 import { existsSync, readdirSync } from 'node:fs'
-import { access, readFile, stat } from 'node:fs/promises'
+import { access, readFile, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { CountersignError, systemCodeOf } from '../base/errors.js'
+import { systemCodeOf } from '../base/errors.js'
 import { decodeText, decodeLeniently } from '../base/text.js'
 import type { Signer } from '../signing/index.js'
 import {
@@ -12,7 +12,7 @@ import {
   type Passphrase,
 } from '../signing/key-file.js'
 import { readClusterDirectory, type ClusterDirectory } from '../client/index.js'
-import { badInput, cancelled, readFailure } from '../base/failures.js'
+import { badInput, cancelled, failure, readFailure } from '../base/failures.js'
 import { readBytes, readTextFile } from '../formats/index.js'
 import type { CliEnvironment } from './environment.js'
 import { escapeLine, shellWord, shortPath } from './terminal-text.js'
@@ -95,8 +95,7 @@ export async function readKey(
 ): Promise<Signer> {
   const bytes = await readFile(source.file).catch((error: unknown) => {
     if (systemCodeOf(error) !== 'ENOENT') throw readFailure(source.file, error)
-    const details = next === undefined ? {} : { details: { next } }
-    throw new CountersignError('KEY_FILE', `There is no key file ${source.file}.`, details)
+    throw failure('KEY_FILE', `There is no key file ${source.file}.`, next)
   })
   const encrypted = needsPassphrase(decodeLeniently(bytes))
   return readKeyFile(source.file, encrypted ? await passphraseOf(environment, source) : {})
@@ -106,9 +105,11 @@ export async function readKey(
 async function passphraseOf(environment: CliEnvironment, source: KeySource): Promise<Passphrase> {
   if (source.passphraseFile !== undefined) return passphraseIn(source.passphraseFile)
   if (!environment.stdinIsTerminal) {
-    throw new CountersignError('KEY_FILE', `${source.file} needs a passphrase.`, {
-      details: { next: 'Use --passphrase-file. There is no terminal to ask for it.' },
-    })
+    throw failure(
+      'KEY_FILE',
+      `${source.file} needs a passphrase.`,
+      'Use --passphrase-file. There is no terminal to ask for it.',
+    )
   }
   const answer = await environment.ask(`Passphrase of ${source.file}: `, { hidden: true })
   if (answer === null) throw cancelled('No passphrase was given. Nothing was sent.')
@@ -132,3 +133,15 @@ async function passphraseIn(file: string): Promise<Passphrase> {
 
 const firstLine = (text: string): string => text.split('\n', 1)[0] ?? ''
 const withByteOrderMark = (passphrase: string): string => `\ufeff${passphrase}`
+
+/** Never overwrites. `next` is the advice if the file exists. */
+export async function writeNewFile(
+  file: string,
+  text: string,
+  next: string,
+  mode = 0o666,
+): Promise<void> {
+  await writeFile(file, text, { mode, flag: 'wx' }).catch((thrown: unknown) => {
+    throw systemCodeOf(thrown) === 'EEXIST' ? badInput(`${file} already exists.`, next) : thrown
+  })
+}

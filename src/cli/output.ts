@@ -11,7 +11,7 @@ import type { CountersignError } from '../base/errors.js'
 import type { CliEnvironment, TextSink } from './environment.js'
 import { failureLines, type FailureContext } from './failure-text.js'
 import { fitLines } from './layout/fit-lines.js'
-import { plainStyle, styleFor, type Style } from './terminal-text.js'
+import { flatLines, plainStyle, styleFor, type Lines, type Style } from './terminal-text.js'
 
 /** `brief` leaves out what is the same for most changes. `--verbose` asks for `whole`. */
 export type Detail = 'brief' | 'whole'
@@ -24,9 +24,9 @@ export interface Output {
   readonly remarkStyle: Style
   readonly columns: number
   /** Prints the result: once per command, or once per event of a stream. `lines` must already be escaped. */
-  result(value: object, lines: () => readonly string[]): void
-  /** Prints a note on stderr, such as what will be signed or what to run next. Takes lines and lists of lines. Omitted with `--json`. */
-  note(...lines: readonly (string | readonly string[])[]): void
+  result(value: object, lines: () => Lines): void
+  /** Prints a note on stderr, such as what will be signed or what to run next. Omitted with `--json`. */
+  note(...lines: readonly Lines[]): void
   warn(line: string): void
   /** Shows a transient status line, only at a terminal. The next output erases it. */
   progress(line: string): void
@@ -59,12 +59,16 @@ export function createOutput(environment: CliEnvironment, options: OutputOptions
     result(value, lines) {
       clearProgress()
       if (options.json) writeJson(stdout, { ok: true, command: options.command(), result: value })
-      else writeLines(stdout, options.printsData === true ? lines() : fitted(stdout, lines()))
+      else
+        writeLines(
+          stdout,
+          options.printsData === true ? flatLines(lines()) : fitted(stdout, lines()),
+        )
     },
     note(...lines) {
       if (options.json) return
       clearProgress()
-      writeLines(stderr, fitted(stderr, lines.flat()))
+      writeLines(stderr, fitted(stderr, lines))
     },
     warn(line) {
       if (options.json) return
@@ -91,8 +95,14 @@ export function createOutput(environment: CliEnvironment, options: OutputOptions
   }
 }
 
+/** For progress and warnings that go to stderr even beside `--json`. */
+export function createLog(environment: CliEnvironment): Output {
+  return createOutput(environment, { json: false, command: () => '' })
+}
+
 /** Output for a pipe or a file is never wrapped. */
-function fitted(sink: TextSink, lines: readonly string[]): readonly string[] {
+function fitted(sink: TextSink, given: Lines): readonly string[] {
+  const lines = flatLines(given)
   return sink.isTerminal ? fitLines(lines, sink.columns) : lines
 }
 

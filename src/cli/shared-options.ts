@@ -21,11 +21,9 @@ export interface SharedOptions {
 
 export function addSharedOptions(program: Command): void {
   program
-    .addOption(
-      new Option(
-        '--dir <dir>',
-        'cluster folder (default: $COUNTERSIGN_DIR, or the nearest .countersign)',
-      ),
+    .option(
+      '--dir <dir>',
+      'cluster folder (default: $COUNTERSIGN_DIR, or the nearest .countersign)',
     )
     .addOption(
       new Option(
@@ -33,39 +31,25 @@ export function addSharedOptions(program: Command): void {
         'name of a cluster that you have joined or created (default: $COUNTERSIGN_CLUSTER, or your only one)',
       ).conflicts('dir'),
     )
-    .addOption(
-      new Option(
-        '--as <person>',
-        'who signs (default: $COUNTERSIGN_AS, or the owner of the only key)',
-      ),
+    .option('--as <person>', 'who signs (default: $COUNTERSIGN_AS, or the owner of the only key)')
+    .option(
+      '--key <file>',
+      'key file, or ssh:NAME for a key in the ssh-agent (default: <dir>/people/<person>.key.pem, else your key in the ssh-agent)',
     )
-    .addOption(
-      new Option(
-        '--key <file>',
-        'key file, or ssh:NAME for a key in the ssh-agent (default: <dir>/people/<person>.key.pem, else your key in the ssh-agent)',
-      ),
+    .option(
+      '--passphrase-file <file>',
+      'read the passphrase of the key from the first line of this file',
     )
-    .addOption(
-      new Option(
-        '--passphrase-file <file>',
-        'read the passphrase of the key from the first line of this file',
-      ),
+    .option(
+      '--address <host:port>',
+      'use this node instead of those in cluster.json; repeatable',
+      gather,
     )
-    .addOption(
-      new Option(
-        '--address <host:port>',
-        'use this node instead of those in cluster.json; repeatable',
-      ).argParser(gather),
-    )
-    .addOption(
-      new Option('--timeout <time>', 'time limit for one call, with its retries').default('10s'),
-    )
-    .addOption(
-      new Option('--audience <name>', 'audience of your read token, if the servers have their own'),
-    )
-    .addOption(new Option('-y, --yes', 'sign without asking'))
-    .addOption(new Option('--verbose', 'also print defaults, rules and what the risk is based on'))
-    .addOption(new Option('--json', 'print one line of JSON instead of text'))
+    .option('--timeout <time>', 'time limit for one call, with its retries', '10s')
+    .option('--audience <name>', 'audience of your read token, if the servers have their own')
+    .option('-y, --yes', 'sign without asking')
+    .option('--verbose', 'also print defaults, rules and what the risk is based on')
+    .option('--json', 'print one line of JSON instead of text')
 }
 
 export function gather(value: string, before: readonly string[] | undefined): readonly string[] {

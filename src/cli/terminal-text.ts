@@ -1,7 +1,7 @@
 import path from 'node:path'
 import type { CliEnvironment, TextSink } from './environment.js'
 
-export { escapeJson, escapeLine, escapeLines, escapeSentence } from '../client/review/index.js'
+export { escapeLine, escapeLines, escapeSentence } from '../client/review/index.js'
 
 /** Text colours. They do nothing if the output is piped or NO_COLOR is set. */
 export interface Style {
@@ -59,4 +59,12 @@ export function shortPath({ workingDirectory }: CliEnvironment, file: string): s
   const relative = path.relative(workingDirectory, file)
   const isBelow = relative !== '' && !relative.startsWith('..') && !path.isAbsolute(relative)
   return isBelow ? relative : file
+}
+
+/** Lines at any depth. A condition that does not hold stands for no line. */
+export type Lines = string | false | undefined | readonly Lines[]
+
+export function flatLines(lines: Lines): string[] {
+  if (typeof lines === 'string') return [lines]
+  return lines ? lines.flatMap(flatLines) : []
 }

@@ -28,7 +28,7 @@ import {
 } from '../../client/audit-log/index.js'
 import type { ScopeTexts } from '../../client/evidence/index.js'
 import { evidenceFolderAt, verifyEvidenceFolder } from './evidence.js'
-import { resolveGenesis, resolveTrustPolicy, resolveTrust } from './trust.js'
+import { resolveGenesis, resolveTrust, resolveTrustPolicy, type TrustFlags } from './trust.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { usage } from '../../base/failures.js'
@@ -36,10 +36,7 @@ import { readBytes, readJsonBytes } from '../../formats/index.js'
 import { levelOption, restoreOption } from '../shared-options.js'
 import type { Session } from '../session.js'
 
-interface Options extends ScopeTexts {
-  readonly policy?: string
-  readonly genesis?: string
-  readonly restore?: readonly string[]
+interface Options extends ScopeTexts, TrustFlags {
   readonly leaf?: string
   readonly level?: ReceiptLevel
 }

@@ -36,16 +36,13 @@ export function define(command: Command, open: OpenSession): void {
       }
       output.result(result, () => [
         `${output.style.green('valid')}  ${folder}: all ${result.size} audit log entries verified`,
-        ...(older === null
-          ? []
-          : [
-              `  begins    with the state at index ${older.index}, which a majority of the nodes has cosigned`,
-            ]),
+        older !== null &&
+          `  begins    with the state at index ${older.index}, which a majority of the nodes has cosigned`,
         `  cluster   ${cluster.name} ${cluster.clusterId}`,
         `  up to     index ${appliedIndex}, ${timeText(logTime)} (${distanceText(logTime, environment.wallMs())})`,
         `  changes   ${changesByState.ACTIVE} active, ${undecided} open`,
         `  nodes     ${nodes.join(', ')}`,
-        ...(epoch === null ? [] : [`  restore   ${epoch.name}`]),
+        epoch !== null && `  restore   ${epoch.name}`,
       ])
       if (epoch !== null && !cluster.restores.includes(epoch.name)) {
         output.warn(

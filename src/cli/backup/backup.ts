@@ -8,7 +8,7 @@ import { logTokenOf, readTrustPolicy, type TrustedLog } from '../audit/trust.js'
 import { copyLog, logFolder, writeClusterFiles, type CopiedLog } from '../../provisioning/index.js'
 import { askNodes, dialNode, type BackupTarget } from './backup-target.js'
 import type { OpenSession } from '../command-module.js'
-import { cancelled } from '../../base/failures.js'
+import { cancelled, failure } from '../../base/failures.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import type { Session } from '../session.js'
 import { progressLine } from '../audit/progress.js'
@@ -108,17 +108,11 @@ function unconfirmed(
   missing: readonly string[],
 ): CountersignError {
   const size = String(checkpoint.size)
-  return new CountersignError(
+  return failure(
     'NO_QUORUM',
     `${backup} has ${size} audit log entries, but newer ones may exist: ${missing.join(', ')} did not confirm.`,
-    {
-      details: {
-        folder: backup,
-        size,
-        missing,
-        next: 'Check `countersign status`, and that cluster.json lists these nodes. To take what one node has, add --from http://<node>/tlog.',
-      },
-    },
+    'Check `countersign status`, and that cluster.json lists these nodes. To take what one node has, add --from http://<node>/tlog.',
+    { folder: backup, size, missing },
   )
 }
 
@@ -141,14 +135,10 @@ function report({ output, environment }: Session, backup: string, copied: Copied
     },
     () => [
       `${output.style.green('backed up')}  ${backup}: ${size} audit log entries, ${size - from} of them new`,
-      ...(entriesFrom === 0n
-        ? []
-        : [`  a snapshot stands for the first ${entriesFrom}, which the cluster has removed`]),
-      ...(upTo === null
-        ? []
-        : [
-            `  everything up to index ${upTo.revision}, ${timeText(upTo.logTime)} (${distanceText(upTo.logTime, environment.wallMs())})`,
-          ]),
+      entriesFrom !== 0n &&
+        `  a snapshot stands for the first ${entriesFrom}, which the cluster has removed`,
+      upTo !== null &&
+        `  everything up to index ${upTo.revision}, ${timeText(upTo.logTime)} (${distanceText(upTo.logTime, environment.wallMs())})`,
     ],
   )
 }

@@ -60,7 +60,7 @@ export function define(command: Command, open: OpenSession): void {
       const made = []
       for (const place of places) {
         const names = [...(await namesFor(place, cluster, eachNodeMs)), ...(options.alsoName ?? [])]
-        const pair = await issue(authority, { place, names, validity })
+        const pair = await issue(authority, place, names, validity)
         await writeCertificate(place, pair, cluster.ca)
         made.push({ place, ends: validity.notAfter, ...fingerprintOf(pair) })
       }
@@ -211,15 +211,9 @@ interface RenewedCertificate {
 
 async function issue(
   authority: Authority,
-  {
-    place: { node, kept },
-    names,
-    validity,
-  }: {
-    readonly place: CertificateFiles
-    readonly names: readonly string[]
-    readonly validity: Validity
-  },
+  { node, kept }: CertificateFiles,
+  names: readonly string[],
+  validity: Validity,
 ): Promise<RenewedCertificate> {
   if (node === null) return issueServerCertificate(authority, names, validity)
   const subject = { id: node, names, validity }

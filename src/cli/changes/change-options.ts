@@ -9,7 +9,7 @@ import { withoutLastBreak } from '../../base/text.js'
 import { sha256Hex, type Json } from '../../signing/index.js'
 import { readDeployment } from './deployment.js'
 import { isChecksumFile } from '../deployments/mistaken-file.js'
-import { withPromoted } from './promote.js'
+import { withPromoted, type PromoteOptions } from './promote.js'
 import { mergeRequests, type ChangeRequest, type Deployment } from '../../client/changes/index.js'
 import {
   Fields,
@@ -34,7 +34,7 @@ import {
 import { limitRemarks } from '../present/content.js'
 import { badInput, usage } from '../../base/failures.js'
 import { findOpeningFence, pasteFaultInJson } from '../../base/pasted-text.js'
-import { sealOps } from '../sealing/seal-ops.js'
+import { sealOps, type SealOptions } from '../sealing/seal-ops.js'
 import { maskedValue } from '../../client/import/index.js'
 import { remarkOnSchema } from '../policies/schema-remarks.js'
 import type { Session } from '../session.js'
@@ -44,6 +44,7 @@ import {
   notSecretOption,
   parseStage,
   ticketOption,
+  type TextOptions,
 } from '../shared-options.js'
 import { parseDurationText } from '../../base/time-text.js'
 import { warnOfOrigin } from '../policies/printed-policy.js'
@@ -51,22 +52,15 @@ import { readPolicyFile } from '../policies/read-policy.js'
 import { warnOfUnreadable } from '../values/unreadable.js'
 import { warnOfUnknownReaders } from '../policies/reader-remarks.js'
 
-export interface ChangeOptions {
+export interface ChangeOptions extends TextOptions, SealOptions, PromoteOptions {
   readonly emergency?: true
   readonly set?: readonly string[]
   readonly setString?: readonly string[]
   readonly setFile?: readonly string[]
-  readonly seal?: readonly string[]
-  readonly for?: readonly string[]
   readonly notSecret?: readonly string[]
   readonly delete?: readonly string[]
-  readonly promote?: readonly string[]
-  readonly leaveOut?: readonly string[]
   readonly file?: string
-  readonly title?: string
-  readonly reason?: string
   readonly reasonFile?: string
-  readonly ticket?: string
   readonly assert?: readonly string[]
   readonly dependsOn?: readonly string[]
   readonly deploy?: string

@@ -53,11 +53,10 @@ export async function showChanges(
   options: Options,
   reasons?: Reasons,
 ): Promise<void> {
-  const { output, client, environment } = session
+  const { output, environment } = session
   const states = statesOf(options)
-  const { value: listed, revision } = await (
-    await client()
-  ).listChanges({
+  const client = await session.client()
+  const { value: listed, revision } = await client.listChanges({
     limit: options.limit,
     withDifference: true,
     local: options.local === true,

@@ -6,7 +6,7 @@ import type { Command } from 'commander'
 import { isOfDrill } from '../../approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import { pushAll } from '../../base/lists.js'
+import { mapInGroups } from '../../base/map-in-groups.js'
 import { shortId } from '../../base/short-id.js'
 import {
   composeAction,
@@ -106,6 +106,9 @@ export function define(command: Command, open: OpenSession): void {
   if (word === 'approve' || word === 'activate') command.option(...waitOption())
   if (remarks[word] !== undefined) command.addHelpText('after', remarks[word])
 }
+
+/** A node limits the concurrent requests of one caller. */
+const changesAtOnce = 4
 
 interface Decider {
   readonly session: Session
@@ -291,10 +294,8 @@ async function confirmUnchanged(
 /** Previews every decision and throws if any would be refused, so that a batch is not signed in part. */
 async function checkAll(decider: Decider, changes: readonly OpenChange[]): Promise<void> {
   const { session, word } = decider
-  const checked = await mapInBatches(changes, async (found) => {
-    const error = await checkOne(decider, found)
-    return { found, error }
-  })
+  const check = async (found: OpenChange) => ({ found, error: await checkOne(decider, found) })
+  const checked = await mapInGroups(changes, check, changesAtOnce)
   const refused = checked.flatMap(({ found, error }) => (error === null ? [] : [{ found, error }]))
   const [first] = refused
   if (first === undefined) return
@@ -360,19 +361,7 @@ async function readOne(
 }
 
 function readAll(decider: Decider, ids: readonly string[]): Promise<readonly OpenChange[]> {
-  return mapInBatches(ids, (id) => readOne(decider, id))
-}
-
-/** Maps `items` four at a time, because a node limits the concurrent requests of one caller. */
-async function mapInBatches<Item, Result>(
-  items: readonly Item[],
-  act: (item: Item) => Promise<Result>,
-): Promise<readonly Result[]> {
-  const results: Result[] = []
-  for (let from = 0; from < items.length; from += 4) {
-    pushAll(results, await Promise.all(items.slice(from, from + 4).map(act)))
-  }
-  return results
+  return mapInGroups(ids, (id) => readOne(decider, id), changesAtOnce)
 }
 
 async function show(

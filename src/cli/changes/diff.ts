@@ -93,12 +93,11 @@ async function diffEnvironments(session: Session, first: string, other?: string)
     output.style.dim(
       `"-" is the value under ${escapeLine(to)}, "+" the one under ${escapeLine(from)}`,
     ),
-    ...diffLines(shown, output.style),
-    ...(sealed.length === 0 ? [] : [`sealed, so not compared: ${namesOf(sealed)}`]),
+    diffLines(shown, output.style),
+    sealed.length > 0 && `sealed, so not compared: ${namesOf(sealed)}`,
     `${differences.length} of ${total} paths differ`,
-    ...(shown.length < differences.length
-      ? [`Only the first ${shownMax} are shown. Name narrower prefixes, or add --json.`]
-      : []),
+    shown.length < differences.length &&
+      `Only the first ${shownMax} are shown. Name narrower prefixes, or add --json.`,
   ])
 }
 

@@ -65,13 +65,10 @@ export async function showWaiting(session: Session, { limit, local }: ListOption
   )
   const name = escapeLine(person)
   output.note(
-    count + requests.length === 0 ? [`Nothing waits for ${name}.`] : [],
-    count > changes.length ? [`${count - changes.length} more are less urgent.`] : [],
-    others === 0
-      ? []
-      : [
-          `${others === 1 ? '1 change waits' : `${others} changes wait`} for others: countersign changes --open${dirOption}`,
-        ],
+    count + requests.length === 0 && `Nothing waits for ${name}.`,
+    count > changes.length && `${count - changes.length} more are less urgent.`,
+    others !== 0 &&
+      `${others === 1 ? '1 change waits' : `${others} changes wait`} for others: countersign changes --open${dirOption}`,
     pendingKeys.map(
       (keyId) =>
         `The new key ${shortId(keyId)} of ${name} cannot sign yet. Run \`countersign key ack\` where it is. If it is not yours, have it revoked.`,

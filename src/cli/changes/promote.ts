@@ -21,7 +21,7 @@ import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { counted } from '../../base/wording.js'
 
-interface Options {
+export interface PromoteOptions {
   readonly promote?: readonly string[]
   readonly leaveOut?: readonly string[]
 }
@@ -30,7 +30,7 @@ interface Options {
 export async function withPromoted(
   session: Session,
   request: ChangeRequest,
-  { promote = [], leaveOut = [] }: Options,
+  { promote = [], leaveOut = [] }: PromoteOptions,
 ): Promise<ChangeRequest> {
   if (promote.length === 0) {
     if (leaveOut.length === 0) return request

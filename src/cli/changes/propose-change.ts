@@ -31,7 +31,7 @@ import type { Output } from '../output.js'
 import { contentLine, type Content } from '../present/content.js'
 import { namesOf } from '../present/diff.js'
 import { joinSections, proposalQuestion, reviewLines } from '../present/review.js'
-import { pathsInFiles, type FileNotes } from '../present/file.js'
+import { pathsInFiles } from '../present/file.js'
 import { gistIn, previewLines, shownFindings } from '../present/risk.js'
 import { nodeWarningLines, ungrantedPlanLines } from '../present/rollout.js'
 import { signingLines } from '../present/signing.js'
@@ -107,24 +107,24 @@ async function confirmUnchanged(
       throw CountersignError.fromRefusal(preview.result.refusal)
     }
     const { revision, title } = shown.message.body
-    await reviewBeforeSigning(
-      session,
-      reviewed,
-      proposalQuestion([{ title, ...gistIn(preview?.risk) }], revision),
-      [
-        ...ungrantedPlanLines(reviewed.body, preview?.wayBack, output.remarkStyle),
-        ...nodeWarningLines(preview, output.remarkStyle),
-        ...riskLines(preview, reviewed, output),
-        ...droppedLines(shown, output.remarkStyle),
-        ...(news.length === 0 ? [] : ['', ...news]),
-      ],
-      { findings: shownFindings(preview?.risk, output.detail) },
-    )
+    if (isDrillFolder(await session.cluster())) refuseProductionChange(reviewed.body)
+    const { remarkStyle: style, detail } = output
+    const notes = { findings: shownFindings(preview?.risk, detail) }
+    const remarks = [
+      ...ungrantedPlanLines(reviewed.body, preview?.wayBack, style),
+      ...nodeWarningLines(preview, style),
+      ...riskLines(preview, reviewed, output),
+      ...droppedLines(shown, style),
+      ...(news.length === 0 ? [] : ['', ...news]),
+    ]
+    output.note(joinSections([reviewLines(reviewed, { style, detail, notes }), remarks], detail))
+    output.note(await signingLines(session, reviewed.body, reviewed))
+    await session.confirm(proposalQuestion([{ title, ...gistIn(preview?.risk) }], revision))
     if (!asks) return shown
     const now = await compose()
     const moved = await movedLines(client, shown, now)
     if (moved.length === 0) return shown
-    news = ['Nothing was signed yet.', ...moved.map(output.remarkStyle.yellow)]
+    news = ['Nothing was signed yet.', ...moved.map(style.yellow)]
     output.note('')
     shown = now
   }
@@ -213,20 +213,4 @@ const valueColumns = 40
 function valuesText(was: Content | undefined, is: Content | undefined): string {
   const values = [was, is].map((each) => (each === undefined ? '(nothing)' : contentLine(each)))
   return values.some((text) => text.length > valueColumns) ? '' : `: ${values.join(' -> ')}`
-}
-
-async function reviewBeforeSigning(
-  session: Session,
-  reviewed: Reviewed,
-  question: string,
-  remarks: readonly string[],
-  notes: FileNotes,
-): Promise<void> {
-  const { output } = session
-  const cluster = await session.cluster()
-  if (isDrillFolder(cluster)) refuseProductionChange(reviewed.body)
-  const { remarkStyle: style, detail } = output
-  output.note(joinSections([reviewLines(reviewed, { style, detail, notes }), remarks], detail))
-  output.note(await signingLines(session, reviewed.body, reviewed))
-  await session.confirm(question)
 }

@@ -18,7 +18,7 @@ import {
 } from '../../client/review/index.js'
 import type { Adoption } from '../../incidents/index.js'
 import { explain } from '../failure-text.js'
-import { createOutput, type Output } from '../output.js'
+import { createLog, type Output } from '../output.js'
 import { adoptionSentence } from '../present/adoption.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -124,7 +124,7 @@ class Wait {
     this.#context = context
     this.#awaited = awaited
     this.#id = shortId(awaited.changeId)
-    this.#log = createOutput(context.session.environment, { json: false, command: () => '' })
+    this.#log = createLog(context.session.environment)
   }
 
   async finish(): Promise<Adoption> {

@@ -6,7 +6,7 @@ import type { HealingView } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { plainJson } from '../present/plain-json.js'
 import { table } from '../columns.js'
-import { escapeLine, type Style } from '../terminal-text.js'
+import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText } from '../../base/time-text.js'
 
 export function define(command: Command, open: OpenSession): void {
@@ -85,18 +85,16 @@ function autopilotLines(healing: HealingView, style: Style): readonly string[] {
   const lines = document.by.map(({ count, group }) => `${count} of ${escapeLine(group)}`)
   const ready = standbys.length === 0 ? style.yellow('none') : standbys.map(escapeLine).join(', ')
   const others = document.standby.filter((id) => !standbys.includes(id))
-  return [
+  return flatLines([
     `autopilot: ${state}, set by change ${shortId(changeId)}`,
     `must agree: ${lines.join(', or ')}`,
     `standby for a voter that is silent for ${escapeLine(document.after)}: ${ready}`,
-    ...(others.length === 0
-      ? []
-      : [
-          `${style.yellow('not usable as standby')}: ${others.map(escapeLine).join(', ')}`,
-          '  A standby must be a learner (countersign node list) and not isolated.',
-          '  It can be used only once, until the autopilot is approved again.',
-        ]),
-  ]
+    others.length > 0 && [
+      `${style.yellow('not usable as standby')}: ${others.map(escapeLine).join(', ')}`,
+      '  A standby must be a learner (countersign node list) and not isolated.',
+      '  It can be used only once, until the autopilot is approved again.',
+    ],
+  ])
 }
 
 function actionText({ action, symptoms, standby = '' }: Episode): string {

@@ -46,9 +46,9 @@ export function findLevelGains(current: number): LevelGains | undefined {
 
 export function levelGainLines(
   { to, gains, command }: LevelGains,
-  answers: readonly { readonly status?: StatusView }[],
+  answers: readonly StatusView[],
 ): readonly string[] {
-  const older = [...new Set(answers.flatMap(({ status }) => status?.olderReadersAt ?? []))]
+  const older = [...new Set(answers.flatMap((status) => status.olderReadersAt ?? []))]
   return [
     '',
     `Raising the feature level to ${to} adds:`,

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { failure } from '../../base/failures.js'
 import { maxOf, pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import type { AuditLogStatusView, StatusView } from '../../client/index.js'
@@ -6,6 +7,7 @@ import { compareStates, judgeCluster } from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import { CountersignError } from '../../base/errors.js'
 import { table } from '../columns.js'
+import { askEach, type NodeAnswer } from '../nodes/ask-every-node.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { failureJson } from '../output.js'
 import { lagText, promotionText, roleText, verdictLines } from '../present/node-health.js'
@@ -17,12 +19,6 @@ import { plainJson } from '../present/plain-json.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { findLevelGains, levelGainLines } from './level-gains.js'
 
-interface Answer {
-  readonly address: string
-  readonly status?: StatusView
-  readonly error?: CountersignError
-}
-
 const checkExitCodes = { healthy: 0, degraded: 1, unavailable: 8 } as const
 
 export function define(command: Command, open: OpenSession): void {
@@ -32,39 +28,31 @@ export function define(command: Command, open: OpenSession): void {
     const { output, client: connect, environment, eachNodeMs, clusterIfThere } = session
     const client = await connect()
     output.progress('asking every node ...')
-    const answers = await Promise.all(
-      client.addresses.map(async (address): Promise<Answer> => {
-        try {
-          return { address, status: await client.status(address, { deadlineMs: eachNodeMs }) }
-        } catch (thrown) {
-          return { address, error: CountersignError.from(thrown) }
-        }
-      }),
-    )
-    const known = answers.flatMap(({ status }) => status ?? [])
+    const answers = await askEach(client, (at) => client.status(at, { deadlineMs: eachNodeMs }))
+    const known = answers.flatMap(({ answer }) => answer ?? [])
     const failed = answers.find(({ error }) => error !== undefined && error.code !== 'UNREACHABLE')
     if (known.length === 0 && failed?.error !== undefined) throw failed.error
     if (known.length === 0) {
-      throw new CountersignError(
+      throw failure(
         'UNREACHABLE',
         `None of the ${answers.length} nodes answers: ${client.addresses.join(', ')}.`,
-        { details: { next: startNodes } },
+        startNodes,
       )
     }
     const { nodes = [] } = (await clusterIfThere()) ?? {}
     const names = new Map(nodes.map(({ client, id }) => [client, id]))
-    const addresses = answers.filter(({ status }) => status).map(({ address }) => address)
+    const addresses = answers.filter(({ answer }) => answer).map(({ address }) => address)
     const badSignals = await badSignalsOf(client, addresses, eachNodeMs)
     const raise = findLevelGains(maxOf(known.map(({ featureLevel }) => featureLevel)))
     const answering = nodes.filter((node) => addresses.includes(node.client))
     const warning = await openLogWarning(client, answering, eachNodeMs)
     if (warning !== null) output.warn(escapeLine(warning))
-    const verdict = judgeCluster(answers.map(({ status }) => status ?? null))
+    const verdict = judgeCluster(answers.map(({ answer }) => answer ?? null))
     if (check) session.exitCode = checkExitCodes[verdict.state]
     output.result(
       {
         verdict,
-        nodes: answers.map(({ address, status, error }) => ({
+        nodes: answers.map(({ address, answer: status, error }) => ({
           address,
           ...(status !== undefined && { status: plainJson(status) }),
           ...(error !== undefined && { error: failureJson(error) }),
@@ -77,7 +65,7 @@ export function define(command: Command, open: OpenSession): void {
         ...verdictLines(verdict, output.style),
         '',
         ...humanLines(answers, names, output.style, environment.wallMs()),
-        ...(raise ? levelGainLines(raise, answers) : []),
+        ...(raise ? levelGainLines(raise, known) : []),
       ],
     )
   })
@@ -92,16 +80,16 @@ function failureWord(error: CountersignError | undefined): string {
 
 /** `names` has the node of each address, for those that do not answer. */
 function humanLines(
-  answers: readonly Answer[],
+  answers: readonly NodeAnswer<StatusView>[],
   names: ReadonlyMap<string, string>,
   style: Style,
   nowMs: number,
 ): string[] {
-  const known = answers.flatMap(({ status }) => status ?? [])
+  const known = answers.flatMap(({ answer }) => answer ?? [])
   const first = [...known].sort((a, b) => b.appliedIndex - a.appliedIndex)[0]
   const leader = known.find(({ role }) => role === 'leader')
   const lag = new Map(leader?.peers.map((peer) => [peer.nodeId, lagText(peer)]))
-  const rows = answers.map(({ address, status, error }) =>
+  const rows = answers.map(({ address, answer: status, error }) =>
     status === undefined
       ? [
           style.red(escapeLine(names.get(address) ?? '?')),

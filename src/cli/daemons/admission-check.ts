@@ -1,7 +1,6 @@
 import type { Command } from 'commander'
 import { isId, lengthInWords } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
-import { usage } from '../../base/failures.js'
+import { failure, usage } from '../../base/failures.js'
 import type { Policy } from '../../daemons/admission/index.js'
 import type { OpenSession } from '../command-module.js'
 import { readDocument } from '../../formats/index.js'
@@ -67,12 +66,12 @@ async function readDraft(session: Session, file: string): Promise<Policy> {
   const { readPolicy } = await import('../../daemons/admission/index.js')
   const { policy, faults } = readPolicy(await readDocument(session.resolve(file)))
   if (policy !== null && faults.length === 0) return policy
-  throw new CountersignError('SCHEMA_INVALID', `${file}: ${faults.join('; ')}.`, {
-    details: {
-      findings: faults,
-      next: 'Correct the file. docs/kubernetes-admission.md#the-policy lists its fields.',
-    },
-  })
+  throw failure(
+    'SCHEMA_INVALID',
+    `${file}: ${faults.join('; ')}.`,
+    'Correct the file. docs/kubernetes-admission.md#the-policy lists its fields.',
+    { findings: faults },
+  )
 }
 
 async function report(

@@ -11,17 +11,15 @@ import type { CopyOptions } from '../../daemons/edge/index.js'
 import { readJsonBytes, readTextFile } from '../../formats/index.js'
 import { usage } from '../../base/failures.js'
 import { restoreNames } from '../../client/audit-log/index.js'
+import type { TrustFlags } from '../audit/trust.js'
 import type { Session } from '../session.js'
 import { restoreOption } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 
-export interface CopyFlags {
+export interface CopyFlags extends TrustFlags {
   readonly data?: string
   readonly join?: string
-  readonly genesis?: string
   readonly ca?: string
-  readonly policy?: string
-  readonly restore?: readonly string[]
   readonly witnessed?: true
   readonly plaintext?: true
 }
@@ -114,8 +112,8 @@ export async function copyOptionsOf(
       const { name, epoch, setBack, paths } = to
       session.output.result({ event: 'restored', ...to }, () => [
         `switched to restore ${name}, epoch ${epoch}. Repeat every revocation that it lost. Paths set back: ${setBack}`,
-        ...paths.map((each) => `  ${escapeLine(each)}`),
-        ...(setBack > paths.length ? [`  and ${setBack - paths.length} more`] : []),
+        paths.map((each) => `  ${escapeLine(each)}`),
+        setBack > paths.length && `  and ${setBack - paths.length} more`,
       ])
     },
     alarmed: (alarm) => {

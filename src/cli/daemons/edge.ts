@@ -14,7 +14,6 @@ interface Options extends CopyFlags {
   readonly grpc?: string
   readonly certificate?: string
   readonly certificateKey?: string
-  readonly plaintext?: true
 }
 
 export function define(command: Command, open: OpenSession): void {

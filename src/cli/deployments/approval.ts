@@ -1,11 +1,10 @@
 /** The options and the output that `gate` and `verify-artifact` share. */
 import { Option } from 'commander'
-import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import type { VerifiedApproval } from '../../client/gate/index.js'
 import { fact } from '../present/review.js'
-import { escapeLine, type Style } from '../terminal-text.js'
+import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 
 export const policyOption = [
   '--policy <file>',
@@ -45,32 +44,21 @@ export function approvalLines(
   const { artifact, digest, target, source = {} } = deployment
   const from = [source.repository, source.commit].filter((each) => each !== undefined).join(' ')
   const when = (ms: number): string => `${timeText(ms)} (${distanceText(ms, nowMs)})`
-  const lines = [
-    `${style.green('approved')}  ${escapeLine(artifact)} for ${target}`,
-    ...fact('digest', digest),
-    ...(from === '' ? [] : fact('source', escapeLine(from))),
-    ...fact('change', `${shortId(changeId)}${signed ? `, proposed by ${signed.author}` : ''}`),
-  ]
+  let approved = 'before the cluster was restored; the signed restore has it'
   if (restoredAt !== undefined) {
-    pushAll(
-      lines,
-      fact('approved', `earlier; the rollback of that change restored it, ${when(restoredAt)}`),
-    )
-  } else if (signed === null) {
-    pushAll(lines, fact('approved', 'before the cluster was restored; the signed restore has it'))
-  } else {
-    const { approvers, at, emergency } = signed
-    pushAll(lines, fact('approved', `by ${approvers.join(', ')}, ${when(at)}`))
-    if (emergency !== undefined) {
-      const by = emergency.ratifiedBy.join(', ')
-      pushAll(
-        lines,
-        fact('emergency', by === '' ? style.yellow('not ratified') : `ratified by ${by}`),
-      )
-    }
-  }
-  if (keysFrom === 'nodes') {
-    pushAll(lines, fact('keys', style.yellow('on the word of the nodes, not proven from genesis')))
-  }
-  return [...lines, ...fact('receipt', `${escapeLine(receiptFile)}, verified`)]
+    approved = `earlier; the rollback of that change restored it, ${when(restoredAt)}`
+  } else if (signed !== null) approved = `by ${signed.approvers.join(', ')}, ${when(signed.at)}`
+  const by = restoredAt === undefined ? signed?.emergency?.ratifiedBy.join(', ') : undefined
+  return flatLines([
+    `${style.green('approved')}  ${escapeLine(artifact)} for ${target}`,
+    fact('digest', digest),
+    from !== '' && fact('source', escapeLine(from)),
+    fact('change', `${shortId(changeId)}${signed ? `, proposed by ${signed.author}` : ''}`),
+    fact('approved', approved),
+    by !== undefined &&
+      fact('emergency', by === '' ? style.yellow('not ratified') : `ratified by ${by}`),
+    keysFrom === 'nodes' &&
+      fact('keys', style.yellow('on the word of the nodes, not proven from genesis')),
+    fact('receipt', `${escapeLine(receiptFile)}, verified`),
+  ])
 }

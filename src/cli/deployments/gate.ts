@@ -34,7 +34,7 @@ import {
 } from './artifact.js'
 import { ciRunOf, type CiRun } from './ci-run.js'
 import { badInput, usage } from '../../base/failures.js'
-import { createOutput, type Output } from '../output.js'
+import { createLog, type Output } from '../output.js'
 import type { Session } from '../session.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 import { parseDurationText, parseTime } from '../../base/time-text.js'
@@ -112,7 +112,7 @@ export function define(command: Command, open: OpenSession): void {
       const subject = await subjectOf(session, manifest ?? text, options)
       const request = await requestOf(session, subject, options)
       await refuseUnwritable(session, text, options)
-      const log = logOf(session)
+      const log = createLog(session.environment)
       const { approval, receipt } = await passGate(session, log, request)
       await write(session.resolve(options.receipt), 'receipt', receipt)
       if (manifest !== undefined) await handOver({ session, log }, manifest, options)
@@ -154,11 +154,6 @@ async function passGate(
     request,
   )
   return gate.pass().finally(done)
-}
-
-/** Progress and warnings go to stderr, also beside `--json`. */
-function logOf({ environment }: Session): Output {
-  return createOutput(environment, { json: false, command: () => 'gate' })
 }
 
 const remarks = `
@@ -208,7 +203,7 @@ async function subjectOf(
   if (typeof given === 'string') {
     const artifact = await readArtifactOrPlan(session, given, options.plan)
     const warning = await mistakeIn(session.resolve(given), given)
-    if (warning !== null) logOf(session).note(escapeLine(warning))
+    if (warning !== null) createLog(session.environment).note(escapeLine(warning))
     return digestSubject(deploymentOf(artifact, options, run))
   }
   if (options.name !== undefined)

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs'
 import type { Command } from 'commander'
 import { receiptBytesMax, type ProvenLevel, type Trust } from '../../audit/receipt/index.js'
-import { CountersignError } from '../../base/errors.js'
 import { textBytes } from '../../base/text.js'
 import type { DeploymentApproval, Claim } from '../../client/deployments/index.js'
 import { digestClaim, releaseClaim, verifyApproval, whyTooOld } from '../../client/gate/index.js'
@@ -10,7 +9,7 @@ import type { OpenSession } from '../command-module.js'
 import { approvalJson, approvalLines, policyOption, provenLevelOption } from './approval.js'
 import { artifactArgument, readTarget, targetOption, usualReceiptFile } from './artifact.js'
 import { readBytes } from '../../formats/index.js'
-import { badInput, usage } from '../../base/failures.js'
+import { badInput, failure, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { restoreOption } from '../shared-options.js'
 import { parseTime } from '../../base/time-text.js'
@@ -109,5 +108,5 @@ function refuseOld(
       ? 'Use the receipt from before the restore: it still verifies, and has the age. '
       : ''
   const next = `${earlier}For a fresh approval and its receipt, run \`countersign gate\` with --max-age ${shellWord(maxAge)}.`
-  throw new CountersignError('APPROVAL_TOO_OLD', message, { details: { changeId, next } })
+  throw failure('APPROVAL_TOO_OLD', message, next, { changeId })
 }

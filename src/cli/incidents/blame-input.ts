@@ -1,4 +1,4 @@
-import { pushAll } from '../../base/lists.js'
+import { mapInGroups } from '../../base/map-in-groups.js'
 import type { CountersignClient } from '../../client/index.js'
 import type { Direction, Series } from '../../incidents/index.js'
 import type { Json } from '../../signing/index.js'
@@ -29,17 +29,9 @@ export async function recentChanges(
     limit: changesMax,
     local,
   })
-  const found: ChangeView[] = []
-  for (let at = 0; at < listed.length; at += callsAtOnce) {
-    const some = listed.slice(at, at + callsAtOnce)
-    const read = await Promise.all(
-      some.map(({ changeId }) => client.getChange(changeId, { local })),
-    )
-    pushAll(
-      found,
-      read.map(({ value }) => value),
-    )
-  }
+  const ids = listed.map(({ changeId }) => changeId)
+  const read = await mapInGroups(ids, (id) => client.getChange(id, { local }), callsAtOnce)
+  const found = read.map(({ value }) => value)
   return found.filter((change) => {
     const activatedAt = activationTime(change)
     return activatedAt >= between.from && activatedAt <= between.to

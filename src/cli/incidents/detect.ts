@@ -75,12 +75,10 @@ export function define(command: Command, open: OpenSession): void {
       const missing = samples.filter(({ value }) => Number.isNaN(value)).length
       output.result(result, () => [
         `${escapeLine(file)}: ${samples.length} samples, ${alerts.length === 1 ? '1 alert' : `${alerts.length} alerts`}`,
-        ...(missing > 0 ? [`${missing} of them have no value.`] : []),
-        ...(detector.learning
-          ? ['Too few samples: the detector needs 150 to learn a signal.']
-          : []),
-        ...alerts.flatMap(({ verdict, at }) => linesOf(verdict, at, samples, unit)),
-        ...(comparison === null ? [] : [comparisonLine(comparison, unit)]),
+        missing > 0 && `${missing} of them have no value.`,
+        detector.learning && 'Too few samples: the detector needs 150 to learn a signal.',
+        alerts.flatMap(({ verdict, at }) => linesOf(verdict, at, samples, unit)),
+        comparison !== null && comparisonLine(comparison, unit),
       ])
     })
 }

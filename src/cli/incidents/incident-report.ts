@@ -20,7 +20,7 @@ import { fact } from '../present/review.js'
 import { stragglerCells, stragglerLines } from '../present/stragglers.js'
 import { valueText } from './signals.js'
 import { table } from '../columns.js'
-import { escapeLine, type Style } from '../terminal-text.js'
+import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText, lengthText, timeText } from '../../base/time-text.js'
 import { describeTimeline, type DetectionView, type IncidentView } from '../../queries/index.js'
 
@@ -91,12 +91,11 @@ function progressFacts(incident: ShownIncident): (readonly [name: string, text: 
 
 function obstacleLines({ state, obstacle, inTheWay }: IncidentView): string[] {
   if (state === 'rolled-back') return []
-  return [
-    ...(obstacle === '' ? [] : fact('no rollback', escapeLine(plainWords(obstacle)))),
-    ...(inTheWay.length === 0
-      ? []
-      : fact('roll back', `${inTheWay.map((id) => shortId(id)).join(', ')} first`)),
-  ]
+  return flatLines([
+    obstacle !== '' && fact('no rollback', escapeLine(plainWords(obstacle))),
+    inTheWay.length > 0 &&
+      fact('roll back', `${inTheWay.map((id) => shortId(id)).join(', ')} first`),
+  ])
 }
 
 function evidenceLines({ detection, evidence }: ReadDetection): string[] {

@@ -2,15 +2,13 @@ import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
 import { shortId } from '../../base/short-id.js'
 import { openEvidence } from '../../client/index.js'
-import { readFailure } from '../../base/failures.js'
+import { ignoreFailure, readFailure } from '../../base/failures.js'
 import { readEvidence } from '../../incidents/index.js'
 import { recoveryWaitOption, waitFor, type WaitOptions } from '../changes/wait.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { keepsRunningText } from '../../describe/index.js'
-import { CountersignError } from '../../base/errors.js'
 import { definedFields } from '../../base/defined-fields.js'
-import type { CountersignClient } from '../../client/index.js'
 import { adoptionIfKnown, findChangeId } from '../../client/changes/index.js'
 import { incidentLines, incidentPage } from './incident-report.js'
 import { plainJson } from '../present/plain-json.js'
@@ -37,7 +35,12 @@ export function define(command: Command, open: OpenSession): void {
       const found = await adoptionIfKnown(client, changeId, read)
       const isShown = found !== undefined && (found.units > 0 || value.awaitsRecovery === true)
       const units = isShown ? { adoption: found } : {}
-      const paths = value.state === 'rolled-back' ? await pathsOf(client, changeId, read) : []
+      // The report stands without the paths, so an error of the cluster does not end it.
+      const undone =
+        value.state === 'rolled-back'
+          ? await client.getChange(changeId, read).catch(ignoreFailure)
+          : undefined
+      const paths = undone?.value.paths ?? []
       const running = definedFields({ keepsRunning: keepsRunningText(paths, found) })
       const incident = { ...value, ...units, ...running }
       const shown = incident.detections.map((detection) => ({
@@ -71,18 +74,4 @@ export function define(command: Command, open: OpenSession): void {
           : [`Wrote the report of incident ${shortId(changeId)} to ${escapeLine(html)}`],
       )
     })
-}
-
-/** The report stands without them, so an error of the cluster does not end it. */
-async function pathsOf(
-  client: CountersignClient,
-  changeId: string,
-  read: { readonly local: boolean },
-): Promise<readonly string[]> {
-  try {
-    return (await client.getChange(changeId, read)).value.paths
-  } catch (thrown) {
-    if (thrown instanceof CountersignError) return []
-    throw thrown
-  }
 }

@@ -3,6 +3,7 @@ import type { Signal } from '../../approval/index.js'
 import { composeSamples, signAsync, type CountersignClient } from '../../client/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
+import { askEach } from '../nodes/ask-every-node.js'
 import { escapeLine } from '../terminal-text.js'
 import { badInput, usage } from '../../base/failures.js'
 import { failureJson } from '../output.js'
@@ -33,30 +34,22 @@ export function define(command: Command, open: OpenSession): void {
       )
       const body = { ...author, samples }
       const message = await signAsync(composeSamples(body), signer)
-      const answers = await Promise.all(
-        client.addresses.map(async (address) => {
-          try {
-            return { address, outcomes: await client.postSamples(address, message) }
-          } catch (thrown) {
-            return { address, error: CountersignError.from(thrown) }
-          }
-        }),
-      )
+      const answers = await askEach(client, (address) => client.postSamples(address, message))
       const failed = answers.flatMap(({ address, error }) => (error ? [{ address, error }] : []))
       const [first] = failed
       if (first !== undefined && failed.length === answers.length) throw first.error
-      const taken = answers.filter(({ outcomes }) => outcomes?.every((word) => word === 'taken'))
+      const taken = answers.filter(({ answer }) => answer?.every((word) => word === 'taken'))
       session.output.result(
         {
           samples,
-          nodes: answers.map(({ address, outcomes, error }) => ({
+          nodes: answers.map(({ address, answer: outcomes, error }) => ({
             address,
             ...(error === undefined ? { outcomes: [...outcomes] } : { error: failureJson(error) }),
           })),
         },
         () => [`accepted by ${taken.length} of ${answers.length} nodes`],
       )
-      for (const { address, outcomes, error } of answers) {
+      for (const { address, answer: outcomes, error } of answers) {
         const why = error === undefined ? reasonsOf(outcomes) : error.message
         if (why !== '') session.output.warn(`${escapeLine(address)}: ${escapeLine(why)}`)
       }

@@ -1,5 +1,4 @@
 /** Each node collects its own samples, so all nodes are asked. */
-import { CountersignError } from '../../base/errors.js'
 import { maxOf, minOf } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import type {
@@ -7,6 +6,7 @@ import type {
   SignalStatusView,
   UnitsComparisonView,
 } from '../../client/index.js'
+import { askEach, throwIfAllFailed, type NodeAnswer } from '../nodes/ask-every-node.js'
 import { failureJson } from '../output.js'
 import { plainJson } from '../present/plain-json.js'
 import type { Session } from '../session.js'
@@ -14,36 +14,21 @@ import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import type { Sample } from '../../incidents/index.js'
 
-interface NodeAnswer {
-  readonly address: string
-  readonly answer?: ListSignalsResponse
-  readonly error?: CountersignError
-}
+type SignalsAnswer = NodeAnswer<ListSignalsResponse>
 
 /** Throws the first failure when no node answers. */
 export async function askNodes(
   { client: connect, eachNodeMs }: Pick<Session, 'client' | 'eachNodeMs'>,
   query: { readonly name?: string; readonly samples?: number } = {},
-): Promise<readonly NodeAnswer[]> {
+): Promise<readonly SignalsAnswer[]> {
   const client = await connect()
-  const answers = await Promise.all(
-    client.addresses.map(async (address): Promise<NodeAnswer> => {
-      try {
-        const options = { ...query, deadlineMs: eachNodeMs }
-        return { address, answer: await client.signals(address, options) }
-      } catch (thrown) {
-        return { address, error: CountersignError.from(thrown) }
-      }
-    }),
-  )
-  const [first] = answers
-  if (first?.error !== undefined && answers.every(({ error }) => error !== undefined)) {
-    throw answers.find(({ error }) => error?.code !== 'UNREACHABLE')?.error ?? first.error
-  }
+  const options = { ...query, deadlineMs: eachNodeMs }
+  const answers = await askEach(client, (address) => client.signals(address, options))
+  throwIfAllFailed(answers)
   return answers
 }
 
-export function answersJson(answers: readonly NodeAnswer[]): readonly object[] {
+export function answersJson(answers: readonly SignalsAnswer[]): readonly object[] {
   return answers.map(({ address, answer, error }) => ({
     address,
     ...(answer === undefined ? {} : (plainJson(answer) as object)),

@@ -87,7 +87,9 @@ export async function askRules(
 }
 
 function askName(session: Session): Promise<string> {
-  return ask(session, `Name of the cluster [${defaults.name}]:`, nameIn)
+  return ask(session, `Name of the cluster [${defaults.name}]:`, (text) =>
+    text === '' ? defaults.name : parseName(text),
+  )
 }
 
 function askLowRisk(session: Session, rules: Rules): Promise<readonly string[]> {
@@ -142,10 +144,6 @@ async function askExtras(session: Session, rules: Rules): Promise<Rules> {
 
 function isNone(text: string): boolean {
   return /^(none|no?|)$/i.test(text)
-}
-
-function nameIn(text: string): string {
-  return text === '' ? defaults.name : parseName(text)
 }
 
 async function askPlaces(session: Session): Promise<readonly PlannedNode[]> {

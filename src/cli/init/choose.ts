@@ -1,11 +1,10 @@
 /** Collects the settings of a new cluster from options and prompts, when there is no genesis file. */
-import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
-import { systemCodeOf } from '../../base/errors.js'
-import { badInput, cancelled, usage } from '../../base/failures.js'
+import { cancelled, usage } from '../../base/failures.js'
 import { loopbackNodes, type PlannedNode } from '../../provisioning/index.js'
 import type { Json } from '../../signing/index.js'
+import { writeNewFile } from '../local-files.js'
 import { mayAsk, type Session } from '../session.js'
 import { gather } from '../shared-options.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
@@ -98,7 +97,8 @@ export async function choose(
   refuseUnfit(chosen)
   const { draft } = options
   if (draft !== undefined) {
-    await writeDraft(session.resolve(draft), genesisFileText(chosen))
+    const next = 'Choose another file name, or delete the file.'
+    await writeNewFile(session.resolve(draft), genesisFileText(chosen), next)
     const founding = initLines([`--genesis-file ${shellWord(draft)}`, ...nodeOptions(chosen)])
     output.result({ draft: session.resolve(draft) }, () => [`Wrote ${escapeLine(draft)}`])
     output.note('Edit it, then run:', founding)
@@ -130,14 +130,5 @@ export async function readChoices(
     ...(approvals !== undefined && { approvals: parseApprovals(approvals) }),
     ...(coolOff !== undefined && { coolOff: parseCoolOff(coolOff) }),
     ...definedFields(options, ['stages', 'pipelines', 'emergencies', 'featureLevel']),
-  }
-}
-
-async function writeDraft(file: string, text: string): Promise<void> {
-  try {
-    await writeFile(file, text, { flag: 'wx' })
-  } catch (thrown) {
-    if (systemCodeOf(thrown) !== 'EEXIST') throw thrown
-    throw badInput(`${file} already exists.`, 'Choose another file name, or delete the file.')
   }
 }

@@ -130,26 +130,21 @@ async function create(
   const { output, directory, environment } = session
   const { featureLevel } = options
   const { stop, done } = session.abortOnInterrupt()
-  let created: CreatedCluster
-  try {
-    created = await createCluster({
-      directory,
-      places,
-      ...definedFields({ listen: options.listen }),
-      alsoNames: options.alsoName ?? [],
-      elsewhere,
-      founding: { ...founding, ...(featureLevel !== undefined && { featureLevel }) },
-      peopleKeys,
-      isExample: options.example === true,
-      wallMs: environment.wallMs(),
-      progress(what) {
-        if (stop.signal.aborted) throw cancelled('Interrupted. Nothing was created.')
-        output.progress(what)
-      },
-    })
-  } finally {
-    done()
-  }
+  const created = await createCluster({
+    directory,
+    places,
+    ...definedFields({ listen: options.listen }),
+    alsoNames: options.alsoName ?? [],
+    elsewhere,
+    founding: { ...founding, ...(featureLevel !== undefined && { featureLevel }) },
+    peopleKeys,
+    isExample: options.example === true,
+    wallMs: environment.wallMs(),
+    progress(what) {
+      if (stop.signal.aborted) throw cancelled('Interrupted. Nothing was created.')
+      output.progress(what)
+    },
+  }).finally(done)
   const warnings = warningsOf(created.genesis, options.example === true)
   output.result(
     {
@@ -178,9 +173,7 @@ async function create(
       `Created cluster "${created.genesis.name}" in ${directory}`,
       `  short code  ${shortCode(created.clusterId)}`,
       // With an invitation, the list of people and nodes is right above.
-      ...(options.invite !== undefined && output.detail === 'brief'
-        ? []
-        : contentLines(created, places)),
+      (options.invite === undefined || output.detail !== 'brief') && contentLines(created, places),
     ],
   )
   for (const warning of warnings) output.warn(warning)

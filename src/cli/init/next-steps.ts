@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { reporterId, type CreatedCluster, type PlannedNode } from '../../provisioning/index.js'
 import type { Session } from '../session.js'
-import { escapeLine, shellWord, shortPath } from '../terminal-text.js'
+import { escapeLine, flatLines, shellWord, shortPath } from '../terminal-text.js'
 
 /** The rule for /deployments/ names no pipeline, because each one needs its own key and sponsor. */
 export function pipelineSteps({ genesis }: CreatedCluster): string[] {
@@ -67,47 +67,42 @@ export function nextSteps(
   const enrolments = nodes.flatMap(({ enrolment }) => enrolment ?? [])
   const madeHere = nodes.filter(({ enrolment }) => enrolment === undefined)
   if (isHere && enrolments.length === 0) {
-    return [
+    return flatLines([
       'Next:',
-      ...mine,
+      mine,
       `  countersign up${dirOption}    runs all nodes on this machine`,
-      ...(isElsewhere
-        ? [
-            'Send the public files to the other people:',
-            `  ${pack}`,
-            'Each of them unpacks the archive and adds their own key:',
-            `  mkdir -p .countersign/people && tar -C .countersign -xzf ${shared}`,
-            '  mv NAME.key.pem .countersign/people/',
-          ]
-        : []),
+      isElsewhere && [
+        'Send the public files to the other people:',
+        `  ${pack}`,
+        'Each of them unpacks the archive and adds their own key:',
+        `  mkdir -p .countersign/people && tar -C .countersign -xzf ${shared}`,
+        '  mv NAME.key.pem .countersign/people/',
+      ],
       'To run the nodes on separate machines, and to move ca.key.pem offline,',
       'see docs/founding.md',
-    ]
+    ])
   }
-  return [
+  return flatLines([
     'Next (see docs/founding.md):',
-    ...(enrolments.length === 0
-      ? []
-      : [
-          '  Send each of these files to the operator of its node. They contain no secret:',
-          ...enrolments.map((file) => `    ${escapeLine(file)}`),
-          '  The operator runs: countersign key ack --node <file>',
-        ]),
-    ...(madeHere.length === 0
-      ? []
-      : [
-          '  Move the folder of each node to its machine:',
-          ...madeHere.map(({ id, folder: at }) => `    ${id}  ${at}`),
-          '  They have the private keys of the nodes: anybody who keeps copies can act as those nodes.',
-          '  With `countersign key new --node`, a node creates its keys on its own machine.',
-        ]),
+    enrolments.length > 0 && [
+      '  Send each of these files to the operator of its node. They contain no secret:',
+      enrolments.map((file) => `    ${escapeLine(file)}`),
+      '  The operator runs: countersign key ack --node <file>',
+    ],
+    madeHere.length > 0 && [
+      '  Move the folder of each node to its machine:',
+      madeHere.map(({ id, folder: at }) => `    ${id}  ${at}`),
+      '  They have the private keys of the nodes: anybody who keeps copies can act as those nodes.',
+      '  With `countersign key new --node`, a node creates its keys on its own machine.',
+    ],
     '  Start each node there: countersign node --config <folder>/node.json',
     '  Send the public files to everybody:',
     `    ${pack}`,
     '  Everybody runs `countersign genesis` and compares the short code.',
-    ...(mine.length === 0
-      ? []
-      : ['  Move the keys that are here into the cluster folder:', `  ${mine.join('')}`]),
+    mine.length > 0 && [
+      '  Move the keys that are here into the cluster folder:',
+      `  ${mine.join('')}`,
+    ],
     `  Keep ${folder}/ca.key.pem offline. It can issue node certificates.`,
-  ]
+  ])
 }

@@ -10,7 +10,7 @@ import {
 } from '../../provisioning/index.js'
 import { keyKindText } from '../../describe/index.js'
 import { genesisLines, personLines } from '../present/genesis-sheet.js'
-import { escapeLine, shellWord } from '../terminal-text.js'
+import { escapeLine, flatLines, shellWord } from '../terminal-text.js'
 import {
   approvalsMin,
   ordinaryPaths,
@@ -32,10 +32,10 @@ export function summaryLines(
     if (above === 0) return [title, ...rest]
     return [`${title}: the ${above} above${rest.length === 0 ? '' : ', and'}`, ...rest]
   }
-  return [
+  return flatLines([
     '',
     `Cluster "${chosen.name}", in ${escapeLine(directory)}`,
-    ...section(
+    section(
       '  nodes',
       chosen.places.map(({ id, host, peerPort, request }) =>
         request === undefined
@@ -43,20 +43,17 @@ export function summaryLines(
           : `    ${requestLine(request)}`,
       ),
     ),
-    ...section(
+    section(
       '  people (ask each whether they see the same code)',
       chosen.founders.map((founder) => `  ${founderLine(founder)}`),
     ),
-    ...(chosen.founders.length === chosen.approvals + 1
-      ? [
-          '    With so few, one lost key blocks all changes permanently. We recommend one more person.',
-        ]
-      : []),
+    chosen.founders.length === chosen.approvals + 1 &&
+      '    With so few, one lost key blocks all changes permanently. We recommend one more person.',
     '  rules (an approved change can alter them)',
-    ...ruleLines(chosen).map((line) => `    ${line}`),
-    ...permanentLines(chosen),
+    ruleLines(chosen).map((line) => `    ${line}`),
+    permanentLines(chosen),
     '',
-  ]
+  ])
 }
 
 export function founderLine(founder: Founder): string {
@@ -78,16 +75,15 @@ export function briefGenesisLines(genesis: Genesis): string[] {
   const { people, keys, featureLevel } = genesis
   const humans = people.filter(({ kind }) => kind === 'human')
   const details = humans.flatMap((person) => personLines(person, keys))
-  return [
+  return flatLines([
     'Rules (all of them, with every key: countersign genesis)',
-    ...ruleLines(rules).map((line) => `  ${line}`),
+    ruleLines(rules).map((line) => `  ${line}`),
     `  a key that is added later can approve after ${rules.coolOff}`,
-    ...(featureLevel === featureLevelMax ? [] : [`  the older feature level ${featureLevel}`]),
-    ...(people.some(({ id, kind }) => id === reporterId && kind === 'service')
-      ? [`  the founder has the key of "${reporterId}", whose reports can pass or fail a stage`]
-      : []),
-    ...(details.length === 0 ? [] : [`  ${details.join('. ')}`]),
-  ]
+    featureLevel !== featureLevelMax && `  the older feature level ${featureLevel}`,
+    people.some(({ id, kind }) => id === reporterId && kind === 'service') &&
+      `  the founder has the key of "${reporterId}", whose reports can pass or fail a stage`,
+    details.length > 0 && `  ${details.join('. ')}`,
+  ])
 }
 
 function ruleLines(rules: Rules): string[] {

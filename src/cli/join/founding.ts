@@ -178,20 +178,16 @@ async function handIn(
     `short code of ${id}  ${output.style.bold(code)}`,
   ])
   const { stop, done } = session.abortOnInterrupt()
-  try {
-    return await waitForCluster(invitation, self.handedIn, {
-      signal: stop.signal,
-      onContact(hasContact) {
-        output.note(
-          hasContact
-            ? 'The founder has your request. Tell them that code, by phone or in person. Waiting for the cluster ...'
-            : 'The founder does not answer. Trying again until the invitation ends ...',
-        )
-      },
-    })
-  } finally {
-    done()
-  }
+  return waitForCluster(invitation, self.handedIn, {
+    signal: stop.signal,
+    onContact(hasContact) {
+      output.note(
+        hasContact
+          ? 'The founder has your request. Tell them that code, by phone or in person. Waiting for the cluster ...'
+          : 'The founder does not answer. Trying again until the invitation ends ...',
+      )
+    },
+  }).finally(done)
 }
 
 function show(

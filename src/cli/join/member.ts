@@ -113,9 +113,8 @@ export async function joinAsMember(
       },
       () => [
         `${person} is in the cluster "${name}". Its files are in ${escapeLine(folder)}`,
-        ...(countsFrom === undefined
-          ? []
-          : [`This key can approve changes that are proposed after ${timeText(countsFrom)}.`]),
+        countsFrom !== undefined &&
+          `This key can approve changes that are proposed after ${timeText(countsFrom)}.`,
       ],
     )
   } finally {

@@ -64,9 +64,7 @@ export async function joinAsRecipient(
   const isJoined = (await readJoinedServices(folder)).some((one) => one.id === id)
   const identity = shellWord(shortPath(environment, identityFile))
   output.note(
-    replaces === undefined
-      ? []
-      : ['Have the values that `countersign sealed list` marks sealed again.'],
+    replaces !== undefined && 'Have the values that `countersign sealed list` marks sealed again.',
     escapeLine(
       isJoined
         ? `Next: copy the file to the replicas of ${id}, and restart them.`

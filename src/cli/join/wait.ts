@@ -1,6 +1,6 @@
 /** Hands a request to every node, again and again, until the cluster has decided on it. */
-import { setTimeout as delay } from 'node:timers/promises'
 import { openStates } from '../../approval/index.js'
+import { pause } from '../../base/backoff.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { failure, ignoring } from '../../base/failures.js'
@@ -8,6 +8,7 @@ import { shortId } from '../../base/short-id.js'
 import type { CountersignClient } from '../../client/index.js'
 import { openRequest, type HandedIn, type SignedRequest } from '../../client/invitations/index.js'
 import type { EntryView } from '../../queries/index.js'
+import { askEach } from '../nodes/ask-every-node.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 
@@ -37,8 +38,7 @@ export async function waitUntilAdded<Outcome>(
     for (let ms = pauseMs.first; !stop.signal.aborted; ms *= pauseMs.factor) {
       const outcome = await wait.round()
       if (outcome !== undefined) return outcome
-      const { signal } = stop
-      await delay(Math.min(ms, pauseMs.max), undefined, { signal }).catch(() => undefined)
+      await pause(Math.min(ms, pauseMs.max), stop.signal)
     }
   } finally {
     done()
@@ -75,10 +75,8 @@ class Wait<Outcome> {
       if (outcome !== undefined) return outcome
       if (open !== undefined) {
         this.#changeId = open.changeId
-        const [author, id] = [open.author, shortId(open.changeId)].map(escapeLine)
-        this.#say(
-          `${author ?? ''} proposed it as change ${id ?? ''}. Waiting until it is active ...`,
-        )
+        const [author, id] = [escapeLine(open.author), escapeLine(shortId(open.changeId))]
+        this.#say(`${author} proposed it as change ${id}. Waiting until it is active ...`)
         return undefined
       }
       await this.#refuseClosed()
@@ -94,14 +92,13 @@ class Wait<Outcome> {
   /** A refusal counts only if no node takes the request. */
   async #handIn(): Promise<{ readonly answers: HandedIn[]; readonly refusal?: CountersignError }> {
     const how = { deadlineMs: this.#session.eachNodeMs }
-    const results = await Promise.allSettled(
-      this.#client.addresses.map((at) =>
-        this.#client.mailbox.handIn(at, this.#wanted.request, how),
-      ),
+    const { mailbox } = this.#client
+    const results = await askEach(this.#client, (at) =>
+      mailbox.handIn(at, this.#wanted.request, how),
     )
-    const answers = results.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
+    const answers = results.flatMap(({ answer }) => answer ?? [])
     const [refusal] = results
-      .flatMap((one) => (one.status === 'rejected' ? [CountersignError.from(one.reason)] : []))
+      .flatMap(({ error }) => error ?? [])
       .filter((error) => error.code === 'QUOTA_EXCEEDED' || !isPassing(error))
     return { answers, ...(answers.length === 0 && refusal && { refusal }) }
   }

@@ -51,12 +51,10 @@ export async function acceptEnrolment(
     isFounder || enrolment.restored
       ? []
       : ['It takes part once the change that adds it is approved.'],
-    serviceFiles.length === 0
-      ? []
-      : [
-          `Send ${serviceFiles.join(' and ')} from its folder to a person who may add people.`,
-          ...serviceSteps(id, '<person>', '.'),
-        ],
+    serviceFiles.length > 0 && [
+      `Send ${serviceFiles.join(' and ')} from its folder to a person who may add people.`,
+      serviceSteps(id, '<person>', '.'),
+    ],
   )
 }
 

@@ -22,6 +22,7 @@ import { findInvited, type RequestChoice } from '../people/invited.js'
 import { putKey, putPerson, withMember } from '../people/propose-identity.js'
 import type { Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'
+import { askEach } from './ask-every-node.js'
 
 export interface InvitedNode {
   readonly request: NodeRequest
@@ -62,12 +63,9 @@ export async function completeInvitedNode(
   const { id } = node.request.place
   const client = await session.client()
   const { certificate } = await readEnrolment(enrolmentFileOf(session.directory, id))
-  const left = await Promise.allSettled(
-    client.addresses.map((address) =>
-      client.mailbox.leaveCertificate(address, certificate, { deadlineMs: session.eachNodeMs }),
-    ),
-  )
-  if (left.every(({ status }) => status === 'rejected')) {
+  const how = { deadlineMs: session.eachNodeMs }
+  const left = await askEach(client, (at) => client.mailbox.leaveCertificate(at, certificate, how))
+  if (left.every(({ error }) => error !== undefined)) {
     session.output.warn(`no node took the certificate. Run \`countersign node add ${id}\` again.`)
   }
   await proposeServices(session, node, options)

@@ -12,8 +12,8 @@ import {
   type ProposedOp,
 } from '../../client/index.js'
 import { nodeCode } from '../../client/review/index.js'
-import { shortCode, type Json } from '../../signing/index.js'
-import { nodePath, openChangeOf, readNodes } from '../governed-documents.js'
+import { shortCode } from '../../signing/index.js'
+import { nodePath, openChangeOf, putDocument, readNodes } from '../governed-documents.js'
 import { badInput, usage } from '../../base/failures.js'
 import {
   addedNode,
@@ -144,7 +144,7 @@ export async function proposeNewNode(
     await proposeNodes(session, options, {
       about: id,
       ops: [
-        { action: 'put', path: nodePath(id), value: document as unknown as Json },
+        putDocument(nodePath(id), document),
         ...(instead === undefined ? [] : [{ action: 'delete', path: nodePath(instead) } as const]),
       ],
       title: titleFor(id, role, instead),
@@ -267,32 +267,17 @@ export async function proposeNodes(
       },
       () => [`change ${changeId}  ${state}  (already proposed)`],
     )
-    session.output.note(proposal.next)
-    return
+  } else {
+    const { title = proposal.title, reason } = options
+    await proposeOps(session, { ops: proposal.ops, title, reason }, proposal.json)
   }
-  const request = {
-    ops: proposal.ops,
-    title: options.title ?? proposal.title,
-    reason: options.reason,
-  }
-  await proposeOps(session, request, proposal.json)
   session.output.note(proposal.next)
 }
 
 /** Reports that nothing had to be proposed. `--json` has the main fields of a proposal, with empty values. */
 export function reportNothingToPropose(session: Session, json: object, sentence: string): void {
-  session.output.result(
-    {
-      changeId: '',
-      revision: 0,
-      state: 'ACTIVE',
-      contentDigest: '',
-      index: 0,
-      repeated: true,
-      ...json,
-    },
-    () => [sentence],
-  )
+  const empty = { changeId: '', revision: 0, state: 'ACTIVE', contentDigest: '', index: 0 }
+  session.output.result({ ...empty, repeated: true, ...json }, () => [sentence])
 }
 
 function placeOf(id: string, options: NewNodeOptions): NodeEndpoints {

@@ -2,13 +2,13 @@ import { isIP } from 'node:net'
 import tls from 'node:tls'
 import type { Command } from 'commander'
 import { isAddress, type GenesisNode } from '../../approval/index.js'
+import { splitAddress } from '../../base/address.js'
 import { shortId } from '../../base/short-id.js'
 import { openRevision, type CountersignClient } from '../../client/index.js'
-import type { Json } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
 import { certificateAt, hostPort, type NodeAt } from '../../provisioning/index.js'
-import { nodePath, openChangeOf, readNodes } from '../governed-documents.js'
+import { nodePath, openChangeOf, putDocument, readNodes } from '../governed-documents.js'
 import { proposeNodes, putClusterNode, reportNothingToPropose } from './node-change.js'
 import type { Session } from '../session.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
@@ -40,9 +40,9 @@ export function define(command: Command, open: OpenSession): void {
       }
       const known = cluster.nodes.find((one) => one.id === id)
       const place = placeOf(options.to, {
-        peer: portOf(node.address),
-        client: known === undefined ? undefined : portOf(known.client),
-        status: known === undefined ? undefined : portOf(known.status),
+        peer: splitAddress(node.address).port,
+        client: known === undefined ? undefined : splitAddress(known.client).port,
+        status: known === undefined ? undefined : splitAddress(known.status).port,
       })
       const taken = members.find((one) => one.id !== id && one.address === place.peer)
       if (taken !== undefined) throw badInput(`${taken.id} already has the address ${place.peer}.`)
@@ -71,13 +71,7 @@ export function define(command: Command, open: OpenSession): void {
         await refuseOtherMove(session, client, { id, address: place.peer })
         await proposeNodes(session, options, {
           about: id,
-          ops: [
-            {
-              action: 'put',
-              path: nodePath(id),
-              value: { ...node, address: place.peer } as unknown as Json,
-            },
-          ],
+          ops: [putDocument(nodePath(id), { ...node, address: place.peer })],
           title: `Move the node ${id} to ${place.peer}`,
           next: [
             `When the change is active, the other nodes connect to ${id} at ${place.peer}.`,
@@ -143,10 +137,6 @@ function placeOf(text: string, before: Ports) {
   if (new Set(all).size !== 3) throw usage('The three ports of a node must differ.')
   const [peer = '', client = '', status = ''] = all.map(address)
   return { host, peer, client, status }
-}
-
-function portOf(address: string): number {
-  return Number(address.slice(address.lastIndexOf(':') + 1))
 }
 
 const remarks = `

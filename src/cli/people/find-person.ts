@@ -1,6 +1,7 @@
 /** Finds the person, key or group that a user names. A person is found by id, or by a display name that is unique. */
 import type { Group, Person, PersonKey } from '../../approval/index.js'
-import type { CountersignClient } from '../../client/index.js'
+import { listOf, membersOf } from '../../base/unknown-json.js'
+import { valueOf, type CountersignClient } from '../../client/index.js'
 import { nearest } from '../../base/nearest.js'
 import type { Governance } from '../governed-documents.js'
 import { badInput } from '../../base/failures.js'
@@ -121,12 +122,9 @@ export async function readerListsOf(
   person: string,
 ): Promise<readonly string[]> {
   const { value } = await client.list(prefix)
-  return value.flatMap(({ path, content }) => {
-    const list = content.kind === 'value' ? content.value : null
-    if (typeof list !== 'object' || list === null || !('people' in list)) return []
-    const { people } = list
-    return Array.isArray(people) && people.includes(person) ? [path.slice(prefix.length)] : []
-  })
+  return value
+    .filter(({ content }) => listOf(membersOf(valueOf(content))['people']).includes(person))
+    .map(({ path }) => path.slice(prefix.length))
 }
 
 /** If the group is missing, the error says how to create it with `members`. */

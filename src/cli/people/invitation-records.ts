@@ -1,6 +1,5 @@
 /** Tells the nodes of invitations and withdrawals, and reads them back. No node is believed: each signature is verified here. */
 import type { PersonKey } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
 import { ignoring } from '../../base/failures.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
 import {
@@ -10,6 +9,7 @@ import {
   openRecord,
   type InvitationRecord,
 } from '../../client/invitations/index.js'
+import { askEach, throwIfAllFailed } from '../nodes/ask-every-node.js'
 import type { Session } from '../session.js'
 
 /** Returns the addresses of the nodes that did not take the record. Throws if none did. */
@@ -17,16 +17,11 @@ export async function sendRecord(
   session: Session,
   record: InvitationRecord,
 ): Promise<readonly string[]> {
-  const { addresses, mailbox } = await session.client()
-  const results = await Promise.allSettled(
-    addresses.map((at) => mailbox.record(at, record, { deadlineMs: session.eachNodeMs })),
-  )
-  const errors = results.flatMap((one) =>
-    one.status === 'rejected' ? [CountersignError.from(one.reason)] : [],
-  )
-  const error = errors.find(({ code }) => code !== 'UNREACHABLE') ?? errors[0]
-  if (error !== undefined && errors.length === addresses.length) throw error
-  return addresses.filter((_, at) => results[at]?.status === 'rejected')
+  const client = await session.client()
+  const how = { deadlineMs: session.eachNodeMs }
+  const answers = await askEach(client, (at) => client.mailbox.record(at, record, how))
+  throwIfAllFailed(answers)
+  return answers.filter(({ error }) => error !== undefined).map(({ address }) => address)
 }
 
 /** Returns the invitations for this id or by this key, by invitation id. One node's withdrawal is enough. */

@@ -1,5 +1,5 @@
-import { setTimeout as delay } from 'node:timers/promises'
 import type { Command } from 'commander'
+import { pause } from '../../base/backoff.js'
 import { exists } from '../../base/durable-files.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
@@ -32,6 +32,13 @@ interface Options extends TextOptions, InvitationOptions {
 }
 
 const askEveryMs = 1000
+
+const proposers = {
+  person: proposePerson,
+  recipient: proposeRecipient,
+  key: proposeNewKey,
+  node: proposeNewNode,
+}
 
 export function define(command: Command, open: OpenSession): void {
   command
@@ -93,7 +100,7 @@ export function define(command: Command, open: OpenSession): void {
         )
         return
       }
-      await propose(session, terms, { ...options, invitationId })
+      await proposers[terms.adds](session, terms.id, { ...options, invitationId })
     })
 }
 
@@ -131,27 +138,10 @@ async function arrives(session: Session, terms: Terms, invitationId: string): Pr
         if (!errorTable[CountersignError.from(thrown).code].retryable) throw thrown
       })
       if (request !== undefined) return true
-      await delay(askEveryMs, undefined, { signal: stop.signal }).catch(() => undefined)
+      await pause(askEveryMs, stop.signal)
     }
     return false
   } finally {
     done()
-  }
-}
-
-function propose(
-  session: Session,
-  { adds, id }: Terms,
-  options: Options & { readonly invitationId: string },
-): Promise<void> {
-  switch (adds) {
-    case 'person':
-      return proposePerson(session, id, options)
-    case 'recipient':
-      return proposeRecipient(session, id, options)
-    case 'key':
-      return proposeNewKey(session, id, options)
-    case 'node':
-      return proposeNewNode(session, id, options)
   }
 }

@@ -7,6 +7,7 @@ import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, failure, usage } from '../../base/failures.js'
 import { exists } from '../../base/durable-files.js'
+import type { JoinOptions } from '../join/options.js'
 import { mayAsk, type Session } from '../session.js'
 import {
   accountOption,
@@ -23,16 +24,10 @@ import { openNamedKey } from './own-key.js'
 import { agentPrefix } from './ssh-keys.js'
 import { readPassphrase } from '../local-files.js'
 
-interface Options {
+interface Options extends JoinOptions {
   readonly uses: string
-  readonly account?: readonly string[]
   readonly out?: string
-  readonly encrypt?: true
-  readonly fromSsh?: string | true
   readonly clusterId?: string
-  readonly node?: string
-  readonly place?: string
-  readonly listen?: string
 }
 
 export function define(command: Command, open: OpenSession): void {

@@ -139,7 +139,7 @@ async function requestIn(
   if (text.includes('PRIVATE KEY')) {
     const signer = await readSigner(session.environment, { person: id, file })
     const holder = { clusterId, person: id, nowMs: session.environment.wallMs() }
-    return makeKeyRequest(holder, signer, usesFor(kind))
+    return makeKeyRequest(holder, signer, usualUses[kind])
   }
   const request = decodeKeyRequest(await readDocument(file), file)
   if (request.person !== id) {
@@ -157,8 +157,8 @@ async function requestIn(
   // A service with `--uses propose` is a federation service.
   if (kind === 'service' && ['propose', 'report'].includes(request.uses.join())) return request
   // Narrow the uses to those that fit the kind, because `key new` requests the uses of a human by default.
-  const fitting = request.uses.filter((use) => usesFor(kind).includes(use))
-  return { ...request, uses: fitting.length === 0 ? usesFor(kind) : fitting }
+  const fitting = request.uses.filter((use) => usualUses[kind].includes(use))
+  return { ...request, uses: fitting.length === 0 ? usualUses[kind] : fitting }
 }
 
 function refuseBarePublicKey(id: string, text: string): void {
@@ -169,13 +169,8 @@ function refuseBarePublicKey(id: string, text: string): void {
   )
 }
 
-function usesFor(kind: PersonKind): KeyRequest['uses'] {
-  switch (kind) {
-    case 'human':
-      return ['approve', 'propose']
-    case 'agent':
-      return ['propose']
-    case 'service':
-      return ['analyse', 'detect']
-  }
+const usualUses: Readonly<Record<PersonKind, KeyRequest['uses']>> = {
+  human: ['approve', 'propose'],
+  agent: ['propose'],
+  service: ['analyse', 'detect'],
 }

@@ -24,9 +24,8 @@ import { readLevel, type ProposedOp } from '../../client/index.js'
 import { plainWords } from '../../client/review/index.js'
 import type { GovernanceSnapshot } from '../../queries/index.js'
 import { findApprovalGaps as findingsOfGaps, type Finding } from '../../risk/index.js'
-import type { Json } from '../../signing/index.js'
 import { proposeOps } from '../changes/propose-change.js'
-import { readGovernance, type Governance } from '../governed-documents.js'
+import { putDocument, readGovernance, type Governance } from '../governed-documents.js'
 import { failure, unlessRefused } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import type { TextOptions } from '../shared-options.js'
@@ -198,11 +197,11 @@ function snapshotAfter(
 const openMax = 100
 
 export function putPerson(person: Person): ProposedOp {
-  return { action: 'put', path: `/sys/people/${person.id}`, value: person as unknown as Json }
+  return putDocument(`/sys/people/${person.id}`, person)
 }
 
 export function putKey(key: PersonKey): ProposedOp {
-  return { action: 'put', path: `/sys/keys/${key.keyId}`, value: key as unknown as Json }
+  return putDocument(`/sys/keys/${key.keyId}`, key)
 }
 
 export function revokeKey(key: PersonKey): ProposedOp {

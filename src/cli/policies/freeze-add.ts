@@ -12,25 +12,22 @@ import { shortId } from '../../base/short-id.js'
 import { splitList } from '../../base/text.js'
 import { readPolicies } from '../../client/changes/index.js'
 import { readLevel, type CountersignClient } from '../../client/index.js'
-import type { Json } from '../../signing/index.js'
-import { ticketOption } from '../shared-options.js'
+import { ticketOption, type TextOptions } from '../shared-options.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { badInput, usage } from '../../base/failures.js'
 import { momentText, parseMoment } from '../../formats/index.js'
 import { lengthText, parseTime } from '../../base/time-text.js'
 import { proposeOps } from '../changes/propose-change.js'
-import { freezePrefix, readFreezes } from '../governed-documents.js'
+import { freezePrefix, putDocument, readFreezes } from '../governed-documents.js'
 import type { Session } from '../session.js'
 
-interface Options {
+interface Options extends TextOptions {
   readonly from?: string
   readonly until?: string
   readonly for?: string
   readonly stops: string
   readonly name?: string
-  readonly title?: string
-  readonly reason?: string
 }
 
 export function define(command: Command, open: OpenSession): void {
@@ -66,19 +63,12 @@ export function define(command: Command, open: OpenSession): void {
         `  until  ${momentText(freeze.until)}`,
         `  for    ${lengthText(Math.round((freeze.until - freeze.from) / 1000))}`,
         waiting.map((title) => `  blocks ${escapeLine(title)}`),
-        options.from === undefined
-          ? []
-          : ['Get it approved before it starts. Until it is approved, it blocks nothing.'],
+        options.from !== undefined &&
+          'Get it approved before it starts. Until it is approved, it blocks nothing.',
         '',
       )
       const request = {
-        ops: [
-          {
-            action: 'put',
-            path: `${freezePrefix}${name}`,
-            value: freeze as unknown as Json,
-          } as const,
-        ],
+        ops: [putDocument(`${freezePrefix}${name}`, freeze)],
         title: options.title ?? `Freeze ${freeze.paths.join(', ')}: ${freeze.reason}`.slice(0, 120),
         reason: freeze.reason,
       }

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
+import { failure } from '../../base/failures.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
-import { CountersignError } from '../../base/errors.js'
 import type { EntryView } from '../../queries/index.js'
 import { plainJson } from '../present/plain-json.js'
 import { printedPolicy } from './printed-policy.js'
@@ -21,9 +21,7 @@ export function define(command: Command, open: OpenSession): void {
       const matching = value.filter(({ path }) => name === undefined || nameOf(path) === name)
       if (name !== undefined && matching.length === 0) {
         const known = value.map(({ path }) => nameOf(path)).join(', ')
-        throw new CountersignError('UNKNOWN_PATH', `There is no policy ${name}.`, {
-          details: { next: `Active policies: ${known}.` },
-        })
+        throw failure('UNKNOWN_PATH', `There is no policy ${name}.`, `Active policies: ${known}.`)
       }
       output.result(
         {

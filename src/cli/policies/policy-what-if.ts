@@ -7,14 +7,13 @@ import {
   type Governed,
   type GovernedDocument,
 } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
 import { counted } from '../../base/wording.js'
 import { readLevel } from '../../client/index.js'
 import { plainWords } from '../../client/review/index.js'
 import type { GovernanceSnapshot } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
-import { usage } from '../../base/failures.js'
+import { failure, usage } from '../../base/failures.js'
 import { readGovernance } from '../governed-documents.js'
 import { countOption, gather } from '../shared-options.js'
 import { policyName, policyNameOf, readPolicy } from './read-policy.js'
@@ -99,9 +98,7 @@ async function policyFrom(session: Session, argument: string): Promise<GovernedD
 
 function withoutPolicy(governed: Governed, name: string): GovernedDocument {
   if (governed.policy(name) === undefined) {
-    throw new CountersignError('UNKNOWN_PATH', `There is no policy ${name}.`, {
-      details: { next: 'See `countersign policy show`.' },
-    })
+    throw failure('UNKNOWN_PATH', `There is no policy ${name}.`, 'See `countersign policy show`.')
   }
   return { kind: 'policy', name, value: 'deleted' }
 }
@@ -109,9 +106,7 @@ function withoutPolicy(governed: Governed, name: string): GovernedDocument {
 function withoutPerson(governed: Governed, id: string): GovernedDocument {
   const person = governed.person(id)
   if (person === undefined) {
-    throw new CountersignError('UNKNOWN_PATH', `There is no person ${id}.`, {
-      details: { next: 'See `countersign people`.' },
-    })
+    throw failure('UNKNOWN_PATH', `There is no person ${id}.`, 'See `countersign people`.')
   }
   return { kind: 'person', name: id, value: { ...person, status: 'removed' } }
 }

@@ -37,11 +37,8 @@ export async function warnOfOrigin(
   origin: Origin | undefined,
 ): Promise<void> {
   if (origin === undefined) return
-  const read = await (
-    await client()
-  )
-    .get(`/sys/policies/${origin.name}`)
-    .catch(ignoring('UNKNOWN_PATH'))
+  const reader = await client()
+  const read = await reader.get(`/sys/policies/${origin.name}`).catch(ignoring('UNKNOWN_PATH'))
   if (read === undefined) return
   const { modRevision, changeId } = read.value
   if (origin.name !== name) {

@@ -4,7 +4,7 @@ import { schemaFaults } from '../../describe/index.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
 import { plainWords } from '../../client/review/index.js'
 import type { Json } from '../../signing/index.js'
-import { badInput, usage } from '../../base/failures.js'
+import { badInput, failure, usage } from '../../base/failures.js'
 import { parseDocumentText, policyAsSigned, readTextFile } from '../../formats/index.js'
 import { originsIn, type Origin } from './printed-policy.js'
 
@@ -65,11 +65,10 @@ function refusedPolicy(
     refusal.message === ' must be an object'
       ? 'the file is empty, or is not a mapping with `format` and `rules`'
       : plainWords(refusal.message)
-  return new CountersignError(refusal.code, `${file}: ${why}`, {
-    details: {
-      ...refusal.details,
-      ...(faults.length > 1 && { faults }),
-      next: 'Correct this field. docs/policies.md lists all fields.',
-    },
-  })
+  return failure(
+    refusal.code,
+    `${file}: ${why}`,
+    'Correct this field. docs/policies.md lists all fields.',
+    { ...refusal.details, ...(faults.length > 1 && { faults }) },
+  )
 }

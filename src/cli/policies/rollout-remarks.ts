@@ -16,6 +16,7 @@ import {
   type PolicyDocument,
   type Rule,
 } from '../../approval/index.js'
+import { flatLines } from '../terminal-text.js'
 
 /** A warning about a policy field that is valid but has no effect or is unsafe. */
 export interface PolicyRemark {
@@ -65,7 +66,7 @@ function stageWarnings(rule: Rule, together: readonly Rule[]): string[] {
     ) ?? own
   const off = together.find(({ rollback }) => rollback?.plan === 'none')
   const bakes = [merged.at(-1)?.bake, ...together.map(({ bake }) => bake?.for)]
-  return said([
+  return flatLines([
     off &&
       `stages need a rollback, and rule ${off.id} turns it off: only emergencies can change the paths of both`,
     together.every(({ rollback }) => rollback === undefined) &&
@@ -87,7 +88,7 @@ function promotionWarnings({ promote, paths }: Rule, all: readonly Rule[]): stri
       parsedGlobs(globs).some((glob) => globsOverlap(glob, under)),
     )
   const back = all.find((other) => other.promote?.from === to && other.promote.to === from)
-  return said([
+  return flatLines([
     !reaches(paths, to) && `no path of the rule lies under ${to}, so this has no effect`,
     back && `rule ${back.id} promotes the other way, so no new value can be the first`,
   ])
@@ -114,15 +115,11 @@ function reportWarnings(
   const isEmpty = [...bake.reports.from.flatMap(members), ...services].every(
     ({ status }) => status !== 'active',
   )
-  return said([
+  return flatLines([
     !rollsBack &&
       'failing units will not roll a change back: each `rollback.by` for these paths needs a line of detectors, such as {count: 2, group: detectors}',
     after !== undefined &&
       isEmpty &&
       `nobody active is in ${bake.reports.from.join(' or ')}, so no stage can pass`,
   ])
-}
-
-function said(messages: readonly (string | false | undefined)[]): string[] {
-  return messages.filter((message) => typeof message === 'string')
 }

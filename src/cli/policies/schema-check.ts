@@ -12,7 +12,7 @@ import {
   type Glob,
   type SchemaDocument,
 } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
 import { counted } from '../../base/wording.js'
 import type { Json } from '../../signing/index.js'
 import type { EntryView } from '../../queries/index.js'
@@ -82,20 +82,16 @@ export function define(command: Command, open: OpenSession): void {
       if (findings.length > 0) {
         output.note(lines(findings))
         const failing = new Set(findings.map(({ from }) => from)).size
-        throw new CountersignError(
+        throw failure(
           'SCHEMA_INVALID',
           `${failing} of ${values.length} values would fail ${file}.`,
-          {
-            details: {
-              findings,
-              next: 'Correct the values first, or change the schema to allow them.',
-            },
-          },
+          'Correct the values first, or change the schema to allow them.',
+          { findings },
         )
       }
       output.result({ ...result, findings }, () => [
         `schema ${escapeLine(file)}: valid format; ${passing(values.length)}`,
-        ...(sealed === 0 ? [] : [`${counted(sealed, 'sealed value')} cannot be checked`]),
+        sealed !== 0 && `${counted(sealed, 'sealed value')} cannot be checked`,
       ])
       for (const line of lines(deprecated)) output.warn(line)
       const ofStored = checked.slice(options.value?.length ?? 0)
@@ -134,16 +130,11 @@ async function requireLevel(
   const { content } = (await client.get(featureLevelPath)).value
   const level = content.kind === 'value' ? Number(content.value) : needed
   if (level >= needed) return
-  throw new CountersignError(
+  throw failure(
     'FEATURE_LEVEL',
     `${file} needs feature level ${needed}, and the cluster is at level ${level}.`,
-    {
-      details: {
-        needed,
-        level,
-        next: `Upgrade all nodes, then raise the level: countersign propose --set ${featureLevelPath}=${needed}`,
-      },
-    },
+    `Upgrade all nodes, then raise the level: countersign propose --set ${featureLevelPath}=${needed}`,
+    { needed, level },
   )
 }
 

@@ -1,5 +1,4 @@
 import { isOpen, restoreId, unitReportsTrigger } from '../../approval/index.js'
-import { pushAll } from '../../base/lists.js'
 import { keepsRunningText } from '../../describe/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
@@ -22,7 +21,7 @@ import type { ActionView, ChangeView, DecisionView } from '../../queries/index.j
 import type { OpenChange, UnitsOfChange } from '../../client/changes/index.js'
 import { openReport } from '../../client/index.js'
 import type { Detail } from '../output.js'
-import { escapeLine, type Style } from '../terminal-text.js'
+import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { adoptionLine } from './adoption.js'
 import { stragglerLines } from './stragglers.js'
@@ -176,53 +175,18 @@ function causeText(trigger: string, changeId: string): string {
   return `${cause}: countersign incident show ${shortId(changeId)}`
 }
 
+type ShownChange = OpenChange & UnitsOfChange & { readonly trigger?: string | undefined }
+
 export function wholeChangeLines(
-  found: OpenChange & UnitsOfChange & { readonly trigger?: string | undefined },
+  found: ShownChange,
   options: SheetOptions,
   reader?: string,
 ): string[] {
   const { style, nowMs, detail } = options
   const { change, reviewed } = found
   const open = isOpen(change)
-  const isWhole = detail === 'whole'
   const { notes, placed } = notesInFiles(found, options, 'whole')
   const { approvers, rest } = splitApprovers(change, detail)
-  const lines = [
-    ...codeLines(reviewed, options),
-    ...fact('state', stateText(change.state, style)),
-    ...(isWhole || change.activation === undefined
-      ? fact('proposed', `${timeText(change.openedAt)} (${distanceText(change.openedAt, nowMs)})`)
-      : []),
-  ]
-  if (change.activation !== undefined) {
-    const { activation } = change
-    const by = activation.counted.map(({ person }) => escapeLine(person)).join(', ')
-    pushAll(lines, [
-      ...fact(
-        'active',
-        `at index ${activation.index}, ${timeText(activation.at)}${activation.mode === 'manual' ? ' (activated by hand)' : ''}`,
-      ),
-      ...(approvers.length < activation.counted.length ? fact('approved by', by) : []),
-    ])
-  }
-  if (change.state === 'ROLLED_BACK' && change.closed !== undefined) {
-    const { at, index } = change.closed
-    const asked = change.wayBack?.asked ?? []
-    const by = asked.length === 0 ? '' : `, requested by ${asked.map(escapeLine).join(', ')}`
-    pushAll(lines, fact('rolled back', `at index ${index}, ${timeText(at)}${by}`))
-    if (found.trigger !== undefined) {
-      pushAll(lines, fact('cause', causeText(found.trigger, change.changeId)))
-    }
-    const running = keepsRunningText(change.paths, found.adoption)
-    if (running !== undefined) pushAll(lines, fact('', style.yellow(running)))
-  }
-  pushAll(lines, unitLines(found, style, nowMs))
-  if (open && change.openDeadline !== undefined && change.state === 'OPEN') {
-    pushAll(lines, fact('open until', timeText(change.openDeadline)))
-  }
-  if (open && change.useDeadline !== undefined) {
-    pushAll(lines, fact('activate by', timeText(change.useDeadline)))
-  }
   const isStaged = change.rollout !== undefined
   const rollback =
     change.state === 'ROLLED_BACK'
@@ -249,7 +213,39 @@ export function wholeChangeLines(
     explanationSection(found, options),
   ]
   const review = reviewLines(reviewed, { style, detail, stage: change.state, approvers, notes })
-  return joinSections([review, lines, ...sections], detail)
+  return joinSections([review, stateLines(found, approvers, options), ...sections], detail)
+}
+
+/** `approvers` are the people whom the heading has named already. */
+function stateLines(
+  found: ShownChange,
+  approvers: readonly string[],
+  options: SheetOptions,
+): string[] {
+  const { style, nowMs, detail } = options
+  const { change, trigger } = found
+  const { state, openedAt, activation, closed, openDeadline, useDeadline } = change
+  const counted = activation?.counted.map(({ person }) => escapeLine(person)) ?? []
+  const byHand = activation?.mode === 'manual' ? ' (activated by hand)' : ''
+  const asked = change.wayBack?.asked ?? []
+  const by = asked.length === 0 ? '' : `, requested by ${asked.map(escapeLine).join(', ')}`
+  const undone = state === 'ROLLED_BACK' ? closed : undefined
+  const running = undone && keepsRunningText(change.paths, found.adoption)
+  return flatLines([
+    codeLines(found.reviewed, options),
+    fact('state', stateText(state, style)),
+    (detail === 'whole' || activation === undefined) &&
+      fact('proposed', `${timeText(openedAt)} (${distanceText(openedAt, nowMs)})`),
+    activation &&
+      fact('active', `at index ${activation.index}, ${timeText(activation.at)}${byHand}`),
+    approvers.length < counted.length && fact('approved by', counted.join(', ')),
+    undone && fact('rolled back', `at index ${undone.index}, ${timeText(undone.at)}${by}`),
+    undone && trigger !== undefined && fact('cause', causeText(trigger, change.changeId)),
+    running !== undefined && fact('', style.yellow(running)),
+    unitLines(found, style, nowMs),
+    state === 'OPEN' && openDeadline !== undefined && fact('open until', timeText(openDeadline)),
+    isOpen(change) && useDeadline !== undefined && fact('activate by', timeText(useDeadline)),
+  ])
 }
 
 function revokedKeyLines(change: ChangeView, style: Style): string[] {

@@ -2,6 +2,7 @@
 import { epochStartIndex } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { contentLine, valueLines } from '../../client/review/index.js'
+import type { EntryView } from '../../queries/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
 import type { Detail } from '../output.js'
 import { escapeLine } from '../terminal-text.js'
@@ -19,10 +20,7 @@ export function contentLines(content: Content): string[] {
 export function writerText({
   changeId,
   modRevision,
-}: {
-  readonly changeId: string
-  readonly modRevision: number
-}): string {
+}: Pick<EntryView, 'changeId' | 'modRevision'>): string {
   if (changeId === '') return 'genesis'
   return modRevision === epochStartIndex(modRevision)
     ? 'the restore'

@@ -18,7 +18,7 @@ import type { DiffView } from '../../queries/index.js'
 import type { Deployment, Reviewed } from '../../client/changes/index.js'
 import { momentText } from '../../formats/index.js'
 import type { Detail } from '../output.js'
-import { escapeLine, escapeLines, type Style } from '../terminal-text.js'
+import { escapeLine, escapeLines, flatLines, type Style } from '../terminal-text.js'
 import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
 import { shortHashes, type RiskGist } from './risk.js'
@@ -91,20 +91,16 @@ function writeLines(
     stage === 'preview' ? ': add --json' : `${when}: countersign diff ${shortId(body.changeId)}`
   const jsonHint = stage === 'preview' ? undefined : hint
   const options = { ...notes, defaults, pastDiff, jsonHint, wholeHint: `To see all${whole}` }
-  return [
-    ...changeLines(diff, style, state, body.kind, options),
-    ...(rollbackDiff.length === 0
-      ? []
-      : [style.bold('A rollback would write:'), ...planLines(diff, rollbackDiff, style, options)]),
-    ...(reviewed.missing.length === 0
-      ? []
-      : [
-          style.red(
-            `Large values that are not available and not shown: ${reviewed.missing.length}`,
-          ),
-        ]),
-    ...(isOpen(state) ? diff.flatMap(newKeyLines) : []),
-  ]
+  return flatLines([
+    changeLines(diff, style, state, body.kind, options),
+    rollbackDiff.length > 0 && [
+      style.bold('A rollback would write:'),
+      planLines(diff, rollbackDiff, style, options),
+    ],
+    reviewed.missing.length > 0 &&
+      style.red(`Large values that are not available and not shown: ${reviewed.missing.length}`),
+    isOpen(state) && diff.flatMap(newKeyLines),
+  ])
 }
 
 export function codeLines(reviewed: Reviewed, { style, detail }: ReviewOptions): string[] {

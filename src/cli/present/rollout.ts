@@ -23,7 +23,7 @@ import type {
   RolloutView,
 } from '../../queries/index.js'
 import type { Detail } from '../output.js'
-import { escapeLine, type Style } from '../terminal-text.js'
+import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 
 interface Options {
@@ -78,21 +78,20 @@ export function rolloutLines(
     isBrief && !isOver && current !== undefined
       ? `${stageText(current)} (${stageNumberText(rollout)}); `
       : ''
-  return [
+  return flatLines([
     `Staged rollout: ${where}${nextText(rollout, options)}${isUncertain ? ', at the earliest' : ''}`,
-    ...(isBrief ? [] : stageLines(rollout, isOver, style)),
-    ...(paused === undefined || isOver ? [] : [`  ${style.yellow(pauseText(paused, options))}`]),
-    ...unexplained.map((hold) => {
+    !isBrief && stageLines(rollout, isOver, style),
+    paused !== undefined && !isOver && `  ${style.yellow(pauseText(paused, options))}`,
+    unexplained.map((hold) => {
       const text = escapeLine(plainWords(hold.message))
       return hold === usual
         ? `  ${text}`
         : `  ${style.yellow('on hold')}: ${text} ${style.dim(`(${escapeLine(hold.code)})`)}`
     }),
-    ...(waiving === undefined ? [] : [`  ${waiving}`]),
-    ...(asked.length === 0
-      ? []
-      : [`  ${paused === undefined ? 'pause' : 'resume'} requested by ${names(asked)}`]),
-  ]
+    waiving !== undefined && `  ${waiving}`,
+    asked.length > 0 &&
+      `  ${paused === undefined ? 'pause' : 'resume'} requested by ${names(asked)}`,
+  ])
 }
 
 function stageLines(rollout: RolloutView, isOver: boolean, style: Style): string[] {

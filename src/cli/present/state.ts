@@ -16,27 +16,14 @@ import {
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ChangeView, Explanation, ReviewSummary } from '../../queries/index.js'
 import type { Detail } from '../output.js'
-import { escapeLine, type Style } from '../terminal-text.js'
+import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { checkLines } from './checks.js'
 
 export function stateText(state: ChangeState, style: Style): string {
-  switch (state) {
-    case 'ACTIVE':
-      return style.green(state)
-    case 'OPEN':
-    case 'APPROVED':
-      return style.yellow(state)
-    case 'ROLLED_BACK':
-      return style.red(state)
-    case 'REJECTED':
-    case 'WITHDRAWN':
-    case 'EXPIRED':
-    case 'STALE':
-    case 'SUPERSEDED':
-    case 'VOIDED':
-      return style.dim(state)
-  }
+  if (state === 'ACTIVE') return style.green(state)
+  if (state === 'ROLLED_BACK') return style.red(state)
+  return isOpen(state) ? style.yellow(state) : style.dim(state)
 }
 
 export function explanationLines(
@@ -59,9 +46,9 @@ export function explanationLines(
   const keys = change.rules.some(asksForDeviceBound)
     ? ['  Only approvals with device-bound keys count.']
     : []
-  return [
-    ...(isBrief || blocked.some(lacksApprovals) ? [] : ['It has all its approvals:', ...approvals]),
-    ...blocked
+  return flatLines([
+    !isBrief && !blocked.some(lacksApprovals) && ['It has all its approvals:', approvals],
+    blocked
       .filter((obstacle) => !isCheckObstacle(obstacle))
       .flatMap((obstacle) => {
         const head = `${style.yellow('blocked')}: ${reasonText(obstacle, style)}`
@@ -73,13 +60,13 @@ export function explanationLines(
         const ask = `Ask ${people} to run: countersign approve ${shortId(changeId)}`
         return [`${reasonText(obstacle, style)} ${ask}`, ...limits]
       }),
-    ...whyRulesApply(change),
-    ...checkStandingLines(change, options),
-    ...nextEventLines(change, options),
-    ...(state === 'APPROVED' && blocked.length === 0
-      ? [`next: countersign activate ${shortId(changeId)}`]
-      : []),
-  ]
+    whyRulesApply(change),
+    checkStandingLines(change, options),
+    nextEventLines(change, options),
+    state === 'APPROVED' &&
+      blocked.length === 0 &&
+      `next: countersign activate ${shortId(changeId)}`,
+  ])
 }
 
 /** Undefined unless the same people can give all missing approvals. Otherwise each rule needs its own line. */

@@ -7,7 +7,7 @@ import type { Session } from '../session.js'
 import { secretBytesMax } from '../../client/import/index.js'
 import { findSealTargets } from './read-service.js'
 
-interface SealOptions {
+export interface SealOptions {
   readonly seal?: readonly string[]
   readonly for?: readonly string[]
 }

@@ -1,12 +1,11 @@
 import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
-import { systemCodeOf } from '../../base/errors.js'
 import { generateIdentity } from '../../client/index.js'
 import { servicePath, withRecipient } from '../../client/invitations/index.js'
 import { recipientCode } from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
-import { badInput, usage } from '../../base/failures.js'
-import { readClusterFolder } from '../local-files.js'
+import { usage } from '../../base/failures.js'
+import { readClusterFolder, writeNewFile } from '../local-files.js'
 import { codeOption } from '../people/invited.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 import { proposeRecipient } from './invited-recipient.js'
@@ -46,7 +45,9 @@ export function define(command: Command, open: OpenSession): void {
       const before = await readService(await session.client(), service)
       const { secret, recipient } = await generateIdentity()
       const document = withRecipient(service, before, recipient)
-      await writeNew(identityFile, `# ${service}: ${recipient}\n${secret}\n`)
+      // Losing an identity also loses everything that is sealed for it.
+      const text = `# ${service}: ${recipient}\n${secret}\n`
+      await writeNewFile(identityFile, text, 'Choose another file with --out.', 0o600)
       await writeFile(documentFile, `${JSON.stringify(document, null, 2)}\n`)
       session.output.result({ service, recipient, identityFile, documentFile }, () => [
         `recipient of ${service}  ${recipient}`,
@@ -57,11 +58,8 @@ export function define(command: Command, open: OpenSession): void {
       session.output.note(
         'Next, a person who can propose changes to services runs:',
         `  countersign propose --as <person> --set-file ${at}=${documentFile} --title "Seal values for ${service}"`,
-        before?.recipient === undefined
-          ? []
-          : [
-              'Then run `countersign sealed list`. Keep the old identity until every value is sealed again.',
-            ],
+        before?.recipient !== undefined &&
+          'Then run `countersign sealed list`. Keep the old identity until every value is sealed again.',
       )
     })
 }
@@ -73,14 +71,3 @@ const remarks = `
 Identities and sealed values use the format of age (age-encryption.org), so the
 age program can open them too. To use an old and a new identity together, put
 both into one file.`
-
-/** Never overwrites: losing an identity also loses everything that is sealed for it. */
-async function writeNew(file: string, text: string): Promise<void> {
-  try {
-    await writeFile(file, text, { mode: 0o600, flag: 'wx' })
-  } catch (thrown) {
-    const isThere = systemCodeOf(thrown) === 'EEXIST'
-    if (!isThere) throw thrown
-    throw badInput(`${file} already exists.`, 'Choose another file with --out.')
-  }
-}

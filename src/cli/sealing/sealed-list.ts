@@ -58,14 +58,8 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 function stateText({ state, changed }: SealStatus): string {
-  switch (state) {
-    case 'current':
-      return 'current'
-    case 'seal-again':
-      return `seal again: ${changed.join(', ')} changed`
-    case 'unknown':
-      return 'external key'
-  }
+  if (state === 'seal-again') return `seal again: ${changed.join(', ')} changed`
+  return state === 'current' ? state : 'external key'
 }
 
 interface SealStatus {

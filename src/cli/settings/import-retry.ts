@@ -1,6 +1,5 @@
 /** `--retry`: a value that was rolled back is proposed again only on purpose, and approvers are told. */
-import { CountersignError } from '../../base/errors.js'
-import { usage } from '../../base/failures.js'
+import { failure, usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { RolledBack } from '../../client/import/index.js'
 import { namesOf } from '../present/diff.js'
@@ -22,12 +21,9 @@ export function refuseRolledBack(
   if (first === undefined) return
   const options = refused.map(({ change }) => `--retry ${shortId(change.changeId)}`).join(' ')
   const next = `Revert these values in the files. To propose them again on purpose, add ${options}.`
-  throw new CountersignError('CHANGE_ROLLED_BACK', refused.map(rolledBackText).join(' '), {
-    details: {
-      changeId: first.change.changeId,
-      paths: refused.flatMap(({ paths }) => paths),
-      next,
-    },
+  throw failure('CHANGE_ROLLED_BACK', refused.map(rolledBackText).join(' '), next, {
+    changeId: first.change.changeId,
+    paths: refused.flatMap(({ paths }) => paths),
   })
 }
 

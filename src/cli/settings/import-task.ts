@@ -7,20 +7,18 @@ import { lookUpRequesters, requestersOf, type Requesters } from '../changes/requ
 import type { WaitOptions } from '../changes/wait.js'
 import { ciRunOf, type CiRun } from '../deployments/ci-run.js'
 import type { Session } from '../session.js'
+import type { TextOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import type { SingleChange } from './prepare-changes.js'
 import { orderOf, placingOf, readPlace, type PlacingOptions } from './placing-options.js'
 import { findSealTargets } from '../sealing/read-service.js'
 
-export interface ImportOptions extends PlacingOptions, WaitOptions {
+export interface ImportOptions extends PlacingOptions, TextOptions, WaitOptions {
   readonly prune?: true
   readonly sealSecrets?: readonly string[]
   readonly secret?: readonly string[]
   readonly notSecret?: readonly string[]
   readonly perChange?: number
-  readonly title?: string
-  readonly reason?: string
-  readonly ticket?: string
   readonly model?: string
   readonly requestedBy?: readonly string[]
   readonly retry?: readonly string[]

@@ -4,7 +4,7 @@
  */
 import { isOpen } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { usage } from '../../base/failures.js'
+import { failure, usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { BranchEvent, PullRequest } from '../../client/forge/index.js'
 import type { ChangeView } from '../../queries/index.js'
@@ -107,9 +107,7 @@ function needsNewestFiles(change: ChangeView, branch: string): CountersignError 
     ? "has other content than this job's files"
     : `is ${state.toLowerCase()}`
   const next = `Run the job on the newest commit of ${branch}. It activates what is approved, and proposes the rest.`
-  return new CountersignError('NOT_APPROVED', `Change ${shortId(changeId)} ${why}.`, {
-    details: { changeId, state, next },
-  })
+  return failure('NOT_APPROVED', `Change ${shortId(changeId)} ${why}.`, next, { changeId, state })
 }
 
 /** What became of each pull request, by its number. The failure of one does not stop the others. */
@@ -155,7 +153,7 @@ class Results {
       .join(' ')
     const next = [...new Set(failures.map(([, error]) => explain(error).next))].join(' ')
     const left = failures.map(([pullRequest, { code }]) => ({ pullRequest, code }))
-    throw new CountersignError(first.code, message, { details: { ...first.details, left, next } })
+    throw failure(first.code, message, next, { ...first.details, left })
   }
 
   #ownFirst<Item>(items: [number, Item][]): readonly [number, Item][] {

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { isOpen } from '../../approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import { cancelled, ignoring } from '../../base/failures.js'
+import { cancelled, failure, ignoring } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { Forge, PullRequest } from '../../client/forge/index.js'
 import {
@@ -101,7 +101,7 @@ export async function queued(job: Job): Promise<Outcome> {
   if (!isOfOthers || (latest !== undefined && isOpen(latest.change))) {
     const message = `No open change has what the queue would merge for pull request ${pull.number}.`
     const next = 'Update its branch, have its change approved, and add it to the queue again.'
-    throw new CountersignError('NOT_APPROVED', message, { details: { next } })
+    throw failure('NOT_APPROVED', message, next)
   }
   await status.unchanged()
   return { text: 'nothing to approve: the pull request changes no value' }
@@ -121,12 +121,10 @@ export async function activate(job: Job, compared: ChangeView): Promise<Outcome>
   const { session, status } = job
   const change = await approvalOf(job, compared)
   if (change.contentDigest !== compared.contentDigest) {
-    throw new CountersignError(
+    throw failure(
       'WRONG_REVISION',
       `Change ${shortId(change.changeId)} was revised while this job waited.`,
-      {
-        details: { next: 'Run this job again.' },
-      },
+      'Run this job again.',
     )
   }
   if (change.state === 'ACTIVE') return { change }
@@ -240,7 +238,5 @@ export function notApproved(change: ChangeView): CountersignError {
         : state === 'REJECTED'
           ? ['was rejected.', `See why (countersign show ${id}), and change the files.`]
           : [`is ${state.toLowerCase()}.`, 'Run this job again to propose the files again.']
-  return new CountersignError('NOT_APPROVED', `Change ${id} ${why}`, {
-    details: { changeId, state, next },
-  })
+  return failure('NOT_APPROVED', `Change ${id} ${why}`, next, { changeId, state })
 }

@@ -4,7 +4,7 @@ import { readChange } from '../../client/changes/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { explain } from '../failure-text.js'
 import type { Forge, PullRequest, Report } from '../../client/forge/index.js'
-import { createOutput, type Output } from '../output.js'
+import { createLog, type Output } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { changeReport, plainReport } from './pull-request-report.js'
@@ -27,7 +27,7 @@ export class PullRequestStatus {
     this.#forge = forge
     this.#pull = pull
     this.#context = `countersign ${below}`
-    this.#log = createOutput(session.environment, { json: false, command: () => '' })
+    this.#log = createLog(session.environment)
   }
 
   /** Adds a remark to the job's log and to the comment. */

@@ -4,7 +4,7 @@ import { forgeOf } from '../../client/forge/index.js'
 import { sourceOf } from '../../client/import/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { shortCode } from '../../signing/index.js'
-import { createOutput } from '../output.js'
+import { createLog } from '../output.js'
 import type { Session } from '../session.js'
 import { doneLines } from './import-report.js'
 import type { ImportOptions } from './import-task.js'
@@ -22,7 +22,7 @@ export async function importPullRequest(
     throw usage('--dry-run and --pull-request do not go together.', 'Leave out one of them.')
   }
   const { below } = placingOf(options)
-  const log = createOutput(session.environment, { json: false, command: () => '' })
+  const log = createLog(session.environment)
   const note = (text: string): void => {
     log.note(text)
   }

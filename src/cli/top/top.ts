@@ -25,22 +25,14 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const { output, environment } = session
       const everyMs = parseTime(every)
-      const stop = new AbortController()
-      const end = (): void => {
-        stop.abort()
-      }
-      const done = environment.onInterrupt(end)
+      const { stop, done } = session.abortOnInterrupt()
+      const running = { everyMs, signal: stop.signal }
       try {
-        const watch = await watchOf(session, { everyMs, signal: stop.signal })
+        const watch = await watchOf(session, running)
         const isLive =
           environment.stdout.isTerminal && environment.stdinIsTerminal && !once && !output.json
-        if (isLive) await show(session, watch, { everyMs, signal: stop.signal, end })
-        else
-          await print(session, watch, {
-            everyMs,
-            signal: stop.signal,
-            isOnce: once || !output.json,
-          })
+        if (isLive) await show(session, watch, { ...running, end: () => stop.abort() })
+        else await print(session, watch, { ...running, isOnce: once || !output.json })
       } finally {
         done()
         stop.abort()

@@ -1,5 +1,5 @@
-export const sorts = ['name', 'lag', 'role'] as const
-export type Sort = (typeof sorts)[number]
+const nextSort = { name: 'lag', lag: 'role', role: 'name' } as const
+export type Sort = keyof typeof nextSort
 
 export interface View {
   readonly sort: Sort
@@ -47,7 +47,7 @@ export function press(
     case 'q':
       return { view, action: 'quit' }
     case 's':
-      return { view: { ...view, sort: nextSort(sorts, view.sort) } }
+      return { view: { ...view, sort: nextSort[view.sort] } }
     case 'escape':
       return { view: { ...view, filter: '' } }
     case 'up':
@@ -76,10 +76,6 @@ function scrollPage(view: View, page: readonly string[], name: string, rows: num
   }
   const isBack = ['escape', 'q', 'left', 'backspace', 'return'].includes(name)
   return isBack ? { ...view, page: null, scrolled: 0 } : view
-}
-
-function nextSort(all: typeof sorts, one: Sort): Sort {
-  return all[(all.indexOf(one) + 1) % all.length] ?? one
 }
 
 function neighbour(ids: readonly string[], selected: string | null, step: number): string | null {

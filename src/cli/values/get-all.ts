@@ -1,5 +1,5 @@
 /** `get --format paths`: every value under its whole path, as `propose --file` reads it. No value can make it fail. */
-import { CountersignError } from '../../base/errors.js'
+import { ignoreFailure } from '../../base/failures.js'
 import { counted } from '../../base/wording.js'
 import { openSealedJson } from '../../client/index.js'
 import { revealingJson, sealedReaders } from '../../client/review/index.js'
@@ -24,7 +24,7 @@ export async function writePaths(
     const secret =
       identities === undefined
         ? undefined
-        : await openSealedJson(path, content, identities).catch(keepSealed)
+        : await openSealedJson(path, content, identities).catch(ignoreFailure)
     if (secret !== undefined) set.push(member(path, secret))
     else {
       sealed.push(member(path, { ciphertext, keyReference }))
@@ -37,10 +37,6 @@ export async function writePaths(
     )
   }
   return `{\n  "set": ${objectOf(set)},\n  "sealed": ${objectOf(sealed)}\n}\n`
-}
-
-function keepSealed(thrown: unknown): undefined {
-  if (!(thrown instanceof CountersignError)) throw thrown
 }
 
 /** One line for each value, so that grep and diff work on the file. */

@@ -1,11 +1,10 @@
 import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
-import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import type { WatchEvent } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
-import { usage } from '../../base/failures.js'
+import { ignoreFailure, usage } from '../../base/failures.js'
 import { failureJson } from '../output.js'
 import { contentLine } from '../present/content.js'
 import { plainJson } from '../present/plain-json.js'
@@ -81,17 +80,9 @@ export function define(command: Command, open: OpenSession): void {
 
       /** Used only for a warning, so it needs no leader and ignores errors. */
       async function hasValuesUnder(folder: string): Promise<boolean> {
-        try {
-          const { value } = await client.list(folder, {
-            ...reader,
-            local: true,
-            signal: stop.signal,
-          })
-          return value.length > 0
-        } catch (thrown) {
-          if (thrown instanceof CountersignError) return false
-          throw thrown
-        }
+        const how = { ...reader, local: true, signal: stop.signal }
+        const listed = await client.list(folder, how).catch(ignoreFailure)
+        return listed !== undefined && listed.value.length > 0
       }
 
       function show(event: WatchEvent): void {

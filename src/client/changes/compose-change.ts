@@ -1,7 +1,6 @@
 /** Turns a request into a proposal that is ready to sign, with the data to review first. */
 import { features, hasFeature, type ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
-import { CountersignError } from '../../base/errors.js'
 import {
   composeProposal,
   messageLifeMs,
@@ -13,7 +12,7 @@ import {
   type ProposeInput,
 } from '../index.js'
 import type { Author, ChangeRequest } from './change-request.js'
-import { badInput, usage } from '../../base/failures.js'
+import { badInput, failure, usage } from '../../base/failures.js'
 import { momentText } from '../../formats/index.js'
 import type { Reviewed } from './verified-diff.js'
 import { findChangeIds } from './read-change.js'
@@ -50,11 +49,11 @@ export async function composeChange(
     )
   }
   if (request.ticket !== undefined && !hasFeature(await readLevel(client), 'tickets')) {
-    throw new CountersignError('FEATURE_LEVEL', `Tickets need feature level ${features.tickets}.`, {
-      details: {
-        next: 'Put the link into the reason, or raise the level: docs/operating.md#upgrade.',
-      },
-    })
+    throw failure(
+      'FEATURE_LEVEL',
+      `Tickets need feature level ${features.tickets}.`,
+      'Put the link into the reason, or raise the level: docs/operating.md#upgrade.',
+    )
   }
   const dependsOn = await findChangeIds(client, request.dependsOn)
   const { message, diff, rollbackDiff, writers, rationale } = await composeProposal(

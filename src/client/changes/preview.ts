@@ -1,7 +1,6 @@
 import { limits, type Tier } from '../../approval/index.js'
 import { readReport } from '../../risk/index.js'
 import type { AsyncSigner, Json } from '../../signing/index.js'
-import { CountersignError } from '../../base/errors.js'
 import {
   signAsync,
   type Composed,
@@ -10,7 +9,7 @@ import {
   type Read,
 } from '../index.js'
 import { isSameWritten, type ShownDiff } from '../review/index.js'
-import { badInput } from '../../base/failures.js'
+import { badInput, failure } from '../../base/failures.js'
 
 export function tierIn(json: Json): Tier | undefined {
   return readReport(json)?.tier
@@ -47,12 +46,10 @@ export async function needPreview(
 ): Promise<Read<Preview>> {
   const read = await askPreview(client, message, signer)
   if (!isOfOlderNode(read.value)) return read
-  throw new CountersignError(
+  throw failure(
     'BAD_SIGNATURE',
     'The leader runs an older version than this program.',
-    {
-      details: { next: 'Upgrade the nodes, or run `preview` with the version that they run.' },
-    },
+    'Upgrade the nodes, or run `preview` with the version that they run.',
   )
 }
 

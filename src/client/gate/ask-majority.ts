@@ -5,6 +5,7 @@
  */
 import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
 import type { CountersignClient, ClusterDirectory } from '../index.js'
 import { decodeReceiptFile, provenSigners, type Trust } from '../../audit/receipt/index.js'
 import { trustInFolder } from '../audit-log/index.js'
@@ -74,14 +75,10 @@ export async function askMajority(poll: MajorityQuery): Promise<Dissent | null> 
   if (dissent !== undefined) return dissent
   if (confirmed.size >= needed) return null
   const silent = voters.filter((id) => !confirmed.has(id)).join(', ')
-  throw new CountersignError(
+  throw failure(
     'NO_QUORUM',
     `Only ${confirmed.size} of ${voters.length} nodes confirm that the approval still holds. Missing: ${silent}.`,
-    {
-      details: {
-        next: 'Check `countersign status`, and that cluster.json or --address lists these nodes. If this machine can reach only one node, --trust-one-node takes its word.',
-      },
-    },
+    'Check `countersign status`, and that cluster.json or --address lists these nodes. If this machine can reach only one node, --trust-one-node takes its word.',
   )
 }
 
@@ -140,9 +137,11 @@ export async function proveVoters(
   const names = [...(signers?.witnesses.values() ?? [])].map(({ key }) => key.name)
   const voters = names.flatMap((name) => /\/node\/([^/]+)$/.exec(name)?.[1] ?? [])
   if (voters.length > 0) return [...new Set(voters)]
-  throw new CountersignError('UNPROVEN', 'The gate cannot prove which nodes vote.', {
-    details: { next: 'List the nodes in the trust policy: `countersign audit policy` prints one.' },
-  })
+  throw failure(
+    'UNPROVEN',
+    'The gate cannot prove which nodes vote.',
+    'List the nodes in the trust policy: `countersign audit policy` prints one.',
+  )
 }
 
 function fileOf(bytes: Uint8Array): Parameters<typeof provenSigners>[0] | null {

@@ -1,6 +1,6 @@
 /** A single digest as what the gate asks for. */
 import type { Revision } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
+import { ignoreFailure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import {
   approvedBy,
@@ -43,11 +43,8 @@ async function newerVersion(
   { target, artifact, digest }: Deployment,
   approvedAt: Revision,
 ): Promise<readonly string[]> {
-  const listed = await client.list(`${deploymentsPrefix}${target}/`).catch((thrown: unknown) => {
-    if (thrown instanceof CountersignError) return null
-    throw thrown
-  })
-  if (listed === null) return ['Could not check whether a newer version was approved since.']
+  const listed = await client.list(`${deploymentsPrefix}${target}/`).catch(ignoreFailure)
+  if (listed === undefined) return ['Could not check whether a newer version was approved since.']
   const later = listed.value.filter(({ modRevision }) => modRevision > approvedAt)
   for (const entry of later.sort((a, b) => b.modRevision - a.modRevision)) {
     const other = approvedBy(entry)

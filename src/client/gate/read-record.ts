@@ -5,7 +5,7 @@ import {
   type Path,
   type Revision,
 } from '../../approval/index.js'
-import { pushAll } from '../../base/lists.js'
+import { mapInGroups } from '../../base/map-in-groups.js'
 import {
   approvedBy,
   deploymentAt,
@@ -32,9 +32,6 @@ interface DeploymentRecord {
   readonly revision: Revision
 }
 
-/** A node limits the concurrent requests of one caller. */
-const pathsAtOnce = 16
-
 export async function readRecord(
   client: CountersignClient,
   query: Query,
@@ -48,15 +45,8 @@ export async function readRecord(
     const target = releasesOf((await client.history(path, { local, limit: 2 })).value)
     if (target !== null) releases.push(target)
   }
-  const deployments: RecordedDeployment[] = []
-  for (let from = 0; from < paths.length; from += pathsAtOnce) {
-    const some = paths.slice(from, from + pathsAtOnce)
-    const read = await Promise.all(some.map((path) => approvalsAt(client, path, { local })))
-    pushAll(
-      deployments,
-      read.flat().filter(({ state }) => !onlyActive || state === 'active'),
-    )
-  }
+  const read = await mapInGroups(paths, (path) => approvalsAt(client, path, { local }))
+  const deployments = read.flat().filter(({ state }) => !onlyActive || state === 'active')
   return {
     deployments: deployments.sort((a, b) => b.revision - a.revision).slice(0, limit),
     releases,

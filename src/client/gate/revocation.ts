@@ -1,6 +1,5 @@
 /** Finds the approval to revoke, and whether a rollback can do that. */
-import { CountersignError } from '../../base/errors.js'
-import { usage } from '../../base/failures.js'
+import { failure, usage } from '../../base/failures.js'
 import type { ChangeView, EntryView } from '../../queries/index.js'
 import {
   approvedBy,
@@ -26,10 +25,10 @@ export async function findApproval(
   })
   if (others.length > 0) throw usage(`Several digests begin with ${digest}.`, 'Give more digits.')
   if (found !== undefined) return found
-  throw new CountersignError(
+  throw failure(
     'UNKNOWN_PATH',
     `There is no approval of ${shortDigest(digest)} for ${target}.`,
-    { details: { next: `See what is approved: countersign deployments ${target} --active` } },
+    `See what is approved: countersign deployments ${target} --active`,
   )
 }
 

@@ -1,6 +1,6 @@
 /** A rollback restores a release, and not the approval of an image that was revoked alone. Its signer must know that. */
 import { readRelease, releaseTargetAt } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
+import { ignoreFailure } from '../../base/failures.js'
 import {
   checkDeployment,
   deploymentPath,
@@ -17,11 +17,8 @@ export async function withRevokedImages(
 ): Promise<RollbackWrites> {
   const images = writes.items.flatMap(restoredImages)
   if (images.length === 0) return writes
-  const current = await readCurrent(client, images.map(deploymentPath)).catch((thrown: unknown) => {
-    if (thrown instanceof CountersignError) return null
-    throw thrown
-  })
-  if (current === null) return writes
+  const current = await readCurrent(client, images.map(deploymentPath)).catch(ignoreFailure)
+  if (current === undefined) return writes
   const revoked = images.filter(
     (image) =>
       checkDeployment(current.entries.get(deploymentPath(image)), image).kind !== 'approved',

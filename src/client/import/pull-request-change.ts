@@ -2,8 +2,7 @@
  * Finds the change of a pull request, and compares it with the files. Its id follows from the pull request, so no job
  * has to remember it, and of two concurrent jobs only one can open it.
  */
-import { CountersignError } from '../../base/errors.js'
-import { ignoring } from '../../base/failures.js'
+import { failure, ignoring } from '../../base/failures.js'
 import { canonicalText, sha256OfText } from '../../signing/index.js'
 import type { DiffView } from '../../queries/index.js'
 import type { CountersignClient } from '../index.js'
@@ -49,12 +48,10 @@ export async function changeOfPullRequest(
     // Anybody can propose under any id, and a sponsor can take a change over.
     if (change.author === person) latest = openEarlier(change, clusterId, origin)
   }
-  throw new CountersignError(
+  throw failure(
     'QUOTA_EXCEEDED',
     `A pull request has at most ${changesMax} changes in turn.`,
-    {
-      details: { next: 'Open a new pull request.' },
-    },
+    'Open a new pull request.',
   )
 }
 
