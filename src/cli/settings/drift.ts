@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import { CountersignError } from '../../base/errors.js'
+import { counted } from '../../base/wording.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { diffLines, namesOf } from '../present/diff.js'
@@ -77,11 +78,13 @@ export function define(command: Command, open: OpenSession): void {
       const where = `${escapeLine(place)} and ${escapeLine(placing.below)}`
       if (differences.length === 0) {
         const among = sealed.length === 0 ? '' : ' (sealed values do not count)'
-        output.result(result, () => [`no drift: ${where} agree on ${same} paths${among}`])
+        output.result(result, () => [
+          `no drift: ${where} agree on ${counted(same, 'path')}${among}`,
+        ])
         return
       }
       output.note(diffLines(shown, output.remarkStyle))
-      const count = `${differences.length} of ${differences.length + same} paths`
+      const count = `${differences.length} of ${counted(differences.length + same, 'path')}`
       throw new CountersignError('DRIFTED', `${where} differ in ${count}.`, { details: result })
     })
 }

@@ -1,5 +1,6 @@
 /** What an import prints: the plan before the question, and the result after it. */
 import { shortId } from '../../base/short-id.js'
+import { counted } from '../../base/wording.js'
 import { deliveredDiff, verifiedDiff } from '../../client/changes/index.js'
 import {
   maskSecrets,
@@ -16,7 +17,7 @@ import { pathsInFiles } from '../present/file.js'
 import { previewLines, shownFindings } from '../present/risk.js'
 import { onBaseOf } from './prepare-changes.js'
 import type { Session } from '../session.js'
-import { escapeLine } from '../terminal-text.js'
+import { escapeLine, flatLines } from '../terminal-text.js'
 import { quotaLines } from './import-quota.js'
 import type { PreparedImport } from './prepare-import.js'
 
@@ -90,7 +91,7 @@ export function doneLines({ changes, withdrawn }: ImportProgress): readonly stri
     ...withdrawn.map(({ change }) => `change ${change.changeId}  WITHDRAWN`),
     ...changes.map(
       ({ changeId, state, paths, shortCode: code }) =>
-        `change ${changeId}  ${state}  ${paths} paths  ${code}`,
+        `change ${changeId}  ${state}  ${counted(paths, 'path')}  ${code}`,
     ),
   ]
 }
@@ -109,29 +110,23 @@ export function planLines(
   { overtaken, rivals, sealed, sealedWaiting, kept, remarks, stringRemarks }: ImportPlan,
   detail: Detail,
 ): readonly string[] {
-  return [
-    ...limitRemarks(remarks, detail, 5),
-    ...limitRemarks(stringRemarks, detail, 1),
-    ...overtaken.map((each) => `${nameOf(each)} will be withdrawn: the files have changed since`),
-    ...rivals.map(
+  return flatLines([
+    limitRemarks(remarks, detail, 5),
+    limitRemarks(stringRemarks, detail, 1),
+    overtaken.map((each) => `${nameOf(each)} will be withdrawn: the files have changed since`),
+    rivals.map(
       (each) =>
         `${nameOf(each)} is also open and sets other values at the same paths. Withdraw the one you do not want.`,
     ),
-    ...(sealed.length === 0
-      ? []
-      : [
-          `already sealed, so not compared with the files: ${namesOf(sealed)}. After editing one, add --secret NAME.`,
-        ]),
-    ...(sealedWaiting.length === 0
-      ? []
-      : [
-          `sealed and waiting for approval, so not compared with the files: ${namesOf(sealedWaiting)}`,
-          '  if a secret has changed since, withdraw the change and import again',
-        ]),
-    ...(kept.length === 0
-      ? []
-      : [`not deleted, because they may be in files that were left out: ${namesOf(kept)}`]),
-  ]
+    sealed.length > 0 &&
+      `already sealed, so not compared with the files: ${namesOf(sealed)}. After editing one, add --secret NAME.`,
+    sealedWaiting.length > 0 && [
+      `sealed and waiting for approval, so not compared with the files: ${namesOf(sealedWaiting)}`,
+      '  if a secret has changed since, withdraw the change and import again',
+    ],
+    kept.length > 0 &&
+      `not deleted, because they may be in files that were left out: ${namesOf(kept)}`,
+  ])
 }
 
 function nameOf({ change: { changeId, title } }: EarlierChange): string {

@@ -3,6 +3,7 @@ import { isOfDrill, isOpen, restoreId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
+import { counted } from '../../base/wording.js'
 import { isDrillFolder, refuseProductionChange } from '../../client/changes/index.js'
 import {
   isUntouched,
@@ -45,8 +46,8 @@ export async function proposeImport(
   const { result, sheet } = await reportOf(session, request, ready, done)
   const nothing =
     plan.waiting === 0
-      ? `nothing to propose: ${plan.same} paths already match the files`
-      : `nothing to propose: ${plan.waiting} paths wait for approval already`
+      ? `nothing to propose: ${counted(plan.same, 'path already matches', 'paths already match')} the files`
+      : `nothing to propose: ${counted(plan.waiting, 'path waits', 'paths wait')} for approval already`
 
   output.note(planLines(plan, output.detail))
   const hasWork = prepared.length + overtaken.length > 0
@@ -81,7 +82,7 @@ export async function proposeImport(
     output.note(doneLines(done))
     throw quotaUsedUp(quota, needed)
   }
-  output.result(result(), () => [...(done.changes.length > 0 ? [] : [nothing]), ...doneLines(done)])
+  output.result(result(), () => [!(done.changes.length > 0) && nothing, doneLines(done)])
   output.note(approvalLines(done))
   return plan
 }
