@@ -10,6 +10,7 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
+import { repositoryRoot } from '../../support/repository.js'
 import { evaluateCanary } from './canary.js'
 import { evaluateChangeRca } from './changerca.js'
 import { evaluateChanges, evaluateHistory } from './changes.js'
@@ -66,6 +67,10 @@ async function showAll(): Promise<void> {
       if (!flags.json) console.log(`${name}: skipped, ${reason}\n`)
     }
   }
+  show(
+    'new-kinds',
+    await evaluateChanges(path.join(repositoryRoot, 'test/fixtures/new-kinds.jsonl')),
+  )
   show('incidents', await evaluateIncidents())
   show('drill', await evaluateDrill())
   show('canary', evaluateCanary())
