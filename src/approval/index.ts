@@ -74,7 +74,6 @@ export {
 export { Effect, findMembers, type Members } from './rules/effect.js'
 export { layoutRefusal, ruleAroundLayout } from './rules/layouts.js'
 export {
-  minimumApprovals,
   isVetoed,
   evaluateQuorum,
   linesAt,
@@ -105,7 +104,7 @@ export {
   type Promotion,
   type SourceTerms,
 } from './rules/promotion.js'
-export { checkAuthorByRules, authorAndSponsors } from './rules/author.js'
+export { checkAuthorByRules } from './rules/author.js'
 
 // The wording of stages, which refusals record.
 export { planText } from './plan-text.js'
@@ -136,11 +135,9 @@ export {
   globCovers,
   globMatches,
   globsOverlap,
-  globMatchesSegments,
   isAtOrBelow,
   isPath,
   isSystemPath,
-  splitPath,
   parsedGlobs,
   parseGlob,
   type ParsedGlob,

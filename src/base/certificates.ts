@@ -21,6 +21,12 @@ export function certificatesIn(pem: string): readonly X509Certificate[] {
   })
 }
 
+/** Like {@link certificatesIn}, but a damaged text has no certificates. */
+export function certificatesOrNone(pem: string): readonly X509Certificate[] {
+  const found = read(pem)
+  return typeof found === 'string' ? [] : found
+}
+
 export function summaryOf(certificate: X509Certificate): CertificateSummary {
   return {
     endsAtMs: Date.parse(certificate.validTo),

@@ -33,7 +33,9 @@ export class RateLimit {
     // Re-inserted, so that the map stays in order of last use.
     this.#buckets.delete(name)
     this.#buckets.set(name, { tokens, atMs: this.#nowMs() })
-    if (this.#buckets.size > bucketsMax) this.#forgetOldest()
+    if (this.#buckets.size <= bucketsMax) return
+    const [oldest = name] = this.#buckets.keys()
+    this.#buckets.delete(oldest)
   }
 
   /** Puts back tokens that were taken in advance and were not needed. */
@@ -54,12 +56,5 @@ export class RateLimit {
     if (refilled < this.#allowance.burst) return refilled
     this.#buckets.delete(name)
     return this.#allowance.burst
-  }
-
-  #forgetOldest(): void {
-    for (const name of this.#buckets.keys()) {
-      this.#buckets.delete(name)
-      return
-    }
   }
 }

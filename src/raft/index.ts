@@ -22,8 +22,6 @@ export type {
   EntryKind,
   Event,
   HardState,
-  Heartbeat,
-  HeartbeatReply,
   Leadership,
   LogAnchor,
   LogIndex,
@@ -33,8 +31,6 @@ export type {
   Output,
   PeerStatus,
   PersistEffect,
-  PreVote,
-  PreVoteReply,
   ProposalOutcome,
   RaftLimits,
   RaftOptions,
@@ -45,9 +41,6 @@ export type {
   Role,
   SnapshotMeta,
   Term,
-  TimeoutNow,
-  Vote,
-  VoteReply,
 } from './types.js'
 
 // The safety checks run in tests, and as a tripwire in production.

@@ -41,8 +41,7 @@ export {
   type Holding,
   type FetchQuery,
 } from './fetch-codec.js'
-export { decodeMetrics, type MetricPoint, type MetricsFormat } from './otlp-metrics.js'
-export type { SnapshotDescription } from './raft-codec.js'
+export { decodeMetrics, type MetricPoint } from './otlp-metrics.js'
 
 // The client API, used by server/grpc/ and client/.
 export { auditMethods } from './api/audit.js'
@@ -78,7 +77,7 @@ export {
   writeNotCounted,
   writeTraceparent,
 } from './headers.js'
-export type { Codec, Method } from './api/message.js'
+export type { Method } from './api/message.js'
 export { isChangeState } from './api/values.js'
 export { configMethods, type WatchResponse } from './api/config.js'
 export type { ReportRequest } from './api/reports.js'

@@ -4,6 +4,7 @@
  * digits, which do not matter here.
  */
 import { CountersignError } from '../base/errors.js'
+import { listOf, membersOf } from '../base/unknown-json.js'
 import { wordLengthMax } from './limits.js'
 import { decodeBytes, malformed, opentelemetry } from './protobuf.js'
 
@@ -40,7 +41,7 @@ export function decodeMetrics(
     return listIn(one, 'scopeMetrics')
       .flatMap((scope) => listIn(scope, 'metrics'))
       .map((metric) => (metric instanceof Uint8Array ? decodeWanted(metric, isWanted) : metric))
-      .flatMap((metric) => pointsOf(metric, { common, isWanted, budget }))
+      .flatMap((metric) => pointsOf(metric, common, isWanted, budget))
   })
 }
 
@@ -79,15 +80,9 @@ type Attributes = readonly (readonly [string, string])[]
 
 function pointsOf(
   metric: unknown,
-  {
-    common,
-    isWanted,
-    budget,
-  }: {
-    readonly common: Attributes
-    readonly isWanted: (metric: string) => boolean
-    readonly budget: AttributeBudget
-  },
+  common: Attributes,
+  isWanted: (metric: string) => boolean,
+  budget: AttributeBudget,
 ): MetricPoint[] {
   const name = memberOf(metric, 'name')
   if (typeof name !== 'string' || !isWanted(name)) return []
@@ -138,14 +133,12 @@ function isScalar(value: unknown): value is string | number | boolean {
 }
 
 function memberOf(holder: unknown, name: string): unknown {
-  if (typeof holder !== 'object' || holder === null) return undefined
   // An absent field of a decoded message comes from the prototype, as null or empty.
-  return (holder as Readonly<Record<string, unknown>>)[name]
+  return membersOf(holder)[name]
 }
 
 function listIn(holder: unknown, name: string): readonly unknown[] {
-  const list = memberOf(holder, name)
-  return Array.isArray(list) ? (list as readonly unknown[]) : []
+  return listOf(memberOf(holder, name))
 }
 
 /** Returns NaN for anything but a number. JSON writes large numbers as strings. */

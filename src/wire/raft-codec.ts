@@ -180,13 +180,14 @@ function lastOf(wire: countersign.peer.v1.PreVote.$Properties): {
   }
 }
 
-const entryKindNumber = { noop: 1, command: 2, configuration: 3 } as const
+/** In the order of their numbers on the wire, which begin at 1. */
+const entryKinds = ['noop', 'command', 'configuration'] as const
 
 export function entryToWire(entry: Entry): WireEntry {
   return {
     index: entry.index,
     term: entry.term,
-    kind: entryKindNumber[entry.kind],
+    kind: entryKinds.indexOf(entry.kind) + 1,
     payload: entry.payload,
   }
 }
@@ -201,16 +202,9 @@ export function entryFromWire(wire: WireEntry): Entry {
 }
 
 function entryKind(value: number | null | undefined): Entry['kind'] {
-  switch (value) {
-    case entryKindNumber.noop:
-      return 'noop'
-    case entryKindNumber.command:
-      return 'command'
-    case entryKindNumber.configuration:
-      return 'configuration'
-    default:
-      throw malformed('The entry is of no known kind')
-  }
+  const kind = entryKinds[(value ?? 0) - 1]
+  if (kind === undefined) throw malformed('The entry is of no known kind')
+  return kind
 }
 
 type WireMeta = countersign.peer.v1.SnapshotMeta.$Properties

@@ -2,6 +2,7 @@
  * Nodes without consensus: several NodePorts over one real state machine. The test names the leader, and can script
  * what a node does with its next commands.
  */
+import type { ReceiptOptions } from '../../src/node/ports/reading.js'
 import type { Audience } from '../../src/queries/values/watch.js'
 import type { Command, CommandResult } from '../../src/state-machine/index.js'
 import { CountersignError } from '../../src/base/errors.js'
@@ -14,7 +15,6 @@ import type {
   NodePort,
   NodeStatus,
   PresentState,
-  ReceiptOptions,
   Subscription,
   WatchBatch,
   WatchRequest,

@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { errorCodes } from '../../src/base/error-table.js'
 import { CountersignError, refusal } from '../../src/base/errors.js'
+import type { Codec } from '../../src/wire/api/message.js'
 import {
   changesMethods,
   auditMethods,
@@ -10,7 +11,6 @@ import {
   configMethods,
   decodeRefusal,
   encodeRefusal,
-  type Codec,
 } from '../../src/wire/index.js'
 import { countersign } from '../../src/wire/protobuf.js'
 import { founders } from '../support/state-machine/audit-harness.js'

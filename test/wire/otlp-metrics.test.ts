@@ -2,7 +2,8 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { decodeMetrics, type MetricPoint, type MetricsFormat } from '../../src/wire/index.js'
+import { decodeMetrics, type MetricPoint } from '../../src/wire/index.js'
+import type { MetricsFormat } from '../../src/wire/otlp-metrics.js'
 import { repositoryRoot } from '../support/repository.js'
 
 const every = (): boolean => true

@@ -65,6 +65,10 @@ export class Fields {
     return value
   }
 
+  mappingOrNone(name: string): Fields | undefined {
+    return this.has(name) ? new Fields(this.any(name), this.place(name)) : undefined
+  }
+
   list(name: string): readonly Json[] {
     const value = this.any(name)
     if (value === undefined) return []

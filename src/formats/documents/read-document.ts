@@ -56,10 +56,7 @@ export const looksLikeJson = (text: string): boolean => /^\s*([{[]|\/[/*])/.test
 /** Text in braces may be YAML too. If neither parser accepts it, the JSON error is reported. */
 function parseJson(text: string, adjust?: Adjust): YamlResult {
   try {
-    const value = inFormat(readJson(text))
-    adjust?.(value)
-    const fault = findFault(value, '')
-    return fault === undefined ? { kind: 'ok', value } : { kind: 'error', message: fault }
+    return checked(inFormat(readJson(text)), adjust)
   } catch (error) {
     if (!(error instanceof ParseError)) throw error
     const parsed = parseStrict(text, adjust)
@@ -92,6 +89,10 @@ function parseStrict(text: string, adjust?: Adjust): YamlResult {
   } catch (error) {
     return { kind: 'error', message: messageOf(error) }
   }
+  return checked(value, adjust)
+}
+
+function checked(value: unknown, adjust?: Adjust): YamlResult {
   adjust?.(value)
   const fault = findFault(value, '')
   if (fault !== undefined) return { kind: 'error', message: fault }

@@ -9,8 +9,8 @@ import {
   type SchemaDocument,
   type ValueSchema,
 } from '../../approval/index.js'
+import { failure } from '../../base/failures.js'
 import { shorterForms, uncheckedIn, type Unchecked } from '../../describe/index.js'
-import { CountersignError } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import { encodeCanonical, type Json, type JsonObject } from '../../signing/index.js'
 import { readDocument } from './read-document.js'
@@ -42,14 +42,10 @@ export async function readSchemaFile(file: string, name: string): Promise<Schema
     const shorter = { paths: document.paths, schema: schema as ValueSchema }
     return { document: shorter, unchecked, shortened: { fromBytes, toBytes } }
   }
-  throw new CountersignError(
+  throw failure(
     'TOO_LARGE',
     `${name}: the rules of the schema take ${toBytes} bytes, and a change holds ${documentBytesMax}.`,
-    {
-      details: {
-        next: 'Split its properties among several schemas with the same paths, and propose each by itself.',
-      },
-    },
+    'Split its properties among several schemas with the same paths, and propose each by itself.',
   )
 }
 
@@ -129,10 +125,10 @@ function refuseFaults(name: string, faults: readonly { readonly message: string 
   const findings = faults.map(({ message }) => message)
   const more = findings.length > shownMax ? [`and ${findings.length - shownMax} more`] : []
   const said = [...findings.slice(0, shownMax), ...more].join('; ')
-  throw new CountersignError('BODY_INVALID', `${name}: ${said}`, {
-    details: {
-      findings,
-      next: 'Correct the file. docs/schemas.md lists the supported keywords.',
-    },
-  })
+  throw failure(
+    'BODY_INVALID',
+    `${name}: ${said}`,
+    'Correct the file. docs/schemas.md lists the supported keywords.',
+    { findings },
+  )
 }

@@ -52,14 +52,6 @@ export async function readBytes(file: string, most = documentBytesMax): Promise<
     if (size > most) throw badInput(`${file} is larger than ${most} bytes.`)
     return new Uint8Array(await readFile(file))
   } catch (error) {
-    if (
-      error instanceof Error &&
-      'code' in error &&
-      typeof error.code === 'string' &&
-      'errno' in error
-    ) {
-      throw readFailure(file, error)
-    }
-    throw error
+    throw error instanceof Error && 'errno' in error ? readFailure(file, error) : error
   }
 }

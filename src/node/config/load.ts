@@ -4,7 +4,8 @@
  */
 import { readFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
-import { CountersignError } from '../../base/errors.js'
+import { CountersignError, messageOf } from '../../base/errors.js'
+import { tryParseJson } from '../../base/parse-json.js'
 import { decodeText, splitList } from '../../base/text.js'
 import { isObject } from '../../base/unknown-json.js'
 import { firstFault, type Fault } from './first-fault.js'
@@ -21,10 +22,12 @@ import {
   type SettingKey,
 } from './schema.js'
 
+type Environment = Readonly<Record<string, string | undefined>>
+
 interface ConfigSources {
   /** The JSON file. Relative paths in it are resolved against its folder. */
   readonly file: string
-  readonly environment?: Readonly<Record<string, string | undefined>>
+  readonly environment?: Environment
 }
 
 /** Throws CONFIG_INVALID, naming the key and the fix. */
@@ -44,30 +47,21 @@ export async function loadNodeConfig(sources: ConfigSources): Promise<NodeConfig
 type Values = Map<SettingKey, unknown>
 
 async function readValues(file: string): Promise<Values> {
-  let bytes: Uint8Array
-  try {
-    bytes = await readFile(file)
-  } catch (cause) {
-    throw new CountersignError(
-      'CONFIG_INVALID',
-      `The configuration file ${file} cannot be read: ${(cause as Error).message}.`,
-      { details: { file }, cause },
-    )
-  }
+  const unusable = (why: string, cause?: unknown): CountersignError =>
+    new CountersignError('CONFIG_INVALID', `The configuration file ${file} ${why}.`, {
+      details: { file },
+      cause,
+    })
+  const bytes = await readFile(file).catch((cause: unknown) => {
+    throw unusable(`cannot be read: ${messageOf(cause)}`, cause)
+  })
   const decoded = decodeText(bytes)
-  if (decoded.kind === 'refused') {
-    const message = `The configuration file ${file} ${decoded.why}.`
-    throw new CountersignError('CONFIG_INVALID', message, { details: { file } })
-  }
+  if (decoded.kind === 'refused') throw unusable(decoded.why)
   let parsed: unknown
   try {
     parsed = JSON.parse(decoded.text)
   } catch (cause) {
-    throw new CountersignError(
-      'CONFIG_INVALID',
-      `The configuration file ${file} is not JSON: ${pasteFaultInJson(decoded.text) ?? (cause as Error).message}.`,
-      { details: { file }, cause },
-    )
+    throw unusable(`is not JSON: ${pasteFaultInJson(decoded.text) ?? messageOf(cause)}`, cause)
   }
   const values: Values = new Map()
   collect(parsed, '', values)
@@ -126,48 +120,35 @@ const testSwitch = 'COUNTERSIGN_TEST_OPTIONS'
 const serviceLink = /_SERVICE_(HOST|PORT(_\w+)?)$|_PORT(_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?)?$/
 
 function parse(key: SettingKey, text: string, source: string): unknown {
-  const { type } = settingOf(key)
-  switch (type) {
+  const mustBe = (what: string): CountersignError =>
+    invalid(key, `must be ${what}, not ${JSON.stringify(text)} (${source})`)
+  switch (settingOf(key).type) {
     case 'string':
       if (text !== '') return text
       throw invalid(key, `must not be empty: give ${source} a value, or remove it`)
     case 'integer':
       if (/^-?\d+$/.test(text)) return Number(text)
-      throw invalid(key, `must be a whole number, not ${JSON.stringify(text)} (${source})`)
+      throw mustBe('a whole number')
     case 'boolean':
       if (text === 'true' || text === 'false') return text === 'true'
-      throw invalid(key, `must be true or false, not ${JSON.stringify(text)} (${source})`)
-    case 'array':
-      return parseList(key, text, source)
+      throw mustBe('true or false')
+    case 'array': {
+      const list = tryParseJson(text)
+      if (list !== undefined) return list
+      throw mustBe('a JSON array')
+    }
     case 'object':
       return Object.fromEntries(
         splitList(text).map((pair) => {
           const [id, address] = pair.split('=')
-          if (id === undefined || address === undefined) {
-            throw invalid(
-              key,
-              `must be node=host:port,..., not ${JSON.stringify(text)} (${source})`,
-            )
-          }
+          if (id === undefined || address === undefined) throw mustBe('node=host:port,...')
           return [id.trim(), address.trim()]
         }),
       )
   }
 }
 
-function parseList(key: SettingKey, text: string, source: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    throw invalid(key, `must be a JSON array, not ${JSON.stringify(text)} (${source})`)
-  }
-}
-
-function finish(
-  given: Values,
-  base: string,
-  environment: Readonly<Record<string, string | undefined>>,
-): NodeConfig {
+function finish(given: Values, base: string, environment: Environment): NodeConfig {
   const effective: Record<string, unknown> = {}
   for (const key of settingKeys) {
     const setting: Setting = settingOf(key)
@@ -218,10 +199,7 @@ function fromSchema({ at, rule, mismatch }: Fault): CountersignError {
   return invalid(at.join('.'), `must be ${words}, not ${JSON.stringify(mismatch?.value)}`)
 }
 
-function checkTogether(
-  config: NodeConfig,
-  environment: Readonly<Record<string, string | undefined>>,
-): void {
+function checkTogether(config: NodeConfig, environment: Environment): void {
   const { raft, test } = config
   if (raft.electionTicksMin <= raft.heartbeatTicks) {
     throw invalid('raft.electionTicksMin', 'must be greater than raft.heartbeatTicks')

@@ -5,11 +5,9 @@ import {
   findCulprit,
   sparkline,
   type Call,
-  type ComparedSource,
   type Culprit,
   type Sample,
   type HealthProblem,
-  type SignalAlert,
   type SignalState,
   type CandidateChange,
 } from '../../incidents/index.js'
@@ -38,11 +36,9 @@ export function detectionOf(detection: Detection): {
   readonly body: JsonObject
   readonly evidence: Uint8Array
 } {
-  const { node, bad, samples, changes, culprit, change, action } = detection
+  const { bad, culprit, change, action } = detection
   const { facts, alert } = bad
-  const titles = new Map(changes.map(({ changeId, title }) => [changeId, title]))
-  const { compared = [] } = bad.byUnits ?? {}
-  const part = evidenceOf({ node, signal: facts, alert, culprit, titles, samples, compared })
+  const part = evidenceOf(detection)
   return {
     body: {
       changeId: change.changeId,
@@ -61,19 +57,11 @@ export function detectionOf(detection: Detection): {
 }
 
 /** The evidence that a detector attaches for operators: samples, explanation, sparkline and ranking. */
-interface Evidence {
-  readonly node: string
-  readonly signal: { readonly name: string; readonly unit: string }
-  readonly alert: SignalAlert
-  readonly culprit: Culprit
-  readonly titles: ReadonlyMap<string, string>
-  readonly samples: ReadonlyMap<string, readonly Sample[]>
-  /** Comparison of units with and without the change, by source; empty if none was made. */
-  readonly compared: readonly ComparedSource[]
-}
-
-function evidenceOf(evidence: Evidence): Detached {
-  const { node, signal, alert, culprit, titles, samples, compared } = evidence
+function evidenceOf({ node, bad, samples, changes, culprit }: Detection): Detached {
+  const { facts: signal, alert } = bad
+  const titles = new Map(changes.map(({ changeId, title }) => [changeId, title]))
+  // The comparison of units with and without the change, by source, if one was made.
+  const { compared = [] } = bad.byUnits ?? {}
   const value = {
     format: 1,
     node,

@@ -46,16 +46,9 @@ export class Healer {
   #cancel: () => void = () => undefined
 
   constructor(options: HealerOptions) {
-    const { clock, node, agreementMs: patienceMs } = options
     this.#options = options
     this.#service = new OwnService(options, features.healing)
-    this.#pending = new PendingStatements({
-      clock,
-      patienceMs,
-      pass: (statement) => {
-        node.pass(statement)
-      },
-    })
+    this.#pending = new PendingStatements(options)
   }
 
   start(): void {
@@ -137,12 +130,10 @@ export class Healer {
     }
     if (event.kind === 'activated' && event.activation.node !== undefined) this.#acted(event)
     if (event.kind !== 'refused') return
-    const topic = this.#pending.refused(event.messageDigest)
+    const topic = this.#pending.refused(event)
     if (topic === undefined) return
-    const { code } = event.refusal
-    this.#options.log.info({ ...topic, code }, 'the report of this detector was refused')
     // This node sent the same report before a restart. That one still counts, and expires soon.
-    if (code === 'REPLAYED') this.#keepQuiet(topic, logTimeBehindMaxMs)
+    if (event.refusal.code === 'REPLAYED') this.#keepQuiet(topic, logTimeBehindMaxMs)
   }
 
   /** Allows new reports on the node at once: an isolated node may be released, and isolated again. */

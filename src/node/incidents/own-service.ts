@@ -15,7 +15,7 @@ import {
   type Signer,
 } from '../../signing/index.js'
 import type { Machine } from '../../queries/index.js'
-import type { Command, CommandResult } from '../../state-machine/index.js'
+import type { Command, CommandResult, MachineEvent } from '../../state-machine/index.js'
 import type { NodeConfig } from '../config/index.js'
 import type { LeadershipTracker } from '../engine/leadership.js'
 import { readKey } from '../membership/identity.js'
@@ -119,28 +119,21 @@ interface PendingStatement<Topic> {
   readonly statement: Statement
 }
 
-interface PendingStatementsOptions {
-  readonly clock: Pick<Clock, 'monotonicMs'>
-  readonly pass: (statement: Statement) => void
-  /** A statement is stale after this time and is no longer resent. */
-  readonly patienceMs: number
-}
-
 /** Statements of this node's detector that are not in the log yet. They are resent as the same bytes. */
 export class PendingStatements<Topic extends AnyTopic<Topic>> {
-  readonly #options: PendingStatementsOptions
+  readonly #options: DetectorOptions
   #pending: readonly PendingStatement<Topic>[] = []
 
-  constructor(options: PendingStatementsOptions) {
+  constructor(options: DetectorOptions) {
     this.#options = options
   }
 
   send(topic: Topic, statement: Statement): void {
-    const { clock, pass } = this.#options
+    const { clock, node } = this.#options
     const { type, body } = statement.envelope
     const digest = messageDigest(type, body)
     this.#pending = [...this.#pending, { topic, digest, statement, atMs: clock.monotonicMs() }]
-    pass(statement)
+    node.pass(statement)
   }
 
   isWaiting(topic: Topic): boolean {
@@ -152,17 +145,21 @@ export class PendingStatements<Topic extends AnyTopic<Topic>> {
   }
 
   /** Drops a refused statement and returns its topic; undefined if it was not this node's. */
-  refused(digest: string): Topic | undefined {
-    const found = this.#pending.find((one) => one.digest === digest)
+  refused(event: Extract<MachineEvent, { kind: 'refused' }>): Topic | undefined {
+    const found = this.#pending.find(({ digest }) => digest === event.messageDigest)
+    if (found === undefined) return undefined
     this.#pending = this.#pending.filter((one) => one !== found)
-    return found?.topic
+    const facts: object = { ...found.topic, code: event.refusal.code }
+    this.#options.log.info(facts, 'the report of this detector was refused')
+    return found.topic
   }
 
+  /** A statement is stale after the agreement window, and is no longer resent. */
   repeat(): void {
-    const { clock, pass, patienceMs } = this.#options
+    const { clock, node, agreementMs } = this.#options
     const nowMs = clock.monotonicMs()
-    this.#pending = this.#pending.filter(({ atMs }) => nowMs - atMs < patienceMs)
-    for (const { statement } of this.#pending) pass(statement)
+    this.#pending = this.#pending.filter(({ atMs }) => nowMs - atMs < agreementMs)
+    for (const { statement } of this.#pending) node.pass(statement)
   }
 }
 

@@ -71,18 +71,12 @@ export class Responder implements ResponsePort {
   #cancel: () => void = () => undefined
 
   constructor(options: ResponderOptions) {
-    const { clock, node, agreementMs, signals } = options
+    const { signals } = options
     this.#options = options
     this.#service = new OwnService(options, features.automaticRollback)
     this.#watches = new SignalWatches(signals)
     this.#canaries = new CanaryWatch(signals)
-    this.#pending = new PendingStatements({
-      clock,
-      pass: (statement) => {
-        node.pass(statement)
-      },
-      patienceMs: agreementMs,
-    })
+    this.#pending = new PendingStatements(options)
   }
 
   start(): void {
@@ -279,13 +273,10 @@ export class Responder implements ResponsePort {
     return isAftermath && clock.wallMs() < this.#rolledBackAt + agreementMs
   }
 
-  #refused({ messageDigest, refusal }: Extract<MachineEvent, { kind: 'refused' }>): void {
-    const topic = this.#pending.refused(messageDigest)
+  #refused(event: Extract<MachineEvent, { kind: 'refused' }>): void {
+    const topic = this.#pending.refused(event)
     if (topic === undefined) return
-    this.#options.log.info(
-      { ...topic, code: refusal.code },
-      'the report of this detector was refused',
-    )
+    const { refusal } = event
     if (refusal.code === 'ROLLBACK_CONFLICT' && !this.#closed.has(topic.changeId)) {
       this.#closed.add(topic.changeId)
       this.#quietUntil.delete(topic.signal)

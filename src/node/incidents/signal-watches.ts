@@ -60,15 +60,8 @@ export class SignalWatches {
       watch.next(sample)
       return
     }
-    const { name, unit, direction, threshold } = signal
-    const intervalMs = durationMs(signal.interval)
-    const begun = new SourceWatch({
-      name,
-      unit,
-      direction,
-      intervalMs,
-      ...(threshold && { threshold }),
-    })
+    const { name } = signal
+    const begun = new SourceWatch({ ...signal, intervalMs: durationMs(signal.interval) })
     watched.bySource.set(source, begun)
     // Replay the stored samples, including this one, to learn the baseline.
     for (const past of this.#signals.samplesOf(name, source, 0, sample.at)) begun.next(past)

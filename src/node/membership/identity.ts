@@ -3,12 +3,12 @@ import { dirname, join } from 'node:path'
 import type { Logger } from 'pino'
 import { decodeGenesis, type Genesis } from '../../approval/index.js'
 import {
-  certificatesIn,
   checkExpiry,
   dayMs,
   ReloadingIdentity,
   issuerOf,
   summaryOf,
+  certificatesOrNone,
   type Identity,
   type KnownCertificate,
   type LiveIdentity,
@@ -81,20 +81,15 @@ export async function readGenesis(
   return decoded
 }
 
-export async function readTls(
-  config: NodeConfig,
-): Promise<{ readonly ca: string; readonly certificate: string; readonly key: string }> {
-  const { caFile, certificateFile, keyFile } = config.tls
+export async function readTls(config: NodeConfig): Promise<Identity> {
+  const read = (key: keyof NodeConfig['tls']): Promise<string> =>
+    readConfigured(config.tls[key], `tls.${key}`).then(decodeLeniently)
   const [ca, certificate, key] = await Promise.all([
-    readConfigured(caFile, 'tls.caFile'),
-    readConfigured(certificateFile, 'tls.certificateFile'),
-    readConfigured(keyFile, 'tls.keyFile'),
+    read('caFile'),
+    read('certificateFile'),
+    read('keyFile'),
   ])
-  return {
-    ca: decodeLeniently(ca),
-    certificate: decodeLeniently(certificate),
-    key: decodeLeniently(key),
-  }
+  return { ca, certificate, key }
 }
 
 async function readConfigured(file: string, key: string): Promise<Buffer> {
@@ -143,17 +138,9 @@ export function requireKnownKeys(
 ): void {
   const known = facts?.keys.find((each) => each.node === node)
   if (files.keys === null || known === undefined) return
-  const pairs = [
-    { what: 'log', file: files.log, signer: files.keys.log, publicKey: known.logKey },
-    {
-      what: 'cosigner',
-      file: files.cosigner,
-      signer: files.keys.cosigner,
-      publicKey: known.cosignerKey,
-    },
-  ]
-  for (const { what, file, signer, publicKey } of pairs) {
-    if (isKeyOf(signer, publicKey)) continue
+  for (const what of ['log', 'cosigner'] as const) {
+    if (isKeyOf(files.keys[what], known[`${what}Key`])) continue
+    const file = files[what]
     const message = `${file} is not the ${what} key registered for ${node}.`
     throw new CountersignError('KEY_FILE', message, { details: { file } })
   }
@@ -266,40 +253,23 @@ export class OwnCertificates {
   }
 }
 
+/** Tolerates unusable files. A node started with them is unreachable, which is reported elsewhere. */
 function ownCertificates(
   nodeId: string,
   { ca, certificate }: Identity,
 ): readonly KnownCertificate[] {
-  const authorities = read(ca)
-  const [own] = read(certificate)
-  const issuer = own && issuerOf(own, authorities)
-  return [
-    ...(own === undefined
-      ? []
-      : [
-          {
-            kind: 'node' as const,
-            name: nodeId,
-            ...summaryOf(own),
-            issuer: issuer === undefined ? null : summaryOf(issuer).fingerprint,
-          },
-        ]),
-    ...authorities.map((authority) => ({
-      kind: 'ca' as const,
-      name: 'ca',
-      ...summaryOf(authority),
-      issuer: null,
-    })),
-  ]
-}
-
-/** Tolerates unusable files. A node started with them is unreachable, which is reported elsewhere. */
-function read(pem: string): ReturnType<typeof certificatesIn> {
-  try {
-    return certificatesIn(pem)
-  } catch {
-    return []
-  }
+  const authorities = certificatesOrNone(ca)
+  const [own] = certificatesOrNone(certificate)
+  const known = authorities.map((one): KnownCertificate => ({
+    kind: 'ca',
+    name: 'ca',
+    ...summaryOf(one),
+    issuer: null,
+  }))
+  if (own === undefined) return known
+  const authority = issuerOf(own, authorities)
+  const issuer = authority === undefined ? null : summaryOf(authority).fingerprint
+  return [{ kind: 'node', name: nodeId, ...summaryOf(own), issuer }, ...known]
 }
 
 function peersOf(links: readonly PeerLink[]): readonly KnownCertificate[] {

@@ -7,6 +7,7 @@
  * leader.
  */
 import { featureLevelMax } from '../../approval/index.js'
+import type { Identity } from '../../base/certificates.js'
 import { CountersignError } from '../../base/errors.js'
 import type { NodeId } from '../../raft/index.js'
 import type { TransferOutcome } from '../../wire/index.js'
@@ -156,20 +157,18 @@ interface CallerIdentity {
   readonly incarnation: string
   readonly featureLevelMax: number
   readonly clientAddress: string
-  /** Each in PEM. */
-  readonly tls: { readonly ca: string; readonly certificate: string; readonly key: string }
+  readonly tls: Identity
 }
 
 export async function callerIdentityOf(config: NodeConfig): Promise<CallerIdentity> {
   const { genesis, clusterId } = await readGenesis(config.genesisFile)
   const { id: nodeId, incarnation } = findSelf(genesis, config)
-  const tls = await readTls(config)
   return {
     clusterId,
     nodeId,
     incarnation,
     featureLevelMax,
     clientAddress: config.advertise.client,
-    tls: { ca: tls.ca, certificate: tls.certificate, key: tls.key },
+    tls: await readTls(config),
   }
 }

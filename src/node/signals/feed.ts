@@ -6,7 +6,7 @@ import {
   type SignalSource,
   type SourceUnits,
 } from '../../approval/index.js'
-import { minOf } from '../../base/lists.js'
+import { minOf, maxOf } from '../../base/lists.js'
 import type { Round, Sample } from '../../incidents/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import {
@@ -252,10 +252,11 @@ export class UnitRounds {
   }
 
   total({ units }: UnitRound): number {
-    return totalOf(
-      this.#total,
-      units.map(({ value }) => value),
-    )
+    const values = units.map(({ value }) => value)
+    if (this.#total === 'max') return maxOf(values)
+    if (this.#total === 'min') return minOf(values)
+    const sum = values.reduce((all, value) => all + value, 0)
+    return this.#total === 'mean' ? sum / values.length : sum
   }
 
   keep({ at, units }: UnitRound): void {
@@ -320,20 +321,6 @@ export class UnitRounds {
     const kept = { reader, values, last: this.#rounds }
     this.#kept.set(reader.unit, kept)
     return kept
-  }
-}
-
-function totalOf(total: SourceUnits['total'], values: readonly number[]): number {
-  const sum = values.reduce((all, value) => all + value, 0)
-  switch (total) {
-    case 'sum':
-      return sum
-    case 'mean':
-      return sum / values.length
-    case 'max':
-      return values.reduce((most, value) => Math.max(most, value))
-    case 'min':
-      return values.reduce((least, value) => Math.min(least, value))
   }
 }
 

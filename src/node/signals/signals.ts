@@ -11,8 +11,8 @@ import {
   type SamplesBody,
   type Signal,
 } from '../../approval/index.js'
-import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
+import { failure, unlessRefused } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { Round, Sample } from '../../incidents/index.js'
 import {
@@ -345,43 +345,37 @@ function checkPost(
   clusterId: string,
   reads: Pick<ConfigReads, 'get'>,
 ): SamplesBody {
-  const decoded = decodeSamples(envelope)
-  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
-  const { body } = decoded
+  const { body } = unlessRefused(decodeSamples(envelope))
   if (body.clusterId !== clusterId) {
-    throw refused('WRONG_CLUSTER', 'These samples were signed for another cluster.')
+    throw failure('WRONG_CLUSTER', 'These samples were signed for another cluster.')
   }
   const entry = reads.get(`/sys/keys/${body.keyId}`)
   const key = valueOf(entry) as PersonKey | undefined
   if (key?.person !== body.person) {
-    throw refused('UNKNOWN_KEY', `${body.person} has no key ${shortId(body.keyId)}.`)
+    throw failure('UNKNOWN_KEY', `${body.person} has no key ${shortId(body.keyId)}.`)
   }
   const own = decodePersonKey(key)
   if (own.kind === 'refused' || !verifyEnvelope(envelope, own.publicKey)) {
-    throw refused('BAD_SIGNATURE', 'The signature of the samples does not match this key.')
+    throw failure('BAD_SIGNATURE', 'The signature of the samples does not match this key.')
   }
   if (key.status === 'revoked')
-    throw refused('KEY_REVOKED', `The key of ${body.person} is revoked.`)
+    throw failure('KEY_REVOKED', `The key of ${body.person} is revoked.`)
   if (entry?.key?.state === 'pending') {
-    throw refused(
+    throw failure(
       'KEY_PENDING',
       `The key of ${body.person} is not acknowledged yet. Run \`countersign key ack --as ${body.person}\`.`,
     )
   }
   if (!key.uses.includes('detect')) {
-    throw refused('KEY_USE', 'Samples must be signed with a key that has the use `detect`.')
+    throw failure('KEY_USE', 'Samples must be signed with a key that has the use `detect`.')
   }
   const person = valueOf(reads.get(`/sys/people/${body.person}`)) as Person | undefined
   if (person?.status !== 'active') {
-    throw refused('PERSON_INACTIVE', `${body.person} is not active.`)
+    throw failure('PERSON_INACTIVE', `${body.person} is not active.`)
   }
   return body
 }
 
 function valueOf(entry: ReturnType<ConfigReads['get']>): unknown {
   return entry?.content.kind === 'value' ? entry.content.value : undefined
-}
-
-function refused(code: ErrorCode, message: string): CountersignError {
-  return new CountersignError(code, message)
 }

@@ -7,7 +7,9 @@ import {
   type PersonKey,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
 import { invariant } from '../../base/invariant.js'
+import { tryParseJson } from '../../base/parse-json.js'
 import { RateLimit } from '../../base/rate-limit.js'
 import { shortId } from '../../base/short-id.js'
 import type { PresentState } from '../../node/ports/index.js'
@@ -170,12 +172,8 @@ export function activeKeyOf(documents: Documents, keyId: string): PersonKey {
 }
 
 function envelopeIn(token: string) {
-  let json: Json
-  try {
-    json = JSON.parse(Buffer.from(token, 'base64url').toString()) as Json
-  } catch {
-    throw refused('it is not JSON in base64url')
-  }
+  const json = tryParseJson(Buffer.from(token, 'base64url').toString()) as Json | undefined
+  if (json === undefined) throw refused('it is not JSON in base64url')
   const decoded = envelopeFromJson(json)
   if (decoded.kind === 'ok') return decoded.envelope
   throw refused(decoded.refusal.message)
@@ -189,13 +187,11 @@ function refused(why: string): CountersignError {
 function refusedForTime(why: string, serverTimeMs: number): CountersignError {
   const shown = new Date(serverTimeMs).toISOString().replace(/\.\d+/, '')
   const next = `Make a new token. If that is refused too, check the clock of the machine that made it. The server time is ${shown}.`
-  return new CountersignError('TOKEN_REFUSED', `The token was refused: ${why}.`, {
-    details: { serverTimeMs, next },
-  })
+  return failure('TOKEN_REFUSED', `The token was refused: ${why}.`, next, { serverTimeMs })
 }
 
 export function refusedBecause({ why, next }: NotCounted): CountersignError {
-  return new CountersignError('TOKEN_REFUSED', `${why}.`, { details: { next } })
+  return failure('TOKEN_REFUSED', `${why}.`, next)
 }
 
 export type Documents = Pick<PresentState, 'get' | 'list'>

@@ -6,18 +6,14 @@ import { CountersignError, systemCodeOf } from '../../base/errors.js'
 import type { Exporter, SignalsPort } from '../../node/ports/index.js'
 import { exportBytesMax } from './limits.js'
 
-const formats = { 'application/json': 'json', 'application/x-protobuf': 'protobuf' } as const
+const mediaTypes = ['application/json', 'application/x-protobuf']
 
 export function addExportRoute(server: FastifyInstance, signals: SignalsPort): void {
   void server.register((scope, _options, done) => {
     scope.removeAllContentTypeParsers()
-    scope.addContentTypeParser(
-      Object.keys(formats),
-      { parseAs: 'buffer' },
-      (_request, body, read) => {
-        read(null, body)
-      },
-    )
+    scope.addContentTypeParser(mediaTypes, { parseAs: 'buffer' }, (_request, body, read) => {
+      read(null, body)
+    })
     const exporters = new WeakMap<FastifyRequest, Exporter>()
     scope.post<{ Body: Buffer }>(
       '/v1/metrics',
@@ -27,13 +23,8 @@ export function addExportRoute(server: FastifyInstance, signals: SignalsPort): v
           const [, token = ''] = /^bearer (\S+)$/i.exec(request.headers.authorization ?? '') ?? []
           const exporter = signals.exporter(token)
           if (exporter === null) {
-            next(
-              new CountersignError(
-                'TOKEN_UNKNOWN',
-                'The token does not match any signal source of this node.',
-              ),
-            )
-            return
+            const message = 'The token does not match any signal source of this node.'
+            throw new CountersignError('TOKEN_UNKNOWN', message)
           }
           exporters.set(request, exporter)
           next()

@@ -1,11 +1,6 @@
-export { startStatus, type StatusOptions, type StatusServer } from './server.js'
+export { startStatus } from './server.js'
 export { collectProcessMetrics } from './process-metrics.js'
-export type {
-  ChangeAnswer,
-  ChangeCandidate,
-  MessagesPort,
-  PreviewAnswer,
-} from './signing-routes.js'
+export type { ChangeAnswer, ChangeCandidate, PreviewAnswer } from './signing-routes.js'
 export type { ChangeRow, ChangesView } from './changes-view.js'
 export type { DeploymentsAnswer } from './deployments-view.js'
 export type { ExampleAnswer } from './example-route.js'

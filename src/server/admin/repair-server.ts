@@ -2,7 +2,7 @@
 import Fastify from 'fastify'
 import { CountersignError } from '../../base/errors.js'
 import type { RepairFacts } from '../../node/ports/index.js'
-import { answerError, listenOn, securityHeaders } from '../http/index.js'
+import { answerError, listenOn, addSecurityHeaders } from '../http/index.js'
 import { bodyBytesMax, connectionsMax, requestTimeoutMs } from './limits.js'
 import { createRepairMetrics } from './metrics.js'
 import type { StatusServer } from './server.js'
@@ -23,10 +23,7 @@ export async function startRepairStatus(options: RepairStatusOptions): Promise<S
     forceCloseConnections: true,
   })
   server.server.maxConnections = connectionsMax
-  server.addHook('onRequest', (_request, reply, done) => {
-    void reply.headers(securityHeaders)
-    done()
-  })
+  addSecurityHeaders(server)
   server.get('/healthz', () => ({ status: 'ok' }))
   const text = `${nodeId} is repairing its log.`
   const reasons = [{ kind: 'repairing', text, detail: 'Keep the other nodes running.' }]

@@ -7,6 +7,7 @@ import type { FastifyInstance, FastifyRequest, RouteShorthandOptions } from 'fas
 import { commandBytesMaxFor, limits, linesAt, type Group, type Id } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
+import { unlessRefused } from '../../base/failures.js'
 import type { Preview } from '../../client/index.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
@@ -344,9 +345,7 @@ function refuseOtherPages({ headers }: FastifyRequest): void {
 }
 
 function messageIn(body: Body, accepted: readonly PayloadWord[]): SignedMessage {
-  const decoded = envelopeFromJson(body.envelope)
-  if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
-  const { envelope } = decoded
+  const { envelope } = unlessRefused(envelopeFromJson(body.envelope))
   const word = payloadWord(envelope.type)
   if (word === null || !accepted.includes(word)) {
     throw new CountersignError('BAD_TYPE', `This route accepts only ${accepted.join(', ')}.`)

@@ -10,7 +10,8 @@ import type {
 } from '../../node/ports/index.js'
 import { reportStatus, shownHealth, type ViewClock, type Watching } from '../reading/index.js'
 
-type CatchUpStatus = NonNullable<NodeStatus['raft']['peers'][number]['catchUp']>
+type RaftStatus = NodeStatus['raft']
+type Progress = RaftStatus['peers'][number]
 
 /** These fields are passed on as they are, and explained where the node defines them. */
 type PassedOn = Pick<NodeStatus, 'snapshot' | 'log' | 'audit' | 'witnesses' | 'watchers'> &
@@ -21,18 +22,15 @@ type PassedOn = Pick<NodeStatus, 'snapshot' | 'log' | 'audit' | 'witnesses' | 'w
 
 export interface StatusView extends PassedOn {
   readonly verdict: ClusterVerdict
-  readonly node: {
+  readonly node: Pick<
+    NodeStatus,
+    'incarnation' | 'version' | 'ready' | 'removed' | 'clientAddress'
+  > & {
     readonly id: string
-    readonly incarnation: string
-    readonly version: string
     /** The git commit of the build. */
     readonly commit: string
-    readonly ready: boolean
-    /** True if this node was removed from the cluster and should be stopped. */
-    readonly removed: boolean
     /** True if this node votes and stores entries, but serves no clients. */
     readonly isolated: boolean
-    readonly clientAddress: string
     /** In ms since the Unix epoch, by this node's clock, or by the majority's clock while this node's is wrong. */
     readonly startedAtMs: number
     readonly nowMs: number
@@ -72,11 +70,10 @@ export interface StatusView extends PassedOn {
   readonly logTimeMs: number
   readonly peers: readonly PeerView[]
   readonly changes: { readonly open: number; readonly byState: Readonly<Record<string, number>> }
-  readonly raft: {
-    readonly votedFor: string | null
-    readonly transferTarget: string | null
-    readonly uncommittedBytes: number
-    readonly pendingReads: number
+  readonly raft: Pick<
+    RaftStatus,
+    'votedFor' | 'transferTarget' | 'uncommittedBytes' | 'pendingReads'
+  > & {
     readonly proposalsRefused: ProposalsRefused
     /** The current election timeouts, which adapt to what the node measures. */
     readonly timing: {
@@ -99,21 +96,15 @@ export interface PeerView {
   readonly pageUrl: string | null
   readonly lastError: string | null
   /** The follower's progress. Null unless this node is the leader. */
-  readonly replication: {
-    readonly state: string
-    readonly matchIndex: number
-    readonly nextIndex: number
+  readonly replication: Replication | null
+}
+
+type Replication = Pick<Progress, 'state' | 'matchIndex' | 'nextIndex' | 'votes' | 'catchUp'> &
+  Pick<Progress, 'inflightMessages' | 'inflightBytes'> & {
     /** Entries of the leader's log that the peer is not known to hold. */
     readonly lag: number
-    readonly inflightMessages: number
-    readonly inflightBytes: number
     readonly silentMs: number
-    /** False for a learner. */
-    readonly votes: boolean
-    /** Set for a learner that awaits promotion: its catch-up rounds, and what it is waiting for. */
-    readonly catchUp: CatchUpStatus | null
-  } | null
-}
+  }
 
 export function statusView(
   status: NodeStatus,

@@ -6,13 +6,12 @@ import { CountersignError, type Refusal } from '../../base/errors.js'
 import type { ChangeFilter, ConfigReads, NodePort } from '../../node/ports/index.js'
 import { isSignatureLength, payloadWord, type PayloadWord } from '../../signing/index.js'
 import type { PreviewView } from '../../queries/index.js'
-import type { Command, CommandResult } from '../../state-machine/index.js'
+import type { Command } from '../../state-machine/index.js'
 import {
   changesMethods,
   traceparentHeader,
   type Accepted,
   type ListChangesRequest,
-  type Method,
   type NumberedAnswer,
   type NumberedMessage,
   type SignedMessage,
@@ -43,27 +42,24 @@ export function changesService(
   reader: ReaderIdentity,
 ): UntypedServiceImplementation {
   const methods = changesMethods
-  const submitting = (
-    method: Method<SignedMessage, Accepted>,
-    words: readonly PayloadWord[],
-  ): ReturnType<typeof unary> =>
+  const submitting = (name: keyof typeof typesOf): ReturnType<typeof unary> =>
     unary(
       context,
-      method,
-      async (message) => submit(node, context, commandOf(message, words)),
+      methods[name],
+      async (message) => submit(node, context, commandOf(message, typesOf[name])),
       ({ envelope }) => envelope,
     )
   return {
-    propose: submitting(methods.propose, typesOf.propose),
-    decide: submitting(methods.decide, typesOf.decide),
-    comment: submitting(methods.comment, typesOf.comment),
-    withdraw: submitting(methods.withdraw, typesOf.withdraw),
-    activate: submitting(methods.activate, typesOf.activate),
-    rollback: submitting(methods.rollback, typesOf.rollback),
-    stage: submitting(methods.stage, typesOf.stage),
-    acknowledge: submitting(methods.acknowledge, typesOf.acknowledge),
-    attachRisk: submitting(methods.attachRisk, typesOf.attachRisk),
-    reportCheck: submitting(methods.reportCheck, typesOf.reportCheck),
+    propose: submitting('propose'),
+    decide: submitting('decide'),
+    comment: submitting('comment'),
+    withdraw: submitting('withdraw'),
+    activate: submitting('activate'),
+    rollback: submitting('rollback'),
+    stage: submitting('stage'),
+    acknowledge: submitting('acknowledge'),
+    attachRisk: submitting('attachRisk'),
+    reportCheck: submitting('reportCheck'),
     proposeStream: bidiStream(context, methods.proposeStream, (call) => {
       serveSubmitStream(call, { ...context, node })
     }),
@@ -153,22 +149,9 @@ async function submit(
   const result = await node.submit(command)
   // An attacker can forge or replay a message, so neither counts against the person whom it names.
   if (result.repeated || (result.kind === 'refused' && isNoise(result.refusal.code))) refund()
-  return acceptedOf(result, { gate, wallMs }, keyId)
-}
-
-function acceptedOf(
-  result: CommandResult,
-  { gate, wallMs }: Pick<ServiceContext, 'gate' | 'wallMs'>,
-  keyId: string,
-): Accepted {
   if (result.kind === 'accepted') {
     const { changeId, revision, state, index, activatedAt, repeated } = result
-    return {
-      ...definedFields({ changeId, revision, state }),
-      index,
-      ...definedFields({ activatedAt }),
-      repeated,
-    }
+    return { index, repeated, ...definedFields({ changeId, revision, state, activatedAt }) }
   }
   const { code, message, details } = explainLifetime(result.refusal, wallMs())
   if (!result.repeated) gate.signedRefusal(keyId, code)

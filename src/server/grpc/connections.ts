@@ -11,7 +11,7 @@ import {
   type ServerInterceptor,
 } from '@grpc/grpc-js'
 import { parseAddress, type HostPort } from '../../base/address.js'
-import { CountersignError } from '../../base/errors.js'
+import { CountersignError, messageOf, systemCodeOf } from '../../base/errors.js'
 import { callsMethods } from '../../wire/index.js'
 import type { Logger } from './handlers.js'
 import type { ApiLimits } from './limits.js'
@@ -105,7 +105,12 @@ export async function listen(options: {
     socket.on('error', () => socket.destroy())
     injector.injectConnection(socket)
   })
-  await listening(acceptor, { host, port }, options.address)
+  await once(acceptor.listen({ host, port }), 'listening').catch((cause: unknown) => {
+    const { address } = options
+    const message = `The client port cannot listen on ${address}: ${systemCodeOf(cause) ?? messageOf(cause)}.`
+    throw new CountersignError('CONFIG_INVALID', message, { cause, details: { address } })
+  })
+  acceptor.on('error', () => undefined)
   return {
     address: boundAddress(acceptor),
     connections: () => sockets.size,
@@ -131,29 +136,6 @@ export function splitAddress(address: string): HostPort {
   const parsed = parseAddress(address)
   if (parsed !== null) return parsed
   throw new CountersignError('CONFIG_INVALID', `${address} is not host:port.`)
-}
-
-function listening(
-  acceptor: net.Server,
-  at: { readonly host: string; readonly port: number },
-  address: string,
-): Promise<void> {
-  return new Promise((resolve, reject) => {
-    acceptor.once('error', (error: NodeJS.ErrnoException) => {
-      reject(
-        new CountersignError(
-          'CONFIG_INVALID',
-          `The client port cannot listen on ${address}: ${error.code ?? error.message}.`,
-          { cause: error, details: { address } },
-        ),
-      )
-    })
-    acceptor.listen(at, () => {
-      acceptor.removeAllListeners('error')
-      acceptor.on('error', () => undefined)
-      resolve()
-    })
-  })
 }
 
 /** Returns the name that grpc-js gives to the peer of a call. */

@@ -227,7 +227,11 @@ async function serve(
   const addService: Add = (methods, serviceFor) => {
     callStreams.offer(methods, serviceFor)
     pushAll(services, serviceIn(methods))
-    add(server, { callers, refuseSurplus }, methods, serviceFor)
+    const anonymousService = serviceFor(everybody)
+    for (const [name, method] of Object.entries(methods)) {
+      const handler = forReader(name, { callers, refuseSurplus }, anonymousService, serviceFor)
+      server.addService({ [name]: definitionOf(method) }, { [name]: handler })
+    }
   }
   addService(configMethods, (reader) => {
     const own = { ...context, pageBytesMax, reader, reports: options.reports }
@@ -289,22 +293,6 @@ interface ConnectionGuard {
   readonly callers: Callers
   /** Throws BUSY for a peer that connected while the port was full. */
   readonly refuseSurplus: (peer: string) => void
-}
-
-function add(
-  server: Server,
-  guard: ConnectionGuard,
-  methods: Readonly<Record<string, AnyMethod>>,
-  serviceFor: ServiceFor,
-): void {
-  const definitions = Object.entries(methods).map(
-    ([name, method]) => [name, definitionOf(method)] as const,
-  )
-  const anonymousService = serviceFor(everybody)
-  const handlers = Object.keys(methods).map(
-    (name) => [name, forReader(name, guard, anonymousService, serviceFor)] as const,
-  )
-  server.addService(Object.fromEntries(definitions), Object.fromEntries(handlers))
 }
 
 /** Wraps every handler, so that no call can return more than its reader may see. */

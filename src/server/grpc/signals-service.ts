@@ -1,17 +1,7 @@
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { CountersignError } from '../../base/errors.js'
-import type {
-  ComparisonFacts,
-  NodePort,
-  ResponsePort,
-  SignalFacts,
-  SignalsPort,
-} from '../../node/ports/index.js'
-import {
-  signalsMethods,
-  type SignalStatusView,
-  type UnitsComparisonView,
-} from '../../wire/index.js'
+import type { NodePort, ResponsePort, SignalsPort } from '../../node/ports/index.js'
+import { signalsMethods } from '../../wire/index.js'
 import * as fields from './fields.js'
 import { unary, type ServiceContext } from './handlers.js'
 
@@ -34,9 +24,19 @@ export function signalsService(
       return Promise.resolve({
         nodeId: node.status().nodeId,
         nowMs: context.wallMs(),
+        // The codec sends only the fields that the message declares.
         signals: matching.map((one) => ({
-          ...viewOf(one, signals, count),
-          comparisons: comparisons.filter(({ signal }) => signal === one.name).map(comparisonView),
+          ...one,
+          alert: one.alert?.why ?? '',
+          alertSince: one.alert?.since ?? 0,
+          sources: one.sources.map((source) => ({
+            ...source,
+            units: source.units ?? 0,
+            samples: signals
+              .samplesOf(one.name, source.id, 0, Number.MAX_SAFE_INTEGER)
+              .slice(-count),
+          })),
+          comparisons: comparisons.filter(({ signal }) => signal === one.name),
         })),
       })
     }),
@@ -49,36 +49,5 @@ export function signalsService(
         throw thrown
       }
     }),
-  }
-}
-
-function comparisonView(comparison: ComparisonFacts): UnitsComparisonView {
-  const { changeId, source, stage, verdict, units, rounds, shift, usual, p } = comparison
-  return { changeId, source, stage, verdict, units, rounds, shift, usual, p }
-}
-
-function viewOf(
-  facts: SignalFacts,
-  signals: SignalsPort,
-  count: number,
-): Omit<SignalStatusView, 'comparisons'> {
-  const { name, unit, direction, critical, intervalMs, state, sources } = facts
-  return {
-    name,
-    unit,
-    direction,
-    critical,
-    intervalMs,
-    state,
-    alert: facts.alert?.why ?? '',
-    alertSince: facts.alert?.since ?? 0,
-    sources: sources.map((source) => ({
-      id: source.id,
-      kind: source.kind,
-      state: source.state,
-      problem: source.problem,
-      units: source.units ?? 0,
-      samples: signals.samplesOf(name, source.id, 0, Number.MAX_SAFE_INTEGER).slice(-count),
-    })),
   }
 }

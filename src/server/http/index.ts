@@ -1,16 +1,16 @@
 export { addConfigRoutes } from './config-routes.js'
 export { addReportRoute } from './report-route.js'
 export { admit, followRequests, isAdmitted, readFor, requestIdFor } from './requests.js'
-export { nodeConfigLimits, type ConfigHttpLimits } from './limits.js'
+export { nodeConfigLimits } from './limits.js'
 export { fastifyWithSchemasOnDemand } from './schemas-on-demand.js'
 export { Encoded, sendJson } from './send-json.js'
 export {
   addFailures,
+  addSecurityHeaders,
   answerError,
   fromThrown,
   listenOn,
   securityHeaders,
   withQuery,
-  type ErrorAnswer,
   type RouteRow,
 } from './server.js'

@@ -2,6 +2,7 @@
 import type { FastifyInstance } from 'fastify'
 import { limits } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { unlessRefused } from '../../base/failures.js'
 import { isObject } from '../../base/unknown-json.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import { envelopeFromJson, type Json } from '../../signing/index.js'
@@ -33,9 +34,7 @@ export function addReportRoute(
       refuse?.()
       const json = jsonIn(request.body)
       if (isObject(json) && 'payload' in json) {
-        const decoded = envelopeFromJson(json)
-        if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
-        await reports.signed(decoded.envelope)
+        await reports.signed(unlessRefused(envelopeFromJson(json)).envelope)
       } else {
         // Any web page can make a browser on this machine post here, but not without its origin.
         const isLocal = whyNotLocal(request) === null && request.headers.origin === undefined

@@ -20,6 +20,13 @@ export async function listenOn(
   }
 }
 
+export function addSecurityHeaders(server: FastifyInstance): void {
+  server.addHook('onRequest', (_request, reply, done) => {
+    void reply.headers(securityHeaders)
+    done()
+  })
+}
+
 export interface RouteRow {
   readonly path: string
   readonly what: string

@@ -4,7 +4,7 @@
  */
 import type { X509Certificate } from 'node:crypto'
 import { openStates, type PersonKey } from '../../approval/index.js'
-import { certificatesIn, issuerOf } from '../../base/certificates.js'
+import { certificatesIn, issuerOf, certificatesOrNone } from '../../base/certificates.js'
 import { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { membersOf, textOf } from '../../base/unknown-json.js'
@@ -151,7 +151,7 @@ export class Mailbox {
 
   /** Needs no signature of the caller: only the CA can make a certificate that fits. */
   leaveCertificate(pem: string): void {
-    const certificate = pem.length > limits.requestBytesMax ? undefined : firstIn(pem)
+    const certificate = pem.length > limits.requestBytesMax ? undefined : certificatesOrNone(pem)[0]
     const authorities = certificatesIn(this.#options.ca())
     const isIssued = certificate !== undefined && issuerOf(certificate, authorities) !== undefined
     const fitting = isIssued ? this.#kept.filter((one) => isCertificateOf(one, certificate)) : []
@@ -231,14 +231,14 @@ export class Mailbox {
     if (done === undefined) {
       const message = `${count} requests that ${inviter} invited already wait on this node.`
       const next = 'Try again when one of them is approved or has expired.'
-      throw new CountersignError('QUOTA_EXCEEDED', message, { details: { next } })
+      throw failure('QUOTA_EXCEEDED', message, next)
     }
     this.#kept = this.#kept.filter(({ invitationId }) => invitationId !== done.invitationId)
   }
 }
 
 function refused(code: CountersignError['code'], message: string): CountersignError {
-  return new CountersignError(code, message, { details: { next: 'Ask for a new invitation.' } })
+  return failure(code, message, 'Ask for a new invitation.')
 }
 
 function isInviterActive({ keyId }: SignedTerms, governed: GovernedNow): boolean {
@@ -284,14 +284,6 @@ function areRivals(one: Kept, other: Kept, governed: GovernedNow): boolean {
   if (one.invitationId === other.invitationId) return true
   const isSameSubject = one.terms.adds === other.terms.adds && one.terms.id === other.terms.id
   return isSameSubject && !isSettled(other, governed)
-}
-
-function firstIn(pem: string): X509Certificate | undefined {
-  try {
-    return certificatesIn(pem)[0]
-  } catch {
-    return undefined
-  }
 }
 
 function isCertificateOf({ terms, node }: OpenedRequest, certificate: X509Certificate): boolean {

@@ -15,6 +15,7 @@ import {
 } from '../../approval/index.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
+import { unlessRefused, failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { reportClockSkewMsMax, type Taken } from '../../incidents/index.js'
 import type { PresentState } from '../../node/ports/index.js'
@@ -94,12 +95,11 @@ export class ReportIntake {
       if (problem !== null) throw refusedBecause(problem)
       if (person === null && (node !== undefined || !isLocal)) throw tokenNeeded()
       this.#admit(person ?? '', relay)
-      const decoded = decodePlainReport(given)
-      if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
-      this.#charge(person ?? '', decoded.report)
-      this.#requireReadable(decoded.report.units, person)
-      this.#requireRevisions(decoded.report.units)
-      return relay.plain(decoded.report, person)
+      const { report } = unlessRefused(decodePlainReport(given))
+      this.#charge(person ?? '', report)
+      this.#requireReadable(report.units, person)
+      this.#requireRevisions(report.units)
+      return relay.plain(report, person)
     })
   }
 
@@ -125,8 +125,8 @@ export class ReportIntake {
     if (retryAfterMs === 0) return
     sink.missed(person)
     const next = 'Report less often, or through edges.'
-    throw new CountersignError('RATE_LIMITED', `Too many reports. Wait ${retryAfterMs} ms.`, {
-      details: { retryAfterMs, next },
+    throw failure('RATE_LIMITED', `Too many reports. Wait ${retryAfterMs} ms.`, next, {
+      retryAfterMs,
     })
   }
 
@@ -139,9 +139,7 @@ export class ReportIntake {
     if (publicKey.kind === 'refused' || !verifyEnvelope(envelope, publicKey.publicKey)) {
       throw new CountersignError('BAD_SIGNATURE', 'The signature of the report is not valid.')
     }
-    const decoded = decodeReport(envelope)
-    if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
-    const { body } = decoded
+    const { body } = unlessRefused(decodeReport(envelope))
     if (body.clusterId !== this.#options.present.clusterId()) {
       throw new CountersignError('WRONG_CLUSTER', 'The report was signed for another cluster.')
     }
@@ -158,9 +156,11 @@ export class ReportIntake {
       return units
     }
     if (this.#scopeOf(key.person) !== undefined) {
-      throw new CountersignError('KEY_USE', `The key of ${key.person} cannot relay reports.`, {
-        details: { next: 'Give an edge a key of its own: docs/edge.md' },
-      })
+      throw failure(
+        'KEY_USE',
+        `The key of ${key.person} cannot relay reports.`,
+        'Give an edge a key of its own: docs/edge.md',
+      )
     }
     const { present } = this.#options
     // A node reports with its detector's key, which need not be a reader.
@@ -210,8 +210,8 @@ export class ReportIntake {
     const ahead = units.find(isAhead)
     if (ahead === undefined) return
     const next = 'Report the index (`revision`) that came with the values.'
-    throw new CountersignError('BODY_INVALID', `There is no index ${ahead.revision} yet.`, {
-      details: { field: 'revision', next },
+    throw failure('BODY_INVALID', `There is no index ${ahead.revision} yet.`, next, {
+      field: 'revision',
     })
   }
 
@@ -230,5 +230,5 @@ export class ReportIntake {
 
 function tokenNeeded(): CountersignError {
   const next = 'Send the output of `countersign token` as a bearer token, or sign the report.'
-  return new CountersignError('TOKEN_NEEDED', 'This report needs a token.', { details: { next } })
+  return failure('TOKEN_NEEDED', 'This report needs a token.', next)
 }

@@ -28,6 +28,8 @@ export interface RelayOptions {
   readonly clusterId: () => string
   /** Returns null while there is no registered key. */
   readonly signer: () => { readonly person: Id; readonly key: AsyncSigner } | null
+  /** Tells the sender of a plain report why there is no signer. */
+  readonly whyUnsigned?: () => CountersignError | null
   readonly clock: { wallMs(): number }
   /** Hands a report to the nodes. If it rejects, the batch's news is sent again. */
   readonly send: (envelope: Envelope) => Promise<unknown>
@@ -76,7 +78,7 @@ export class ReportRelay {
     const signer = this.#options.signer()
     if (signer === null) {
       const message = 'This server has no registered key with which to relay a plain report.'
-      throw new CountersignError('REPORT_UNSIGNED', message)
+      throw this.#options.whyUnsigned?.() ?? new CountersignError('REPORT_UNSIGNED', message)
     }
     const heard = { ...report, person: person ?? signer.person }
     return this.#listening.registry.take(heard, this.#listening.now())

@@ -1,6 +1,5 @@
 import t from 'tap'
 import {
-  authorAndSponsors,
   effectiveRules,
   checkAuthorByRules,
   rulesDigest,
@@ -10,6 +9,7 @@ import {
   type PolicyDocument,
   type Rule,
 } from '../../../src/approval/index.js'
+import { authorAndSponsors } from '../../../src/approval/rules/author.js'
 import { encodeCanonical, pae, sha256Hex } from '../../../src/signing/index.js'
 import { agent, governed, group, human, policy } from '../example.js'
 

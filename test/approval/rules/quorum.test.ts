@@ -1,7 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  minimumApprovals,
   isVetoed,
   evaluateQuorum,
   requiredGroups,
@@ -13,7 +12,7 @@ import {
   type Rule,
   type Tier,
 } from '../../../src/approval/index.js'
-import { approvalsMinOfRule } from '../../../src/approval/rules/quorum.js'
+import { approvalsMinOfRule, minimumApprovals } from '../../../src/approval/rules/quorum.js'
 import { governed, group, human } from '../example.js'
 import '../../support/property-seed.js'
 

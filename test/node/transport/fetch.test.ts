@@ -1,9 +1,10 @@
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import { logIndex, term } from '../../../src/raft/index.js'
-import type { FetchAnswer, SnapshotDescription, FetchQuery } from '../../../src/wire/index.js'
+import type { FetchAnswer, FetchQuery } from '../../../src/wire/index.js'
 import { fetchesMax, fetchesOfOneMax } from '../../../src/node/transport/calls.js'
 import { createPeers } from '../../../src/node/transport/index.js'
+import type { SnapshotDescription } from '../../../src/wire/raft-codec.js'
 import { at, clusterId, eventually, group, patient, Recorder, startPeers } from './nodes.js'
 
 const description: SnapshotDescription = {

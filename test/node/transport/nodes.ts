@@ -1,6 +1,7 @@
 import { EventEmitter, once } from 'node:events'
 import type { Test } from 'tap'
 import type { CountersignError } from '../../../src/base/errors.js'
+import type { PeerFrame } from '../../../src/node/ports/peers.js'
 import {
   authorityPem,
   issueNodeCertificate,
@@ -11,7 +12,6 @@ import type {
   CopySeen,
   LeaderInfo,
   PeerEvents,
-  PeerFrame,
   PeerHello,
   PeerMember,
   SignedRoot,

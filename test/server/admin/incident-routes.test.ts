@@ -1,8 +1,9 @@
 /** What the status port tells of one incident: of a real state machine, with signals that are made up. */
 import t, { type Test } from 'tap'
 import { isReached } from '../../../src/approval/stages.js'
-import type { SignalFacts, SignalsPort, SourceFacts } from '../../../src/node/ports/index.js'
+import type { SignalFacts, SignalsPort } from '../../../src/node/ports/index.js'
 import type { Sample } from '../../../src/incidents/index.js'
+import type { SourceFacts } from '../../../src/node/ports/status.js'
 import type { IncidentAnswer, IncidentSignals } from '../../../src/server/admin/index.js'
 import { incidentBeforeMs, seriesShownMax } from '../../../src/server/admin/limits.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'

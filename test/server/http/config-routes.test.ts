@@ -8,14 +8,10 @@ import t, { type Test } from 'tap'
 import { Callers } from '../../../src/server/access/index.js'
 import type { ConfigCallers } from '../../../src/node/config/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import {
-  addConfigRoutes,
-  addFailures,
-  type ConfigHttpLimits,
-  type ErrorAnswer,
-} from '../../../src/server/http/index.js'
-import { treeBytesMax } from '../../../src/server/http/limits.js'
+import { addConfigRoutes, addFailures } from '../../../src/server/http/index.js'
+import { treeBytesMax, type ConfigHttpLimits } from '../../../src/server/http/limits.js'
 import type { WatchRequest } from '../../../src/node/ports/index.js'
+import type { ErrorAnswer } from '../../../src/server/http/server.js'
 import type { Json } from '../../../src/signing/index.js'
 import { FakeCluster } from '../../support/fake-cluster.js'
 

@@ -1,6 +1,7 @@
 /** Wraps `Peers` and its events to inject the transport's rare paths (rare-paths.ts). */
 import { CountersignError } from '../../../../src/base/errors.js'
-import type { PeerEvents, PeerFrame, Peers } from '../../../../src/node/ports/index.js'
+import type { PeerEvents, Peers } from '../../../../src/node/ports/index.js'
+import type { PeerFrame } from '../../../../src/node/ports/peers.js'
 import type { Message, NodeId } from '../../../../src/raft/index.js'
 import type { Chance, RarePath } from './rare-paths.js'
 
