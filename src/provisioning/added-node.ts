@@ -25,7 +25,7 @@ import {
   writeNodeFolder,
 } from './cluster-folder.js'
 import type { NodeRequest } from './node-request.js'
-import { nodeFile, type NodeEndpoints } from './node-addresses.js'
+import { nodeFile, hostPort, type NodeEndpoints } from './node-addresses.js'
 
 export interface AddedNodeRequest {
   readonly cluster: ClusterDirectory
@@ -157,8 +157,7 @@ async function resumeEarlierRun(request: AddedNodeRequest): Promise<GenesisNode>
     cosignerKey: fields.text('cosignerKey'),
   }
   fields.end()
-  const asked = nodeDocument(place, newNodeKeys(), { owner: made.owner, role: made.role })
-  if (made.id !== asked.id || made.address !== asked.address) {
+  if (made.id !== place.id || made.address !== hostPort(place.host, place.peerPort)) {
     throw badInput(
       `An earlier run created ${folder} for ${made.id} at ${made.address}.`,
       'Use the same id and address to continue, or delete the folder and start again.',

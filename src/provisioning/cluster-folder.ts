@@ -16,6 +16,7 @@ import { mkdir, rename, rm } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import path from 'node:path'
 import { decodeGenesis, type Genesis, type GenesisNode, type PersonKey } from '../approval/index.js'
+import { failure } from '../base/failures.js'
 import { laterFieldsOf } from '../describe/index.js'
 import { isLoopback } from '../base/address.js'
 import { CountersignError, type Refusal } from '../base/errors.js'
@@ -50,8 +51,13 @@ import {
   withDetectors,
   type GenesisPlan,
 } from './genesis.js'
-import type { NodeRequest, PlannedNode, PublicHalf } from './node-request.js'
-import { hostPort, nodeFile, type NodeEndpoints } from './node-addresses.js'
+import {
+  nodeKeyNames,
+  type NodeRequest,
+  type PlannedNode,
+  type PublicHalf,
+} from './node-request.js'
+import { hostPort, nodeFile, clusterNodeOf, type NodeEndpoints } from './node-addresses.js'
 
 export interface CreateClusterRequest {
   readonly directory: string
@@ -118,7 +124,7 @@ export async function createCluster(request: CreateClusterRequest): Promise<Crea
           : [{ node: id, key: genesisKey(detectorOf(id), detector, ['detect']) }],
       ),
     ),
-    nodes.map(({ place, keys }) => genesisNode(place, keys)),
+    nodes.map(({ place, keys }) => nodeDocument(place, keys, { owner: 'founder', role: 'voter' })),
     request.wallMs,
   )
   const bytes = encodeCanonical(genesis as unknown as Json)
@@ -222,9 +228,7 @@ function refuseLaterFields({ policies, featureLevel }: Genesis): void {
     const { rule, field, needed } = later
     const message = `genesis: rule ${name}/${rule} has \`${field}\`, and needs feature level ${needed}`
     const next = `Found the cluster at level ${needed} or higher, or remove the field.`
-    throw new CountersignError('GENESIS_INVALID', message, {
-      details: { field: 'featureLevel', next },
-    })
+    throw failure('GENESIS_INVALID', message, next, { field: 'featureLevel' })
   }
 }
 
@@ -245,11 +249,11 @@ export interface NodeKeys {
   readonly incarnation: string
 }
 
-interface ClusterFolderContent {
+interface ClusterFolderContent extends Pick<
+  NodeFolder,
+  'authority' | 'genesisBytes' | 'clusterId'
+> {
   readonly request: CreateClusterRequest
-  readonly authority: Authority
-  readonly genesisBytes: Uint8Array
-  readonly clusterId: string
 }
 
 export function newNodeKeys(): NodeKeys {
@@ -265,10 +269,6 @@ export function newNodeKeys(): NodeKeys {
 
 type DocumentKeys = Readonly<Record<'node' | 'log' | 'cosigner', PublicHalf>> &
   Pick<NodeKeys, 'incarnation'>
-
-function genesisNode(place: NodeEndpoints, keys: DocumentKeys): GenesisNode {
-  return nodeDocument(place, keys, { owner: 'founder', role: 'voter' })
-}
 
 export function nodeDocument(
   place: Pick<NodeEndpoints, 'id' | 'host' | 'peerPort'>,
@@ -310,14 +310,9 @@ export async function writeNodeFolder(folder: string, material: NodeFolder): Pro
   await writeFileSynced(path.join(folder, 'ca.pem'), authority.trusted ?? ca.certificate)
   await writeFileSynced(path.join(folder, 'certificate.pem'), pair.certificate)
   await writeFileSynced(path.join(folder, 'certificate.key.pem'), pair.privateKey, 0o600)
-  await writeKeyFile(path.join(folder, 'node.key.pem'), keys.node)
-  await writeKeyFile(path.join(folder, 'log.key.pem'), keys.log)
-  await writeKeyFile(path.join(folder, 'cosigner.key.pem'), keys.cosigner)
-  if (keys.analyser !== null) {
-    await writeKeyFile(path.join(folder, 'analyser.key.pem'), keys.analyser)
-  }
-  if (keys.detector !== null) {
-    await writeKeyFile(path.join(folder, 'detector.key.pem'), keys.detector)
+  for (const name of nodeKeyNames) {
+    const signer = keys[name]
+    if (signer !== null) await writeKeyFile(path.join(folder, `${name}.key.pem`), signer)
   }
   if (material.dataLater !== true) {
     await initialiseDataDirectory({
@@ -341,11 +336,7 @@ async function writeClusterFolder(folder: string, material: ClusterFolderContent
   for (const [person, signer] of request.peopleKeys) {
     await writeKeyFile(path.join(folder, 'people', `${person}.key.pem`), signer)
   }
-  const nodes = request.places.map((place) => ({
-    id: place.id,
-    client: hostPort(place.host, place.clientPort),
-    status: hostPort(place.host, place.statusPort),
-  }))
+  const nodes = request.places.map(clusterNodeOf)
   const text = clusterFileText({ clusterId, name: request.founding.name, nodes })
   await writeFileSynced(path.join(folder, 'cluster.json'), text)
   for (const inner of ['people', 'nodes', '.']) await syncFolder(path.join(folder, inner))

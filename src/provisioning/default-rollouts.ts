@@ -1,6 +1,6 @@
 /** What the rules of a new cluster say about bake time, rollback and stages (docs/rollouts.md#set-it-up). */
 import { hasFeature, reportersGroup, type PersonKey, type Rule } from '../approval/index.js'
-import { detectorsGroup, type GenesisPlan } from './genesis.js'
+import { detectorsGroup, withPeople, type GenesisPlan } from './genesis.js'
 
 /** The service with whose key units and edges report. */
 export const reporterId = 'reporter'
@@ -92,16 +92,11 @@ export function lacksReporter({ policies, groups, people }: GenesisPlan): boolea
 }
 
 export function withReporter(founding: GenesisPlan, key: PersonKey): GenesisPlan {
-  return {
-    ...founding,
-    people: [
-      ...founding.people,
-      { id: reporterId, kind: 'service', displayName: 'Units and edges', status: 'active' },
-    ],
-    keys: [...founding.keys, key],
+  return withPeople(founding, {
+    people: [{ id: reporterId, kind: 'service', displayName: 'Units and edges', status: 'active' }],
+    keys: [key],
     groups: [
-      ...founding.groups,
       { name: reportersGroup, purpose: 'Report what units have applied', members: [reporterId] },
     ],
-  }
+  })
 }

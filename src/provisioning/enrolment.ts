@@ -13,9 +13,9 @@ import { badInput } from '../base/failures.js'
 import { replaceFile } from '../base/replace-file.js'
 import { exists } from '../base/durable-files.js'
 import {
-  hostPort,
   parseNodeEndpoints,
   endpointsText,
+  clusterNodeOf,
   type NodeEndpoints,
 } from './node-addresses.js'
 
@@ -93,9 +93,7 @@ export async function enrolledClusterNode(
   id: string,
 ): Promise<ClusterNode | null> {
   const file = enrolmentFileOf(directory, id)
-  if (!(await exists(file))) return null
-  const { host, clientPort, statusPort } = (await readEnrolment(file)).place
-  return { id, client: hostPort(host, clientPort), status: hostPort(host, statusPort) }
+  return (await exists(file)) ? clusterNodeOf((await readEnrolment(file)).place) : null
 }
 
 export interface Certified {

@@ -35,10 +35,8 @@ export async function genesisPlanIn(document: Json, folder: string): Promise<Gen
     )
   }
   const minimum = new Fields(fields.any('floor'), 'floor')
-  const limits = fields.has('limits') ? new Fields(fields.any('limits'), 'limits') : undefined
-  const defaults = fields.has('defaults')
-    ? new Fields(fields.any('defaults'), 'defaults')
-    : undefined
+  const limits = fields.mappingOrNone('limits')
+  const defaults = fields.mappingOrNone('defaults')
   const founding: GenesisPlan = {
     name: fields.text('name'),
     people,
@@ -72,9 +70,7 @@ export async function genesisPlanIn(document: Json, folder: string): Promise<Gen
 function person(item: Json, index: number): Person {
   const fields = new Fields(item, `people[${index}]`)
   const kind = oneOf(fields, 'kind', ['human', 'agent', 'service'])
-  const quota = fields.has('quota')
-    ? new Fields(fields.any('quota'), fields.place('quota'))
-    : undefined
+  const quota = fields.mappingOrNone('quota')
   const scope = fields.texts('scope').sort()
   const found: Person = {
     id: fields.text('id'),

@@ -4,7 +4,6 @@ import {
   limits,
   type Genesis,
   type GenesisNode,
-  type Group,
   type Person,
   type PersonKey,
   type PolicyDocument,
@@ -14,26 +13,25 @@ import { compareCodeUnits } from '../signing/index.js'
 import { parseTime } from '../base/time-text.js'
 
 /** The choices that people make for a new cluster. `init` adds the nodes, the time and the defaults. */
-export interface GenesisPlan {
-  readonly name: string
-  readonly people: readonly Person[]
-  readonly keys: readonly PersonKey[]
-  readonly groups: readonly Group[]
-  readonly policies: readonly { readonly name: string; readonly document: PolicyDocument }[]
-  readonly schemas?: Genesis['schemas']
-  readonly floor: {
-    readonly config: number
-    readonly sys: number
-    readonly lowRisk: readonly string[]
-  }
-  readonly coolOff?: string
-  readonly riskTimeout?: string
-  readonly agreementWindow?: string
-  readonly defaults?: { readonly open: string; readonly use: string }
-  readonly lifeMax?: string
-  readonly limits?: Genesis['limits']
+export interface GenesisPlan extends Pick<Genesis, Chosen>, Partial<Pick<Genesis, WithDefault>> {
   /** A level below the highest lets nodes of an older build take part. */
   readonly featureLevel?: number
+}
+
+type Chosen = 'name' | 'people' | 'keys' | 'groups' | 'policies' | 'floor'
+type WithDefault = Exclude<keyof Genesis, Chosen | 'format' | 'createdAt' | 'nodes'>
+
+/** Returns the plan with more people, their keys, and their groups. */
+export function withPeople(
+  founding: GenesisPlan,
+  { people = [], keys = [], groups = [] }: Partial<GenesisPlan>,
+): GenesisPlan {
+  return {
+    ...founding,
+    people: [...founding.people, ...people],
+    keys: [...founding.keys, ...keys],
+    groups: [...founding.groups, ...groups],
+  }
 }
 
 export function makeGenesis(
@@ -71,6 +69,11 @@ export function makeGenesis(
  * so a fourth person can be added and approve a minute later.
  */
 export function exampleGenesisPlan(keys: readonly PersonKey[]): GenesisPlan {
+  const production: Rule = {
+    ...operatorsRule('prod-default', '/prod/**'),
+    propose: { groups: ['operators'], agents: 'sponsored' },
+  }
+  const governance = operatorsRule('governance', '/sys/**')
   return {
     name: 'example',
     people: [
@@ -92,38 +95,18 @@ export function exampleGenesisPlan(keys: readonly PersonKey[]): GenesisPlan {
       { name: 'operators', purpose: 'Run the platform', members: ['alice', 'bob', 'carol'] },
     ],
     policies: [
-      {
-        name: 'prod',
-        document: {
-          format: 1,
-          rules: [
-            {
-              id: 'prod-default',
-              paths: ['/prod/**'],
-              propose: { groups: ['operators'], agents: 'sponsored' },
-              need: [{ count: 2, group: 'operators' }],
-            },
-          ],
-        },
-      },
-      {
-        name: 'governance',
-        document: {
-          format: 1,
-          rules: [
-            {
-              id: 'governance',
-              paths: ['/sys/**'],
-              propose: { groups: ['operators'] },
-              need: [{ count: 2, group: 'operators' }],
-            },
-          ],
-        },
-      },
+      { name: 'prod', document: { format: 1, rules: [production] } },
+      { name: 'governance', document: { format: 1, rules: [governance] } },
     ],
     floor: { config: 2, sys: 2, lowRisk: [] },
     coolOff: '0s',
   }
+}
+
+/** An operator proposes, and two others approve. */
+function operatorsRule(id: string, glob: string): Rule {
+  const need = [{ count: 2, group: 'operators' }]
+  return { id, paths: [glob], propose: { groups: ['operators'] }, need }
 }
 
 export const pipelineId = 'pipeline'
@@ -144,7 +127,6 @@ export function deploymentsRule(approvals: number): Rule {
 
 /** Adds what `countersign gate` and `countersign admission` need: a pipeline, and the rules of docs/deployments.md. */
 export function withDeployments(founding: GenesisPlan, key: PersonKey): GenesisPlan {
-  const need = [{ count: 2, group: 'operators' }]
   const pipeline: Person = {
     id: pipelineId,
     kind: 'agent',
@@ -155,15 +137,10 @@ export function withDeployments(founding: GenesisPlan, key: PersonKey): GenesisP
   }
   const document: PolicyDocument = {
     format: 1,
-    rules: [
-      { id: 'admission', paths: ['/admission/**'], propose: { groups: ['operators'] }, need },
-      deploymentsRule(2),
-    ],
+    rules: [operatorsRule('admission', '/admission/**'), deploymentsRule(2)],
   }
   return {
-    ...founding,
-    people: [...founding.people, pipeline],
-    keys: [...founding.keys, key],
+    ...withPeople(founding, { people: [pipeline], keys: [key] }),
     policies: [...founding.policies, { name: 'deployments', document }],
   }
 }
@@ -188,11 +165,7 @@ export function withAnalyser(founding: GenesisPlan, keys: readonly PersonKey[]):
     displayName: 'Risk reports of the nodes',
     status: 'active',
   }
-  return {
-    ...founding,
-    people: [...founding.people, analyser],
-    keys: [...founding.keys, ...keys],
-  }
+  return withPeople(founding, { people: [analyser], keys })
 }
 
 /** The group of all detectors, so that a rule can require several to agree. */
@@ -216,15 +189,8 @@ export function withDetectors(
     node,
   }))
   const members = people.map(({ id }) => id).sort(compareCodeUnits)
-  return {
-    ...founding,
-    people: [...founding.people, ...people],
-    keys: [...founding.keys, ...detectors.map(({ key }) => key)],
-    groups: [
-      ...founding.groups,
-      { name: detectorsGroup, purpose: 'Notice that a change does harm', members },
-    ],
-  }
+  const group = { name: detectorsGroup, purpose: 'Notice that a change does harm', members }
+  return withPeople(founding, { people, keys: detectors.map(({ key }) => key), groups: [group] })
 }
 
 export const examplePeople: readonly { readonly id: string; readonly uses: PersonKey['uses'] }[] = [

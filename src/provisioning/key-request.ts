@@ -16,7 +16,7 @@ import {
   type KeyDescription,
 } from '../signing/index.js'
 import { Fields } from '../formats/index.js'
-import { badInput } from '../base/failures.js'
+import { badInput, withAdvice } from '../base/failures.js'
 import { readAccounts } from './accounts.js'
 import { requireLongestMessage } from './longest-message.js'
 
@@ -96,15 +96,9 @@ function fieldsOfRequest(document: Json, file: string): KeyRequest {
     return request
   } catch (thrown) {
     if (!(thrown instanceof CountersignError)) throw thrown
-    const details = {
-      next: 'Ask its owner to send the request again, unchanged.',
-      ...thrown.details,
-    }
-    throw new CountersignError(
-      thrown.code,
-      `${file} is not a key request of format 1: ${thrown.message}`,
-      { details },
-    )
+    const { next = 'Ask its owner to send the request again, unchanged.' } = thrown.details
+    const message = `${file} is not a key request of format 1: ${thrown.message}`
+    throw withAdvice(thrown, String(next), message)
   }
 }
 

@@ -1,6 +1,7 @@
 /** The addresses of a new cluster's nodes, written as `ID=HOST[:PEER:CLIENT:STATUS]`. */
 import { isIP } from 'node:net'
 import { usage } from '../base/failures.js'
+import type { ClusterNode } from '../client/index.js'
 
 export interface NodeEndpoints {
   readonly id: string
@@ -77,6 +78,10 @@ export function checkNodeEndpoints(places: readonly NodeEndpoints[]): void {
       taken.add(address)
     }
   }
+}
+
+export function clusterNodeOf({ id, host, clientPort, statusPort }: NodeEndpoints): ClusterNode {
+  return { id, client: hostPort(host, clientPort), status: hostPort(host, statusPort) }
 }
 
 export function hostPort(host: string, port: number): string {

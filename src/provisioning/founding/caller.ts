@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from 'node:tls'
 import { splitAddress } from '../../base/address.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
-import { badInput, cancelled } from '../../base/failures.js'
+import { badInput, cancelled, failure } from '../../base/failures.js'
 import { readBounded } from '../../base/read-bounded.js'
 import type { FoundingInvitation } from '../../client/invitations/index.js'
 import { Fields } from '../../formats/index.js'
@@ -83,12 +83,10 @@ async function call(
   try {
     await once(socket, 'secureConnect')
     if (pinOf(socket.getPeerCertificate().raw) !== pin) {
-      throw new CountersignError(
+      throw failure(
         'CERTIFICATE_MISFIT',
         `The program at ${address} did not make this invitation.`,
-        {
-          details: { next: 'Nothing was sent to it. Ask the founder for the current invitation.' },
-        },
+        'Nothing was sent to it. Ask the founder for the current invitation.',
       )
     }
     const sent = request({
@@ -122,9 +120,11 @@ function decodeAnswer(text: string): Answer {
 
 function refused(reason: string): CountersignError {
   const line = reason.replace(/\s+/g, ' ').slice(0, 500)
-  return new CountersignError('CALLER_REFUSED', `The founder refused the request: ${line}`, {
-    details: { next: 'Talk to the founder. Your keys are kept for the next attempt.' },
-  })
+  return failure(
+    'CALLER_REFUSED',
+    `The founder refused the request: ${line}`,
+    'Talk to the founder. Your keys are kept for the next attempt.',
+  )
 }
 
 function unreachable({ address }: FoundingInvitation, cause: unknown): CountersignError {

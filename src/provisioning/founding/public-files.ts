@@ -3,7 +3,7 @@ import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import { decodeGenesis, isAddress, type Genesis } from '../../approval/index.js'
 import { parseAddress } from '../../base/address.js'
-import { certificatesIn } from '../../base/certificates.js'
+import { certificatesOrNone } from '../../base/certificates.js'
 import { badInput, unlessRefused } from '../../base/failures.js'
 import { replaceFile } from '../../base/replace-file.js'
 import type { ClusterFile, ClusterNode } from '../../client/index.js'
@@ -73,7 +73,7 @@ function problemWith(genesis: Genesis, self: Arrival): string | null {
 
 /** Genesis has no client ports, but its short code covers the hosts. */
 function problemWithNodes(genesis: Genesis, { nodes, ca }: PublicFiles): string | null {
-  if (!isOneCertificate(ca)) return 'they must have exactly one CA certificate'
+  if (certificatesOrNone(ca).length !== 1) return 'they must have exactly one CA certificate'
   const hostOf = (address: string): string | undefined =>
     isAddress(address) ? parseAddress(address)?.host : undefined
   const isListed = ({ id, address }: Genesis['nodes'][number]): boolean =>
@@ -83,14 +83,6 @@ function problemWithNodes(genesis: Genesis, { nodes, ca }: PublicFiles): string 
     )
   const isSameSet = nodes.length === genesis.nodes.length && genesis.nodes.every(isListed)
   return isSameSet ? null : 'the addresses are not those of the nodes in genesis'
-}
-
-function isOneCertificate(pem: string): boolean {
-  try {
-    return certificatesIn(pem).length === 1
-  } catch {
-    return false
-  }
 }
 
 function isSame(one: object, other: object): boolean {

@@ -1,38 +1,23 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { ignoring } from '../../base/failures.js'
+import type { ClusterDirectory, ClusterNode as ListedNode } from '../../client/index.js'
 
-export interface ClusterNode {
-  readonly id: string
-  /** The `host:port` that clients dial. */
-  readonly client: string
-  /** The `host:port` of the status endpoint. */
-  readonly status: string
+export interface ClusterNode extends Omit<ListedNode, 'joined'> {
   readonly config: string
   /** True if the node was added after genesis. Its membership may still be waiting for approval. */
   readonly joined: boolean
 }
 
-export interface ClusterFile {
-  readonly directory: string
-  readonly clusterId: string
-  readonly name: string
-  /** The cluster's CA in PEM. */
-  readonly ca: string
+export interface ClusterFile extends Pick<
+  ClusterDirectory,
+  'directory' | 'clusterId' | 'name' | 'ca'
+> {
   readonly nodes: readonly ClusterNode[]
 }
 
-interface Stored {
+interface Stored extends Pick<ClusterDirectory, 'clusterId' | 'name' | 'ca' | 'nodes'> {
   readonly format: number
-  readonly clusterId: string
-  readonly name: string
-  readonly ca: string
-  readonly nodes: readonly {
-    readonly id: string
-    readonly client: string
-    readonly status: string
-    readonly joined?: true
-  }[]
 }
 
 /** Returns undefined if the directory holds no cluster. */

@@ -21,7 +21,7 @@ import {
 } from '../../audit/receipt/index.js'
 import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
-import { ignoring } from '../../base/failures.js'
+import { ignoring, failure } from '../../base/failures.js'
 import type { ClusterDirectory, CountersignClient } from '../../client/index.js'
 import { toHex } from '../../signing/index.js'
 import { restoreMachine, type LogReplay, type Machine } from '../../queries/index.js'
@@ -191,7 +191,9 @@ async function recordsIn(
 }
 
 function unusableBackup(folder: string, why: string): CountersignError {
-  return new CountersignError('REPLAY_DIFFERS', `${folder} cannot be used: ${why}.`, {
-    details: { next: 'Make a new backup in a new folder.' },
-  })
+  return failure(
+    'REPLAY_DIFFERS',
+    `${folder} cannot be used: ${why}.`,
+    'Make a new backup in a new folder.',
+  )
 }

@@ -71,10 +71,7 @@ export async function copyLog(copy: LogCopy): Promise<CopiedLog> {
   }
   if (newestNode !== undefined) {
     for (const [url, entriesFrom] of removed) {
-      const copied = await tried(
-        url,
-        startFromSnapshot(copy, { url, entriesFrom, address: newestNode }),
-      )
+      const copied = await tried(url, startFromSnapshot(copy, url, entriesFrom, newestNode))
       if (copied !== null) return copied
     }
   }
@@ -124,11 +121,9 @@ async function follow(copy: LogCopy, url: string): Promise<CopiedLog> {
 /** Starts a log from a snapshot. The log is built in a draft folder, which replaces the real one after verification. */
 async function startFromSnapshot(
   copy: LogCopy,
-  {
-    url,
-    entriesFrom,
-    address,
-  }: { readonly url: string; readonly entriesFrom: number; readonly address: string },
+  url: string,
+  entriesFrom: number,
+  address: string,
 ): Promise<CopiedLog> {
   const { cluster } = copy
   const folder = `${copy.folder}.new`

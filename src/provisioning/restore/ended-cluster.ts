@@ -61,17 +61,9 @@ export async function endedCluster(
     const checked = await checkBackup(resolve(backup), onVerified)
     if (checked.cluster.clusterId !== clusterId) throw otherCluster(backup)
     refuseUnnamed(backup, checked.epoch, restores)
-    const records = [...checked.machine.records()]
-    return {
-      genesis,
-      clusterId,
-      records,
-      from: backup,
-      term: checked.term,
-      survivors: [],
-      older: checked.older,
-      replayedMs: checked.replayedMs,
-    }
+    const { machine, term, older, replayedMs } = checked
+    const records = [...machine.records()]
+    return { genesis, clusterId, records, from: backup, term, survivors: [], older, replayedMs }
   }
   // Loaded on demand, because only this path needs the server's code.
   const { inspectSurvivor } = await import('../../server/index.js')

@@ -2,6 +2,8 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { exists } from '../../base/durable-files.js'
+import { tryParseJson } from '../../base/parse-json.js'
+import { membersOf } from '../../base/unknown-json.js'
 import { jsonText } from '../cluster-folder.js'
 import { replaceFile } from '../../base/replace-file.js'
 import type { SourceOptions } from './ended-cluster.js'
@@ -24,15 +26,8 @@ export async function noteSource(
  * Reads the recorded source. Returns null if there is none or it is not on this computer. The caller still verifies it.
  */
 export async function notedSource(document: string): Promise<SourceOptions | null> {
-  let noted: { readonly backup?: unknown; readonly survivor?: unknown } | null
-  try {
-    noted = JSON.parse(
-      await readFile(path.join(path.dirname(document), sourceFile), 'utf8'),
-    ) as typeof noted
-  } catch {
-    return null
-  }
-  const { backup, survivor } = noted ?? {}
+  const text = await readFile(path.join(path.dirname(document), sourceFile), 'utf8').catch(() => '')
+  const { backup, survivor } = membersOf(tryParseJson(text))
   if (typeof backup === 'string') return (await exists(backup)) ? { backup } : null
   if (!Array.isArray(survivor) || !survivor.every((file) => typeof file === 'string')) return null
   const found = await Promise.all(survivor.map(exists))

@@ -1,6 +1,7 @@
 import { isDrillName } from '../../approval/index.js'
 import { whyNotTrusted } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
 import type { ClusterDirectory } from '../../client/index.js'
 import type { Survivor } from '../../server/index.js'
 import { detachedDigest, toHex, verifyStrict } from '../../signing/index.js'
@@ -16,13 +17,7 @@ export function refuseUnnamed(
   const next = isDrillName(epoch.name)
     ? `Use the cluster's own data. In a backup of both, move log-${epoch.epoch} away: it is the drill's.`
     : 'Then run the command again.'
-  throw new CountersignError(
-    'REPLAY_UNDECIDED',
-    `${source} cannot be used: ${whyNotTrusted(epoch.name)}.`,
-    {
-      details: { next },
-    },
-  )
+  throw failure('REPLAY_UNDECIDED', `${source} cannot be used: ${whyNotTrusted(epoch.name)}.`, next)
 }
 
 /**
@@ -45,11 +40,11 @@ export function replaySurvivor(
   }
   if (leaves === null || replay.unjudged !== null) {
     const message = `The state of ${nodeId} cannot be verified, because it does not hold its whole audit log.`
-    throw new CountersignError('REPLAY_UNDECIDED', message, {
-      details: {
-        next: 'Use a backup. Or add --unverified, if you trust everybody who could edit this disk.',
-      },
-    })
+    throw failure(
+      'REPLAY_UNDECIDED',
+      message,
+      'Use a backup. Or add --unverified, if you trust everybody who could edit this disk.',
+    )
   }
   refuseUnnamed(nodeId, replay.epoch, restores)
   const [replayed, stored] = [replay.machine, machine].map((each) =>
