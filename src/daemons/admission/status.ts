@@ -1,10 +1,10 @@
 /** This port is plain HTTP without a login, so its answers name no image or namespace that the caller has not named. */
 import Fastify, { type FastifyInstance } from 'fastify'
-import { Counter, Gauge, Histogram, Registry } from 'prom-client'
+import { Counter, Histogram, Registry } from 'prom-client'
 import type { CountersignError } from '../../base/errors.js'
-import { addStatusRoutes, type CopyStatus } from '../edge/index.js'
+import { addStatusRoutes, addGauges, type CopyStatus, type GaugeRow } from '../edge/index.js'
 import { collectProcessMetrics } from '../../server/admin/index.js'
-import { addFailures, securityHeaders, type RouteRow } from '../../server/http/index.js'
+import { addFailures, addSecurityHeaders, type RouteRow } from '../../server/http/index.js'
 import { addApprovalRoutes, approvalRoutes } from './approval-answer.js'
 import { allowingReasons, denyingReasons, type Decision } from './decide.js'
 import { deadlines, limitConnections } from './in-flight.js'
@@ -52,10 +52,7 @@ export function createStatusServer(
     forceCloseConnections: true,
   })
   limitConnections(server.server, connectionsMax)
-  server.addHook('onRequest', (_request, reply, done) => {
-    void reply.headers(securityHeaders)
-    done()
-  })
+  addSecurityHeaders(server)
   const notReady = {
     stuck: 'The webhook cannot follow the cluster.',
     loading: 'The webhook is still fetching the approvals.',
@@ -67,7 +64,7 @@ export function createStatusServer(
 }
 
 /** Listed in docs/admission-operations.md#monitoring. */
-const gauges: readonly (readonly [string, string, (status: AdmissionStatus) => number])[] = [
+const gauges: readonly GaugeRow<AdmissionStatus>[] = [
   [
     'countersign_admission_view_age_seconds',
     'Time since the nodes signed the latest checkpoint that the copy has in full.',
@@ -116,16 +113,7 @@ export function createAdmissionMetrics(status: () => AdmissionStatus): Admission
   const registry = new Registry()
   const registers = [registry]
   collectProcessMetrics(registry)
-  for (const [name, help, valueOf] of gauges) {
-    new Gauge({
-      name,
-      help,
-      registers,
-      collect() {
-        this.set(valueOf(status()))
-      },
-    })
-  }
+  addGauges(registry, '', gauges, status)
   const decisions = new Counter({
     name: 'countersign_admission_decisions_total',
     help: 'Reviews answered.',

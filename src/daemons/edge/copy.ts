@@ -7,12 +7,8 @@ import { parseTrustPolicy } from '../../audit/index.js'
 import type { ProvenLevel, RestoreTrust, Trust } from '../../audit/receipt/index.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
-import {
-  Upstreams,
-  type Freshness,
-  type FreshnessEvents,
-  type UpstreamOptions,
-} from '../../client/follow/index.js'
+import { unlessRefused } from '../../base/failures.js'
+import { Upstreams, type Freshness, type UpstreamOptions } from '../../client/follow/index.js'
 import {
   connect,
   type ConnectOptions,
@@ -24,13 +20,13 @@ import type { WatchBatch } from '../../node/ports/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import { EdgeStore } from '../../storage/index.js'
 import { Alarms, type Alarm } from './alarms.js'
-import { CopyFollower } from './follower.js'
-import type { RestoreSwitch } from './held-restore.js'
+import { CopyFollower, type FollowerOptions } from './follower.js'
 import { seenAtMs } from './known-log.js'
 import { defaultPace, type Pace } from './limits.js'
-import { Replica } from './replica.js'
+import { Replica, type ReplicaOptions } from './replica.js'
 
-export interface CopyOptions {
+export interface CopyOptions
+  extends FollowerOptions, Pick<ReplicaOptions, 'completed' | 'switched'> {
   /** The upstreams: `host:port` of the client ports of nodes or other edges. Default: the nodes of `source`. */
   readonly join?: readonly string[]
   /** The cluster folder, which is reread, and further files of learned nodes. */
@@ -52,25 +48,12 @@ export interface CopyOptions {
   readonly directory: string
   /** The identity with which the copy reads. It copies only the paths that this reader may read. */
   readonly readAs?: ReadAs<AsyncSigner>
-  readonly wallMs: () => number
-  /** Called when the copy first becomes complete. Not called if it was complete at the start. */
-  readonly completed: () => void
-  readonly listener?: FreshnessEvents
-  readonly alarmed: (alarm: Alarm) => void
-  /** Called once per error code when the upstreams keep sending data that the copy refuses. */
-  readonly stuck?: (error: CountersignError) => void
-  /** Called when a complete copy switches to a restored cluster. */
-  readonly switched?: (to: RestoreSwitch) => void
-  /** Called on a fatal error. The caller must stop the copy. */
-  readonly failed: (error: CountersignError) => void
   readonly pace?: Pace
 }
 
-export interface CopyEvents {
+export interface CopyEvents extends Pick<ReplicaOptions, 'refreshed'> {
   /** Called in the same event-loop turn in which the view changes. */
   readonly activated?: (batches: readonly WatchBatch[]) => void
-  /** Called when the copy has caught up with a newer checkpoint. */
-  readonly refreshed?: () => void
 }
 
 export interface CopyStatus {
@@ -115,10 +98,8 @@ export interface Copy {
  * the errors of {@link EdgeStore.open}.
  */
 export async function openCopy(options: CopyOptions, events: CopyEvents): Promise<Copy> {
-  const { wallMs, level, failed, completed, alarmed, switched, restores = [] } = options
-  const founding = decodeGenesis(options.genesis)
-  if (founding.kind === 'refused') throw CountersignError.fromRefusal(founding.refusal)
-  const { genesis, clusterId } = founding
+  const { wallMs, level, completed, switched, restores = [] } = options
+  const { genesis, clusterId } = unlessRefused(decodeGenesis(options.genesis))
   const upstreams = upstreamsOf(options)
   const isNamed = options.trustsFolder === true ? upstreams.trust?.accepts : undefined
   const trust = { ...trustOf(options, clusterId), restores, ...(isNamed && { accepts: isNamed }) }
@@ -150,17 +131,13 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
     accepts = (restore) => replica.accepts(restore)
     const alarms = await Alarms.read(store)
     const follower = new CopyFollower({
+      ...options,
       client,
       upstreams,
       trust: clientTrust,
-      listener: options.listener ?? { stale: () => undefined, fresh: () => undefined },
       replica,
       alarms,
-      wallMs,
-      failed,
-      alarmed,
       activated,
-      stuck: options.stuck ?? (() => undefined),
       pace: options.pace ?? defaultPace,
     })
     const seenAt = () => replica.confirmed && seenAtMs(replica.confirmed.certified)

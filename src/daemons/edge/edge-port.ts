@@ -84,7 +84,7 @@ export class EdgePort implements ConfigPort {
   }
 
   watch(request: WatchRequest, next: (batch: WatchBatch) => void): WatchSubscription {
-    this.#refuseWhenPartial()
+    this.#replica.requireComplete()
     return this.#hub.watch(request, next)
   }
 
@@ -132,15 +132,9 @@ export class EdgePort implements ConfigPort {
   }
 
   async #answer<T>(consistency: Consistency, read: () => T): Promise<Awaited<T>> {
-    this.#refuseWhenPartial()
+    this.#replica.requireComplete()
     if (consistency === 'local') return await read()
     const message = 'An edge serves only `local` reads, because its copy may be behind.'
     throw new CountersignError('ASK_A_NODE', message)
-  }
-
-  #refuseWhenPartial(): void {
-    if (this.#replica.confirmed !== null) return
-    const message = 'This edge does not have the full configuration yet.'
-    throw new CountersignError('NODE_STARTING', message)
   }
 }

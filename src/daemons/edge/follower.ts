@@ -20,19 +20,23 @@ import { answerMs, refusedForMs, staleMs, type Pace } from './limits.js'
 import { isRefusal, Refusals } from './refusals.js'
 import type { ProvenBatch, Replica } from './replica.js'
 
-interface FollowerPorts {
+export interface FollowerOptions {
+  readonly wallMs: () => number
+  readonly listener?: FreshnessEvents
+  readonly alarmed: (alarm: Alarm) => void
+  /** Called once per error code when the upstreams keep sending data that the copy refuses. */
+  readonly stuck?: (error: CountersignError) => void
+  /** Called on a fatal error, such as a failed write. The caller must stop the copy. */
+  readonly failed: (error: CountersignError) => void
+}
+
+interface FollowerPorts extends FollowerOptions {
   readonly client: CountersignClient
   readonly upstreams: Upstreams
   readonly trust: TrustOptions
-  readonly listener: FreshnessEvents
   readonly replica: Replica
   readonly alarms: Alarms
-  readonly wallMs: () => number
   readonly activated: (batches: readonly WatchBatch[]) => void
-  readonly alarmed: (alarm: Alarm) => void
-  readonly stuck: (error: CountersignError) => void
-  /** Called on a fatal error, such as a failed write. The edge must stop. */
-  readonly failed: (error: CountersignError) => void
   readonly pace: Pace
 }
 
@@ -65,7 +69,8 @@ export class CopyFollower {
     this.#ports = ports
     const tries = Math.min(ports.client.addresses.length, 3)
     this.#refusals = new Refusals(tries * (ports.pace.refusedForMs ?? refusedForMs))
-    const { client, upstreams, listener, replica, pace } = ports
+    const { client, upstreams, replica, pace } = ports
+    const { listener = { stale: () => undefined, fresh: () => undefined } } = ports
     this.#follower = new Follower({
       ...{ client, upstreams, listener, pace },
       watch: { prefix: '/', everyStage: true },
@@ -194,7 +199,7 @@ export class CopyFollower {
     const { stuck } = this.above
     if (stuck !== null && stuck.code !== this.#reported) {
       this.#reported = stuck.code
-      this.#ports.stuck(stuck)
+      this.#ports.stuck?.(stuck)
     }
     if (error.code === 'UNPROVEN' || error.code === 'LOG_CONTRADICTED') this.#refused += 1
     const alarm = await alarms.raise(error, this.#follower.address ?? '', wallMs())
@@ -210,13 +215,8 @@ const fatal: ReadonlySet<string> = new Set([
   'INTERNAL',
 ])
 
-function provenBatch({
-  revision,
-  at,
-  changeId,
-  written,
-  receipt,
-}: Extract<WatchEvent, { readonly kind: 'batch' }>): ProvenBatch {
+function provenBatch(event: Extract<WatchEvent, { readonly kind: 'batch' }>): ProvenBatch {
+  const { revision, at, changeId, written, receipt } = event
   if (receipt === undefined) {
     throw new CountersignError(
       'INTERNAL',

@@ -1,6 +1,6 @@
 /** The HTTP port of an edge: the configuration, and the edge's status. Plain HTTP without a login. */
 import Fastify, { type FastifyInstance } from 'fastify'
-import { collectDefaultMetrics, Gauge, Registry } from 'prom-client'
+import { collectDefaultMetrics, Registry } from 'prom-client'
 import { certificatesIn, dayMs, summaryOf, warnDays } from '../../base/certificates.js'
 import type { CountersignError } from '../../base/errors.js'
 import type { ConfigCallers } from '../../node/config/index.js'
@@ -13,14 +13,14 @@ import {
   followRequests,
   nodeConfigLimits,
   requestIdFor,
-  securityHeaders,
+  addSecurityHeaders,
   type RouteRow,
 } from '../../server/http/index.js'
 import type { ReportIntake } from '../../server/reports/index.js'
 import type { CopyStatus } from './copy.js'
 import { requestTimeoutMs, watchersMax } from './limits.js'
 import type { ReportsStatus } from './reports.js'
-import { addStatusRoutes } from './status-routes.js'
+import { addStatusRoutes, addGauges, type GaugeRow } from './status-routes.js'
 
 const routes: readonly RouteRow[] = [
   {
@@ -61,10 +61,7 @@ export function createEdgeServer(options: {
   })
   server.server.maxConnections = connectionsMax
   followRequests(server)
-  server.addHook('onRequest', (_request, reply, done) => {
-    void reply.headers(securityHeaders)
-    done()
-  })
+  addSecurityHeaders(server)
   const limits = { ...nodeConfigLimits, readersMax: readersWithin(connectionsMax) }
   const shared = { access, callers, reports, remedy: 'start it with --open' }
   const config = addConfigRoutes(server, { ...shared, source, limits })
@@ -103,7 +100,7 @@ export function certificateOf(pem: Uint8Array | string, nowMs: number): EdgeStat
 }
 
 /** Listed in docs/edge.md. */
-const gauges: readonly (readonly [string, string, (status: EdgeStatus) => number])[] = [
+const gauges: readonly GaugeRow<EdgeStatus>[] = [
   [
     'view_age_seconds',
     'Age of the data: time since the nodes signed the latest checkpoint that this edge has in full.',
@@ -148,15 +145,6 @@ const gauges: readonly (readonly [string, string, (status: EdgeStatus) => number
 export function createEdgeMetrics(status: () => EdgeStatus): Registry {
   const registry = new Registry()
   collectDefaultMetrics({ register: registry })
-  for (const [name, help, valueOf] of gauges) {
-    new Gauge({
-      name: `countersign_edge_${name}`,
-      help,
-      registers: [registry],
-      collect() {
-        this.set(valueOf(status()))
-      },
-    })
-  }
+  addGauges(registry, 'countersign_edge_', gauges, status)
   return registry
 }

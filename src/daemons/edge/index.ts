@@ -1,4 +1,4 @@
 export { startEdge, type Edge, type EdgeOptions } from './edge.js'
 export type { EdgeStatus } from './http-server.js'
 export { openCopy, type Copy, type CopyOptions, type CopyStatus } from './copy.js'
-export { addStatusRoutes } from './status-routes.js'
+export { addGauges, addStatusRoutes, type GaugeRow } from './status-routes.js'

@@ -13,6 +13,7 @@ import {
 } from '../../approval/index.js'
 import { policyOfNodes, type TrustPolicy } from '../../audit/index.js'
 import type { CountersignError } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
 import { invariant } from '../../base/invariant.js'
 import { pushAll } from '../../base/lists.js'
 import { turns } from '../../base/turns.js'
@@ -86,7 +87,7 @@ export interface ReplicaOptions {
   readonly genesis: Genesis
   readonly clusterId: string
   readonly trust: Trust
-  /** Called when the replica first has the complete configuration. */
+  /** Called when the replica first becomes complete. Not called if it was complete at the start. */
   readonly completed: () => void
   /** Called when the replica has caught up with a newer checkpoint. */
   readonly refreshed?: (() => void) | undefined
@@ -164,6 +165,11 @@ export class Replica {
    */
   get confirmed(): Confirmed | null {
     return this.#confirmed
+  }
+
+  /** Throws NODE_STARTING until the view is first complete. */
+  requireComplete(): void {
+    if (this.#confirmed === null) throw stillLoading()
   }
 
   /** True if no certified checkpoint is waiting for changes that the view lacks. */
@@ -335,6 +341,10 @@ export class Replica {
     this.#last = turn.catch(() => undefined)
     return turn
   }
+}
+
+export function stillLoading(): CountersignError {
+  return failure('NODE_STARTING', 'This edge does not have the full configuration yet.')
 }
 
 async function logDeletions(store: EdgeStore): Promise<readonly EdgeRecord[]> {

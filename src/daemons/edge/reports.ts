@@ -1,5 +1,5 @@
 /** Takes the reports of an edge's units, and sends them upstream (docs/edge.md#reports-through-an-edge). */
-import type { Id, PlainReport } from '../../approval/index.js'
+import type { Id } from '../../approval/index.js'
 import { errorTable, type ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import type { PresentState } from '../../node/ports/index.js'
@@ -8,6 +8,7 @@ import { ReportIntake, ReportRelay, reportTickMs } from '../../server/reports/in
 import type { Envelope } from '../../signing/index.js'
 import type { Copy, CopyOptions } from './copy.js'
 import { answerMs } from './limits.js'
+import { stillLoading } from './replica.js'
 
 export interface ReportsOptions extends Pick<CopyOptions, 'readAs' | 'wallMs'> {
   /** Called when the upstreams begin to refuse this edge's batches, and not when they only give no answer. */
@@ -43,9 +44,10 @@ export class EdgeReports {
     this.#copy = copy
     this.#present = present
     const own = readAs && { person: readAs.person, key: readAs.signer }
-    this.#relay = new ExplainingRelay(() => this.#whyUnsigned(), {
+    this.#relay = new ReportRelay({
       clusterId: () => copy.clusterId,
       signer: () => (own !== undefined && this.#whyUnsigned() === null ? own : null),
+      whyUnsigned: () => this.#whyUnsigned(),
       clock,
       send: (envelope) => this.#send(envelope),
       failed: (error) => {
@@ -54,7 +56,7 @@ export class EdgeReports {
     })
     // A partial copy lacks keys and read rules, so it would refuse good reports for good.
     const get: PresentState['get'] = (...given) => {
-      if (copy.replica.confirmed === null) throw starting()
+      copy.replica.requireComplete()
       return present.get(...given)
     }
     this.intake = new ReportIntake({ present: { ...present, get }, clock, relay: this.#relay })
@@ -92,7 +94,7 @@ export class EdgeReports {
   #whyUnsigned(): CountersignError | null {
     const { readAs } = this.#options
     if (readAs === undefined) return unsigned('it has no key. Start it with --as')
-    if (this.#copy.replica.confirmed === null) return starting()
+    if (this.#copy.replica.confirmed === null) return stillLoading()
     const { person, signer } = readAs
     if (activeOwnerOf(this.#present, signer.keyId) === person) return null
     return unsigned(`its key is not an active key of ${person}. Register it`)
@@ -112,33 +114,7 @@ export class EdgeReports {
   }
 }
 
-/** Tells the sender of a plain report what this edge lacks. */
-class ExplainingRelay extends ReportRelay {
-  readonly #whyUnsigned: () => CountersignError | null
-
-  constructor(
-    whyUnsigned: () => CountersignError | null,
-    options: ConstructorParameters<typeof ReportRelay>[0],
-  ) {
-    super(options)
-    this.#whyUnsigned = whyUnsigned
-  }
-
-  override plain(report: PlainReport, person: Id | null): ReturnType<ReportRelay['plain']> {
-    const problem = this.#whyUnsigned()
-    if (problem !== null) throw problem
-    return super.plain(report, person)
-  }
-}
-
 function unsigned(why: string): CountersignError {
   const message = `This edge passes on only signed reports, because ${why}, or give the unit a key.`
   return new CountersignError('REPORT_UNSIGNED', message)
-}
-
-function starting(): CountersignError {
-  return new CountersignError(
-    'NODE_STARTING',
-    'This edge does not have the full configuration yet.',
-  )
 }

@@ -12,6 +12,26 @@ interface StatusRoutes {
   readonly notReady: { readonly stuck: string; readonly loading: string }
 }
 
+export type GaugeRow<Status> = readonly [name: string, help: string, read: (at: Status) => number]
+
+export function addGauges<Status>(
+  registry: Registry,
+  prefix: string,
+  rows: readonly GaugeRow<Status>[],
+  status: () => Status,
+): void {
+  for (const [name, help, read] of rows) {
+    new Gauge({
+      name: `${prefix}${name}`,
+      help,
+      registers: [registry],
+      collect() {
+        this.set(read(status()))
+      },
+    })
+  }
+}
+
 export function addStatusRoutes(
   server: FastifyInstance,
   { status, metrics, notReady }: StatusRoutes,

@@ -138,19 +138,9 @@ export class View {
     const before = new Map(this.#entries)
     const place = { modRevision: revision, previousModRevision: 0 }
     const written: readonly WrittenPath[] = [
-      ...entries.map(({ path, createRevision, content }) => ({
-        path,
-        createRevision,
-        content,
-        ...place,
-      })),
-      ...gone.map((path) => ({
-        path,
-        createRevision: 0,
-        content: { kind: 'deleted' as const },
-        ...place,
-      })),
-    ]
+      ...entries,
+      ...gone.map((path) => ({ path, createRevision: 0, content: { kind: 'deleted' as const } })),
+    ].map(({ path, createRevision, content }) => ({ path, createRevision, content, ...place }))
     const staged = new Set(this.#staged.keys())
     for (const path of new Set([...before.keys(), ...staged])) this.#paths.remove(path)
     this.touches = new Touches()

@@ -3,6 +3,7 @@ import { stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
 import { isPath, releasePath, validateCheckReport } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { decodeText } from '../../base/text.js'
 import { badInput } from '../../base/failures.js'
 import { isTarget } from '../../client/deployments/index.js'
@@ -72,12 +73,9 @@ export interface PlannedFile {
 export type Reload = TimedCommand
 
 /** The command with which `agent --check` tries the files of a change that is not active yet. */
-export interface Check {
+export interface Check extends Omit<TimedCommand, 'folder'> {
   /** The name by which rules require it. */
   readonly name: string
-  readonly program: string
-  readonly parameters: readonly string[]
-  readonly timeoutMs: number
   /** The name of each of the plan's files in the temporary folder. */
   readonly names: readonly string[]
   /** Files and folders that are copied there first. */
@@ -217,8 +215,7 @@ function releaseOf(
   plan.end()
   const fields = new Fields(plan.any('release'), 'release')
   const target = fields.text('target')
-  const [program = '', ...parameters] =
-    typeof fields.any('kubectl') === 'string' ? [] : fields.texts('kubectl').map(fromHome)
+  const [program = '', ...parameters] = wordsOf(fields, 'kubectl')
   const wait = fields.textOrNone('wait')
   const to = fields.textOrNone('to')
   const repeat = fields.textOrNone('repeat')
@@ -243,10 +240,7 @@ function releaseOf(
   }
   // There is no default, because the current context of a kubeconfig can be any cluster.
   if (program === '') {
-    throw badInput(
-      'release.kubectl must be a list, because it does not run in a shell.',
-      'Write kubectl: [kubectl, --context, prod-eu, --namespace, shop].',
-    )
+    throw notAList(fields, 'kubectl', '[kubectl, --context, prod-eu, --namespace, shop]')
   }
   const waitMs = wait === undefined ? usualRolloutWaitMs : parseTime(wait)
   const repeatMs = repeat === undefined ? undefined : parseTime(repeat)
@@ -266,13 +260,8 @@ function runningOf(
   how: Pick<Reload, 'folder' | 'timeoutMs'>,
 ): Pick<Plan, 'reload' | 'health' | 'revertAfterMs'> {
   const commandOf = (name: string, example: string): Reload | undefined => {
-    if (typeof fields.any(name) === 'string') {
-      throw badInput(
-        `${name} must be a list, because it does not run in a shell.`,
-        `Write ${name}: ${example}.`,
-      )
-    }
-    const [program, ...parameters] = fields.texts(name).map(fromHome)
+    if (typeof fields.any(name) === 'string') throw notAList(fields, name, example)
+    const [program, ...parameters] = wordsOf(fields, name)
     return program === undefined ? undefined : { program, parameters, ...how }
   }
   const reload = commandOf('reload', '[nginx, -s, reload]')
@@ -285,29 +274,30 @@ function runningOf(
   ) {
     throw badInput(`revertAfter must be between ${revertAfterMsMin} ms and 24 days.`)
   }
-  return {
-    ...(reload && { reload }),
-    ...(health && { health }),
-    ...(revertAfterMs !== undefined && { revertAfterMs }),
-  }
+  return definedFields({ reload, health, revertAfterMs })
+}
+
+function wordsOf(fields: Fields, name: string): readonly string[] {
+  return typeof fields.any(name) === 'string' ? [] : fields.texts(name).map(fromHome)
+}
+
+function notAList(fields: Fields, name: string, example: string): Error {
+  const message = `${fields.place(name)} must be a list, because it does not run in a shell.`
+  return badInput(message, `Write ${name}: ${example}.`)
 }
 
 const parallelMax = 64
 
 function checkOf(fields: Fields, folder: string, targets: readonly string[]): Check {
   const name = fields.text('name')
-  const [program, ...parameters] =
-    typeof fields.any('run') === 'string' ? [] : fields.texts('run').map(fromHome)
+  const [program, ...parameters] = wordsOf(fields, 'run')
   const timeoutMs = parseTime(fields.textOrNone('timeout') ?? '30s')
   const copies = fields.texts('copy').map((each) => resolvePath(folder, 'check.copy', each))
   const parallel = fields.wholeOrNone('parallel') ?? 4
   const link = fields.textOrNone('link')
   fields.end()
   if (program === undefined || program === '') {
-    throw badInput(
-      'check.run must be a list, because it does not run in a shell.',
-      'Write run: [nginx, -t, -p, ., -c, nginx.conf].',
-    )
+    throw notAList(fields, 'run', '[nginx, -t, -p, ., -c, nginx.conf]')
   }
   if (parallel < 1 || parallel > parallelMax) {
     throw badInput(`check.parallel must be between 1 and ${parallelMax}.`)

@@ -8,7 +8,7 @@ import { sealedIn } from '../../client/held-sealed.js'
 import type { FindingPlace } from '../../client/review/index.js'
 import { Plain, quotedFor, quotedTreeFor, treeOf, writeSettings } from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
-import { badInput } from '../../base/failures.js'
+import { badInput, failure } from '../../base/failures.js'
 import { isMisread, openQuote, syntaxOf } from './template-misreading.js'
 import {
   isPrefix,
@@ -291,7 +291,7 @@ export function parseTemplate(text: string, name: string, to = ''): Template {
   ) {
     const what = [from, ...(keys.length === 0 ? [] : [keys.join('.')])].join('#')
     const { message } = fault(tag, `${what} is not set`)
-    return new CountersignError('UNKNOWN_PATH', message, { details: { next } })
+    return failure('UNKNOWN_PATH', message, next)
   }
 
   function wrongType(tag: Tag, value: Json) {

@@ -1,7 +1,6 @@
 /** A file without a template: the values under a prefix, or one value, in a format. */
 import { isAtOrBelow, pathOfName } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
-import { badInput } from '../../base/failures.js'
+import { badInput, failure } from '../../base/failures.js'
 import { sealedSetting } from '../../client/held-sealed.js'
 import type { FindingPlace } from '../../client/review/index.js'
 import {
@@ -78,11 +77,7 @@ function collect(
   if (isUnset && !allowEmpty) {
     const next =
       'Check the path: a prefix ends in /, and a value does not. For an empty file, add allowEmpty: true to its entry in the plan.'
-    throw new CountersignError(
-      'UNKNOWN_PATH',
-      `Nothing is set at ${from}, so the file would be empty.`,
-      { details: { next } },
-    )
+    throw failure('UNKNOWN_PATH', `Nothing is set at ${from}, so the file would be empty.`, next)
   }
   const isText = typeof values.get(from) === 'string'
   const format = given ?? (isText ? undefined : formatOf(to)) ?? 'text'

@@ -30,7 +30,7 @@ import {
   type ChangeRequest,
   type ClusterAccess,
 } from '../../client/changes/index.js'
-import { badInput, usage } from '../../base/failures.js'
+import { badInput, usage, ignoring, withAdvice } from '../../base/failures.js'
 import { needText, stageText } from '../../client/review/index.js'
 import { timeText } from '../../base/time-text.js'
 import { changeArgument } from './reading-tools.js'
@@ -203,7 +203,9 @@ export function proposingTools(
   async function advised(act: () => Promise<JsonObject>): Promise<JsonObject> {
     const known = await readAgent(client, person)
     return act().catch(async (thrown: unknown) => {
-      throw await advise(client, known, thrown)
+      const error = CountersignError.from(thrown)
+      const next = await adviceOn(client, known, error)
+      throw next === undefined ? error : withAdvice(error, next)
     })
   }
 
@@ -310,7 +312,14 @@ export interface Agent {
  */
 export async function readAgent(client: CountersignClient, id: string): Promise<Person> {
   const path = `/sys/people/${id}`
-  const { content } = (await client.get(path).catch(unknownAs(id))).value
+  const found = await client.get(path).catch(ignoring('UNKNOWN_PATH'))
+  if (found === undefined) {
+    throw usage(
+      `There is no person ${id} in this cluster.`,
+      'Find the id of the AI agent with `countersign people`, and give it with --as.',
+    )
+  }
+  const { content } = found.value
   // The nodes have validated the document, so the cast is safe.
   const person = content.kind === 'value' ? (content.value as unknown as Person) : undefined
   if (person?.kind === 'agent') return person
@@ -320,29 +329,7 @@ export async function readAgent(client: CountersignClient, id: string): Promise<
   )
 }
 
-function unknownAs(id: string): (thrown: unknown) => never {
-  return (thrown) => {
-    if (!(thrown instanceof CountersignError) || thrown.code !== 'UNKNOWN_PATH') throw thrown
-    throw usage(
-      `There is no person ${id} in this cluster.`,
-      'Find the id of the AI agent with `countersign people`, and give it with --as.',
-    )
-  }
-}
-
-/** Adds a next step to the refusals that an agent can act on. */
-async function advise(
-  client: CountersignClient,
-  agent: Person,
-  thrown: unknown,
-): Promise<CountersignError> {
-  const error = CountersignError.from(thrown)
-  const next = await adviceOn(client, agent, error)
-  if (next === undefined) return error
-  const details = { ...error.details, next }
-  return new CountersignError(error.code, error.message, { details, cause: error })
-}
-
+/** Returns a next step for the refusals that an agent can act on. */
 async function adviceOn(
   client: CountersignClient,
   { id, scope = [], sponsor = 'a human' }: Person,
@@ -375,10 +362,8 @@ async function waitingChanges(client: CountersignClient, author: string) {
 }
 
 async function unansweredChanges(client: CountersignClient, person: string): Promise<JsonObject[]> {
-  const read = await client.listWaiting({ person }).catch((thrown: unknown) => {
-    // An older node does not have this call.
-    if (CountersignError.from(thrown).code !== 'MALFORMED_REQUEST') throw thrown
-  })
+  // An older node does not have this call.
+  const read = await client.listWaiting({ person }).catch(ignoring('MALFORMED_REQUEST'))
   return (read?.value.changes ?? []).flatMap(({ needs, changeId, rejectedBy, askedBy }) =>
     needs === 'answer' ? [{ change: changeId, rejectedBy, askedBy }] : [],
   )

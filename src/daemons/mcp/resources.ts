@@ -1,4 +1,5 @@
 /** Offers the configuration as MCP resources, such as `countersign:///prod/payments/timeout_ms` or a whole prefix. */
+import type { ListResourcesResult, ResourceTemplateType } from '@modelcontextprotocol/server'
 import { isPath, isSystemPath } from '../../approval/index.js'
 import { ignoring } from '../../base/failures.js'
 import type { CountersignClient } from '../../client/index.js'
@@ -6,22 +7,10 @@ import type { Json } from '../../signing/index.js'
 import { jsonText } from './marked-text.js'
 import { plainContent } from './views.js'
 
-interface Named {
-  readonly name: string
-  readonly mimeType: string
-}
-
 export interface Resources {
-  readonly templates: readonly (Named & {
-    readonly uriTemplate: string
-    readonly title: string
-    readonly description: string
-  })[]
+  readonly templates: readonly ResourceTemplateType[]
   /** Lists a page of paths, with the cursor of the next page. Paths under /sys/ are not listed but can be read. */
-  list(after: string | undefined): Promise<{
-    readonly resources: (Named & { readonly uri: string })[]
-    readonly nextCursor?: string
-  }>
+  list(after: string | undefined): Promise<ListResourcesResult>
   /** Returns null if nothing is set at the URI. */
   read(uri: string): Promise<readonly { readonly uri: string; readonly text: string }[] | null>
 }

@@ -4,30 +4,31 @@
  * with `initialize`. We use version 2 of the SDK, because version 1 ends at revision 2025-11-25 and includes a web
  * server. The build bundles the SDK, so users cannot update it separately.
  */
-import { CountersignError } from '../../base/errors.js'
-import type { Json } from '../../signing/index.js'
-import { jsonText, withMarks } from './marked-text.js'
-import type { Resources } from './resources.js'
 import {
   CLIENT_INFO_META_KEY,
-  isJSONRPCNotification,
-  isJSONRPCRequest,
-  isJSONRPCResponse,
   McpServer,
-  parseJSONRPCMessage,
   ProtocolError,
   ProtocolErrorCode,
   ResourceNotFoundError,
-  serveStdio,
+  isJSONRPCNotification,
+  isJSONRPCRequest,
+  isJSONRPCResponse,
+  parseJSONRPCMessage,
   type CallToolResult,
   type Implementation,
   type JSONRPCMessage,
   type JSONRPCRequest,
-  type ListedTool,
   type RequestId,
   type ServerContext,
+  type Tool as ListedTool,
   type Transport,
-} from './sdk.js'
+} from '@modelcontextprotocol/server'
+import { serveStdio } from '@modelcontextprotocol/server/stdio'
+import { CountersignError } from '../../base/errors.js'
+import { tryParseJson } from '../../base/parse-json.js'
+import type { Json } from '../../signing/index.js'
+import { jsonText, withMarks } from './marked-text.js'
+import type { Resources } from './resources.js'
 import type { Explain, Tool } from './tool.js'
 
 interface ServerFeatures {
@@ -170,10 +171,8 @@ class Pipe implements Transport {
   }
 
   #take(line: string): void {
-    let value: unknown
-    try {
-      value = JSON.parse(line)
-    } catch {
+    const value = tryParseJson(line)
+    if (value === undefined) {
       this.#refuse(ProtocolErrorCode.ParseError, 'This line is not JSON.')
       return
     }

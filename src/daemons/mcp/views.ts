@@ -3,9 +3,9 @@
  * signed bytes, as they are for people.
  */
 import { isOpen, type PathRevision, type ProposeBody } from '../../approval/index.js'
+import { failure } from '../../base/failures.js'
 import { keepsRunningText, type Sentence } from '../../describe/index.js'
 import { definedFields } from '../../base/defined-fields.js'
-import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { openReport } from '../../client/index.js'
 import {
@@ -390,9 +390,7 @@ export class SeenRevisions {
     const { path } = moved
     const next =
       'Check that your change is still right, and call preview_change before you propose. read_history says who changed a path.'
-    throw new CountersignError('STALE_BASE', `${sentence(path, diff)} Nothing was signed.`, {
-      details: { path, next },
-    })
+    throw failure('STALE_BASE', `${sentence(path, diff)} Nothing was signed.`, next, { path })
   }
 }
 

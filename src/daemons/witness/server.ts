@@ -13,6 +13,7 @@ import {
   type WitnessedLog,
 } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { membersOf } from '../../base/unknown-json.js'
 import { renderNote, sha256OfText, toHex } from '../../signing/index.js'
 import type { WitnessState } from '../../storage/index.js'
 import { badInput } from '../../base/failures.js'
@@ -84,10 +85,7 @@ export function createWitnessServer(options: WitnessServerOptions): FastifyInsta
 
 /** Keeps the 4xx status of a request that fastify refused. Any other error is a 500. */
 function statusOf(thrown: unknown): number {
-  const status =
-    typeof thrown === 'object' && thrown !== null && 'statusCode' in thrown
-      ? thrown.statusCode
-      : undefined
+  const status = membersOf(thrown)['statusCode']
   return typeof status === 'number' && status >= 400 && status < 500 ? status : 500
 }
 
@@ -129,7 +127,9 @@ export class WitnessService {
     if (submission.kind === 'refused') {
       return { status: 400, body: `${submission.why}\n`, next: null }
     }
-    return this.#enqueue(() => this.#answer(submission.value))
+    const answer = this.#last.then(() => this.#answer(submission.value))
+    this.#last = answer.catch(() => undefined)
+    return answer
   }
 
   checkpoint(hash: string): string | null {
@@ -153,12 +153,6 @@ export class WitnessService {
     }
     if (answer.status !== 404 && answer.status !== 403) onAnswer(submission, answer)
     return answer
-  }
-
-  #enqueue<Result>(work: () => Promise<Result>): Promise<Result> {
-    const result = this.#last.then(work)
-    this.#last = result.catch(() => undefined)
-    return result
   }
 }
 

@@ -1,6 +1,7 @@
 /** Reads the results of a log in SARIF 2.1.0. The numbers in comments are sections of that OASIS standard. */
 import { sep } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import { tryParseJson } from '../../../base/parse-json.js'
 import { listOf, membersOf, textOf } from '../../../base/unknown-json.js'
 import { findingLevels, type ReportedFinding } from '../../../client/review/index.js'
 
@@ -13,12 +14,7 @@ export interface SarifResult extends Pick<ReportedFinding, 'level' | 'message'> 
 
 /** Returns undefined if the text is no such log. `folder` is where its tool ran. */
 export function readSarif(text: string, folder: string): readonly SarifResult[] | undefined {
-  let log: unknown
-  try {
-    log = JSON.parse(text)
-  } catch {
-    return undefined
-  }
+  const log = tryParseJson(text)
   if (dig(log, 'version') !== '2.1.0') return undefined
   return listOf(dig(log, 'runs')).flatMap((run) =>
     listOf(dig(run, 'results'))

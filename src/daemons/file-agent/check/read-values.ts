@@ -5,7 +5,7 @@ import {
   type Group,
   type Readers,
 } from '../../../approval/index.js'
-import { CountersignError } from '../../../base/errors.js'
+import { failure } from '../../../base/failures.js'
 import { valueOf, type CountersignClient } from '../../../client/index.js'
 import type { Json } from '../../../signing/index.js'
 import { prefixWithLayout } from '../layouts-above.js'
@@ -39,10 +39,10 @@ async function refuseHidden(
     const readers = [valueOf(content) as unknown as Readers]
     const against = restrictionsAgainst({ readers, group }, person)
     if (!globs.some((glob) => overlapsSome(against, glob))) continue
-    throw new CountersignError(
+    throw failure(
       'NOT_A_READER',
       `${person} may not read all the values that the templates use.`,
-      { details: { next: `Add ${person} to ${path}.` } },
+      `Add ${person} to ${path}.`,
     )
   }
 }

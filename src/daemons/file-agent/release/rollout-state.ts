@@ -7,7 +7,7 @@ import { at, isHookRun, kindOf } from './objects.js'
 type Lack = (live: LiveObject) => string | null
 
 export function countAt(live: LiveObject, ...names: readonly string[]): number {
-  const count = names.reduce<unknown>((inner, name) => at(inner, name), live)
+  const count = at(live, names)
   return typeof count === 'number' ? count : 0
 }
 
