@@ -1,6 +1,7 @@
 /** The replicated state machine: apply(state, entry) -> events. queries/ reads its state. */
 export type * from './commands.js'
 export type * from './events.js'
+export { decodePart } from './decode-part.js'
 export type { Applied } from './machine.js'
 export { isMajorityHealthy } from './healing/autopilot.js'
 export { SortedList } from './state/sorted-list.js'

@@ -1,24 +1,50 @@
 /** The leader's check of the rule field `secrets`. It runs before the log, which keeps refused proposals too. */
-import { decodeBody, type NamedPolicy, type PolicyDocument } from '../../approval/index.js'
+import {
+  decodeBody,
+  featureLevelMax,
+  type NamedPolicy,
+  type PolicyDocument,
+  type ProposeBody,
+} from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
-import { checkSecrets, plainWritesOf } from '../../risk/index.js'
+import { atOnce, type Steps } from '../../base/steps.js'
+import { checkSecrets, isSuspect, plainWritesOf, type PlainWrite } from '../../risk/index.js'
 import { payloadWord, type Verify } from '../../signing/index.js'
 import type { Machine } from '../../queries/index.js'
-import type { Command } from '../../state-machine/index.js'
+import { decodePart, type Command } from '../../state-machine/index.js'
 
 const policiesPrefix = '/sys/policies/'
+
+/** A proposal, and those of its values that look like secrets. */
+export interface Suspects {
+  readonly body: ProposeBody
+  readonly writes: readonly PlainWrite[]
+}
+
+/** This is the slow part of the check, and needs no state. Returns null unless the command is a proposal. */
+export function* findSuspects(command: Command): Steps<Suspects | null> {
+  if (command.kind !== 'submit' || payloadWord(command.envelope.type) !== 'propose') return null
+  const decoded = decodeBody(command.envelope, featureLevelMax)
+  if (decoded.kind === 'refused' || decoded.signed.word !== 'propose') return null
+  const { body } = decoded.signed
+  const writes: PlainWrite[] = []
+  for (const write of plainWritesOf(body, command.detached, (part) => decodePart(part).decoded)) {
+    yield 0
+    if (isSuspect(write)) writes.push(write)
+  }
+  return { body, writes }
+}
 
 export function refusalOfSecrets(
   machine: Machine,
   command: Command,
   verify: Verify,
+  suspects: Suspects | null = atOnce(findSuspects(command)),
 ): Refusal | null {
-  if (command.kind !== 'submit' || payloadWord(command.envelope.type) !== 'propose') return null
-  const decoded = decodeBody(command.envelope, machine.featureLevel)
-  if (decoded.kind === 'refused' || decoded.signed.word !== 'propose') return null
-  const { body } = decoded.signed
+  if (suspects === null) return null
+  const { body, writes } = suspects
   const found = checkSecrets(
-    plainWritesOf(body, command.detached),
+    writes,
     () => policiesOf(machine),
     (path) => {
       const content = machine.reads.get(path)?.content

@@ -24,7 +24,7 @@ import {
   type LeaderWait,
 } from './leadership.js'
 import type { LogClock } from './log-clock.js'
-import { refusalOfSecrets } from './plain-secrets.js'
+import { findSuspects, refusalOfSecrets, type Suspects } from './plain-secrets.js'
 import { paced } from '../../base/pacing.js'
 
 /** Refusals that a stale state can cause. Only a leader that has caught up returns them. */
@@ -78,16 +78,13 @@ export class Submissions {
     const { options, leadership, leaderWait, logClock, latencies, hint } = this.#parts
     const arrivedMs = options.clock.monotonicMs()
     await leaderWait.untilKnown()
-    if (command.kind === 'submit' && command.envelope.body.length > limits.bodyBytesMax) {
-      // This fills the caches in several turns. The check that counts must share a turn with what follows.
-      await options.turns.run(paced(() => options.machine.dryRun(command, options.verify)))
-      await options.turns.next()
-    }
-    let result = options.admitForged ? null : this.#precheck(command)
+    const isLarge = hasLargeBody(command) || hasLargeParts(command)
+    const suspects = isLarge ? await this.#prepare(command) : undefined
+    let result = options.admitForged ? null : this.#precheck(command, suspects)
     while (result === 'too early') {
       this.#checkRoom()
       await this.#gate.pass(this.#isCurrent, () => Promise.resolve())
-      result = this.#precheck(command)
+      result = this.#precheck(command, suspects)
     }
     if (result === null) {
       if (!leadership.leads) throw hint.notLeader()
@@ -271,13 +268,25 @@ export class Submissions {
     })
   }
 
+  /** Does the slow parts of the pre-check in several turns. The check that counts must share a turn with what follows. */
+  async #prepare(command: Command): Promise<Suspects | null | undefined> {
+    const { machine, verify, turns } = this.#parts.options
+    const found = await turns.run(paced(() => machine.check(command, verify)))
+    if (found.kind !== 'append' || !this.#parts.leadership.leads) return undefined
+    // This fills the caches for the entry itself.
+    if (hasLargeBody(command)) await turns.run(paced(() => machine.dryRun(command, verify)))
+    const suspects = await turns.run(findSuspects(command))
+    await turns.next()
+    return suspects
+  }
+
   /** Returns null if the command must go through the log, or `too early` until earlier terms are applied. */
-  #precheck(command: Command): CommandResult | 'too early' | null {
+  #precheck(command: Command, suspects?: Suspects | null): CommandResult | 'too early' | null {
     const { options, leadership, appliedIndex, hint } = this.#parts
     const found = options.machine.check(command, options.verify, this.#builds())
     if (found.kind === 'append') {
       const secret = leadership.leads
-        ? refusalOfSecrets(options.machine, command, options.verify)
+        ? refusalOfSecrets(options.machine, command, options.verify, suspects)
         : null
       return secret && this.#refusedBeforeLog(command, secret)
     }
@@ -314,6 +323,13 @@ export class Submissions {
     }))
   }
 }
+
+const hasLargeBody = (command: Command): boolean =>
+  command.kind === 'submit' && command.envelope.body.length > limits.bodyBytesMax
+
+const hasLargeParts = (command: Command): boolean =>
+  command.kind === 'submit' &&
+  command.detached.reduce((sum, part) => sum + part.length, 0) > limits.bodyBytesMax
 
 interface Waiter {
   readonly isReady: () => boolean

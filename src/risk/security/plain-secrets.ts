@@ -39,12 +39,13 @@ export function isSuspect({ path, value, isReported }: PlainWrite): boolean {
 export function plainWritesOf(
   { ops, rollback, rationaleDigest }: Pick<ProposeBody, 'ops' | 'rollback' | 'rationaleDigest'>,
   detached: readonly Uint8Array[],
+  decode: typeof decodeDetached = decodeDetached,
 ): readonly PlainWrite[] {
   const parts = new Map(detached.map((bytes) => [detachedDigest(bytes), bytes]))
   const planned = rollback !== undefined && 'ops' in rollback ? (rollback.ops ?? []) : []
   const partOf = (digest = ''): Json | undefined => {
     const bytes = parts.get(digest)
-    const part = bytes && decodeDetached(bytes)
+    const part = bytes && decode(bytes)
     return part?.kind === 'ok' ? part.value : undefined
   }
   const reason = partOf(rationaleDigest)

@@ -3,6 +3,7 @@ import { pino } from 'pino'
 import t from 'tap'
 import { composePropose, sign } from '../../../src/client/index.js'
 import type { ProposeInput } from '../../../src/client/messages.js'
+import { findSuspects } from '../../../src/node/engine/plain-secrets.js'
 import { command, InProcessCluster } from '../../support/in-process-cluster.js'
 
 const [path, old, secret] = ['/prod/db/password', 'an-older-0ne', 'Zk3-uW8p-r41Tq']
@@ -76,6 +77,25 @@ await t.test('a new secret is refused, however the proposal carries it', async (
     t.match(result, refused, way)
     t.notMatch(JSON.stringify(result), secret)
   }
+})
+
+await t.test('large values are searched one by one, while the node does other work', async (t) => {
+  const valueOf = (n: number) => ({ text: 'x '.repeat(5000), ...(n === 9 && { password: secret }) })
+  const ops = Array.from(
+    { length: 10 },
+    (_, n) => ({ action: 'put', path: `/prod/large/${n}`, value: valueOf(n) }) as const,
+  )
+  const signer = cluster.people.alice
+  const composed = composePropose({
+    ...{ clusterId: cluster.clusterId, person: 'alice', keyId: signer.keyId, title: 'Large' },
+    ...{ ops, base: ops.map((op) => ({ path: op.path, modRevision: 0 })) },
+  })
+  const large = command(sign(composed, signer))
+  t.equal([...findSuspects(large)].length, ops.length)
+  const order: string[] = []
+  setImmediate(() => order.push('other work'))
+  t.match(await leader.submit(large), refused)
+  t.same([...order, 'answer'], ['other work', 'answer'])
 })
 
 await t.test('a secret that is active passes, and so does a rollback to it', async (t) => {
