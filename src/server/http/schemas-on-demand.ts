@@ -2,6 +2,7 @@
 import type { Ajv, ErrorObject, ValidateFunction } from 'ajv'
 import Fastify, { type FastifyHttpOptions, type FastifyInstance } from 'fastify'
 import type { Server } from 'node:http'
+import { turns } from '../../base/turns.js'
 
 interface Check {
   (data: unknown): boolean
@@ -10,17 +11,22 @@ interface Check {
 
 export function fastifyWithSchemasOnDemand(options: FastifyHttpOptions<Server>): FastifyInstance {
   let ajv: Ajv | undefined
+  const compiled = new WeakSet<object>()
   const server = Fastify({
     ...options,
     schemaController: { compilersFactory: { buildValidator: unused, buildSerializer: unused } },
   })
   server.addHook('preValidation', (request, _reply, done) => {
-    if (ajv !== undefined || request.routeOptions.schema === undefined) {
+    const { schema } = request.routeOptions
+    if (schema === undefined || compiled.has(schema)) {
       done()
       return
     }
-    loadAjv().then((loaded) => {
+    Promise.resolve(ajv ?? loadAjv()).then(async (loaded) => {
       ajv ??= loaded
+      // A page asks for many routes at once, and compiling takes milliseconds for each.
+      await turns.next()
+      compiled.add(schema)
       done()
     }, done)
   })
