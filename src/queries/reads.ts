@@ -21,7 +21,13 @@ import type { ClusterConstants, ReadContext } from '../state-machine/apply-conte
 import type { ReadFilter } from './access/read-filter.js'
 import { filterFor, refusalForSigner } from './access/state-filters.js'
 import { evidenceOf, type FoundEvidence } from './audit/evidence.js'
-import { changeView, milestonesOf, waitingReviews } from './changes/change-view.js'
+import {
+  changeView,
+  findOutline,
+  milestonesOf,
+  waitingReviews,
+  type ChangeOutline,
+} from './changes/change-view.js'
 import { pathsOfAll } from '../state-machine/paths-of-all.js'
 import { blockedByChecks } from './changes/checks-view.js'
 import type { Command } from '../state-machine/commands.js'
@@ -115,6 +121,7 @@ export interface MachineReads {
   ): readonly HistoryView[]
   /** `latest` leaves out superseded revisions, each of which may be as large as a command. */
   change(changeId: Hex16, requester?: string, revisions?: 'all' | 'latest'): ChangeView | undefined
+  outline(changeId: Hex16): ChangeOutline | undefined
   /** Returns the paths of all revisions, because all are kept as signed. Empty for an unknown change. */
   pathsOf(changeId: Hex16): readonly Path[]
   /** Returns what this person may read now. Null is an anonymous reader. */
@@ -191,6 +198,7 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
       const change = current().state.changes.get(changeId)
       return change === undefined ? undefined : changeView(current(), change, requester, revisions)
     },
+    outline: (changeId) => findOutline(current(), changeId),
     pathsOf: (changeId) => {
       const change = current().state.changes.get(changeId)
       return change === undefined ? [] : pathsOfAll(current(), change)

@@ -7,6 +7,8 @@ import type { StateMachineHarness } from '../support/state-machine/harness.js'
 
 export interface StoredCopy {
   readonly machine: Machine
+  /** The keys of all records that were read, in order. */
+  readonly keysRead: readonly string[]
   /** Returns how many records `work` reads from the store. */
   readonly readsOf: (work: () => unknown) => number
   /** Runs all steps, and returns how many records they read in all and at most in one step. */
@@ -30,12 +32,14 @@ export async function storedCopyOf(
     digest,
   })
   const stored = sourceIn(store)
+  const keysRead: string[] = []
   let reads = 0
   let bytes = 0
   const get = (key: string): Uint8Array | undefined => {
     const found = stored.get(key)
     // Index pages have this prefix. They are not counted, because their number grows only logarithmically.
     if (key.startsWith('~')) return found
+    keysRead.push(key)
     reads += 1
     bytes += found?.length ?? 0
     return found
@@ -51,6 +55,7 @@ export async function storedCopyOf(
       digest,
       cacheShare,
     })!,
+    keysRead,
     readsOf,
     take(steps) {
       const before = reads

@@ -1,4 +1,5 @@
 import { View } from '../../src/daemons/edge/view.js'
+import { pathsShownMax, type ChangeOutline } from '../../src/queries/changes/change-view.js'
 import { CountersignError } from '../../src/base/errors.js'
 import type { ChangeState } from '../../src/approval/index.js'
 import type { IncidentSummary } from '../../src/queries/incidents/incident-view.js'
@@ -382,6 +383,10 @@ export class FakeNode implements NodePort {
           .filter((change) => filter.before === undefined || change.openedIndex < filter.before)
           .slice(0, filter.limit)
       },
+      outline: (id) => {
+        const view = reads.change?.(id)
+        return view && outlineOf(view)
+      },
       change: (id) => {
         const place = this.changes.findIndex((change) => change.changeId === id)
         const found = this.changes[place]
@@ -394,7 +399,8 @@ export class FakeNode implements NodePort {
 
 const untouched = new Touches()
 
-const isOpen = ({ state }: FakeChange): boolean => state === 'OPEN' || state === 'APPROVED'
+const isOpen = ({ state }: Pick<FakeChange, 'state'>): boolean =>
+  state === 'OPEN' || state === 'APPROVED'
 
 function summaryOf(change: FakeChange, openedIndex: number): ChangeSummary {
   return {
@@ -411,6 +417,22 @@ function summaryOf(change: FakeChange, openedIndex: number): ChangeSummary {
     updatedIndex: openedIndex,
     approvals: change.approvedBy?.length ?? 0,
     ...(change.activatedIndex === undefined ? {} : { activatedIndex: change.activatedIndex }),
+  }
+}
+
+function outlineOf({ explanation, ...view }: ChangeView): ChangeOutline {
+  const { paths, decisions, activation, closed } = view
+  const approvals = decisions.filter(({ decision, counts }) => decision === 'approve' && counts)
+  const rejections = decisions.filter(({ decision }) => decision === 'reject')
+  const decided = closed ?? activation
+  return {
+    ...view,
+    paths: paths.slice(0, pathsShownMax),
+    pathCount: paths.length,
+    approvedBy: (activation?.counted ?? approvals).map(({ person }) => person),
+    rejectedBy: rejections.map(({ person }) => person),
+    ...(decided && { decidedAt: decided.at }),
+    ...(isOpen(view) && { explanation }),
   }
 }
 

@@ -59,6 +59,7 @@ export interface ConfigReads extends Pick<
   | 'preview'
   | 'touched'
   | 'change'
+  | 'outline'
   | 'firstWrites'
   | 'scanChanges'
   | 'search'

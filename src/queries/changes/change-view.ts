@@ -1,4 +1,4 @@
-import { isOpen, limits, type Id, type EffectiveRule } from '../../approval/index.js'
+import { isOpen, limits, type Id, type Ms, type EffectiveRule } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import { checkMilestones, checkViews, skippedChecks } from './checks-view.js'
@@ -9,6 +9,7 @@ import {
   whyNoRatification,
 } from '../../state-machine/emergency.js'
 import type { Activation } from '../../state-machine/events.js'
+import { cachedExcerpts } from '../excerpts.js'
 import { commentViews } from './conversation.js'
 import { explain, seatViews } from './explain.js'
 import { deadlineOf } from '../../state-machine/guard.js'
@@ -82,6 +83,65 @@ export function milestonesOf(context: ReadContext, change: ChangeRow): Milestone
   }
 }
 
+/** What a row in a list needs. `paths` has only the first few, and `reports` only the one to show. */
+export interface ChangeOutline
+  extends
+    Omit<ChangeSummary, 'review' | 'rollout'>,
+    Pick<ChangeView, 'reports' | 'closed' | 'review' | 'rollout'> {
+  readonly pathCount: number
+  readonly decidedAt?: Ms
+  /** The people whose approvals were counted at activation or, before it, whose approvals count now. */
+  readonly approvedBy: readonly Id[]
+  /** The people whose latest decision is a rejection. */
+  readonly rejectedBy: readonly Id[]
+  /** Set while the change is open. */
+  readonly explanation?: ChangeView['explanation']
+}
+
+/** Enough to recognise a change. */
+export const pathsShownMax = 20
+
+export const findOutline = cachedExcerpts({
+  table: ({ changes }) => changes,
+  make: outlineOf,
+  isLive: (change) => isOpen(change) || isUnderReview(change) || isRollingOut(change),
+  extraBytes: ({ reports, paths }) => paths.join().length + (reports[0]?.detached[0]?.length ?? 0),
+})
+
+/** Unlike the full view, it neither decodes the body of a decided change nor matches rules against its paths. */
+function outlineOf(context: ReadContext, change: ChangeRow): ChangeOutline {
+  const { review: _review, rollout: _rollout, ...summary } = summaryOf(context, change)
+  const { paths, closed } = change
+  const activation = context.state.activationOf(change)
+  const decisions = decisionViews(context, change)
+  const approvals =
+    activation?.counted ??
+    decisions.filter(({ decision, counts }) => decision === 'approve' && counts)
+  const latest = new Map<Id, DecisionView>()
+  for (const one of decisions) {
+    if (one.seq > (latest.get(one.person)?.seq ?? -1)) latest.set(one.person, one)
+  }
+  const reports = reportViews(context, change).filter(
+    ({ revision }) => revision === change.revision,
+  )
+  const shown = reports.find(({ counts }) => counts) ?? reports.at(-1)
+  return {
+    ...summary,
+    paths: paths.slice(0, pathsShownMax),
+    pathCount: paths.length,
+    approvedBy: [...new Set(approvals.map(({ person }) => person))],
+    rejectedBy: [...latest.keys()].filter((person) => latest.get(person)?.decision === 'reject'),
+    reports: shown === undefined ? [] : [shown],
+    ...definedFields({
+      closed,
+      decidedAt: (closed ?? activation)?.at,
+      review: reviewView(context, change),
+      rollout: change.rollout && rolloutView(context, change),
+      explanation: isOpen(change) ? explain(context, change) : undefined,
+    }),
+  }
+}
+
 /** `requester` is the person for whom `nextSeq` is computed. */
 export function changeView(
   context: ReadContext,
@@ -117,9 +177,7 @@ export function changeView(
     tier: activation?.tier ?? (terms.asksRisk ? tier : 'none'),
     reports: reportViews(context, change),
     revisions: shown,
-    decisions: context.state.decisionIndex
-      .of(changeId)
-      .flatMap((row) => decisionView(context, change, row)),
+    decisions: decisionViews(context, change),
     actions: context.state.decisionIndex.of(changeId).flatMap(actionView),
     ...(comments.length > 0 && { comments }),
     ...(openDeadline !== undefined && {
@@ -221,6 +279,11 @@ function reportViews({ state }: ReadContext, change: ChangeRow): readonly RiskRe
 function actionView(row: DecisionRow): readonly ActionView[] {
   const { word: action, person, index, at, envelope, detached } = row
   return isAction(action) ? [{ person, action, index, at, envelope, detached }] : []
+}
+
+function decisionViews(context: ReadContext, change: ChangeRow): readonly DecisionView[] {
+  const rows = context.state.decisionIndex.of(change.changeId)
+  return rows.flatMap((row) => decisionView(context, change, row))
 }
 
 /** Returns nothing for an action, which is not a decision about the content. */

@@ -3,7 +3,7 @@ import { releaseTargetAt } from '../../approval/index.js'
 import type { Hex32, Op, Path, Revision } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
-import type { EntryContent } from '../../state-machine/events.js'
+import type { Activation, EntryContent } from '../../state-machine/events.js'
 import { contentAfter, type Parts } from '../../state-machine/state/config-tree.js'
 import { writeRowId, type ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
@@ -33,23 +33,35 @@ const writesMax = 3
 const valueBytesMax = 64 * 1024
 
 export function firstWrites({ state, reader }: ReadContext, change: ChangeRow): FirstWrites {
+  const count = change.paths.length
+  const written = state.activationOf(change)?.written.slice(0, writesMax)
+  // The rows that it wrote are cheaper than its body, which may hold thousands of values.
+  if (written !== undefined) return { writes: written.map((one) => readWrite(state, one)), count }
   const { ops, base } = reader.body(change)
-  const written = state.activationOf(change)?.written
   let parts: Parts | undefined
   const writeOf = (op: Op): FirstWrite => {
     const { path } = op
-    const replaced =
-      written?.find((one) => one.path === path)?.previousModRevision ??
-      base.find((one) => one.path === path)?.modRevision ??
-      0
-    if ('detached' in op && op.detached.size > valueBytesMax && releaseTargetAt(path) === null) {
-      const after = { kind: 'missing', digest: op.detached.digest } as const
-      return { path, after, ...(replaced !== 0 && { before: unknown }) }
-    }
+    const replaced = base.find((one) => one.path === path)?.modRevision ?? 0
+    if ('detached' in op && isTooLarge(path, op.detached))
+      return unread(path, op.detached, replaced)
     const after = contentAfter(op, 'detached' in op ? (parts ??= reader.parts(change)) : new Map())
     return { path, ...definedFields({ before: contentAt(state, path, replaced), after }) }
   }
-  return { writes: ops.slice(0, writesMax).map(writeOf), count: ops.length }
+  return { writes: ops.slice(0, writesMax).map(writeOf), count }
+}
+
+function readWrite(state: State, written: Activation['written'][number]): FirstWrite {
+  const { path, modRevision, previousModRevision: replaced } = written
+  const after = contentAt(state, path, modRevision)
+  if (after?.kind === 'detached' && isTooLarge(path, after)) return unread(path, after, replaced)
+  return { path, ...definedFields({ before: contentAt(state, path, replaced), after }) }
+}
+
+const isTooLarge = (path: Path, { size }: { readonly size: number }): boolean =>
+  size > valueBytesMax && releaseTargetAt(path) === null
+
+function unread(path: Path, { digest }: Pick<Unread, 'digest'>, replaced: Revision): FirstWrite {
+  return { path, after: { kind: 'missing', digest }, ...(replaced !== 0 && { before: unknown }) }
 }
 
 const unknown: Unread = { kind: 'missing', digest: '' }

@@ -54,7 +54,7 @@ const rowsMax = 4
 const idDigitsMin = 4
 
 export function searchChanges(context: ReadContext, query: ChangeSearch): FoundChanges {
-  const { changeList, changes } = context.state
+  const { changeList } = context.state
   const { limit, behind, access } = query
   const filter = filterOf(context, query)
   const changeIds: Hex16[] = []
@@ -68,12 +68,11 @@ export function searchChanges(context: ReadContext, query: ChangeSearch): FoundC
       access === undefined
         ? mayFit(line, filter)
         : line.paths === null || (line.paths.every(access.sees) && mayFit(line, filter))
-    const change = isRead ? changes.get(line.changeId) : undefined
-    if (change !== undefined) {
-      const isSeen = access === undefined || access.seesChange(change.changeId)
-      if (!isSeen || !mayFit(line, filter) || !fits(context, change, filter)) rowsMissed++
+    if (isRead) {
+      const isSeen = access === undefined || access.seesChange(line.changeId)
+      if (!isSeen || !mayFit(line, filter) || !fits(context, line.changeId, filter)) rowsMissed++
       else if (changeIds.length >= limit) return { changeIds, next, searched }
-      else changeIds.push(change.changeId)
+      else changeIds.push(line.changeId)
     }
     searched++
     next = place
@@ -125,9 +124,12 @@ function mayFit(
 /** Checks on the row what {@link mayFit} could not decide. */
 function fits(
   context: ReadContext,
-  change: ChangeRow,
+  changeId: Hex16,
   { prefix, during, words }: SearchFilter,
 ): boolean {
+  if ((prefix ?? during ?? words[0]) === undefined) return true
+  const change = context.state.changes.get(changeId)
+  if (change === undefined) return false
   if (prefix !== undefined && !change.paths.some((path) => isAtOrBelow(path, prefix))) return false
   if (during !== undefined && !names(change.title, during.text)) {
     const { activatedAt, closedAt } = milestonesOf(context, change)
@@ -136,7 +138,7 @@ function fits(
   }
   const has = finderIn(change)
   const hasSigned = (person: Id): boolean =>
-    context.state.decisionIndex.lastSeq(change.changeId, person) !== undefined
+    context.state.decisionIndex.lastSeq(changeId, person) !== undefined
   return words.every(({ text, isPerson }) => has(text) || (isPerson && hasSigned(text)))
 }
 

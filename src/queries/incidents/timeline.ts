@@ -15,6 +15,7 @@ import {
   writeRowId,
   type ChangeRow,
 } from '../../state-machine/state/records.js'
+import { cachedExcerpts } from '../excerpts.js'
 import type { Restricted } from '../views.js'
 
 /** Both ends are inclusive. */
@@ -62,6 +63,21 @@ type Current = () => ReadContext
 /** An event's size in a response, without its title and path. */
 const eventBytes = 240
 
+type ActivationExcerpt = Pick<Activation, 'changeId' | 'mode' | 'at' | 'index' | 'node' | 'counted'>
+
+const findActivation = cachedExcerpts({
+  table: ({ activations }) => activations,
+  make: (_context, { written: _written, grant: _grant, ...rest }): ActivationExcerpt => rest,
+})
+
+interface ChangeExcerpt {
+  readonly facts: Omit<TimelineEvent, 'kind' | 'at' | 'index'>
+  readonly isDeployment: boolean
+  readonly rollout: ChangeRow['rollout']
+}
+
+const findChange = cachedExcerpts({ table: ({ changes }) => changes, make: excerptOf })
+
 export function* timelineOf(current: Current, query: TimelineQuery): Steps<TimelineEvents> {
   const end = yield* firstIndexAfter(current, query.to)
   const parts = [
@@ -84,7 +100,7 @@ function* firstIndexAfter(current: Current, time: Ms): Steps<Revision> {
   for (let probe = high; low < high; probe = Math.ceil((low + high) / 2)) {
     const { activations } = current().state
     const [id = ''] = activations.idsBelow('', activationRowId(probe, 0))
-    if ((activations.get(id)?.at ?? 0) <= time) low = probe
+    if ((findActivation(current(), id)?.at ?? 0) <= time) low = probe
     else high = indexOfActivationRowId(id)
     yield 0
   }
@@ -120,7 +136,7 @@ function* activationsBefore(current: Current, end: Revision, { access }: Restric
   for (let below = activationRowId(end, 0); ;) {
     const { activations } = current().state
     const [id] = activations.idsBelow('', below)
-    const activation = id === undefined ? undefined : activations.get(id)
+    const activation = id === undefined ? undefined : findActivation(current(), id)
     if (id === undefined || activation === undefined) return
     below = id
     const event = (): TimelineEvent | undefined => {
@@ -140,7 +156,7 @@ function* stagesBefore(current: Current, end: Revision, { access }: Restricted) 
       // The index also has each selection of more units within a stage.
       if (change?.rollout?.moves[stage]?.index !== index) return undefined
       const position = { number: stage + 1, of: change.rollout.stages }
-      return { ...factsOf(change), kind: 'stage', at, index, stage: position }
+      return { ...change.facts, kind: 'stage', at, index, stage: position }
     }
     yield { at, index, event }
   }
@@ -150,14 +166,16 @@ function visibleChange(
   context: ReadContext,
   changeId: Hex16,
   access: Restricted['access'],
-): ChangeRow | undefined {
-  const change = context.state.changes.get(changeId)
-  return change && (access === undefined || access.seesChange(changeId)) ? change : undefined
+): ChangeExcerpt | undefined {
+  return access?.seesChange(changeId) === false ? undefined : findChange(context, changeId)
 }
 
-function activationEvent(activation: Activation, change: ChangeRow): TimelineEvent | undefined {
+function activationEvent(
+  activation: ActivationExcerpt,
+  change: ChangeExcerpt,
+): TimelineEvent | undefined {
   const { mode, at, index, node, counted } = activation
-  const facts = { ...factsOf(change), at, index }
+  const facts = { ...change.facts, at, index }
   switch (mode) {
     case 'freeze':
       // `freezesIn` lists it with its period.
@@ -173,15 +191,24 @@ function activationEvent(activation: Activation, change: ChangeRow): TimelineEve
     case 'tick':
       return {
         ...facts,
-        kind: change.paths.some(isDeploymentPath) ? 'deployment' : 'activation',
+        kind: change.isDeployment ? 'deployment' : 'activation',
         ...(change.rollout && { stage: { number: 1, of: change.rollout.stages } }),
       }
   }
 }
 
-function factsOf({ changeId, title, state, kind, author, paths }: ChangeRow) {
+function excerptOf(_context: ReadContext, change: ChangeRow): ChangeExcerpt {
+  const { changeId, title, state, kind, author, paths, rollout } = change
   const where = { path: paths[0] ?? '', pathCount: paths.length }
-  return { changeId, title, state, isEmergency: kind === 'emergency', by: [author], ...where }
+  const facts = {
+    changeId,
+    title,
+    state,
+    isEmergency: kind === 'emergency',
+    by: [author],
+    ...where,
+  }
+  return { facts, isDeployment: paths.some(isDeploymentPath), rollout }
 }
 
 /** One version of a freeze. `from` and `until` are cut to the time in which that version was the current one. */

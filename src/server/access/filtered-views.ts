@@ -7,6 +7,7 @@ import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import {
   restrictedText,
+  type ChangeOutline,
   type ChangeView,
   type DetectionView,
   type IncidentView,
@@ -40,7 +41,7 @@ export function filteredChange(
   reads: ConfigReads,
   { filter, person }: { readonly filter: ReadFilter; readonly person: Id | null },
 ): ChangeView {
-  const { closed, review, sources } = change
+  const { sources } = change
   // A result names the paths that its check read, and its text may quote any value there.
   const checks = change.checks?.map((check) => ({
     ...check,
@@ -49,10 +50,21 @@ export function filteredChange(
       .map((result) => withPartsIf(result.reads.every(filter.seesAllBelow), result)),
   }))
   return {
-    ...filteredObstacles(change, filter),
-    reports: change.reports.map((one) => withPartsIf(isReportOpen(one, reads, filter), one)),
+    ...filteredOutline(change, reads, filter),
     ...(checks && { checks }),
     ...(sources && { sources: sources.filter(({ changeId }) => filter.seesChange(changeId)) }),
+  }
+}
+
+export function filteredOutline<View extends ChangeOutline | ChangeView>(
+  change: View,
+  reads: ConfigReads,
+  filter: ReadFilter,
+): View {
+  const { closed, review } = change
+  return {
+    ...filteredObstacles(change, filter),
+    reports: change.reports.map((one) => withPartsIf(isReportOpen(one, reads, filter), one)),
     ...(closed?.reason && { closed: { ...closed, reason: filter.refusal(closed.reason) } }),
     ...(review && { review: { ...review, why: filter.reason(review.why) } }),
   }

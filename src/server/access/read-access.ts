@@ -38,6 +38,7 @@ import {
   filteredChange,
   filteredIncident,
   filteredObstacles,
+  filteredOutline,
   filteredStatus,
 } from './filtered-views.js'
 
@@ -191,6 +192,11 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
       admitChange(changeId)
       const change = reads.change(changeId, asker, revisions)
       return change && filteredChange(change, reads, permissions)
+    },
+    outline(changeId) {
+      admitChange(changeId)
+      const outline = reads.outline(changeId)
+      return outline && filteredOutline(outline, reads, access)
     },
     pathsOf: (changeId) => (isChangeVisible(changeId) ? reads.pathsOf(changeId) : []),
     filterFor: (person) => reads.filterFor(person),

@@ -3,24 +3,20 @@ import { isOpen } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { pushAll } from '../../base/lists.js'
 import type { Steps } from '../../base/steps.js'
-import type {
-  ChangeSearch,
-  ChangeSummary,
-  ChangeView,
-  FoundChanges,
-  RolloutSummary,
+import {
+  pathsShownMax,
+  type ChangeOutline,
+  type ChangeSearch,
+  type ChangeView,
+  type FoundChanges,
+  type RolloutSummary,
 } from '../../queries/index.js'
 import type { CheckSummary } from '../../state-machine/index.js'
 import type { ChangeFilter, ConfigReads } from '../../node/ports/index.js'
 import { ratingOf, readReport, type Rating } from '../../risk/index.js'
 import { decodeDetached, shortCode } from '../../signing/index.js'
 import { changesPage, differenceOf, rowsOf } from '../reading/index.js'
-import {
-  candidatesShownMax,
-  changesSearchedMax,
-  findingsShownMax,
-  pathsShownMax,
-} from './limits.js'
+import { candidatesShownMax, changesSearchedMax, findingsShownMax } from './limits.js'
 
 export interface ChangesView {
   readonly changes: readonly ChangeRow[]
@@ -101,9 +97,10 @@ export function* changesView(
   now: () => ConfigReads,
   filter: ChangeFilter,
 ): Steps<Omit<ChangesView, 'revision'>> {
-  const rows = yield* changesPage(now, { ...filter, limit: filter.limit + 1 }, (summary) =>
-    changeRow(now(), summary, now().change(summary.changeId, undefined, 'latest')),
+  const page = yield* changesPage(now, { ...filter, limit: filter.limit + 1 }, ({ changeId }) =>
+    rowIfVisible(now(), changeId),
   )
+  const rows = page.filter((row) => row !== undefined)
   const changes = rows.slice(0, filter.limit)
   return {
     changes,
@@ -140,8 +137,8 @@ export function changeRows(
 /** A restricted change is omitted without an error, as in every list, so that its existence is not revealed. */
 function rowIfVisible(reads: ConfigReads, changeId: string): ChangeRow | undefined {
   try {
-    const change = reads.change(changeId, undefined, 'latest')
-    return change && changeRow(reads, change, change)
+    const change = reads.outline(changeId)
+    return change && changeRow(reads, change)
   } catch (thrown) {
     const code = thrown instanceof CountersignError ? thrown.code : null
     if (code === 'TOKEN_NEEDED' || code === 'NOT_A_READER') return undefined
@@ -149,78 +146,48 @@ function rowIfVisible(reads: ConfigReads, changeId: string): ChangeRow | undefin
   }
 }
 
-function changeRow(
-  reads: ConfigReads,
-  summary: ChangeSummary,
-  change: ChangeView | undefined,
-): ChangeRow {
-  const isStillOpen = isOpen(summary)
-  const review = change?.review
-  const reason = isStillOpen ? change?.explanation.blocked[0] : change?.closed?.reason
+function changeRow(reads: ConfigReads, change: ChangeOutline): ChangeRow {
+  const { review, explanation } = change
+  const reason = explanation?.blocked[0] ?? change.closed?.reason
   return {
-    changeId: summary.changeId,
-    kind: summary.kind,
-    state: summary.state,
-    title: summary.title,
-    difference: differenceOf(reads, summary),
-    author: summary.author,
-    sponsor: summary.sponsor ?? null,
-    revision: summary.revision,
-    contentDigest: summary.contentDigest,
-    shortCode: shortCode(summary.contentDigest),
-    paths: summary.paths.slice(0, pathsShownMax),
-    pathCount: summary.paths.length,
-    openedAtMs: summary.openedAt,
-    openedIndex: summary.openedIndex,
-    updatedIndex: summary.updatedIndex,
-    commentedIndex: summary.commentedIndex ?? 0,
-    activatedIndex: summary.activatedIndex ?? null,
-    decidedAtMs: (change?.closed ?? change?.activation)?.at ?? null,
-    rollout: rolloutRow(summary, change),
-    approvedBy: change === undefined ? [] : approvers(change),
-    rejectedBy: change === undefined ? [] : latestOf(change, 'reject'),
-    missing: isStillOpen && change !== undefined ? missingApprovals(change.explanation) : [],
+    changeId: change.changeId,
+    kind: change.kind,
+    state: change.state,
+    title: change.title,
+    difference: differenceOf(reads, change),
+    author: change.author,
+    sponsor: change.sponsor ?? null,
+    revision: change.revision,
+    contentDigest: change.contentDigest,
+    shortCode: shortCode(change.contentDigest),
+    paths: change.paths,
+    pathCount: change.pathCount,
+    openedAtMs: change.openedAt,
+    openedIndex: change.openedIndex,
+    updatedIndex: change.updatedIndex,
+    commentedIndex: change.commentedIndex ?? 0,
+    activatedIndex: change.activatedIndex ?? null,
+    decidedAtMs: change.decidedAt ?? null,
+    rollout: rolloutRow(change),
+    approvedBy: change.approvedBy,
+    rejectedBy: change.rejectedBy,
+    missing: explanation === undefined ? [] : missingApprovals(explanation),
     ratification:
       review === undefined ? null : { by: review.floor.by, missing: missingApprovals(review) },
-    checks: isStillOpen ? (summary.checks ?? []).map(({ name, state }) => ({ name, state })) : [],
-    risk: change === undefined ? null : riskRow(change),
+    checks: isOpen(change) ? (change.checks ?? []) : [],
+    risk: riskRow(change),
     reason: reason === undefined ? null : { code: reason.code, message: reason.message },
   }
 }
 
-function rolloutRow({ rollout }: ChangeSummary, change: ChangeView | undefined): RolloutRow | null {
+function rolloutRow({ rollout }: ChangeOutline): RolloutRow | null {
   if (rollout === undefined) return null
   const { state, stage, stages, share } = rollout
-  return { state, stage, stages, share, untilMs: change?.rollout?.until ?? null }
-}
-
-/** Returns the people whose approvals were counted at activation or, before activation, whose approvals count now. */
-function approvers(change: ChangeView): readonly string[] {
-  if (change.activation !== undefined) {
-    return distinct(change.activation.counted.map((approval) => approval.person))
-  }
-  return distinct(
-    change.decisions
-      .filter((decision) => decision.decision === 'approve' && decision.counts)
-      .map((decision) => decision.person),
-  )
-}
-
-function latestOf(change: ChangeView, word: 'reject'): readonly string[] {
-  const latest = new Map<string, ChangeView['decisions'][number]>()
-  for (const decision of change.decisions) {
-    const known = latest.get(decision.person)
-    if (known === undefined || known.seq < decision.seq) latest.set(decision.person, decision)
-  }
-  return [...latest.values()]
-    .filter((decision) => decision.decision === word)
-    .map((decision) => decision.person)
+  return { state, stage, stages, share, untilMs: rollout.until ?? null }
 }
 
 /** Omits the messages of findings, because they quote values, and the basis, which shows what nothing guards. */
-function riskRow({ reports, revision }: ChangeView): RiskRow | null {
-  const ofThis = reports.filter((each) => each.revision === revision)
-  const shown = ofThis.find(({ counts }) => counts) ?? ofThis.at(-1)
+function riskRow({ reports: [shown] }: ChangeOutline): RiskRow | null {
   if (shown === undefined) return null
   const [part] = shown.detached
   const decoded = part === undefined ? null : decodeDetached(part)
@@ -246,8 +213,4 @@ function missingApprovals({
       group: required.group,
       candidates: required.candidates.slice(0, candidatesShownMax),
     }))
-}
-
-function distinct(names: readonly string[]): readonly string[] {
-  return [...new Set(names)]
 }

@@ -47,8 +47,7 @@ export const liveStuckAfterMs = 10_000
 export const timelineEventsMax = 200
 
 // Users do not meet the rest.
-/** Enough to recognise a change. A change may have 256 paths, and a group as many people. */
-export const pathsShownMax = 20
+/** Enough for a row of a list. A group may have 256 people. */
 export const candidatesShownMax = 20
 export const findingsShownMax = 20
 /** The approximate number of changes that one search request examines. The response has a cursor to continue. */

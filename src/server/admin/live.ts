@@ -9,7 +9,7 @@ import type { ConfigReads, ResponsePort, SignalsPort } from '../../node/ports/in
 import type { MachineEvent } from '../../state-machine/index.js'
 import type { NodeReads } from '../access/index.js'
 import { readForAll, readInTurns, type ViewClock } from '../reading/index.js'
-import { changeRows, changesView } from './changes-view.js'
+import { changeRows, searchInSteps } from './changes-view.js'
 import { changesInEventMax, liveListenersMax, liveStuckAfterMs } from './limits.js'
 import { statusView } from './status-view.js'
 
@@ -203,10 +203,9 @@ export class LiveUpdates {
       node,
       readForAll,
       function* (now: () => ConfigReads) {
+        const newest = needsSnapshot ? yield* searchInSteps(now, { limit: latestChanges }) : null
         return {
-          latest: needsSnapshot
-            ? (yield* changesView(now, { limit: latestChanges })).changes
-            : null,
+          latest: newest && (yield* changeRows(now, newest.changeIds)),
           changes: yield* changeRows(now, [...touched]),
           incidents: now().incidents({ limit: latestIncidents }),
           // Reveal only that restricted paths exist, which is public, and not that a restricted change was modified.

@@ -84,6 +84,7 @@ const routes: Readonly<Record<Method | 'notices', Route>> = {
   paths: byPrefix((reads, prefix) => reads.paths(prefix, page)),
   touched: (reads, _, { start }) => reads.touched(start).names,
   change: byChange((reads, id) => reads.change(id, 'mallory', 'all')),
+  outline: byChange((reads, id) => reads.outline(id)),
   pathsOf: byChange((reads, id) => reads.pathsOf(id)),
   milestones: byChange((reads, id) => reads.milestones(id)),
   firstWrites: byChange((reads, id) => reads.firstWrites(id)),
