@@ -4,6 +4,8 @@ import type { Json } from '../../../src/signing/index.js'
 export interface Size {
   /** The number of small values, a thousand per folder. */
   readonly values: number
+  /** The number of small values that one change writes. The default is 200. */
+  readonly valuesInChange?: number
   /** The number of values of 80 kB. */
   readonly largeValues: number
   /** Changes of one value each, made after all values exist. One in four is withdrawn, and the others take effect. */

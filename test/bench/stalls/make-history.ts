@@ -92,7 +92,7 @@ function inChanges(count: number, each: number, put: (n: number) => readonly [st
 
 tick()
 change([[large.oldPath, 1]])
-inChanges(size.values, 200, (n) => [large.smallPath(n), large.smallValue(n)])
+inChanges(size.values, size.valuesInChange ?? 200, (n) => [large.smallPath(n), large.smallValue(n)])
 inChanges(size.largeValues, 10, (n) => [large.largePath(n), large.largeValue(n)])
 for (let n = 0; n < size.closedChanges; n += 1) {
   if (n % 200 === 0) {

@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- --stalls`: measures the longest event loop turn that each request and job causes in a large
- * cluster.
+ * cluster, and the time of the page's overview.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -9,7 +9,8 @@ import { governance, watchedPrefix } from './change-rows.js'
 import { progress, type BenchFlags } from '../command-line.js'
 import { cores } from '../cost.js'
 import { startLargeCluster } from './large-cluster.js'
-import { sizes } from './large-state.js'
+import { sizes, type Size } from './large-state.js'
+import { measureOverview, overviewLines } from './overview.js'
 import { readPeople } from './people.js'
 import { notMeasured, rows } from './rows.js'
 import { ClusterDriver, type Row } from './cluster-driver.js'
@@ -29,7 +30,8 @@ interface Figures extends Longest {
 export async function runStalls(flags: BenchFlags): Promise<number> {
   const words = (flags.only ?? '').toLowerCase().split(',')
   const chosen = rows.filter(({ name }) => words.some((word) => name.toLowerCase().includes(word)))
-  if (chosen.length === 0) {
+  const hasOverview = words.some((word) => 'overview'.includes(word))
+  if (chosen.length === 0 && !hasOverview) {
     console.error(
       'Usage: npm run bench -- --stalls [--quick] [--only WORD,...] [--dir DIR] [--json]',
     )
@@ -38,34 +40,43 @@ export async function runStalls(flags: BenchFlags): Promise<number> {
   const size = flags.quick === true ? sizes.quick : sizes.full
   const print = flags.json === true ? () => undefined : console.log
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-stalls-'))
-  const figures: Figures[] = []
   try {
     const directory = path.resolve(flags.dir ?? path.join(folder, 'cluster'))
-    const cluster = await startLargeCluster(directory, size)
-    const driver = new ClusterDriver(
-      cluster,
-      await readPeople(directory, cluster.running.file.clusterId),
-    )
-    try {
-      print(`${cores} cores, Node ${process.version}; ${JSON.stringify(size)}\n`)
-      print(line('longest turn of any node, ms', 'processor', 'wall', 'elections'))
-      for (const row of [firstStart, watchers, ...chosen]) {
-        progress(row.name)
-        const measured = await measure(driver, row)
-        figures.push(measured)
-        progress('')
-        print(lineOf(measured))
-      }
-    } finally {
-      driver.close()
-      await cluster.stop()
-    }
+    const figures = chosen.length > 0 ? await measureRows(chosen, { directory, size }, print) : []
+    if (figures.length > 0) print(summaryOf(figures))
+    const overview = hasOverview ? await measureOverview(directory, size.values) : undefined
+    if (overview !== undefined) print(overviewLines(overview))
+    if (flags.json === true) console.log(JSON.stringify({ cores, size, goalMs, figures, overview }))
+    return figures.some(({ failure }) => failure !== undefined) ? 1 : 0
   } finally {
     await rm(folder, { recursive: true, force: true })
   }
-  if (flags.json === true) console.log(JSON.stringify({ cores, size, goalMs, figures }))
-  print(summaryOf(figures))
-  return figures.some(({ failure }) => failure !== undefined) ? 1 : 0
+}
+
+async function measureRows(
+  chosen: readonly Row[],
+  { directory, size }: { readonly directory: string; readonly size: Size },
+  print: (text: string) => void,
+): Promise<readonly Figures[]> {
+  const cluster = await startLargeCluster(directory, size)
+  const people = await readPeople(directory, cluster.running.file.clusterId)
+  const driver = new ClusterDriver(cluster, people)
+  const figures: Figures[] = []
+  try {
+    print(`${cores} cores, Node ${process.version}; ${JSON.stringify(size)}\n`)
+    print(line('longest turn of any node, ms', 'processor', 'wall', 'elections'))
+    for (const row of [firstStart, watchers, ...chosen]) {
+      progress(row.name)
+      const measured = await measure(driver, row)
+      figures.push(measured)
+      progress('')
+      print(lineOf(measured))
+    }
+    return figures
+  } finally {
+    driver.close()
+    await cluster.stop()
+  }
 }
 
 const firstStart: Row = {
