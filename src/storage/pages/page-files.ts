@@ -17,6 +17,9 @@ import type { Files, OpenFile } from '../files.js'
 import { listingKey, listingKeyRange, positionOfListing } from '../keys.js'
 import { PageIndex, type PageLocation } from './page-index.js'
 
+/** Hashing a whole file would hold up the node for tens of milliseconds. */
+const hashedAtOnceBytes = 1024 * 1024
+
 export interface PageWrite {
   readonly id: number
   /** Must not be empty. Null deletes the page. */
@@ -126,7 +129,8 @@ export class PageFiles {
     for (const { number, file, size } of [...this.#inUse.values()]) {
       if (!this.#inUse.has(number)) continue
       const bytes = await file.read(0, size).catch(() => null)
-      if (this.#inUse.has(number) && (bytes?.length !== size || !areSoundFrames(bytes))) {
+      const isSound = bytes?.length === size && (await areSoundFrames(bytes, rest))
+      if (this.#inUse.has(number) && !isSound) {
         throw damaged(this.#pathOf(number), 'the pages', 'do not match their checksum')
       }
       await rest()
@@ -243,13 +247,16 @@ function encode(pages: readonly PageWrite[]): { readonly frame: Buffer; readonly
   return { frame, listing }
 }
 
-function areSoundFrames(bytes: Buffer): boolean {
-  let at = 0
+async function areSoundFrames(bytes: Buffer, rest: () => Promise<void>): Promise<boolean> {
+  let [at, restedAt] = [0, 0]
   while (at + frameHeadBytes <= bytes.length) {
     const start = at + frameHeadBytes
     const digest = bytes.subarray(at + 4, start)
     at = start + bytes.readUInt32BE(at)
     if (!digest.equals(sha256(bytes.subarray(start, at)))) return false
+    if (at - restedAt < hashedAtOnceBytes) continue
+    restedAt = at
+    await rest()
   }
   return at === bytes.length
 }
