@@ -1,6 +1,7 @@
 /** Derives notices from the applied state, so that every leader sends the same ones. */
 import { openStates } from '../../approval/index.js'
-import type { ChangeSummary } from '../../queries/index.js'
+import { paced } from '../../base/pacing.js'
+import type { Steps } from '../../base/steps.js'
 import { ofChange } from './events/changes.js'
 import { ofConversation, type Conversations } from './events/conversation.js'
 import { ofIncident } from './events/incidents.js'
@@ -18,36 +19,43 @@ export interface Scan extends NoticeScan {
   readonly mayRead: () => boolean
 }
 
-export function noticesIn(scan: Scan): readonly Notice[] {
+/** Entries may be applied between steps. What a scan misses because of that, the next one finds. */
+export function* noticesIn(scan: Scan): Steps<readonly Notice[]> {
   const { reads, conversations, mayRead } = scan
-  return [
-    ...reads
-      .incidents({ limit: scannedMax })
-      .flatMap((one) => [...ofIncident(scan, one), ...ofMissingRecovery(scan, one)]),
-    ...changesIn(scan).flatMap((change) => [
-      ...ofConversation(scan, change, conversations.of(reads, change, mayRead)),
-      ...ofChange(scan, change),
-    ]),
-    ...reads.healing().episodes.flatMap((episode) => ofUnhealthyNode(scan, episode)),
-    ...reads.live().flatMap((change) => ofStages(scan, change)),
-    ...reads
-      .status()
-      .rollouts.flatMap((rollout) =>
-        (rollout.state === 'paused' ? ofPause : ofMissingReports)(scan, rollout),
-      ),
-  ]
+  const found: (readonly Notice[])[] = []
+  for (const incident of yield* paced(() => reads.incidents({ limit: scannedMax }))) {
+    found.push(ofIncident(scan, incident), ofMissingRecovery(scan, incident))
+    yield 0
+  }
+  for (const idPrefix of changeIdsIn(scan)) {
+    for (const change of reads.changes({ idPrefix, limit: 1 })) {
+      const conversation = conversations.of(reads, change, mayRead)
+      found.push(ofConversation(scan, change, conversation), ofChange(scan, change))
+    }
+    yield 0
+  }
+  for (const episode of reads.healing().episodes) found.push(ofUnhealthyNode(scan, episode))
+  for (const change of yield* paced(() => reads.live())) {
+    found.push(ofStages(scan, change))
+    yield 0
+  }
+  for (const rollout of reads.status().rollouts) {
+    found.push((rollout.state === 'paused' ? ofPause : ofMissingReports)(scan, rollout))
+  }
+  return found.flat()
 }
 
-function changesIn({ reads, others }: Scan): readonly ChangeSummary[] {
-  const summaries = new Map(
-    [
-      ...reads.changes({ limit: scannedMax }),
-      ...reads.changes({ states: ['OPEN'], limit: scannedMax }),
-      ...reads.changes({ states: openStates, limit: scannedMax }),
-    ].map((change) => [change.changeId, change]),
-  )
-  const older = [...others].flatMap((changeId) =>
-    summaries.has(changeId) ? [] : (reads.change(changeId, undefined, 'latest') ?? []),
-  )
-  return [...summaries.values(), ...older]
+function changeIdsIn({ reads, others }: Scan): ReadonlySet<string> {
+  const filters = [{}, { states: ['OPEN'] }, { states: openStates }] as const
+  const newest = filters.flatMap((filter) => {
+    const ids: string[] = []
+    let before: number | null = Number.MAX_SAFE_INTEGER
+    while (before !== null && ids.length < scannedMax) {
+      const page = reads.scanChanges({ ...filter, limit: scannedMax, before })
+      for (const { changeId } of page.found) ids.push(changeId)
+      before = page.next
+    }
+    return ids.slice(0, scannedMax)
+  })
+  return new Set([...newest, ...others])
 }

@@ -5,6 +5,7 @@
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
 import { pushAll } from '../../base/lists.js'
+import type { Turns } from '../../base/turns.js'
 import type { Adoption } from '../../incidents/index.js'
 import type { MachineEvent } from '../../state-machine/index.js'
 import type {
@@ -40,6 +41,7 @@ export interface NotifierOptions {
   readonly sources: NoticeSources
   /** Returns what everybody may know of the units of a change. */
   readonly adoption: (changeId: string) => Promise<Adoption | undefined>
+  readonly turns: Turns
   readonly clock: Clock
   readonly random: Random
   readonly log: Pick<Logger, 'debug' | 'info' | 'warn'>
@@ -185,7 +187,7 @@ export class Notifier {
 
   /** Reads only a few whole changes at once, because a new leader may have hundreds of notices to build. */
   async #newNotices({ nowMs, changeIds, adoptions }: Due): Promise<readonly Notice[]> {
-    const { node, sources } = this.#options
+    const { node, sources, turns } = this.#options
     const notices: Notice[] = []
     const taken = new Set<string>()
     const fixed = {
@@ -206,10 +208,10 @@ export class Notifier {
         return mayRead()
       }
       // The read is linearizable, because a deposed or lagging leader must send nothing.
-      const { value } = await node.read('linearizable', (reads) =>
+      const { value: steps } = await node.read('linearizable', (reads) =>
         noticesIn({ ...fixed, reads, isNew, mayRead }),
       )
-      pushAll(notices, value)
+      pushAll(notices, await turns.run(steps))
       if (read < most || read >= noticesWaitingMax || this.#isStopped) {
         return notices.sort((a, b) => a.at - b.at)
       }

@@ -55,6 +55,7 @@ export async function startWatching(
 
   const notifier = new Notifier({
     ...ports,
+    turns,
     webhooks,
     peers: node.peerNotices,
     disk: {

@@ -2,6 +2,7 @@
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
+import { noPauses } from '../../../src/base/turns.js'
 import { pino } from 'pino'
 import { unitReportsTrigger } from '../../../src/approval/index.js'
 import { encodeDetached } from '../../../src/signing/index.js'
@@ -88,6 +89,7 @@ class Told {
       },
     }
     this.notifier = new Notifier({
+      turns: noPauses,
       adoption: () =>
         Promise.resolve(adoption(0, [], { waitsFor: 'the watched signal lag has no data' })),
       node: node as unknown as NotifierOptions['node'],

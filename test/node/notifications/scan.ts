@@ -1,4 +1,5 @@
 /** Builds notices from a state machine, without a notifier. */
+import { atOnce, type Steps } from '../../../src/base/steps.js'
 import { Conversations } from '../../../src/node/notifications/events/conversation.js'
 import type { Notice, NoticeType } from '../../../src/node/notifications/notice.js'
 import { noticesIn } from '../../../src/node/notifications/notices.js'
@@ -6,11 +7,15 @@ import type { PeerNotices } from '../../../src/node/ports/index.js'
 import { noticeSources } from '../../../src/server/start/notice-sources.js'
 import type { StateMachineHarness } from '../../support/state-machine/harness.js'
 
-export function noticesOf(
-  { machine }: StateMachineHarness,
+export function noticesOf(...what: Parameters<typeof scanOf>): readonly Notice[] {
+  return atOnce(scanOf(...what))
+}
+
+export function scanOf(
+  { machine }: Pick<StateMachineHarness, 'machine'>,
   wanted: NoticeType,
   nowMs = machine.logTime + 10_000,
-): readonly Notice[] {
+): Steps<readonly Notice[]> {
   return noticesIn({
     ...{ reads: machine.reads, sources: noticeSources, nowMs, others: new Set<string>() },
     ...{ conversations: new Conversations(), mayRead: () => true },

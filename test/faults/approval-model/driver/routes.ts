@@ -105,15 +105,17 @@ const routes: Readonly<Record<Method | 'notices', Route>> = {
   status: (reads) => reads.status(),
   // Anybody may be reading a channel. The notifier starts from the whole state.
   notices: (_reads, _guesses, { machine }) =>
-    noticesIn({
-      reads: machine.reads,
-      sources: noticeSources,
-      nowMs: machine.logTime,
-      isNew: () => true,
-      others: new Set(),
-      conversations: new Conversations(),
-      mayRead: () => true,
-    }),
+    atOnce(
+      noticesIn({
+        reads: machine.reads,
+        sources: noticeSources,
+        nowMs: machine.logTime,
+        isNew: () => true,
+        others: new Set(),
+        conversations: new Conversations(),
+        mayRead: () => true,
+      }),
+    ),
   preview: (reads, guesses, cluster) =>
     previews(guesses, cluster).map((command) => attempt(() => reads.preview(command))),
 }
