@@ -2,7 +2,8 @@
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { noPauses } from '../../../src/base/turns.js'
+import { atOnce } from '../../../src/base/steps.js'
+import { Turns } from '../../../src/base/turns.js'
 import { pino } from 'pino'
 import { unitReportsTrigger } from '../../../src/approval/index.js'
 import { encodeDetached } from '../../../src/signing/index.js'
@@ -73,7 +74,6 @@ class Told {
           return Promise.reject(new CountersignError('NOT_LEADER', 'another one leads'))
         }
         const value = query(harness.machine.reads)
-        if (Array.isArray(value)) this.made.push(value.length)
         return Promise.resolve({ value, revision: 1 })
       },
     }
@@ -88,8 +88,14 @@ class Told {
         return sent
       },
     }
+    const turns = new Turns(setImmediate, () => 0)
+    turns.run = (steps) => {
+      const notices = atOnce(steps)
+      if (Array.isArray(notices)) this.made.push(notices.length)
+      return Promise.resolve(notices)
+    }
     this.notifier = new Notifier({
-      turns: noPauses,
+      turns,
       adoption: () =>
         Promise.resolve(adoption(0, [], { waitsFor: 'the watched signal lag has no data' })),
       node: node as unknown as NotifierOptions['node'],
@@ -268,7 +274,7 @@ await t.test('the oldest of many open changes gets its reminder', async (t) => {
   const { changeId } = harness.propose({ by: 'alice', set: { '/prod/b': 1 } })
   harness.tick(second)
   harness.tick(54 * 60 * minute)
-  Object.assign(harness.machine.reads, { changes: () => [] })
+  Object.assign(harness.machine.reads, { scanChanges: () => ({ found: [], next: null }) })
   t.match(await toldOf(harness, 1), [{ body: { type: 'change.expiring', data: { changeId } } }])
 })
 
