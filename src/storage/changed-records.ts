@@ -12,6 +12,8 @@ type Listed = readonly [key: string, replaced: string | null, isDeleted: boolean
 /** The keys are sorted in memory. With more of them, a whole snapshot costs little in comparison. */
 const keysMax = 250_000
 const keysPerTurn = 4096
+/** A read takes a turn of the event loop. One at a time, they would fall behind the writes of a busy node. */
+const readsAtOnce = 128
 
 export function encodeChangeList(writes: readonly StateWrite[]): Buffer {
   const listed = writes
@@ -31,19 +33,24 @@ function decodeChangeList(bytes: Buffer): readonly Listed[] {
 export async function* readChanged(db: BinaryLevel, after: number): AsyncIterable<StateWrite> {
   const changed = await listedAfter(db, after)
   // Unlike single reads, an iterator does not see later writes.
-  const records = db.iterator<Buffer, Buffer>({ ...recordKeyRange, fillCache: false })
+  const iterators = Array.from({ length: readsAtOnce }, () =>
+    db.iterator<Buffer, Buffer>({ ...recordKeyRange, fillCache: false }),
+  )
   try {
-    for (const [key, replaced, isDeleted] of changed) {
-      let value: Buffer | null = null
-      if (!isDeleted) {
+    for (let first = 0; first < changed.length; first += readsAtOnce) {
+      const reads = iterators.map(async (records, at): Promise<StateWrite[]> => {
+        const listed = changed[first + at]
+        if (listed === undefined) return []
+        const [key, replaced, isDeleted] = listed
+        if (isDeleted) return replaced === null ? [] : [{ key, value: null, replaced }]
         records.seek(recordKey(key))
-        value = (await records.next())?.[1] ?? null
-      }
-      if (replaced !== null) yield { key, value, replaced }
-      else if (value !== null) yield { key, value }
+        const found = await records.next()
+        return [{ key, value: found?.[1] ?? null, replaced: replaced ?? undefined }]
+      })
+      yield* (await Promise.all(reads)).flat()
     }
   } finally {
-    await records.close()
+    await Promise.all(iterators.map((records) => records.close()))
   }
 }
 
