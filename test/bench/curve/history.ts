@@ -92,6 +92,7 @@ async function catchUp(directory: string): Promise<number> {
     'node',
     'add',
     id,
+    '--learner',
     '--peer',
     peer,
     '--as',
