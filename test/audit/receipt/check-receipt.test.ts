@@ -68,6 +68,35 @@ function judged(file: string, by: Trust = trust, level?: ReceiptLevel): string {
     : checkReceiptFile(decoded.value, by, level).verdict
 }
 
+await t.test(
+  'a forged receipt gains nothing from the parts that it shares with a good one',
+  (t) => {
+    const file = renderReceipt(receipt)
+    const flip = (bytes: Uint8Array, at: number): void => void (bytes[at] = bytes[at]! ^ 1)
+    const forgeries: Record<string, (own: Receipt) => unknown> = {
+      value: ({ revision: { body } }) => {
+        flip(body, Buffer.from(body).indexOf('"value":25') + 9)
+      },
+      signature: ({ approvals }) => {
+        flip(approvals[0]!.signature, 0)
+      },
+      key: ({ approvals }) => Object.assign(approvals[0]!, { keyId: approvals[1]!.keyId }),
+      approval: ({ approvals }) => Object.assign(approvals[0]!, approvals[1]),
+      rules: ({ rules }) => Object.assign((rules as JsonObject[])[0]!, { policy: 'other' }),
+    }
+    for (const [name, forge] of Object.entries(forgeries)) {
+      const decoded = decodeReceiptFile(new TextEncoder().encode(file))
+      if (decoded.kind === 'refused' || decoded.value.kind !== 'receipt') throw new Error(name)
+      const own = decoded.value.receipt
+      t.equal(checkReceipt(own, trust).verdict, 'valid')
+      // The very objects that have just passed are changed, so a cache by identity would be fooled too.
+      forge(own)
+      t.not(checkReceipt(own, trust).verdict, 'valid', name)
+    }
+    t.end()
+  },
+)
+
 await t.test('whatever single thing is changed or left out, it is not valid any more', (t) => {
   const whole = JSON.parse(renderReceipt(receipt)) as JsonObject
   t.equal(judged(canonicalText(whole)), 'valid', 'white space does not matter')
