@@ -44,6 +44,16 @@ const defaults = {
 
 /** Creates a client. Connections are opened on first use. Throws INPUT_INVALID. */
 export function connect(options: ConnectOptions): CountersignClient {
+  return openClient(options).client
+}
+
+export interface OpenedClient {
+  readonly client: CountersignClient
+  /** Uses the same connections, and verifies nothing. */
+  readonly plain: Pick<PlainReads, 'list'>
+}
+
+export function openClient(options: ConnectOptions): OpenedClient {
   const addresses = [...new Set(options.addresses)]
   if (addresses.length === 0) {
     throw new CountersignError('INPUT_INVALID', 'At least one address of a node is needed.')
@@ -127,10 +137,11 @@ export function connect(options: ConnectOptions): CountersignClient {
         const { entries, revision, next } = await read(configMethods.list, request, from)
         return { items: entries, revision, next }
       }),
-    async receipt(changeId, from) {
+    async receipts([changeId, ...moreChangeIds], from) {
       const lineage = from.lineage ?? proofs?.requiresLineage === true
       const request = { changeId, level: from.level, local: from.local ?? isLocal, lineage }
-      return (await read(auditMethods.getReceipt, request, from)).receipt
+      const answer = await read(auditMethods.getReceipt, { ...request, moreChangeIds }, from)
+      return [answer.receipt, ...(answer.moreReceipts ?? [])]
     },
     isRetryable: (code) => errorTable[code].retryable,
   }
@@ -243,8 +254,8 @@ export function connect(options: ConnectOptions): CountersignClient {
       })
     },
 
-    receipt: (changeId, readOptions = {}) =>
-      plain.receipt(changeId, { ...readOptions, level: readOptions.level ?? 'certified' }),
+    receipt: async (changeId, { level = 'certified', ...readOptions } = {}) =>
+      (await plain.receipts([changeId], { ...readOptions, level }))[0],
 
     checkpoint: (address, { known = 0, size = 0, olderReader = false, ...callOptions } = {}) =>
       ask(auditMethods.getCheckpoint, { known, size, olderReader }, address, callOptions),
@@ -298,7 +309,7 @@ export function connect(options: ConnectOptions): CountersignClient {
       connections.close()
     },
   }
-  return client
+  return { client, plain }
 }
 
 /** The most items that a node returns in one page. */

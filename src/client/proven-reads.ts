@@ -14,13 +14,16 @@ import type { ConfigReadOptions, ProvenRead, Read, Snapshot } from './types.js'
 /** `address` pins the read to one node. */
 export type ReadFrom = ConfigReadOptions & { readonly address?: string }
 
+type Some<T> = readonly [T, ...T[]]
+
 export interface PlainReads {
   readonly get: (path: string, from: ReadFrom) => Promise<Read<EntryView>>
   readonly list: (prefix: string, from: ReadFrom) => Promise<Read<readonly EntryView[]>>
-  readonly receipt: (
-    changeId: string,
+  /** Returns the receipts of the first few changes. An older node sends one. */
+  readonly receipts: (
+    changeIds: Some<string>,
     from: ReadFrom & { readonly level: ReceiptLevel; readonly lineage?: boolean },
-  ) => Promise<Uint8Array>
+  ) => Promise<Some<Uint8Array>>
   /** Reports whether a call that failed with this code may succeed later. */
   readonly isRetryable: (code: ErrorCode) => boolean
 }
@@ -33,7 +36,8 @@ const retryElsewhere: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 ])
 
 /** Concurrent calls are limited, because a node limits them per caller. */
-const receiptsAtOnce = 8
+const callsAtOnce = 8
+const receiptsPerCall = 8
 
 export class ProvenReads {
   readonly #reads: PlainReads
@@ -78,27 +82,38 @@ export class ProvenReads {
   snapshot(prefix: string, options: ConfigReadOptions): Promise<Snapshot> {
     return this.#untilProven(options, async (from) => {
       const [list, restoredAt] = await Promise.all([
-        this.#list(prefix, from),
+        this.#list(prefix, from, { keepsReceipts: true }),
         this.#restoredAt(from),
       ])
       return { ...list, revision: Math.max(list.revision, restoredAt) }
     })
   }
 
-  async #list(prefix: string, from: ReadFrom): Promise<Required<Snapshot>> {
+  async #list(
+    prefix: string,
+    from: ReadFrom,
+    { keepsReceipts = false } = {},
+  ): Promise<Required<Snapshot>> {
     const { value: entries, revision } = await this.#reads.list(prefix, from)
     const stray = entries.find(({ path }) => !isBelow(path, prefix))
     if (stray !== undefined) throw unproven(`${stray.path} is not under ${prefix}`)
-    const changes = [...groupedBy(entries, ({ changeId }) => changeId)]
+    const changes = groupedBy(entries, ({ changeId }) => changeId)
     const receipts = new Map<string, Uint8Array>()
-    for (let at = 0; at < changes.length; at += receiptsAtOnce) {
-      const some = changes.slice(at, at + receiptsAtOnce)
-      await Promise.all(
-        some.map(async ([changeId, its]) => {
-          for (const [id, file] of await this.#prove(changeId, its, from)) receipts.set(id, file)
-        }),
-      )
+    const left = new Set(changes.keys())
+    const prove = async (changeId: string, receipt?: Uint8Array): Promise<void> => {
+      const files = await this.#prove(changeId, changes.get(changeId) ?? [], from, receipt)
+      if (keepsReceipts) for (const [id, file] of files) receipts.set(id, file)
+      left.delete(changeId)
     }
+    await inGroups(
+      [...left].filter((id) => id !== ''),
+      receiptsPerCall,
+      async (ids) => {
+        const sent = await this.#receipts(ids, from)
+        for (const [at, id] of ids.slice(0, sent.length).entries()) await prove(id, sent[at])
+      },
+    )
+    await inGroups([...left], 1, ([id]) => prove(id))
     return { value: entries, revision: provenRevision(entries, revision), receipts }
   }
 
@@ -117,12 +132,13 @@ export class ProvenReads {
     changeId: string,
     entries: readonly EntryView[],
     from: ReadFrom,
+    sent?: Uint8Array,
   ): Promise<ReadonlyMap<string, Uint8Array>> {
     if (changeId === '') {
       for (const entry of entries) this.#proofs.checkGenesisEntry(entry)
       return new Map()
     }
-    const receipt = await this.#receipt(changeId, from)
+    const receipt = sent ?? (await this.#receipts([changeId], from))[0]
     const proven = this.#proofs.open(receipt)
     const restored =
       changeId === restoreId ? entries.filter((one) => isCarriedOver(one, proven)) : []
@@ -134,10 +150,10 @@ export class ProvenReads {
     ])
   }
 
-  /** Fetches a receipt. Any permanent refusal becomes UNPROVEN: the node has served a value that it cannot prove. */
-  async #receipt(changeId: string, from: ReadFrom): Promise<Uint8Array> {
+  /** Any permanent refusal becomes UNPROVEN: the node has served a value that it cannot prove. */
+  async #receipts(changeIds: Some<string>, from: ReadFrom): Promise<Some<Uint8Array>> {
     try {
-      return await this.#reads.receipt(changeId, { ...from, level: this.#proofs.level })
+      return await this.#reads.receipts(changeIds, { ...from, level: this.#proofs.level })
     } catch (thrown) {
       const { code, message } = CountersignError.from(thrown)
       if (this.#reads.isRetryable(code) || code === 'CANCELLED') throw thrown
@@ -169,6 +185,20 @@ export class ProvenReads {
     }
     throw first
   }
+}
+
+/** Empties `ids`. Each call that ends makes room for the next, so the node works while this process verifies. */
+async function inGroups(
+  ids: string[],
+  size: number,
+  call: (group: Some<string>) => Promise<void>,
+): Promise<void> {
+  const work = async (): Promise<void> => {
+    for (let id = ids.shift(); id !== undefined; id = ids.shift())
+      await call([id, ...ids.splice(0, size - 1)])
+  }
+  // After a failure, no further call is made.
+  await Promise.all(Array.from({ length: callsAtOnce }, work)).finally(() => ids.splice(0))
 }
 
 /** Reports whether an entry was carried over by a restore, while the receipt is for a later change with the same id. */

@@ -6,9 +6,11 @@ import { pause } from '../../base/backoff.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
 import { pushAll } from '../../base/lists.js'
+import { workDone } from '../../base/work-done.js'
 import type { Adoption } from '../../incidents/index.js'
 import type { EntryView } from '../../queries/index.js'
 import { sha256Hex } from '../../signing/index.js'
+import { openClient, type OpenedClient } from '../client.js'
 import { Follower, Upstreams } from '../follow/index.js'
 import {
   connect,
@@ -115,7 +117,7 @@ export interface Unit {
   report(revision: number, failure: UnitProblem | undefined): void
   /** How far the other units are with the changes that they lack, and with these or the latest. Empty if no node says. */
   adoptions(signal: AbortSignal, changeIds?: readonly string[]): Promise<readonly Adoption[]>
-  /** The latest writes under its prefix, also those that no stage has brought to it. Empty if no node says. */
+  /** The latest writes under its prefix, also those that no stage has brought to it. Empty unless a node says that one is staged. */
   latestEntries(signal: AbortSignal): Promise<readonly EntryView[]>
   close(last: { readonly hasLeft: boolean }): Promise<void>
 }
@@ -152,8 +154,8 @@ export async function openUnit(options: UnitOptions, supervised?: Supervised): P
   pushAll(belongsTo, (trust?.restores ?? []).filter(isDrillName))
   const cache = cacheDir === undefined ? null : new CacheFile(cacheDir, prefix, belongsTo)
   const kept = (await cache?.read()) ?? null
-  const dial = (notCounted: NonNullable<ReadAs['notCounted']>): CountersignClient =>
-    connect({
+  const dial = (notCounted: NonNullable<ReadAs['notCounted']>): OpenedClient =>
+    openClient({
       ...upstreams.place,
       // A stale first read is fine, because a watch follows. Edges serve local reads only.
       local: true,
@@ -166,6 +168,7 @@ export async function openUnit(options: UnitOptions, supervised?: Supervised): P
   const source = new ConfigSource({ ...parts, upstreams, trust })
   try {
     await source.start()
+    workDone('start of a unit')
     return source
   } catch (thrown) {
     await source.abandon()
@@ -197,7 +200,7 @@ interface Parts {
   readonly kept: CachedValues | null
   readonly upstreams: Upstreams
   readonly trust: TrustOptions | undefined
-  readonly dial: (notCounted: (why: string) => void) => CountersignClient
+  readonly dial: (notCounted: (why: string) => void) => OpenedClient
   /** For reports and for asking whether the cluster is there. A call that times out closes its connection. */
   readonly aside: CountersignClient
 }
@@ -206,6 +209,7 @@ class ConfigSource implements Source, Unit {
   readonly config: HeldConfig
   readonly #parts: Parts
   readonly #client: CountersignClient
+  readonly #plain: OpenedClient['plain']
   readonly #secrets: OpenedSecrets
   readonly #received: Values
   readonly #reporter: Reporter | undefined
@@ -226,11 +230,12 @@ class ConfigSource implements Source, Unit {
     const { options, prefix, kept } = parts
     const { revertAfterMs } = options
     this.#parts = parts
-    const client = parts.dial((why) => {
+    const { client, plain } = parts.dial((why) => {
       const message = `${why}. The service reads only what everybody may read, and cannot report.`
       this.#keyRefused(new CountersignError('TOKEN_REFUSED', message))
     })
     this.#client = client
+    this.#plain = plain
     this.#secrets = new OpenedSecrets(options.identity ?? '')
     this.#received = new Values(kept?.revision, kept?.values)
     this.#reporter = this.#newReporter()
@@ -301,8 +306,11 @@ class ConfigSource implements Source, Unit {
   async latestEntries(signal: AbortSignal): Promise<readonly EntryView[]> {
     if (!this.#follower.freshness.isFresh) return []
     const how = { reader: 'tree', signal, deadlineMs: usualStartMs } as const
-    const asked = this.#client.list(this.#parts.prefix, how)
-    return (await asked.catch(() => undefined))?.value ?? []
+    const listBy = async (reads: OpenedClient['plain']) =>
+      (await reads.list(this.#parts.prefix, how).catch(() => undefined))?.value ?? []
+    // No receipt shows that nothing is staged, so that answer is not worth verifying every value again.
+    const isStaged = (await listBy(this.#plain)).some(({ rollout }) => rollout !== undefined)
+    return isStaged ? listBy(this.#client) : []
   }
 
   async adoptions(

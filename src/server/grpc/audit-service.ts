@@ -14,9 +14,15 @@ export function auditService(
   const getReceipt = unary(context, auditMethods.getReceipt, async (request) => {
     const level = fields.receiptLevel(request.level)
     const how = { level, consistency: fields.consistency(request) }
-    const { changeId, lineage = false } = request
+    const { changeId, lineage = false, moreChangeIds = [] } = request
     const id = changeId === restoreProofId ? changeId : fields.changeId(changeId)
-    return { receipt: await node.receipt(id, { ...how, lineage }) }
+    const receipt = await node.receipt(id, { ...how, lineage })
+    const moreReceipts = await gatherMore(moreChangeIds, receipt.length, async (other) => {
+      context.refuse?.(auditMethods.getReceipt.path, { ...request, changeId: other })
+      // The first receipt has brought this node up to date.
+      return node.receipt(fields.changeId(other), { level, lineage, consistency: 'local' })
+    })
+    return { receipt, moreReceipts }
   })
   return {
     getReceipt(...[call, callback]: Parameters<typeof getReceipt>) {
@@ -40,6 +46,32 @@ export function auditService(
       return { checkpoint: new TextEncoder().encode(note), consistency, revision }
     }),
   }
+}
+
+/** These keep a call for many receipts about as cheap as a call for one large receipt. */
+const moreMax = { count: 15, bytes: 512 * 1024, ms: 200 }
+
+/** Stops at the first that fails. The caller asks for that one again, and then gets the reason. */
+async function gatherMore(
+  changeIds: readonly string[],
+  bytesBefore: number,
+  make: (changeId: string) => Promise<Uint8Array>,
+): Promise<readonly Uint8Array[]> {
+  const untilMs = performance.now() + moreMax.ms
+  const receipts: Uint8Array[] = []
+  let bytes = bytesBefore
+  for (const changeId of changeIds.slice(0, moreMax.count)) {
+    if (bytes >= moreMax.bytes || performance.now() >= untilMs) break
+    try {
+      const receipt = await make(changeId)
+      receipts.push(receipt)
+      bytes += receipt.length
+    } catch (thrown) {
+      if (thrown instanceof CountersignError) break
+      throw thrown
+    }
+  }
+  return receipts
 }
 
 async function proofBetween(

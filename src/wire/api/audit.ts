@@ -7,6 +7,7 @@ import {
   optional,
   request,
   text,
+  texts,
   uint64,
   unary,
   type Codec,
@@ -24,9 +25,10 @@ export const auditMethods = {
       level: text,
       local: flag,
       lineage: optional(flag),
+      moreChangeIds: optional(texts),
     }),
     /** The receipt file (src/audit/receipt/). */
-    answer(() => v1.GetReceiptResponse, { receipt: bytes }),
+    answer(() => v1.GetReceiptResponse, { receipt: bytes, moreReceipts: optional(list(bytes)) }),
   ),
   getCheckpoint: unary(
     'Audit/GetCheckpoint',
