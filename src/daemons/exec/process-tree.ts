@@ -36,6 +36,11 @@ export class ProcessTree {
     const asked = new Set<number>()
     const forbidden = new Set<number>()
     let members = this.#find(root(), [])
+    if (members.size > 0 && root() === undefined) {
+      // The program has ended by itself, and a `tee` has yet to write its last lines.
+      await delay(lookEveryMs)
+      members = this.#find(undefined, [...members.keys()])
+    }
     let isLate = false
     while ([...members.keys()].some((pid) => !forbidden.has(pid))) {
       const passedMs = performance.now() - beganMs

@@ -12,8 +12,9 @@ function orEmpty(read: () => string): string {
   }
 }
 
+/** Node reads UTF-8 in one native call, which matters on a host with many processes. */
 export const readProc = (file: string): string =>
-  orEmpty(() => readFileSync(`/proc/${file}`, 'latin1'))
+  orEmpty(() => readFileSync(`/proc/${file}`, 'utf8'))
 
 /** What one of our descriptors is open on, such as a path or `pipe:[7]`. */
 export const targetOf = (descriptor: number): string =>

@@ -16,7 +16,7 @@ import { awaitTurn } from './turns.js'
 const firstStartMs = 300_000
 /** The same at a restart, or three times the last start if that is longer. Exceeded: the same. */
 const restartMs = 30_000
-// A signal to a whole group may end the program before we hear it, and a `tee` has yet to write its last lines.
+// A signal to a whole group may end the program before we hear it.
 const lingerMs = 100
 const askAgainMs = 500
 
@@ -48,6 +48,11 @@ interface Run {
   /** Set while a restart waits. It is aborted when the wait is over. */
   turn?: AbortController | undefined
   ending?: Ending
+}
+
+/** A worker may end with 0 now and then. It has failed if a change makes it end sooner. */
+function isOrdinaryEnd(run: Run, ending: Ending): boolean {
+  return 'code' in ending && ending.code === 0 && performance.now() - run.beganMs >= run.formerMs
 }
 
 export class Supervisor {
@@ -86,7 +91,9 @@ export class Supervisor {
         const woken = new Promise<void>((resolve) => (this.#wake = resolve))
         const run = this.#run
         if (run?.ending !== undefined) {
-          await delay(lingerMs)
+          // A short command would spend much of its time in this wait, and it leaves in either case.
+          const isShort = run.state === 'starting' && isOrdinaryEnd(run, run.ending)
+          if (!isShort) await delay(lingerMs)
           hasLeft = this.#reportEnding(run, run.ending)
           return run.ending
         }
@@ -254,8 +261,7 @@ export class Supervisor {
     if (hasObeyed || this.#endedBy !== undefined) return true
     const how = 'code' in ending ? `exit code ${ending.code}` : ending.signal
     this.#report(run.revision, `the program ended with ${how}`)
-    // A worker may end with 0 now and then. It has failed if a change makes it end sooner.
-    return isClean && performance.now() - run.beganMs >= run.formerMs
+    return isOrdinaryEnd(run, ending)
   }
 
   #report(revision: number, why: string | null): void {
