@@ -3,7 +3,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
-import type { FastifyInstance } from 'fastify'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { CountersignError } from '../../base/errors.js'
 
 /** Matches fonts and script chunks, whose names contain a hash of their content. */
@@ -12,26 +12,18 @@ const forever = 'private, max-age=31536000, immutable'
 /** `q=0` refuses an encoding. */
 const acceptsGzip = /\bgzip\b(?!\s*;\s*q=0(?:\.0*)?\s*(?:,|$))/
 
+/** The files share one route, because a route for each would slow down the start of a node. */
 export function addPageRoutes(server: FastifyInstance): void {
-  for (const { route, contentType, content } of readPageFiles()) {
-    const headers = isNamedByContent.test(route) ? { 'cache-control': forever } : {}
-    const isCode = /\.(js|css)$/.test(route)
-    let packed: Promise<Buffer> | undefined
-    server.get(route, async (request, reply) => {
-      void reply.type(contentType).headers({ ...headers, vary: 'accept-encoding' })
-      if (!isCode || !acceptsGzip.test(String(request.headers['accept-encoding']))) return content()
-      // Each file is compressed once, at its first request and outside the event loop.
-      packed ??= promisify(gzip)(content())
-      void reply.header('content-encoding', 'gzip')
-      return packed
-    })
-  }
-}
-
-interface PageFile {
-  readonly route: string
-  readonly contentType: string
-  readonly content: () => Buffer
+  const folder = folderOfPage()
+  const names = readdirSync(folder).filter((name) => name !== 'index.html')
+  const senders = new Map(names.map((name) => [name, senderOf(folder, name)]))
+  // Receipts and the manual link to `/verify`.
+  for (const route of ['/', '/verify']) server.get(route, senderOf(folder, 'index.html'))
+  server.get<{ Params: { name: string } }>('/page/:name', (request, reply) => {
+    const send = senders.get(request.params.name)
+    if (send === undefined) reply.callNotFound()
+    return send?.(request, reply)
+  })
 }
 
 const typeOf: Readonly<Record<string, string>> = {
@@ -43,20 +35,23 @@ const typeOf: Readonly<Record<string, string>> = {
   '.map': 'application/json; charset=utf-8',
 }
 
-/** Only these built files are served. They are read at startup, except a development build's large source maps. */
-function readPageFiles(): readonly PageFile[] {
-  const folder = folderOfPage()
-  return readdirSync(folder).flatMap((name) => {
-    const read = (): Buffer => readFileSync(path.join(folder, name))
-    const kept = name.endsWith('.map') ? undefined : read()
-    const file = {
-      contentType: typeOf[path.extname(name)] ?? 'application/octet-stream',
-      content: () => kept ?? read(),
-    }
-    // Receipts and the manual link to `/verify`.
-    const routes = name === 'index.html' ? ['/', '/verify'] : [`/page/${name}`]
-    return routes.map((route) => ({ ...file, route }))
-  })
+/** Files are read at startup, except a development build's large source maps. */
+function senderOf(folder: string, name: string) {
+  const read = (): Buffer => readFileSync(path.join(folder, name))
+  const kept = name.endsWith('.map') ? undefined : read()
+  const contentType = typeOf[path.extname(name)] ?? 'application/octet-stream'
+  const headers = isNamedByContent.test(name) ? { 'cache-control': forever } : {}
+  const isCode = /\.(js|css)$/.test(name)
+  let packed: Promise<Buffer> | undefined
+  return async (request: FastifyRequest, reply: FastifyReply): Promise<Buffer> => {
+    const content = kept ?? read()
+    void reply.type(contentType).headers({ ...headers, vary: 'accept-encoding' })
+    if (!isCode || !acceptsGzip.test(String(request.headers['accept-encoding']))) return content
+    // Each file is compressed once, at its first request and outside the event loop.
+    packed ??= promisify(gzip)(content)
+    void reply.header('content-encoding', 'gzip')
+    return packed
+  }
 }
 
 /** Tries the relative paths from dist/src/, from the bundle, and from the sources, which also use the page in dist/. */
