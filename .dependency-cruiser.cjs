@@ -109,6 +109,8 @@ const innerDoors = [
   '^src/client/(delivery|held-sealed|read-token)\\.ts$',
   // Every command reads the learned nodes. Through the index it would load all that a reader needs.
   '^src/client/follow/kept-nodes\\.ts$',
+  // Commands and nodes load this file on demand. Through the index they would load all that composes a change.
+  '^src/client/client\\.ts$',
   // `exec` needs more of the library than the package exports through the index.
   '^src/client/config/open-config\\.ts$',
   // Every command that signs loads this file on demand. Through the index it would load the whole folder.
@@ -118,6 +120,8 @@ const innerDoors = [
   // And for `deployments` and `rollback`, which run no gate.
   '^src/client/gate/(read-record|revoked-images)\\.ts$',
   '^src/formats/settings/formats\\.ts$',
+  // `exec` loads the YAML parser only for a file that needs it.
+  '^src/formats/documents/read-document\\.ts$',
   `^src/(${inner.join('|')})/index\\.ts$`,
   '^src/audit/receipt/in-browser\\.ts$',
 ]

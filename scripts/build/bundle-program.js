@@ -7,7 +7,9 @@ import { renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { rolldown } from 'rolldown'
 import { packageOf } from './bundled-packages.js'
+import { grpcClientParts } from './grpc-client-parts.js'
 import { libraries } from './libraries.js'
+import { libraryOutput, peer, writeLibraryEntries } from './library-entries.js'
 import { widthsOnDemand } from './widths-on-demand.js'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
@@ -26,6 +28,10 @@ const programs = {
  */
 const chunkGroups = [
   { name: 'command-line', test: /[\\/]src[\\/]cli[\\/]program\.ts$/ },
+  { name: 'connection', test: /[\\/]src[\\/]client[\\/](client|cluster-directory)\.ts$/ },
+  { name: 'session', test: /[\\/]src[\\/]cli[\\/](local-files|node-news|people[\\/]own-key)\.ts$/ },
+  { name: 'values', test: /[\\/]src[\\/]cli[\\/]values[\\/]get\.ts$/ },
+  { name: 'unit', test: /[\\/]src[\\/]cli[\\/]daemons[\\/]exec\.ts$/ },
   { name: 'client', test: /[\\/]src[\\/]client[\\/]index\.ts$/ },
   { name: 'presentation', test: /[\\/]src[\\/]cli[\\/]present[\\/]/ },
 ].map((group, i, all) => ({ ...group, priority: all.length - i }))
@@ -94,24 +100,21 @@ function slashed(name) {
 /** Writes the bundles, and returns the source files that they contain. */
 export async function bundleProgram(dist) {
   const dir = path.join(dist, 'bundle')
-  // V8 takes compiled code only for scripts, so the programs are CommonJS (src/cli/loader/).
+  // V8 takes compiled code only for scripts, so the bundles are CommonJS (src/cli/loader/).
   const script = {
     ...{ dir, format: 'cjs', dynamicImportInCjs: false },
     ...{ entryFileNames: '[name].cjs', chunkFileNames: '[name]-[hash].cjs' },
   }
-  const files = await Promise.all([
+  const [ofPrograms, ofLoader, ofLibrary] = await Promise.all([
     bundle(programs, {
       ...script,
       banner: "'use strict';const bundleFolder = __dirname;",
       codeSplitting: { groups: chunkGroups },
     }),
     bundle({ loader: 'src/cli/loader/load-bundle.ts' }, { ...script, strict: true }),
-    bundle(libraries, {
-      ...{ dir, format: 'esm', chunkFileNames: '[name]-[hash].js' },
-      banner: 'const bundleFolder = import.meta.dirname',
-      codeSplitting: { groups: chunkGroups.filter(({ name }) => name === 'client') },
-    }),
+    bundle(libraries, { ...script, ...libraryOutput }),
   ])
+  writeLibraryEntries(dir, ofLibrary)
   if (notYetRewritten.size > 0) {
     throw new Error(
       `bundle-program.js found no file to rewrite in ${[...notYetRewritten].join(', ')}.`,
@@ -124,7 +127,7 @@ export async function bundleProgram(dist) {
     const started = path.join(dist, source.replace(/\.ts$/, '.js'))
     writeFileSync(started, starterOf(name, slashed(path.relative(path.dirname(started), dir))))
   }
-  return files.flat()
+  return [...ofPrograms, ...ofLoader, ...ofLibrary].flatMap(({ moduleIds = [] }) => moduleIds)
 }
 
 async function bundle(input, how) {
@@ -133,8 +136,7 @@ async function bundle(input, how) {
     input,
     platform: 'node',
     external: (name, importer) =>
-      // A peer dependency, which users of the OpenFeature provider install themselves.
-      name === '@openfeature/server-sdk' ||
+      name === peer ||
       // grpc-js needs this only for its own introspection services, which we do not offer.
       (name === '@grpc/proto-loader' && importer?.includes('grpc-js') === true),
     treeshake: {
@@ -142,7 +144,7 @@ async function bundle(input, how) {
     },
     // Silences a warning that one or two chunks could not be merged.
     checks: { ineffectiveChunkOptimization: false },
-    plugins: [sodiumLoader, lazyWidths, relocatePaths],
+    plugins: [grpcClientParts, sodiumLoader, lazyWidths, relocatePaths],
   })
   const { output } = await made.write({
     ...how,
@@ -154,7 +156,7 @@ async function bundle(input, how) {
     sourcemap: true,
   })
   await made.close()
-  return output.flatMap(({ moduleIds = [] }) => moduleIds)
+  return output
 }
 
 /**

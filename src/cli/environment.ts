@@ -75,7 +75,7 @@ export function processEnvironment(): ProcessEnvironment {
     },
     wallMs: () => Date.now(),
     async connect(options) {
-      const { connect } = await import('../client/index.js')
+      const { connect } = await import('../client/client.js')
       const tracing = await traces.begin()
       return connect({ ...options, ...(tracing && { tracing }) })
     },

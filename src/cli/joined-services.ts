@@ -6,7 +6,7 @@ import { exists } from '../base/durable-files.js'
 import { badInput } from '../base/failures.js'
 import { replaceFile } from '../base/replace-file.js'
 import { membersOf, textOf } from '../base/unknown-json.js'
-import { readDocument } from '../formats/index.js'
+import { readTextFile } from '../formats/index.js'
 
 export interface JoinedService {
   readonly id: string
@@ -39,9 +39,19 @@ export async function readJoinedServices(folder: string): Promise<readonly Joine
   )
 }
 
+/** `join` writes JSON. The YAML parser would slow down each start of a service, so only an edited file loads it. */
+async function readJsonOrYaml(file: string): Promise<unknown> {
+  try {
+    return JSON.parse(await readTextFile(file))
+  } catch {
+    const { readDocument } = await import('../formats/documents/read-document.js')
+    return readDocument(file)
+  }
+}
+
 async function readNote(folder: string, id: string): Promise<JoinedService> {
   const file = path.join(notesIn(folder), `${id}.json`)
-  const prefix = textOf(membersOf(await readDocument(file))['prefix'])
+  const prefix = textOf(membersOf(await readJsonOrYaml(file))['prefix'])
   if (!/^\/.+\/$/.test(prefix)) {
     throw badInput(`${file} names no prefix.`, `Write it like {"prefix": "/prod/${id}/"}.`)
   }

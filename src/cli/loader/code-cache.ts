@@ -5,7 +5,9 @@
  * if its permissions are wider than the bundle's. Every failure means "no cache".
  */
 import {
+  accessSync,
   closeSync,
+  constants,
   fstatSync,
   lstatSync,
   mkdirSync,
@@ -54,15 +56,25 @@ export class CodeCache {
     }
   }
 
+  /** Creates the folder if it can. */
+  isWritable(): boolean {
+    // Only the owner writes. Users could neither use nor remove files that root left in their installation.
+    if ((process.geteuid?.() ?? this.#bundle.uid) !== this.#bundle.uid) return false
+    try {
+      mkdirSync(this.#folder, { recursive: true, mode: 0o755 })
+      accessSync(this.#folder, constants.W_OK)
+      return this.#isTrusted(lstatSync(this.#folder))
+    } catch {
+      return false
+    }
+  }
+
   /** `compile` is called only if its result can be stored. */
   write(name: string, sourceChecksum: number, compile: () => Compiled): void {
-    // Only the owner writes. Users could neither use nor remove files that root left in their installation.
-    if ((process.geteuid?.() ?? this.#bundle.uid) !== this.#bundle.uid) return
+    if (!this.isWritable()) return
     const file = path.join(this.#folder, name)
     const draft = `${file}.${process.pid}`
     try {
-      mkdirSync(this.#folder, { recursive: true, mode: 0o755 })
-      if (!this.#isTrusted(lstatSync(this.#folder))) return
       const descriptor = openSync(draft, 'wx', 0o644)
       try {
         writeFileSync(descriptor, encode(compile(), sourceChecksum))
@@ -72,7 +84,7 @@ export class CodeCache {
         rmSync(draft, { force: true })
       }
     } catch {
-      // A read-only installation, or a full disk.
+      // A full disk.
     }
   }
 
@@ -95,7 +107,10 @@ export class CodeCache {
 }
 
 function encode({ jobs, data }: Compiled, sourceChecksum: number): Buffer {
-  const header = Buffer.from(`${JSON.stringify(jobs)}\n`)
+  const line = JSON.stringify(jobs)
+  // V8 copies data that does not begin at a multiple of eight bytes.
+  const padding = ' '.repeat(7 - ((checksumBytes + line.length) % 8))
+  const header = Buffer.from(`${line}${padding}\n`)
   const bytes = Buffer.concat([Buffer.alloc(checksumBytes), header, data])
   bytes.writeUInt32LE(crc32(bytes.subarray(checksumBytes), sourceChecksum))
   return bytes

@@ -35,12 +35,22 @@ export function loadBundle(file: string, job?: string): void {
     createRequire(file)(file)
     return
   }
-  const bundle = new Bundle(file)
-  onWorkDone((done) => {
-    bundle.keep(done)
-  })
+  const bundle = new Bundle(file, ownCaches.find((name) => name === process.argv[2]) ?? sharedCache)
   bundle.load(path.basename(file))
   if (job !== undefined) bundle.keep(job)
+}
+
+/** Returns a function that loads an entry of the library beside `file`, or null if `require` must do that. */
+export function libraryLoader(file: string): ((name: string) => object) | null {
+  // A script would run outside the sandbox of a test runner, and other runtimes only imitate Node's V8.
+  const isPlainNode = Script instanceof Function && !('Bun' in globalThis || 'Deno' in globalThis)
+  if (!isPlainNode || !isCacheWanted()) return null
+  const bundle = new Bundle(file, 'library')
+  return (name) => {
+    const exports = bundle.load(name)
+    bundle.keep(name)
+    return exports
+  }
 }
 
 /** Source maps and coverage work only for files that Node loaded itself. Node 22.0 has no `crc32`. */
@@ -49,24 +59,30 @@ function isCacheWanted(): boolean {
   return !off && !coverage && !process.sourceMapsEnabled && typeof crc32 === 'function'
 }
 
-/** A node has its own cache, or every command would load the many functions that only a node calls. */
-const use = process.argv[2] === 'node' ? 'node' : 'command'
+/** A run loads every function in its cache. So the commands whose start matters most do not share one. */
+const ownCaches = ['node', 'exec', 'get', 'approve']
+const sharedCache = 'command'
 
 /** Compiled code is valid for one V8 version and one set of flags. A node changes some flags at run time. */
-function variantNow(): string {
+function variantNow(use: string): string {
   return `${use}-${process.version}-${process.arch}-${cachedDataVersionTag().toString(16)}`
 }
 
 class Bundle {
   readonly #folder: string
+  readonly #use: string
   readonly #cache: CodeCache
   readonly #requireOther: (name: string) => unknown
   readonly #chunks = new Map<string, Chunk>()
 
-  constructor(file: string) {
+  constructor(file: string, use: string) {
+    this.#use = use
     this.#folder = path.dirname(file)
     this.#cache = new CodeCache(this.#folder)
     this.#requireOther = createRequire(file)
+    onWorkDone((job) => {
+      this.keep(job)
+    })
   }
 
   load(name: string): object {
@@ -88,7 +104,7 @@ class Bundle {
 
   /** Adds the functions of this job to the cache, unless an earlier run has. */
   keep(job: string): void {
-    const variant = variantNow()
+    const variant = variantNow(this.#use)
     for (const [name, chunk] of this.#chunks) {
       if (chunk.variant !== variant || chunk.jobs.includes(job)) continue
       chunk.jobs = [...chunk.jobs, job]
@@ -106,8 +122,10 @@ class Bundle {
     const filename = path.join(this.#folder, name)
     const source = readFileSync(filename)
     const checksum = crc32(source)
-    const variant = variantNow()
-    const cached = this.#cache.read(`${name}.${variant}`, checksum)
+    const variant = variantNow(this.#use)
+    const read = (use: string) => this.#cache.read(`${name}.${variantNow(use)}`, checksum)
+    // The owner of the installation may never have run this command.
+    const cached = read(this.#use) ?? (this.#cache.isWritable() ? null : read(sharedCache))
     const text = source.toString(isAscii(source) ? 'latin1' : 'utf8')
     const script = new Script(
       `(function (exports, require, module, __filename, __dirname) {\n${text}\n})`,

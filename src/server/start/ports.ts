@@ -83,7 +83,7 @@ export async function startPorts(
 
   // The HTTP server is slow to load, so it is imported only after the client port is open.
   const { startStatus } = await import('../admin/index.js')
-  const { connect } = await import('../../client/index.js')
+  const { connect } = await import('../../client/client.js')
   // This client forwards messages signed on the page to the leader, so that any node's page can be used.
   const client = connect({ addresses: [config.advertise.client], ca })
   // Requests and withdrawals are repeated, so a node that misses one gets it the next time.

@@ -55,6 +55,13 @@ await t.test('code is kept after a job, once for each job and each engine', asyn
   t.equal(files().length, 4)
 })
 
+await t.test('a reader keeps its code apart from that of other commands', async (t) => {
+  const { run, files } = installation(t)
+  await run('a')
+  t.equal(await run('exec'), 'one')
+  t.match(files(), ['main.cjs.command-', 'main.cjs.exec-', 'word.cjs.command-', 'word.cjs.exec-'])
+})
+
 await t.test('stale or damaged code is not run, and is replaced', async (t) => {
   const { run, files, bundle, cache } = installation(t)
   await run('a')

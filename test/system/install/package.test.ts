@@ -11,6 +11,7 @@ import {
 import { builtinModules } from 'node:module'
 import path from 'node:path'
 import { promisify } from 'node:util'
+import { build } from 'esbuild'
 import t from 'tap'
 import { readRepositoryFile, repositoryFiles, repositoryRoot } from '../../support/repository.js'
 import { mainJob } from './main-job.js'
@@ -109,6 +110,33 @@ await main().catch((error: unknown) => {
   t.equal(complaints, '')
   const { stdout } = await run(process.execPath, ['out/service.js'], { cwd: folder })
   t.equal(stdout, 'UNREACHABLE\n')
+})
+
+await t.test('the library keeps its compiled code, and also runs in a bundle', async (t) => {
+  const entry = path.join(folder, 'bundled.js')
+  writeFileSync(
+    entry,
+    `import { CountersignError, openConfig } from 'countersign'
+import { connect, generateIdentity } from 'countersign/client'
+import { CountersignProvider } from 'countersign/openfeature'
+const addresses = ['127.0.0.1:1']
+const isOurs = (error) => error instanceof CountersignError && error.code
+Promise.all([
+  openConfig({ cluster: { addresses }, startWithinMs: 100 }).catch(isOurs),
+  connect({ addresses, plaintext: true, deadlineMs: 100 }).get('/a').catch(isOurs),
+  generateIdentity().then(() => typeof CountersignProvider),
+]).then((results) => console.log(...results))
+`,
+  )
+  const expected = { stdout: 'UNREACHABLE UNREACHABLE function\n', stderr: '' }
+  t.has(await run(process.execPath, [entry], { cwd: folder }), expected)
+  t.match(readdirSync(path.join(installed, 'dist/code-cache')).join(), 'consumer.cjs.library-')
+  const cwd = t.testdir()
+  for (const format of ['esm', 'cjs'] as const) {
+    const outfile = path.join(cwd, format === 'esm' ? 'service.mjs' : 'service.cjs')
+    await build({ entryPoints: [entry], outfile, format, bundle: true, platform: 'node' })
+    t.has(await run(process.execPath, [outfile], { cwd }), expected, format)
+  }
 })
 
 await t.test('the command does its job, also when it is installed for all folders', async (t) => {
