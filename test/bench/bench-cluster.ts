@@ -29,6 +29,7 @@ export interface BenchPeople {
 }
 
 export interface BenchCluster extends BenchPeople {
+  readonly directory: string
   readonly running: RunningCluster
   connect(): CountersignClient
   /** Stops the nodes and removes every file. */
@@ -115,6 +116,7 @@ export async function startBenchCluster(
   const { file } = running
   return {
     clusterId: file.clusterId,
+    directory,
     running,
     signers,
     connect: () => connect({ addresses: file.nodes.map((node) => node.client), ca: file.ca }),

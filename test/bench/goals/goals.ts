@@ -24,6 +24,15 @@ const goal = (what: string, unit: Unit, bound: number, beside = 'etcd'): Goal =>
 const singleCalls = goal("the same as single calls, like etcd's", '/s', 1)
 
 export const goals = {
+  exec: goal('start of `exec`, 200 values', 'ms', 6, 'bare Node'),
+  library: goal('start of the library, 200 values', 'ms', 6, 'bare Node'),
+  execMemory: goal('memory of `exec`, 200 values', 'MiB', 1.6, 'bare Node'),
+  libraryMemory: goal('memory of the library, 200 values', 'MiB', 1.6, 'bare Node'),
+  execOfMany: goal('start of `exec`, 10,000 values', 'ms', 6, 'bare Node'),
+  libraryOfMany: goal('start of the library, 10,000 values', 'ms', 6, 'bare Node'),
+  execMemoryOfMany: goal('memory of `exec`, 10,000 values', 'MiB', 1.6, 'bare Node'),
+  libraryMemoryOfMany: goal('memory of the library, 10,000 values', 'MiB', 1.6, 'bare Node'),
+  get: goal('`get`, start to exit', 'ms', 4, 'bare Node'),
   approve: goal('`approve`, start to exit', 'ms', 3, 'bare Node'),
   up: goal('`up`, until a leader serves', 'ms', 2, 'restart of etcd'),
   // A change is three commands, so its goals follow from those of a command.

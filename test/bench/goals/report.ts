@@ -9,6 +9,7 @@ import { figureKinds, type FigureKind } from '../peer/figures.js'
 import { meanCommandBytes } from '../peer/payload.js'
 import { measureChanges } from './changes.js'
 import { checkGoals, tableOf, type GoalName, type Measured, type Measurements } from './goals.js'
+import { measureReaderCost } from './readers.js'
 import { measureTerminal } from './terminal.js'
 
 const full = {
@@ -43,6 +44,7 @@ export async function runGoals(flags: BenchFlags): Promise<number> {
     })
   }
   const terminal = await part('command line', () => measureTerminal(sizes))
+  const units = await part('start and memory of readers', measureReaderCost)
   const own = await part('changes', () => measureChanges(sizes, etcd !== null))
   const readers = await part('verified watch and agent', () => measureReaders(sizes, etcd !== null))
   const compared = await part('load', () =>
@@ -51,7 +53,7 @@ export async function runGoals(flags: BenchFlags): Promise<number> {
   const history = await part('history', () => measureHistory(longLog))
   progress('')
 
-  const rows = checkGoals({ ...terminal, ...own, ...readers, ...compared, ...history })
+  const rows = checkGoals({ ...units, ...terminal, ...own, ...readers, ...compared, ...history })
   if (flags.json === true) {
     console.log(JSON.stringify({ cores, node: process.version, etcd, rows, failures }))
   } else {
