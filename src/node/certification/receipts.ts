@@ -13,6 +13,7 @@ import {
 } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
+import { Recent } from '../../base/recent.js'
 import type { Turns } from '../../base/turns.js'
 import {
   decodeCanonical,
@@ -57,13 +58,17 @@ interface ServedReceiptParts extends ReceiptParts {
   readonly auditLog: AuditLogStore
 }
 
+const keptBytesMax = 8 * 1024 * 1024
+
 /** Serves receipts for activations and for values that predate a disaster restore. */
 export function serveReceipts(parts: ServedReceiptParts): NodePort['receipt'] {
-  const { machine, read, auditLog, turns } = parts
+  const { machine, read, auditLog, turns, checkpoint } = parts
   const receipts = new Receipts(parts)
   const previousValues = new PreviousValues(auditLog)
   /** The readers of a change ask together, and share the work. */
   const underWay = new Map<string, Promise<Uint8Array>>()
+  /** Units that start one after another get the same bytes, until the state or a checkpoint changes. */
+  const latest = new Recent<string, { readonly files: Map<string, Uint8Array>; bytes: number }>(1)
   const make: NodePort['receipt'] = async (changeId, { level, lineage }) => {
     const found = await turns.run(paced(() => machine.reads.evidence(changeId, lineage)))
     if (found.kind === 'refused') throw CountersignError.fromRefusal(found.refusal)
@@ -73,9 +78,20 @@ export function serveReceipts(parts: ServedReceiptParts): NodePort['receipt'] {
   return async (changeId, how) => {
     const { revision } = await read(how.consistency, () => undefined)
     const name = [changeId, how.level, how.lineage, revision].join()
+    const basis = [revision, auditLog.entriesFrom, checkpoint('certified'), checkpoint('witnessed')]
+    const kept = latest.of(basis.join(), () => ({ files: new Map(), bytes: 0 }))
+    const known = kept.files.get(name)
+    if (known !== undefined) return known
+    const isFirst = !underWay.has(name)
     const receipt = underWay.get(name) ?? make(changeId, how).finally(() => underWay.delete(name))
     underWay.set(name, receipt)
-    return receipt
+    const file = await receipt
+    // A promise names a deadline, so it is signed each time.
+    if (isFirst && how.level !== 'promised' && kept.bytes + file.length <= keptBytesMax) {
+      kept.files.set(name, file)
+      kept.bytes += file.length
+    }
+    return file
   }
 }
 

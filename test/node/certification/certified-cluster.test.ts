@@ -44,6 +44,25 @@ await t.test('what is applied is certified, also after the leader is gone', asyn
   t.same([...cluster.failures], [])
 })
 
+await t.test('readers share a receipt until the state moves on', async (t) => {
+  const cluster = new InProcessCluster({ certifies: true })
+  await cluster.startAll()
+  t.teardown(() => cluster.stopAll())
+  const leader = await cluster.leader()
+  const { changeId, message } = cluster.propose('alice', '/prod/limit', 1)
+  await leader.submit(command(message))
+  for (const person of ['bob', 'carol'] as const) {
+    await leader.submit(command(await cluster.approve(person, changeId, leader)))
+  }
+  const ask = () => leader.receipt(changeId, { level: 'certified', consistency: 'linearizable' })
+  await until(() => isCertified(cluster))
+  // A Tick may come between two of them.
+  const files = [await ask(), await ask(), await ask(), await ask(), await ask()]
+  t.ok(new Set(files).size < files.length)
+  await write(cluster, 0, 1)
+  t.not(Buffer.compare(await ask(), files[4]!), 0)
+})
+
 await t.test('each node gives a receipt while no checkpoint gets into the log', async (t) => {
   let takesCheckpoints = true
   const cluster = new InProcessCluster({
