@@ -8,13 +8,12 @@ import { CountersignError } from '../base/errors.js'
 import { groupedBy } from '../base/grouped-by.js'
 import type { ReceiptLevel } from '../audit/receipt/check-receipt.js'
 import type { EntryView } from '../queries/views.js'
+import { inGroups, type Some } from './call-groups.js'
 import { isBelow, unproven, type Proofs, type ProvenWrites } from './proofs.js'
 import type { ConfigReadOptions, ProvenRead, Read, Snapshot } from './types.js'
 
 /** `address` pins the read to one node. */
 export type ReadFrom = ConfigReadOptions & { readonly address?: string }
-
-type Some<T> = readonly [T, ...T[]]
 
 export interface PlainReads {
   readonly get: (path: string, from: ReadFrom) => Promise<Read<EntryView>>
@@ -35,8 +34,6 @@ const retryElsewhere: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'UNWITNESSED',
 ])
 
-/** Concurrent calls are limited, because a node limits them per caller. */
-const callsAtOnce = 8
 const receiptsPerCall = 8
 
 export class ProvenReads {
@@ -185,20 +182,6 @@ export class ProvenReads {
     }
     throw first
   }
-}
-
-/** Empties `ids`. Each call that ends makes room for the next, so the node works while this process verifies. */
-async function inGroups(
-  ids: string[],
-  size: number,
-  call: (group: Some<string>) => Promise<void>,
-): Promise<void> {
-  const work = async (): Promise<void> => {
-    for (let id = ids.shift(); id !== undefined; id = ids.shift())
-      await call([id, ...ids.splice(0, size - 1)])
-  }
-  // After a failure, no further call is made.
-  await Promise.all(Array.from({ length: callsAtOnce }, work)).finally(() => ids.splice(0))
 }
 
 /** Reports whether an entry was carried over by a restore, while the receipt is for a later change with the same id. */

@@ -6,8 +6,8 @@ import { decodeDetached, detachedDigest, type Envelope } from '../signing/envelo
 import type { ShownDiff } from './shown-diff.js'
 import { definedFields } from '../base/defined-fields.js'
 import type { EntryContent } from '../state-machine/events.js'
-import type { SignedBody } from '../approval/bodies/decode-body.js'
-import { decodeMessage } from '../audit/receipt/decode-message.js'
+import { decodeBody, type SignedBody } from '../approval/bodies/decode-body.js'
+import { featureLevelMax } from '../approval/bodies/features.js'
 import { CountersignError } from '../base/errors.js'
 
 /** A revision whose signed bytes match everything that the server claimed about it. */
@@ -69,7 +69,7 @@ function contentAfter(op: Op, values: ReadonlyMap<Hex32, Json>): EntryContent | 
 
 /** Decodes and validates the body of an envelope. Checking the signature is left to the nodes. */
 export function decodeOrThrow(envelope: Envelope): SignedBody {
-  const decoded = decodeMessage(envelope)
+  const decoded = decodeBody(envelope, featureLevelMax)
   if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
   return decoded.signed
 }

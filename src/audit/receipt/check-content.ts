@@ -1,5 +1,6 @@
 /** Checks what a change wrote: that the signed revision is the one in the leaf, and whether it was rolled back. */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { decodeBody } from '../../approval/bodies/decode-body.js'
+import { featureLevelMax, hasFeature } from '../../approval/bodies/features.js'
 import type { EffectiveRule, Genesis } from '../../approval/documents/types.js'
 import { ruleMatches } from '../../approval/rules/effective.js'
 import { decideGrantTerms } from '../../approval/rules/terms.js'
@@ -10,7 +11,6 @@ import { decodeDetached, detachedDigest, messageDigest } from '../../signing/env
 import type { Json, JsonObject } from '../../signing/json.js'
 import { decodeLeaf } from '../leaf.js'
 import { isIncluded } from '../merkle/verify.js'
-import { decodeMessage } from './decode-message.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import type { IncludedLeaf, ProvenActivation, Receipt } from './receipt.js'
 import {
@@ -52,7 +52,7 @@ export function checkContent(
   if (activation.kind === 'refused') return without(bad('content', `the leaf: ${activation.why}`))
   const facts = activation.value
   if (facts.origin !== origin) return without(bad('content', 'the leaf belongs to another log'))
-  const decoded = decodeMessage(revision)
+  const decoded = decodeBody(revision, featureLevelMax)
   if (decoded.kind === 'refused') return without(bad('content', decoded.refusal.message))
   const { signed } = decoded
   if (signed.word !== 'propose') return without(bad('content', 'the revision is not a proposal'))

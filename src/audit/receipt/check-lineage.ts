@@ -3,7 +3,8 @@
  * the receipt's people, keys, groups and rules (docs/receipts.md#lineage). Nodes can omit steps, so this cannot prove that
  * a key was not revoked.
  */
-import { hasFeature } from '../../approval/bodies/features.js'
+import { decodeBody } from '../../approval/bodies/decode-body.js'
+import { featureLevelMax, hasFeature } from '../../approval/bodies/features.js'
 import type { Genesis } from '../../approval/documents/types.js'
 import { epochPath, isInDrill } from '../../approval/recovery.js'
 import type { Id, Op } from '../../approval/types.js'
@@ -13,7 +14,6 @@ import { sha256OfText } from '../../signing/hash.js'
 import type { Cluster, Trust } from './check-cluster.js'
 import { grantedPaths, type ProvenContent, type ProvenRollback } from './check-content.js'
 import { decodeRules } from './check-people.js'
-import { decodeMessage } from './decode-message.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { proveApproved, proveRatified, type Proposal } from './lineage-quorum.js'
 import { LineageState, Unproven } from './lineage-state.js'
@@ -153,7 +153,7 @@ function applyChange(
 }
 
 function expectProposal({ revision }: ChangeStep, cluster: Cluster): Proposal {
-  const decoded = decodeMessage(revision)
+  const decoded = decodeBody(revision, featureLevelMax)
   if (decoded.kind === 'refused') throw new Unproven(decoded.refusal.message)
   const { signed } = decoded
   if (signed.word !== 'propose' || signed.body.clusterId !== cluster.clusterId) {

@@ -2,6 +2,8 @@
  * Checks that the author and the approvers signed exactly this revision with their own keys, and that the approvals
  * satisfy the rules. It uses the same functions as the state machine.
  */
+import { decodeBody } from '../../approval/bodies/decode-body.js'
+import { featureLevelMax } from '../../approval/bodies/features.js'
 import { decodePolicy } from '../../approval/documents/policy.js'
 import type { EffectiveRule, Genesis, PersonKey } from '../../approval/documents/types.js'
 import { durationMs } from '../../approval/forms/duration.js'
@@ -21,9 +23,7 @@ import { malformed, parsed, type Parsed } from '../../signing/parsed.js'
 import { decodePersonKey } from '../../signing/person-key.js'
 import type { PublicKey } from '../../signing/verify.js'
 import type { ActivationFacts, CountedApproval } from '../frozen/activation-leaf.js'
-import { decodeMessage } from './decode-message.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
-import { LastCheck } from './last-check.js'
 import type { PastState } from './past-state.js'
 import type { Receipt } from './receipt.js'
 
@@ -157,7 +157,7 @@ function decodeApproval(
   { person, keyId }: CountedApproval,
   body: ProposeBody,
 ): Parsed<DecisionBody> {
-  const decoded = decodeMessage(envelope)
+  const decoded = decodeBody(envelope, featureLevelMax)
   if (decoded.kind === 'refused') return malformed(decoded.refusal.message)
   const { signed } = decoded
   if (signed.word !== 'approve') return malformed(`what ${person} signed is not an approval`)
@@ -205,15 +205,6 @@ function checkRules(
 
 /** Returns null if the JSON is not a list of rules. */
 export function decodeRules(json: Json): readonly EffectiveRule[] | null {
-  const text = JSON.stringify(json)
-  // Decode a copy, so that the cache shares nothing with the caller's receipt.
-  return lastRules.of(decodeRules, text, () => decodeEachRule(JSON.parse(text) as Json))
-}
-
-/** The receipts of one prefix repeat its rules. */
-const lastRules = new LastCheck<object, readonly EffectiveRule[] | null>()
-
-function decodeEachRule(json: Json): readonly EffectiveRule[] | null {
   if (!Array.isArray(json)) return null
   const rules: EffectiveRule[] = []
   for (const each of json as readonly Json[]) {
@@ -255,7 +246,7 @@ function checkTier({ risk, facts, rules, genesis, past }: RiskInput): TierCheck 
   if (messageDigest(risk.type, risk.body) !== riskDigest) {
     return wrong(bad('rules', 'the risk report in the receipt does not match the leaf'))
   }
-  const decoded = decodeMessage(risk)
+  const decoded = decodeBody(risk, featureLevelMax)
   if (decoded.kind === 'refused' || decoded.signed.word !== 'risk') {
     return wrong(bad('rules', 'the risk report is malformed'))
   }

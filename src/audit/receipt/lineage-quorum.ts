@@ -2,6 +2,8 @@
  * Checks a change's author and quorum against the documents that a lineage has proven. It uses the same functions as
  * the state machine, but skips the checks that depend on time, because time comes from the nodes.
  */
+import { decodeBody } from '../../approval/bodies/decode-body.js'
+import { featureLevelMax } from '../../approval/bodies/features.js'
 import type { EffectiveRule, Genesis } from '../../approval/documents/types.js'
 import { isSystemPath } from '../../approval/forms/path.js'
 import { isMember, type Governed } from '../../approval/governed.js'
@@ -24,7 +26,6 @@ import {
 import type { DecisionBody, Hex32, Id, ProposeBody, Tier } from '../../approval/types.js'
 import { messageDigest, type Envelope } from '../../signing/envelope.js'
 import { isSignedWith } from './check-people.js'
-import { decodeMessage } from './decode-message.js'
 import { Unproven } from './lineage-state.js'
 import { isGoverning, ruleNameOf, type ChangeStep, type Lineage } from './lineage.js'
 
@@ -149,7 +150,7 @@ function verifyDecision(
   authority: Authority,
 ): DecisionBody {
   const { governed } = authority
-  const decoded = decodeMessage(envelope)
+  const decoded = decodeBody(envelope, featureLevelMax)
   if (decoded.kind === 'refused') throw new Unproven(decoded.refusal.message)
   if (decoded.signed.word !== word) throw new Unproven(`a message does not say "${word}"`)
   const named = decoded.signed.body
@@ -196,7 +197,7 @@ function signedTier(risk: Envelope | null, decisions: readonly DecisionBody[]): 
   if (risk === null) return 'high'
   const digest = messageDigest(risk.type, risk.body)
   if (decisions.some(({ riskDigest }) => riskDigest !== digest)) return 'high'
-  const decoded = decodeMessage(risk)
+  const decoded = decodeBody(risk, featureLevelMax)
   return decoded.kind === 'ok' && decoded.signed.word === 'risk' ? decoded.signed.body.tier : 'high'
 }
 
