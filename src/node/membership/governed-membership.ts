@@ -36,6 +36,7 @@ export class GovernedMembership {
   #leaderlessSinceMs: number | null
   /** True once the transport has been updated for {@link isLost}. */
   #wasLost = false
+  #applied: Membership | null = null
 
   constructor({ options, removal, mayAsk, push }: GovernedMembershipParts) {
     const { machine, raft, log, identity } = options
@@ -93,13 +94,16 @@ export class GovernedMembership {
 
   /** Called after entries were applied, which may have changed the membership. */
   applied(): void {
-    this.updatePeers()
+    const membership = this.#options.machine.membership()
+    if (membership !== this.#applied) this.updatePeers()
+    this.#applied = membership
     this.#driver.check()
   }
 
   configurationChanged({ configuration, index }: ConfigurationInForce): void {
     this.#options.log.info({ ...configuration, index }, 'membership configuration is active')
-    this.applied()
+    this.updatePeers()
+    this.#driver.check()
   }
 
   outcome(outcome: MembershipOutcome): void {
@@ -111,7 +115,7 @@ export class GovernedMembership {
       this.#leaderlessSinceMs ??= this.#options.clock.monotonicMs()
     } else {
       this.#leaderlessSinceMs = null
-      if (this.#wasLost) this.updatePeers()
+      this.updatePeers()
       this.#wasLost = false
     }
     this.#driver.leadershipChanged()
