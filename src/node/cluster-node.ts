@@ -141,6 +141,7 @@ export class ClusterNode implements NodePort {
         key: analyserKey,
         clusterId,
         submit,
+        settled: engine.submissions.settled,
         assess: reports.assess,
         leads: engine.leads,
       })
