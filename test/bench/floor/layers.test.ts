@@ -1,5 +1,5 @@
 // @slow
-/** Each layer of the floor benchmark does the work that its row names, and none of the work above it. */
+/** Each layer of the benchmark does the work that its row names, and none of the work above it. */
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import { startBenchCluster } from '../bench-cluster.js'
