@@ -30,6 +30,8 @@ export class TimedCore {
   /** Null before `start` and after `stop`. */
   #listener: TimeListener | null = null
   #countedMs = 0
+  /** When the event loop was last seen running. */
+  #runningAtMs = 0
   #timer: { readonly atMs: number; readonly cancel: () => void } | null = null
 
   constructor(ports: TimedCorePorts) {
@@ -75,10 +77,18 @@ export class TimedCore {
     if (passed <= 0) return 0
     const untilDue = raft.ticksUntilDue()
     const droppedMs = Math.max(0, passed - untilDue) * tickMs
-    if (droppedMs > this.#slackMs) this.#listener.paused(droppedMs)
+    this.#reportPause(droppedMs)
     const ticks = Math.max(0, Math.min(passed, untilDue - shortOf))
     this.#countedMs += droppedMs + ticks * tickMs
     return ticks
+  }
+
+  /** Several short turns are no pause. Otherwise readers could make a busy leader look unhealthy, and hand over. */
+  #reportPause(lateMs: number): void {
+    const nowMs = this.#ports.clock.monotonicMs()
+    const pausedMs = Math.min(lateMs, nowMs - this.#runningAtMs)
+    this.#runningAtMs = nowMs
+    if (pausedMs > this.#slackMs) this.#listener?.paused(pausedMs)
   }
 
   #arm(): void {
@@ -105,9 +115,12 @@ export class TimedCore {
 
   #wake(atMs: number): void {
     const { clock, defer, ticks } = this.#ports
-    const due = (): void => this.#listener?.due()
-    if (clock.monotonicMs() - atMs <= ticks.tickMs) due()
+    const dueAfter = (turns: number): void => {
+      this.#reportPause(clock.monotonicMs() - atMs)
+      if (turns === 0) this.#listener?.due()
+      else defer(() => dueAfter(turns - 1))
+    }
     // In a turn of the event loop, timers run before sockets. After two turns the sockets have been read.
-    else defer(() => defer(due))
+    dueAfter(clock.monotonicMs() - atMs <= ticks.tickMs ? 0 : 2)
   }
 }

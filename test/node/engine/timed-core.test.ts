@@ -42,6 +42,14 @@ function following(restTicks = 0) {
         drain(heartbeat)
       }
     },
+    /** The event loop keeps turning, and each turn takes `ms`. */
+    work: (turns: number, ms: number): void => {
+      for (let turn = 0; turn < turns; turn += 1) {
+        clock.nowMs += ms
+        for (const next of deferred.splice(0)) next()
+        clock.pass(0)
+      }
+    },
     /** The process stands still. `waiting` has reached its socket meanwhile. */
     stall: (ms: number, waiting?: Event): void => {
       clock.nowMs += ms
@@ -113,5 +121,15 @@ await t.test('other events do not put the deadline off, and a stop ends time', (
   const { wakes } = node.seen
   node.clock.pass(10_000)
   t.equal(node.seen.wakes, wakes)
+  t.end()
+})
+
+await t.test('a busy loop is not paused, unless a single turn is long', (t) => {
+  const node = following()
+  node.work(20, 35)
+  t.ok(node.seen.wakes > 1)
+  t.equal(node.seen.stoodMs, 0)
+  node.work(6, 200)
+  t.ok(node.seen.stoodMs >= 800)
   t.end()
 })
