@@ -82,7 +82,7 @@ export async function proposeImport(
     output.note(doneLines(done))
     throw quotaUsedUp(quota, needed)
   }
-  output.result(result(), () => [!(done.changes.length > 0) && nothing, doneLines(done)])
+  output.result(result(), () => [done.changes.length === 0 && nothing, doneLines(done)])
   output.note(approvalLines(done))
   return plan
 }
