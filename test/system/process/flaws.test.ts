@@ -1,15 +1,20 @@
 /** The attacks edit the bundled program by patterns, which a change of the source can silently break. */
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { edits } from '../../../cluster/attack/flaws.js'
 import { distPath } from '../../../cluster/harness/program.js'
 
 const bundle = path.join(distPath, 'bundle')
-const program = readdirSync(bundle)
-  .filter((name) => name.endsWith('.cjs'))
-  .map((name) => readFileSync(path.join(bundle, name), 'utf8'))
-  .join('\n')
+
+// The folder also holds the library, which no node loads. So follow the chunks from the program's entry.
+const chunks = new Set(['countersign.cjs'])
+let program = ''
+for (const name of chunks) {
+  const code = readFileSync(path.join(bundle, name), 'utf8')
+  for (const [chunk] of code.matchAll(/(?<=require\(["`]\.\/)[\w.-]+\.cjs/g)) chunks.add(chunk)
+  program += `${code}\n`
+}
 
 for (const [flaw, [pattern]] of Object.entries(edits)) {
   const places = program.match(new RegExp(pattern, 'g'))?.length ?? 0
