@@ -1,10 +1,10 @@
 // @slow
 /** Each layer of the benchmark does the work that its row names, and none of the work above it. */
 import t from 'tap'
-import { CountersignError } from '../../../src/base/errors.js'
-import { startBenchCluster } from '../bench-cluster.js'
-import { freshPath, proposal } from '../messages.js'
-import { clusterUpTo, type Layer } from './layers.js'
+import { CountersignError } from '../../src/base/errors.js'
+import { startBenchCluster } from './bench-cluster.js'
+import { freshPath, proposal } from './messages.js'
+import { clusterUpTo, type Layer } from './floor/layers.js'
 
 const cases: readonly (readonly [Layer, isLogged: boolean, forged: string, stored: string])[] = [
   ['transport', false, 'ok', 'UNKNOWN_CHANGE'],
