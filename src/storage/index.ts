@@ -1,5 +1,6 @@
 export type { LogBatch, LogStore, RecoveredLog, VerifiableLog, WrittenLog } from './log-store.js'
 export type {
+  RecordChange,
   SnapshotHead,
   SnapshotInfo,
   SnapshotReceiver,
@@ -74,6 +75,5 @@ export {
 } from './peer-records.js'
 export { keepInvitations, readInvitations } from './invitations-file.js'
 export { keepDelivered, readDelivered } from './delivered-file.js'
-export type { RecordChange } from './snapshots/increments.js'
 export type { SnapshotRecord } from './snapshots/snapshot-file.js'
 export { keepRemoved, readRemoved } from './removed-file.js'

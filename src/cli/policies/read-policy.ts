@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { decodePolicy, isId, type PolicyDocument } from '../../approval/index.js'
 import { schemaFaults } from '../../describe/index.js'
-import { CountersignError, type Refusal } from '../../base/errors.js'
+import type { CountersignError, Refusal } from '../../base/errors.js'
 import { plainWords } from '../../client/review/index.js'
 import type { Json } from '../../signing/index.js'
 import { badInput, failure, usage } from '../../base/failures.js'

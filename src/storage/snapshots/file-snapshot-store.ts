@@ -16,7 +16,6 @@ import {
   encodeChange,
   mergeLayers,
   type ChangeBatches,
-  type RecordChange,
 } from './increments.js'
 import {
   blocksOf,
@@ -38,6 +37,7 @@ import {
 } from './snapshot-folder.js'
 import { FileSnapshotReceiver } from './snapshot-receiver.js'
 import type {
+  RecordChange,
   SnapshotHead,
   SnapshotInfo,
   SnapshotReceiver,

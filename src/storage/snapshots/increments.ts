@@ -3,9 +3,8 @@
  * begin with `+` for a written record, and with `-` for a deleted one.
  */
 import type { SnapshotRecord } from './snapshot-file.js'
+import type { RecordChange } from './snapshot-store.js'
 
-/** A null value deletes the record. */
-export type RecordChange = readonly [key: string, value: Uint8Array | null]
 export type ChangeBatches = AsyncIterable<readonly RecordChange[]>
 
 /** An increment is merged with all later ones once these are this many times its size. */

@@ -3,7 +3,9 @@
  * a temporary name, synced, verified and renamed. Only then may the log be compacted up to it.
  */
 import type { SnapshotMeta } from '../../raft/index.js'
-import type { RecordChange } from './increments.js'
+
+/** A null value deletes the record. */
+export type RecordChange = readonly [key: string, value: Uint8Array | null]
 
 export interface SnapshotHead extends SnapshotMeta {
   /** 32 bytes in hex. A snapshot of another cluster is refused. */

@@ -17,7 +17,7 @@ node.read = (_consistency, query) => Promise.resolve({ value: query(machine.read
 const server = await startStatus({ node, listen: '127.0.0.1:0' })
 t.teardown(() => server.close())
 
-const lists = ['/events', '/search?order=decided&limit=8', `/timeline?from=0&to=${8e15}`]
+const lists = ['/events', '/search?order=decided&limit=8', '/timeline?from=0&to=8000000000000000']
 
 /** Returns the answer, or the first event of a stream. */
 async function read(route: string): Promise<string> {

@@ -5,14 +5,10 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
 import { PowerCutFiles } from '../../../cluster/harness/power-cut-disk.js'
-import { systemDisk, type SnapshotStore } from '../../../src/storage/index.js'
+import { systemDisk, type RecordChange, type SnapshotStore } from '../../../src/storage/index.js'
 import type { Files } from '../../../src/storage/files.js'
 import { openSnapshotStore } from '../../../src/storage/snapshots/file-snapshot-store.js'
-import {
-  countUnmerged,
-  mergeLayers,
-  type RecordChange,
-} from '../../../src/storage/snapshots/increments.js'
+import { countUnmerged, mergeLayers } from '../../../src/storage/snapshots/increments.js'
 import { MemoryFiles } from '../../support/memory-files.js'
 import { repositoryRoot } from '../../support/repository.js'
 import { cuts } from '../crash-points.js'
