@@ -21,28 +21,53 @@ export interface Scan extends NoticeScan {
 
 /** Entries may be applied between steps. What a scan misses because of that, the next one finds. */
 export function* noticesIn(scan: Scan): Steps<readonly Notice[]> {
-  const { reads, conversations, mayRead } = scan
+  const { reads } = scan
   const found: (readonly Notice[])[] = []
   for (const incident of yield* paced(() => reads.incidents({ limit: scannedMax }))) {
-    found.push(ofIncident(scan, incident), ofMissingRecovery(scan, incident))
-    yield 0
+    found.push(yield* inSteps(scan, incident, [ofIncident, ofMissingRecovery]))
   }
-  for (const idPrefix of changeIdsIn(scan)) {
-    for (const change of reads.changes({ idPrefix, limit: 1 })) {
-      const conversation = conversations.of(reads, change, mayRead)
-      found.push(ofConversation(scan, change, conversation), ofChange(scan, change))
-    }
-    yield 0
-  }
+  for (const changeId of changeIdsIn(scan)) found.push(yield* inSteps(scan, changeId, [ofReview]))
   for (const episode of reads.healing().episodes) found.push(ofUnhealthyNode(scan, episode))
   for (const change of yield* paced(() => reads.live())) {
-    found.push(ofStages(scan, change))
-    yield 0
+    found.push(yield* inSteps(scan, change, [ofStages]))
   }
   for (const rollout of reads.status().rollouts) {
-    found.push((rollout.state === 'paused' ? ofPause : ofMissingReports)(scan, rollout))
+    found.push(
+      yield* inSteps(scan, rollout, [rollout.state === 'paused' ? ofPause : ofMissingReports]),
+    )
   }
   return found.flat()
+}
+
+/** Paces the notices of one subject. A scan gives out each notice only once, so later attempts reuse its answers. */
+function* inSteps<Subject>(
+  scan: Scan,
+  subject: Subject,
+  builders: readonly ((scan: Scan, subject: Subject) => readonly Notice[])[],
+): Steps<readonly Notice[]> {
+  const taken = new Set<string>()
+  let mayRead = false
+  const repeatable: Scan = {
+    ...scan,
+    mayRead: () => (mayRead ||= scan.mayRead()),
+    isNew(id, type) {
+      if (!taken.has(id) && scan.isNew(id, type)) taken.add(id)
+      return taken.has(id)
+    },
+  }
+  const notices = yield* paced(() => builders.flatMap((build) => build(repeatable, subject)))
+  yield 0
+  return notices
+}
+
+function ofReview(scan: Scan, idPrefix: string): readonly Notice[] {
+  const { reads, conversations, mayRead } = scan
+  return reads
+    .changes({ idPrefix, limit: 1 })
+    .flatMap((change) => [
+      ...ofConversation(scan, change, conversations.of(reads, change, mayRead)),
+      ...ofChange(scan, change),
+    ])
 }
 
 function changeIdsIn({ reads, others }: Scan): ReadonlySet<string> {

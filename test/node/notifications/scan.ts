@@ -16,10 +16,16 @@ export function scanOf(
   wanted: NoticeType,
   nowMs = machine.logTime + 10_000,
 ): Steps<readonly Notice[]> {
+  // Like the notifier, this takes each notice only once.
+  const taken = new Set<string>()
   return noticesIn({
     ...{ reads: machine.reads, sources: noticeSources, nowMs, others: new Set<string>() },
     ...{ conversations: new Conversations(), mayRead: () => true },
-    isNew: (_id, type) => type === wanted,
+    isNew: (id, type) => {
+      const isNew = type === wanted && !taken.has(id)
+      taken.add(id)
+      return isNew
+    },
   })
 }
 
