@@ -83,8 +83,6 @@ export class Notifier {
   start(): void {
     if (this.#deliveries.length === 0) return
     this.#marks.listen(() => Promise.all(this.#deliveries.map((delivery) => delivery.settled())))
-    // Node.js compiles its HTTP client at the first use, which would stall a leader for tens of milliseconds.
-    new Headers()
     this.#applied = this.#options.node.onApplied(({ events }) => {
       for (const event of events) {
         if (isOfChange(event)) this.#touch(event.changeId)

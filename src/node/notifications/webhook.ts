@@ -1,5 +1,7 @@
 /** Posts a notice according to the Standard Webhooks specification, version 1.0.0. */
 import { createHmac } from 'node:crypto'
+import http from 'node:http'
+import https from 'node:https'
 
 export interface Post {
   readonly id: string
@@ -9,7 +11,7 @@ export interface Post {
 export interface Webhook {
   /** The host of the URL, for logs and metrics. The rest of the URL may be secret. */
   readonly name: string
-  /** Rejects if delivery fails: with {@link DeliveryRefused} for an HTTP error, or with the signal's reason on abort. */
+  /** Rejects if delivery fails: with {@link DeliveryRefused} for an HTTP error, or with the signal's reason as the cause. */
   send(notice: Post, sentMs: number, signal: AbortSignal): Promise<void>
 }
 
@@ -44,15 +46,33 @@ export function webhookAt(name: string, url: string, key: Uint8Array | null): We
     name,
     async send(notice, sentMs, signal) {
       const own = key === null ? { 'webhook-id': notice.id } : signedHeaders(notice, sentMs, key)
-      const headers = { 'content-type': 'application/json', ...own }
-      const request = { method: 'POST', headers, body: notice.body, signal } as const
-      // Do not follow redirects: the operator has not configured their target.
-      const response = await fetch(url, { ...request, redirect: 'manual' })
-      await response.body?.cancel()
-      if (response.ok) return
-      throw new DeliveryRefused(response.status, response.headers.get('retry-after'), sentMs)
+      const headers = { 'content-type': 'application/json', 'user-agent': 'node', ...own }
+      const response = await post(url, { headers, signal }, notice.body)
+      const { statusCode: status = 0 } = response
+      // Only the head counts, and a receiver could send a body without end.
+      if (response.complete) response.resume()
+      else response.destroy()
+      if (status >= 200 && status < 300) return
+      throw new DeliveryRefused(status, response.headers['retry-after'] ?? null, sentMs)
     },
   }
+}
+
+/**
+ * Follows no redirects, because the operator has not configured their target. `fetch` would compile its parser at the
+ * first use, and stall a leader for tens of milliseconds.
+ */
+function post(
+  url: string,
+  options: http.RequestOptions,
+  body: string,
+): Promise<http.IncomingMessage> {
+  const { request } = url.startsWith('https:') ? https : http
+  return new Promise((resolve, reject) => {
+    request(url, { ...options, method: 'POST' }, resolve)
+      .on('error', reject)
+      .end(body)
+  })
 }
 
 /** Signs the time of the attempt, so that a receiver can refuse a later replay. */

@@ -1,3 +1,6 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import t from 'tap'
 import type { NodeConfig } from '../../../src/node/config/index.js'
@@ -5,7 +8,7 @@ import {
   configuredWebhooks,
   shownConfiguration,
 } from '../../../src/node/notifications/configured-webhooks.js'
-import { signedHeaders } from '../../../src/node/notifications/webhook.js'
+import { signedHeaders, webhookAt } from '../../../src/node/notifications/webhook.js'
 
 const folder = t.testdir({
   good: `whsec_${Buffer.alloc(24).toString('base64')}\n`,
@@ -65,4 +68,26 @@ await t.test('the path of an address is shown to nobody', (t) => {
   t.match(shown, { nodeId: 'a', webhooks: [{ url: 'https://hooks.example' }] })
   t.notMatch(JSON.stringify(shown), /SECRET/)
   t.end()
+})
+
+await t.test('a receiver cannot hold a delivery up', async (t) => {
+  const request = new AbortController()
+  let closed: Promise<unknown> | undefined
+  const server = createServer(({ url }, response) => {
+    closed = once(response, 'close')
+    if (url === '/endless') response.write('more follows')
+    else request.abort(new Error('no answer'))
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => server.close())
+  const { port } = server.address() as AddressInfo
+  const send = (route: string): Promise<void> =>
+    webhookAt('hook', `http://127.0.0.1:${port}${route}`, null).send(
+      { id: '1', body: '{}' },
+      0,
+      request.signal,
+    )
+  await send('/endless')
+  t.ok(await closed, 'the connection of an endless answer is closed')
+  await t.rejects(send('/silent'), { cause: { message: 'no answer' } })
 })
