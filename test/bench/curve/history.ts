@@ -16,11 +16,20 @@ import { growHistory } from './grow-history.js'
 import { commit } from './window.js'
 
 export interface HistoryCosts {
+  readonly commandMs: number
   readonly commandCpuMs: number
   readonly memoryMiB: number
   readonly restartMs: number
+  readonly restartCpuMs: number
   /** For each 10,000 entries, because a new node has to fetch the whole state. */
   readonly catchUpMs: number
+  /** Of the new node, also for each 10,000 entries. */
+  readonly catchUpCpuMs: number
+}
+
+interface Duration {
+  readonly ms: number
+  readonly cpuMs: number
 }
 
 /** The window has two snapshots. After the warm-up, a restart finds the log half-way between two. */
@@ -38,13 +47,14 @@ export async function costsOfHistory(entries: number): Promise<HistoryCosts> {
       progress(`${grown} of ${entries} entries`)
       return grown >= entries
     })
-    return await measure(directory, entries)
+    return await costsOfGrown(directory, entries)
   } finally {
     await rm(folder, { recursive: true, force: true })
   }
 }
 
-async function measure(directory: string, entries: number): Promise<HistoryCosts> {
+/** Measures a stopped cluster that `growHistory` has extended. It adds entries and a node, so it works once for a folder. */
+export async function costsOfGrown(directory: string, entries: number): Promise<HistoryCosts> {
   const running = await launch({ directory, environment: liftedLimits, readyWithinMs })
   const { file } = running
   const node = running.node('node-1')
@@ -53,38 +63,54 @@ async function measure(directory: string, entries: number): Promise<HistoryCosts
   try {
     const people = await readPeople(directory, file.clusterId)
     await commit(people, client, commands.warmUp, lanes)
-    await afterFirstScrub(node)
-    const before = cpuSeconds(pid)
-    await commit(people, client, commands.window, lanes)
-    const commandCpuMs = ((cpuSeconds(pid) - before) * 1000) / commands.window
+    // A node checks its large files once after a start, which is no cost of a command.
+    await untilLogged(node, 'state files verified')
+    const window = await timed(node, () => commit(people, client, commands.window, lanes))
     const memoryMiB = residentMiB(pid)
-    const restarts: number[] = []
+    const restarts: Duration[] = []
     while (restarts.length < 5) {
       await node.stop()
-      restarts.push(await msUntilReady(node))
+      restarts.push(await timed(node, () => start(node)))
     }
-    const catchUpMs =
-      ((await catchUp(directory)) * 10_000) / (entries + commands.warmUp + commands.window)
-    return { commandCpuMs, memoryMiB, restartMs: median(restarts), catchUpMs }
+    const caughtUp = await catchUp(directory)
+    const share = 10_000 / (entries + commands.warmUp + commands.window)
+    return {
+      commandMs: window.ms / commands.window,
+      commandCpuMs: window.cpuMs / commands.window,
+      memoryMiB,
+      restartMs: median(restarts.map(({ ms }) => ms)),
+      restartCpuMs: median(restarts.map(({ cpuMs }) => cpuMs)),
+      catchUpMs: caughtUp.ms * share,
+      catchUpCpuMs: caughtUp.cpuMs * share,
+    }
   } finally {
     client.close()
     await running.stop()
   }
 }
 
-/** A node checks its large files once after a start, which is no cost of a command. */
-async function afterFirstScrub(node: NodeProcess): Promise<void> {
-  while (node.isRunning && !node.log().includes('state files verified')) await delay(500)
+async function untilLogged(node: NodeProcess, message: string): Promise<void> {
+  const deadline = performance.now() + readyWithinMs
+  while (!node.log().includes(message)) {
+    if (!node.isRunning || performance.now() > deadline)
+      throw new Error(`${node.id} has not logged "${message}":\n${node.logTail()}`)
+    await delay(100)
+  }
 }
 
-async function msUntilReady(node: NodeProcess): Promise<number> {
-  const begin = performance.now()
+async function timed(node: NodeProcess, work: () => Promise<void>): Promise<Duration> {
+  const spentMs = () => (node.pid === undefined ? 0 : cpuSeconds(node.pid) * 1000)
+  const [begin, before] = [performance.now(), spentMs()]
+  await work()
+  return { ms: performance.now() - begin, cpuMs: spentMs() - before }
+}
+
+function start(node: NodeProcess): Promise<void> {
   node.start()
-  await node.ready(readyWithinMs)
-  return performance.now() - begin
+  return node.ready(readyWithinMs)
 }
 
-async function catchUp(directory: string): Promise<number> {
+async function catchUp(directory: string): Promise<Duration> {
   const id = 'node-2'
   const peer = `${loopbackNodes(1)[1]?.split('=')[1] ?? ''}:7100`
   const added = await countersign(
@@ -106,11 +132,11 @@ async function catchUp(directory: string): Promise<number> {
   if (listed === undefined) throw new Error(`${id} is not in the cluster's file`)
   const node = new NodeProcess({ ...listed, logFile: path.join(directory, 'logs', `${id}.log`) })
   try {
-    const begin = performance.now()
-    await msUntilReady(node)
-    while (node.isRunning && !node.log().includes('snapshot installed')) await delay(100)
-    await node.ready(readyWithinMs)
-    return performance.now() - begin
+    return await timed(node, async () => {
+      await start(node)
+      await untilLogged(node, 'snapshot installed')
+      await node.ready(readyWithinMs)
+    })
   } finally {
     await node.stop()
   }
