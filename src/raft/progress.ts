@@ -33,6 +33,12 @@ interface SnapshotState {
   readonly offerDue: boolean
 }
 
+/**
+ * A peer checks a snapshot after its last byte, which takes minutes for a large one. That counts as progress, down to
+ * this speed. Otherwise a busy leader would offer a newer snapshot during every check.
+ */
+const checkedBytesPerTick = 32 * 1024
+
 export class Progress {
   matchIndex: LogIndex = logIndex(0)
   nextIndex: LogIndex
@@ -66,8 +72,9 @@ export class Progress {
   /** The index after which the log is kept for this peer's snapshot transfer, or null if there is no transfer. */
   get pin(): { readonly index: LogIndex; readonly sinceTicks: number } | null {
     if (this.state.kind !== 'snapshot' || this.state.pending === null) return null
-    const { snapshot, sinceTicks } = this.state.pending
-    return { index: snapshot.index, sinceTicks }
+    const { snapshot, sinceTicks, servedBytes } = this.state.pending
+    const checkTicks = Math.floor(servedBytes / checkedBytesPerTick)
+    return { index: snapshot.index, sinceTicks: sinceTicks + checkTicks }
   }
 
   wantsAppend(lastIndex: LogIndex, commit: LogIndex): boolean {

@@ -363,6 +363,22 @@ await t.test('a transfer that gets on keeps its pin, one that begins anew does n
   t.equal(node.status.firstIndex, 21)
 })
 
+await t.test('a peer has time to check a large snapshot after its last byte', async (t) => {
+  const node = leaderOf(10, { pinTicksMax: 500 })
+  save(node, 10)
+  connectC(node)
+  node.outWithSessions()
+  propose(node, 10)
+  node.acknowledge('b', 20)
+  node.outWithSessions()
+  save(node, 20)
+  node.step({ kind: 'snapshotServed', peer: 'c', index: logIndex(10), bytes: 32 * 1024 * 1024 })
+  t.equal(alive(node, 1400).at(-1)?.snapshot.index, 10, 'a newer offer would discard it')
+  t.equal(node.status.firstIndex, 11)
+  alive(node, 200)
+  t.equal(node.status.firstIndex, 21, 'but the pin still ends')
+})
+
 await t.test('a pin ends when it holds too many bytes', async (t) => {
   const node = leaderOf(10, { pinnedBytesMax: 1000 }, 'x'.repeat(100))
   save(node, 10)

@@ -436,7 +436,7 @@ const settings = {
     minimum: 1,
     maximum: 1_000_000,
     description:
-      'While a peer fetches a snapshot, the entries after it are kept. This ends after this many ticks without progress.',
+      'While a peer fetches a snapshot, the entries after it are kept. This ends after this many ticks without progress, plus 32 per MiB fetched.',
   },
   'raft.pinnedBytesMax': {
     type: 'integer',
