@@ -9,8 +9,6 @@ import {
   readAssignments,
   readBlocks,
   readDirectives,
-  readHeaders,
-  readZone,
   recordOf,
 } from './read-settings.js'
 
@@ -33,7 +31,6 @@ function openText(whole: string, budget: YamlBudget): Opened | undefined {
   if (yaml !== undefined || budget.refusals > refusals) return yaml
   const hasBraces = lines.some((line) => line.endsWith('{'))
   return (
-    as('settings', isYaml ? readHeaders(lines) : readZone(lines)) ??
     (hasBraces ? undefined : as('settings', readAssignments(lines))) ??
     as('blocks', readBlocks(text)) ??
     (text.includes('\n') ? undefined : openLine(text)) ??

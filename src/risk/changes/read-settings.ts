@@ -54,34 +54,6 @@ function withoutComment(value: string): string {
   return (at < 0 ? value : value.slice(0, at)).trim()
 }
 
-/** Reads `Name: value` lines that are no YAML, as in HTTP headers and `robots.txt`. */
-export function readHeaders(lines: readonly string[]): JsonObject | undefined {
-  const pairs = lines.flatMap((line): Pair[] => {
-    const [, name, value = ''] = /^([A-Z][a-z][\w-]*):(.*)$/s.exec(line) ?? []
-    return name === undefined ? [] : [[name, value.trim()]]
-  })
-  return pairs.length === lines.length && pairs.some(([, value]) => value === '*')
-    ? recordOf(pairs)
-    : undefined
-}
-
-const zoneLine =
-  /^([\w@*.-]+)\s+(?:(\d+[smhdw]?)\s+)?(?:IN\s+)?(A|AAAA|CNAME|NS|MX|TXT|SRV|PTR|CAA)\s+(?:\d+\s+){0,3}(\S.*)$/
-
-/** Reads a DNS zone file as the values of each name, by their type. The other lines are listed under `$`. */
-export function readZone(lines: readonly string[]): JsonObject | undefined {
-  const records = lines.map((line) => zoneLine.exec(line) ?? line)
-  const known = records.filter((record) => typeof record !== 'string')
-  if (known.length === 0 || known.length * 3 < lines.length) return undefined
-  const names = [...groupedBy(known, ([, name = '']) => name)].map(([name, own]): Pair => {
-    const ttl = own[0]?.[2]
-    const values = own.map(([, , , type = '', value = '']): Pair => [type.toLowerCase(), value])
-    return [name, recordOf(ttl === undefined ? values : [...values, ['ttl', ttl]])]
-  })
-  const others = records.filter((record) => typeof record === 'string')
-  return recordOf(others.length === 0 ? names : [...names, ['$', others]])
-}
-
 /** Reads `name value` lines, as in the files of Redis, OpenSSH and HAProxy. Indented lines belong to the line above. */
 export function readDirectives(text: string): JsonObject | undefined {
   const lines = text.split('\n').filter((line) => !/^\s*(#|$)/.test(line))

@@ -225,7 +225,10 @@ function isSecret({ key, parent, before, after }: Node): boolean {
   if (!isInVault && !isSecretKey(key)) return false
   const value = after ?? before
   // `private_a: 10.0.0.0/19` and `proxy_pass http://pool` are only named like secrets.
-  return typeof value !== 'string' || !/^([\d.]{7,15}\/\d+|https?:\/\/[\w.:-]+\/?)$/.test(value)
+  return (
+    typeof value !== 'string' ||
+    !/^([\d.]{7,15}\/\d+|https?:\/\/[\w.:-]+\/?|unix:\/[\w./-]+)$/.test(value)
+  )
 }
 
 /** The first segment of a path names the environment, and the second the service. */

@@ -102,6 +102,29 @@ export function statesOf(pattern: AST.Pattern, budget: Budget): readonly State[]
   return states
 }
 
+/** Tests a whole text by following all ways at once. Once the budget is used up, nothing matches. */
+export function matches(pattern: AST.Pattern, text: string, budget: Budget): boolean {
+  const ends = (from: readonly number[], node: AST.Node): readonly number[] => {
+    if (from.length === 0 || (budget.steps -= from.length) < 0) return []
+    if (node.type === 'Assertion') return from
+    if (node.type === 'Alternative') return node.elements.reduce(ends, from)
+    if ('alternatives' in node)
+      return [...new Set(node.alternatives.flatMap((each) => ends(from, each)))]
+    if (node.type !== 'Quantifier') {
+      const characters = charactersOf(node)
+      const fits = (code: number): boolean => (characters & range(code, code)) !== 0n
+      return from.filter((at) => at < text.length && fits(text.charCodeAt(at))).map((at) => at + 1)
+    }
+    const reached = new Set<number>()
+    for (let times = 0, next = from; times <= node.max && next.length > 0; times++) {
+      if (times >= node.min) for (const at of next) reached.add(at)
+      next = ends(next, node.element).filter((at) => !reached.has(at))
+    }
+    return [...reached]
+  }
+  return ends([0], pattern).includes(text.length)
+}
+
 function range(from: number, to: number): Characters {
   return (2n << BigInt(Math.min(to, 128))) - (1n << BigInt(Math.min(from, 128)))
 }
@@ -109,10 +132,10 @@ function range(from: number, to: number): Characters {
 const everything = range(0, 128)
 const anyInLine = everything & ~range(10, 10)
 const digit = range(48, 57)
-export const space = range(9, 13) | range(32, 32)
+const space = range(9, 13) | range(32, 32)
 const classes = { digit, space, word: digit | range(65, 90) | range(95, 95) | range(97, 122) }
 
-export function charactersOf(node: AST.Node): Characters {
+function charactersOf(node: AST.Node): Characters {
   switch (node.type) {
     case 'Character':
       return range(node.value, node.value)

@@ -1,5 +1,5 @@
 /** A changed single value with the names that say what it is for, as the rules of this folder read it. */
-import { memberOf, type ChangedLeaf, type Place } from '../changes/differences.js'
+import type { ChangedLeaf, Place } from '../changes/differences.js'
 import { shown, type Wording } from '../changes/wording.js'
 import { memoized } from '../memoized.js'
 import { wordsOf } from '../values/names.js'
@@ -32,26 +32,8 @@ export function changedSetting(leaf: ChangedLeaf): ChangedSetting | undefined {
   const name = tellingName(names)
   if (/^(secrets|credentials|passwords)$/.test(names.at(-2) ?? '')) return undefined
   const words = name.split(' ')
-  const read = (text: string, side: 'before' | 'after'): Quantity | undefined => {
-    const unit = memberOf(leaf.record[side], 'unit')
-    const isMeasured = typeof unit === 'string' && plainName.test(names.at(-1) ?? '')
-    const measured = isMeasured ? readQuantity(`${text}${unit.toLowerCase()}`) : undefined
-    return measured ?? readQuantity(text, words) ?? readQuantity(respelled(text, name), words)
-  }
-  const from = before === undefined ? undefined : read(before, 'before')
-  const to = read(after, 'after')
+  const [from, to] = [readQuantity(before ?? '', words), readQuantity(after, words)]
   return { leaf, before, after, name, names, context: names.join(' '), from, to }
-}
-
-/** Rewrites `5 Minutes`, `$19.99` and the `00:05:00` of .NET in a form that has one meaning. */
-function respelled(text: string, name: string): string {
-  if (text.length > 20) return text
-  if (/time ?out|interval|ttl|delay|duration|lifetime/.test(name)) {
-    return text.replace(/^(\d+):(\d\d):(\d\d)$/, '$1h$2m$3s').toLowerCase()
-  }
-  return text
-    .replace(/^[$€£] ?| (USD|EUR|GBP)$/, '')
-    .replace(/[A-Z]\w{2,}$/, (unit) => unit.toLowerCase())
 }
 
 const secret = /(^| )(pass(word|wd|phrase)?|pwd|secret|token|pin|credentials?|api ?key)$/

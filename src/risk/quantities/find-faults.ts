@@ -12,7 +12,6 @@ import { findingAt, type Wording } from '../changes/wording.js'
 import type { Finding, Subject } from '../subject.js'
 import { checkAmount } from './amounts.js'
 import { changedSetting, phraseOf, type ChangedSetting } from './changed-setting.js'
-import { leavesInText } from './in-text.js'
 import { checkRange, checkStep } from './known-ranges.js'
 import { checkMode } from './modes.js'
 import { checkPattern, newPatternBudget } from './patterns.js'
@@ -26,7 +25,7 @@ type Check = (setting: ChangedSetting) => Wording | undefined
 export function findQuantityFaults(
   subject: Pick<Subject, 'edits' | 'configuration'>,
 ): readonly Finding[] {
-  const { leaves, lists, records, texts } = differencesOf(subject)
+  const { leaves, lists, records } = differencesOf(subject)
   const budget = newPatternBudget()
   const pattern: Check = (setting) => checkPattern(setting, budget)
   // A value gets one finding, and the rules that know more about it come first.
@@ -58,16 +57,8 @@ export function findQuantityFaults(
   const replaced = ours.filter(({ before, after }) => before !== undefined && after !== undefined)
   const added = ours.filter(({ before }) => before === undefined)
   for (const leaf of [...replaced, ...added].slice(0, valuesMax)) {
-    if (reported.has(leaf.record.after)) continue
-    const found = worstOf(leaf, checks)
-    report(leaf, found)
-    if (found === undefined)
-      for (const inner of leavesInText(leaf)) report(inner, worstOf(inner, checks))
+    if (!reported.has(leaf.record.after)) report(leaf, worstOf(leaf, checks))
   }
-  // A mode can be a list of words, as in `Cache-Control`.
-  for (const text of texts.filter(isOurs))
-    if (text.format.before === 'list' || text.format.after === 'list')
-      report(text, worstOf(text, [checkMode]))
   for (const record of records.filter(isOurs)) {
     for (const key of patternKeys(record)) report(record, worstOf(key, [pattern]))
   }

@@ -26,12 +26,6 @@ const modes: readonly Mode[] = [
     effect: 'confirmed writes can be lost',
   },
   {
-    name: /cache control$/,
-    from: '.*(private|no store).*',
-    to: '(?!.*(private|no store)).*(public|max ?age).*',
-    effect: "a shared cache can give one user's answer to another",
-  },
-  {
     name: anyOf('reclaim | deletion | delete | removal | cleanup | retention | expir\\w+ | action'),
     from: 'retain|keep|snapshot|orphan|compact|archive|restrict|soft|transition',
     to: 'delete|destroy|cascade|purge|hard|expire',
@@ -53,36 +47,6 @@ const modes: readonly Mode[] = [
     from: 'exponential( \\w+)*|full|decorrelated',
     to: 'none|fixed|constant|immediate',
     effect: 'clients retry at once, and add load during an outage',
-  },
-  {
-    name: /(^| )(effect|action|verdict|access|policy)$/,
-    from: 'allow|accept|permit',
-    to: 'deny|drop|reject|block',
-    effect: 'anybody who relies on this rule is locked out',
-  },
-  {
-    name: anyOf('on (error|failure|timeout) | fail\\w*'),
-    from: 'ignore|allow|(fail )?open',
-    to: 'fail|deny|reject|block|(fail )?closed?',
-    effect: 'when the check itself fails, everything is refused',
-  },
-  {
-    name: anyOf('mode | engine | enforcement'),
-    from: 'block(ing)?|enforc\\w+|prevent\\w*|live|production|normal|read write|active',
-    to: 'monitor|log( only)?|detect\\w*( only)?|off|disabled|test|mock|debug|development|maintenance|read ?only',
-    effect: 'it stops doing its normal work',
-  },
-  {
-    name: anyOf('modes? | access'),
-    from: 'rw|read write( \\w+)?',
-    to: 'ro|read only( \\w+)?',
-    effect: 'writes fail',
-  },
-  {
-    name: anyOf('evict\\w+ | maxmemory'),
-    from: '.*(lru|lfu|ttl|random)',
-    to: 'no ?eviction|none',
-    effect: 'writes fail once the memory is full',
   },
   {
     name: anyOf('evict\\w+ | maxmemory'),

@@ -2,16 +2,7 @@
 import { RegExpParser, RegExpSyntaxError, type AST } from '@eslint-community/regexpp'
 import { shown, type Wording } from '../changes/wording.js'
 import type { Severity } from '../subject.js'
-import {
-  charactersOf,
-  isExponential,
-  longestChain,
-  space,
-  spend,
-  statesOf,
-  TooLarge,
-  type Budget,
-} from './automaton.js'
+import { isExponential, longestChain, spend, statesOf, TooLarge, type Budget } from './automaton.js'
 import { anyOf, type ChangedSetting } from './changed-setting.js'
 
 /** Enough for some thousand ordinary patterns. */
@@ -66,12 +57,6 @@ const polynomial = fault(
   'has repetitions that compete for the same text, so a long text takes very long',
   rewrite,
 )
-const trailing = fault(
-  'backtracking',
-  'medium',
-  'takes quadratic time on a long run of white space',
-  'Trim the text without a pattern.',
-)
 const invalid = fault(
   'invalid',
   'medium',
@@ -108,6 +93,15 @@ function faultOf(text: string, budget: Budget): Wording | undefined {
   }
 }
 
+/** Returns undefined for a text that is no regular expression. */
+export function parsePattern(text: string): AST.Pattern | undefined {
+  try {
+    return new RegExpParser().parsePattern(inJavaScript(text))
+  } catch {
+    return undefined
+  }
+}
+
 /** Rewrites the common syntax of PCRE, Python and RE2 that JavaScript lacks. */
 function inJavaScript(text: string): string {
   return text
@@ -125,12 +119,5 @@ function costOf(pattern: AST.Pattern, budget: Budget): Wording | undefined {
   const states = statesOf(pattern, budget)
   if (isExponential(states, budget)) return exponential
   const { length, isAdjacent } = longestChain(states, budget)
-  if (length >= (isAdjacent ? 3 : 4)) return polynomial
-  return pattern.alternatives.some(trimsEnd) ? trailing : undefined
-}
-
-/** `\s+$` is tried again from each character of a run that does not end the text. */
-function trimsEnd({ elements: [run, end] }: AST.Alternative): boolean {
-  if (run?.type !== 'Quantifier' || run.max !== Infinity || end?.raw !== '$') return false
-  return (charactersOf(run.element) & 0xffff_ffff_ffff_ffffn) === space
+  return length >= (isAdjacent ? 3 : 4) ? polynomial : undefined
 }

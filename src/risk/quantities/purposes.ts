@@ -1,5 +1,6 @@
 /** What a number is for, by its name, and so which direction hurts and from which factor on. */
-import { anyOf, type ChangedSetting } from './changed-setting.js'
+import { memoized } from '../memoized.js'
+import { anyOf, phraseOf, type ChangedSetting } from './changed-setting.js'
 
 /** Tuning stays below the factor. */
 type Harm = readonly [factor: number, effect: string]
@@ -28,7 +29,6 @@ const lateFailure = 'a failed instance goes unnoticed for long'
 const together = 'clients retry at once, and add load during an outage'
 const noneOrAll = 'programs take that as "none allowed" or as "no limit"'
 const tuning = 'that is more than tuning'
-const money = 'wrong amounts of money are hard to undo'
 const overload = 'what it calls may be overloaded'
 
 /** The first match counts. */
@@ -138,30 +138,6 @@ const purposes: readonly Purpose[] = [
   },
   {
     name: anyOf(
-      'bcrypt | pbkdf2? | scrypt | argon2\\w* | (hash|salt|kdf) (rounds|iterations|cost) | key (size|bits|length) | rsa bits | password( \\w+)? length',
-    ),
-    cut: [1.5, 'guessing gets far easier'],
-    grown: [20, 'each use takes far more processor time'],
-    zero: 'guessing gets far easier',
-  },
-  {
-    name: anyOf(
-      'prices? | pricing | fees? | cost | charge | tax | vat | refund | credits? | payout | bid | spend | commission | (exchange|fx|interest|conversion) rates? | cents | usd | eur | gbp',
-    ),
-    cut: [4, money],
-    grown: [4, money],
-    zero: money,
-    unbounded: 'nothing limits the money',
-  },
-  { name: anyOf('discount | bonus'), grown: [8, money] },
-  { name: anyOf('delay | sleep | pause'), cut: [10, tuning], grown: [20, tuning] },
-  {
-    name: anyOf('sampl\\w+'),
-    grown: [10, 'what collects the samples may be overloaded'],
-    cut: [100, 'almost nothing is recorded'],
-  },
-  {
-    name: anyOf(
       'replication( factor)? | in ?sync | isr | quorum | copies | standbys? | acks | zones? count | rf',
     ),
     cut: [1.6, 'fewer failures lose data'],
@@ -214,14 +190,6 @@ const purposes: readonly Purpose[] = [
   },
   {
     name: anyOf(
-      'thresholds? | watermark | slo | objective | tolerance | trigger | warn\\w* | critical',
-    ),
-    cut: [8, 'it is reached all the time, or never'],
-    grown: [8, 'it is reached all the time, or never'],
-    zero: 'it is reached all the time, or never',
-  },
-  {
-    name: anyOf(
       '\\w*limits? | quotas? | max\\w* | cap | ceiling | budget | burst | rate | [rqt]p[sm] | per (sec|second|min|minute|hour|day) | backlog | queue | throttle | allowance',
     ),
     cut: [5, 'ordinary use may be refused'],
@@ -242,7 +210,7 @@ const unknown: Purpose = {
   grown: [20, tuning],
 }
 
-/** A name without a known purpose takes that of the enclosing name: `timeouts.checkout`, `prices.team`. */
+/** A name without a known purpose takes that of the enclosing name: `timeouts.checkout`. */
 export function purposeOf({ name, names, context }: ChangedSetting): Purpose {
   const of = (text: string) =>
     purposes.find((each) => each.name.test(text) && (each.within?.test(context) ?? true))
@@ -253,3 +221,11 @@ export function purposeOf({ name, names, context }: ChangedSetting): Purpose {
 }
 
 export const hasMagnitude = ({ cut, grown }: Purpose): boolean => (cut ?? grown) !== undefined
+
+/** Returns true for the key of an amount that each program sets to its own needs. */
+export const isTuned = memoized((key) => {
+  const purpose = purposes.find(({ name }) => name.test(phraseOf(key)))
+  return purpose === undefined
+    ? /^(min|size|count|request|guarantee)/i.test(key)
+    : hasMagnitude(purpose)
+})

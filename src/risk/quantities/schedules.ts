@@ -1,4 +1,4 @@
-/** Reports a cron schedule that runs far more or less often, never, or in the working day instead of at night. */
+/** Reports a cron schedule that runs far more often, or never. */
 import { CronPattern } from 'croner'
 import type { Wording } from '../changes/wording.js'
 import { anyOf, change, rounded, type ChangedSetting } from './changed-setting.js'
@@ -34,15 +34,8 @@ export function checkSchedule(setting: ChangedSetting): Wording | undefined {
   }
   if (old === undefined || old.runsAYear === 0) return undefined
   const factor = now.runsAYear / old.runsAYear
-  if (factor >= 6)
-    return said('schedule.frequent', `runs ${rounded(factor)} times as often`, factor >= 12)
-  if (factor <= 1 / 6)
-    return said(
-      'schedule.rare',
-      `runs ${rounded(1 / factor)} times less often`,
-      factor <= 1 / (now.runsAYear < 365 ? 20 : 50),
-    )
-  return undefined
+  if (factor < 6) return undefined
+  return said('schedule.frequent', `runs ${rounded(factor)} times as often`, factor >= 12)
 }
 
 const yearMs = 365 * 24 * 3600 * 1000

@@ -7,10 +7,6 @@ type Switches = readonly (readonly [name: RegExp, effect: string])[]
 
 const safeguards: Switches = [
   [
-    /^((enable|disable|accept) )?(payments?|checkout|billing|log ?in|sign ?in|orders|writes|traffic|dns)( (enabled|disabled))?$/,
-    'a main function of the service stops',
-  ],
-  [
     anyOf(`backups? | snapshots? | point in time | pitr | (deletion|delete|termination|purge) protection | prevent \\w+
       | versioning | soft delete | retain\\w* | object lock | archiv\\w+ | trash | recycle bin`),
     'deleted data cannot be brought back',
@@ -77,13 +73,6 @@ const dangers: Switches = [
       'faults? | chaos | inject (errors?|failures?|latency) | (error|failure|latency) injection | mock\\w* | fake | stub\\w* | simulate\\w* | (test|dev|development|demo) mode | use sandbox',
     ),
     'it is meant for tests',
-  ],
-  [anyOf('fail open'), 'it removes a barrier'],
-  [
-    anyOf(
-      'fall ?through | everyone | everybody | all (users|tenants|customers|accounts|regions|hosts)',
-    ),
-    'it applies to all at once',
   ],
 ]
 

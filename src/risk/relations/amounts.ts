@@ -8,7 +8,7 @@ import { readQuantity, type Quantity } from '../quantities/read-quantity.js'
 import { isProse } from '../structure/meanings.js'
 import { wordsOf } from '../values/names.js'
 import { boundedThing } from './known-orders.js'
-import { keysOf, textOf } from './places.js'
+import { keysOf, textOf, topicsOf } from './places.js'
 
 export interface Amount extends Sides<Quantity> {
   readonly node: Node
@@ -21,6 +21,7 @@ export class Amounts {
   readonly tree: Tree
   readonly #at = new Map<Node, Amount | undefined>()
   readonly #among = new Map<readonly Node[], readonly Amount[]>()
+  readonly #kinds = new Map<readonly Amount[], ReadonlyMap<string, readonly { each: Amount }[]>>()
   readonly #bounds = new Map<Node, ReadonlyMap<string | undefined, readonly Node[]>>()
 
   constructor(tree: Tree) {
@@ -39,6 +40,21 @@ export class Amounts {
       this.#among.set(nodes, amounts)
       yield amounts
     }
+  }
+
+  /** Returns the amounts around one that have its dimension. Plain numbers must have a word in common instead. */
+  comparableTo(one: Amount): readonly Amount[] {
+    const near = [...this.around(one)].flatMap((amounts) => {
+      const groups =
+        this.#kinds.get(amounts) ??
+        groupedBy(
+          amounts.flatMap((each) => kindsOf(each).map((kind) => ({ kind, each }))),
+          ({ kind }) => kind,
+        )
+      this.#kinds.set(amounts, groups)
+      return kindsOf(one).flatMap((kind) => groups.get(kind) ?? [])
+    })
+    return [...new Set(near.map(({ each }) => each))]
   }
 
   /** Returns the members of an amount's record that bound the same thing, however large the record is. */
@@ -67,6 +83,11 @@ export class Amounts {
     const own = nameOf(isReservation(nameOf(2)) ? 2 : 1)
     return { node, before, after, names: [own, nameOf(2), nameOf(3)] }
   }
+}
+
+function kindsOf({ after, node }: Amount): readonly string[] {
+  const dimensions = Object.keys(after.amounts).filter((name) => name !== 'count')
+  return dimensions.length > 0 ? dimensions : topicsOf(node.key).map((word) => `${word} count`)
 }
 
 /** A program may use more than is reserved for it, so a reservation bounds nothing. */

@@ -33,6 +33,10 @@ export function findClashes(index: Occurrences): readonly Break[] {
 }
 
 function ruleOf(index: Occurrences, one: Occurrence, other: Occurrence): string | undefined {
+  if (one.kind === 'published')
+    return one.node.path === other.node.path || one.node.inside.startsWith('[')
+      ? 'quantity.port'
+      : undefined
   if (one.kind === 'port') return isTaken(index, one, other) ? 'quantity.port' : undefined
   if (one.kind === 'file' && takesOver(one, other)) return 'reference.same-target'
   if (!one.isWhole || !other.isWhole) return undefined
@@ -51,14 +55,10 @@ function ruleOf(index: Occurrences, one: Occurrence, other: Occurrence): string 
     : undefined
 }
 
-const isMount = vocabulary('mount volume tmpfs')
-const isProgram = vocabulary('command cmd entrypoint exec')
-
-/** A folder that is newly cleaned up loses what others keep in it, and a new mount hides the program below it. */
+/** A folder that is newly cleaned up loses what others keep in it. */
 function takesOver(one: Occurrence, other: Occurrence): boolean {
   if (!covers(one, other)) return false
   const [own, its] = [wordsAt(one.node, 3), wordsAt(other.node, 3)]
-  if (isMount(wordsAt(one.node, 1))) return one.value !== other.value && isProgram(its)
   return one.node.before !== undefined && isDestructive(own) && !isDestructive(its)
 }
 

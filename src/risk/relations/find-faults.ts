@@ -8,15 +8,19 @@ import type { Finding } from '../subject.js'
 import { Amounts } from './amounts.js'
 import { weights, type Break } from './breaks.js'
 import { findClashes } from './clashes.js'
+import { findBrokenCopies } from './copies.js'
 import { findBrokenUses } from './entries.js'
 import { evidenceOf, type Witnesses } from './evidence.js'
+import { joinOf } from './joins.js'
 import { findBrokenLinks } from './links.js'
 import { findLoops } from './loops.js'
+import { findBrokenMemberships } from './memberships.js'
 import { Occurrences } from './occurrences.js'
 import { findBrokenOrders } from './orders.js'
 
 /** These bound the work for one report. */
 const changedMax = 10_000
+const joinedMax = 8
 const weighedMax = 50
 
 const byWeight = (a: Break, b: Break): number => b.weight - a.weight
@@ -55,10 +59,18 @@ export function breaksOf(subject: Witnesses): readonly Break[] {
     ...findLoops(terms),
     ...findBrokenLinks(terms),
     ...findClashes(terms),
+    ...findBrokenMemberships(terms),
+    ...findBrokenCopies(terms),
     ...findBrokenUses(terms, changed),
     ...findBrokenOrders(new Amounts(tree), changed),
   ]
     .filter(({ weight }) => weight > weights.none)
+    .sort(byWeight)
+    .map((each, at) =>
+      at < joinedMax && /mismatch|relation/.test(each.ruleId)
+        ? { ...each, weight: each.weight + joinOf(terms, each) }
+        : each,
+    )
     .sort(byWeight)
   known.set(tree, found)
   return found

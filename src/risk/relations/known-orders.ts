@@ -29,11 +29,6 @@ export const knownOrders: readonly KnownOrder[] = [
     more: ending(`limits? ${resource} | ${resource} limit | ^limit`),
     effect: 'a request above its limit is refused',
   })),
-  ...['cpu', 'memory'].map((resource) => ({
-    less: ending(`requests? ${resource}`),
-    more: ending(`(allocatable|node|max|hard|quota) ${resource}`),
-    effect: 'there may be no room for it',
-  })),
   {
     less: ending(
       'xmx | heap( max)? | old space | shared buffers | buffer pool | maxmemory | gomemlimit | cache (size|mb|gb)',
@@ -60,30 +55,6 @@ export const knownOrders: readonly KnownOrder[] = [
     effect: 'the next run starts before this one has ended',
   },
   {
-    less: ending(
-      '(upstream|backend|downstream|db|database|query|statement|connect|connection|try|attempt|inner|dependency|origin) time ?out',
-    ),
-    more: ending(
-      '(request|gateway|total|overall|client|caller|outer|proxy|route|handler|server|edge|lb) (time ?out|deadline) | deadline',
-    ),
-    effect: 'the caller gives up while the call is still running',
-  },
-  {
-    less: ending(
-      '(job|task|processing|handler|function|worker|execution|max) (time ?out|time|duration|runtime)',
-    ),
-    more: ending(
-      'visibility( time ?out)? | ack (deadline|wait|time ?out) | (lock|lease) (ttl|time ?out|duration)',
-    ),
-    effect: 'work that is still running is handed out again',
-  },
-  {
-    less: ending('(lb|balancer|alb|elb|proxy)( \\w+)? idle( time ?out)+'),
-    more: ending('keep ?alive( time ?out)?'),
-    holds: below,
-    effect: 'the balancer uses connections that the server has closed',
-  },
-  {
     less: ending('drain( \\w+)? | pre stop( \\w+){0,2} | shutdown (delay|time ?out)'),
     more: ending('grace( period)? | kill time ?out'),
     effect: 'the process is killed before it has finished',
@@ -93,11 +64,6 @@ export const knownOrders: readonly KnownOrder[] = [
     more: ending('expr | query | window'),
     holds: (interval, window) => interval * 2 <= window,
     effect: 'the window holds fewer than two samples',
-  },
-  {
-    less: ending('interval | every'),
-    more: ending('retention( period)?'),
-    effect: 'data is deleted before the next run',
   },
   {
     less: ending(
@@ -139,17 +105,6 @@ export const knownOrders: readonly KnownOrder[] = [
     more: ending('max connections'),
     effect: 'the pool opens more connections than the server takes',
   },
-  {
-    less: ending('scale (down|in)( \\w+){0,2} | low( water ?mark)?'),
-    more: ending('scale (up|out)( \\w+){0,2} | high( water ?mark)?'),
-    holds: below,
-    effect: 'the two thresholds work against each other',
-  },
-  {
-    less: ending('warn(ing)?( threshold| at)?'),
-    more: ending('crit(ical)?( threshold| at)?'),
-    effect: 'the warning comes after the alarm',
-  },
 ]
 
 const lowerBound = anyOf(
@@ -168,38 +123,16 @@ const boundedBy = (name: string, bound: RegExp): string | undefined =>
 export const boundedThing = (name: string): string | undefined =>
   boundedBy(name, lowerBound) ?? boundedBy(name, upperBound)
 
+export const isUpperBound = (name: string): boolean =>
+  upperBound.test(name) || /\b(max|limit|quota|capacity)/.test(name)
+
 /** Returns true for the two bounds of one thing, whatever it is called. */
 export function areBounds(less: string, more: string): boolean {
   const bounded = boundedBy(less, lowerBound)
   return bounded !== undefined && bounded === boundedBy(more, upperBound)
 }
 
-const instances = new RegExp(`${members.source}|(max replicas|parallelism)$`)
-
-/** A number of things, what each of them takes, and what there is for all. */
-export const knownProducts: readonly (readonly [count: RegExp, each: RegExp, total: RegExp])[] = [
-  [instances, ending('pool( max)?'), ending('max connections')],
-  ...['cpu', 'memory'].map(
-    (resource) =>
-      [
-        instances,
-        ending(`resources requests ${resource}`),
-        ending(`(hard|quota)( requests)? ${resource}`),
-      ] as const,
-  ),
-  [
-    ending('workers | processes | children | concurrency'),
-    ending('memory per \\w+ | (worker|max) memory | memory limit'),
-    ending('limits memory | ram'),
-  ],
-  [
-    ending('files? | backups | rotate'),
-    ending('(max|file) size'),
-    ending('(volumes?|disks?|persistence)( \\w+)? size'),
-  ],
-  [
-    ending('attempts | retries | tries'),
-    ending('(try|attempt) time ?out'),
-    ending('(total|overall|request|route) time ?out | deadline'),
-  ],
-]
+/** A number of things that each take their share of a total. */
+export const instances = new RegExp(
+  `${members.source}|(max replicas|parallelism|workers|processes|children|concurrency|files)$`,
+)

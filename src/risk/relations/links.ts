@@ -60,7 +60,7 @@ function leftBehind(index: Occurrences, old: Occurrence): readonly Break[] {
     // Variants of a text, such as its translations, are filled in from the same variables.
     const isFree = !areVariables(old, other) && areAlternatives(index, old, other)
     if (fork === otherFork || isFree) return []
-    const provides = old.value === other.value ? rankOf(old) > rankOf(other) : covers(old, other)
+    const provides = old.value === other.value ? outranks(index, old, other) : covers(old, other)
     const link = { old, now, other, provides }
     if (survives(index, link)) return []
     return {
@@ -122,6 +122,28 @@ function rankOf(one: Occurrence): number {
   return one.role === 'key' ? 3 : Number(one.role === 'member' || isLabel(one))
 }
 
+/** Of two lists, the one that has all of the other provides for it, and so does one that has their only common member. */
+function outranks(index: Occurrences, one: Occurrence, other: Occurrence): boolean {
+  // A text that mentions a name needs the setting that has it.
+  const isGone = one.state === 'removed' && one.node.after === undefined
+  if (
+    isGone &&
+    one.isWhole &&
+    !one.isVariable &&
+    !other.isWhole &&
+    one.kind === 'name' &&
+    isDistinctive(one.value)
+  )
+    return true
+  if (!one.node.isItem || !other.node.isItem || rankOf(one) !== rankOf(other))
+    return rankOf(one) > rankOf(other)
+  const [own = [], its = []] = [one, other].map(({ node }) =>
+    besideOf(index.tree, node).flatMap(({ before }) => textOf(before) || []),
+  )
+  const common = its.filter((member) => own.includes(member)).length
+  return common === its.length || (common === 0 && own.length > 0)
+}
+
 function linkTest(one: Occurrence, other: Occurrence): NonNullable<Break['holds']> {
   return (own, its) =>
     termsOf(own, one.node.key).some(
@@ -153,7 +175,7 @@ function weightOf(index: Occurrences, link: Link): number {
   if (now !== undefined && isMisspelling(old.value, now.value)) return sure
   if (old.kind === 'name') return weightOfNames(index, link)
   if (old.kind === 'file') return sure
-  if (home.role !== 'use') return user.role === 'member' && now === undefined ? likely : sure
+  if (home.role !== 'use') return sure
   // One of two clients may well move to another server. A server that moves leaves its clients behind.
   return (old.isWhole && !other.isWhole) || isShared(old, other) ? sure : likely
 }
@@ -169,13 +191,11 @@ function weightOfNames(index: Occurrences, { old, now, other, provides }: Link):
   const isRare = isDistinctive(old.value)
   const isDropped = old.role === 'member' && now === undefined
   if (isLabel(home) && selects(user) && old.node.key === other.node.key) return sure
-  if (
-    isLabel(user) ||
-    isLabel(home) ||
-    (selects(home) && !isDropped) ||
-    (!home.isWhole && !old.isWhole)
-  )
-    return possible
+  if (!old.isWhole || !other.isWhole) {
+    const weight = weightInText(index, old, other)
+    if (weight !== undefined) return weight
+  }
+  if (isLabel(user) || isLabel(home) || (selects(home) && !isDropped)) return possible
   // An object, its container and its Service often share a name without referring to each other.
   if (user.role === 'identity' && ![home, user].every(({ node }) => node.parent?.isItem))
     return possible
@@ -187,8 +207,7 @@ function weightOfNames(index: Occurrences, { old, now, other, provides }: Link):
   }
   if (home.node.parent === user.node.parent && home.role === 'identity') return possible
   if (provides) return user.isWhole || isRare || home.role === 'identity' ? sure : likely
-  if (!user.isWhole || (now && index.relatedTo(now).some((each) => remains(each) && defines(each))))
-    return possible
+  if (!user.isWhole || (now && index.isDefined(now))) return possible
   // A plain word may equal a key or a lone name by chance, as in `type: s3` beside `s3: {...}`.
   const isTable =
     home.role === 'key'
@@ -198,6 +217,21 @@ function weightOfNames(index: Occurrences, { old, now, other, provides }: Link):
         home.node.parent?.isItem === false
       : home.role === 'member' || home.node.parent?.isItem === true
   return isRare || isTable || user.role === 'identity' ? sure : likely
+}
+
+/** A word of a text is tied to a setting if nothing else has it. Returns undefined if that does not decide. */
+function weightInText(index: Occurrences, old: Occurrence, other: Occurrence): number | undefined {
+  const isRare = isDistinctive(old.value)
+  const rest = index.relatedTo(old).filter(remains)
+  if (!old.isWhole) {
+    const now = index.counterpartOf(old)
+    const leadsNowhere =
+      now !== undefined && other.role !== 'key' && index.relatedTo(now).length === 0
+    return (isRare || leadsNowhere) && rest.length === 1 && other.isWhole ? sure : possible
+  }
+  const isLast = !rest.some(({ isWhole, role }) => isWhole && role !== 'key')
+  if (isLast && (old.role !== 'key' || old.node.key.includes(' '))) return sure
+  return isRare ? undefined : possible
 }
 
 const followsPort = vocabulary(
@@ -249,10 +283,13 @@ function unmatched(index: Occurrences, one: Occurrence): readonly Break[] {
   if (defines(one) || one.kind === 'port' || !one.isWhole || index.counterpartOf(one)) return []
   const earlier = index
     .inColumn(one)
-    .filter(({ state }) => state !== 'added')
+    .filter(
+      ({ state, isWhole, isVariable }) =>
+        state !== 'added' && isWhole && isVariable === one.isVariable,
+    )
     .slice(0, partnersMax)
   const [first] = earlier
-  if (first === undefined || isRefused(one)) return []
+  if (first === undefined || isRefused(one) || one.value.includes('*')) return []
   const homesOf = (each: Occurrence): readonly Occurrence[] =>
     index
       .relatedTo(each)
@@ -261,7 +298,7 @@ function unmatched(index: Occurrences, one: Occurrence): readonly Break[] {
           home.state === 'kept' &&
           home.column !== one.column &&
           covers(home, each) &&
-          (home.value !== each.value || rankOf(home) > rankOf(each)),
+          (home.value !== each.value || outranks(index, home, each)),
       )
   const homes = earlier.map(homesOf)
   const home = homes[0]
@@ -269,7 +306,9 @@ function unmatched(index: Occurrences, one: Occurrence): readonly Break[] {
     .find(({ column }) => homes.every((some) => some.some((each) => each.column === column)))
   if (home === undefined || home.node.parent === first.node.parent || isMatched(index, one, home))
     return []
-  const isPattern = one.kind === 'host' || earlier.some(({ value }) => value !== first.value)
+  const isPattern =
+    one.kind === 'host' ||
+    (one.kind !== 'file' && earlier.some(({ value }) => value !== first.value))
   return [
     {
       ruleId: 'reference.dangling',

@@ -1,6 +1,7 @@
 /** The index of the typed terms in a change and around it, in values and in keys. */
 import type { Node } from '../changes/differences.js'
 import { isChanged, serviceDepth, type Tree } from '../changes/tree.js'
+import { memoized } from '../memoized.js'
 import { isProse } from '../structure/meanings.js'
 import { wordsOf } from '../values/names.js'
 import { columnOf, forkOf, keysOf, textOf } from './places.js'
@@ -17,6 +18,8 @@ export interface Occurrence extends Term {
 
 export const defines = ({ role }: Occurrence): boolean => role === 'key' || role === 'identity'
 
+const isProseKey = memoized((key) => isProse({ name: wordsOf(key) }))
+
 /** These bound the work for one report. */
 const nodesMax = 6000
 const changedMax = 500
@@ -25,19 +28,23 @@ const comparedMax = 200
 export class Occurrences {
   readonly tree: Tree
   readonly changed: readonly Occurrence[]
+  /** The single values of the changed services, without secrets and prose. The changed ones come first. */
+  readonly values: readonly Node[]
   readonly #nodes: readonly Node[]
   readonly #at = new Map<Node, readonly Occurrence[]>()
+  readonly #related = new Map<Occurrence, readonly Occurrence[]>()
   readonly #families = new Map<string, readonly Occurrence[]>()
   #groups: ReadonlyMap<string, readonly Node[]> | undefined
 
-  /** `nodes` are those that the change touches. The others are read at the first search. */
+  /** `nodes` are those that the change touches. */
   constructor(tree: Tree, nodes: readonly Node[]) {
     this.tree = tree
-    this.#nodes = nodes
     const all = nodes.flatMap((node) => this.at(node))
     this.changed = (['removed', 'added'] as const).flatMap((wanted) =>
       all.filter(({ state }) => state === wanted).slice(0, changedMax),
     )
+    this.#nodes = this.#around(nodes)
+    this.values = this.#nodes.filter((node) => tree.isValue(node) && !isProseKey(node.key))
   }
 
   at(node: Node): readonly Occurrence[] {
@@ -51,6 +58,12 @@ export class Occurrences {
 
   /** Returns the occurrences elsewhere that equal this one, contain it or lie in it. */
   relatedTo(one: Occurrence): readonly Occurrence[] {
+    const related = this.#related.get(one) ?? this.#search(one)
+    this.#related.set(one, related)
+    return related
+  }
+
+  #search(one: Occurrence): readonly Occurrence[] {
     const family = familyOf(one)
     let members = this.#families.get(family)
     if (members === undefined) {
@@ -62,6 +75,11 @@ export class Occurrences {
     return members.filter(
       (other) => (covers(one, other) || covers(other, one)) && mayMeet(one, other),
     )
+  }
+
+  /** Returns true if an entry has this name after the change. */
+  isDefined(one: Occurrence): boolean {
+    return this.relatedTo(one).some((each) => each.state !== 'removed' && defines(each))
   }
 
   /** Returns the same field in the other items of the enclosing lists. */
@@ -82,10 +100,10 @@ export class Occurrences {
   }
 
   /** Reads the changed services. In the others, only an address that names a changed service counts. */
-  #readAll(): ReadonlyMap<string, readonly Node[]> {
+  #around(changed: readonly Node[]): readonly Node[] {
     const { tree } = this
-    const services = this.#nodes.filter(({ depth }) => depth === serviceDepth)
-    const others = this.#nodes
+    const services = changed.filter(({ depth }) => depth === serviceDepth)
+    const others = changed
       .filter(({ depth }) => depth === serviceDepth - 1)
       .flatMap((environment) => tree.childrenOf(environment))
       .filter((service) => !isChanged(service))
@@ -93,13 +111,17 @@ export class Occurrences {
       roots.flatMap((root) => tree.walk(root, nodesMax / roots.length))
     // Values directly in an environment have no folder that says which belong together.
     const loose = services.some(({ paths }) => !paths) ? others.filter(({ paths }) => !paths) : []
-    const own = new Set([...this.#nodes, ...below(services), ...below(loose)])
+    const own = new Set([...changed, ...below(services), ...below(loose)])
     const names = new Set(services.map(({ key }) => key))
     const movesPort = this.changed.some(({ kind, state }) => kind === 'port' && state === 'removed')
     const isCall = ({ host = '' }: Term): boolean => names.has(host.split('.')[0] ?? '')
     for (const node of movesPort ? below(others) : []) {
       if (textOf(node.after).includes(':') && this.at(node).some(isCall)) own.add(node)
     }
+    return [...own]
+  }
+
+  #readAll(): ReadonlyMap<string, readonly Node[]> {
     const groups = new Map<string, Node[]>()
     const file = (node: Node, terms: readonly Term[]): void => {
       for (const term of terms) {
@@ -108,7 +130,7 @@ export class Occurrences {
         else if (nodes.length < comparedMax && nodes.at(-1) !== node) nodes.push(node)
       }
     }
-    for (const node of own) {
+    for (const node of this.#nodes) {
       file(node, termsOfKey(node))
       file(node, termsOfSide(node, 'before'))
       if (isChanged(node)) file(node, termsOfSide(node, 'after'))
@@ -158,13 +180,17 @@ function inValue(node: Node): readonly Occurrence[] {
   if (old.length + now.length === 0) return []
   // An image is named like its service, and does not refer to it.
   if (
-    isProse({ name: wordsOf(key) }) ||
+    isProseKey(key) ||
     /(image|repo|repository|tag|version)(.?name)?$/i.test(key) ||
     above === 'image'
   )
     return []
   const isEntry = node.parent?.isItem === true || node.parent?.inside === '' || above === 'metadata'
-  const role = node.isItem ? 'member' : isEntry && /^(name|k?id)$/i.test(key) ? 'identity' : 'use'
+  const role = node.isItem
+    ? 'member'
+    : isEntry && /^(name|k?id|job.name)$/i.test(key)
+      ? 'identity'
+      : 'use'
   const column = columnOf(node)
   const isIn = (terms: readonly Term[], { kind, value }: Term): boolean =>
     terms.some((term) => term.kind === kind && term.value === value)

@@ -4,25 +4,27 @@ import { memoized } from '../memoized.js'
 import { inSameUnit, type Quantity } from '../quantities/read-quantity.js'
 import { isReservation, quantityAt, type Amount, type Amounts } from './amounts.js'
 import { nameOf, weights, type Break } from './breaks.js'
-import { areBounds, knownOrders, knownProducts, type KnownOrder } from './known-orders.js'
-import { areInTwins, forkOf } from './places.js'
+import { areBounds, knownOrders, isUpperBound } from './known-orders.js'
+import { areInTwins, forkOf, sharedWords } from './places.js'
+import { findExceededTotals } from './totals.js'
 
 /** These bound the work for one report. */
 const changedMax = 2000
 const passedMax = 8
 
 export function findBrokenOrders(index: Amounts, changed: readonly Node[]): readonly Break[] {
-  return changed
+  const moved = changed
     .flatMap((node) => index.at(node) ?? [])
     .filter(({ before, after }) => before?.number !== after.number || before.unit !== after.unit)
     .slice(0, changedMax)
-    .flatMap(
-      (one) =>
-        known(index, one) ??
-        bounds(index, one) ??
-        knownProducts.flatMap((names) => product(index, one, names) ?? [])[0] ??
-        passed(index, one),
-    )
+  const services = new Set(moved.map((one) => [...index.around(one)].at(-1) ?? []))
+  return [
+    ...moved.flatMap((one) => {
+      const named = known(index, one)
+      return named.length > 0 ? named : (bounds(index, one) ?? passed(index, one))
+    }),
+    ...[...services].flatMap((amounts) => findExceededTotals(index.tree, amounts)),
+  ]
 }
 
 type Test = (own: number, other: number) => boolean
@@ -65,7 +67,7 @@ function broken(one: Amount, other: Amount, relation: string, effect?: string): 
   }
 }
 
-const patterns = [...knownOrders.flatMap(({ less, more }) => [less, more]), ...knownProducts.flat()]
+const patterns = knownOrders.flatMap(({ less, more }) => [less, more])
 const patternsOf = memoized((name) => patterns.filter((pattern) => pattern.test(name)))
 const isNamed = ({ names }: Amount, pattern: RegExp): boolean =>
   names.some((name) => patternsOf(name).includes(pattern))
@@ -79,19 +81,17 @@ function nearest(index: Amounts, one: Amount, name: RegExp): readonly Amount[] {
   return []
 }
 
-function known(index: Amounts, one: Amount): Break | undefined {
-  if (one.names.every((name) => patternsOf(name).length === 0)) return undefined
-  const check = ({ less, more, holds = atMost, effect }: KnownOrder): Break | undefined => {
+function known(index: Amounts, one: Amount): readonly Break[] {
+  if (one.names.every((name) => patternsOf(name).length === 0)) return []
+  return knownOrders.flatMap(({ less, more, holds = atMost, effect }) => {
     const isLess = isNamed(one, less)
-    if (!isLess && !isNamed(one, more)) return undefined
+    if (!isLess && !isNamed(one, more)) return []
     const [own, its, test] = isLess ? [less, more, holds] : [more, less, reversed(holds)]
     // The other end may have a nearer partner, as the limit of another container has.
-    const other = nearest(index, one, its).find(
-      (each) => breaks(test, one, each) && nearest(index, each, own).includes(one),
-    )
-    return other && broken(one, other, 'does not fit', effect)
-  }
-  return knownOrders.flatMap((order) => check(order) ?? [])[0]
+    return nearest(index, one, its)
+      .filter((each) => breaks(test, one, each) && nearest(index, each, own).includes(one))
+      .map((other) => broken(one, other, 'does not fit', effect))
+  })
 }
 
 function bounds(index: Amounts, one: Amount): Break | undefined {
@@ -105,65 +105,48 @@ function bounds(index: Amounts, one: Amount): Break | undefined {
   return undefined
 }
 
-function product(index: Amounts, one: Amount, names: readonly RegExp[]): Break | undefined {
-  const own = names.find((name) => isNamed(one, name))
-  if (own === undefined) return undefined
-  const [counts = [], [each] = [], totals = []] = names.map((name) =>
-    name === own
-      ? [one]
-      : nearest(index, one, name).toSorted((a, b) => b.after.number - a.after.number),
-  )
-  const [count] = counts
-  if (count?.before === undefined || each === undefined) return undefined
-  const [was, is] = [count.before.number, count.after.number]
-  const total = totals.find(
-    ({ before, after }) =>
-      fits((part, all) => part * was <= all, each.before, before) === true &&
-      fits((part, all) => part * is <= all, each.after, after) === false,
-  )
-  const effect = `${is} times ${written(each.after)} are needed`
-  return total && broken(one, total === one ? each : total, 'does not fit', effect)
-}
-
 /** Durations and sizes have an order whatever they are called. Plain numbers may count anything. */
 function passed(index: Amounts, one: Amount): readonly Break[] {
   const { before, after, node } = one
-  if (
-    before === undefined ||
-    (after.amounts.time ?? after.amounts.size ?? after.amounts.rate) === undefined
-  )
-    return []
+  if (before === undefined || !isOrdered(one)) return []
   const rises = fits(atMost, before, after) === true
   const test = rises ? atMost : reversed(atMost)
-  const comparable = [...new Set([...index.around(one)].flat())].filter(
-    (other) =>
-      other.node.key !== node.key && (inSameUnit(after, other.after)?.[2] ?? 'count') !== 'count',
-  )
+  const comparable = index.comparableTo(one)
   return comparable
-    .filter((other) => ![one, other].some(({ names }) => isReservation(names[0])))
-    .filter((other) => other.before !== undefined && breaks(test, one, other))
+    .filter(
+      (other) =>
+        other.names[1] !== one.names[1] && other.before !== undefined && breaks(test, one, other),
+    )
     .slice(0, passedMax)
-    .filter((other) => !areInTwins(index.tree, node, other.node))
+    .filter((other) => isOrdered(other) && !areInTwins(index.tree, node, other.node))
     .map((other) => ({
       ...broken(one, other, rises ? 'rises above' : 'falls below'),
-      weight: weightOf(one, other, comparable.length),
+      weight: rises
+        ? weightOf(one, other, comparable.length)
+        : weightOf(other, one, comparable.length),
       advice: 'Check whether one has to stay within the other.',
       holds: (own, its) => fits(test, quantityAt(node, own), quantityAt(other.node, its)) === true,
     }))
 }
 
-const unitWord = /^(.{1,3}|millis|seconds|minutes|hours|days|bytes)$/
+const isOrdered = ({ names: [name] }: Amount): boolean =>
+  !isReservation(name) && !/(port|id|version|user|group)s?$/.test(name)
 
-/** Two amounts are more likely meant to fit if they were close, share a word, or have few rivals. */
-function weightOf(one: Amount, other: Amount, rivals: number): number {
-  const [a = 0, b = 0] = (one.before && other.before && inSameUnit(one.before, other.before)) ?? []
+/** Two amounts are more likely meant to fit if they were close, share a word or have few rivals, or if the greater is a bound. */
+function weightOf(less: Amount, more: Amount, all: number): number {
+  const [a = 0, b = 0, dimension] =
+    (less.before && more.before && inSameUnit(less.before, more.before)) ?? []
+  const isAlike = sharedWords(less.node, more.node, 1) > 0
+  const isBound = isUpperBound(more.names[0])
   // Equal amounts do not show which of them is the bound.
-  if (a === b) return weights.possible
-  const words = one.names[0].split(' ').filter((word) => !unitWord.test(word))
+  if (a === b && (!isBound || isUpperBound(less.names[0]))) return weights.possible
+  if (dimension === 'count')
+    return isAlike ? weights.likely + Number(isBound || (b <= a * 2 && a > 10)) : weights.none
   const signs = [
-    Math.max(a / b, b / a) <= 2,
-    other.names[0].split(' ').some((word) => words.includes(word)),
-    rivals <= 2,
+    b <= a * 2,
+    isAlike,
+    all <= 3,
+    isBound || (less.node.path !== more.node.path && more.node.inside !== ''),
   ]
-  return weights.possible + signs.filter(Boolean).length
+  return Math.min(weights.possible + signs.filter(Boolean).length, weights.sure)
 }

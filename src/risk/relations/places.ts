@@ -1,7 +1,8 @@
 /** How two places in the tree lie to each other. */
 import type { Json } from '../../signing/index.js'
 import type { Node } from '../changes/differences.js'
-import type { Tree } from '../changes/tree.js'
+import { serviceDepth, type Tree } from '../changes/tree.js'
+import { memoized } from '../memoized.js'
 import { wordsOf } from '../values/names.js'
 
 export const textOf = (value: Json | undefined): string =>
@@ -33,12 +34,43 @@ export function forkOf(one: Node, other: Node): readonly [Node, Node] {
   return [a, b]
 }
 
+export function isInSameService(one: Node, other: Node): boolean {
+  const [fork] = forkOf(one, other)
+  return fork.depth > serviceDepth || (fork.depth === serviceDepth && fork.paths === undefined)
+}
+
+/** Units and bounds do not say what a setting is about. */
+const filler =
+  /^(.{1,2}|max|min|maximum|minimum|limit|default|enabled?|use|name|milli|second|minute|hour|day|byte|per|for|spec|config)$/
+
+export const topicsOf = memoized((key) =>
+  wordsOf(key)
+    .slice(-3)
+    .map((word) => word.replace(/s$/, ''))
+    .filter((word) => !filler.test(word)),
+)
+
+/** Counts the words that the last keys of two places have in common, in whatever language. */
+export function sharedWords(one: Node, other: Node, count: number): number {
+  const [own = [], its = []] = [one, other].map((node) => keysOf(node, count).flatMap(topicsOf))
+  return new Set(own.filter((word) => its.includes(word))).size
+}
+
 const fieldsMax = 32
 
 /** Returns true if two places are in different entries of one kind, such as two containers or two tenants. */
 export function areInTwins(tree: Tree, one: Node, other: Node): boolean {
   const [a, b] = forkOf(one, other)
-  if (a === b) return false
+  const known = alike.get(a) ?? new Map<Node, boolean>()
+  const areTwins = known.get(b) ?? (a !== b && areAlike(tree, a, b))
+  alike.set(a, known.set(b, areTwins))
+  return areTwins
+}
+
+/** Every setting of an entry asks about the same other entries. */
+const alike = new WeakMap<Node, Map<Node, boolean>>()
+
+function areAlike(tree: Tree, a: Node, b: Node): boolean {
   const [mine = [], theirs = []] = [a, b].map((node) => tree.childrenOf(node).slice(0, fieldsMax))
   const [kind, otherKind] = [mine, theirs].map((fields) => fields.find(({ key }) => key === 'kind'))
   if (kind?.before !== undefined && kind.before !== otherKind?.before) return false

@@ -5,7 +5,8 @@ import { containsNetwork, parseNetwork } from '../security/networks.js'
 import { wordsOf } from '../values/names.js'
 
 export interface Term {
-  readonly kind: 'port' | 'host' | 'url' | 'network' | 'file' | 'name'
+  /** `published` is the outer port of a mapping such as `8080:80`. */
+  readonly kind: 'port' | 'published' | 'host' | 'url' | 'network' | 'file' | 'name'
   readonly value: string
   /** False for a part of a longer text. */
   readonly isWhole: boolean
@@ -15,7 +16,7 @@ export interface Term {
 }
 
 const lengthMax = 600
-const termsMax = 24
+const termsMax = 40
 const address = /^((?:[a-z][\w+]*:){1,2}\/\/)?([\w*.-]*)(?::(\d{2,5}))?(\/.*)?$/i
 const domain = /^(\*?\.)?([a-z\d][a-z\d-]*\.)+[a-z]{2,}\.?$/
 /** These words, and versions, recur by chance. */
@@ -33,7 +34,10 @@ export function termsOf(text: string, key: string): readonly Term[] {
   const port = isPortKey(key) ? /^(?:\d+:)?(\d{2,5})(?:$|[ /])/.exec(text)?.[1] : undefined
   // A cookie is also sent to the hosts below its domain.
   if (/cookie.?domain$/i.test(key) && domain.test(text)) return termsIn(text.replace(/^\.?/, '.'))
-  return port === undefined ? termsIn(text) : [{ kind: 'port', value: port, isWhole: true }]
+  if (port === undefined) return termsIn(text)
+  const outer = /^\d+(?=:)/.exec(text)?.[0]
+  const inner: Term = { kind: 'port', value: port, isWhole: true }
+  return outer === undefined ? [inner] : [inner, { kind: 'published', value: outer, isWhole: true }]
 }
 
 const termsIn = memoized((text): readonly Term[] => {
@@ -66,33 +70,42 @@ function termsOfWord(word: string, isWhole: boolean): readonly Term[] {
   const isAddress =
     scheme !== undefined || (rest === undefined && (port !== undefined || domain.test(host)))
   if (!isAddress || /^\d+$/.test(host)) {
-    const parts = word
-      .split(/[.:/]/)
-      .filter((part) => (part !== word || !isWhole) && isDistinctive(part))
-    return [...(isWhole ? namesOf([word], true) : []), ...namesOf(parts, false)]
+    const parts = word.split(/[.:/]/).filter((part) => part !== word)
+    return [...namesOf([word], isWhole), ...namesOf(parts, false)]
   }
   const terms: Term[] = []
   if (scheme !== undefined) terms.push({ kind: 'url', value: word, isWhole })
   if (port !== undefined) terms.push({ kind: 'port', value: port, isWhole: false, host })
+  // The path of a URL is a route of its server, or the name of a database.
+  if (rest !== undefined && /^\/[a-z]/i.test(rest)) {
+    const value = rest.replace(/\/\**$/, '')
+    terms.push(
+      scheme?.startsWith('http')
+        ? { kind: 'file', value, isWhole: false }
+        : { kind: 'name', value: value.slice(1), isWhole: false },
+    )
+  }
   if (isLocal(host)) return terms
   if (host.includes('.')) {
     const kind = parseNetwork(host) === null ? 'host' : 'network'
     terms.push({ kind, value: host.replace(/\.$/, ''), isWhole: isWhole && host === word })
   }
-  const labels = host.split('.').filter((label, at) => at === 0 || isDistinctive(label))
+  const labels = host
+    .split('.')
+    .filter((label, at, all) => at === 0 || all[at + 1] === 'svc' || isDistinctive(label))
   return [...terms, ...namesOf(labels, !host.includes('.'))]
 }
 
 function namesOf(words: readonly string[], isWhole: boolean): readonly Term[] {
   return words
-    .filter((word) => /^([A-Za-z].|\d{4}-\w+$)/.test(word) && !common.test(word))
+    .filter((word) => /^([A-Za-z].|\d{4}-\w+$|\d{4,}[1-9]$)/.test(word) && !common.test(word))
     .map((value) => ({ kind: 'name', value, isWhole }))
 }
 
 export const isLocal = (host: string): boolean => /^(|\*|localhost|127\..*|0\.0\.0\.0)$/.test(host)
 
 /** A name of several parts is rarely equal to another by chance. */
-export const isDistinctive = (name: string): boolean => name.length > 5 && /\w[-_./]\w/.test(name)
+export const isDistinctive = (name: string): boolean => name.length > 5 && /\w[-_.:/]\w/.test(name)
 
 /** Returns true if the terms are equal, or the first is a network, folder or wildcard that contains the second. */
 export function covers(outer: Term, inner: Term): boolean {

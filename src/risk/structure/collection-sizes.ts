@@ -23,16 +23,9 @@ import { isMoved } from './moves.js'
 
 export function findResizedCollections(differences: Differences): readonly Finding[] {
   return collectionsOf(differences).flatMap((collection) => {
-    if (collection.removed.length <= collection.added.length)
-      return multiplied(collection) ?? unboundedLabel(collection) ?? []
+    if (collection.removed.length <= collection.added.length) return multiplied(collection) ?? []
     if (isMoved(differences, collection.removed)) return []
-    return (
-      emptied(collection) ??
-      fewerStages(collection) ??
-      lastOneLeft(collection) ??
-      shrunk(collection) ??
-      []
-    )
+    return emptied(collection) ?? fewerStages(collection) ?? shrunk(collection) ?? []
   })
 }
 
@@ -95,23 +88,6 @@ function fewerStages(collection: Collection): Finding | undefined {
   })
 }
 
-const isRedundant = vocabulary(`
-  server nameserver resolver dns ntp upstream backend broker peer seed member node replica zone az region subnet
-  endpoint origin provider datacenter site link uplink mirror sentinel voter instance target address pool`)
-
-function lastOneLeft(collection: Collection): Finding | undefined {
-  const [before, after] = entriesOf(collection)
-  const isPool =
-    isRedundant(lastWord(collection)) || (before.length > 2 && collection.name.includes('hosts'))
-  if (after.length !== 1 || !isPool || !isTable(collection) || isSpare(collection)) return undefined
-  return findingAt(collection, {
-    ruleId: 'collection.no-redundancy',
-    severity: 'medium',
-    what: `only one of ${before.length} entries is left`,
-    advice: 'Keep at least two, so that one can fail.',
-  })
-}
-
 function shrunk(collection: Collection): Finding | undefined {
   const [before, after] = entriesOf(collection)
   const lost = before.length - after.length
@@ -142,24 +118,5 @@ function multiplied(collection: Collection): Finding | undefined {
     severity: isOfOneKind ? 'medium' : 'low',
     what: `grows from ${before.length} to ${after.length} entries`,
     advice: 'Check that every reader can hold that many.',
-  })
-}
-
-const perRequest =
-  /^((user|request|session|trace|order|customer|device) id|uuid|email|(client|remote) (ip|addr)|url)$/
-
-/** Each value of a metric's label is a series of its own. */
-function unboundedLabel({ name, added }: Collection): Finding | undefined {
-  if (!/\b(labels?|dimensions|tags|tag keys)\b/.test(name.join(' '))) return undefined
-  const label = added.find(
-    ({ isItem, after }) =>
-      isItem && typeof after === 'string' && perRequest.test(wordsIn(after).join(' ')),
-  )
-  if (label === undefined) return undefined
-  return findingAt(label, {
-    ruleId: 'collection.multiplied',
-    severity: 'medium',
-    what: 'is a label with a new value for each user or request',
-    advice: 'On a metric, each value makes a series of its own. Put it into logs or traces.',
   })
 }

@@ -114,18 +114,11 @@ function judgeOfRecords(peers: readonly JsonObject[]): Judge {
 function judgeOfValues(values: readonly Json[]): Judge | undefined {
   const kind = shared(values, kindOf)
   if (kind === undefined || kind === 'blank') return undefined
-  const width = values.length > 2 ? (shared(values, columnsIn) ?? 0) : 0
   return ({ before, after }) => {
     // A value that becomes blank has a finding of its own.
     if (before !== undefined && isBlank(after)) return undefined
-    if (kindOf(after) !== kind) return `is ${kindOf(after)}, and ${kind} in the other entries`
-    if (width < 3 || columnsIn(after) === width) return undefined
-    return `has ${columnsIn(after)} columns, and the other entries have ${width}`
+    return kindOf(after) === kind
+      ? undefined
+      : `is ${kindOf(after)}, and ${kind} in the other entries`
   }
-}
-
-/** A list of names may have any length, so it is no row. */
-function columnsIn(row: Json | undefined): number {
-  if (isList(row)) return row.every((cell) => typeof cell === 'string') ? 0 : row.length
-  return typeof row === 'string' ? row.replace(/"[^"]{0,400}"/g, '').split(/[,|;\t]/).length : 0
 }

@@ -9,7 +9,6 @@ import {
   type ChangedRecord,
   type Differences,
   type Node,
-  type Sides,
 } from '../changes/differences.js'
 import { findingAt, shown, shownNames } from '../changes/wording.js'
 import { quantityAt } from '../relations/amounts.js'
@@ -20,13 +19,12 @@ import { isDispensable, isGuard, isProse, wordsIn } from './meanings.js'
 import { isMoved } from './moves.js'
 
 export function findRemovedSettings(differences: Differences): readonly Finding[] {
-  const documents = new Set(differences.texts.map(({ path }) => path))
   return differences.records.flatMap((record) => {
     if (record.before === undefined || record.after === undefined) return []
     return record.removed.flatMap(
       (member) =>
         misspelt(record, member) ??
-        misplaced(record, member, documents.has(record.path)) ??
+        misplaced(record, member) ??
         lostSafeguard(differences, record, member) ??
         [],
     )
@@ -56,25 +54,16 @@ function misspelt(record: ChangedRecord, { key }: Node): Finding | undefined {
 }
 
 /** A wrong indentation puts a setting into the block above it. */
-function misplaced(record: ChangedRecord, member: Node, isInText: boolean): Finding | undefined {
+function misplaced(record: ChangedRecord, member: Node): Finding | undefined {
   const { key, before: value } = member
-  const isNewIn = ({ before, after }: Sides<Json>): boolean =>
-    isRecord(before) &&
-    isRecord(after) &&
-    !Object.hasOwn(before, key) &&
-    Object.hasOwn(after, key) &&
-    isMostlyIn(value, after[key])
-  const into = record.edited.slice(0, comparedMax).find(isNewIn)?.key
-  const isLifted = !record.isItem && isNewIn(record.record)
-  if (into === undefined && !isLifted) return undefined
+  const [before, after] = [record.record.before, record.record.after].map((above) =>
+    memberOf(above, key),
+  )
+  if (record.isItem || before !== undefined || !isMostlyIn(value, after)) return undefined
   return findingAt(member, {
     ruleId: 'record.misplaced',
-    // Outside a text, a move into a block is most often the repair of such a slip.
-    severity: into === undefined || isInText ? 'medium' : 'low',
-    what:
-      into === undefined
-        ? 'moves one level up'
-        : `moves one level down, into ${shownNames([into])}`,
+    severity: 'medium',
+    what: 'moves one level up',
     advice: 'Check the indentation. Most programs ignore a setting at the wrong level.',
   })
 }

@@ -5,10 +5,10 @@ import {
   contentOf,
   isList,
   isRecord,
-  isScalar,
   type ChangedList,
   type ChangedText,
   type Differences,
+  type Sides,
 } from '../changes/differences.js'
 import { linesOf } from '../changes/read-settings.js'
 import { findingAt } from '../changes/wording.js'
@@ -17,7 +17,7 @@ import type { Finding } from '../subject.js'
 import { isWildcard, vocabulary, wordsIn } from './meanings.js'
 
 export function findShadowedRules({ lists, texts }: Differences): readonly Finding[] {
-  const inLists = lists.flatMap((list) => inList(list) ?? movedInList(list) ?? [])
+  const inLists = lists.flatMap((list) => inList(list, list) ?? [])
   const reported = new Set(inLists.map(({ path }) => path))
   return [
     ...inLists,
@@ -136,13 +136,16 @@ function shadowedIn(rules: readonly Rule[]): number {
 
 const isCatchAll = (rule: Rule | undefined): boolean => rule?.conditions.size === 0
 
-function inList(list: ChangedList): Finding | undefined {
-  const { before = [], after = [] } = list
+function inList(
+  list: ChangedList | ChangedText,
+  { before = [], after = [] }: Sides<readonly Json[]>,
+): Finding | undefined {
   if (before.length === 0 || after.length === 0) return undefined
   let [old, now] = [before.map(ruleOf), after.map(ruleOf)]
   const haveOutcomes = now.every(({ outcome }) => outcome !== '')
+  const isReordered = 'isReordered' in list && list.isReordered
   const areRules =
-    haveOutcomes || (isRuleList(list.name.slice(-1)) && (list.isReordered || old.some(isCatchAll)))
+    haveOutcomes || (isRuleList(list.name.slice(-1)) && (isReordered || old.some(isCatchAll)))
   if (!areRules || old.filter(isCatchAll).length * 2 > old.length) return undefined
   if ([...old, ...now].every(({ rank }) => rank !== undefined)) {
     const sorted = (rules: Rule[], sign: number): Rule[] =>
@@ -165,59 +168,13 @@ function shadowing(place: ChangedList | ChangedText, count: number, byCatchAll: 
   })
 }
 
-/** Tells a catch-all by its form alone, for rules whose fields or words are unknown. */
-function hasWildcard(entry: Json): boolean {
-  if (typeof entry === 'string') {
-    // The longest prefix wins among the locations of a web server, whatever their order.
-    if (/^location \/ /.test(entry)) return false
-    if (isVerdictLine(entry)) return isCatchAll(ruleOfLine(entry))
-    return entry.split(/\s+/, 12).some((word) => isWildcard(word) && !/^(all|any)$/i.test(word))
-  }
-  if (isList(entry)) return isWildcard(entry[0])
-  return (
-    isRecord(entry) &&
-    Object.entries(entry).some(
-      ([key, value]) =>
-        isWildcard(value) ||
-        (/^(true|default|else|always)$/.test(isScalar(value) ? String(value) : '') &&
-          isCondition(wordsIn(key).slice(-1))),
-    )
-  )
-}
-
-/** Reports the entries that came before the only catch-all, and come after it in the new order. */
-function overtaken(
-  place: ChangedList | ChangedText,
-  before: readonly Json[],
-  after: readonly Json[],
-): Finding | undefined {
-  const [from, to] = [before.findIndex(hasWildcard), after.findIndex(hasWildcard)]
-  if (from < 0 || after.filter(hasWildcard).length !== 1) return undefined
-  const ahead = new Set(before.slice(0, from).map(contentOf))
-  // An entry that occurs on both sides, such as a closing brace, cannot be followed.
-  for (const entry of before.slice(from)) ahead.delete(contentOf(entry))
-  const count = after.slice(to).filter((entry) => ahead.has(contentOf(entry))).length
-  return count > 0 ? shadowing(place, count, true) : undefined
-}
-
-/** The order of these lists has no meaning. */
-const isSet = vocabulary('allow allowed origin host domain resource verb action permission scope')
-
-function movedInList(list: ChangedList): Finding | undefined {
-  const { before = [], after = [], isReordered, name } = list
-  return isReordered && !isSet(name) ? overtaken(list, before, after) : undefined
-}
-
 const isVerdictLine = (line: string): boolean => verdict.test(line) && !/[:=]\s|^:/.test(line)
 
 /** Reading a text as a record loses the order of its lines, so `deny all` before `allow` is looked for here. */
 function inText(text: ChangedText): Finding | undefined {
-  if (text.before === undefined) return undefined
-  const [old = [], now = []] = [text.before, text.after ?? ''].map((whole) =>
-    linesOf(whole.replaceAll(';', '\n')),
+  const [before = [], after = []] = [text.before, text.after].map((whole = '') =>
+    linesOf(whole.replaceAll(';', '\n')).filter(isVerdictLine),
   )
-  if (text.format.after === 'json' || text.format.after === 'yaml') return undefined
-  const isRule = (line: string): boolean =>
-    isVerdictLine(line) || hasWildcard(line) || line.split(/\s+/, 3).length > 2
-  return overtaken(text, old.filter(isRule), now.filter(isRule))
+  // New lines may belong to another block, so only a move counts.
+  return before.length === after.length ? inList(text, { before, after }) : undefined
 }

@@ -4,7 +4,6 @@ import {
   isScalar,
   memberOf,
   type ChangedLeaf,
-  type ChangedList,
   type ChangedRecord,
   type Differences,
   type Place,
@@ -29,9 +28,8 @@ import { rewrittenTexts, type RewrittenText } from './rewritten-texts.js'
 
 export function findBroaderSelections(differences: Differences): readonly Finding[] {
   return [
-    ...differences.leaves.flatMap((leaf) => matchesEverything(leaf) ?? broaderPrefix(leaf) ?? []),
+    ...differences.leaves.flatMap((leaf) => matchesEverything(leaf) ?? []),
     ...differences.records.flatMap((record) => droppedConditions(differences, record)),
-    ...differences.lists.flatMap((list) => coarserKey(list) ?? []),
     ...rewrittenTexts(differences).flatMap((text) => broaderQuery(text) ?? []),
   ]
 }
@@ -88,27 +86,6 @@ function hasRefusingAction({ record }: Place): boolean {
   })
 }
 
-/** `/var/app/tmp` becomes `/var/app` in a job that deletes. */
-function broaderPrefix(leaf: ChangedLeaf): Finding | undefined {
-  const { before, after } = leaf
-  if (typeof before !== 'string' || typeof after !== 'string' || /\s/.test(before)) return undefined
-  const stem = after.replace(/\.?\*{1,2}$/, '')
-  const rest = before.slice(stem.length)
-  const isAbove =
-    before.startsWith(stem) &&
-    /\w/.test(rest) &&
-    (stem !== after || /^\W|^_/.test(rest) || /\W$/.test(stem))
-  const isEnding = after.startsWith('*') && before.endsWith(after.slice(1))
-  if (!(isAbove || isEnding) || !(isInDestructiveJob(leaf) || isDenial(leaf.words)))
-    return undefined
-  return findingAt(leaf, {
-    ruleId: 'selection.broader',
-    severity: 'medium',
-    what: `${shown(leaf, before)} -> ${shown(leaf, after)} covers more, in something that deletes or refuses`,
-    advice: 'List what it matches before you approve.',
-  })
-}
-
 const isNarrowing = vocabulary(
   'prefix tag label namespace tenant status state age older before exclude except keep include id pattern',
 )
@@ -136,23 +113,6 @@ function droppedConditions(differences: Differences, record: ChangedRecord): rea
       what: 'this condition is removed, so the rest applies to more',
       advice: 'List what it matches before you approve.',
     })
-  })
-}
-
-/** Conditions that must all hold, and the parts of a key, each make the result narrower. */
-const narrowingLists =
-  /\b(conditions|matchers|match expressions|filters|all of|vary|group by|(cache|dedup|idempotency|partition) key\b.*)$/
-
-function coarserKey(list: ChangedList): Finding | undefined {
-  const { before = [], after } = list
-  if (after === undefined || after.length >= before.length || isDenial(list.words)) return undefined
-  if (!narrowingLists.test(nearWords(list).join(' ')) || list.words.includes('node'))
-    return undefined
-  return findingAt(list, {
-    ruleId: 'selection.broader',
-    severity: 'medium',
-    what: `keeps ${after.length} of its ${before.length} parts, so it tells fewer cases apart`,
-    advice: 'List what it matches before you approve.',
   })
 }
 

@@ -1,17 +1,9 @@
-/** Reports a value that points at the wrong kind of place: another environment, its own machine, a replica. */
+/** Reports a value that points at another environment, or at its own machine. */
 import type { ChangedLeaf, Differences } from '../changes/differences.js'
 import { findingAt, shown } from '../changes/wording.js'
 import { termsOf } from '../relations/terms.js'
 import type { Finding } from '../subject.js'
-import {
-  isDenial,
-  isEssential,
-  isProse,
-  lastWord,
-  nearWords,
-  vocabulary,
-  wordsIn,
-} from './meanings.js'
+import { isDenial, isProse, vocabulary, wordsIn } from './meanings.js'
 
 export function findWrongTargets({ leaves }: Differences): readonly Finding[] {
   return leaves.flatMap((leaf) => {
@@ -20,18 +12,15 @@ export function findWrongTargets({ leaves }: Differences): readonly Finding[] {
     if (/\s/.test(after.trim()) && !termsOf(after, '').some(({ kind }) => kind === 'host'))
       return []
     const old = typeof before === 'string' ? before.slice(0, 400) : undefined
-    for (const [kind, check] of checks) {
-      const effect = check({ leaf, before: old, after })
-      if (effect === undefined) continue
-      const what = `${shown(leaf, before)} -> ${shown(leaf, after)} ${effect}`
-      return findingAt(leaf, {
-        ruleId: `target.${kind}`,
-        severity: 'medium',
-        what,
-        advice: advice[kind],
-      })
-    }
-    return []
+    const target = { leaf, before: old, after }
+    const effect = otherEnvironment(target) ?? ownMachine(target)
+    if (effect === undefined) return []
+    return findingAt(leaf, {
+      ruleId: 'target.environment',
+      severity: 'medium',
+      what: `${shown(leaf, before)} -> ${shown(leaf, after)} ${effect}`,
+      advice: 'Check that the value was not copied from another environment.',
+    })
   })
 }
 
@@ -40,20 +29,6 @@ interface Target {
   readonly before: string | undefined
   readonly after: string
 }
-
-const advice = {
-  environment: 'Check that the value was not copied from another environment.',
-  role: 'Check which of the two takes the writes, and which can carry the reads.',
-  address: 'Compare the address with its source, letter by letter.',
-}
-
-const checks: readonly (readonly [keyof typeof advice, (target: Target) => string | undefined])[] =
-  [
-    ['environment', otherEnvironment],
-    ['environment', ownMachine],
-    ['role', otherRole],
-    ['address', alteredAddress],
-  ]
 
 const isTrial = vocabulary(
   'staging stage stg dev development test testing qa uat sandbox sbx preprod nonprod demo mock fake dummy stub testnet',
@@ -101,43 +76,4 @@ function ownMachine({ leaf, before, after }: Target): string | undefined {
   return /0\.0\.0\.0|^\[?::|^\*/.test(before)
     ? 'can be reached only from its own machine'
     : 'points at its own machine'
-}
-
-const isReadOnly = vocabulary('replica readonly ro reader read standby slave follower secondary')
-const isWritable = vocabulary('primary master writer write rw leader')
-
-function otherRole({ leaf, before, after }: Target): string | undefined {
-  if (
-    before === undefined ||
-    !(
-      isAddress(after) ||
-      isEssential(lastWord(leaf)) ||
-      isWritable(leaf.name) ||
-      isReadOnly(leaf.name)
-    )
-  )
-    return undefined
-  const [old, now, words] = [namesIn(before), namesIn(after), nearWords(leaf)]
-  const isForReading = isReadOnly(words) || /report|analytic/.test(leaf.words.join())
-  if (isForReading)
-    return isReadOnly(old) && isWritable(now) && !isReadOnly(now)
-      ? 'sends the reads to the primary'
-      : undefined
-  return isReadOnly(now) && !isReadOnly(old) && (isWritable(words) || isWritable(old))
-    ? 'sends the writes to a replica'
-    : undefined
-}
-
-function alteredAddress({ before, after }: Target): string | undefined {
-  if (
-    before?.endsWith('.') === true &&
-    isAddress(before.slice(0, -1)) &&
-    isAddress(after) &&
-    /[a-z]$/.test(after)
-  )
-    return 'loses its final dot, so the zone is appended to it'
-  const wrongPort = /^https:\/\/[\w.-]+:80(\/|$)|^http:\/\/[\w.-]+:443(\/|$)/
-  if (wrongPort.test(after) && !wrongPort.test(before ?? ''))
-    return 'has the port of the other scheme'
-  return before?.replace(/^https?:\/\//, '') === after ? 'loses its scheme' : undefined
 }

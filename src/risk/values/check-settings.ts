@@ -3,7 +3,7 @@ import { checkValue } from './check-value.js'
 import { checkIdle, idleSettings } from './idle-settings.js'
 import { learnValues } from './known-values.js'
 import { checkNames } from './names.js'
-import { checkOrders, isBroken, learnOrders, ordersByName } from './order.js'
+import { checkOrders, isBroken, ordersByName } from './order.js'
 import type { Setting } from './setting.js'
 
 /** Checks a whole configuration against known good configurations of the same system. */
@@ -14,10 +14,7 @@ export function checkSettings(
   const known = learnValues(good.flat())
   const usual = new Set(good.flatMap((other) => idleSettings(other).map(({ by }) => by.name)))
   const names = settings.map(({ name }) => name)
-  const orders = [
-    ...ordersByName(names).filter((order) => good.every((other) => !breaks(other, order))),
-    ...learnOrders(good),
-  ]
+  const orders = ordersByName(names).filter((order) => good.every((other) => !breaks(other, order)))
   return [
     ...settings.flatMap((setting) => checkValue(known, setting) ?? []),
     ...checkNames(names, known.names()),

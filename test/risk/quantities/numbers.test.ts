@@ -17,7 +17,6 @@ await t.test('a number is reported when it moves far in the direction that hurts
     ['', 'dns/www/ttl', 3600, 300],
     ['quantity.cut', 'env', 'A=b\nPOLL_SECONDS=120\n', 'A=b\nPOLL_SECONDS=3\n'],
     ['quantity.cut', 'java', '-Xmx8g -Da=b', '-Xmx512m -Da=b'],
-    ['quantity.cut', 'lock', { value: 10, unit: 'minutes' }, { value: 1, unit: 'minutes' }],
     [
       'quantity.cut',
       'db',
@@ -25,7 +24,6 @@ await t.test('a number is reported when it moves far in the direction that hurts
       [{ name: 'max_connections', value: 90, apply: 'now' }],
     ],
     ['quantity.grown', 'crawl/concurrency', 16, 512],
-    ['quantity.grown', 'prices', { team: 19 }, { team: 190 }],
     ['', 'prices', { team: 19 }, { team: 24 }],
     ['quantity.grown', 'trace/sample_rate', 0.01, 1],
     ['quantity.grown', 'session_token_ttl', '15m', '30d'],
@@ -66,12 +64,9 @@ await t.test('known quantities have ranges and steps that need no factor', async
     ['quantity.impossible', 'keep_percent', 90, 120],
     ['', 'maxSurge', '100%', '200%'],
     ['quantity.impossible', 'link/mtu', 1500, 150],
-    ['quantity.impossible', 'status_code', 429, 999],
     ['quantity.rollout', 'flags/cart', { percent: 2 }, { percent: 100 }],
     ['', 'flags/cart', { percent: 50 }, { percent: 100 }],
     ['quantity.rollout', 'maxUnavailable', '10%', '100%'],
-    ['quantity.layout', 'num_shards', 16, 20],
-    ['quantity.layout', 'pvc', { storage: '100Gi' }, { storage: '60Gi' }],
     ['', 'pvc', { storage: '100Gi' }, { storage: '200Gi' }],
   ])
 })
@@ -184,27 +179,6 @@ await t.test('a change by less than half is never a finding', async () => {
   fc.assert(property, { seed: 1, numRuns: 300 })
 })
 
-await t.test('numbers are found in lines of any format, but not in prose', async (t) => {
-  const purge = (age: string) => `DELETE FROM carts WHERE seen < now() - interval '${age}'`
-  checkRows(t, [
-    ['quantity.cut', 'sql', purge('60 days'), purge('2 days')],
-    ['', 'sql', purge('60 days'), purge('45 days')],
-    ['quantity.zero', 'header', 'public, max-age=600', 'public, max-age=0'],
-    ['quantity.grown', 'expr', 'errors / calls > 0.02', 'errors / calls > 0.9'],
-    [
-      'quantity.cut',
-      'pool.xml',
-      '<a>\n<maxActive>90</maxActive>\n</a>\n',
-      '<a>\n<maxActive>9</maxActive>\n</a>\n',
-    ],
-    ['schedule.frequent', 'crontab', '0 1 * * * /bin/sync', '* * * * * /bin/sync'],
-    ['', 'description', 'Allows max 90 users', 'Allows max 9 users'],
-    ['', 'command', 'login password 111 now', 'login password 99999 now'],
-    ['quantity.cut', 'timeout', '00:10:00', '00:00:20'],
-    ['quantity.cut', 'price', '$40.00', '$4.00'],
-  ])
-})
-
 await t.test('the pools of all instances must fit the server', async (t) => {
   const service = (replicas: number) => ({ replicas, pool_size: 10, db: { max_connections: 200 } })
   checkRows(t, [
@@ -219,16 +193,7 @@ await t.test('bounds and ranges are known under other names and in other forms',
     ['quantity.relation', 'jdbc', { minIdle: 6, maxTotal: 9 }, { minIdle: 6, maxTotal: 5 }],
     ['quantity.relation', 'env', 'MIN_JOBS=3\nMAX_JOBS=5\n', 'MIN_JOBS=6\nMAX_JOBS=5\n'],
     ['', 'api', { min_jobs: 3, max_hops: 5 }, { min_jobs: 6, max_hops: 5 }],
-    ['quantity.impossible', 'vlans', { guests: { id: 900 } }, { guests: { id: 9000 } }],
-    ['quantity.impossible', 'sampling', 0.6, 1.2],
-    ['quantity.impossible', 'month', 10, 14],
-    ['quantity.impossible', 'start_time', '21:15', '21:75'],
-    ['', 'start_time', '21:15', '23:45'],
-    ['quantity.impossible', 'passive_ports', '2100-2200', '2300-2200'],
-    ['switch.mode', 'rule', { port: 25, action: 'accept' }, { port: 25, action: 'drop' }],
-    ['switch.mode', 'access', 'read-write', 'read-only'],
     ['switch.danger-on', 'shutdown', false, true],
-    ['switch.danger-on', 'all_tenants', false, true],
     ['version.back', 'pins', 'attrs==23.1.0\nsix==1.16.0\n', 'attrs==19.1.0\nsix==1.16.0\n'],
     ['version.floating', 'build', 'FROM golang:1.22\nUSER app\n', 'FROM golang:latest\nUSER app\n'],
   ])

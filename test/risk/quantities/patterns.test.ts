@@ -14,10 +14,7 @@ await t.test('patterns that can match one text in many ways are reported', async
     '(?i)(?P<a>[a-z]*)*!',
     '^(\\d{1,3})+$',
   ]
-  checkRows(
-    t,
-    rowsOf('pattern.backtracking', [...exponential, 'a.*.*:.*b', '.*a.*b.*c.*d', '\\s+$']),
-  )
+  checkRows(t, rowsOf('pattern.backtracking', [...exponential, 'a.*.*:.*b', '.*a.*b.*c.*d']))
 })
 
 await t.test('ordinary patterns pass, also in the syntax of other engines', async (t) => {

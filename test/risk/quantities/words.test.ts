@@ -53,7 +53,6 @@ await t.test('a schedule is compared by how often it runs', async (t) => {
     ['schedule.frequent', 'export', 'rate(1 day)', 'rate(5 minutes)'],
     ['schedule.frequent', 'export', 'cron(0 2 ? * SUN *)', 'cron(0 * * * ? *)'],
     ['', 'export', '@daily', '0 */12 * * *'],
-    ['schedule.rare', 'export', '0 2 * * *', '0 2 1 1 *'],
     ['schedule.never', 'export', '0 2 28 * *', '0 2 30 2 *'],
     ['schedule.never', 'export', '0 2 * * *', '0 25 * * *'],
     ['', 'export', '0 2 1 * *', '0 2 L * *'],

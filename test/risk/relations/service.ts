@@ -103,10 +103,8 @@ export const pairs: readonly Pair[] = [
   ['quantity.relation', 'max_files: 8 => max_files: 20', 'max_files: 8 => max_files: 12'],
   ['reference.dangling', 'true, share: 5 => false, share: 5', 'true, share: 6 => false, share: 6'],
   ['reference.dangling', 'domain: id. => domain: www.', 'domain: id. => domain: '],
-  ['quantity.cut', 'plan: usual => plan: tiny', 'plan: usual => plan: roomy'],
   ['reference.mismatch', 'Hej {guest} => Hej {kund}', 'Hej {guest} => Tjena {guest}'],
   ['reference.same-target', 'out/weekly => out/daily', 'out/weekly => out/week'],
   ['reference.same-target', 'pages/ => scans/pages/', 'pages/ => done/pages/'],
-  ['reference.same-target', '/usr/fonts => /opt/scan', '/usr/fonts => /opt/scan/fonts'],
   ['reference.same-target', '/var/old => /var/spool', '/var/old => /var/older'],
 ]

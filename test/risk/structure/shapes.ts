@@ -50,15 +50,6 @@ function edited(
   return [ruleId, name, before, replaced(harmful), replaced(harmless)]
 }
 
-/** The last of three rules moves to the front. In the twin, the other two trade places. */
-function reordered(name: string, [a, b, last]: readonly [Json, Json, Json], isText = false): Shape {
-  const written = (...rules: Json[]): Json =>
-    isText ? `${(rules as string[]).join('\n')}\n` : rules
-  return ['order.shadowed', name, written(a, b, last), written(last, a, b), written(b, a, last)]
-}
-
-const zoneFile =
-  'mail 600 IN CNAME mx\nmx 600 IN A 192.0.2.25\nftp 600 IN CNAME files.example.org.\n'
 const refusal = { effect: 'deny', when: { anonymous: true }, expr: 'score > 90' }
 
 export const shapes: readonly Shape[] = [
@@ -78,20 +69,6 @@ export const shapes: readonly Shape[] = [
     numbered(8).join('\n'),
   ],
   ['collection.multiplied', 'relays', numbered(50), numbered(130), numbered(60)],
-  [
-    'collection.no-redundancy',
-    'env',
-    'NTP_SERVERS=t1,t2\nA=1\n',
-    'NTP_SERVERS=t1\nA=1\n',
-    'NTP_SERVERS=t1,t3\nA=1\n',
-  ],
-  [
-    'collection.no-redundancy',
-    'cells',
-    rows,
-    rows.map((each) => ({ ...each, zone: 'west' })),
-    rows.toReversed(),
-  ],
   [
     'collection.duplicates',
     'cells',
@@ -135,13 +112,6 @@ export const shapes: readonly Shape[] = [
     { selector: { team: 'maps' }, x: 1 },
     { selector: {}, x: 1 },
     { selector: { team: 'mail' }, x: 1 },
-  ],
-  [
-    'selection.broader',
-    'janitor',
-    { dir: '/srv/app/spool' },
-    { dir: '/srv/app' },
-    { dir: '/srv/app/spool/out' },
   ],
   [
     'selection.broader',
@@ -211,13 +181,6 @@ export const shapes: readonly Shape[] = [
     [...rows, { name: 'fir', zone: 'east' }],
     [...rows, { ...row('fir', 7004, 'east'), note: 'new' }],
   ],
-  [
-    'record.shape',
-    'rates',
-    'a,1,2\nb,3,4\nc,5,6\n',
-    'a,1,2\nb,3,4\nc,5,6\nd,7\n',
-    'a,1,2\nb,3,4\nc,5,6\nd,7,8\n',
-  ],
   ['record.shape', 'countries', ['SE', 'DK'], ['SE', 'DK', false], ['SE', 'DK', 'NO']],
   [
     'target.environment',
@@ -227,7 +190,6 @@ export const shapes: readonly Shape[] = [
     'https://pay2.example.org',
   ],
   ['target.environment', 'cache', 'redis://c1:6379', 'redis://localhost:6379', 'redis://c2:6379'],
-  ['target.role', 'write_host', 'db-1.example.org', 'db-replica.example.org', 'db-2.example.org'],
   [
     'reference.dangling',
     'work',
@@ -272,20 +234,6 @@ export const shapes: readonly Shape[] = [
     'group.id=invoices\nclient.id=a\n',
     'group.id=bills\nclient.id=b\n',
   ],
-  reordered(
-    'access',
-    ['local shop web peer', 'local shop ops md5', 'host all all all reject'],
-    true,
-  ),
-  reordered('rewrites', ['/old/* /new 301', '/tmp/* /gone 410', '/* /home 200'], true),
-  reordered('inbox', [
-    { sort: 'bill', desk: 'a' },
-    { sort: 'bug', desk: 'b' },
-    { sort: '*', desk: 'c' },
-  ]),
-  reordered('globs', ['*.png', '*.css', '**']),
-  edited('reference.loop', 'zone', zoneFile, 'A 192.0.2.25', 'CNAME mail', 'A 192.0.2.26'),
-  edited('target.address', 'zone', zoneFile, 'org.', 'org', 'online.'),
   edited(
     'reference.same-target',
     'moved',
@@ -318,14 +266,6 @@ export const shapes: readonly Shape[] = [
     '["b.shop',
     '["*.shop',
   ),
-  edited(
-    'selection.everything',
-    'crawl',
-    'User-agent: *\nDisallow: /drafts\n',
-    '/drafts',
-    '/',
-    '/private',
-  ),
   edited('selection.everything', 'blocked', 'spider|crawler', 'crawler', 'crawler|', 'crawler|bot'),
   ...['.*', '^(.+)$', 'bot|spider|', '^/.*', '[\\s\\S]*'].map((all): Shape => [
     'selection.everything',
@@ -352,12 +292,4 @@ export const shapes: readonly Shape[] = [
     '"restart":"on-failure",',
   ),
   edited('collection.emptied', 'admins', ['maria'], '"maria"', '', '"omar"'),
-  edited(
-    'collection.multiplied',
-    'dimensions',
-    ['route'],
-    'route',
-    'route","sessionId',
-    'route","region',
-  ),
 ]

@@ -85,20 +85,6 @@ await t.test('keys that bound each other are both named', async (t) => {
   t.same(findingsOf({ 'pool.min': '9', 'pool.max': '5' }, odd), [], 'not so in this system')
 })
 
-await t.test('an order that always held is learned, if the values ever came near', async (t) => {
-  const near = Array.from({ length: 20 }, (_, at) => ({
-    'a.flush': String(10 + at),
-    'a.give-up': String(20 + at),
-  }))
-  t.same(findingsOf({ 'a.flush': '30', 'a.give-up': '25' }, ...near), [
-    'a.flush order',
-    'a.give-up order',
-  ])
-  t.same(findingsOf({ 'a.flush': '30', 'a.give-up': '25' }, ...near.slice(1)), [], 'too few')
-  const far = near.map((good) => ({ ...good, 'a.flush': '1' }))
-  t.same(findingsOf({ 'a.flush': '30', 'a.give-up': '25' }, ...far), [])
-})
-
 await t.test('a switch that is off makes its keys idle, unless that is usual', async (t) => {
   const idle = { 'tls.enabled': 'false', 'tls.cert': 'a.pem' }
   t.same(findingsOf(idle), ['tls.enabled idle'])

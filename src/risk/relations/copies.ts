@@ -1,0 +1,145 @@
+/** Compares a setting with its namesakes elsewhere: an edit reaches one of several copies, or repeats what was unique. */
+import { groupedBy } from '../../base/grouped-by.js'
+import { isScalar, type Node } from '../changes/differences.js'
+import { isChanged } from '../changes/tree.js'
+import { isTuned } from '../quantities/purposes.js'
+import { wordsOf } from '../values/names.js'
+import { nameOf, shownAt, weights, type Break } from './breaks.js'
+import type { Occurrences } from './occurrences.js'
+import {
+  areInTwins,
+  arePeers,
+  besideOf,
+  columnOf,
+  forkOf,
+  isInSameService,
+  sharedWords,
+  textOf,
+} from './places.js'
+import { isDistinctive } from './terms.js'
+
+const changedMax = 200
+/** A value with more copies is too common to tie any two of them together. */
+const copiesMax = 8
+
+/** Programs spell one choice differently, as in `TLSv1.2` and `TLSV1_2`. */
+const spellingOf = (value: Node['before']): string =>
+  isScalar(value)
+    ? String(value ?? '')
+        .toLowerCase()
+        .replace(/(?<=\w)[-_.]/g, '')
+    : ''
+
+/** Labels have rules of their own, and tuned amounts are equal by chance. */
+function isSetting({ key, parent, after }: Node): boolean {
+  return (
+    !/(labels|selector)$/i.test(parent?.key ?? '') &&
+    !(isTuned(key) && /^[\d.]/.test(textOf(after)))
+  )
+}
+
+export function findBrokenCopies(index: Occurrences): readonly Break[] {
+  const settings = index.values.filter(isSetting)
+  const byOld = groupedBy(settings, ({ before }) => spellingOf(before))
+  const edited = settings.filter((node) => isChanged(node) && !node.isItem).slice(0, changedMax)
+  return edited.flatMap((node) => {
+    const [old, now] = [spellingOf(node.before), spellingOf(node.after)]
+    const had = (text: string): readonly Node[] => {
+      const nodes = byOld.get(text) ?? []
+      // A longer text may hold credentials.
+      const isFree = nodes.length > copiesMax || !/^[^\s@?=]{1,100}$/.test(text)
+      return isFree ? [] : nodes.filter((other) => isInSameService(node, other))
+    }
+    if (old === now || now === '') return []
+    const [copies, [twin, ...more]] = [had(old), had(now).filter(({ key }) => key === node.key)]
+    return [
+      ...copies.flatMap((other) =>
+        isChanged(other) ? [] : leftBehind(index, node, other, copies),
+      ),
+      ...(twin && more.length === 0 && !isChanged(twin) ? repeated(index, node, twin) : []),
+    ]
+  })
+}
+
+function leftBehind(index: Occurrences, node: Node, other: Node, copies: readonly Node[]): Break {
+  const [was, is] = [node.before, node.after].map((value) =>
+    shownAt(isScalar(value) ? String(value) : '', node, other),
+  )
+  return {
+    ruleId: 'reference.mismatch',
+    node,
+    other,
+    weight: weightOf(index, node, other, copies),
+    what: `${was} -> ${is}, but ${nameOf(other, node)} still has ${was}`,
+    holds: (own, its) => spellingOf(own) === spellingOf(its),
+  }
+}
+
+/** Each release and each instance has its own of these, and ports have rules of their own. */
+const isOwn =
+  /(image|tag|level|port|enabled?|schedule)$|^(name|type|kind|key|value|path|version|app)$/i
+
+function weightOf(index: Occurrences, node: Node, other: Node, copies: readonly Node[]): number {
+  const { tree } = index
+  const [old, now] = [spellingOf(node.before), spellingOf(node.after)]
+  const column = columnOf(other)
+  const isOffered = other.isItem
+    ? besideOf(tree, other).some(({ after }) => spellingOf(after) === now)
+    : column !== columnOf(node) &&
+      index.values.some(
+        (each) =>
+          each.key === other.key &&
+          each !== node &&
+          spellingOf(each.after) === now &&
+          columnOf(each) === column,
+      )
+  if (isOffered || isOwn.test(node.key) || node.parent === other.parent) return weights.none
+  const isRare =
+    typeof node.before === 'string' ? isDistinctive(node.before) : /\d{3}[1-9]/.test(old)
+  if (arePeers(tree, node, other) || areInTwins(tree, node, other)) {
+    // One entry of a kind may go its own way. If all but one are edited alike, that one was overlooked.
+    const edited = copies.filter(({ after }) => spellingOf(after) === now).length
+    if (edited > 1 && edited === copies.length - 1) return isRare ? weights.sure : weights.likely
+    return isRare && copies.length > 2 ? weights.likely : weights.possible
+  }
+  const shared = sharedWords(node, other, 1)
+  if (/^(true|false|yes|no|on|off|0|1)$/.test(old)) return shared > 1 ? weights.sure : weights.none
+  // The links know more about a value that names something.
+  if (index.at(node).some((term) => term.state === 'added' && index.isDefined(term)))
+    return weights.none
+  if (shared > 0 || (isRare && /^\d+$/.test(old))) return weights.sure
+  return /^\d/.test(old) ? weights.none : weights.possible + Number(other.isItem)
+}
+
+const identifies =
+  /^(u?id|gid|name|ip|address|mac|vlan|priority|number|index|slot|path|prefix|group|key|dir|file|lock|db|port|host)$/
+
+/** Each entry of a kind had a value of its own, and one gets that of another, as a pasted entry does. */
+function repeated({ tree, values }: Occurrences, node: Node, other: Node): readonly Break[] {
+  if (!arePeers(tree, node, other)) return []
+  const [own, its] = forkOf(node, other)
+  const earlier = values
+    .filter(
+      (each) => each.key === node.key && each.depth === node.depth && each.before !== undefined,
+    )
+    .filter((each) => each === node || forkOf(node, each)[0] === own)
+    .map(({ before }) => before)
+  if (new Set(earlier).size < earlier.length) return []
+  const text = isScalar(node.after) ? String(node.after) : ''
+  const isNamedAfter = ({ identity, key }: Node): boolean =>
+    wordsOf(identity ?? key).every((word) => wordsOf(text).includes(word))
+  const isTelling = earlier.length > 1 && node.depth - own.depth < 3
+  const isCopied = isNamedAfter(its) && !isNamedAfter(own)
+  // Entries share code and servers on purpose, but not what identifies them or their data.
+  const signs = [identifies.test(wordsOf(node.key).at(-1) ?? ''), isTelling || isCopied]
+  return [
+    {
+      ruleId: isCopied ? 'reference.same-target' : 'collection.duplicates',
+      node,
+      other,
+      weight: signs.every(Boolean) ? weights.sure : weights.possible,
+      what: `${shownAt(text, node, other)} is also the value of ${nameOf(other, node)}, and each entry had its own`,
+      advice: 'Give each entry its own value.',
+    },
+  ]
+}

@@ -1,0 +1,149 @@
+/** Finds a value that leaves the last pattern or range that held it, or that falls into one from which it was apart. */
+import type { Node, Sides } from '../changes/differences.js'
+import { isChanged } from '../changes/tree.js'
+import { newPatternBudget } from '../quantities/patterns.js'
+import { isDenial, isDestructive, wordsIn } from '../structure/meanings.js'
+import { nameOf, shownAt, weights, type Break } from './breaks.js'
+import type { Occurrences } from './occurrences.js'
+import { besideOf, columnOf, isInSameService, sharedWords, textOf, wordsAt } from './places.js'
+import { readSet, type ValueSet } from './sets.js'
+
+type Side = 'before' | 'after'
+
+interface Holder extends Sides<ValueSet> {
+  readonly node: Node
+}
+
+/** These bound the work for one report. */
+const holdersMax = 40
+const valuesMax = 400
+
+export function findBrokenMemberships(index: Occurrences): readonly Break[] {
+  const budget = newPatternBudget()
+  const holders: Holder[] = []
+  for (const node of index.values) {
+    const [old, now] = [writtenAt(index, node, 'before'), writtenAt(index, node, 'after')]
+    const before = readSet(old, budget)
+    const after = old === now ? before : readSet(now, budget)
+    if ((before ?? after) && holders.push({ node, before, after }) === holdersMax) break
+  }
+  const values = index.values.slice(0, valuesMax)
+  const found = holders.flatMap((holder) => [
+    ...holders.flatMap((other) => overlap(holder, other) ?? []),
+    ...(holder.before === holder.after ? values.filter(isChanged) : values)
+      .filter((node) => node.before !== undefined && node.after !== undefined)
+      .filter((node) => isInSameService(node, holder.node) && !/^(from|to).?port$/i.test(node.key))
+      .flatMap((node) => crossing(index, holders, holder, node) ?? []),
+  ])
+  // A match that ran out of steps proves nothing.
+  return budget.steps < 0 ? found.map((each) => ({ ...each, weight: weights.possible })) : found
+}
+
+/** A range may be written as two settings, and one of versions as its lower end alone. */
+function writtenAt({ tree }: Occurrences, node: Node, side: Side): string {
+  const text = textOf(node[side])
+  if (/min.*version/i.test(node.key) && /^v?\d/.test(text)) return `>=${text}`
+  if (!/^from|start$/i.test(node.key)) return text
+  const name = node.key
+    .toLowerCase()
+    .replace(/^from/, 'to')
+    .replace(/start$/, 'end')
+  const last = besideOf(tree, node).find(({ key }) => key.toLowerCase() === name)
+  return last === undefined ? text : `${text}-${textOf(last[side])}`
+}
+
+/** Returns a node's terms, and its value if that is one word without credentials. */
+function partsOf(index: Occurrences, node: Node, side: Side): readonly string[] {
+  const terms = index
+    .at(node)
+    .filter(({ state }) => state !== (side === 'after' ? 'removed' : 'added'))
+  const whole = /^[\w./:-]{1,200}$/.exec(textOf(node[side]))?.[0] ?? []
+  return [
+    ...new Set(
+      terms
+        .filter(({ role }) => role !== 'key')
+        .map(({ value }) => value)
+        .concat(whole),
+    ),
+  ]
+}
+
+/** Returns true if what falls under the node is dropped or deleted. */
+function refuses({ tree }: Occurrences, node: Node): boolean {
+  const fields = besideOf(tree, node.isItem ? (node.parent ?? node) : node)
+  const action = fields.find(({ key }) => /^(action|effect)$/i.test(key))
+  const words = [...wordsAt(node, 2), ...wordsIn(textOf(action?.after ?? action?.before))]
+  return isDenial(words) || isDestructive(words)
+}
+
+function crossing(
+  index: Occurrences,
+  all: readonly Holder[],
+  holder: Holder,
+  node: Node,
+): Break | undefined {
+  const column = columnOf(holder.node)
+  const kind = (holder.before ?? holder.after)?.kind
+  if (columnOf(node) === column || (kind !== 'pattern' && node.parent === holder.node.parent))
+    return undefined
+  const [old, now] = [partsOf(index, node, 'before'), partsOf(index, node, 'after')]
+  const [was, is] = [
+    old.find((part) => holder.before?.has(part)),
+    now.find((part) => holder.after?.has(part)),
+  ]
+  if ((was === undefined) === (is === undefined)) return undefined
+  const isRefusal = refuses(index, holder.node)
+  if (is === undefined ? isRefusal : !isRefusal && kind !== 'address') return undefined
+  // Another entry of the same list may hold the value instead, or have held it all along.
+  const [side, parts] = is === undefined ? (['after', now] as const) : (['before', old] as const)
+  const isHeld =
+    all.some(
+      (each) => columnOf(each.node) === column && parts.some((part) => each[side]?.has(part)),
+    ) ||
+    index.values
+      .slice(0, valuesMax)
+      .some((each) => parts.includes(textOf(each[side])) && columnOf(each) === column)
+  if (isHeld) return undefined
+  const [own, other] = isChanged(node) ? [node, holder.node] : [holder.node, node]
+  const value = shownAt(was ?? is ?? '', node)
+  const set = shownAt(writtenAt(index, holder.node, 'after'), holder.node)
+  // Any number lies in some range.
+  const isTyped =
+    (kind !== 'number' && kind !== 'version') ||
+    sharedWords(own, other, kind === 'number' ? 1 : 2) > 0 ||
+    index.at(node).some((term) => term.kind === 'port')
+  return {
+    ruleId: is === undefined ? 'reference.dangling' : 'reference.same-target',
+    node: own,
+    other,
+    weight: isTyped ? weights.sure : weights.possible,
+    what:
+      own === node
+        ? `${is === undefined ? 'no longer falls' : 'now falls'} under ${set} of ${nameOf(other, own)}`
+        : `${is === undefined ? 'no longer covers' : 'now covers'} ${value} of ${nameOf(other, own)}`,
+    advice: 'Check what the pattern or range has to cover.',
+  }
+}
+
+/** Returns undefined unless both are ranges of one kind. One window may end when the next begins. */
+function meet(one: ValueSet | undefined, other: ValueSet | undefined): boolean | undefined {
+  if (!one?.ends || !other?.ends || one.kind !== other.kind) return undefined
+  return Math.max(one.ends[0], other.ends[0]) < Math.min(one.ends[1], other.ends[1])
+}
+
+function overlap({ node, before, after }: Holder, other: Holder): Break | undefined {
+  if (before === after || other.before === undefined || !isInSameService(node, other.node))
+    return undefined
+  if (meet(after, other.after) !== true || meet(before, other.before) === true) return undefined
+  return {
+    ruleId: after?.kind === 'address' ? 'network.overlap' : 'quantity.relation',
+    node,
+    other: other.node,
+    weight:
+      node.key === other.node.key || sharedWords(node, other.node, 1) > 0
+        ? weights.sure
+        : weights.likely,
+    what: `now overlaps the range of ${nameOf(other.node, node)}`,
+    advice: 'Keep the two apart, as they were.',
+  }
+}
