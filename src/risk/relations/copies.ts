@@ -105,7 +105,15 @@ function weightOf(index: Occurrences, node: Node, other: Node, copies: readonly 
   const shared = sharedWords(node, other, 1)
   if (/^(true|false|yes|no|on|off|0|1)$/.test(old)) return shared > 1 ? weights.sure : weights.none
   // The links know more about a value that names something.
-  if (index.at(node).some((term) => term.state === 'added' && index.isDefined(term)))
+  if (
+    index
+      .at(node)
+      .some(
+        (term) =>
+          term.state === 'added' &&
+          (index.isDefined(term) || (other.isItem && term.kind !== 'name')),
+      )
+  )
     return weights.none
   if (shared > 0 || (isRare && /^\d+$/.test(old))) return weights.sure
   return /^\d/.test(old) ? weights.none : weights.possible + Number(other.isItem)

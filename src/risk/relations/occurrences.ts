@@ -115,7 +115,7 @@ export class Occurrences {
     const names = new Set(services.map(({ key }) => key))
     const movesPort = this.changed.some(({ kind, state }) => kind === 'port' && state === 'removed')
     const isCall = ({ host = '' }: Term): boolean => names.has(host.split('.')[0] ?? '')
-    for (const node of movesPort ? below(others) : []) {
+    for (const node of movesPort ? below(others.filter(hasAddress)) : []) {
       if (textOf(node.after).includes(':') && this.at(node).some(isCall)) own.add(node)
     }
     return [...own]
@@ -137,6 +137,13 @@ export class Occurrences {
     }
     return groups
   }
+}
+
+/** Searching the text of a service is far cheaper than opening it. */
+function hasAddress(service: Node): boolean {
+  return (service.paths ?? [service]).some(({ after }) =>
+    /\w:\d\d/.test(typeof after === 'object' ? JSON.stringify(after) : textOf(after)),
+  )
 }
 
 /** Environments are independent, and services meet only through addresses and distinctive names. */

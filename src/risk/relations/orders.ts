@@ -142,11 +142,8 @@ function weightOf(less: Amount, more: Amount, all: number): number {
   if (a === b && (!isBound || isUpperBound(less.names[0]))) return weights.possible
   if (dimension === 'count')
     return isAlike ? weights.likely + Number(isBound || (b <= a * 2 && a > 10)) : weights.none
-  const signs = [
-    b <= a * 2,
-    isAlike,
-    all <= 3,
-    isBound || (less.node.path !== more.node.path && more.node.inside !== ''),
-  ]
+  // Among many amounts, one of another file is passed by chance.
+  const isAcrossFiles = all <= 5 && less.node.path !== more.node.path && more.node.inside !== ''
+  const signs = [b <= a * 2, isAlike, all <= 3, isBound || isAcrossFiles]
   return Math.min(weights.possible + signs.filter(Boolean).length, weights.sure)
 }

@@ -67,10 +67,9 @@ async function showAll(): Promise<void> {
       if (!flags.json) console.log(`${name}: skipped, ${reason}\n`)
     }
   }
-  show(
-    'new-kinds',
-    await evaluateChanges(path.join(repositoryRoot, 'test/fixtures/new-kinds.jsonl')),
-  )
+  for (const name of ['kept-aside', 'new-kinds']) {
+    show(name, await evaluateChanges(path.join(repositoryRoot, `test/fixtures/${name}.jsonl`)))
+  }
   show('incidents', await evaluateIncidents())
   show('drill', await evaluateDrill())
   show('canary', evaluateCanary())

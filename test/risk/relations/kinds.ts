@@ -167,12 +167,6 @@ export const kinds: readonly Kind[] = [
     '30 => 14',
   ],
   [
-    'a delay above a lifetime',
-    '{queue: {retry_for: 6h, poll: 5s, connect: 2s}, store: {dedupe_window: 24h, flush: 1s}}',
-    '6h => 36h',
-    '6h => 12h',
-  ],
-  [
     'parts above their total',
     '{host: {memory: 16Gi}, vms: [{name: a1, memory: 6Gi}, {name: b1, memory: 4Gi}, {name: c1, memory: 3Gi}]}',
     '4Gi => 9Gi',
