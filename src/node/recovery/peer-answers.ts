@@ -67,17 +67,25 @@ async function* snapshotAnswers(
   snapshots: SnapshotStore,
   query: Extract<FetchQuery, { kind: 'snapshot' }>,
 ): AsyncGenerator<FetchAnswer> {
-  const snapshot = await snapshots.whole(query)
+  const snapshot = await snapshots.whole(query).catch(unreadable)
   if (snapshot === null) throw gone(`the snapshot at ${query.index}`)
   yield { kind: 'snapshot', snapshot }
   let { offset } = query
   while (offset < snapshot.size) {
     const length = Math.min(fetchedPartBytesMax, snapshot.size - offset)
-    const part = await snapshots.read(snapshot.index, offset, length)
+    const part = await snapshots.read(snapshot.index, offset, length).catch(unreadable)
     if (part === null || part.byteLength === 0) throw gone('the rest of the snapshot')
     yield { kind: 'part', part }
     offset += part.byteLength
   }
+}
+
+/** Sends the peer to another node. It would take a failure of this disk for a broken connection, and ask again. */
+function unreadable(thrown: unknown): never {
+  const { code, details } = CountersignError.from(thrown)
+  if (code !== 'STORE_DAMAGED' && code !== 'STORE_FAILED' && code !== 'DISK_FULL') throw thrown
+  const message = `The sender cannot supply its snapshot: ${code} at ${String(details['file'])}.`
+  throw new CountersignError('FETCH_GONE', message, { cause: thrown })
 }
 
 async function* entryAnswers(

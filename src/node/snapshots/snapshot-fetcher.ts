@@ -105,7 +105,7 @@ export class SnapshotFetcher {
     }
   }
 
-  /** Yields the offering peer first. The others are tried only once its snapshot was refused. */
+  /** Yields the offering peer first. The others are tried only if its snapshot is refused, damaged or gone. */
   *#sourcesOf({ from, snapshot }: SnapshotRequest): Generator<Source> {
     const { index } = snapshot
     if (!this.#avoided.has(from)) yield { from, snapshot, wanted: index }
@@ -124,7 +124,7 @@ export class SnapshotFetcher {
     }
     gaveUp(source, error)
     if (error.code === 'SNAPSHOT_REFUSED') this.#avoided.avoid(source.from)
-    return error.code === 'SNAPSHOT_REFUSED' || source.wanted === 0
+    return isOfThatSnapshot(error) || source.wanted === 0
   }
 
   /** Returns null if a newer request has replaced this one. */
@@ -174,8 +174,10 @@ export class SnapshotFetcher {
     }
   }
 
-  #ask({ from, wanted: index }: Source, offset: number): AsyncIterator<FetchAnswer> {
-    const answers = this.#ports.peers.fetch(from, { kind: 'snapshot', index, offset })
+  #ask({ from, wanted: index, snapshot }: Source, offset: number): AsyncIterator<FetchAnswer> {
+    // A peer whose snapshot is older than the offered one then saves another.
+    const recent = index === 0 && { minIndex: snapshot.index }
+    const answers = this.#ports.peers.fetch(from, { kind: 'snapshot', index, offset, ...recent })
     return answers[Symbol.asyncIterator]()
   }
 }
@@ -208,6 +210,11 @@ function checked(answer: FetchAnswer | null, source: Source, clusterId: string):
 
 function cutShort(from: NodeId): CountersignError {
   return new CountersignError('UNREACHABLE', `${from} stopped in the middle of a snapshot.`)
+}
+
+/** Asking the same peer again would not help. */
+function isOfThatSnapshot({ code }: CountersignError): boolean {
+  return code === 'SNAPSHOT_REFUSED' || code === 'FETCHED_DAMAGED' || code === 'FETCH_GONE'
 }
 
 function isOfThisDisk({ code }: CountersignError): boolean {

@@ -42,6 +42,37 @@ await t.test(
   },
 )
 
+const damages: Record<string, (files: Map<string, Buffer>) => void> = {
+  damaged: (files) => files.forEach((bytes) => bytes.fill(7, 1000, 1010)),
+  missing: (files) => files.clear(),
+}
+for (const [name, damage] of Object.entries(damages)) {
+  await t.test(`if the leader's snapshot is ${name}, another node supplies one`, async (t) => {
+    const cluster = new InProcessCluster({ snapshotEntries: 20, keptEntries: 4 })
+    await cluster.startAll()
+    t.teardown(() => cluster.stopAll())
+    const leader = await cluster.leader()
+    const { nodeId } = leader.status()
+    const [behind = '', other = ''] = cluster.ids.filter((id) => id !== nodeId)
+    await cluster.kill(behind)
+    for (let at = 0; leader.status().snapshot.index === 0; at += 1) await write(cluster, at, 1)
+    await until(() => leader.status().raft.firstIndex > 10 && !leader.status().snapshot.isSaving)
+    const { index } = leader.status().snapshot
+    damage(cluster.disk(nodeId).snapshots.files.contents)
+
+    await cluster.start(behind)
+    await until(() => allAgree(cluster))
+    t.ok(cluster.node(other).status().snapshot.sentBytes > 0)
+    t.ok(
+      cluster.network.fetches.some(
+        ({ wanted }) => wanted.kind === 'snapshot' && wanted.minIndex === index,
+      ),
+      'a node whose snapshot is older is asked to save one',
+    )
+    t.same([...cluster.failures], [])
+  })
+}
+
 await t.test('a restart begins with the snapshot and what the log still holds', async (t) => {
   const cluster = new InProcessCluster({ nodes: 1, snapshotEntries: 10, keptEntries: 2 })
   const [id = ''] = cluster.ids
