@@ -1,4 +1,6 @@
 /** Operations that use a node's files without starting the node. */
+import { CountersignError } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
 import type { NodeConfig } from '../../node/config/index.js'
 import {
   askForTransfer,
@@ -38,13 +40,26 @@ export async function composeSurvivor(
   const { dataDirectory } = config
   const { genesis, clusterId } = await readGenesis(config.genesisFile)
   const identity = identityOf({ clusterId, self: findSelf(genesis, config) })
-  const stores = await openStores({ directory: dataDirectory, identity, successor })
-  return readSurvivor({
-    genesis,
-    clusterId,
-    dataDirectory,
-    stores,
-    withLeaves,
-    nodeId: identity.nodeId,
-  })
+  try {
+    const stores = await openStores({ directory: dataDirectory, identity, successor })
+    return await readSurvivor({
+      genesis,
+      clusterId,
+      dataDirectory,
+      stores,
+      withLeaves,
+      nodeId: identity.nodeId,
+    })
+  } catch (thrown) {
+    const { code, details } = CountersignError.from(thrown)
+    const { file, key, problem } = details
+    if (code !== 'STORE_DAMAGED' || typeof problem !== 'string') throw thrown
+    // The usual advice relies on the other nodes, which are lost.
+    throw failure(
+      code,
+      `${identity.nodeId} is damaged. ${String(file)}: ${String(key)} ${problem}.`,
+      'Keep its folder. Restore from another --survivor, or from a --backup.',
+      details,
+    )
+  }
 }

@@ -1,7 +1,8 @@
 /** What the signer of a restore verifies before signing. */
-import { readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
+import { loopbackHosts } from '../../../cluster/harness/loopback.js'
 import { stateOldCluster } from '../../../src/approval/index.js'
 import {
   readRestoreFile,
@@ -67,4 +68,19 @@ await t.test('a real restore is not signed unverified, unless the signer says so
 
   await writeFile(clusterFile, JSON.stringify({ ...cluster, restores: [1] }))
   t.match(await cs('restore sign --as bob --yes'), { exit: 2, stderr: /"restores" in .* must be/ })
+})
+
+await t.test('a damaged survivor is refused with advice that needs no running node', async (t) => {
+  const workingDirectory = t.testdir()
+  const cs = (line: string) => run([...line.split(' '), '--dir', 'c'], { workingDirectory })
+  const [lost = '', fresh = ''] = loopbackHosts(2)
+  await cs(`init --example --node node-1=${lost}`)
+  const snapshots = path.join(workingDirectory, 'c/nodes/node-1/data/snapshots')
+  await mkdir(snapshots, { recursive: true })
+  await writeFile(path.join(snapshots, '0000000000000002.increment'), 'torn')
+  const { stderr } = await cs(
+    `restore prepare --survivor c/nodes/node-1/node.json --node node-2=${fresh} --reason Fire`,
+  )
+  t.match(stderr, /STORE_DAMAGED: node-1 .*2\.increment.*another --survivor, or from a --backup/s)
+  t.notMatch(stderr, 'other nodes')
 })
