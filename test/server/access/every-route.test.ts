@@ -355,7 +355,11 @@ const methods: Readonly<Record<'telling' | 'others', Readonly<Record<string, rea
       'Changes/List': [{ withDifference: true }],
       'Changes/ListWaiting': [{ person: 'bob' }],
       'Changes/Preview': submits,
-      'Audit/GetReceipt': byChange,
+      'Audit/GetReceipt': [
+        ...byChange,
+        // Each change also travels behind one that everybody may read.
+        ...byChange.map((one) => ({ ...one, changeId: last, moreChangeIds: [one.changeId] })),
+      ],
       'Incidents/List': [{}],
       'Incidents/Get': byChange,
       'Cluster/Status': [{}],
