@@ -10,6 +10,7 @@ import { packageOf } from './bundled-packages.js'
 import { grpcClientParts } from './grpc-client-parts.js'
 import { libraries } from './libraries.js'
 import { libraryOutput, peer, writeLibraryEntries } from './library-entries.js'
+import { packageEdits } from './package-edits.js'
 import { widthsOnDemand } from './widths-on-demand.js'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
@@ -144,7 +145,7 @@ async function bundle(input, how) {
     },
     // Silences a warning that one or two chunks could not be merged.
     checks: { ineffectiveChunkOptimization: false },
-    plugins: [grpcClientParts, sodiumLoader, lazyWidths, relocatePaths],
+    plugins: [grpcClientParts, sodiumLoader, lazyWidths, packageEdits, relocatePaths],
   })
   const { output } = await made.write({
     ...how,

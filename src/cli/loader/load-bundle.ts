@@ -3,7 +3,7 @@
  * compile cache needs version 22 and omits lazily compiled functions, which are the majority.
  */
 import { isAscii } from 'node:buffer'
-import { readFileSync } from 'node:fs'
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import { cachedDataVersionTag } from 'node:v8'
@@ -68,6 +68,23 @@ function variantNow(use: string): string {
   return `${use}-${process.version}-${process.arch}-${cachedDataVersionTag().toString(16)}`
 }
 
+/** Joining the three parts as strings would copy a large chunk once more, into V8's heap. */
+function readAsFunction(file: string): Buffer {
+  const [head, tail] = ['(function (exports, require, module, __filename, __dirname) {\n', '\n})']
+  const descriptor = openSync(file, 'r')
+  try {
+    const end = head.length + fstatSync(descriptor).size
+    const bytes = Buffer.allocUnsafe(end + tail.length)
+    let at = bytes.write(head)
+    for (let count = -1; count !== 0 && at < end; at += count) {
+      count = readSync(descriptor, bytes, at, end - at, null)
+    }
+    return bytes.subarray(0, at + bytes.write(tail, at))
+  } finally {
+    closeSync(descriptor)
+  }
+}
+
 class Bundle {
   readonly #folder: string
   readonly #use: string
@@ -120,17 +137,18 @@ class Bundle {
 
   #compile(name: string): Chunk {
     const filename = path.join(this.#folder, name)
-    const source = readFileSync(filename)
+    const source = readAsFunction(filename)
     const checksum = crc32(source)
     const variant = variantNow(this.#use)
     const read = (use: string) => this.#cache.read(`${name}.${variantNow(use)}`, checksum)
     // The owner of the installation may never have run this command.
     const cached = read(this.#use) ?? (this.#cache.isWritable() ? null : read(sharedCache))
     const text = source.toString(isAscii(source) ? 'latin1' : 'utf8')
-    const script = new Script(
-      `(function (exports, require, module, __filename, __dirname) {\n${text}\n})`,
-      { filename, lineOffset: -1, ...(cached && { cachedData: cached.data }) },
-    )
+    const script = new Script(text, {
+      filename,
+      lineOffset: -1,
+      ...(cached && { cachedData: cached.data }),
+    })
     const jobs = cached === null || script.cachedDataRejected === true ? [] : cached.jobs
     return { exports: {}, script, checksum, variant, jobs }
   }
