@@ -22,15 +22,17 @@ const pieceBytes = 1024 * 1024
 export class AuditView implements AuditPort {
   readonly #machine: Pick<Machine, 'audit'>
   readonly #store: AuditLogStore
-  readonly #snapshots: Pick<SnapshotStore, 'whole' | 'read'> | undefined
+  readonly #snapshots: Pick<SnapshotStore, 'latest' | 'whole' | 'read'> | undefined
   readonly #clock: Clock
   readonly #nodeAudit: AuditParts
   readonly #witnesses: Pick<Witnesses, 'joined' | 'latest'>
+  /** Snapshots from `minIndex` on have all their later leaves, until more than `entriesFrom` are pruned. */
+  #usable = { entriesFrom: 0, minIndex: 0 }
 
   constructor(parts: {
     readonly machine: Pick<Machine, 'audit'>
     readonly auditLog: AuditLogStore
-    readonly snapshotStore?: Pick<SnapshotStore, 'whole' | 'read'>
+    readonly snapshotStore?: Pick<SnapshotStore, 'latest' | 'whole' | 'read'>
     readonly clock: Clock
     readonly nodeAudit: AuditParts
     readonly witnesses: Pick<Witnesses, 'joined' | 'latest'>
@@ -65,7 +67,12 @@ export class AuditView implements AuditPort {
   async #snapshot(path: string): Promise<Uint8Array | null> {
     if (this.#snapshots === undefined || this.#store.entriesFrom === 0) return null
     if (path === 'snapshot/latest') {
-      const info = await this.#snapshots.whole({ index: 0, isPatient: true })
+      // The store prefers a file that it has just made for someone else, which may be from before the pruning.
+      const { entriesFrom } = this.#store
+      if (entriesFrom !== this.#usable.entriesFrom)
+        this.#usable = { entriesFrom, minIndex: this.#snapshots.latest()?.index ?? 0 }
+      const { minIndex } = this.#usable
+      const info = await this.#snapshots.whole({ index: 0, minIndex, isPatient: true })
       return info && new TextEncoder().encode(JSON.stringify(info))
     }
     const [, index, piece] = snapshotPiece.exec(path) ?? []

@@ -48,3 +48,27 @@ await t.test('a lost increment is repaired from the chain of a peer', async (t) 
   t.ok(await restartAfter(() => rm(inData('snapshots', lost))))
   t.ok(((await filesOf('.snapshot')).at(-1) ?? '') > lost, 'a later whole file has arrived')
 })
+
+await t.test('a backup begins with the chain of a node that has removed old leaves', async (t) => {
+  const tlog = `http://${stage.cluster.file.nodes[2]?.status ?? ''}/tlog`
+  const certified = async (): Promise<number> =>
+    Number((await (await fetch(`${tlog}/checkpoint`)).text()).split('\n')[1])
+  const more = (): Promise<string> => stage.carry('More', { '/prod/more': (changes += 1) })
+  while ((await certified()) < 260) await more()
+  await stage.carry('Remove old leaves', { '/sys/cluster/auditFrom': 256 })
+  for (const { status } of stage.cluster.file.nodes) {
+    const firstLeaves = `http://${status}/tlog/tile/entries/000`
+    while ((await fetch(firstLeaves, { method: 'HEAD' })).ok) await more()
+  }
+  const newest = Number.parseInt((await filesOf('.increment')).at(-1) ?? '')
+  t.ok((await filesOf('.snapshot')).every((name) => Number.parseInt(name) < newest))
+
+  const folder = path.join(stage.directory, 'backup')
+  t.match(await stage.countersign('backup', folder, '--timeout=2m'), { ok: true })
+  await more()
+  t.match(await stage.countersign('backup', folder, '--timeout=2m'), { ok: true }, 'it goes on')
+  t.match(await stage.countersign('backup', 'verify', folder), {
+    ok: true,
+    result: { older: { index: Number }, changesByState: { ACTIVE: changes + 1 } },
+  })
+})
