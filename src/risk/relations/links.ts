@@ -122,7 +122,7 @@ function rankOf(one: Occurrence): number {
   return one.role === 'key' ? 3 : Number(one.role === 'member' || isLabel(one))
 }
 
-/** Of two lists, the one that has all of the other provides for it, and so does one that has their only common member. */
+/** Returns true if `one` provides the value that `other` uses. */
 function outranks(index: Occurrences, one: Occurrence, other: Occurrence): boolean {
   // A text that mentions a name needs the setting that has it.
   const isGone = one.state === 'removed' && one.node.after === undefined
@@ -137,6 +137,7 @@ function outranks(index: Occurrences, one: Occurrence, other: Occurrence): boole
     return true
   if (!one.node.isItem || !other.node.isItem || rankOf(one) !== rankOf(other))
     return rankOf(one) > rankOf(other)
+  // A list provides for another if it had all of its members, or if the change gives them their first common one.
   const [own = [], its = []] = [one, other].map(({ node }) =>
     besideOf(index.tree, node).flatMap(({ before }) => textOf(before) || []),
   )
