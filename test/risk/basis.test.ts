@@ -57,6 +57,10 @@ await t.test('what can be evaluated from the old and the new value', (t) => {
   const cases: readonly (readonly [Edit, string])[] = [
     [edit('timeout_ms', 2000, 2500), 'low'],
     [edit('memory', '512Mi', '1Gi'), 'low'],
+    [edit('maxconn', 20_000, 50_000), 'unknown leap'],
+    [edit('memory', '3Gi', '1024Mi'), 'unknown leap'],
+    [edit('minTls', '1.2', '1.3'), 'unknown opaque'],
+    [edit('readOnlyRootFilesystem', false, true), 'unknown switch'],
     [edit('banner', true, false), 'low'],
     [edit('use_v2', true, false), 'unknown switch'],
     [edit('job', { a: '5s', b: '1m' }, { a: '2m', b: '1m' }), 'unknown related a'],

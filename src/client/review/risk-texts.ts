@@ -60,6 +60,7 @@ const obstacles: Readonly<Record<Obstacle, string>> = {
   reordered: 'a list changes its order, and nothing says whether that matters',
   related: 'a value no longer matches another, or passes it, which may be chance',
   switch: 'a switch whose effect no rule knows',
+  leap: 'an amount more than doubles or halves, and nothing says what the system bears',
 }
 
 const briefObstacles: Readonly<Record<Obstacle, string>> = {
@@ -72,6 +73,7 @@ const briefObstacles: Readonly<Record<Obstacle, string>> = {
   reordered: 'a new order',
   related: 'how two values relate',
   switch: 'an unknown switch',
+  leap: 'a large step of an amount',
 }
 
 /** Like `verdictText`, for where no list of what was not evaluated follows. */

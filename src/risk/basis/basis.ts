@@ -13,6 +13,7 @@ export const obstacles = [
   'reordered',
   'related',
   'switch',
+  'leap',
 ] as const
 export type Obstacle = (typeof obstacles)[number]
 

@@ -7,7 +7,7 @@ import type { ChangedLeaf, Place, Scalar } from '../changes/differences.js'
 import { shownPlace } from '../changes/wording.js'
 import { fitted } from '../fitted.js'
 import { withoutLayouts } from '../layouts.js'
-import { readQuantity } from '../quantities/read-quantity.js'
+import { inSameUnit, readQuantity } from '../quantities/read-quantity.js'
 import { isKnownSwitch } from '../quantities/switches.js'
 import { breaksOf } from '../relations/find-faults.js'
 import { isSame, type Edit, type Subject } from '../subject.js'
@@ -89,11 +89,19 @@ function obstacleAt(leaf: ChangedLeaf, edit: Edit, known: Known): Obstacle | und
   const isFlipped = before !== undefined && isBoolean(String(after))
   if (isFlipped && !wasUsed && !isKnownSwitch(leaf.words.slice(-4).join(' '))) return 'switch'
   if (isMeasurable(leaf, after)) {
-    if (before !== undefined && isMeasurable(leaf, before)) return undefined
+    if (before !== undefined && isMeasurable(leaf, before))
+      return wasUsed || !isLeap(leaf) ? undefined : 'leap'
     return schemas.describes(edit.after, leaf, after) ? undefined : 'new'
   }
   if (wasUsed || schemas.listsChoices(edit.after, leaf, after)) return undefined
   return before === undefined ? 'new' : 'opaque'
+}
+
+/** Whether a system bears more than twice, or less than half, of an amount depends on what no file says. */
+function isLeap({ name, before, after }: ChangedLeaf): boolean {
+  const [from, to] = [before, after].map((side) => readQuantity(String(side), name))
+  const [was = 0, is = 0] = (from && to && inSameUnit(from, to)) ?? []
+  return is > was * 2 || was > is * 2
 }
 
 const codeWords = new Set(
@@ -101,7 +109,7 @@ const codeWords = new Set(
     ' ',
   ),
 )
-const identifierWords = new Set('id uid gid port account number code pin key'.split(' '))
+const identifierWords = new Set('id uid gid port account number code pin key tls'.split(' '))
 const digestOrVersion =
   /\bsha\d+:[0-9a-f]{8}|^[0-9a-f]{40,128}$|^v?\d{1,9}\.\d{1,9}\.\d{1,9}([+-][\w.+-]{1,80})?$/
 
@@ -113,8 +121,7 @@ function namesCode({ name }: Place, value: Scalar): boolean {
 
 /** Returns true for a setting whose valid words the rules know. */
 function isKnownWord(name: readonly string[]): boolean {
-  const form = formByName(name.join('.'))
-  return form === 'log level' || form === 'tls version'
+  return formByName(name.join('.')) === 'log level'
 }
 
 const schedule = /^[\d*][\d*/,-]{0,60}( [\w*/,?#-]{1,60}){4,5}$/

@@ -85,6 +85,7 @@ const cosmetic = anyOf(
 const mount = anyOf('\\w*mounts? | volumes? | filesystem')
 
 export function isKnownSwitch(name: string): boolean {
+  if (mount.test(name)) return false
   return cosmetic.test(name) || [...safeguards, ...dangers].some(([pattern]) => pattern.test(name))
 }
 
