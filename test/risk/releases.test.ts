@@ -105,9 +105,10 @@ const ofWeb: readonly (readonly [string, JsonObject, ...string[]])[] = [
   ],
   ['an account', web({ pod: { serviceAccountName: 'ops' } }), 'medium release.privileges'],
   [
-    'a selector',
+    'a selector, which its own pods no longer meet',
     web({ spec: { selector: { matchLabels: { app: 'web', tier: 'front' } } } }),
     'high release.selector',
+    'medium reference.mismatch',
   ],
   [
     'another registry',

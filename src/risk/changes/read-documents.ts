@@ -77,7 +77,9 @@ function linked(
     let value: unknown = isScalar(node) ? node.value : null
     if (isSeq(node)) value = node.items.map(valueOf)
     if (isMap(node)) {
-      value = Object.fromEntries(node.items.map((pair) => [nameOf(pair.key), valueOf(pair.value)]))
+      value = Object.fromEntries(
+        withRepeatsMarked(node.items.map((pair) => [nameOf(pair.key), valueOf(pair.value)])),
+      )
     }
     if (isNode(node) && node.anchor !== undefined) {
       // The cap keeps the sums finite, however often the aliases multiply.
@@ -88,6 +90,19 @@ function linked(
   }
   const values = roots.map(valueOf)
   return { values, aliased }
+}
+
+/** Ends the name of a value that a later one of the same name hides. */
+export const hiddenMark = ' (repeated)'
+
+type Member = readonly [name: string, value: unknown]
+
+function withRepeatsMarked(members: readonly Member[]): readonly Member[] {
+  const last = new Map(members.map(([name], at) => [name, at]))
+  return members.map(([name, value], at) => [
+    last.get(name) === at || name === '<<' ? name : name + hiddenMark,
+    value,
+  ])
 }
 
 const depthMax = 32

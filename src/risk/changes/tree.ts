@@ -126,11 +126,14 @@ export function both<Kind extends Json>(
 function inValue(parent: Node, { before, after }: Sides<Json>): Content {
   const records = both({ before, after }, isRecord)
   if (records !== undefined) return inRecord(parent, records)
-  // Beside a list, a single value is a list of one, as when a directive is repeated.
-  const listed = (value: Json | undefined, other: Json | undefined): Json | undefined =>
-    isList(other) && isScalar(value) && value !== null ? [value] : value
   const lists = both({ before: listed(before, after), after: listed(after, before) }, isList)
   return lists === undefined ? { before, after, children: [] } : inList(parent, lists)
+}
+
+/** Beside a list, a single value is a list of one, as when a directive is repeated. So is a block that the list has. */
+function listed(value: Json | undefined, other: Json | undefined): Json | undefined {
+  if (!isList(other) || value == null || isList(value)) return value
+  return isScalar(value) || other.map(contentOf).includes(contentOf(value)) ? [value] : value
 }
 
 function inRecord(parent: Node, sides: Sides<JsonObject>): Content {
@@ -212,7 +215,7 @@ export const isChanged = ({ before, after }: Sides<Json>): boolean => before !==
 
 /** The name, place or lifetime of a secret is no secret. */
 const aboutSecret =
-  /^(names?|ids?|ref|file|path|url|cidrs?|subnets?|ttl|lifetime|seconds|minutes|hours|days)$/
+  /^(names?|ids?|ref|file|path|url|cidrs?|subnets?|ttl|lifetime|interval|period|timeout|seconds|minutes|hours|days)$/
 
 const isSecretKey = memoized((key) => {
   const words = wordsOf(key)
@@ -224,10 +227,10 @@ function isSecret({ key, parent, before, after }: Node): boolean {
   const isInVault = /^(secrets|credentials|passwords)$/i.test(parent?.key ?? '') && key !== 'name'
   if (!isInVault && !isSecretKey(key)) return false
   const value = after ?? before
-  // `private_a: 10.0.0.0/19` and `proxy_pass http://pool` are only named like secrets.
+  // `private_a: 10.0.0.0/19`, `refresh_token_after: 45m` and `proxy_pass http://pool` are only named like secrets.
   return (
     typeof value !== 'string' ||
-    !/^([\d.]{7,15}\/\d+|https?:\/\/[\w.:-]+\/?|unix:\/[\w./-]+)$/.test(value)
+    !/^(\d{1,3}[smhd]|[\d.]{7,15}\/\d+|https?:\/\/[\w.:-]+\/?|unix:\/[\w./-]+)$/.test(value)
   )
 }
 

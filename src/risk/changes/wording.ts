@@ -42,7 +42,7 @@ export function shown(place: Pick<Place, 'words'>, value: Json | undefined): str
 }
 
 export function isHidden({ words }: Pick<Place, 'words'>, text: string): boolean {
-  return secretName.test(words.slice(-4).join(' ')) || secretName.test(text)
+  return secretName.test(words.slice(-4).join(' ')) || (text !== 'private' && secretName.test(text))
 }
 
 /** Formats the first few names of a list. */

@@ -93,7 +93,7 @@ function isExperiment({ names, context, name }: ChangedSetting, { ruleId }: Word
   const isDeliberate = /^(switch|version)\.|^quantity\.(cut|zero|rollout)$/.test(ruleId)
   return (
     isDeliberate &&
-    names.slice(0, -1).some((name) => /^(dev|development|qa|sandbox|staging)$/.test(name))
+    names.slice(0, -1).some((name) => /^(dev|development|qa|sandbox|staging|test)$/.test(name))
   )
 }
 

@@ -157,9 +157,10 @@ const purposes: readonly Purpose[] = [
     grown: [20, tuning],
   },
   {
+    // Teams often replace a guessed reservation by a measured one.
     name: /(^| )(requests? (cpu|memory)|(cpu|mem|memory) (requests?|guarantee|reservation))$/,
-    cut: [12, 'instances are packed onto machines that cannot carry them'],
-    grown: [20, 'no machine may have room for it'],
+    cut: [50, 'instances are packed onto machines that cannot carry them'],
+    grown: [100, 'no machine may have room for it'],
   },
   {
     name: anyOf(
@@ -175,7 +176,7 @@ const purposes: readonly Purpose[] = [
       '\\w*memory | mem | ram | heap | xmx | v?cpus? | cores? | disk | storage | volume | iops | throughput | bandwidth | buffers? | cache | nofile | open files | descriptors',
     ),
     cut: [5, 'the program may run out of it'],
-    grown: [30, 'no machine may have that much'],
+    grown: [100, 'no machine may have that much'],
     zero: noneOrAll,
     unbounded: 'one program can use up the machine',
   },
@@ -216,7 +217,7 @@ export function purposeOf({ name, names, context }: ChangedSetting): Purpose {
     purposes.find((each) => each.name.test(text) && (each.within?.test(context) ?? true))
   const own = of(name)
   if (own !== undefined) return own
-  const enclosing = of(names.slice(-2).join(' '))
+  const enclosing = of(names.slice(name === names.at(-1) ? -2 : -3).join(' '))
   return enclosing !== undefined && hasMagnitude(enclosing) ? enclosing : unknown
 }
 

@@ -20,6 +20,8 @@ const packages = anyOf('dependencies | packages | requirements | versions | plug
 export function checkVersion(setting: ChangedSetting): Wording | undefined {
   const { name, names, before, after } = setting
   if (before === undefined || Math.max(before.length, after.length) > 300) return undefined
+  // What follows the colon of a URL is a port.
+  if (/^\w+:\/\/[^/]*$/.test(before)) return undefined
   const [old, now] = [referenceOf(before), referenceOf(after)]
   const isNamed = versionName.test(name) || packages.test(names.at(-2) ?? '')
   if (!isNamed && !/^v?\d+\.\d+\.\d+([-+]|$)/.test(old.tag)) return undefined

@@ -27,8 +27,12 @@ export function nameOf(other: Node, from: Node): string {
 
 /** Formats a term, unless one of the places that have it may be a secret. */
 export function shownAt(value: string, ...nodes: readonly Node[]): string {
+  // The name of a secret is what an approver has to compare.
   const isSecret = nodes.some((node) =>
-    isHidden({ words: wordsAt(node, 2) }, `${textOf(node.before)} ${textOf(node.after)}`),
+    isHidden(
+      { words: /^(secret.?)?name$/i.test(node.key) ? [] : wordsAt(node, 2) },
+      `${textOf(node.before)} ${textOf(node.after)}`,
+    ),
   )
   return isSecret ? '(hidden)' : shown({ words: [] }, value)
 }

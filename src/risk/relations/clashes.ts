@@ -2,7 +2,7 @@
 import { isDenial, isDestructive, vocabulary } from '../structure/meanings.js'
 import { nameOf, shownAt, weights, type Break } from './breaks.js'
 import type { Occurrence, Occurrences } from './occurrences.js'
-import { areInTwins, forkOf, textOf, wordsAt } from './places.js'
+import { areInTwins, forkOf, sharedWords, textOf, wordsAt } from './places.js'
 import { covers } from './terms.js'
 
 const othersMax = 16
@@ -38,11 +38,9 @@ function ruleOf(index: Occurrences, one: Occurrence, other: Occurrence): string 
       ? 'quantity.port'
       : undefined
   if (one.kind === 'port') return isTaken(index, one, other) ? 'quantity.port' : undefined
-  if (one.kind === 'file' && takesOver(one, other)) return 'reference.same-target'
+  if (one.kind === 'file' && takesOver(index, one, other)) return 'reference.same-target'
   if (!one.isWhole || !other.isWhole) return undefined
-  const [refuses, isRefused] = [one, other].map(
-    ({ node }) => isDenial(wordsAt(node, 1)) && !/cidr.?block/i.test(node.key),
-  )
+  const [refuses, isRefused] = [one, other].map(({ node }) => isDenial(wordsAt(node, 1)))
   if (refuses === true) {
     const blocks = one.role === 'member' && isRefused === false && covers(one, other)
     return blocks && one.node.parent?.before !== undefined ? 'reference.same-target' : undefined
@@ -55,11 +53,19 @@ function ruleOf(index: Occurrences, one: Occurrence, other: Occurrence): string 
     : undefined
 }
 
-/** A folder that is newly cleaned up loses what others keep in it. */
-function takesOver(one: Occurrence, other: Occurrence): boolean {
-  if (!covers(one, other)) return false
+/** A folder that moves over another one hides, serves or cleans up its files. One that moves into its namesake is read twice. */
+function takesOver({ tree }: Occurrences, one: Occurrence, other: Occurrence): boolean {
   const [own, its] = [wordsAt(one.node, 3), wordsAt(other.node, 3)]
-  return one.node.before !== undefined && isDestructive(own) && !isDestructive(its)
+  if (one.node.before === undefined) return false
+  if (isDestructive(own)) return covers(one, other) && !isDestructive(its)
+  if (one.value === other.value || !one.isWhole || !other.isWhole || isAccessList(own)) return false
+  if (areInTwins(tree, one.node, other.node)) return false
+  return (
+    covers(one, other) ||
+    (isSecond(wordsAt(one.node, 2)) &&
+      sharedWords(one.node, other.node, 1) > 0 &&
+      !its.includes('mount'))
+  )
 }
 
 const isAccessList = vocabulary(
@@ -98,7 +104,8 @@ const connects = vocabulary(
 /** Two listeners of one program or pod cannot share a port. */
 function isTaken({ tree }: Occurrences, one: Occurrence, other: Occurrence): boolean {
   const ends = [one, other]
-  if (ends.some(({ node, host = '' }) => /[a-z1-9]/.test(host) || connects(wordsAt(node, 3))))
+  const keys = one.node.parent === other.node.parent ? 2 : 3
+  if (ends.some(({ node, host = '' }) => /[a-z1-9]/.test(host) || connects(wordsAt(node, keys))))
     return false
   const [fork] = forkOf(one.node, other.node)
   if (fork.isItem) return fork.key === 'containers'

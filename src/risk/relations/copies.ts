@@ -22,12 +22,12 @@ const changedMax = 200
 /** A value with more copies is too common to tie any two of them together. */
 const copiesMax = 8
 
-/** Programs spell one choice differently, as in `TLSv1.2` and `TLSV1_2`. */
+/** Programs spell one choice differently, as in `TLSv1.2`, `TLSV1_2` and `1.2`. */
 const spellingOf = (value: Node['before']): string =>
   isScalar(value)
     ? String(value ?? '')
         .toLowerCase()
-        .replace(/(?<=\w)[-_.]/g, '')
+        .replace(/^tlsv?(?=\d)|(?<=\w)[-_.]/g, '')
     : ''
 
 /** Labels have rules of their own, and tuned amounts are equal by chance. */
@@ -120,7 +120,7 @@ function weightOf(index: Occurrences, node: Node, other: Node, copies: readonly 
 }
 
 const identifies =
-  /^(u?id|gid|name|ip|address|mac|vlan|priority|number|index|slot|path|prefix|group|key|dir|file|lock|db|port|host)$/
+  /^(u?id|gid|name|ip|address|mac|vlan|priority|number|index|slot|path|prefix|group|key|dir|file|lock|db|database|bucket|port|host|zone|rack)$/
 
 /** Each entry of a kind had a value of its own, and one gets that of another, as a pasted entry does. */
 function repeated({ tree, values }: Occurrences, node: Node, other: Node): readonly Break[] {

@@ -5,6 +5,7 @@ import { differencesOf } from '../changes/compare.js'
 import type { Tree } from '../changes/tree.js'
 import { findingAt } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
+import { findUnmatchedAdditions } from './additions.js'
 import { Amounts } from './amounts.js'
 import { weights, type Break } from './breaks.js'
 import { findClashes } from './clashes.js'
@@ -17,6 +18,7 @@ import { findLoops } from './loops.js'
 import { findBrokenMemberships } from './memberships.js'
 import { Occurrences } from './occurrences.js'
 import { findBrokenOrders } from './orders.js'
+import { findBrokenSequences } from './sequences.js'
 
 /** These bound the work for one report. */
 const changedMax = 10_000
@@ -58,10 +60,12 @@ export function breaksOf(subject: Witnesses): readonly Break[] {
   const found = [
     ...findLoops(terms),
     ...findBrokenLinks(terms),
+    ...findUnmatchedAdditions(terms),
     ...findClashes(terms),
     ...findBrokenMemberships(terms),
     ...findBrokenCopies(terms),
     ...findBrokenUses(terms, changed),
+    ...findBrokenSequences(terms),
     ...findBrokenOrders(new Amounts(tree), changed),
   ]
     .filter(({ weight }) => weight > weights.none)

@@ -80,7 +80,7 @@ export const knownOrders: readonly KnownOrder[] = [
   },
   {
     less: ending('in ?sync( replicas)? | isr | min(imum)? available'),
-    more: members,
+    more: new RegExp(`${members.source}|min replicas$`),
     holds: (needed, all) => needed < all || all === 1,
     effect: 'no member can be spared',
   },
@@ -99,6 +99,12 @@ export const knownOrders: readonly KnownOrder[] = [
     less: ending('desired( \\w+)? | min(imum)? (replicas|instances|capacity|nodes|size)'),
     more: ending('max(imum)?( (replicas|instances|capacity|nodes))?'),
     effect: 'the lower bound is above the upper one',
+  },
+  {
+    less: ending('idle timeout( timeout)?'),
+    more: ending('keep ?alive timeout'),
+    holds: below,
+    effect: 'the balancer uses connections that the server has closed',
   },
   {
     less: ending('pool( max)?'),

@@ -11,30 +11,35 @@ import { covers, isDistinctive, isLocal, termsOf } from './terms.js'
 
 const { none, possible, likely, sure } = weights
 /** A term with more partners is too common to tie any two of them together. */
-const partnersMax = 24
+export const partnersMax = 24
 
 export function findBrokenLinks(index: Occurrences): readonly Break[] {
-  return index.changed.flatMap((one) =>
-    one.state === 'removed' ? leftBehind(index, one) : unmatched(index, one),
-  )
+  return index.changed.flatMap((one) => (remains(one) ? [] : leftBehind(index, one)))
 }
 
 const remains = ({ state }: Occurrence): boolean => state !== 'removed'
-const selects = ({ node }: Occurrence): boolean => isSelector(wordsAt(node, 3))
-const isLabel = (one: Occurrence): boolean =>
+export const selects = ({ node }: Occurrence): boolean => isSelector(wordsAt(node, 3))
+export const isLabel = (one: Occurrence): boolean =>
   /labels$/i.test(one.node.parent?.key ?? '') && !selects(one)
-const isRefused = ({ node }: Occurrence): boolean =>
-  isDenial(wordsAt(node, 1)) && !/cidr|ip.?block/i.test(node.key)
+export const isRefused = ({ node }: Occurrence): boolean => isDenial(wordsAt(node, 1))
 
 const areVariables = (one: Occurrence, other: Occurrence): boolean =>
   one.isVariable === true && other.isVariable === true && one.node.key === other.node.key
+
+/** One line of a script writes into the folder that another line reads. */
+const areSteps = (one: Occurrence, other: Occurrence): boolean =>
+  one.kind === 'file' &&
+  !one.isWhole &&
+  !other.isWhole &&
+  one.value !== other.value &&
+  one.node.parent === other.node.parent
 
 function areAlternatives({ tree }: Occurrences, one: Occurrence, other: Occurrence): boolean {
   return one.column === other.column || arePeers(tree, one.node, other.node)
 }
 
 /** Returns true if, after the change, the column of `home` has a term that fits `one`. */
-function isMatched(index: Occurrences, one: Occurrence, home: Occurrence): boolean {
+export function isMatched(index: Occurrences, one: Occurrence, home: Occurrence): boolean {
   return index.relatedTo(one).some((other) => {
     const isHome =
       other.column === home.column ||
@@ -58,11 +63,12 @@ function leftBehind(index: Occurrences, old: Occurrence): readonly Break[] {
   return partners.slice(0, partnersMax).flatMap((other) => {
     const [fork, otherFork] = forkOf(old.node, other.node)
     // Variants of a text, such as its translations, are filled in from the same variables.
-    const isFree = !areVariables(old, other) && areAlternatives(index, old, other)
+    const isBound = areVariables(old, other) || areSteps(old, other)
+    const isFree = !isBound && areAlternatives(index, old, other)
     if (fork === otherFork || isFree) return []
     const provides = old.value === other.value ? outranks(index, old, other) : covers(old, other)
     const link = { old, now, other, provides }
-    if (survives(index, link)) return []
+    if (survives(index, link) && !isHalfRenamed(index, link)) return []
     return {
       ...wordingOf(
         other.state === 'kept' ? link : { ...link, other: index.counterpartOf(other) ?? other },
@@ -75,8 +81,24 @@ function leftBehind(index: Occurrences, old: Occurrence): readonly Break[] {
   })
 }
 
+/** The change replaces a name in several kinds of places, and leaves a single use of it. */
+function isHalfRenamed(index: Occurrences, { old, now, other }: Link): boolean {
+  if (now === undefined || other.role !== 'use' || !isDistinctive(old.value)) return false
+  const same = index.relatedTo(old).filter(({ value }) => value === old.value)
+  const isRenamed = (each: Occurrence): boolean =>
+    !remains(each) &&
+    index.counterpartOf(each)?.value === now.value &&
+    !areAlternatives(index, old, each)
+  return (
+    same.includes(other) &&
+    same.every((each) => each === other || !remains(each)) &&
+    same.some(isRenamed)
+  )
+}
+
 /** A use may go, or turn to another entry. What provides a term may go if something else still provides it. */
 function survives(index: Occurrences, { old, now, other, provides }: Link): boolean {
+  if (now !== undefined && covers(now, other)) return true
   if (!provides) return now === undefined || isMatched(index, now, other)
   const standsIn = (each: Occurrence): boolean =>
     old.role === 'key'
@@ -110,7 +132,7 @@ function wordingOf({ old, now, other, provides }: Link): Pick<Break, 'ruleId' | 
   }
 }
 
-function nameOfColumn({ node, role }: Occurrence, from: Occurrence): string {
+export function nameOfColumn({ node, role }: Occurrence, from: Occurrence): string {
   return nameOf(role === 'key' ? (node.parent ?? node) : node, from.node).replace(/\[\d+\]/g, '')
 }
 
@@ -123,7 +145,7 @@ function rankOf(one: Occurrence): number {
 }
 
 /** Returns true if `one` provides the value that `other` uses. */
-function outranks(index: Occurrences, one: Occurrence, other: Occurrence): boolean {
+export function outranks(index: Occurrences, one: Occurrence, other: Occurrence): boolean {
   // A text that mentions a name needs the setting that has it.
   const isGone = one.state === 'removed' && one.node.after === undefined
   if (
@@ -135,6 +157,13 @@ function outranks(index: Occurrences, one: Occurrence, other: Occurrence): boole
     isDistinctive(one.value)
   )
     return true
+  if (one.role === 'identity' && rankOf(one) === rankOf(other)) {
+    // Of two lists of named entries, the one that had all names defines them.
+    const [own = [], its = []] = [one, other].map((each) =>
+      index.inColumn(each).filter(({ state }) => state !== 'added'),
+    )
+    return own.length > 1 && its.every(({ value }) => own.some((each) => each.value === value))
+  }
   if (!one.node.isItem || !other.node.isItem || rankOf(one) !== rankOf(other))
     return rankOf(one) > rankOf(other)
   // A list provides for another if it had all of its members, or if the change gives them their first common one.
@@ -168,15 +197,29 @@ function weightOf(index: Occurrences, link: Link): number {
   if (old.kind === 'port') return weightOfPorts(tree, old, other)
   const [home, user] = provides ? [old, other] : [other, old]
   if (user.role === 'key') return none
+  if (areSteps(old, other) || isHalfRenamed(index, link)) return sure
   if (now?.isVariable && areVariables(old, other) && index.relatedTo(now).length === 0) return sure
   // Entries of one kind refer to each other only by their names.
   if (!defines(home) && areInTwins(tree, old.node, other.node)) return possible
-  if (old.kind === 'file' && old.node.key === other.node.key) return possible
+  // The two sides of a mount are free to differ.
+  const isMapping =
+    old.value === other.value &&
+    old.node.parent === other.node.parent &&
+    old.node.parent?.isItem === true
+  if (old.kind === 'file' && (isMapping || old.node.key === other.node.key)) return possible
   if (old.value !== other.value) return old.kind === 'file' && !home.isWhole ? likely : sure
   if (now !== undefined && isMisspelling(old.value, now.value)) return sure
   if (old.kind === 'name') return weightOfNames(index, link)
-  if (old.kind === 'file') return sure
+  if (old.kind === 'file' || (old.kind === 'network' && old.value.includes('/'))) return sure
   if (home.role !== 'use') return sure
+  // It turns from one part of a record to another, as from `primary` to `replicas`.
+  if (
+    now &&
+    index
+      .relatedTo(now)
+      .some(({ node }) => forkOf(other.node, node)[0] === other.node && node.path !== old.node.path)
+  )
+    return sure
   // One of two clients may well move to another server. A server that moves leaves its clients behind.
   return (old.isWhole && !other.isWhole) || isShared(old, other) ? sure : likely
 }
@@ -277,47 +320,4 @@ function weightOfPorts(tree: Tree, one: Occurrence, other: Occurrence): number {
     ({ node, host }) => host !== undefined || followsPort(wordsAt(node, 3)),
   )
   return isFollowed || !usualPorts.test(one.value) ? sure : likely
-}
-
-/** Every old term of a column was defined, listed or contained in another column, and a new one is not. */
-function unmatched(index: Occurrences, one: Occurrence): readonly Break[] {
-  if (defines(one) || one.kind === 'port' || !one.isWhole || index.counterpartOf(one)) return []
-  const earlier = index
-    .inColumn(one)
-    .filter(
-      ({ state, isWhole, isVariable }) =>
-        state !== 'added' && isWhole && isVariable === one.isVariable,
-    )
-    .slice(0, partnersMax)
-  const [first] = earlier
-  if (first === undefined || isRefused(one) || one.value.includes('*')) return []
-  const homesOf = (each: Occurrence): readonly Occurrence[] =>
-    index
-      .relatedTo(each)
-      .filter(
-        (home) =>
-          home.state === 'kept' &&
-          home.column !== one.column &&
-          covers(home, each) &&
-          (home.value !== each.value || outranks(index, home, each)),
-      )
-  const homes = earlier.map(homesOf)
-  const home = homes[0]
-    ?.slice(0, partnersMax)
-    .find(({ column }) => homes.every((some) => some.some((each) => each.column === column)))
-  if (home === undefined || home.node.parent === first.node.parent || isMatched(index, one, home))
-    return []
-  const isPattern =
-    one.kind === 'host' ||
-    (one.kind !== 'file' && earlier.some(({ value }) => value !== first.value))
-  return [
-    {
-      ruleId: 'reference.dangling',
-      node: one.node,
-      other: home.node,
-      weight: isPattern ? sure : likely,
-      what: `${shownAt(one.value, one.node)} is not in ${nameOfColumn(home, one)}, as the earlier values are`,
-      advice: 'Check the spelling, or add it there in the same change.',
-    },
-  ]
 }

@@ -1,15 +1,15 @@
 /** Finds a new reference that closes a circle of dependencies, fallbacks or redirects. */
 import { nameOf, shownAt, weights, type Break } from './breaks.js'
 import type { Occurrence, Occurrences } from './occurrences.js'
-import { besideOf } from './places.js'
+import { besideOf, forkOf } from './places.js'
 
 const reachedMax = 16
 
 export function findLoops(index: Occurrences): readonly Break[] {
   return index.changed.flatMap((one) => {
     const isReference = one.role === 'use' || one.role === 'member'
-    if (one.state !== 'added' || !isReference || !one.isWhole || one.kind === 'port') return []
-    const other = wayBack(index, one)?.node
+    if (one.state !== 'added' || !isReference || one.kind === 'port') return []
+    const other = (ownAddress(index, one) ?? (one.isWhole ? wayBack(index, one) : undefined))?.node
     if (other === undefined) return []
     const what = `${shownAt(one.value, one.node, other)} leads back here through ${nameOf(other, one.node)}`
     // Entries that arrive together may name each other on purpose, as the peers of a cluster do.
@@ -23,6 +23,17 @@ export function findLoops(index: Occurrences): readonly Break[] {
       advice: 'Break the loop.',
     }
   })
+}
+
+/** A block for one path has the URL of that very path, on the host that the enclosing block is named for. */
+function ownAddress(index: Occurrences, { kind, value, node }: Occurrence): Occurrence | undefined {
+  const path = value.replace(/^\w+:\/\/[^/]*/, '') || '/'
+  const block = node.parent
+  if (kind !== 'url' || block?.key.split(' ').at(-1) !== path) return undefined
+  return index
+    .at(node)
+    .flatMap((term) => (term.kind === 'host' ? index.relatedTo(term) : []))
+    .find((host) => host.isWhole && forkOf(host.node, block)[0] === host.node)
 }
 
 /** Follows references of one kind backwards, until one starts where the new one ends. */

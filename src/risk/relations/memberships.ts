@@ -5,7 +5,15 @@ import { newPatternBudget } from '../quantities/patterns.js'
 import { isDenial, isDestructive, wordsIn } from '../structure/meanings.js'
 import { nameOf, shownAt, weights, type Break } from './breaks.js'
 import type { Occurrences } from './occurrences.js'
-import { besideOf, columnOf, isInSameService, sharedWords, textOf, wordsAt } from './places.js'
+import {
+  areInTwins,
+  besideOf,
+  columnOf,
+  isInSameService,
+  sharedWords,
+  textOf,
+  wordsAt,
+} from './places.js'
 import { readSet, type ValueSet } from './sets.js'
 
 type Side = 'before' | 'after'
@@ -84,8 +92,13 @@ function crossing(
 ): Break | undefined {
   const column = columnOf(holder.node)
   const kind = (holder.before ?? holder.after)?.kind
-  if (columnOf(node) === column || (kind !== 'pattern' && node.parent === holder.node.parent))
+  if (
+    columnOf(node) === column ||
+    (kind !== 'pattern' && kind !== 'version' && node.parent === holder.node.parent)
+  )
     return undefined
+  // The range of one platform says nothing about the version of another.
+  if (kind === 'version' && areInTwins(index.tree, node, holder.node)) return undefined
   const [old, now] = [partsOf(index, node, 'before'), partsOf(index, node, 'after')]
   const [was, is] = [
     old.find((part) => holder.before?.has(part)),

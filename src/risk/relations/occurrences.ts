@@ -4,7 +4,7 @@ import { isChanged, serviceDepth, type Tree } from '../changes/tree.js'
 import { memoized } from '../memoized.js'
 import { isProse } from '../structure/meanings.js'
 import { wordsOf } from '../values/names.js'
-import { columnOf, forkOf, keysOf, textOf } from './places.js'
+import { besideOf, columnOf, forkOf, keysOf, textOf } from './places.js'
 import { covers, isDistinctive, termsOf, type Term } from './terms.js'
 
 export interface Occurrence extends Term {
@@ -24,16 +24,19 @@ const isProseKey = memoized((key) => isProse({ name: wordsOf(key) }))
 const nodesMax = 6000
 const changedMax = 500
 const comparedMax = 200
+const namesMax = 8
 
 export class Occurrences {
   readonly tree: Tree
   readonly changed: readonly Occurrence[]
   /** The single values of the changed services, without secrets and prose. The changed ones come first. */
   readonly values: readonly Node[]
-  readonly #nodes: readonly Node[]
+  /** All nodes that were read, also records and texts that have parts. */
+  readonly nodes: readonly Node[]
   readonly #at = new Map<Node, readonly Occurrence[]>()
   readonly #related = new Map<Occurrence, readonly Occurrence[]>()
   readonly #families = new Map<string, readonly Occurrence[]>()
+  readonly #columns = new Map<string, readonly Occurrence[]>()
   #groups: ReadonlyMap<string, readonly Node[]> | undefined
 
   /** `nodes` are those that the change touches. */
@@ -43,8 +46,8 @@ export class Occurrences {
     this.changed = (['removed', 'added'] as const).flatMap((wanted) =>
       all.filter(({ state }) => state === wanted).slice(0, changedMax),
     )
-    this.#nodes = this.#around(nodes)
-    this.values = this.#nodes.filter((node) => tree.isValue(node) && !isProseKey(node.key))
+    this.nodes = this.#around(nodes)
+    this.values = this.nodes.filter((node) => tree.isValue(node) && !isProseKey(node.key))
   }
 
   at(node: Node): readonly Occurrence[] {
@@ -73,7 +76,7 @@ export class Occurrences {
       this.#families.set(family, members)
     }
     return members.filter(
-      (other) => (covers(one, other) || covers(other, one)) && mayMeet(one, other),
+      (other) => (covers(one, other) || covers(other, one)) && this.#mayMeet(one, other),
     )
   }
 
@@ -86,10 +89,14 @@ export class Occurrences {
   inColumn({ node, column, kind }: Occurrence): readonly Occurrence[] {
     let list = node
     for (let at = node; at.parent !== undefined; at = at.parent) if (at.isItem) list = at.parent
-    return this.tree
-      .walk(list, comparedMax, (each) => column.startsWith(columnOf(each)))
-      .flatMap((each) => this.at(each))
-      .filter((other) => other.column === column && other.kind === kind)
+    const all =
+      this.#columns.get(column) ??
+      this.tree
+        .walk(list, comparedMax, (each) => column.startsWith(columnOf(each)))
+        .flatMap((each) => this.at(each))
+        .filter((other) => other.column === column)
+    this.#columns.set(column, all)
+    return all.filter((other) => other.kind === kind)
   }
 
   /** Returns what the change writes in the place of an occurrence, or what that took the place of. */
@@ -99,7 +106,7 @@ export class Occurrences {
     )
   }
 
-  /** Reads the changed services. In the others, only an address that names a changed service counts. */
+  /** Reads the changed services. In the others, only what is about a changed service counts. */
   #around(changed: readonly Node[]): readonly Node[] {
     const { tree } = this
     const services = changed.filter(({ depth }) => depth === serviceDepth)
@@ -112,13 +119,36 @@ export class Occurrences {
     // Values directly in an environment have no folder that says which belong together.
     const loose = services.some(({ paths }) => !paths) ? others.filter(({ paths }) => !paths) : []
     const own = new Set([...changed, ...below(services), ...below(loose)])
-    const names = new Set(services.map(({ key }) => key))
-    const movesPort = this.changed.some(({ kind, state }) => kind === 'port' && state === 'removed')
-    const isCall = ({ host = '' }: Term): boolean => names.has(host.split('.')[0] ?? '')
-    for (const node of movesPort ? below(others.filter(hasAddress)) : []) {
-      if (textOf(node.after).includes(':') && this.at(node).some(isCall)) own.add(node)
+    const removes = this.changed.some(({ state }) => state === 'removed')
+    const names = services.slice(0, removes ? namesMax : 0).map(({ key }) => key)
+    for (const node of below(others.filter((service) => mentions(service, names)))) {
+      if (names.some((name) => this.#isAbout(node, name))) own.add(node)
     }
     return [...own]
+  }
+
+  /** Returns true if a value names a service, or lies in a block or an entry that is named after it. */
+  #isAbout(node: Node, service: string): boolean {
+    const field = node.isItem ? (node.parent ?? node) : node
+    return (
+      termsOfSide(node, 'before').some(({ value }) => value === service) ||
+      keysOf(node, Math.min(3, node.depth - serviceDepth)).some((key) =>
+        key.split(/[ "]/).includes(service),
+      ) ||
+      besideOf(this.tree, field).some(
+        ({ key, before }) => before === service && /^(name|app|service|(client.?)?id)$/i.test(key),
+      )
+    )
+  }
+
+  /** Environments are independent. Services meet where one names the other, and in distinctive names. */
+  #mayMeet(one: Occurrence, other: Occurrence): boolean {
+    if (one.node === other.node) return false
+    const [fork, otherFork] = forkOf(one.node, other.node)
+    if (fork.depth !== serviceDepth || fork.paths === undefined) return fork.depth >= serviceDepth
+    if (this.#isAbout(other.node, fork.key) || this.#isAbout(one.node, otherFork.key)) return true
+    if (one.kind === 'port') return (one.host ?? other.host) !== undefined
+    return one.kind !== 'file' && isDistinctive(one.value)
   }
 
   #readAll(): ReadonlyMap<string, readonly Node[]> {
@@ -130,7 +160,7 @@ export class Occurrences {
         else if (nodes.length < comparedMax && nodes.at(-1) !== node) nodes.push(node)
       }
     }
-    for (const node of this.#nodes) {
+    for (const node of this.nodes) {
       file(node, termsOfKey(node))
       file(node, termsOfSide(node, 'before'))
       if (isChanged(node)) file(node, termsOfSide(node, 'after'))
@@ -140,19 +170,12 @@ export class Occurrences {
 }
 
 /** Searching the text of a service is far cheaper than opening it. */
-function hasAddress(service: Node): boolean {
-  return (service.paths ?? [service]).some(({ after }) =>
-    /\w:\d\d/.test(typeof after === 'object' ? JSON.stringify(after) : textOf(after)),
-  )
-}
-
-/** Environments are independent, and services meet only through addresses and distinctive names. */
-function mayMeet(one: Occurrence, other: Occurrence): boolean {
-  if (one.node === other.node) return false
-  const [fork] = forkOf(one.node, other.node)
-  if (fork.depth !== serviceDepth || fork.paths === undefined) return fork.depth >= serviceDepth
-  if (one.kind === 'port') return (one.host ?? other.host) !== undefined
-  return one.kind !== 'file' && isDistinctive(one.value)
+function mentions(service: Node, names: readonly string[]): boolean {
+  if (names.length === 0) return false
+  return (service.paths ?? [service]).some(({ path, after }) => {
+    const text = path.slice(service.path.length) + JSON.stringify(after)
+    return names.some((name) => text.includes(name))
+  })
 }
 
 /** Terms that can equal or contain each other are of one family. */
@@ -181,6 +204,9 @@ function inKey(node: Node): readonly Occurrence[] {
     .map((term) => ({ node, role: 'key', column: `${columnOf(parent)}.*`, state, ...term }))
 }
 
+const listedIn = (text: string): readonly string[] =>
+  text.slice(0, 600).match(/(?<=[\w-],)[\w-]+|(?<![\w-])[\w-]+(?=,[\w-])/g) ?? []
+
 function inValue(node: Node): readonly Occurrence[] {
   const [above = '', key = above] = keysOf(node, 2)
   const [old, now] = [termsOfSide(node, 'before'), termsOfSide(node, 'after')]
@@ -201,7 +227,12 @@ function inValue(node: Node): readonly Occurrence[] {
   const column = columnOf(node)
   const isIn = (terms: readonly Term[], { kind, value }: Term): boolean =>
     terms.some((term) => term.kind === kind && term.value === value)
+  // A text with several hosts, or with words between commas, lists them.
+  const listed = [node.before, node.after].flatMap((side) => listedIn(textOf(side)))
+  const hosts = old.filter(({ kind }) => kind === 'host').length
   const placed = (term: Term, state: Occurrence['state']): Occurrence => {
+    const isListed = term.kind === 'host' ? hosts > 1 : listed.includes(term.value)
+    if (isListed) return { node, role: 'member', column, state, ...term, isWhole: true }
     const isPart = !term.isWhole && term.kind !== 'host'
     return { node, role: isPart ? 'use' : role, column, state, ...term }
   }

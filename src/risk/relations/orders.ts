@@ -40,6 +40,8 @@ function fits(
   own: Quantity | undefined,
   other: Quantity | undefined,
 ): boolean | undefined {
+  // A percentage is no count, although both may be plain numbers.
+  if ((own?.amounts.share === undefined) !== (other?.amounts.share === undefined)) return undefined
   const amounts = own && other && inSameUnit(own, other)
   return amounts && test(amounts[0], amounts[1])
 }
@@ -115,18 +117,34 @@ function passed(index: Amounts, one: Amount): readonly Break[] {
   return comparable
     .filter(
       (other) =>
-        other.names[1] !== one.names[1] && other.before !== undefined && breaks(test, one, other),
+        other.names[1] !== one.names[1] &&
+        other.before !== undefined &&
+        (breaks(test, one, other) || closesGap(one, other)),
     )
     .slice(0, passedMax)
     .filter((other) => isOrdered(other) && !areInTwins(index.tree, node, other.node))
     .map((other) => ({
-      ...broken(one, other, rises ? 'rises above' : 'falls below'),
+      ...broken(
+        one,
+        other,
+        closesGap(one, other) ? 'leaves no margin to' : rises ? 'rises above' : 'falls below',
+      ),
       weight: rises
         ? weightOf(one, other, comparable.length)
         : weightOf(other, one, comparable.length),
       advice: 'Check whether one has to stay within the other.',
       holds: (own, its) => fits(test, quantityAt(node, own), quantityAt(other.node, its)) === true,
     }))
+}
+
+/** An amount that was kept just short of its namesake was leaving room, as the packets of a tunnel do for its header. */
+function closesGap(one: Amount, other: Amount): boolean {
+  const isClose: Test = (own, its) => own !== its && Math.abs(own - its) <= its / 10
+  return (
+    sharedWords(one.node, other.node, 1) > 0 &&
+    fits(isClose, one.before, other.before) === true &&
+    fits((own, its) => own === its, one.after, other.after) === true
+  )
 }
 
 const isOrdered = ({ names: [name] }: Amount): boolean =>
@@ -144,6 +162,13 @@ function weightOf(less: Amount, more: Amount, all: number): number {
     return isAlike ? weights.likely + Number(isBound || (b <= a * 2 && a > 10)) : weights.none
   // Among many amounts, one of another file is passed by chance.
   const isAcrossFiles = all <= 5 && less.node.path !== more.node.path && more.node.inside !== ''
-  const signs = [b <= a * 2, isAlike, all <= 3, isBound || isAcrossFiles]
+  // One file has many timeouts that are independent, so that word alone ties none of them.
+  const isCommon =
+    all > 4 &&
+    less.node.path === more.node.path &&
+    dimension === 'time' &&
+    sharedWords(less.node, more.node, 1) === 1 &&
+    /timeout|interval/.test(less.names[0])
+  const signs = [b <= a * 2, isAlike && !isCommon, all <= 3, isBound || isAcrossFiles]
   return Math.min(weights.possible + signs.filter(Boolean).length, weights.sure)
 }

@@ -14,6 +14,9 @@ const pairsMax = 400
 /** Only what is used up adds up. */
 function resourceOf({ names: [, name], after }: Amount): string | undefined {
   if (/(pool( max)?( size)?|conn(ection)?s?( limit)?)$/.test(name)) return 'connections'
+  // Such a size bounds each message alone.
+  if (/message|body|packet|request (size|bytes)/.test(name)) return undefined
+  if (/(xm[sx]|heap)$/.test(name)) return 'mem'
   return (
     /(cpu|gpu|mem)\w*( \w+)?$/.exec(name)?.[1] ??
     (after.amounts.rate ? 'rate' : after.amounts.size && !after.amounts.time ? 'size' : undefined)
@@ -43,7 +46,9 @@ export function findExceededTotals(tree: Tree, amounts: readonly Amount[]): read
 }
 
 const isOfContainer = ({ names }: Amount): boolean =>
-  /resources|guarantee|(mem|memory|cpu) limit$|^limits /.test(names[2])
+  /resources|guarantee|(mem|memory|cpu) limit$|^limits |(?<!(hard|quota) )(limits|requests) (cpu|memory)$/.test(
+    names[2],
+  )
 
 function shareOf(part: Amount, total: Amount, side: 'before' | 'after'): number {
   const [own = 0, all = 1] =

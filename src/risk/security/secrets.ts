@@ -69,7 +69,7 @@ const aboutWords = wordSet(
   'policy store provider backend manager class header algorithm env var variable',
 )
 /** With these words a field names a secret that is stored elsewhere (`existingSecret`), or counts (`max_tokens`). */
-const namingWords = wordSet('public existing external pull max')
+const namingWords = wordSet('public existing external from pull max')
 
 function isNamedSecret({ name }: Place): boolean {
   const last = name.at(-1)

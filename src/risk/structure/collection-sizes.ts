@@ -40,7 +40,10 @@ function isSpare(collection: Collection): boolean {
 /** A table has entries of one kind. The members of another record are settings, which have defaults. */
 function isTable(collection: Collection): boolean {
   const [before] = entriesOf(collection)
-  if (isList(collection.before) || peersOf(before).length > 0) return true
+  // The lines of a program are no entries.
+  if (isList(collection.before))
+    return !before.some((line) => typeof line === 'string' && /[[{(]$/.test(line))
+  if (peersOf(before).length > 0) return true
   const isSwitch = typeof before[0] === 'boolean'
   return before.every((entry) => typeof entry === typeof before[0] && !isRecord(entry)) && !isSwitch
 }

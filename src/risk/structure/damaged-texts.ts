@@ -1,4 +1,4 @@
-/** Reports texts that were cut off, merged badly, or overwritten by an error. */
+/** Reports texts that were cut off, merged badly, overwritten by an error, or altered where nobody sees it. */
 import type { Differences } from '../changes/differences.js'
 import { findingAt } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
@@ -7,7 +7,7 @@ import { rewrittenTexts, type RewrittenText } from './rewritten-texts.js'
 
 export function findDamagedTexts(differences: Differences): readonly Finding[] {
   return rewrittenTexts(differences).flatMap((text) => {
-    const what = foreignContent(text) ?? unreadable(text) ?? cutOff(text)
+    const what = foreignContent(text) ?? unreadable(text) ?? cutOff(text) ?? hiddenEdit(text)
     if (what === undefined) return []
     const advice = 'Write it again from its source, and let its reader check it first.'
     return findingAt(text, { ruleId: 'content.damaged', severity: 'medium', what, advice })
@@ -67,4 +67,25 @@ function cutOff(text: RewrittenText): string | undefined {
     /^\w\w$/.test(before.slice(after.length - 1, after.length + 1))
   const isCut = isMidLine && before.length - after.length > 8
   return isCut ? 'ends in the middle of a word, so it is cut off' : undefined
+}
+
+/** Programs stumble over these, and a diff hardly shows them. */
+const hidden: readonly (readonly [pattern: RegExp, what: string])[] = [
+  [/\r/, 'carriage returns'],
+  [/[\p{Cf}\u00a0]/u, 'an invisible character'],
+  [/^\S+\s+$|^\s+\S+$/, 'white space at one end'],
+]
+
+const rootedHosts = /\.[a-z]{2,20}\.(?=\s|$)/g
+const otherHosts = /\.[a-z]{2,20}(?=\s|$)/g
+
+function hiddenEdit(text: RewrittenText): string | undefined {
+  const { before, after } = text
+  if (before === undefined || isProse(text)) return undefined
+  const [, what] = hidden.find(([sign]) => sign.test(after) && !sign.test(before)) ?? []
+  if (what !== undefined) return `gains ${what}`
+  const wereRooted = count(before, rootedHosts) > 2 && count(before, otherHosts) === 0
+  return wereRooted && count(after, otherHosts) > 0
+    ? 'has a host without the final dot that all its hosts had'
+    : undefined
 }

@@ -48,7 +48,7 @@ function destructiveCommand(text: RewrittenText): Finding | undefined {
 
 /** Names by which stored data is found or read again. Each is matched against the last words of a place. */
 const identities =
-  /(consumer group|group id|cluster (id|name)|(shard|sharding|partition|hash|primary) (key|function|algorithm|seed)|(sharding|ring|partitioning) (hash|key|algorithm)|partitioner|salt|pepper|(encryption|kms|master) key( id| arn)?|secret key base|claim name|volume name|(state|backend) (key|bucket)|(key|cache) (prefix|namespace)|session secret|(jwt|oidc|token|auth) issuer|slot name|(db|database|instance|cluster) identifier|fullname override|collation|charset|serializer|serialization( format)?|match labels \w+)$/
+  /(consumer group|group id|cluster (id|name)|(shard|sharding|partition|hash|primary) (key|function|algorithm|seed)|(sharding|ring|partitioning) (hash|key|algorithm)|partitioner|shards|shard count|salt|pepper|(encryption|kms|master) key( id| arn)?|secret key base|claim name|volume name|(state|backend) (key|bucket)|(key|cache) (prefix|namespace)|session secret|(jwt|oidc|token|auth) issuer|slot name|(db|database|instance|cluster) identifier|fullname override|collation|charset|serializer|serialization( format)?|match labels \w+)$/
 
 function otherIdentity(leaf: ChangedLeaf): Finding | undefined {
   const { before, after } = leaf

@@ -35,8 +35,11 @@ const prose = vocabulary(`
 
 /** Returns true for text that people read. A program does not depend on it. */
 export function isProse(place: Pick<Place, 'name'>): boolean {
-  return prose(place.name.slice(-2)) && (prose(lastWord(place)) || !isEssential(lastWord(place)))
+  const last = lastWord(place)
+  return prose(place.name.slice(-2)) && (prose(last) || !(isEssential(last) || isMeasure(last)))
 }
+
+const isMeasure = vocabulary('size byte limit timeout ttl')
 
 /** Entries that are meant to go away again, or that only decorate. */
 export const isDispensable = vocabulary(`
@@ -57,13 +60,21 @@ export const isGuard = vocabulary(`
   min minimum max maximum limit limiter ratelimit throttle throttling quota cap ceiling floor budget pdb timeout
   deadline probe liveness readiness health healthcheck heartbeat watchdog breaker outlier bulkhead backpressure
   shedding fallback failover standby backup snapshot pitr retention replication quorum fencing redundancy
-  antiaffinity spread backoff jitter retry cooldown grace graceful drain prestop rollback canary approval
+  antiaffinity spread backoff jitter cooldown grace graceful drain prestop rollback canary approval
   confirm confirmation protection protect protected prevent guard guardrail safeguard safety lock dryrun
   validate validation verify checksum alert alarm alerting escalation deadletter dlq redrive idempotency
   finalizer ttl expiry eviction rotate rotation versioning killswitch threshold reserve reserved restart`)
 
-/** Lists whose entries are refused, dropped or removed. */
-export const isDenial = vocabulary(`
+/** Lists whose entries are refused, dropped or removed. In `cidr_block` and `ipBlock`, the word is a noun. */
+export const isDenial: Vocabulary = (words) =>
+  denial(
+    words.filter(
+      (word, at) =>
+        !/^(cidr|ip) blocks?$/.test(`${words[at - 1]} ${word}`) || words[at + 1] === 'list',
+    ),
+  )
+
+const denial = vocabulary(`
   deny denied denylist block blocked blocklist blacklist ban banned reject rejected forbid forbidden disallow
   drop dropped discard exclude excluded exclusion ignore ignored skip suppress suppressed suppression silence
   mute muted inhibit revoked revoke malware malicious harmful phishing spam bad blackhole sinkhole quarantine`)

@@ -78,7 +78,10 @@ function judgeOfRecords(peers: readonly JsonObject[]): Judge {
   const described = [...known].filter((key) => isProse({ name: wordsIn(key) })).length
   return ({ before, after }) => {
     if (!isRecord(after)) return `is ${kindOf(after)}, and the other entries are objects`
-    const missing = common.map(([key]) => key).filter((key) => !Object.hasOwn(after, key))
+    // A switch that is left out has a default.
+    const missing = common
+      .map(([key]) => key)
+      .filter((key) => !Object.hasOwn(after, key) && typeof peers[0]?.[key] !== 'boolean')
     const unknown = Object.keys(after)
       .filter((key) => !known.has(key))
       .slice(0, fieldsMax)

@@ -116,8 +116,9 @@ function lostSafeguard(
 function isOverride(record: ChangedRecord, member: Node): boolean {
   const name = wordsIn(member.key)
   if ([...record.name, ...name].includes('cpu') || name.at(-1) === 'resources') return true
-  const time = quantityAt(member, textOf(member.before))?.amounts.time ?? 0
-  return name.includes('timeout') && time >= 60_000
+  const key = record.name.at(-1) === 'timeout' ? record.key : member.key
+  const time = quantityAt({ ...member, key }, textOf(member.before))?.amounts.time ?? 0
+  return wordsIn(key).includes('timeout') && time >= 60_000
 }
 
 /** Settings that go together with several ordinary ones are most often returned to their defaults on purpose. */

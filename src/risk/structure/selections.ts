@@ -28,7 +28,7 @@ import { rewrittenTexts, type RewrittenText } from './rewritten-texts.js'
 
 export function findBroaderSelections(differences: Differences): readonly Finding[] {
   return [
-    ...differences.leaves.flatMap((leaf) => matchesEverything(leaf) ?? []),
+    ...differences.leaves.flatMap((leaf) => matchesEverything(leaf) ?? inverted(leaf) ?? []),
     ...differences.records.flatMap((record) => droppedConditions(differences, record)),
     ...rewrittenTexts(differences).flatMap((text) => broaderQuery(text) ?? []),
   ]
@@ -45,7 +45,7 @@ const isScope = vocabulary(`
 
 /** A wildcard can also be one of several alternatives, an empty one, or the operand of a matcher. */
 const openEnded =
-  /\w\|(\.[*+])?\)?$|^\(?(\.[*+])?\|\w|\w\|(\.[*+])?\|\w|^\w+ ?=?~ ?"?\.[*+]"?$|^~"?\.[*+]"?$/
+  /\w\|(\.[*+])?\)?"?$|^\(?(\.[*+])?\|\w|\w\|(\.[*+])?\|\w|^\w+ ?=?~ ?"?\.[*+]"?$|^~"?\.[*+]"?$/
 
 function isOpen({ name }: ChangedLeaf, value: unknown): boolean {
   if (typeof value !== 'string' || value.length > 2000) return false
@@ -79,6 +79,26 @@ function matchesEverything(leaf: ChangedLeaf): Finding | undefined {
   })
 }
 
+/** The words that an edit removes and those that it adds, or the reverse. */
+const negation = /^(\/not|if\/unless|drop\/keep|include\/exclude)$/
+
+function inverted(leaf: ChangedLeaf): Finding | undefined {
+  const { before, after } = leaf
+  if (typeof before !== 'string' || typeof after !== 'string' || isProse(leaf)) return undefined
+  const [old = [], now = []] = [before, after].map((text) =>
+    wordsIn(text.replace(/!(?=[=~])/g, ' not ')),
+  )
+  const gone = old.filter((word) => !now.includes(word)).join()
+  const come = now.filter((word) => !old.includes(word)).join()
+  if (!negation.test(`${gone}/${come}`) && !negation.test(`${come}/${gone}`)) return undefined
+  return findingAt(leaf, {
+    ruleId: 'selection.inverted',
+    severity: 'medium',
+    what: `${shown(leaf, before)} -> ${shown(leaf, after)} selects the opposite`,
+    advice: 'List what it matches before you approve.',
+  })
+}
+
 function hasRefusingAction({ record }: Place): boolean {
   return ['action', 'then', 'effect', 'verdict', 'policy', 'Effect'].some((key) => {
     const action = memberOf(record.after, key)
@@ -103,6 +123,8 @@ function droppedConditions(differences: Differences, record: ChangedRecord): rea
     const isDropped = isCondition || isOne || (isJob && isNarrowing(words))
     if (!isDropped || isReplaced || isDispensable(words) || isMoved(differences, [member]))
       return []
+    // A login asks for scopes. Without them it gets less.
+    if (/auth|oidc/.test(record.words.join()) && /scopes?$/i.test(member.key)) return []
     if (!isCondition && /^"?(true|false|yes|no)"?$/.test(contentOf(value))) return []
     if (!isScalar(value) && contentOf(value).length <= 2) return []
     // Without a node selector, a pod may run on more machines, which harms nothing by itself.

@@ -52,8 +52,11 @@ function blanked(differences: Differences, place: Place, before: Json, after: Js
   const isOutdented =
     isRecord(before) &&
     Object.keys(before).some((key) => memberOf(place.record.after, key) !== undefined)
+  // Null is how a chart's values unset a bound that they inherit.
+  const isUnset = after === null && /^(cpu|memory)$/.test(place.key)
   const isGrave =
     !isSpare &&
+    !isUnset &&
     (isScalar(before) || isOutdented || !isMoved(differences, [{ key: place.key, before }]))
   return findingAt(place, {
     ruleId: 'content.blank',
@@ -68,7 +71,7 @@ const missingValue =
   /\[object Object\]|<no value>|<nil>|%!\w\(|(^|[/:@=._-])(undefined|NaN)($|[/:@._-])|^(null|nil)$|[/:@.-](null|None)[/:@.-]|\w[:-](null|None)$|^#(REF!|N\/A|VALUE!)|System\.Object|\bobject at 0x/
 /** What people write in the place of a value that they will add later. */
 const reminder =
-  /(?<![a-z])(change[_ -]?me|replace[_ -]?(me|this|with)|fill[_ -]?(me|in)|your[_-]\w{1,20}[_-]here|placeholder)(?![a-z])|^(todo|tbd|fixme|x{3,}|\*{3,}|<?redacted>?|\[redacted\])$|^<[a-z][\w -]{2,40}>$|[/:=@.]<[a-z][\w-]{2,40}>/i
+  /(?<![a-z])(change[_ -]?me|replace[_ -]?(me|this|with)|fill[_ -]?(me|in)|your[_-]\w{1,20}[_-](here|host|key|url|id)|placeholder)(?![a-z])|^(todo|tbd|fixme|x{3,}|\*{3,}|<?redacted>?|\[redacted\])$|^<[a-z][\w -]{2,40}>$|[/:=@.]<[a-z][\w-]{2,40}>/i
 
 const syntaxes: readonly RegExp[] = [
   /\{\{.{1,100}?\}\}|\{%.{1,100}?%\}/,

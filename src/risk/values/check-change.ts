@@ -1,6 +1,9 @@
+import { groupedBy } from '../../base/grouped-by.js'
 import { shortId } from '../../base/short-id.js'
-import { compareCodeUnits, type Json } from '../../signing/index.js'
+import { compareCodeUnits, type Json, type JsonObject } from '../../signing/index.js'
 import { differencesOf } from '../changes/compare.js'
+import { isScalar, type ChangedLeaf } from '../changes/differences.js'
+import { findingAt } from '../changes/wording.js'
 import type { Edit, Finding, PastChange, Subject } from '../subject.js'
 import { didHarm } from './accepted-values.js'
 import { checkLeaves } from './check-leaves.js'
@@ -13,7 +16,8 @@ export function checkValues(whole: Subject): readonly Finding[] {
   const edits = whole.edits.filter(({ path }) => !path.startsWith('/sys/'))
   const subject = { ...whole, edits }
   return [
-    ...edits.flatMap((edit) => checkKind(edit)),
+    ...edits.flatMap((edit) => checkKind({ ...edit, inside: '' })),
+    ...differencesOf(whole).leaves.filter(isRequoted).flatMap(checkKind),
     ...checkFailedBefore(edits, subject.history),
     ...checkLeaves(whole),
     ...checkNewNames(whole),
@@ -33,20 +37,42 @@ function checkNewNames(subject: Subject): readonly Finding[] {
   })
 }
 
+/** Inside a value, new quotes are as often a repair as a slip. They are a slip if they part it from its neighbours. */
+function isRequoted({ path, inside, key, before, after, record }: ChangedLeaf): boolean {
+  if (inside === '' || typeof before === typeof after || path.startsWith('/sys/')) return false
+  if (!/^(\d+ \d+|(true|false) (true|false))$/.test(`${String(before)} ${String(after)}`))
+    return false
+  // A template takes any text that is not empty for true.
+  if (after === 'false' && key !== 'value') return true
+  const types = typesIn(record.after ?? {})
+  return types.get(typeof after)?.length === 1 && types.has(typeof before) && types.size === 2
+}
+
+/** Each changed member of a record asks about the same others. */
+const knownTypes = new WeakMap<JsonObject, ReadonlyMap<string, readonly Json[]>>()
+
+function typesIn(record: JsonObject): ReadonlyMap<string, readonly Json[]> {
+  const types =
+    knownTypes.get(record) ??
+    groupedBy(Object.values(record).filter(isScalar), (value) => typeof value)
+  knownTypes.set(record, types)
+  return types
+}
+
 /** Reports a change of type, such as from 30 to `"30"`, which many programs do not accept. */
-function checkKind({ path, before, after }: Edit): readonly Finding[] {
+function checkKind(edit: Edit & { readonly inside: string }): readonly Finding[] {
+  const { path, inside, before, after } = edit
   if (before == null || after == null || typeof before === typeof after) return []
   // Only a string can hold the thousandths of a CPU.
-  const isCpu = /cpu[^/]*(\/[^/]*)?$/i.test(path)
+  const isCpu = /cpu[^/]*(\/[^/]*)?$/i.test(path + inside)
   if (isCpu && [before, after].every(isCpuAmount)) return []
   return [
-    {
+    findingAt(edit, {
       ruleId: 'values.kind',
       severity: 'medium',
-      path,
-      message: `changes type from ${typeof before} to ${typeof after}`,
+      what: `changes type from ${typeof before} to ${typeof after}`,
       advice: 'Keep the old type, unless the services that read it expect the new one.',
-    },
+    }),
   ]
 }
 

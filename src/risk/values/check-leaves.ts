@@ -46,7 +46,7 @@ function mismatchAt(
   const found = form === undefined ? undefined : mismatchOf(form, own.text)
   if (form !== undefined && found !== undefined) {
     if (isNamed && accepted.length === 0)
-      return isFaultOfNewKey(form, own, found) ? found : undefined
+      return isFaultOfNewKey(form, own, found) && !isFineFraction(form, own) ? found : undefined
     // Many settings take either a switch or a value, as in `cache: false` and `cache: redis`.
     if (!isNamed && form === 'switch') return { ...found, isGuess: true }
     return isFineFraction(form, own) ? undefined : found
@@ -79,7 +79,8 @@ function loosened({ name }: Setting, form: Form | undefined): Form | undefined {
 
 /** Many programs take half a second or one and a half gigabytes, but none takes half a millisecond or half a byte. */
 function isFineFraction(form: Form, { name, text }: Setting): boolean {
-  if (readValue(text).kind !== 'fraction' || (form !== 'duration' && form !== 'size')) return false
+  const isDivisible = form === 'duration' || form === 'size' || /\bcores\b/.test(name)
+  if (readValue(text).kind !== 'fraction' || !isDivisible) return false
   return !/(?:[^a-z]ms|[a-z]Ms|millis|milliseconds|bytes)$/.test(name)
 }
 

@@ -79,6 +79,9 @@ await t.test('another service counts only where it names the changed one', (t) =
     { severity: 'medium', message: '8080 -> 8090, but /prod/web/settings backend still has 8080' },
   ])
   t.same(moved({ targetPort: 8080, backend: 'http://search:8080' }), [])
+  t.match(moved('upstream api {\n server 127.0.0.1:8080;\n}\n'), [{ severity: 'medium' }])
+  t.match(moved([{ name: 'api', targetPort: 8080 }]), [{ severity: 'medium' }])
+  t.same(moved({ targetPort: 8080, backend: 'http://api' }), [], 'its own port is not meant')
   t.end()
 })
 
@@ -102,6 +105,15 @@ await t.test('history and other environments decide a doubtful relation, in any 
   t.equal(rated({}, pair('kanal-alt', 'kanal-eins')), '', 'they have differed without harm')
   t.equal(rated({ '/dev/laden/werte': pair('kanal-test', 'kanal-test') }), 'medium')
   t.equal(rated({ '/dev/laden/werte': pair('kanal-a', 'kanal-b') }), '')
+  t.end()
+})
+
+await t.test('the name of a secret is shown, so that it can be compared', (t) => {
+  const valuesOf = (name: string): Values => ({
+    '/prod/a/store': { metadata: { name } },
+    '/prod/a/pod': { secretRef: { name: 'cart-db' } },
+  })
+  t.match(findingsOf(valuesOf('cart-db'), valuesOf('cart-pg')), [{ message: 'still has cart-db' }])
   t.end()
 })
 

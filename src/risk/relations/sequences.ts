@@ -1,0 +1,57 @@
+/** Finds two daily jobs that ran in one order, and that a change makes run in the other. */
+import type { Node } from '../changes/differences.js'
+import { isChanged } from '../changes/tree.js'
+import { nameOf, weights, type Break } from './breaks.js'
+import type { Occurrences } from './occurrences.js'
+import { besideOf, isInSameService, textOf } from './places.js'
+
+/** This bounds the work for one report. */
+const comparedMax = 40
+/** A job that moves further, or past midnight, has not merely overtaken its neighbour. */
+const nearMinutes = 6 * 60
+
+/** Returns the minute of the day at which a line of cron runs, if it runs once every day. */
+function minuteOf(text: string): number {
+  const [, minute, hour] = /^(\d\d?)\s+(\d\d?)(?:\s+\*){3}(?:\s|$)/.exec(text) ?? []
+  return Number(hour) * 60 + Number(minute)
+}
+
+const gapOf = (own: string, its: string): number => minuteOf(its) - minuteOf(own)
+
+export function findBrokenSequences(index: Occurrences): readonly Break[] {
+  const jobs = index.nodes
+    .filter(({ before }) => minuteOf(textOf(before)) >= 0)
+    .slice(0, comparedMax)
+  return jobs.filter(isChanged).flatMap((node) =>
+    jobs.flatMap((other): readonly Break[] => {
+      const was = gapOf(textOf(node.before), textOf(other.before))
+      const is = gapOf(textOf(node.after), textOf(other.after))
+      const isOvertaken = was !== 0 && was * is <= 0 && Math.abs(was - is) <= nearMinutes
+      if (!isOvertaken || !isInSameService(node, other)) return []
+      return [
+        {
+          ruleId: 'quantity.relation',
+          node,
+          other,
+          weight: shareFolder(index, node, other) ? weights.sure : weights.likely,
+          what: `no longer runs ${was > 0 ? 'before' : 'after'} ${nameOf(other, node)}`,
+          advice: 'Check whether one job needs what the other writes or deletes.',
+          holds: (own, its) => gapOf(own, its) * was > 0,
+        },
+      ]
+    }),
+  )
+}
+
+/** Jobs that work in one folder or bucket are likely to be steps of one task. */
+function shareFolder({ tree }: Occurrences, one: Node, other: Node): boolean {
+  const [own = [], its = []] = [one, other].map((node): readonly string[] =>
+    [
+      node,
+      ...(node.isItem ? [] : besideOf(tree, node).filter((each) => tree.isValue(each))),
+    ].flatMap(
+      ({ after }) => textOf(after).match(/(?<![\w.])\/(?!usr|bin|dev)[\w.-]+\/[\w.-]+/g) ?? [],
+    ),
+  )
+  return own.some((folder) => its.includes(folder))
+}
