@@ -91,6 +91,8 @@ class Bundle {
   readonly #cache: CodeCache
   readonly #requireOther: (name: string) => unknown
   readonly #chunks = new Map<string, Chunk>()
+  /** It is older than every chunk and never runs, so V8 discards its code first. */
+  readonly #canary = new Script('1')
 
   constructor(file: string, use: string) {
     this.#use = use
@@ -124,12 +126,18 @@ class Bundle {
     const variant = variantNow(this.#use)
     for (const [name, chunk] of this.#chunks) {
       if (chunk.variant !== variant || chunk.jobs.includes(job)) continue
+      if (this.#hasLostCode()) return
       chunk.jobs = [...chunk.jobs, job]
       this.#cache.write(`${name}.${variant}`, chunk.checksum, () => ({
         jobs: chunk.jobs,
         data: chunk.script.createCachedData(),
       }))
     }
+  }
+
+  /** V8 discards code that has not run for a while. After a long run, that is all the code of the start. */
+  #hasLostCode(): boolean {
+    return this.#canary.createCachedData().length < new Script('2').createCachedData().length
   }
 
   readonly #require = (name: string): unknown =>

@@ -17,6 +17,8 @@ function installation(t: Test) {
       'word.cjs': `exports.word = () => 'one'`,
       'main.cjs': `console.log(require('./word.cjs').word())
         const job = process.argv[2]
+        // Large buffers cause full collections, as a long run does.
+        for (let n = 0; job === 'long' && n < 200; n++) globalThis.last = new ArrayBuffer(4e7)
         if (job) require('node:diagnostics_channel').channel('countersign:work-done').publish(job)`,
     },
   })
@@ -53,6 +55,14 @@ await t.test('code is kept after a job, once for each job and each engine', asyn
   t.same(inodes(), second, 'it holds both jobs')
   t.equal(await run('a', { NODE_OPTIONS: '--disallow-code-generation-from-strings' }), 'one')
   t.equal(files().length, 4)
+})
+
+await t.test('a long run, in which V8 discards code, leaves the cache as it is', async (t) => {
+  const { run, inodes } = installation(t)
+  await run('a')
+  const before = inodes()
+  t.equal(await run('long'), 'one')
+  t.same(inodes(), before)
 })
 
 await t.test('a reader keeps its code apart from that of other commands', async (t) => {
