@@ -10,7 +10,7 @@
 const layers = {
   base: {
     npm: ['fastest-levenshtein'],
-    node: ['crypto', 'diagnostics_channel', 'fs', 'path', 'perf_hooks', 'timers', 'tls'],
+    node: ['crypto', 'diagnostics_channel', 'fs', 'path', 'perf_hooks', 'timers', 'tls', 'v8'],
   },
   raft: { pure: true },
   signing: {
@@ -73,7 +73,7 @@ const layers = {
 /** What must be right (docs/core.md). These files import each other by name, so that they load nothing else. */
 const core = [
   '^src/(signing|approval|audit|state-machine)/',
-  '^src/client/(proofs|proven-cursor|proven-reads|signed-content)\\.ts$',
+  '^src/client/(proofs|proven-cursor|proven-reads)\\.ts$',
 ]
 /** The folders of the core, and the two that explain and read its data. */
 const coreAndViews = '^src/(signing|approval|audit|state-machine|describe|queries)/'

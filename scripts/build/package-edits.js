@@ -13,6 +13,12 @@ const edits = [
     find: '(0, net_1.isIPv6)',
     put: '((host) => host.includes(":") && net_1.isIPv6(host))',
   })),
+  // Only a failed assertion needs Node's module, which loads a dozen others.
+  {
+    file: 'sodium-native/index.js',
+    find: "require('assert')",
+    put: "(holds, message) => holds || require('assert').fail(message)",
+  },
   // Commander needs this only for commands that are programs of their own.
   {
     file: 'commander/lib/command.js',

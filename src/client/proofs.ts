@@ -1,14 +1,14 @@
 /** Verifies configuration from a node against receipts and the service's trust options. It makes no network calls. */
 import { decodeGenesis, genesisDocuments } from '../approval/genesis.js'
 import { isRestoreName, restoreNameForm } from '../approval/recovery.js'
-import type { Path } from '../approval/types.js'
+import type { Op, Path, ProposeBody } from '../approval/types.js'
 import { parseTrustPolicy } from '../audit/checkpoint/trust-policy.js'
 import { jsonBytes } from '../base/text.js'
 import { CountersignError } from '../base/errors.js'
 import type { EntryView } from '../queries/views.js'
 import type { WrittenPath } from '../state-machine/events.js'
 import type { Trust } from '../audit/receipt/check-cluster.js'
-import type { ProvenRollback } from '../audit/receipt/check-content.js'
+import type { ProvenRollback, WrittenValue } from '../audit/receipt/check-content.js'
 import { asksForLineage } from '../audit/receipt/check-lineage.js'
 import { checkReceipt, checkReceiptFile, type ProvenLevel } from '../audit/receipt/check-receipt.js'
 import { decodeReceiptFile, type ReceiptFile } from '../audit/receipt/decode-receipt.js'
@@ -17,7 +17,6 @@ import type { RestoreTrust } from '../audit/receipt/restores.js'
 import { canonicalText } from '../signing/canonical-json.js'
 import type { Json } from '../signing/json.js'
 import type { WatchResponse } from '../wire/index.js'
-import { diffOps, openContent } from './signed-content.js'
 import type { TrustOptions } from './types.js'
 
 type Batch = Extract<WatchResponse, { kind: 'batch' }>
@@ -125,7 +124,7 @@ export class Proofs {
       index,
       at,
       laterStages,
-      ...extractWrites(decoded.value.receipt),
+      ...extractWrites(decoded.value.receipt, change.written),
       ...(takenBack && {
         takenBack: { ...back, ...takenBack, written: restoredWrites(takenBack) },
       }),
@@ -161,13 +160,12 @@ export class Proofs {
   checkEntry(entry: EntryView, change: ProvenWrites): void {
     const { path, changeId, modRevision, content } = entry
     const proven = writesAt(change, modRevision)
-    const shown = { changeId, modRevision, content }
-    const { changeId: provenId, index, written } = proven
-    const isThis = same(shown, {
-      changeId: provenId,
-      modRevision: written.get(path)?.modRevision ?? index,
-      content: written.get(path)?.content ?? null,
-    })
+    const write = proven.written.get(path)
+    const isThis =
+      write !== undefined &&
+      changeId === proven.changeId &&
+      modRevision === (write.modRevision ?? proven.index) &&
+      isSameContent(content, write.content)
     if (!isThis) throw unproven(`the receipt does not match the value at ${path}`)
   }
 
@@ -230,25 +228,30 @@ export function isBelow(path: Path, prefix: string): boolean {
   return prefix.endsWith('/') ? path.startsWith(prefix) : path === prefix
 }
 
-/** Extracts the writes of a receipt that has been verified. */
-function extractWrites({
-  revision,
-  parts,
-}: Receipt): Pick<ProvenWrites, 'written' | 'mayOverwriteRollout' | 'isRollback'> {
-  const { body, values } = openContent(revision, parts)
+/** The receipt has been verified, so its revision needs no second check. `written` has one item for each op. */
+function extractWrites(
+  { revision }: Receipt,
+  written: readonly WrittenValue[],
+): Pick<ProvenWrites, 'written' | 'mayOverwriteRollout' | 'isRollback'> {
+  const body = JSON.parse(new TextDecoder().decode(revision.body)) as ProposeBody
   const before = new Map(body.base.map(({ path, modRevision }) => [path, modRevision]))
-  const after = diffOps({ ops: body.ops, values }, { entries: new Map() })
   return {
     mayOverwriteRollout: body.kind === 'emergency' || body.kind === 'rollback',
     isRollback: body.kind === 'rollback',
     written: new Map(
-      after.map(({ path, after: content = { kind: 'deleted' } }) => [
+      written.map(({ path, content }, at) => [
         path,
         // The signed base is the previous revision, because a change whose base is outdated cannot take effect.
-        { content, previousModRevision: before.get(path) ?? 0 },
+        { content: asStored(content, body.ops[at]), previousModRevision: before.get(path) ?? 0 },
       ]),
     ),
   }
+}
+
+/** Nodes serve a detached value with its digest and size. */
+function asStored(content: WrittenValue['content'], op: Op | undefined): ProvenWrite['content'] {
+  if (op === undefined || !('detached' in op) || content.kind !== 'value') return content
+  return { kind: 'detached', ...op.detached, value: content.value }
 }
 
 function writesAt(change: ProvenWrites, revision: number): ProvenWrites {
@@ -266,6 +269,12 @@ function restoredWrites({ written }: ProvenRollback): ProvenWrites['written'] {
 
 function plainContent(value: Json): EntryView['content'] {
   return { kind: 'value', value }
+}
+
+/** Most values are scalars, which need not be encoded to be compared. */
+function isSameContent(one: ProvenWrite['content'], other: ProvenWrite['content']): boolean {
+  const isIdentical = one.kind === 'value' && other.kind === 'value' && one.value === other.value
+  return isIdentical || same(one, other)
 }
 
 function same(one: object, other: object): boolean {

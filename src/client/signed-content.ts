@@ -1,14 +1,20 @@
-/** Decodes what a signed revision writes. The verifier of reads and the review of a change both rest on it. */
-import type { ProposeBody, Hex32, Path, PathRevision, Op } from '../approval/types.js'
-import type { Json } from '../signing/json.js'
-import type { EntryView } from '../queries/views.js'
-import { decodeDetached, detachedDigest, type Envelope } from '../signing/envelope.js'
-import type { ShownDiff } from './shown-diff.js'
+/** Decodes what a signed revision writes. The review of a change rests on it. */
+import {
+  decodeBody,
+  featureLevelMax,
+  type Hex32,
+  type Op,
+  type Path,
+  type PathRevision,
+  type ProposeBody,
+  type SignedBody,
+} from '../approval/index.js'
 import { definedFields } from '../base/defined-fields.js'
-import type { EntryContent } from '../state-machine/events.js'
-import { decodeBody, type SignedBody } from '../approval/bodies/decode-body.js'
-import { featureLevelMax } from '../approval/bodies/features.js'
 import { CountersignError } from '../base/errors.js'
+import type { EntryView } from '../queries/index.js'
+import { decodeDetached, detachedDigest, type Envelope, type Json } from '../signing/index.js'
+import type { EntryContent } from '../state-machine/index.js'
+import type { ShownDiff } from './shown-diff.js'
 
 /** A revision whose signed bytes match everything that the server claimed about it. */
 export interface OpenedRevision {

@@ -62,6 +62,8 @@ interface Setting {
 /** The words in the names of a value's members, at any depth. */
 export type Members = ReadonlySet<string> | 'unknown' | 'any'
 
+const pathsOnly: PoliciesAtLevel = { featureLevel: 0, policies: () => [] }
+
 export class Effect {
   /** Set once an answer has depended on which paths have rules of their own, and so on every policy. */
   dependsOnAllPolicies = false
@@ -74,10 +76,10 @@ export class Effect {
   /** `membersAt` applies {@link findMembers} to a path's old and new content. It is asked only if that matters. */
   constructor(
     paths: readonly Path[],
-    governed: PoliciesAtLevel = { featureLevel: 0, policies: () => [] },
+    governed: PoliciesAtLevel = pathsOnly,
     membersAt: (path: Path) => readonly Members[] = () => [],
   ) {
-    this.#written = describeWrites(paths)
+    this.#written = describeWrites(paths, governed !== pathsOnly)
     this.#commonStart = commonStart(this.#written.flatMap(({ setting }) => setting?.name ?? []))
     this.#governed = governed
     this.#membersAt = membersAt
@@ -213,11 +215,13 @@ function openedPaths(policy: PolicyDocument): ReadonlySet<Path> {
 
 const largeLists = new Recent<string, readonly Written[]>(8)
 
-function describeWrites(paths: readonly Path[]): readonly Written[] {
-  if (paths.length <= limits.opsMax) return paths.map(describeWrite)
+function describeWrites(paths: readonly Path[], needsSettings: boolean): readonly Written[] {
+  if (paths.length <= limits.opsMax) return paths.map(needsSettings ? describeWrite : describePath)
   const name = `paths ${sha256OfText(paths.join())}`
   return largeLists.of(name, () => aside(name, mapInSteps(paths, describeWrite)))
 }
+
+const describePath = (path: Path): Written => ({ path, segments: splitPath(path) })
 
 export function describeWrite(path: Path): Written {
   const segments = splitPath(path)

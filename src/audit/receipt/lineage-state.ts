@@ -29,8 +29,8 @@ interface PathState {
 /** The state that the steps have added to genesis. Its values are immutable, so a shallow copy is enough. */
 interface Added {
   readonly states: Map<Path, PathState>
-  /** Path and content of each op that people have signed. */
-  readonly signed: Set<string>
+  /** The ops that people have signed, by path. */
+  readonly signed: Map<Path, readonly Op[]>
   readonly changes: Map<Hex16, AppliedChange>
 }
 
@@ -40,7 +40,7 @@ export class LineageState {
   #governed: Governed
 
   static of(genesis: Genesis): LineageState {
-    const added: Added = { states: new Map(), signed: new Set(), changes: new Map() }
+    const added: Added = { states: new Map(), signed: new Map(), changes: new Map() }
     return new LineageState(new Map(genesisDocuments(genesis)), governedBy(genesis), added)
   }
 
@@ -58,7 +58,7 @@ export class LineageState {
     const { states, signed, changes } = this.#added
     return new LineageState(this.#genesis, this.#governed, {
       states: new Map(states),
-      signed: new Set(signed),
+      signed: new Map(signed),
       changes: new Map(changes),
     })
   }
@@ -66,7 +66,7 @@ export class LineageState {
   /** Reports whether this content for the path is in genesis, in a step, or in a step's granted rollback plan. */
   wasSigned(op: Op): boolean {
     const text = opText(op)
-    if (this.#added.signed.has(text)) return true
+    if (this.#added.signed.get(op.path)?.some((one) => opText(one) === text) === true) return true
     const value = this.#genesis.get(op.path)
     return value !== undefined && opText({ action: 'put', path: op.path, value }) === text
   }
@@ -74,11 +74,11 @@ export class LineageState {
   /** Applies an approved change. `granted` has the paths whose rollback its rules allow. Throws {@link Unproven}. */
   applyChange(body: ProposeBody, granted: ReadonlySet<Path>): void {
     const { changeId, ops, base, rollback } = body
-    const { states, signed, changes } = this.#added
+    const { states, changes } = this.#added
     if (changes.has(changeId)) throw new Unproven('the change is there twice')
     // The rollback of a staged change deletes what it created, and so does the lapse of an emergency over it.
     for (const { path, modRevision } of body.stages === undefined ? [] : base) {
-      if (modRevision === 0) signed.add(opText({ action: 'delete', path }))
+      if (modRevision === 0) this.#noteSigned({ action: 'delete', path })
     }
     const governing = ops.filter(({ path }) => isGoverning(path))
     const bases = new Map(base.map(({ path, modRevision }) => [path, modRevision]))
@@ -99,7 +99,7 @@ export class LineageState {
     this.#write(governing)
     const isCovered = ({ path }: Op): boolean => granted.has(path)
     const plan = rollback?.ops?.filter(isCovered)
-    for (const op of [...ops, ...(plan ?? [])]) signed.add(opText(op))
+    for (const op of [...ops, ...(plan ?? [])]) this.#noteSigned(op)
     const undo = new Map((plan ?? previous.filter(isCovered)).map((op) => [op.path, op]))
     changes.set(changeId, { isGranted: granted.size > 0, undo })
   }
@@ -118,6 +118,11 @@ export class LineageState {
       return op
     })
     this.#write(ops)
+  }
+
+  #noteSigned(op: Op): void {
+    const { signed } = this.#added
+    signed.set(op.path, (signed.get(op.path) ?? []).concat(op))
   }
 
   #existedBefore(op: Op): boolean {

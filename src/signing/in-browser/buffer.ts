@@ -11,6 +11,10 @@ class Bytes extends Uint8Array {
     const latin1 = Array.from(this, (byte) => String.fromCharCode(byte)).join('')
     return encoding === 'latin1' ? latin1 : btoa(latin1)
   }
+
+  equals(other: Uint8Array): boolean {
+    return this.length === other.length && this.every((byte, at) => byte === other[at])
+  }
 }
 
 export const Buffer = { from, byteLength, concat }
