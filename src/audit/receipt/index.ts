@@ -3,6 +3,7 @@ export {
   dense,
   encodeReceipt,
   renderReceipt,
+  type IncludedLeaf,
   type ProvenActivation,
   type Receipt,
 } from './receipt.js'

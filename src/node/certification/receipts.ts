@@ -9,6 +9,7 @@ import {
   encodeReceipt,
   renderRestoredState,
   signPromise,
+  type IncludedLeaf,
   type ProvenActivation,
 } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -101,6 +102,8 @@ export class Receipts {
   readonly #parts: ReceiptParts
   /** Caches the first checkpoint in the log that covers a leaf, by leaf index. */
   readonly #covering = new Map<number, SignedCheckpoint>()
+  /** A reader asks for many receipts at its start, and all have the same leaf for the state. */
+  #latestStateLeaf: { readonly name: string; readonly placed: IncludedLeaf } | undefined
 
   constructor(parts: ReceiptParts) {
     this.#parts = parts
@@ -111,10 +114,9 @@ export class Receipts {
     if (level === 'promised') return this.#promise(evidence)
     const { state, approvals, rules, risk, genesis, epoch, members, takenBack: back } = evidence
     const signed = await this.#covered(1 + Math.max(state.index, evidence.leaf), level)
-    const index = await this.#lastWithState(state.index, signed)
     const [activation, stateLeaf, ...steps] = await Promise.all([
       this.#activation(evidence, signed),
-      this.#proven(index, signed),
+      this.#stateLeaf(state.index, signed),
       ...members.map(async (step) => this.#activation(step, await this.#firstCovering(step.leaf))),
     ])
     const takenBack = back === null ? null : { index: back, ...(await this.#proven(back, signed)) }
@@ -125,7 +127,7 @@ export class Receipts {
       risk,
       epoch,
       genesis: genesis as unknown as JsonObject,
-      state: { ...state, ...stateLeaf, index },
+      state: { ...state, ...stateLeaf },
       takenBack,
       members: steps,
       ...(evidence.lineage && { lineage: evidence.lineage }),
@@ -135,6 +137,15 @@ export class Receipts {
     throw new CountersignError('TOO_LARGE', 'The receipt is larger than the limit of 32 MiB.', {
       details: { bytes: bytes.length, most: receiptBytesMax },
     })
+  }
+
+  async #stateLeaf(first: number, signed: SignedCheckpoint): Promise<IncludedLeaf> {
+    const name = `${first} ${signed.note.text}`
+    if (this.#latestStateLeaf?.name !== name) {
+      const index = await this.#lastWithState(first, signed)
+      this.#latestStateLeaf = { name, placed: { index, ...(await this.#proven(index, signed)) } }
+    }
+    return this.#latestStateLeaf.placed
   }
 
   /**

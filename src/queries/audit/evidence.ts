@@ -166,6 +166,7 @@ function activationEvidence(state: State, change: ChangeRow): ActivationEvidence
   const row = state.revisions.get(revisionRowId(changeId, revision))
   if (leaf === undefined || row === undefined) return undefined
   const { envelope, detached } = row
+  if (detached.length === 0) return { leaf, revision: envelope, parts: [] }
   const values = new Set(
     decodeStoredRevision(row).ops.flatMap((op) => ('detached' in op ? op.detached.digest : [])),
   )
