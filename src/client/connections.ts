@@ -33,6 +33,8 @@ export const greetingName = 'countersign.invalid'
 export const channelOptions: ClientOptions = {
   'grpc.primary_user_agent': `countersign-level/${featureLevelMax}`,
   'grpc.max_receive_message_length': receiveBytesMax,
+  // With HTTP/2's default of 64 KiB, a node could send less than one receipt while the previous one is verified.
+  'grpc-node.flow_control_window': 1024 * 1024,
   // A channel in backoff repeats its last error without dialling, so a restarted node still looks down. Failed channels
   // are therefore dropped. The new channel dials at once only if it does not share the subchannel pool.
   'grpc.use_local_subchannel_pool': 1,
