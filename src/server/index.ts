@@ -3,12 +3,12 @@ import { loadNodeConfig } from '../node/config/index.js'
 import { errorTable, type ErrorCode } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
 import { InvariantViolation } from '../base/invariant.js'
+import { applyV8Settings } from '../base/v8-settings.js'
 import { workDone } from '../base/work-done.js'
 import { createLogger } from './log-output.js'
 import { composeSurvivor, composeTransfer, type SurvivorOptions } from './start/offline.js'
 import { composeNode } from './compose.js'
 import { notifyParentWhenReady, reloadOnHangUp, stopRequested } from './process-signals.js'
-import { applyV8Settings } from './v8-settings.js'
 import type { Survivor, TransferResult } from '../node/index.js'
 
 /**
@@ -37,6 +37,8 @@ async function run(configFile: string, isBrief: boolean): Promise<void> {
     process.exit(reportFailure(log, thrown))
   }
   process.once('uncaughtException', end)
+  // A start with a large state can take so long that its code is no longer worth caching.
+  workDone('loading of a node')
   const starting = composeNode({
     config,
     log,
@@ -55,7 +57,7 @@ async function run(configFile: string, isBrief: boolean): Promise<void> {
     reloads.set('certificates', () => node.reloadCertificates())
     log.info({ client: node.clientAddress, status: node.statusUrl }, 'serving')
     workDone('start of a node')
-    const restoreV8Settings = applyV8Settings()
+    const restoreV8Settings = applyV8Settings('node')
     const stopping = new AbortController()
     void notifyParentWhenReady(() => node.isReady(), stopping.signal)
     const signal = await stopSignal

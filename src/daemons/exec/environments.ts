@@ -14,6 +14,7 @@ const environmentBytesMax = 1024 * 1024
 
 export type Environment = ReadonlyMap<string, string>
 type Values = readonly (readonly [path: string, value: Json])[]
+type Sealed = NonNullable<ReturnType<typeof sealedSetting>>
 
 export interface EnvironmentOptions {
   readonly prefix: string
@@ -34,6 +35,8 @@ export class Environments {
   readonly #options: EnvironmentOptions
   /** The latest secret of each path, so that a change decrypts only what it has changed. */
   readonly #opened = new Map<string, { readonly ciphertext: string; readonly secret: Json }>()
+  /** The same values are asked for when they are checked, when they are used, and at each change of health. */
+  #latest: { readonly values: Values; readonly environment: Environment } | undefined
 
   constructor(options: EnvironmentOptions) {
     this.#options = options
@@ -41,12 +44,22 @@ export class Environments {
 
   /** Throws INPUT_INVALID or CANNOT_OPEN if the program cannot or must not get these values. */
   async of(values: Values): Promise<Environment> {
+    if (this.#latest === undefined || !areIdentical(this.#latest.values, values)) {
+      this.#latest = { values, environment: await this.#make(values) }
+    }
+    return this.#latest.environment
+  }
+
+  async #make(values: Values): Promise<Environment> {
     const { prefix, inherited, command } = this.#options
     if (isUnset(values)) {
       throw badInput(`Nothing that this reader may read is set under ${prefix}.`)
     }
     const opened: Values[number][] = []
-    for (const [path, value] of values) opened.push([path, await this.#open(path, value)])
+    for (const [path, value] of values) {
+      const sealed = sealedSetting(path, value)
+      opened.push([path, sealed === null ? value : await this.#open(path, sealed)])
+    }
     const environment = new Map<string, string>()
     for (const [name, text] of Object.entries(inherited)) {
       // The program gets its secrets, and has no need to find the key to all others.
@@ -79,9 +92,7 @@ export class Environments {
     }
   }
 
-  async #open(path: string, value: Json): Promise<Json> {
-    const sealed = sealedSetting(path, value)
-    if (sealed === null) return value
+  async #open(path: string, sealed: Sealed): Promise<Json> {
     const { ciphertext } = sealed
     const { identity, identityOption = '--identity <file>' } = this.#options
     if (identity === undefined) throw badInput(`${path} is sealed. Add ${identityOption}.`)
@@ -91,6 +102,10 @@ export class Environments {
     this.#opened.set(path, { ciphertext, secret })
     return secret
   }
+}
+
+function areIdentical(a: Values, b: Values): boolean {
+  return a.length === b.length && a.every((one, at) => one[0] === b[at]?.[0] && one[1] === b[at][1])
 }
 
 export function isSameEnvironment(a: Environment, b: Environment): boolean {

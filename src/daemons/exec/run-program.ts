@@ -1,5 +1,7 @@
 /** Runs a program with the values that the library has verified and accepted. */
 import type { CountersignError } from '../../base/errors.js'
+import { applyV8Settings } from '../../base/v8-settings.js'
+import { workDone } from '../../base/work-done.js'
 import { openUnit, type UnitOptions } from '../../client/config/open-config.js'
 import { freshText } from '../../client/follow/index.js'
 import { Environments, type EnvironmentOptions } from './environments.js'
@@ -29,10 +31,14 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
   for (const signal of ignored) process.on(signal, () => undefined)
   const environments = new Environments(options)
   const isDelivered = onChange === 'restart' || onChange === 'SIGKILL' || asksToEnd(onChange)
+  workDone('loading of exec')
+  const restoreV8Settings = applyV8Settings('reader')
   const unit = await openUnit(
     { ...reading, prefix, validate: (candidate) => environments.of(candidate.stored()) },
     { isJob, labels: isDelivered ? [] : [{ name: 'countersign/on-change', value: onChange }] },
-  )
+  ).finally(restoreV8Settings)
+  // Code is cached only under the usual settings.
+  workDone('start of a unit')
   const { config } = unit
   config.on('stale', ({ code, message }) => {
     note(`${message} (${code})`)
@@ -44,5 +50,7 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
   if (isJob) await config.close()
   const reportsAs = reading.report === undefined ? undefined : reading.reader?.unit
   const tree = new ProcessTree()
-  return new Supervisor({ ...options, tree, ignored, reportsAs }, unit, environments).run()
+  return new Supervisor({ ...options, tree, ignored, reportsAs }, unit, environments)
+    .run()
+    .finally(applyV8Settings('reader'))
 }

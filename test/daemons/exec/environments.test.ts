@@ -6,11 +6,12 @@ import { Environments, type EnvironmentOptions } from '../../../src/daemons/exec
 import { variableBytesMax } from '../../../src/daemons/exec/environments.js'
 import type { Json } from '../../../src/signing/index.js'
 
+const usual = { prefix: '/p/', command: ['x'], inherited: {}, allowed: [], identity: undefined }
+
 async function of(
   values: Readonly<Record<string, Json>>,
   options: Partial<EnvironmentOptions> = {},
 ): Promise<Record<string, string>> {
-  const usual = { prefix: '/p/', command: ['x'], inherited: {}, allowed: [], identity: undefined }
   const given = Object.entries(values).map(([name, value]) => [`/p/${name}`, value] as const)
   return Object.fromEntries(await new Environments({ ...usual, ...options }).of(given))
 }
@@ -18,6 +19,18 @@ async function of(
 await t.test('settings replace inherited variables, and the identity is not named', async (t) => {
   const inherited = { PORT: '1', PATH: '/bin', COUNTERSIGN_IDENTITY: 'shop.identity' }
   t.strictSame(await of({ PORT: 2 }, { inherited }), { PORT: '2', PATH: '/bin' })
+})
+
+await t.test('an environment is made again only if a path or a value differs', async (t) => {
+  const environments = new Environments(usual)
+  const make = (values: Record<string, Json>) => environments.of(Object.entries(values))
+  t.equal(await make({ '/p/A': 1 }), await make({ '/p/A': 1 }))
+  t.strictSame(Object.fromEntries(await make({ '/p/A': 2 })), { A: '2' })
+  t.strictSame(Object.fromEntries(await make({ '/p/B': 2 })), { B: '2' })
+  t.strictSame(Object.fromEntries(await make({ '/p/B': 2, '/p/C': 3 })), { B: '2', C: '3' })
+  for (const time of ['first', 'second']) {
+    await t.rejects(make({ '/p/PATH': 1 }), { message: /--allow PATH/ }, `a ${time} time`)
+  }
 })
 
 await t.test('a name that runs code needs to be allowed', async (t) => {

@@ -1,16 +1,25 @@
 /**
- * Garbage collection options for a node. They are set at run time, so that they apply however the node was started.
+ * Garbage collection options for long-running programs. They are set at run time, to apply however those were started.
  * Only options that V8 rereads between collections belong here: `--no-flush-bytecode` must not change during a
- * collection, and the size of the young generation is fixed before any of our code runs.
+ * collection, and the largest size of the young generation is fixed before any of our code runs.
  */
 import { setFlagsFromString } from 'node:v8'
 
-const settings = [
+const ofNode = [
   // By default, on a machine with much memory, V8 lets the heap grow to four times what is in use.
   { ours: '--heap-growing-percent=50', usual: '--heap-growing-percent=0' },
   // Few objects survive a scavenge, so waking other threads costs more than copying them.
   { ours: '--no-parallel-scavenge', usual: '--parallel-scavenge' },
 ]
+
+const settings = {
+  node: ofNode,
+  // Verifying many values would grow the young generation to 32 MiB, and an idle process keeps that.
+  reader: [
+    ...ofNode,
+    { ours: '--semi-space-growth-factor=1', usual: '--semi-space-growth-factor=2' },
+  ],
+}
 
 /** The V8 version of Node 24. Later versions keep their defaults, because V8 warns on stderr about unknown options. */
 const newestV8 = 13
@@ -20,10 +29,10 @@ const newestV8 = 13
  * defaults. V8 reads and writes its code cache only under matching options, so they are set after startup and restored
  * before exit.
  */
-export function applyV8Settings(): () => void {
+export function applyV8Settings(program: keyof typeof settings): () => void {
   const given = new Set(process.execArgv.map(nameOf))
   const isKnown = Number.parseInt(process.versions.v8) <= newestV8
-  const applied = settings.filter(({ ours }) => isKnown && !given.has(nameOf(ours)))
+  const applied = settings[program].filter(({ ours }) => isKnown && !given.has(nameOf(ours)))
   for (const { ours } of applied) setFlagsFromString(ours)
   return () => {
     for (const { usual } of applied) setFlagsFromString(usual)
