@@ -24,7 +24,7 @@ const isProseKey = memoized((key) => isProse({ name: wordsOf(key) }))
 const nodesMax = 6000
 const changedMax = 500
 const comparedMax = 200
-const namesMax = 8
+const namesMax = 32
 
 export class Occurrences {
   readonly tree: Tree
