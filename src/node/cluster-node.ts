@@ -141,7 +141,6 @@ export class ClusterNode implements NodePort {
         key: analyserKey,
         clusterId,
         submit,
-        settled: engine.submissions.settled,
         assess: reports.assess,
         leads: engine.leads,
       })

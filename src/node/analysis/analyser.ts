@@ -34,8 +34,6 @@ interface AnalyserOptions {
   /** True if this node leads and has applied everything that earlier leaders committed. */
   readonly leads: () => boolean
   readonly submit: (command: Command) => Promise<CommandResult>
-  /** Resolves when the commands that are now in flight have been applied. */
-  readonly settled: () => Promise<void>
 }
 
 export class Analyser {
@@ -101,31 +99,24 @@ export class Analyser {
     if (leads && !this.#wasLeader) this.#enqueueOpenChanges()
     if (!leads) this.#queue.clear()
     this.#wasLeader = leads
-    const nowMs = this.#options.clock.monotonicMs()
+    const { clock } = this.#options
+    const begun = clock.monotonicMs()
     // Changes without any report go first.
     const queued = [...this.#queue]
     const first = queued.find(([changeId]) => !this.#alreadyRated.has(changeId)) ?? queued[0]
     this.#isAwake = first !== undefined
     if (first === undefined) return
     const [changeId, sinceMs] = first
-    if (nowMs - sinceMs < startDelayMs) {
-      this.#wake(sinceMs + startDelayMs - nowMs)
+    if (begun - sinceMs < startDelayMs) {
+      this.#wake(sinceMs + startDelayMs - begun)
       return
     }
     this.#queue.delete(changeId)
-    void this.#analyse(changeId)
-  }
-
-  async #analyse(changeId: string): Promise<void> {
-    const { clock, settled } = this.#options
-    // Under load, the command that closes the change may be in the log already. A report would then be refused.
-    await settled()
-    if (this.#isStopped) return
-    const begun = clock.monotonicMs()
-    const report = await this.#reportOn(changeId)
-    const restMs = restPerWork * (clock.monotonicMs() - begun)
-    const isDone = await this.#send(changeId, report)
-    this.#wake(isDone ? restMs : retryMs)
+    void this.#reportOn(changeId).then(async (report) => {
+      const restMs = restPerWork * (clock.monotonicMs() - begun)
+      const isDone = await this.#send(changeId, report)
+      this.#wake(isDone ? restMs : retryMs)
+    })
   }
 
   #enqueueOpenChanges(): void {

@@ -23,9 +23,6 @@ import { cosignAgain } from './audit-view.js'
  * signature, a sync and a log entry.
  */
 const soonMs = 250
-/** After a round that covered many leaves, more are coming. The next round then waits longer, unless a node asks. */
-const busyLeaves = 16
-const busyGapMs = 750
 /** The longest that an event of an open change waits for a checkpoint, unless the change closes or a reader asks. */
 const openStepsMs = 60_000
 /**
@@ -54,7 +51,6 @@ export class Certifier {
   #dueAtMs = Number.POSITIVE_INFINITY
   /** Tree size of the last round. */
   #roundSize = 0
-  #gapEndsAtMs = Number.NEGATIVE_INFINITY
   #isBusy = false
   /** True from a change of leader until this node has compared its tree with the others'. */
   #isNew = false
@@ -72,10 +68,9 @@ export class Certifier {
   }
 
   applied(events: readonly MachineEvent[]): void {
-    const gapMs = this.#gapEndsAtMs - this.#ports.clock.monotonicMs()
     for (const event of events) {
       const ms = mayWaitMs(event)
-      this.#dueWithin(ms === soonMs ? Math.max(ms, gapMs) : ms)
+      this.#dueWithin(ms)
       if (event.kind === 'certified') this.#endReminder()
       else if (ms <= soonMs) this.#remindLater()
     }
@@ -126,7 +121,7 @@ export class Certifier {
   }
 
   async #runRound(): Promise<void> {
-    const { machine, leads, log, clock } = this.#ports
+    const { machine, leads, log } = this.#ports
     if (!leads()) return
     this.#dueAtMs = Number.POSITIVE_INFINITY
     const facts = machine.audit()
@@ -134,8 +129,6 @@ export class Certifier {
     this.#isNew = false
     this.#isBusy = true
     this.#roundSize = facts.size
-    const covered = facts.size - (facts.certified?.size ?? 0)
-    if (covered >= busyLeaves) this.#gapEndsAtMs = clock.monotonicMs() + busyGapMs
     try {
       await (facts.wantsCheckpoint ? this.#certify(facts) : this.#compare(facts))
     } catch (thrown) {

@@ -65,7 +65,6 @@ export class Submissions {
   /** Commands in flight that could make a later Tick or checkpoint invalid. */
   readonly #invalidating = new Set<Command>()
   #lastId = 0
-  #lastResult: Promise<CommandResult> | null = null
   #refused = { notLeader: 0, bytesWaiting: 0, commandsWaiting: 0 }
   #heldBack: string | null = null
 
@@ -110,16 +109,10 @@ export class Submissions {
     this.#commands.set(payload, command)
     this.#lastId += 1
     const id = this.#lastId
-    this.#lastResult = new Promise((resolve, reject) => {
+    return new Promise((resolve, reject) => {
       this.#proposed.set(id, { resolve, reject })
       push({ kind: 'propose', id, payload })
     })
-    return this.#lastResult
-  }
-
-  /** Resolves when the newest command proposed so far is applied or has failed. */
-  readonly settled = async (): Promise<void> => {
-    await this.#lastResult?.catch(() => undefined)
   }
 
   /** Proposes a Tick, a checkpoint or a checked message, once no unapplied entry can make it fail the pre-check. */

@@ -36,7 +36,6 @@ export class GovernedMembership {
   #leaderlessSinceMs: number | null
   /** True once the transport has been updated for {@link isLost}. */
   #wasLost = false
-  #applied: Membership | null = null
 
   constructor({ options, removal, mayAsk, push }: GovernedMembershipParts) {
     const { machine, raft, log, identity } = options
@@ -94,16 +93,13 @@ export class GovernedMembership {
 
   /** Called after entries were applied, which may have changed the membership. */
   applied(): void {
-    const membership = this.#options.machine.membership()
-    if (membership !== this.#applied) this.updatePeers()
-    this.#applied = membership
+    this.updatePeers()
     this.#driver.check()
   }
 
   configurationChanged({ configuration, index }: ConfigurationInForce): void {
     this.#options.log.info({ ...configuration, index }, 'membership configuration is active')
-    this.updatePeers()
-    this.#driver.check()
+    this.applied()
   }
 
   outcome(outcome: MembershipOutcome): void {
@@ -115,7 +111,7 @@ export class GovernedMembership {
       this.#leaderlessSinceMs ??= this.#options.clock.monotonicMs()
     } else {
       this.#leaderlessSinceMs = null
-      this.updatePeers()
+      if (this.#wasLost) this.updatePeers()
       this.#wasLost = false
     }
     this.#driver.leadershipChanged()

@@ -116,24 +116,14 @@ await t.test('what takes effect gets one checkpoint together, a little later', a
   t.same(names, [origin, origin, ...['a', 'b'].map((id) => cosignerName(origin, id))])
 })
 
-await t.test(
-  'many changes make a checkpoint every 750 ms, unless one is needed sooner',
-  async (t) => {
-    const fixture = new Fixture()
-    for (let n = 0; n < 1000; n += 1) {
-      fixture.grow()
-      await fixture.pass(10)
-    }
-    t.equal(fixture.proposed.length, 14)
+await t.test('many changes make no more than four checkpoints a second', async (t) => {
+  const fixture = new Fixture()
+  for (let n = 0; n < 1000; n += 1) {
     fixture.grow()
-    fixture.certifier.asked(fixture.facts.size)
-    await fixture.pass(250)
-    t.equal(fixture.proposed.length, 15, 'a node asks')
-    fixture.grow(activation('/sys/nodes/d'))
-    await fixture.pass(0)
-    t.equal(fixture.proposed.length, 16, 'the nodes change')
-  },
-)
+    await fixture.pass(10)
+  }
+  t.equal(fixture.proposed.length, 4 * 10)
+})
 
 await t.test('how long each kind of event waits for its checkpoint', async (t) => {
   const cases: readonly (readonly [event: object, ms: number])[] = [
