@@ -10,6 +10,7 @@ import {
   changesMethods,
   clusterMethods,
   configMethods,
+  previewWithoutDiff,
   incidentsMethods,
   invitationsMethods,
   newRequestId,
@@ -168,9 +169,10 @@ export function openClient(options: ConnectOptions): OpenedClient {
 
     async preview(message, callOptions) {
       const how = { target: 'leader', isWrite: false } as const
-      const answer = await call(changesMethods.preview, message, how, callOptions)
-      const { preview, risk, revision } = answer
-      return { value: { ...preview, risk }, revision }
+      const { preview, risk, revision } = await (callOptions?.withoutDiff === true
+        ? call(previewWithoutDiff, message, how, callOptions)
+        : call(changesMethods.preview, message, how, callOptions))
+      return { value: { diff: [], ...preview, risk }, revision }
     },
 
     async getChange(changeId, readOptions = {}) {

@@ -117,6 +117,8 @@ export interface CallOptions {
 export interface PreviewOptions extends CallOptions {
   /** A token to send with this call, for a client without `readAs` that acts on behalf of another reader. */
   readonly readToken?: string
+  /** Leaves `diff` empty, which saves decoding large values. */
+  readonly withoutDiff?: boolean
 }
 
 /** A signed message with its detached parts: content that it names only by digest. Every write sends one. */

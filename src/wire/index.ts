@@ -83,6 +83,8 @@ export { configMethods, type WatchResponse } from './api/config.js'
 export type { ReportRequest } from './api/reports.js'
 export {
   changesMethods,
+  previewDiff,
+  previewWithoutDiff,
   type Accepted,
   type ListChangesRequest,
   type NumberedAnswer,

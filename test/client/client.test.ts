@@ -60,6 +60,8 @@ await t.test('a change goes live through every call of the API', async (t) => {
     preview.diff.map(({ path }) => path),
     ['/prod/a', '/prod/b'],
   )
+  const { value: brief } = await client.preview(message, { withoutDiff: true })
+  t.strictSame(brief, { ...preview, diff: [] })
 
   const proposed = await client.propose(message)
   const changeId = proposed.changeId ?? ''

@@ -3,12 +3,15 @@ import { commandBytesMaxFor, durationText, limits, type Ms } from '../../approva
 import { toBuffer } from '../../base/bytes.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type Refusal } from '../../base/errors.js'
+import type { Steps } from '../../base/steps.js'
+import { turns } from '../../base/turns.js'
 import type { ChangeFilter, ConfigReads, NodePort } from '../../node/ports/index.js'
 import { isSignatureLength, payloadWord, type PayloadWord } from '../../signing/index.js'
 import type { PreviewView } from '../../queries/index.js'
 import type { Command } from '../../state-machine/index.js'
 import {
   changesMethods,
+  previewDiff,
   traceparentHeader,
   type Accepted,
   type ListChangesRequest,
@@ -114,9 +117,21 @@ export function changesService(
       )
       // Risk analysis is expensive, so it runs only for a proposal that would be accepted.
       const risk = value.result.kind === 'accepted' ? await reads.previewRisk(command) : null
-      return { preview: explainedPreview(value, context.wallMs()), risk, revision }
+      const diff = await turns.run(encodeDiff(value))
+      const preview = { ...explainedPreview(value, context.wallMs()), diff: [] }
+      return joined([...diff, methods.preview.response.encode({ preview, risk, revision })])
     }),
   }
+}
+
+function* encodeDiff({ diff }: PreviewView): Steps<readonly Uint8Array[]> {
+  const parts: Uint8Array[] = []
+  for (const item of diff) {
+    const part = previewDiff.encode({ diff: [item] })
+    parts.push(part)
+    yield part.length
+  }
+  return parts
 }
 
 function explainedPreview(preview: PreviewView, nodeClock: number): PreviewView {

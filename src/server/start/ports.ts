@@ -119,7 +119,12 @@ export async function startPorts(
       noise: new RateLimit(defaultLimits.noisePerAddress),
       submit: (message) => leader.submit(message),
       preview: async (message, readToken) =>
-        (await client.preview(message, readToken === undefined ? {} : { readToken })).value,
+        (
+          await client.preview(message, {
+            withoutDiff: true,
+            ...(readToken !== undefined && { readToken }),
+          })
+        ).value,
     },
     logger: partLog(log, 'admin', 'status'),
   })

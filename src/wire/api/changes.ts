@@ -115,16 +115,23 @@ const result = custom<PreviewView['result'], V1Refusal>(
     wire ? { kind: 'refused', refusal: refused.fromWire(wire, name) } : { kind: 'accepted' },
 )
 
-const preview = message(() => v1.PreviewResponse, {
+const previewFields = {
   refused: as('result', result),
-  diff: list(diff),
   rulesJson: as('rules', rules),
   rulesDigest: text,
   explanation: optional(explanation),
   wayBack: optional(rollback),
   transitions: as('events', transitions),
   warnings: optional(list(text)),
+}
+
+const preview = message(() => v1.PreviewResponse, {
+  ...previewFields,
+  diff: list(diff),
 }) satisfies Converts<PreviewView>
+
+/** Encodes a part of a preview's answer. Its values can be megabytes, which is too much for one turn. */
+export const previewDiff = answer(() => v1.PreviewResponse, { diff: list(diff) })
 
 const risk = custom<Json | null, Uint8Array>(
   (report) => (report === null ? null : encodeCanonical(report)),
@@ -218,3 +225,14 @@ export const changesMethods = {
     }),
   ),
 }
+
+/** The same call for a caller that shows no diff, and so need not decode its values. */
+export const previewWithoutDiff = unary(
+  'Changes/Preview',
+  submitRequest,
+  answer(() => v1.PreviewResponse, {
+    preview: joined(message(() => v1.PreviewResponse, previewFields)),
+    riskJson: as('risk', risk),
+    revision: uint64,
+  }),
+)
