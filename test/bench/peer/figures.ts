@@ -15,6 +15,7 @@ export const clientCounts = [1, 16, 64, 256] as const
 export const losses = ['killed', 'frozen'] as const
 
 export const figureKinds = {
+  firstWrites: kind('writes/s after a start, 64 clients', '/s', 'rate', null),
   writes: (clients: number) => kind(`writes/s, ${clients} client(s)`, '/s', 'rate', 1),
   writeLatency: (clients: number) => kind(`write p50, ${clients} client(s)`, 'ms', 'cost', null),
   // The aim of this figure is computed in aims.ts.

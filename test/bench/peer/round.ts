@@ -25,6 +25,11 @@ export interface RoundReport {
   readonly failed: (what: string, why: unknown) => void
 }
 
+function lanesOf(call: Call, count: number, clients: number): readonly Lane[] {
+  const lane = Array.from({ length: Math.ceil(count / clients) }, () => [call])
+  return Array.from({ length: clients }, () => lane)
+}
+
 export async function measureRound(
   system: System,
   options: RoundOptions,
@@ -46,7 +51,11 @@ export async function measureRound(
   }
 
   await system.leader()
-  await rate(system.commands(2000 * scale, 16))
+  // This has no time limit, which would leave the slower system colder. V8 optimises for thousands of commands.
+  await point(figureKinds.firstWrites, async () => {
+    return (await rateOf(system.commands(20_000 * scale, 64))).perSecond
+  })
+  await rateOf(system.commands(400 * scale, 1))
   let best = 0
   for (const clients of clientCounts) {
     const lanes = system.commands((clients === 1 ? 4000 : 20_000) * scale, clients)
@@ -68,15 +77,14 @@ export async function measureRound(
   })
   await system.prepareRead()
   const singleRead = await system.singleRead()
+  const usualRead = () => system.read()
+  for (const read of [usualRead, singleRead ?? usualRead]) {
+    await rateOf(lanesOf(read, 10_000 * scale, 16))
+  }
   for (const clients of clientCounts) {
-    const each = Math.ceil((20_000 * scale) / clients)
-    const readsPerSecond = async (read: Call) => {
-      const lanes = Array.from({ length: clients }, () =>
-        Array.from({ length: each }, () => [read]),
-      )
-      return (await rate(lanes)).perSecond
-    }
-    const usual = await point(figureKinds.reads(clients), () => readsPerSecond(() => system.read()))
+    const readsPerSecond = async (read: Call) =>
+      (await rate(lanesOf(read, 20_000 * scale, clients))).perSecond
+    const usual = await point(figureKinds.reads(clients), () => readsPerSecond(usualRead))
     // A single client has no stream to share.
     if (clients === 1) continue
     if (singleRead === null) report.note(figureKinds.singleReads(clients), usual)
