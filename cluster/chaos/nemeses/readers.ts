@@ -57,10 +57,15 @@ export const heavyReaders: Nemesis = {
     chaos.journal.note('phase', `${small.count + large.count} values are stored`)
     turns?.take()
   },
-  strike: async ({ chaos, random }) => {
-    const node = random.pick(chaos.cluster.file.nodes)
+  strike: async ({ chaos, random, number }) => {
+    const { nodes } = chaos.cluster.file
+    // Only a stalled leader causes an election, so it gets the first strike and every second one.
+    const leader = await chaos.cluster.leader()
+    const chosen = nodes.filter(({ id }) => (id === leader) === (number % 2 === 0))
+    const node = random.pick(chosen.length > 0 ? chosen : nodes)
+    const role = node.id === leader ? 'the leader' : 'a follower'
     const termBefore = await termOf(node.status)
-    chaos.journal.note('fault', `${readers} readers of everything`, [node.id])
+    chaos.journal.note('fault', `${readers} readers of everything, at ${role}`, [node.id])
     await Promise.all(Array.from({ length: readers }, (_, n) => read(chaos, node, n)))
     // Wall time and elections also depend on the machine's other load, so they are reported but not checked.
     const { processorMs = 0, wallMs = 0 } = turns?.take() ?? {}
