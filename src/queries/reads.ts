@@ -268,7 +268,7 @@ function entryView(
   const row = entryFor(context.state, path, viewer)
   if (row === undefined || !path.startsWith(keysPrefix)) return row
   const key = keyStanding(context, path.slice(keysPrefix.length))
-  return key === undefined ? row : { ...row, key }
+  return key === undefined ? row : Object.assign({}, row, { key })
 }
 
 function listEntries(

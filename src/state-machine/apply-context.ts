@@ -182,7 +182,7 @@ export class ChangeReader {
     const rules =
       isSameTier && matched === kept.binding?.matched
         ? kept.binding.rules
-        : { ...this.bindMatched(kept.body, matched, reported), effect }
+        : { effect, ...this.bindMatched(kept.body, matched, reported) }
     kept.binding = { policiesVersion, reported, matched, rules }
     return rules
   }
@@ -220,7 +220,7 @@ export class ChangeReader {
     return inOwnTurn(this.state, 'rules', body.ops, () => {
       const effect = this.findEffect(body, () => parts)
       const matched = matchPolicies(this.state.governance, scopeOf(body, effect))
-      return { ...this.bindMatched(body, matched), effect }
+      return { effect, ...this.bindMatched(body, matched) }
     })
   }
 

@@ -43,7 +43,7 @@ export function submit(context: ApplyContext, admitted: Admitted): CommandResult
   const result =
     outcome.kind === 'refused' ? recordRefusal(context, admitted, outcome.refusal) : outcome
   remember(context.state, admitted, result)
-  return { ...result, repeated: false }
+  return { repeated: false, ...result }
 }
 
 /** Writes the effect of an accepted message. A refused one writes nothing. */

@@ -7,6 +7,8 @@ import type { StateStore } from './state-store.js'
 export type BinaryLevel = Level<Buffer, Buffer> & {
   /** Flushes the memtable to a table, and waits until that is done. */
   compactRange(from: Buffer, to: Buffer): Promise<void>
+  /** Writes encoded operations to an open store. It is what abstract-level requires of every implementation. */
+  _batch(operations: readonly BatchOperation[], options: object): Promise<void>
 }
 
 export type BatchOperation =
@@ -93,7 +95,9 @@ export const nextTurn = (): Promise<void> => new Promise((resolve) => setImmedia
 function gatherLargeBatchesInTurns(db: BinaryLevel): void {
   const batch = db.batch.bind(db)
   db.batch = (async (operations: BatchOperation[], options: { readonly sync?: boolean } = {}) => {
-    if (operations.length <= operationsAtOnce) return batch(operations, options)
+    if (db.status !== 'open') return batch(operations, options)
+    // Buffers need no encoding. `batch` would copy each operation, in a way that gives each its own hidden class.
+    if (operations.length <= operationsAtOnce) return db._batch(operations, options)
     const gathered = batch()
     for (const [at, operation] of operations.entries()) {
       if (operation.type === 'put') gathered.put(operation.key, operation.value)

@@ -276,9 +276,9 @@ function commandFields(command: Submit, state: State): JsonObject {
   const { envelope, detached } = command
   const parts = leafParts(command, state)
   return {
-    ...(parts === detached && { cmd: toBase64(envelope.body) }),
     cmdType: envelope.type,
     parts: parts.map(detachedDigest),
+    ...(parts === detached && { cmd: toBase64(envelope.body) }),
   }
 }
 

@@ -31,7 +31,7 @@ export interface TouchedRow {
 type RecordListener = (table: string, key: string, hash: Hex32 | null) => void
 
 export class Journal {
-  private readonly touched = new Map<AnyTable, Map<string, unknown>>()
+  private touched = new Map<AnyTable, Map<string, unknown>>()
   private open = false
   private listener: RecordListener = () => undefined
   private readonly recordReader: RecordReader
@@ -108,9 +108,7 @@ export class Journal {
       }
       table.settle()
     }
-    this.touched.clear()
-    this.writeCount = 0
-    this.open = false
+    this.end()
     return writes
   }
 
@@ -119,7 +117,12 @@ export class Journal {
       for (const [id, before] of rows) table.restoreRow(id, before)
       table.settle()
     }
-    this.touched.clear()
+    this.end()
+  }
+
+  private end(): void {
+    // In V8 a cleared map links to its next content, so all replaced rows would live until a full collection.
+    this.touched = new Map()
     this.writeCount = 0
     this.open = false
   }

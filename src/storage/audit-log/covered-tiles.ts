@@ -88,8 +88,12 @@ export class CoveredTiles {
   }
 
   /** Once it resolves, the entries are durable and covered by the head. */
-  async append(entries: readonly Uint8Array[], base: Frontier): Promise<void> {
-    await this.#written.append(entries)
+  async append(
+    entries: readonly Uint8Array[],
+    base: Frontier,
+    hashes?: readonly Uint8Array[],
+  ): Promise<void> {
+    await this.#written.append(entries, hashes)
     await this.#cover(base)
   }
 

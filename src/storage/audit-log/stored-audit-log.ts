@@ -345,7 +345,10 @@ export class StoredAuditLog implements AuditLogStore {
     if (this.#hasGap || this.#tail.leaves.length === 0) return
     const due = [...this.#tail.leaves]
     await this.#pendingFiles.rotate()
-    await this.#write(due)
+    await this.#write(
+      due,
+      due.map(({ hash }) => hash),
+    )
     this.#trees.remember(due)
     this.#tail.dropFirst(due.length)
     await this.#pendingFiles.removeBelow(this.flushedTo)
@@ -358,13 +361,13 @@ export class StoredAuditLog implements AuditLogStore {
   }
 
   /** Durably appends leaves to the tiles. */
-  async #write(leaves: readonly AuditLeaf[]): Promise<void> {
+  async #write(leaves: readonly AuditLeaf[], hashes?: readonly Uint8Array[]): Promise<void> {
     await this.#options.parts.put(partsOf(leaves))
     const entries = leaves.map(({ bytes }) => bytes)
     // A bundle that started with bare hashes is never written, so save the leaves in it that receipts need.
     const withoutBundle = entries.slice(0, Math.max(0, this.entriesFrom - this.flushedTo))
     await keepLeaves(this.#options.parts, withoutBundle)
-    await this.#tiles.append(entries, this.#tail.base)
+    await this.#tiles.append(entries, this.#tail.base, hashes)
   }
 
   /** Saves the leaves that receipts need before their bundle goes. A damaged bundle is skipped: other nodes have it. */

@@ -100,12 +100,12 @@ export class TileStore {
 
   /**
    * Appends entries of at most 65,535 bytes each. Full tiles are written, but nothing is covered before {@link commit}.
-   * After a failure the store must be reopened.
+   * After a failure the store must be reopened. `hashes` are their leaf hashes, if known.
    */
-  async append(entries: readonly Uint8Array[]): Promise<void> {
-    for (const entry of entries) {
+  async append(entries: readonly Uint8Array[], hashes?: readonly Uint8Array[]): Promise<void> {
+    for (const [at, entry] of entries.entries()) {
       this.#entries?.push(entry)
-      await this.#append(leafHash(entry))
+      await this.#append(hashes?.[at] ?? leafHash(entry))
     }
   }
 
