@@ -11,7 +11,7 @@ import type { Hex32, Op } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import { whyAssertionMisfits } from '../signing/assertion.js'
-import { detachedDigest, pae, type Envelope } from '../signing/envelope.js'
+import { pae, type Envelope } from '../signing/envelope.js'
 import { sha256Hex } from '../signing/hash.js'
 import type { Json } from '../signing/json.js'
 import type { PublicKey, Verify } from '../signing/verify.js'
@@ -224,7 +224,7 @@ function decodeParts(
   }
   const values = new Map<Hex32, Json>()
   for (const part of detached) {
-    const digest = detachedDigest(part)
+    const { digest, decoded } = decodePart(part)
     const size = named.get(digest)
     if (size === undefined || values.has(digest)) {
       return refuseFor('BODY_INVALID', `The body does not name the detached part ${digest}.`)
@@ -232,7 +232,6 @@ function decodeParts(
     if (size !== 'any' && size !== part.length) {
       return refuseFor('BODY_INVALID', machineText.wrongPartSize({ id: digest }))
     }
-    const { decoded } = decodePart(part)
     if (decoded.kind === 'refused') return decoded
     values.set(digest, decoded.value)
   }

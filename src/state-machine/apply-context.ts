@@ -52,7 +52,7 @@ export interface ApplyContext {
   /** True while a Tick (the entry that advances log time) is applied. New deadlines can then start at once. */
   readonly isTick: boolean
   /** The signer of the command. Undefined before admission and for unsigned commands. */
-  signer?: { readonly person: Id; readonly messageDigest: Hex32 }
+  signer?: { readonly person: Id; readonly messageDigest: Hex32; readonly parts: Parts }
   /** The previous log time, if this entry set the time back (set-log-time.ts). */
   wentBackFrom?: Ms
   /** Events in order. The caller publishes them only after the entry's writes are committed. */

@@ -319,8 +319,8 @@ export class StateMachine {
         const read = this.parseCache.take(command, this.state.governance.featureLevel)
         const admission = admit(this.constants, this.state, read, context.verify)
         if (admission.kind === 'noise') return noise(context, admission.refusal)
-        const { message, messageDigest } = admission.admitted
-        context.signer = { person: message.body.person, messageDigest }
+        const { message, messageDigest, parts } = admission.admitted
+        context.signer = { person: message.body.person, messageDigest, parts }
         return submit(context, admission.admitted)
       }
       case 'checkpoint': {

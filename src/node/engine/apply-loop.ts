@@ -193,7 +193,7 @@ export class ApplyLoop {
     }
     if (last === null) return
     batchApplied(last.index)
-    const written = this.#writeLeaves(leaves)
+    const written = this.#writeLeaves(leaves, bytes >= batchBytesMax)
     const hasRoom = this.#writer.add({
       point: last,
       writes,
@@ -219,10 +219,10 @@ export class ApplyLoop {
     return attempt.done === true ? { applied: attempt.value, command } : null
   }
 
-  /** Resolves with the size of the audit log. */
-  async #writeLeaves(leaves: readonly AuditLeaf[]): Promise<number> {
+  /** Resolves with the size of the audit log. Large parts are hashed and copied in a turn of their own. */
+  async #writeLeaves(leaves: readonly AuditLeaf[], isLarge: boolean): Promise<number> {
     const { auditLog, leavesWritten, rare } = this.#ports
-    if (rare?.('apply-loop: a portion is stored late') === true) await this.#nextTurn()
+    if (rare?.('apply-loop: a portion is stored late') === true || isLarge) await this.#nextTurn()
     await auditLog.append(leaves)
     leavesWritten()
     return auditLog.size

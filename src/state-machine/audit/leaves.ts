@@ -52,6 +52,7 @@ export function draftLeaves(context: ApplyContext, command: Command | null): rea
   const { state, index, term, signer, wentBackFrom } = context
   const isSigned = command?.kind === 'submit' && signer !== undefined
   const signed = isSigned ? signatureFields(command, signer.messageDigest) : unsigned
+  const carried = isSigned && commandFields(command, [...signer.parts.keys()], state)
   return draftContents(context, command).map(({ type, subj, body, rulesDigest }, at) => ({
     ri: index,
     rt: term,
@@ -64,7 +65,7 @@ export function draftLeaves(context: ApplyContext, command: Command | null): rea
     cmdHash: signed.cmdHash,
     sigs: signed.sigs,
     rulesDigest: rulesDigest ?? 'none',
-    body: at === 0 && isSigned ? Object.assign({}, body, commandFields(command, state)) : body,
+    body: at === 0 && carried ? Object.assign({}, body, carried) : body,
   }))
 }
 
@@ -272,14 +273,13 @@ function signatureFields({ envelope }: Submit, cmdHash: string): Signed {
   return { cmdHash, sigs: [{ keyId: envelope.keyId, sig: toBase64(envelope.signature) }] }
 }
 
-function commandFields(command: Submit, state: State): JsonObject {
+/** `digests` are those of the detached parts, in order. Admission has computed them. */
+function commandFields(command: Submit, digests: readonly string[], state: State): JsonObject {
   const { envelope, detached } = command
-  const parts = leafParts(command, state)
-  return {
-    cmdType: envelope.type,
-    parts: parts.map(detachedDigest),
-    ...(parts === detached && { cmd: toBase64(envelope.body) }),
-  }
+  const { type: cmdType, body } = envelope
+  return leafParts(command, state) === detached
+    ? { cmd: toBase64(body), cmdType, parts: digests }
+    : { cmdType, parts: [detachedDigest(body), ...digests] }
 }
 
 /** A body that does not fit into its leaf becomes the first part. */

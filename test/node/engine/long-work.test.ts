@@ -7,6 +7,7 @@ import { replaceStore } from '../../../src/node/recovery/fill-store.js'
 import { initialSnapshot, logIndex, term, type Entry } from '../../../src/raft/index.js'
 import { createMachine } from '../../../src/queries/machine.js'
 import { MultisetDigest, recordHash } from '../../../src/state-machine/index.js'
+import type { AuditLogStore } from '../../../src/storage/index.js'
 import {
   MemoryAuditLogDisk,
   MemorySnapshotDisk,
@@ -21,6 +22,7 @@ async function batchesOf(
   each: { readonly ms: number; readonly bytes: number },
   machine = createMachine(genesis, clusterId),
   kind: Entry['kind'] = 'noop',
+  batchApplied: (auditLog: AuditLogStore) => void = () => undefined,
 ): Promise<number[]> {
   const auditLog = new MemoryAuditLogDisk().open()
   await auditLog.startAt({ size: 0, frontier: [] })
@@ -46,6 +48,7 @@ async function batchesOf(
       leavesWritten: () => undefined,
       batchApplied: (index) => {
         ends.push(index)
+        batchApplied(auditLog)
         if (index === entries.length) resolve()
       },
     }).add(entries)
@@ -58,6 +61,18 @@ await t.test('a batch of a backlog ends by count, by time or by bytes', async (t
   t.same(new Set(await batchesOf({ ms: 2, bytes: 100 })), new Set([5]))
   t.same(new Set(await batchesOf({ ms: 500, bytes: 100 })), new Set([1]))
   t.same(new Set(await batchesOf({ ms: 0, bytes: 128 * 1024 })), new Set([4]))
+})
+
+await t.test('the leaves of a large batch are written in a later turn', async (t) => {
+  const isWrittenAtOnce = (bytes: number) =>
+    new Promise<boolean>((resolve) => {
+      void batchesOf({ ms: 0, bytes }, undefined, 'noop', (auditLog) => {
+        auditLog.append = async () => resolve(true)
+        setImmediate(resolve, false)
+      })
+    })
+  t.equal(await isWrittenAtOnce(100), true)
+  t.equal(await isWrittenAtOnce(128 * 1024), false)
 })
 
 await t.test('an entry that is broken off ends its batch and begins the next', async (t) => {
