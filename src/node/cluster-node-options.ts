@@ -56,6 +56,8 @@ export interface ClusterNodeOptions extends UsualTripsOptions {
   /** Addresses that this node dials instead of those recorded in the cluster. */
   readonly addresses: Readonly<Record<NodeId, string>>
   readonly clock: Clock
+  /** The processor time that all threads of the process have used. A simulated node has none. */
+  readonly processorMs?: () => number
   /** Tells whether `clock` can be trusted after a sudden jump. If absent, the clock is assumed to be right. */
   readonly clockTrust?: ClockTrust
   readonly defer: Defer

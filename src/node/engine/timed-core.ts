@@ -9,10 +9,14 @@
 import type { Event, Output, Raft } from '../../raft/index.js'
 import type { Clock, Defer } from '../ports/index.js'
 
+/** Up to this much of a delay is excused if the process spent it working. A longer turn can cost the leadership. */
+const workedMsMax = 300
+
 interface TimedCorePorts {
   readonly raft: Pick<Raft, 'step' | 'takeOutput' | 'ticksUntilDue'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'after'>
   readonly defer: Defer
+  readonly processorMs?: () => number
   readonly ticks: { readonly tickMs: number; readonly heartbeatTicks: number }
 }
 
@@ -32,6 +36,8 @@ export class TimedCore {
   #countedMs = 0
   /** When the event loop was last seen running. */
   #runningAtMs = 0
+  /** The processor time that the process had used by then. */
+  #usedMs = 0
   #timer: { readonly atMs: number; readonly cancel: () => void } | null = null
 
   constructor(ports: TimedCorePorts) {
@@ -83,10 +89,16 @@ export class TimedCore {
     return ticks
   }
 
-  /** Several short turns are no pause. Otherwise readers could make a busy leader look unhealthy, and hand over. */
+  /**
+   * Several short turns are no pause, and neither is the process's own work. Otherwise readers could make a busy leader
+   * look unhealthy, and then each of its successors.
+   */
   #reportPause(lateMs: number): void {
     const nowMs = this.#ports.clock.monotonicMs()
-    const pausedMs = Math.min(lateMs, nowMs - this.#runningAtMs)
+    const usedMs = this.#ports.processorMs?.() ?? 0
+    const workedMs = Math.min(usedMs - this.#usedMs, workedMsMax)
+    const pausedMs = Math.min(lateMs, nowMs - this.#runningAtMs) - workedMs
+    this.#usedMs = usedMs
     this.#runningAtMs = nowMs
     if (pausedMs > this.#slackMs) this.#listener?.paused(pausedMs)
   }

@@ -100,6 +100,7 @@ export async function startEngine(
     snapshotStore,
     clock,
     clockTrust: clock,
+    processorMs,
     defer: setImmediate,
     turns,
     log,
@@ -160,6 +161,11 @@ function keepFeatureLevel(
     if (isRaised) void keep()
   })
   return keep()
+}
+
+function processorMs(): number {
+  const { user, system } = process.cpuUsage()
+  return (user + system) / 1000
 }
 
 type UsedStores = Omit<OpenedStores, 'stateStore'> & { readonly stateStore: StateStore }

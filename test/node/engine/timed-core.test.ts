@@ -18,7 +18,14 @@ function following(restTicks = 0) {
   const raft = new Raft(optionsOf('a', ['a', 'b', 'c']))
   const deferred: (() => void)[] = []
   const ticks = { tickMs: 10, heartbeatTicks: 10 }
-  const core = new TimedCore({ raft, clock, ticks, defer: (next) => deferred.push(next) })
+  let usedMs = 0
+  const core = new TimedCore({
+    raft,
+    clock,
+    ticks,
+    processorMs: () => usedMs,
+    defer: (next) => deferred.push(next),
+  })
   const seen = { wakes: 0, stoodMs: 0 }
   const drain = (event: Event): void => {
     core.step(event)
@@ -42,10 +49,11 @@ function following(restTicks = 0) {
         drain(heartbeat)
       }
     },
-    /** The event loop keeps turning, and each turn takes `ms`. */
-    work: (turns: number, ms: number): void => {
+    /** The event loop keeps turning, and each turn takes `ms`, with this much processor time. */
+    work: (turns: number, ms: number, processorMs = 0): void => {
       for (let turn = 0; turn < turns; turn += 1) {
         clock.nowMs += ms
+        usedMs += processorMs
         for (const next of deferred.splice(0)) next()
         clock.pass(0)
       }
@@ -131,5 +139,17 @@ await t.test('a busy loop is not paused, unless a single turn is long', (t) => {
   t.equal(node.seen.stoodMs, 0)
   node.work(6, 200)
   t.ok(node.seen.stoodMs >= 800)
+  t.end()
+})
+
+await t.test('long turns are pauses only without a processor, or if they are very long', (t) => {
+  const pausedMs = (ms: number, processorMs: number): number => {
+    const node = following()
+    node.work(6, ms, processorMs)
+    return node.seen.stoodMs
+  }
+  t.equal(pausedMs(200, 160), 0, 'heavy readers')
+  t.ok(pausedMs(200, 20) >= 700, 'a throttled container')
+  t.ok(pausedMs(1000, 1000) >= 3000, 'endless garbage collection')
   t.end()
 })
