@@ -306,9 +306,9 @@ class ConfigSource implements Source, Unit {
   async latestEntries(signal: AbortSignal): Promise<readonly EntryView[]> {
     if (!this.#follower.freshness.isFresh) return []
     const how = { reader: 'tree', signal, deadlineMs: usualStartMs } as const
-    // An edge has no status.
+    // An edge has no status, and a node that is behind may not know of a rollout yet.
     const status = await this.#client.status(undefined, how).catch(() => undefined)
-    if (status?.rollouts.length === 0) return []
+    if (status?.rollouts.length === 0 && status.appliedIndex >= this.#received.revision) return []
     const listBy = async (reads: OpenedClient['plain']) =>
       (await reads.list(this.#parts.prefix, how).catch(() => undefined))?.value ?? []
     // No receipt shows that nothing is staged, so that answer is not worth verifying every value again.
