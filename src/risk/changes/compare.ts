@@ -125,7 +125,8 @@ function compare(walk: Walk, node: Node, place: Place): boolean {
   const inner = walk.tree.childrenOf(node).length > 0 ? walk : { ...walk, nodes: [] }
   const [leaf, lists, records] = [both(sides, isScalar), both(sides, isList), both(sides, isRecord)]
   if (leaf !== undefined) {
-    walk.leaves.push({ ...place, ...leaf })
+    // A spread would give each leaf a hidden class of its own in V8, which slows every rule.
+    walk.leaves.push(Object.assign({}, place, leaf))
     const [before, after] = [openQuery(leaf.before), openQuery(leaf.after)]
     if (before && after) compare(inner, { ...node, before, after }, place)
     return true
@@ -150,12 +151,10 @@ function collectionOf<Value>(
   sides: Sides<Value>,
   entries: readonly Node[],
 ): Collection<Value> {
-  return {
-    ...place,
-    ...sides,
+  return Object.assign({}, place, sides, {
     added: entries.filter(({ before }) => before === undefined),
     removed: entries.filter(({ after }) => after === undefined),
     edited: entries.filter(({ before, after }) => before !== undefined && after !== undefined),
     isReordered: false,
-  }
+  })
 }

@@ -144,7 +144,7 @@ function inRecord(parent: Node, sides: Sides<JsonObject>): Content {
     const [before, after] = [memberOf(sides.before, whole), memberOf(sides.after, whole)]
     return { parent, depth, path, inside, key, isItem: false, before, after }
   })
-  return { ...sides, children }
+  return { children, ...sides }
 }
 
 function inList(parent: Node, sides: Sides<readonly Json[]>): Content {

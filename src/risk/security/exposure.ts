@@ -7,11 +7,12 @@ export function findExposure(field: ChangedField): Finding | null {
   const [before, after] = [wordOf(field.before), wordOf(field.after)]
   if (after === undefined) return null
   const tail = field.words.slice(-6).join(' ')
-  for (const { names, safe, unsafe, ifUnset, ...wording } of exposures) {
+  for (const exposure of exposures) {
+    const { names, safe, unsafe, ifUnset } = exposure
     if (!unsafe.test(after) || !names.test(tail)) continue
     if (before === undefined)
-      return ifUnset ? finding(field, { ...wording, severity: ifUnset }) : null
-    if (safe.test(before) && !unsafe.test(before)) return finding(field, wording)
+      return ifUnset ? finding(field, { ...exposure, severity: ifUnset }) : null
+    if (safe.test(before) && !unsafe.test(before)) return finding(field, exposure)
   }
   return findLenience(field, before, after)
 }
