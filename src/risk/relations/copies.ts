@@ -15,6 +15,7 @@ import {
   isInSameService,
   sharedWords,
   textOf,
+  wordsAt,
 } from './places.js'
 import { isDistinctive } from './terms.js'
 
@@ -79,6 +80,8 @@ function leftBehind(index: Occurrences, node: Node, other: Node, copies: readonl
 const isOwn =
   /(image|tag|level|port|enabled?|schedule)$|^(name|type|kind|key|value|path|version|app)$/i
 
+const isOfLog = (node: Node): boolean => /\blog(s|ging)?\b/.test(wordsAt(node, 2).join())
+
 function weightOf(index: Occurrences, node: Node, other: Node, copies: readonly Node[]): number {
   const { tree } = index
   const [old, now] = [spellingOf(node.before), spellingOf(node.after)]
@@ -94,6 +97,7 @@ function weightOf(index: Occurrences, node: Node, other: Node, copies: readonly 
           columnOf(each) === column,
       )
   if (isOffered || isOwn.test(node.key) || node.parent === other.parent) return weights.none
+  if (isOfLog(node) !== isOfLog(other) && /format$/i.test(node.key)) return weights.possible
   const isRare =
     typeof node.before === 'string' ? isDistinctive(node.before) : /\d{3}[1-9]/.test(old)
   if (arePeers(tree, node, other) || areInTwins(tree, node, other)) {
@@ -124,7 +128,9 @@ const identifies =
 
 /** Each entry of a kind had a value of its own, and one gets that of another, as a pasted entry does. */
 function repeated({ tree, values }: Occurrences, node: Node, other: Node): readonly Break[] {
-  if (!arePeers(tree, node, other)) return []
+  // A further member has to share a zone once each zone has one.
+  const isFurther = node.before === undefined && /(zone|rack)$/i.test(node.key)
+  if (isFurther || !arePeers(tree, node, other)) return []
   const [own, its] = forkOf(node, other)
   const earlier = values
     .filter(

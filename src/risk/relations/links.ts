@@ -133,7 +133,10 @@ function wordingOf({ old, now, other, provides }: Link): Pick<Break, 'ruleId' | 
 }
 
 export function nameOfColumn({ node, role }: Occurrence, from: Occurrence): string {
-  return nameOf(role === 'key' ? (node.parent ?? node) : node, from.node).replace(/\[\d+\]/g, '')
+  return nameOf(role === 'key' ? (node.parent ?? node) : node, from.node).replace(
+    / \[\d+\]$|\[\d+\]/g,
+    '',
+  )
 }
 
 /** A definition ranks above a member of a list, and that above a use. */

@@ -140,7 +140,9 @@ function passed(index: Amounts, one: Amount): readonly Break[] {
 /** An amount that was kept just short of its namesake was leaving room, as the packets of a tunnel do for its header. */
 function closesGap(one: Amount, other: Amount): boolean {
   const isClose: Test = (own, its) => own !== its && Math.abs(own - its) <= its / 10
+  const isSameTimeout = one.node.key === other.node.key && /^timeout/i.test(one.node.key)
   return (
+    !isSameTimeout &&
     sharedWords(one.node, other.node, 1) > 0 &&
     fits(isClose, one.before, other.before) === true &&
     fits((own, its) => own === its, one.after, other.after) === true

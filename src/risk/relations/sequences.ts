@@ -5,8 +5,9 @@ import { nameOf, weights, type Break } from './breaks.js'
 import type { Occurrences } from './occurrences.js'
 import { besideOf, isInSameService, textOf } from './places.js'
 
-/** This bounds the work for one report. */
+/** These bound the work for one report. */
 const comparedMax = 40
+const lengthMax = 2000
 /** A job that moves further, or past midnight, has not merely overtaken its neighbour. */
 const nearMinutes = 6 * 60
 
@@ -28,12 +29,14 @@ export function findBrokenSequences(index: Occurrences): readonly Break[] {
       const is = gapOf(textOf(node.after), textOf(other.after))
       const isOvertaken = was !== 0 && was * is <= 0 && Math.abs(was - is) <= nearMinutes
       if (!isOvertaken || !isInSameService(node, other)) return []
+      const own = new Set(foldersOf(index, node))
+      const isShared = foldersOf(index, other).some((folder) => own.has(folder))
       return [
         {
           ruleId: 'quantity.relation',
           node,
           other,
-          weight: shareFolder(index, node, other) ? weights.sure : weights.likely,
+          weight: isShared ? weights.sure : weights.likely,
           what: `no longer runs ${was > 0 ? 'before' : 'after'} ${nameOf(other, node)}`,
           advice: 'Check whether one job needs what the other writes or deletes.',
           holds: (own, its) => gapOf(own, its) * was > 0,
@@ -43,15 +46,10 @@ export function findBrokenSequences(index: Occurrences): readonly Break[] {
   )
 }
 
-/** Jobs that work in one folder or bucket are likely to be steps of one task. */
-function shareFolder({ tree }: Occurrences, one: Node, other: Node): boolean {
-  const [own = [], its = []] = [one, other].map((node): readonly string[] =>
-    [
-      node,
-      ...(node.isItem ? [] : besideOf(tree, node).filter((each) => tree.isValue(each))),
-    ].flatMap(
-      ({ after }) => textOf(after).match(/(?<![\w.])\/(?!usr|bin|dev)[\w.-]+\/[\w.-]+/g) ?? [],
-    ),
-  )
-  return own.some((folder) => its.includes(folder))
+/** Jobs that work in one folder or bucket are likely to be steps of one task. A folder of programs does not count. */
+function foldersOf({ tree }: Occurrences, job: Node): readonly string[] {
+  const fields = job.isItem ? [] : besideOf(tree, job).filter((each) => tree.isValue(each))
+  const text = [job, ...fields].map(({ after }) => textOf(after).slice(0, lengthMax)).join(' ')
+  const folders = text.slice(0, lengthMax).match(/(?<![\w.])\/[\w.-]+\/[\w.-]+/g) ?? []
+  return folders.filter((folder) => !/^\/(usr|dev)\/|\/(s?bin|scripts)\b/.test(folder))
 }

@@ -2,7 +2,7 @@
 import type { Differences } from '../changes/differences.js'
 import { findingAt } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
-import { isProse } from './meanings.js'
+import { isProse, isSentence } from './meanings.js'
 import { rewrittenTexts, type RewrittenText } from './rewritten-texts.js'
 
 export function findDamagedTexts(differences: Differences): readonly Finding[] {
@@ -81,7 +81,7 @@ const otherHosts = /\.[a-z]{2,20}(?=\s|$)/g
 
 function hiddenEdit(text: RewrittenText): string | undefined {
   const { before, after } = text
-  if (before === undefined || isProse(text)) return undefined
+  if (before === undefined || isProse(text) || isSentence(before)) return undefined
   const [, what] = hidden.find(([sign]) => sign.test(after) && !sign.test(before)) ?? []
   if (what !== undefined) return `gains ${what}`
   const wereRooted = count(before, rootedHosts) > 2 && count(before, otherHosts) === 0

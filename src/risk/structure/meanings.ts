@@ -39,6 +39,10 @@ export function isProse(place: Pick<Place, 'name'>): boolean {
   return prose(place.name.slice(-2)) && (prose(last) || !(isEssential(last) || isMeasure(last)))
 }
 
+/** A sentence is for people, whatever its key is called. */
+export const isSentence = (text: string): boolean =>
+  /^\p{Lu}\p{Ll}+,?( [\p{Ll}']+,?){3}/u.test(text)
+
 const isMeasure = vocabulary('size byte limit timeout ttl')
 
 /** Entries that are meant to go away again, or that only decorate. */

@@ -16,6 +16,7 @@ import {
   isDispensable,
   isInDestructiveJob,
   isProse,
+  isSentence,
   isSelector,
   isWildcard,
   lastWord,
@@ -84,7 +85,8 @@ const negation = /^(\/not|if\/unless|drop\/keep|include\/exclude)$/
 
 function inverted(leaf: ChangedLeaf): Finding | undefined {
   const { before, after } = leaf
-  if (typeof before !== 'string' || typeof after !== 'string' || isProse(leaf)) return undefined
+  if (typeof before !== 'string' || typeof after !== 'string') return undefined
+  if (isProse(leaf) || isSentence(before)) return undefined
   const [old = [], now = []] = [before, after].map((text) =>
     wordsIn(text.replace(/!(?=[=~])/g, ' not ')),
   )

@@ -117,6 +117,26 @@ await t.test('the name of a secret is shown, so that it can be compared', (t) =>
   t.end()
 })
 
+await t.test('a list that is a whole value is named by its path', (t) => {
+  const valuesOf = (usual: string): Values => ({
+    '/prod/a/currencies': ['EUR', 'USD'],
+    '/prod/a/usual': usual,
+  })
+  t.match(findingsOf(valuesOf('EUR'), valuesOf('CHF')), [{ message: '/currencies, unlike' }])
+  t.end()
+})
+
+await t.test('only the start of a long command is searched for folders', (t) => {
+  const severityOf = (start: string): string | undefined => {
+    const valuesOf = (hour: number): Values => ({
+      '/prod/a/jobs': [hour, 3].map((at) => ({ at: `0 ${at} * * *`, run: `${start} /srv/out` })),
+    })
+    return findingsOf(valuesOf(2), valuesOf(4))[0]?.severity
+  }
+  t.same(['send', 'send '.repeat(1000)].map(severityOf), ['medium', 'low'])
+  t.end()
+})
+
 await t.test('no finding says that a value equals a secret', (t) => {
   const secrets: readonly Values[] = [
     { password: 'open-sesame' },
