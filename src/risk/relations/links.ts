@@ -1,12 +1,21 @@
 /** Finds terms that were equal to another, a member of it or contained in it, and that a change separates. */
 import { isScalar } from '../changes/differences.js'
-import type { Tree } from '../changes/tree.js'
+import { isChanged, type Tree } from '../changes/tree.js'
 import { isDenial, isSelector, vocabulary } from '../structure/meanings.js'
 import { isMisspelling } from '../structure/removed-settings.js'
 import { wordsOf } from '../values/names.js'
 import { nameOf, shownAt, weights, type Break } from './breaks.js'
 import { defines, type Occurrence, type Occurrences } from './occurrences.js'
-import { areInTwins, arePeers, besideOf, forkOf, keysOf, textOf, wordsAt } from './places.js'
+import {
+  areInTwins,
+  arePeers,
+  besideOf,
+  forkOf,
+  isInSameService,
+  keysOf,
+  textOf,
+  wordsAt,
+} from './places.js'
 import { covers, isDistinctive, isLocal, termsOf } from './terms.js'
 
 const { none, possible, likely, sure } = weights
@@ -250,6 +259,9 @@ function weightOfNames(index: Occurrences, { old, now, other, provides }: Link):
   if (user.node.parent?.key === user.value) return possible
   if (home.role === 'use') {
     if (!isRare) return possible
+    // Another service may note the team or region of this one without depending on it.
+    const isNoted = other.isWhole && !isInSameService(old.node, other.node)
+    if (isNoted && !isChanged(forkOf(other.node, old.node)[0])) return likely
     return old.isWhole && (!other.isWhole || isShared(old, other)) ? sure : likely
   }
   if (home.node.parent === user.node.parent && home.role === 'identity') return possible

@@ -85,6 +85,15 @@ await t.test('another service counts only where it names the changed one', (t) =
   t.end()
 })
 
+await t.test('what an unchanged service notes about the changed one is only a remark', (t) => {
+  const valuesOf = (team: string): Values => ({
+    '/prod/api/team': team,
+    '/prod/portal/services': [{ name: 'api', team: 'shop-core' }],
+  })
+  t.match(findingsOf(valuesOf('shop-core'), valuesOf('shop-edge')), [{ severity: 'low' }])
+  t.end()
+})
+
 await t.test('history and other environments decide a doubtful relation, in any language', (t) => {
   const path = '/prod/laden/werte'
   const pair = (quelle: string, ziel: string): Json => ({ quelle, ziel })
