@@ -170,7 +170,7 @@ export function outranks(index: Occurrences, one: Occurrence, other: Occurrence)
   )
     return true
   if (one.role === 'identity' && rankOf(one) === rankOf(other)) {
-    // Of two lists of named entries, the one that had all names defines them.
+    // A list of volumes defines the names that a list of mounts uses, because it had all of them.
     const [own = [], its = []] = [one, other].map((each) =>
       index.inColumn(each).filter(({ state }) => state !== 'added'),
     )
@@ -224,7 +224,7 @@ function weightOf(index: Occurrences, link: Link): number {
   if (old.kind === 'name') return weightOfNames(index, link)
   if (old.kind === 'file' || (old.kind === 'network' && old.value.includes('/'))) return sure
   if (home.role !== 'use') return sure
-  // It turns from one part of a record to another, as from `primary` to `replicas`.
+  // The reference turns from one part of a record to another, as from `primary` to `replicas`.
   if (
     now &&
     index

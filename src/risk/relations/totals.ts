@@ -14,7 +14,7 @@ const pairsMax = 400
 /** Only what is used up adds up. */
 function resourceOf({ names: [, name], after }: Amount): string | undefined {
   if (/(pool( max)?( size)?|conn(ection)?s?( limit)?)$/.test(name)) return 'connections'
-  // Such a size bounds each message alone.
+  // A limit on the size of messages holds for each one, so it is no total.
   if (/message|body|packet|request (size|bytes)/.test(name)) return undefined
   if (/(xm[sx]|heap)$/.test(name)) return 'mem'
   return (
