@@ -11,6 +11,8 @@ import type { Clock, Defer } from '../ports/index.js'
 
 /** Up to this much of a delay is excused if the process spent it working. A longer turn can cost the leadership. */
 const workedMsMax = 300
+/** A process that gets this share of a processor is working. Any busy process sometimes waits for one. */
+const workingShareMin = 0.25
 
 interface TimedCorePorts {
   readonly raft: Pick<Raft, 'step' | 'takeOutput' | 'ticksUntilDue'>
@@ -96,8 +98,10 @@ export class TimedCore {
   #reportPause(lateMs: number): void {
     const nowMs = this.#ports.clock.monotonicMs()
     const usedMs = this.#ports.processorMs?.() ?? 0
-    const workedMs = Math.min(usedMs - this.#usedMs, workedMsMax)
-    const pausedMs = Math.min(lateMs, nowMs - this.#runningAtMs) - workedMs
+    const delayMs = Math.min(lateMs, nowMs - this.#runningAtMs)
+    const ranMs = usedMs - this.#usedMs
+    const workedMs = ranMs >= workingShareMin * delayMs ? delayMs : ranMs
+    const pausedMs = delayMs - Math.min(workedMs, workedMsMax)
     this.#usedMs = usedMs
     this.#runningAtMs = nowMs
     if (pausedMs > this.#slackMs) this.#listener?.paused(pausedMs)

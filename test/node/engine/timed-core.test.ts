@@ -149,6 +149,7 @@ await t.test('long turns are pauses only without a processor, or if they are ver
     return node.seen.stoodMs
   }
   t.equal(pausedMs(200, 160), 0, 'heavy readers')
+  t.equal(pausedMs(200, 60), 0, 'heavy readers on a shared processor')
   t.ok(pausedMs(200, 20) >= 700, 'a throttled container')
   t.ok(pausedMs(1000, 1000) >= 3000, 'endless garbage collection')
   t.end()
