@@ -30,14 +30,24 @@ export async function viewOf(id: string, status: string): Promise<NodeView | und
   }
 }
 
-/** Undefined for a node that does not answer. */
-export async function termOf(status: string): Promise<number | undefined> {
+interface Leadership {
+  readonly term?: number
+  /** How often the node has given up the leadership because it took itself for unhealthy. */
+  readonly handovers?: number
+}
+
+/** Empty for a node that does not answer. */
+export async function leadershipOf(status: string): Promise<Leadership> {
   try {
     const answer = await fetch(`http://${status}/status`, { signal: AbortSignal.timeout(5000) })
-    return ((await answer.json()) as { readonly term?: number }).term
+    return (await answer.json()) as Leadership
   } catch {
-    return undefined
+    return {}
   }
+}
+
+export async function termOf(status: string): Promise<number | undefined> {
+  return (await leadershipOf(status)).term
 }
 
 export interface Convergence {

@@ -140,7 +140,7 @@ export const steps = [
   nemesis('membership', { seconds: 70,
     paths: ['src/raft/membership/', 'src/node/membership/', ...nemeses('membership.ts')] }),
   nemesis('expired-certificate', { paths: ['src/node/transport/', ...nemeses('certificates.ts')] }),
-  nemesis('heavy-readers', { seconds: 130, ...stableLeader, paths: ['src/base/turns.ts', ...nemeses('readers.ts')] }),
+  nemesis('heavy-readers', { seconds: 130, ...wholeMachine, paths: ['src/base/turns.ts', ...nemeses('readers.ts')] }),
   nemesis('mixed-version', { seconds: 95, ...stableLeader,
     paths: ['src/wire/', 'src/approval/bodies/features.ts', 'cluster/chaos/builds.ts', ...nemeses('versions.ts')] }),
   { name: 'chaos life', npm: 'run chaos:life', seconds: 260, ...wholeMachine, tools: ['python', 'go'], notExercisedCode: 2 },

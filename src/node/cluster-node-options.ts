@@ -1,6 +1,6 @@
 /** The dependencies of a node. All I/O and time come in through here, so that a simulator can replace them. */
 import type { Logger } from 'pino'
-import type { Turns } from '../base/turns.js'
+import type { afterEachTurn, Turns } from '../base/turns.js'
 import type { Machine } from '../queries/index.js'
 import type { ConfigurationInForce, NodeId, Raft } from '../raft/index.js'
 import type { RiskReport, Subject } from '../risk/index.js'
@@ -62,6 +62,8 @@ export interface ClusterNodeOptions extends UsualTripsOptions {
   readonly clockTrust?: ClockTrust
   readonly defer: Defer
   readonly turns: Turns
+  /** Absent in a simulated node, whose turns take no time. */
+  readonly afterEachTurn?: typeof afterEachTurn
   readonly log: Logger
   /** Absent when tracing is off. */
   readonly tracing?: Tracing

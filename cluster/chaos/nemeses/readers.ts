@@ -1,4 +1,4 @@
-/** Many readers fetch a large configuration, and no node's event loop may stall because of them. */
+/** Many readers fetch a large configuration. No node may stall because of them, or take itself for unhealthy. */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { connect, type CountersignClient } from '../../../src/client/index.js'
@@ -8,7 +8,7 @@ import { TurnFile } from '../../harness/turn-file.js'
 import type { ChaosCluster } from '../chaos-cluster.js'
 import type { Nemesis } from '../nemesis.js'
 import { codeOf } from '../outcome.js'
-import { termOf } from '../node-views.js'
+import { leadershipOf } from '../node-views.js'
 
 const small = { prefix: '/prod/small/', count: 10_000, inChange: 200 } as const
 const large = { prefix: '/prod/large/', count: 150, inChange: 10 } as const
@@ -64,15 +64,19 @@ export const heavyReaders: Nemesis = {
     const chosen = nodes.filter(({ id }) => (id === leader) === (number % 2 === 0))
     const node = random.pick(chosen.length > 0 ? chosen : nodes)
     const role = node.id === leader ? 'the leader' : 'a follower'
-    const termBefore = await termOf(node.status)
+    const before = await leadershipOf(node.status)
     chaos.journal.note('fault', `${readers} readers of everything, at ${role}`, [node.id])
     await Promise.all(Array.from({ length: readers }, (_, n) => read(chaos, node, n)))
-    // Wall time and elections also depend on the machine's other load, so they are reported but not checked.
+    // Wall time and timeouts also depend on the machine's other load, so they are reported but not checked.
     const { processorMs = 0, wallMs = 0 } = turns?.take() ?? {}
-    const elections = ((await termOf(node.status)) ?? 0) - (termBefore ?? 0)
+    const after = await leadershipOf(node.status)
+    const elections = (after.term ?? 0) - (before.term ?? 0)
     const seen = `longest turn ${processorMs.toFixed(0)} ms of processor time, ${wallMs.toFixed(0)} ms in all`
     chaos.journal.note('heal', `all is read: ${seen}; ${elections} elections`, [node.id])
     if (processorMs >= turnMsMax) throw new Error(`A node stood still: ${seen}.`)
+    if (after.handovers !== before.handovers) {
+      throw new Error(`${node.id} took itself for unhealthy, or does not answer: ${seen}.`)
+    }
   },
 }
 

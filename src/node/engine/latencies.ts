@@ -4,7 +4,6 @@
  * - `commit`: from the leader's append until a majority has the entry
  * - `apply`: from the commit until the state machine has applied the entry
  */
-import { upperMedianOf } from '../../base/numbers.js'
 import type { Entry } from '../../raft/index.js'
 import type { Command } from '../../state-machine/index.js'
 import { decodeCommand, requestIdOf } from '../../wire/index.js'
@@ -109,35 +108,5 @@ export class Latencies {
     const id = command.kind === 'submit' ? requestIdOf(command.envelope) : null
     this.#requestIds.set(payload, id)
     return id
-  }
-}
-
-/** The typical write time is the median of this many writes, ignoring those older than `writeCountsForMs`. */
-const writesKept = 7
-const writeCountsForMs = 120_000
-
-export class DiskLatency {
-  readonly #clock: Pick<Clock, 'monotonicMs'>
-  /** Duration of the write in progress; 0 if there is none. */
-  readonly #writingForMs: () => number
-  #writes: readonly { readonly atMs: number; readonly ms: number }[] = []
-
-  constructor(clock: Pick<Clock, 'monotonicMs'>, writingForMs: () => number) {
-    this.#clock = clock
-    this.#writingForMs = writingForMs
-  }
-
-  wrote(ms: number): void {
-    this.#writes = [...this.#writes.slice(1 - writesKept), { atMs: this.#clock.monotonicMs(), ms }]
-  }
-
-  /** Returns null if there were no recent writes. A write in progress counts if it has taken longer than the median. */
-  usualMs(): number | null {
-    const sinceMs = this.#clock.monotonicMs() - writeCountsForMs
-    const recent = this.#writes.filter(({ atMs }) => atMs > sinceMs).map(({ ms }) => ms)
-    const middle = upperMedianOf(recent)
-    const writingForMs = this.#writingForMs()
-    if (middle === undefined) return writingForMs === 0 ? null : writingForMs
-    return Math.max(middle, writingForMs)
   }
 }

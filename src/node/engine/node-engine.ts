@@ -23,7 +23,8 @@ import type { Clock } from '../ports/index.js'
 import { Snapshots } from '../snapshots/snapshots.js'
 import { AppliedFeed } from './applied-feed.js'
 import { ApplyLoop } from './apply-loop.js'
-import { DiskLatency, Latencies } from './latencies.js'
+import { DiskLatency } from './disk-latency.js'
+import { Latencies } from './latencies.js'
 import { LeaderHint, LeadershipTracker, LeaderWait } from './leadership.js'
 import { LogClock } from './log-clock.js'
 import { OldestTick } from './stamps.js'
@@ -65,6 +66,7 @@ export class NodeEngine {
   readonly #options: ClusterNodeOptions
   readonly #core: TimedCore
   readonly #applyLoop: ApplyLoop
+  #stopTimingTurns: (() => void) | undefined
 
   constructor({ options, clock, isStopping, failed }: NodeEngineParts) {
     const { raft, identity, limits, machine, log } = options
@@ -169,11 +171,13 @@ export class NodeEngine {
       this.membership.ticked()
     }
     this.#core.start({ due, paused })
+    this.#stopTimingTurns = this.#options.afterEachTurn?.(this.disk.turnEnded)
   }
 
   /** Fails all waiting requests, and starts nothing new. */
   close(): void {
     this.#core.stop()
+    this.#stopTimingTurns?.()
     this.logClock.stop()
     this.audit.stop()
     this.submissions.close()

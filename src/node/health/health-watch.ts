@@ -22,7 +22,7 @@ import {
 import type { Append, Event, Message, NodeId, RaftStatus, Term } from '../../raft/index.js'
 import type { VitalsReport } from '../../wire/index.js'
 import { inRounds, PauseWatch } from '../clock.js'
-import type { DiskLatency } from '../engine/latencies.js'
+import type { DiskLatency } from '../engine/disk-latency.js'
 import type { Clock, HealthPort, MeasuredLink, NodeFailure, Peers } from '../ports/index.js'
 import { FailureRecord } from './failures.js'
 import { HeartbeatGaps } from './heartbeat-gaps.js'
@@ -37,7 +37,7 @@ interface HealthWatchOptions extends UsualTripsOptions {
   readonly nodeId: NodeId
   readonly raft: { status(): RaftStatus }
   readonly peers: Pick<Peers, 'sendFrame' | 'links'>
-  readonly disk: Pick<DiskLatency, 'usualMs'>
+  readonly disk: Pick<DiskLatency, 'diskMs' | 'writeMs'>
   readonly clock: Clock
   readonly clocks: Pick<ClockWatch, 'clock' | 'shown' | 'examine'>
   readonly log: Logger
@@ -161,7 +161,7 @@ export class HealthWatch implements HealthPort {
     this.#act(vitals)
   }
 
-  #act({ diskMs, pausedMs, links }: Vitals): void {
+  #act({ pausedMs, links }: Vitals): void {
     const all = this.all('lead')
     this.#handover.examined(all)
     if (this.#options.raft.status().role === 'leader') this.#beats.led(everyMs)
@@ -171,7 +171,7 @@ export class HealthWatch implements HealthPort {
       gapMs: this.#beats.gapMs,
       usualGapMs: this.#beats.usualGapMs,
       roundTripMs: majorityValue({ links: toVoters, voters }, (link) => link.roundTripMs),
-      diskMs,
+      diskMs: this.#options.disk.writeMs(),
       pausedMs,
     }
     this.#pace?.measured(measured, this.#yields(all))
@@ -210,7 +210,7 @@ export class HealthWatch implements HealthPort {
       const tripMs = links.find(({ peer }) => peer === link.id)?.roundTripMs ?? null
       if (tripMs !== null && link.connected) this.#usualTrips.measured(link, tripMs)
     }
-    const diskMs = disk.usualMs()
+    const diskMs = disk.diskMs()
     return {
       diskMs: diskMs === null ? null : Math.round(diskMs),
       pausedMs: Math.round(this.pauses.recentMs()),

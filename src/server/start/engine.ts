@@ -1,6 +1,6 @@
 import { featureLevelPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { turns } from '../../base/turns.js'
+import { afterEachTurn, turns } from '../../base/turns.js'
 import { commit, version as versionOfBuild } from '../../base/version.js'
 import {
   AnalysisThread,
@@ -103,6 +103,7 @@ export async function startEngine(
     processorMs,
     defer: setImmediate,
     turns,
+    afterEachTurn,
     log,
     verify: verifyStrict,
     assess: (subject) => analysis.assess(subject),

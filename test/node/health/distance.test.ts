@@ -28,7 +28,8 @@ function run(disks: Disks, tripMs: number, addressOfC = 'c') {
       peers: others.map((id) => ({ id, matchIndex: 1 })),
     } as unknown as RaftStatus
     const watch = new HealthWatch({
-      ...{ nodeId, clock, log, raft: { status: () => status }, disk: { usualMs: () => 3 } },
+      ...{ nodeId, clock, log, raft: { status: () => status } },
+      disk: { diskMs: () => 3, writeMs: () => 3 },
       clocks: new ClockWatch({ nodeId, clock, log, voters: () => voters }),
       peers: {
         links: () =>

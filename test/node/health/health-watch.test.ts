@@ -38,7 +38,7 @@ function watched(protocolMax: number) {
       ],
       sendFrame: () => true,
     },
-    disk: { usualMs: () => diskMs },
+    disk: { diskMs: () => diskMs, writeMs: () => diskMs },
     push: (event) => events.push(event),
     isolated: () => isolated,
     pace: {

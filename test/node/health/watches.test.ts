@@ -1,5 +1,5 @@
 import t from 'tap'
-import { DiskLatency } from '../../../src/node/engine/latencies.js'
+import { DiskLatency } from '../../../src/node/engine/disk-latency.js'
 import { VitalsExchange } from '../../../src/node/health/vitals-exchange.js'
 import { PauseWatch } from '../../../src/node/clock.js'
 import { LinkWatch } from '../../../src/node/health/health-watch.js'
@@ -53,14 +53,40 @@ await t.test('a disk: the middle of the latest writes, and one that does not com
   const clock = new ManualClock()
   let writingForMs = 0
   const disk = new DiskLatency(clock, () => writingForMs)
-  t.equal(disk.usualMs(), null)
+  t.equal(disk.diskMs(), null)
   for (const ms of [2, 900, 3]) disk.wrote(ms)
-  t.equal(disk.usualMs(), 3, 'one slow write says nothing')
+  t.equal(disk.diskMs(), 3, 'one slow write says nothing')
   writingForMs = 5_000
-  t.equal(disk.usualMs(), 5_000)
+  t.equal(disk.diskMs(), 5_000)
   writingForMs = 0
   clock.pass(120_000)
-  t.equal(disk.usualMs(), null, 'old writes say nothing of today')
+  t.equal(disk.diskMs(), null, 'old writes say nothing of today')
+  t.end()
+})
+
+await t.test('a busy event loop is no slow disk, and does not hide one', (t) => {
+  const rows = [
+    { name: 'a quick disk behind long turns', turnMs: 80, turns: 2, writeMs: 160, diskMs: 0 },
+    { name: 'both answers miss a turn', turnMs: 80, turns: 4, writeMs: 320, diskMs: 0 },
+    { name: 'a slow disk, never idle', turnMs: 10, turns: 30, writeMs: 300, diskMs: 260 },
+    {
+      name: 'a very slow disk behind long turns',
+      turnMs: 80,
+      turns: 10,
+      writeMs: 800,
+      diskMs: 480,
+    },
+  ]
+  for (const { name, turnMs, turns, writeMs, diskMs } of rows) {
+    let writingForMs = writeMs
+    const disk = new DiskLatency(new ManualClock(), () => writingForMs)
+    for (let turn = 0; turn < turns; turn += 1) disk.turnEnded(turnMs)
+    t.same([disk.writeMs(), disk.diskMs()], [writeMs, diskMs], `${name}, while writing`)
+    disk.wrote(writeMs)
+    writingForMs = 0
+    for (let turn = 0; turn < 10; turn += 1) disk.turnEnded(0)
+    t.same([disk.writeMs(), disk.diskMs()], [writeMs, diskMs], `${name}, once the load has ended`)
+  }
   t.end()
 })
 

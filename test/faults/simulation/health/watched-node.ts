@@ -1,7 +1,7 @@
 /** A simulated node together with the real health watch. */
 import { pino } from 'pino'
 import { ClockWatch } from '../../../../src/node/health/clock-watch.js'
-import { DiskLatency } from '../../../../src/node/engine/latencies.js'
+import { DiskLatency } from '../../../../src/node/engine/disk-latency.js'
 import { HealthWatch } from '../../../../src/node/health/health-watch.js'
 import type { PeerHello, PeerLink } from '../../../../src/node/ports/index.js'
 import type { Message, NodeId, RaftStatus } from '../../../../src/raft/index.js'
