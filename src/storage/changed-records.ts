@@ -32,7 +32,7 @@ function decodeChangeList(bytes: Buffer): readonly Listed[] {
 /** Implements `StateStore.readChanged`. */
 export async function* readChanged(db: BinaryLevel, after: number): AsyncIterable<StateWrite> {
   const changed = await listedAfter(db, after)
-  // Unlike single reads, an iterator does not see later writes.
+  // Unlike single reads, an iterator does not see later writes. A snapshot of LevelDB is not safe (disk.ts).
   const iterators = Array.from({ length: readsAtOnce }, () =>
     db.iterator<Buffer, Buffer>({ ...recordKeyRange, fillCache: false }),
   )
