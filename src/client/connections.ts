@@ -15,6 +15,7 @@ import {
 import { featureLevelMax } from '../approval/index.js'
 import { isLoopback, splitAddress } from '../base/address.js'
 import { CountersignError } from '../base/errors.js'
+import { Recent } from '../base/recent.js'
 import { encodeRefusal, readerHeader, readNotCounted, refusalTrailer } from '../wire/index.js'
 import { refusalIn } from './attempt.js'
 import { Caller } from './call-stream.js'
@@ -61,6 +62,8 @@ export class Connections {
   readonly #clients = new Map<string, Client>()
   readonly #callers = new WeakMap<Client, Caller>()
   readonly #openedAtMs = new WeakMap<Client, number>()
+  /** By host and CA. A node that is down is dialled again and again, and a TLS context is much of that cost. */
+  readonly #credentials = new Recent<string, ChannelCredentials>(16)
   #isClosed = false
 
   /** Throws INPUT_INVALID unless the options have a CA or `plaintext`. */
@@ -188,13 +191,16 @@ export class Connections {
     const { ca = '' } = this.#options
     const text = typeof ca === 'function' ? ca() : ca
     try {
-      return credentials.createSsl(Buffer.from(text as string), null, null, {
-        checkServerIdentity: (_name, certificate) => {
-          const fault = tls.checkServerIdentity(host, certificate)
-          if (fault === undefined) this.#options.nodeCertified?.(nodeIn(certificate))
-          return fault
-        },
-      })
+      const pem = Buffer.from(text as string)
+      return this.#credentials.of(`${host} ${pem.toString()}`, () =>
+        credentials.createSsl(pem, null, null, {
+          checkServerIdentity: (_name, certificate) => {
+            const fault = tls.checkServerIdentity(host, certificate)
+            if (fault === undefined) this.#options.nodeCertified?.(nodeIn(certificate))
+            return fault
+          },
+        }),
+      )
     } catch (error) {
       throw new CountersignError('INPUT_INVALID', 'The CA is not a PEM certificate.', {
         cause: error,

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import net from 'node:net'
+import tls from 'node:tls'
 import t, { type Test } from 'tap'
 import { Connections } from '../../src/client/connections.js'
 
@@ -50,4 +51,19 @@ await t.test('an address that may not be dialled hinders nobody', async (t) => {
   t.doesNotThrow(() => {
     connections.warmOthers([other.address], '127.0.0.1:1')
   }, 'nor does a client that was closed')
+})
+
+await t.test('dialling again needs a new TLS context only for another host or CA', (t) => {
+  const contexts = t.capture(tls, 'createSecureContext', tls.createSecureContext)
+  const [oldCa = '', newCa = ''] = tls.rootCertificates
+  let ca = oldCa
+  const connections = new Connections({ ca: () => ca })
+  const contextsFor = (address: string): number => {
+    connections.drop(address, connections.to(address))
+    return contexts().length
+  }
+  t.same(['127.0.0.1:1', '127.0.0.1:1', '127.0.0.2:1'].map(contextsFor), [1, 0, 1])
+  ca = newCa
+  t.equal(contextsFor('127.0.0.1:1'), 1)
+  t.end()
 })
