@@ -62,7 +62,7 @@ const retiredKept = 3
 
 export class PageFiles {
   readonly #folder: PageFolder
-  readonly #index = new PageIndex()
+  #index = new PageIndex()
   /** Keyed by file number, oldest first. */
   readonly #inUse = new Map<number, PageFile>()
   readonly #retired: number[] = []
@@ -146,7 +146,12 @@ export class PageFiles {
   /** Returns false if a listing or a file is missing, or a file is too short. */
   async #load(db: BinaryLevel, names: readonly string[]): Promise<boolean> {
     const range = { ...listingKeyRange, fillCache: false, highWaterMarkBytes: 1024 * 1024 }
-    for await (const [key, listing] of db.iterator(range)) {
+    const listings: (readonly [key: Buffer, listing: Buffer])[] = []
+    for await (const record of db.iterator(range)) listings.push(record)
+    // Up to half of what is listed is outdated, so a slot for each usually saves the index from growing.
+    const listed = listings.reduce((sum, [, { length }]) => sum + length / listedBytes, 0)
+    this.#index = new PageIndex(listed)
+    for (const [key, listing] of listings) {
       const position = positionOfListing(key)
       if (position === null || listing.length % listedBytes !== 0) return false
       const number = Math.floor(position / fileSpan)

@@ -1,5 +1,5 @@
 /**
- * Maps each page to the location of its newest version. It is a hash table with linear probing in typed arrays. A slot
+ * Maps each page to the location of its newest version. It is a hash table with linear probing in one buffer. A slot
  * takes 20 bytes outside the heap, so half a million pages give the garbage collector no work.
  */
 
@@ -11,16 +11,29 @@ export interface PageLocation {
 
 const slotsMin = 1024
 const loadMax = 0.8
+const loadAfterRebuild = 0.5
+
+/**
+ * A slot holds an f64 id, an f64 position and a u32 length side by side, so a lookup misses the processor's cache once.
+ * Id 0 marks a free slot. Length 0 marks a deleted page, whose slot is freed at the next rebuild.
+ */
+const slotBytes = 20
+const positionAt = 8
+const lengthAt = 16
 
 export class PageIndex {
-  /** 0 marks a free slot. */
-  #ids = new Float64Array(slotsMin)
-  #positions = new Float64Array(slotsMin)
-  /** 0 marks a deleted page, whose slot is freed at the next rebuild. */
-  #lengths = new Uint32Array(slotsMin)
+  #slots: number
+  #table: DataView
   #usedSlots = 0
   #pages = 0
   #bytes = 0
+
+  /** `slots` is the initial capacity. The table grows when needed. */
+  constructor(slots = 0) {
+    this.#slots = Math.max(slotsMin, Math.ceil(slots))
+    // Fresh memory that is read before it is written costs two page faults instead of one.
+    this.#table = new DataView(new Uint8Array(this.#slots * slotBytes).fill(0).buffer)
+  }
 
   /** The total size of all live pages. */
   get bytes(): number {
@@ -28,58 +41,59 @@ export class PageIndex {
   }
 
   get(id: number): PageLocation | undefined {
-    const slot = this.#slotOf(id)
-    const length = this.#lengths[slot] as number
-    return length === 0 ? undefined : { position: this.#positions[slot] as number, length }
+    const at = this.#find(id)
+    const length = this.#table.getUint32(at + lengthAt)
+    return length === 0 ? undefined : { position: this.#table.getFloat64(at + positionAt), length }
   }
 
   /** `id` must be a positive safe integer. A length of 0 deletes the page. */
   set(id: number, position: number, length: number): void {
-    const slot = this.#slotOf(id)
-    const before = this.#lengths[slot] as number
-    if (this.#ids[slot] === 0) this.#usedSlots += 1
+    const table = this.#table
+    const at = this.#find(id)
+    const before = table.getUint32(at + lengthAt)
+    if (table.getFloat64(at) === 0) this.#usedSlots += 1
     this.#pages += Math.sign(length) - Math.sign(before)
     this.#bytes += length - before
-    this.#ids[slot] = id
-    this.#positions[slot] = position
-    this.#lengths[slot] = length
-    if (this.#usedSlots > loadMax * this.#ids.length) this.#rebuild()
+    table.setFloat64(at, id)
+    table.setFloat64(at + positionAt, position)
+    table.setUint32(at + lengthAt, length)
+    if (this.#usedSlots > loadMax * this.#slots) this.#rebuild()
   }
 
   /** Returns the ids of the pages whose position is at least `from` and below `to`. */
   within(from: number, to: number): number[] {
+    const table = this.#table
     const found: number[] = []
-    for (let slot = 0; slot < this.#ids.length; slot += 1) {
-      const position = this.#positions[slot] as number
-      if (position < from || position >= to || this.#lengths[slot] === 0) continue
-      found.push(this.#ids[slot] as number)
+    for (let at = 0; at < this.#slots * slotBytes; at += slotBytes) {
+      const position = table.getFloat64(at + positionAt)
+      if (position < from || position >= to || table.getUint32(at + lengthAt) === 0) continue
+      found.push(table.getFloat64(at))
     }
     return found
   }
 
-  /** Returns the slot that has this id, or the free slot where it would go. */
-  #slotOf(id: number): number {
-    const ids = this.#ids
-    const mask = ids.length - 1
+  /** Returns the offset of the slot that has this id, or of the free slot where it would go. */
+  #find(id: number): number {
     const mixed = Math.imul(id ^ Math.imul(id / 2 ** 32, 0x85ebca6b), 0x9e3779b1)
-    let slot = (mixed ^ (mixed >>> 15)) & mask
-    while (ids[slot] !== 0 && ids[slot] !== id) slot = (slot + 1) & mask
-    return slot
+    const hash = Math.imul(mixed ^ (mixed >>> 15), 0x85ebca6b) >>> 0
+    // Scaling keeps the order of the slots at every size, so a rebuild writes the new table from front to back.
+    let slot = Math.floor((hash / 2 ** 32) * this.#slots)
+    for (;;) {
+      const held = this.#table.getFloat64(slot * slotBytes)
+      if (held === 0 || held === id) return slot * slotBytes
+      slot = slot + 1 === this.#slots ? 0 : slot + 1
+    }
   }
 
   #rebuild(): void {
-    const [ids, positions, lengths] = [this.#ids, this.#positions, this.#lengths]
-    const slots = this.#pages > ids.length / 2 ? 2 * ids.length : ids.length
-    this.#ids = new Float64Array(slots)
-    this.#positions = new Float64Array(slots)
-    this.#lengths = new Uint32Array(slots)
-    this.#usedSlots = this.#pages
-    for (let old = 0; old < ids.length; old += 1) {
-      if (lengths[old] === 0) continue
-      const slot = this.#slotOf(ids[old] as number)
-      this.#ids[slot] = ids[old] as number
-      this.#positions[slot] = positions[old] as number
-      this.#lengths[slot] = lengths[old] as number
+    const old = this.#table
+    const rebuilt = new PageIndex(this.#pages / loadAfterRebuild)
+    for (let at = 0; at < this.#slots * slotBytes; at += slotBytes) {
+      const length = old.getUint32(at + lengthAt)
+      if (length > 0) rebuilt.set(old.getFloat64(at), old.getFloat64(at + positionAt), length)
     }
+    this.#slots = rebuilt.#slots
+    this.#table = rebuilt.#table
+    this.#usedSlots = this.#pages
   }
 }

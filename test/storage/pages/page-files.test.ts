@@ -78,6 +78,24 @@ await t.test('the index answers as a map does, while it grows and forgets', (t) 
   t.end()
 })
 
+await t.test(
+  'an index of any initial capacity holds more pages, and outlives deleted ones',
+  (t) => {
+    for (const slots of [0, 1025, 3000.5, 20_000]) {
+      const index = new PageIndex(slots)
+      for (let id = 1; id <= 30_000; id += 1) {
+        index.set(id, id * 2 ** 32, 7)
+        if (id > 4000) index.set(id - 4000, 0, 0)
+      }
+      for (let id = 1; id <= 30_000; id += 1) {
+        assert.equal(index.get(id)?.position, id > 26_000 ? id * 2 ** 32 : undefined)
+      }
+      t.equal(index.bytes, 4000 * 7)
+    }
+    t.end()
+  },
+)
+
 await t.test('pages are read as written last, and outdated ones leave the disk', async (t) => {
   const directory = t.testdir()
   for (let first = 1; first < 90; first += 30) {
