@@ -55,7 +55,7 @@ export {
   valueDepthMax,
 } from './canonical-json.js'
 export { compareCodeUnits, isWellFormed, type Json, type JsonObject } from './json.js'
-export { sha256, sha256Hex, sha256OfText, shortCode } from './hash.js'
+export { sha256, sha256Hex, sha256Latin1, sha256OfText, shortCode } from './hash.js'
 export {
   decodeVerifierKey,
   ed25519NoteVerifier,

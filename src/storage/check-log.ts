@@ -10,7 +10,6 @@ import type { BinaryLevel } from './disk.js'
 import { guardLost, openFailure } from './failure.js'
 import { describeRaftKey, entryIndexOf, entryKey, raftKeys } from './keys.js'
 import {
-  chainAfter,
   chainStart,
   decodeAnchor,
   decodeEntry,
@@ -213,55 +212,56 @@ function checkEntries(options: {
 }): CheckedEntries {
   const { stored, anchor, end, report } = options
   const sound = new Map<number, SoundEntry>()
-  const runs: { from: number; to: number; chain: Buffer }[] = []
-  let at: ChainPoint = anchor
-  /** Null after a hole, where the chain value before the next entry is unknown. */
-  let chain: Buffer | null = anchor.chain
+  const runs: { from: number; to: number; last: SoundEntry }[] = []
+  let at: Omit<ChainPoint, 'chain'> = anchor
+  /** Ends with the chain value before the next entry. Null after a hole, where that is unknown. */
+  let before: Buffer | null = anchor.chain
+  const reportEntry = (index: number, problem: string): void => {
+    report(`entry ${index}`, problem, { from: index, to: index })
+  }
   for (const { index, value } of stored) {
-    const key = `entry ${index}`
-    const range = { from: index, to: index }
     if (index <= anchor.index) {
-      report(key, 'should have been removed', range)
+      reportEntry(index, 'should have been removed')
       continue
     }
     if (index > end.index) {
-      if (options.endIsExact) report(key, 'should have been removed', range)
+      if (options.endIsExact) reportEntry(index, 'should have been removed')
       continue
     }
     if (index !== at.index + 1) {
       reportMissing(at.index + 1, index - 1, report)
-      chain = null
+      before = null
     }
     const decoded = decodeEntry(index, value)
     if (decoded.kind === 'bad') {
-      report(key, decoded.why, range)
-      chain = null
-      at = { ...at, index }
+      reportEntry(index, decoded.why)
+      before = null
+      at = { index, term: at.term }
       continue
     }
     const { entry } = decoded
-    const fits = chain === null || chainAfter(chain, decoded.digest).equals(decoded.chain)
-    if (!fits) report(key, 'does not continue the chain of the entries before it', range)
+    const fits = before === null || decoded.continues(before)
+    if (!fits) reportEntry(index, 'does not continue the chain of the entries before it')
     if (entry.term < at.term || entry.term > options.term) {
-      report(key, `has the impossible term ${entry.term}`, range)
+      reportEntry(index, `has the impossible term ${entry.term}`)
     }
     sound.set(index, decoded)
     const run = runs.at(-1)
-    if (run !== undefined && chain !== null && fits) {
+    if (run !== undefined && before !== null && fits) {
       run.to = index
-      run.chain = decoded.chain
-    } else runs.push({ from: index, to: index, chain: decoded.chain })
-    chain = decoded.chain
-    at = { index, term: entry.term, chain }
+      run.last = decoded
+    } else runs.push({ from: index, to: index, last: decoded })
+    before = decoded.bytes
+    at = entry
   }
+  const { chain } = runs.at(-1)?.last ?? anchor
   if (at.index < end.index) reportMissing(at.index + 1, end.index, report)
-  else if (chain !== null && (at.term !== end.term || !chain.equals(end.chain))) {
-    const range = { from: end.index, to: end.index }
-    report(`entry ${end.index}`, 'is not the recorded end', range)
+  else if (before !== null && (at.term !== end.term || !chain.equals(end.chain))) {
+    reportEntry(end.index, 'is not the recorded end')
   }
   return {
     sound,
-    runs: runs.map(({ from, to, chain: at }) => ({ from, to, chain: at.toString('hex') })),
+    runs: runs.map(({ from, to, last }) => ({ from, to, chain: last.chain.toString('hex') })),
   }
 }
 
@@ -294,6 +294,9 @@ export function surveyOfNothing(damage: Damage): SurveyedLog {
   }
 }
 
+/** By default, an iterator waits for another thread after every 16 KiB. */
+const inLargeReads = { fillCache: false, highWaterMarkBytes: 1024 * 1024 }
+
 /** Reads the whole store. If iteration fails, the remaining entries up to `lastIndex` are read one by one. */
 export async function surveyLog(
   db: BinaryLevel,
@@ -303,17 +306,22 @@ export async function surveyLog(
   const single = new Map<string, Buffer>()
   const entries: StoredEntry[] = []
   const damages: Damage[] = []
-  let last = 'the first key'
+  let lastKey: Buffer | undefined
   try {
-    for await (const [key, value] of db.iterator({ fillCache: false })) {
-      last = describeRaftKey(key)
+    for await (const [key, value] of db.iterator(inLargeReads)) {
+      lastKey = key
       const index = entryIndexOf(key)
-      if (index !== null) entries.push({ index, value })
-      else if (last.startsWith('unknown key')) {
-        damages.push({ file, key: last, problem: 'does not belong here', range: null })
-      } else single.set(last, value)
+      if (index !== null) {
+        entries.push({ index, value })
+        continue
+      }
+      const name = describeRaftKey(key)
+      if (name.startsWith('unknown key')) {
+        damages.push({ file, key: name, problem: 'does not belong here', range: null })
+      } else single.set(name, value)
     }
   } catch (thrown) {
+    const last = lastKey === undefined ? 'the first key' : describeRaftKey(lastKey)
     damages.push(unreadable(file, last, thrown))
     await readOneByOne(db, lastIndex, entries, single)
   }

@@ -136,3 +136,10 @@ export function unseal(label: string, sealed: Uint8Array): Buffer | null {
   const digest = sha256(Buffer.from(label), content)
   return Buffer.from(sealed.subarray(sealed.length - sealBytes)).equals(digest) ? content : null
 }
+
+/** Reads a big-endian u64 without a BigInt. The result is exact if it is a safe integer. */
+export function readU64(bytes: Uint8Array, offset: number): number {
+  let value = 0
+  for (let at = offset; at < offset + 8; at += 1) value = value * 256 + (bytes[at] as number)
+  return value
+}

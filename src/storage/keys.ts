@@ -35,6 +35,8 @@
  *
  * UTF-16 big-endian sorts by code units, as JavaScript compares strings; UTF-8 would not.
  */
+import { readU64 } from './fields.js'
+
 export const dataFiles = {
   raft: 'raft',
   state: 'state',
@@ -123,8 +125,7 @@ export const listingKeyRange = {
 
 function indexIn(prefix: number, key: Uint8Array): number | null {
   if (key.length !== 9 || key[0] !== prefix) return null
-  const { buffer, byteOffset, byteLength } = key
-  const index = Number(Buffer.from(buffer, byteOffset, byteLength).readBigUInt64BE(1))
+  const index = readU64(key, 1)
   return Number.isSafeInteger(index) ? index : null
 }
 

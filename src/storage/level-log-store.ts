@@ -31,7 +31,6 @@ import {
   type WrittenLog,
 } from './log-store.js'
 import {
-  chainAfter,
   decodeEntry,
   decodeGuardSlot,
   encodeAnchor,
@@ -408,7 +407,7 @@ async function findDamage(range: {
       const decoded = value === undefined ? null : decodeEntry(index, value)
       const key = `entry ${index}`
       if (decoded?.kind !== 'ok') return damaged(file, key, decoded?.why ?? 'is missing')
-      if (!chainAfter(chain, decoded.digest).equals(decoded.chain)) {
+      if (!decoded.continues(chain)) {
         return damaged(file, key, 'does not continue the chain')
       }
       chain = decoded.chain

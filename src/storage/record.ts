@@ -21,8 +21,8 @@
  * chain value means a missing or replaced neighbour. Equal logs have equal chains on every node.
  */
 import type { Entry, EntryKind, LogIndex, Term } from '../raft/index.js'
-import { sha256 } from '../signing/index.js'
-import { FieldReader, FieldWriter, seal, unseal } from './fields.js'
+import { sha256, sha256Latin1 } from '../signing/index.js'
+import { FieldReader, FieldWriter, readU64, seal, unseal } from './fields.js'
 import type { AppliedPoint, Step } from './state-store.js'
 
 export const storeFormat = 1
@@ -102,20 +102,58 @@ export function encodeEntry(
   return { value, chain }
 }
 
-export type DecodedEntry =
-  | { readonly kind: 'ok'; readonly entry: Entry; readonly digest: Buffer; readonly chain: Buffer }
-  | { readonly kind: 'bad'; readonly why: string }
+export type DecodedEntry = EntryRecord | { readonly kind: 'bad'; readonly why: string }
+
+const hashBytes = 32
+const chainInput = new Uint8Array(2 * hashBytes)
+
+/** A stored entry that matches its digest. A start holds thousands, so the hashes get a Buffer only on demand. */
+class EntryRecord {
+  readonly kind = 'ok'
+  readonly entry: Entry
+  readonly bytes: Buffer
+
+  constructor(entry: Entry, bytes: Buffer) {
+    this.entry = entry
+    this.bytes = bytes
+  }
+
+  get digest(): Buffer {
+    return this.bytes.subarray(-2 * hashBytes, -hashBytes)
+  }
+
+  get chain(): Buffer {
+    return this.bytes.subarray(-hashBytes)
+  }
+
+  /** Checks the link to the entry before. `before` is that entry's chain value, or its record, which ends with it. */
+  continues(before: Uint8Array): boolean {
+    const chainAt = this.bytes.length - hashBytes
+    for (let at = 0; at < hashBytes; at += 1) {
+      chainInput[at] = before[before.length - hashBytes + at] as number
+      chainInput[hashBytes + at] = this.bytes[chainAt - hashBytes + at] as number
+    }
+    return hasHashAt(this.bytes, chainAt, chainInput)
+  }
+}
+
+function hasHashAt(bytes: Uint8Array, offset: number, input: Uint8Array): boolean {
+  const hash = sha256Latin1(input)
+  for (let at = 0; at < hashBytes; at += 1) {
+    if (bytes[offset + at] !== hash.charCodeAt(at)) return false
+  }
+  return true
+}
 
 /** Reads the fields in place, because every entry of the log is decoded at startup. */
-export function decodeEntry(index: number, value: Uint8Array): DecodedEntry {
-  const bytes = bufferOver(value)
+export function decodeEntry(index: number, bytes: Buffer): DecodedEntry {
   const format = bytes[0] ?? 0
   if (format !== storeFormat) return { kind: 'bad', why: `has format ${format}` }
   const payloadAt = 1 + entryHeadBytes
   const payloadEnd = payloadAt + (bytes.length < payloadAt ? 0 : bytes.readUInt32BE(payloadAt - 4))
   if (bytes.length !== payloadEnd + 64) return { kind: 'bad', why: 'has the wrong length' }
-  const storedIndex = Number(bytes.readBigUInt64BE(1))
-  const term = Number(bytes.readBigUInt64BE(9))
+  const storedIndex = readU64(bytes, 1)
+  const term = readU64(bytes, 9)
   const kind = entryKinds[bytes[17] ?? 0]
   if (!Number.isSafeInteger(storedIndex) || !Number.isSafeInteger(term)) {
     return { kind: 'bad', why: 'has an impossible index or term' }
@@ -123,12 +161,11 @@ export function decodeEntry(index: number, value: Uint8Array): DecodedEntry {
   if (kind === undefined) return { kind: 'bad', why: 'has an unknown kind' }
   if (storedIndex !== index) return { kind: 'bad', why: `says it is entry ${storedIndex}` }
   const payload = bytes.subarray(payloadAt, payloadEnd)
-  const digest = bytes.subarray(payloadEnd, payloadEnd + 32)
-  if (!digest.equals(sha256(bytes.subarray(1, payloadEnd)))) {
+  if (!hasHashAt(bytes, payloadEnd, bytes.subarray(1, payloadEnd))) {
     return { kind: 'bad', why: 'does not match its digest' }
   }
   const entry: Entry = { index: index as LogIndex, term: term as Term, kind, payload }
-  return { kind: 'ok', entry, digest, chain: bytes.subarray(payloadEnd + 32) }
+  return new EntryRecord(entry, bytes)
 }
 
 const entryHeadBytes = 21
