@@ -131,18 +131,21 @@ export function encodeBundle(entries: readonly Uint8Array[]): Uint8Array {
   return bytes
 }
 
-/** Returns null if the bundle is too short. Nothing else is checked, because the leaf hash verifies the entry. */
-export function entryIn(bundle: Uint8Array, at: number): Uint8Array | null {
+export interface EntryRange {
+  readonly start: number
+  readonly end: number
+}
+
+/** Returns where each complete entry lies in a bundle, without checking the rest of it. */
+export function locateEntries(bundle: Uint8Array): readonly EntryRange[] {
   const view = new DataView(bundle.buffer, bundle.byteOffset, bundle.length)
-  let start = 0
-  for (let before = at; start + lengthBytes <= bundle.length; before--) {
-    const end = start + lengthBytes + view.getUint16(start)
-    if (before === 0) {
-      return end > bundle.length ? null : new Uint8Array(bundle.subarray(start + lengthBytes, end))
-    }
-    start = end
+  const ranges: EntryRange[] = []
+  for (let start = lengthBytes; start <= bundle.length && ranges.length < tileWidthMax;) {
+    const end = start + view.getUint16(start - lengthBytes)
+    if (end <= bundle.length) ranges.push({ start, end })
+    start = end + lengthBytes
   }
-  return null
+  return ranges
 }
 
 /** The bundle must have exactly `width` entries (1 to 256) and no trailing bytes. */

@@ -13,7 +13,7 @@ import { invariant } from '../../base/invariant.js'
 import { fromHex, sha256Hex, toHex } from '../../signing/index.js'
 import { guarded, writeFailure } from '../failure.js'
 import { readWhole, replaceFile, type Files, type OneWriter } from '../files.js'
-import { HashCache, StoredTiles, tilesDamaged } from './stored-tiles.js'
+import { TileCache, StoredTiles, tilesDamaged } from './stored-tiles.js'
 import { TileStore, type TreeHead } from './tile-store.js'
 import type { LeafRange } from './audit-log-store.js'
 
@@ -27,7 +27,7 @@ export class CoveredTiles {
   #store: TileStore | null = null
   #head: TreeHead = { size: 0n, root: emptyRoot() }
   #entriesFrom = 0n
-  #hashes = new HashCache()
+  #hashes = new TileCache()
 
   constructor(directory: string, files: Files) {
     this.#directory = directory
@@ -57,7 +57,7 @@ export class CoveredTiles {
 
   /** A reader that bypasses the shared cache, for loading, checking and repairing what is on the disk. */
   get stored(): StoredTiles {
-    return this.#storedWith(new HashCache())
+    return this.#storedWith(new TileCache())
   }
 
   /** A reader that shares a cache of hashes, for proofs. */
@@ -66,7 +66,7 @@ export class CoveredTiles {
   }
 
   clearCache(): void {
-    this.#hashes = new HashCache()
+    this.#hashes = new TileCache()
   }
 
   frontierAt(size: bigint): Promise<Frontier> {
@@ -145,7 +145,7 @@ export class CoveredTiles {
     await guarded(this.#directory, writeAuditLogHead(this.#directory, head, this.#files))
   }
 
-  #storedWith(known: HashCache): StoredTiles {
+  #storedWith(known: TileCache): StoredTiles {
     const entriesFrom = () => this.#entriesFrom
     return new StoredTiles(this.#directory, this.size, this.#files, { entriesFrom, known })
   }

@@ -9,10 +9,10 @@ import {
   bundleBytesMax,
   decodeBundle,
   edgeTilesOf,
-  entryIn,
   hashBytes,
   hashIn,
   leafHash,
+  locateEntries,
   pathOf,
   placeOf,
   readFrontier,
@@ -22,6 +22,7 @@ import {
   tileHeight,
   tileOfEntry,
   tileWidthMax,
+  type EntryRange,
   type HashReader,
   type NamedTile,
   type Subtree,
@@ -30,6 +31,7 @@ import {
 import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
+import { Recent } from '../../base/recent.js'
 import { writeFailure } from '../failure.js'
 import { readWhole, type Files } from '../files.js'
 
@@ -40,7 +42,7 @@ interface StoredTilesOptions {
   /** Bundles that end at or below this index may have been removed. The index may rise during a read. */
   readonly entriesFrom?: () => bigint
   /** A cache shared with other readers of the same log. */
-  readonly known?: HashCache
+  readonly known?: TileCache
 }
 
 export class StoredTiles {
@@ -49,14 +51,14 @@ export class StoredTiles {
   readonly size: bigint
   readonly #files: Files
   readonly #entriesFrom: () => bigint
-  readonly #known: HashCache
+  readonly #known: TileCache
 
   constructor(directory: string, size: bigint, files: Files, options: StoredTilesOptions = {}) {
     this.directory = directory
     this.size = size
     this.#files = files
     this.#entriesFrom = options.entriesFrom ?? (() => 0n)
-    this.#known = options.known ?? new HashCache()
+    this.#known = options.known ?? new TileCache()
   }
 
   /**
@@ -107,12 +109,12 @@ export class StoredTiles {
   async keptEntry(index: bigint): Promise<Uint8Array | null> {
     const place = tileOfEntry(index, this.size)
     if (place === null) throw new RangeError('no entry of this tree')
-    const [found, hash] = await Promise.all([
-      this.#keptFile(place.tile.index),
+    const [entry, hash] = await Promise.all([
+      this.#uncheckedEntry(place.tile, place.at),
       this.read(this.size, (read) => read(0, index)),
     ])
-    const entry = found && entryIn(found.bytes, place.at)
     if (entry !== null && isSameBytes(leafHash(entry), hash)) return entry
+    this.#known.bundle(place.tile.index).ranges = []
     // The entry is removed or damaged. Reading the whole bundle tells which.
     return (await this.keptBundle(place.tile.index))?.[place.at] ?? null
   }
@@ -149,6 +151,22 @@ export class StoredTiles {
         return hash
       }),
     )
+  }
+
+  /** A bundle has up to 16 MiB, so it is read whole only to learn where its entries lie. */
+  async #uncheckedEntry(tile: Tile, at: number): Promise<Uint8Array | null> {
+    const known = this.#known.bundle(tile.index)
+    const knownRange = known.ranges[at]
+    if (knownRange !== undefined) {
+      const file = join(this.directory, pathOf({ kind: 'entries', tile }))
+      // After a failure the caller reads the whole bundle, which reports the cause.
+      return readRange(file, knownRange, this.#files).catch(() => null)
+    }
+    const found = await this.#keptFile(tile.index)
+    if (found === null) return null
+    known.ranges = locateEntries(found.bytes)
+    const range = known.ranges[at]
+    return range ? new Uint8Array(found.bytes.subarray(range.start, range.end)) : null
   }
 
   /** Returns null if the bundle has expired and was removed. */
@@ -204,12 +222,35 @@ async function readFileOf(file: string, files: Files): Promise<Buffer | null> {
   }
 }
 
+async function readRange(
+  path: string,
+  { start, end }: EntryRange,
+  files: Files,
+): Promise<Uint8Array> {
+  const file = await files.open(path, 'read')
+  try {
+    return new Uint8Array(await file.read(start, end - start))
+  } finally {
+    await file.close()
+  }
+}
+
+/** The ranges of this many bundles take about 1.5 MB. */
+const bundlesMax = 128
 /** About 2 MB. In a tree of a million leaves, that is every hash above the tiles of leaf hashes. */
 const hashesMax = 8192
 
-/** An LRU cache of perfect subtrees' hashes, which never change. Most proofs need the same ones near the root. */
-export class HashCache {
+/**
+ * An LRU cache of what never changes: the hashes of perfect subtrees, and where entries lie in their bundle. Most proofs
+ * need the same hashes near the root.
+ */
+export class TileCache {
   readonly #hashes = new Map<string, Uint8Array>()
+  readonly #bundles = new Recent<bigint, { ranges: readonly EntryRange[] }>(bundlesMax)
+
+  bundle(index: bigint): { ranges: readonly EntryRange[] } {
+    return this.#bundles.of(index, () => ({ ranges: [] }))
+  }
 
   get(subtree: Subtree): Uint8Array | undefined {
     const key = keyOf(subtree)

@@ -13,7 +13,7 @@ import {
   rangeRoot,
 } from '../../../src/audit/index.js'
 import { MemoryFiles } from '../../support/memory-files.js'
-import { checkTiles, HashCache, StoredTiles } from '../../../src/storage/audit-log/stored-tiles.js'
+import { checkTiles, TileCache, StoredTiles } from '../../../src/storage/audit-log/stored-tiles.js'
 import { TileStore } from '../../../src/storage/audit-log/tile-store.js'
 import '../../support/property-seed.js'
 import { utf8 } from '../../support/example-log.js'
@@ -105,7 +105,7 @@ await t.test(
   'hashes that are known serve every size of the log, and an entry is checked',
   async (t) => {
     const files = await grown([1400])
-    const tiles = new StoredTiles('log', 1400n, files, { known: new HashCache() })
+    const tiles = new StoredTiles('log', 1400n, files, { known: new TileCache() })
     for (const tile of ['nothing', '0/002', '1/000.p/5']) {
       files.contents.delete(`log/tile/${tile}`)
       for (const size of [701, 768, 1000, 1024, 1400]) {
@@ -122,6 +122,32 @@ await t.test(
     t.equal(Buffer.from(await tiles.entry(301n)).toString(), 'entry 301', 'others are still read')
     files.contents.set('log/tile/entries/001', bundle.subarray(0, 100))
     await t.rejects(tiles.entry(301n), { code: 'TILES_DAMAGED', message: /is not a valid bundle/ })
+  },
+)
+
+await t.test(
+  'a bundle is read whole only for its first entry, and when it has grown',
+  async (t) => {
+    const known = new TileCache()
+    for (const size of [100, 256]) {
+      const files = await grown([size])
+      const open = files.open.bind(files)
+      const lengths: number[] = []
+      files.open = async (path, mode) => {
+        const file = await open(path, mode)
+        const read = file.read.bind(file)
+        file.read = (position, length) => {
+          if (path.includes('entries')) lengths.push(length)
+          return read(position, length)
+        }
+        return file
+      }
+      const tiles = new StoredTiles('log', BigInt(size), files, { known })
+      const found: Uint8Array[] = []
+      for (let index = 0n; index < size; index++) found.push(await tiles.entry(index))
+      t.same(found.map(hex), entries(0, size).map(hex))
+      t.equal(lengths.filter((length) => length > 'entry 255'.length).length, 1)
+    }
   },
 )
 
