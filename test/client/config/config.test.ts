@@ -12,6 +12,7 @@ import {
   type ConfigOptions,
   type ConfigValues,
 } from '../../../src/client/config/index.js'
+import { openUnit } from '../../../src/client/config/open-config.js'
 import { generateIdentity, sealValue } from '../../../src/client/index.js'
 import { Reporter } from '../../../src/client/unit/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
@@ -442,3 +443,32 @@ await t.test(
     t.equal(config.get('limit'), 3)
   },
 )
+
+await t.test('a node that is behind the unit is not believed that nothing is staged', async (t) => {
+  const rollback = { plan: 'inverse', by: [{ count: 1, group: 'operators' }] } as const
+  const harness = new ReceiptHarness({ prod: { bake: { for: '5m' }, rollback } }, 7)
+  harness.tick(60_000)
+  const on = await setup(t, {}, harness)
+  const behind = on.node.status()
+  on.write('/prod/a', 1)
+  const stages = [
+    { labels: [{ name: 'canary', value: 'yes' }], bake: '5m' },
+    { share: 100, bake: '5m' },
+  ] as const
+  const changeId = harness.activated({ '/prod/b': 2 }, { stages })
+  on.cluster.deliver()
+  const unit = await openUnit({
+    cluster: { addresses: on.addresses },
+    prefix: '/prod/',
+    startWithinMs: 10_000,
+  })
+  t.teardown(() => unit.close({ hasLeft: true }))
+
+  on.node.status = () => behind
+  t.same((await on.client.status()).rollouts, [])
+  const entries = await unit.latestEntries(new AbortController().signal)
+  t.same(
+    entries.flatMap(({ rollout }) => rollout?.changeId ?? []),
+    [changeId],
+  )
+})
