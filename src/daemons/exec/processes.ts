@@ -29,7 +29,7 @@ export function readStat(pid: string): readonly string[] {
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ')
 }
 
-/** Returns the parent of each process that still runs. */
+/** Returns the parent of each process that still runs. It may omit those that are older than this one. */
 export function readParents(): ReadonlyMap<number, number> {
   const parents = new Map<number, number>()
   if (!hasProc()) {
@@ -40,8 +40,10 @@ export function readParents(): ReadonlyMap<number, number> {
   }
   // The /proc of another namespace has ids that mean other processes here.
   if (Number.parseInt(readProc('self/stat')) !== process.pid) return parents
+  const { 19: ownStart } = readStat('self')
   for (const pid of readdirSync('/proc').filter(Number)) {
-    const { 0: state, 1: parent, 17: threads } = readStat(pid)
+    const { 0: state, 1: parent, 17: threads, 19: start } = readStat(pid)
+    if (Number(start) < Number(ownStart)) continue
     // A zombie holds its ports until its last thread has ended.
     const hasEnded = parent === undefined || (state === 'Z' && threads === '1')
     if (!hasEnded) parents.set(Number(pid), Number(parent))
