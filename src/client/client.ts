@@ -52,6 +52,8 @@ export interface OpenedClient {
   readonly client: CountersignClient
   /** Uses the same connections, and verifies nothing. */
   readonly plain: Pick<PlainReads, 'list'>
+  /** Starts connecting to the node that the first call or watch will use, while the caller does something else. */
+  readonly warm: (use: 'call' | 'watch') => void
 }
 
 export function openClient(options: ConnectOptions): OpenedClient {
@@ -134,7 +136,10 @@ export function openClient(options: ConnectOptions): OpenedClient {
     },
     list: (prefix, from) =>
       allPages(from.limit, async (limit, _before, after) => {
-        const request = { prefix, local: from.local ?? isLocal, limit, after, ...readerOf(from) }
+        const local = from.local ?? isLocal
+        // A leader that works on a long page would be suspected of being frozen.
+        const longPage = local && from.limit === undefined
+        const request = { prefix, local, limit, after, longPage, ...readerOf(from) }
         const { entries, revision, next } = await read(configMethods.list, request, from)
         return { items: entries, revision, next }
       }),
@@ -311,7 +316,10 @@ export function openClient(options: ConnectOptions): OpenedClient {
       connections.close()
     },
   }
-  return { client, plain }
+  const warm: OpenedClient['warm'] = (use) => {
+    connections.warm([use === 'call' ? search.forAny() : search.planWatch()])
+  }
+  return { client, plain, warm }
 }
 
 /** The most items that a node returns in one page. */

@@ -34,8 +34,8 @@ export const greetingName = 'countersign.invalid'
 export const channelOptions: ClientOptions = {
   'grpc.primary_user_agent': `countersign-level/${featureLevelMax}`,
   'grpc.max_receive_message_length': receiveBytesMax,
-  // With HTTP/2's default of 64 KiB, a node could send less than one receipt while the previous one is verified.
-  'grpc-node.flow_control_window': 1024 * 1024,
+  // Fits the receipts that a list asks for at once, so a node can send them while earlier ones are verified.
+  'grpc-node.flow_control_window': 4 * 1024 * 1024,
   // A channel in backoff repeats its last error without dialling, so a restarted node still looks down. Failed channels
   // are therefore dropped. The new channel dials at once only if it does not share the subchannel pool.
   'grpc.use_local_subchannel_pool': 1,
@@ -106,11 +106,15 @@ export class Connections {
 
   /**
    * Starts connecting to the other addresses after one was lost. If it was the leader, the connection to its successor
-   * is then ready when the election ends. Errors are left to the calls that use those addresses.
+   * is then ready when the election ends.
    */
   warmOthers(addresses: readonly string[], lost: string): void {
+    this.warm(addresses.filter((address) => address !== lost))
+  }
+
+  /** Starts connecting. Errors are left to the calls that use these addresses. */
+  warm(addresses: readonly string[]): void {
     for (const address of addresses) {
-      if (address === lost || this.#isClosed) continue
       try {
         this.to(address).getChannel().getConnectivityState(true)
       } catch (error) {

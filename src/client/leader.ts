@@ -55,6 +55,13 @@ export class LeaderSearch {
     return [...addresses.slice(first), ...addresses.slice(0, first)]
   }
 
+  /** Decides now where the next watch goes, and returns that address. */
+  planWatch(): string {
+    const order = this.watchOrder(this.lastWatched)
+    this.lastWatched = order.at(-1)
+    return order[0] ?? ''
+  }
+
   rotate(): string {
     const address = this.addresses[this.#next % this.addresses.length] ?? ''
     this.#next = (this.#next + 1) % this.addresses.length

@@ -6,6 +6,7 @@ import { epochStartIndex, epochPath, restoreId, restoreProofId } from '../approv
 import type { ErrorCode } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
 import { groupedBy } from '../base/grouped-by.js'
+import { pushAll } from '../base/lists.js'
 import type { ReceiptLevel } from '../audit/receipt/check-receipt.js'
 import type { EntryView } from '../queries/views.js'
 import { inGroups, type Some } from './call-groups.js'
@@ -102,14 +103,13 @@ export class ProvenReads {
       if (keepsReceipts) for (const [id, file] of files) receipts.set(id, file)
       left.delete(changeId)
     }
-    await inGroups(
-      [...left].filter((id) => id !== ''),
-      receiptsPerCall,
-      async (ids) => {
-        const sent = await this.#receipts(ids, from)
-        for (const [at, id] of ids.slice(0, sent.length).entries()) await prove(id, sent[at])
-      },
-    )
+    const queue = [...left].filter((id) => id !== '')
+    await inGroups(queue, receiptsPerCall, async (ids) => {
+      const sent = await this.#receipts(ids, from)
+      // A node limits the size of its answer. If it sends only one, single calls side by side are faster.
+      if (sent.length > 1) pushAll(queue, ids.slice(sent.length))
+      for (const [at, id] of ids.slice(0, sent.length).entries()) await prove(id, sent[at])
+    })
     await inGroups([...left], 1, ([id]) => prove(id))
     return { value: entries, revision: provenRevision(entries, revision), receipts }
   }

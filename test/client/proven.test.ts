@@ -142,6 +142,8 @@ await t.test('what is proven is handed out with its receipt', async (t) => {
 
 await t.test('a list gets many receipts with one call, and verifies each', async (t) => {
   const on = await setup(t)
+  // A node's time for further receipts must not run out on a busy machine.
+  t.intercept(performance, 'now', { value: () => 0 })
   for (let n = 0; n < 10; n += 1) on.write(`/prod/v${n}`, n)
   const { value: entries } = await on.client.list('/prod/')
   const { request, response } = auditMethods.getReceipt
@@ -159,6 +161,10 @@ await t.test('a list gets many receipts with one call, and verifies each', async
   twist = () => []
   t.same((await client.list('/prod/')).value, entries, 'an older node sends one at a time')
   t.equal(asked().length, entries.length)
+
+  twist = (more) => more.slice(0, 1)
+  t.same((await client.list('/prod/')).value, entries)
+  t.ok(asked().length <= entries.length / 2 + 1, 'what an answer leaves out is asked for together')
 
   const other = await client.receipt(entries[0]!.changeId)
   twist = (more) => more.map(() => other)

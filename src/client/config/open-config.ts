@@ -13,7 +13,6 @@ import { sha256Hex } from '../../signing/index.js'
 import { openClient, type OpenedClient } from '../client.js'
 import { Follower, Upstreams } from '../follow/index.js'
 import {
-  connect,
   readClusterDirectory,
   type CountersignClient,
   type ReadAs,
@@ -163,7 +162,7 @@ export async function openUnit(options: UnitOptions, supervised?: Supervised): P
       ...(reader && { reader }),
       ...(key && { readAs: { ...key, notCounted, isRequired: supervised !== undefined } }),
     })
-  const aside = connect(upstreams.place)
+  const aside = openClient(upstreams.place)
   const parts = { options, supervised, prefix, reader, key, cache, kept, dial, aside }
   const source = new ConfigSource({ ...parts, upstreams, trust })
   try {
@@ -202,7 +201,7 @@ interface Parts {
   readonly trust: TrustOptions | undefined
   readonly dial: (notCounted: (why: string) => void) => OpenedClient
   /** For reports and for asking whether the cluster is there. A call that times out closes its connection. */
-  readonly aside: CountersignClient
+  readonly aside: OpenedClient
 }
 
 class ConfigSource implements Source, Unit {
@@ -210,6 +209,7 @@ class ConfigSource implements Source, Unit {
   readonly #parts: Parts
   readonly #client: CountersignClient
   readonly #plain: OpenedClient['plain']
+  readonly #warm: OpenedClient['warm']
   readonly #secrets: OpenedSecrets
   readonly #received: Values
   readonly #reporter: Reporter | undefined
@@ -230,12 +230,13 @@ class ConfigSource implements Source, Unit {
     const { options, prefix, kept } = parts
     const { revertAfterMs } = options
     this.#parts = parts
-    const { client, plain } = parts.dial((why) => {
+    const { client, plain, warm } = parts.dial((why) => {
       const message = `${why}. The service reads only what everybody may read, and cannot report.`
       this.#keyRefused(new CountersignError('TOKEN_REFUSED', message))
     })
     this.#client = client
     this.#plain = plain
+    this.#warm = warm
     this.#secrets = new OpenedSecrets(options.identity ?? '')
     this.#received = new Values(kept?.revision, kept?.values)
     this.#reporter = this.#newReporter()
@@ -247,7 +248,7 @@ class ConfigSource implements Source, Unit {
       revert:
         revertAfterMs === undefined
           ? undefined
-          : { afterMs: revertAfterMs, reach: reachOf(parts.aside) },
+          : { afterMs: revertAfterMs, reach: reachOf(parts.aside.client) },
     })
     this.config = new HeldConfig(prefix, this.#uptake.running, this.#secrets)
     this.config.followedBy(this)
@@ -267,6 +268,9 @@ class ConfigSource implements Source, Unit {
     const uptake = this.#uptake
     upstreams.start({ client: this.#client, trust })
     if (kept === null) {
+      // The handshakes take several round trips, which can pass while the values are read.
+      this.#warm('watch')
+      if (this.#reporter !== undefined) this.#parts.aside.warm('call')
       const listed = await this.#client.list(prefix, { deadlineMs: startWithinMs })
       const { revision, paths } = this.#received.replace({ ...listed, entries: listed.value })
       uptake.receive(revision, this.#received.editsOf(paths), { isListed: true })
@@ -329,7 +333,7 @@ class ConfigSource implements Source, Unit {
   async #isReachedInTime(): Promise<boolean> {
     const { options, kept, aside } = this.#parts
     if (options.revertAfterMs === undefined || (kept?.trials ?? []).length === 0) return false
-    return reachOf(aside)(options.revertAfterMs, new AbortController().signal)
+    return reachOf(aside.client)(options.revertAfterMs, new AbortController().signal)
   }
 
   /** Ends a start that has failed. The unit does not say that it has left, so that its refusal stays known. */
@@ -337,7 +341,7 @@ class ConfigSource implements Source, Unit {
     await this.#stopFollowing()
     await this.#reporter?.stop({ hasLeft: this.#uptake.problem === undefined })
     this.#client.close()
-    this.#parts.aside.close()
+    this.#parts.aside.client.close()
   }
 
   status(): ReturnType<Source['status']> {
@@ -353,7 +357,7 @@ class ConfigSource implements Source, Unit {
     await this.#stopFollowing()
     await Promise.all([this.#keep(), this.#reporter?.stop({ hasLeft })])
     this.#client.close()
-    this.#parts.aside.close()
+    this.#parts.aside.client.close()
   }
 
   async #stopFollowing(): Promise<void> {
@@ -395,7 +399,7 @@ class ConfigSource implements Source, Unit {
     if (report === false || reader === undefined || supervised?.isJob === true) return undefined
     const labels = [...(reader.labels ?? []), ...(supervised?.labels ?? [])]
     return new Reporter({
-      ...{ client: this.#parts.aside, reads: [prefix], key },
+      ...{ client: this.#parts.aside.client, reads: [prefix], key },
       reader: { ...reader, ...(labels.length > 0 && { labels }) },
       everyMs: report === true ? undefined : report.everyMs,
       health: health && { ask: health },

@@ -5,7 +5,7 @@ import { sealedIn } from '../held-sealed.js'
 import { valueOf, type WatchEvent } from '../index.js'
 
 type Snapshot = Pick<Extract<WatchEvent, { readonly kind: 'snapshot' }>, 'revision' | 'entries'>
-type Writes = Extract<WatchEvent, { readonly kind: 'batch' }>['written']
+type Write = Extract<WatchEvent, { readonly kind: 'batch' }>['written'][number]
 
 export interface VersionedValue {
   readonly value: Json
@@ -94,7 +94,7 @@ export class Values implements ValuesView {
     return new Map(Array.from(paths, (path) => [path, this.#held.get(path) ?? null]))
   }
 
-  take(revision: number, written: Writes): ConfigChange {
+  take(revision: number, written: readonly Omit<Write, 'previousModRevision'>[]): ConfigChange {
     const paths = written
       .filter(({ path, modRevision }) => modRevision > (this.#held.get(path)?.revision ?? 0))
       .filter(({ path, modRevision, content }) => this.#put(path, modRevision, valueOf(content)))
@@ -117,10 +117,7 @@ export class Values implements ValuesView {
       ([path, held]) => !listed.has(path) && held.revision <= newest,
     )
     for (const [path] of gone) this.#held.delete(path)
-    const { paths } = this.take(
-      revision,
-      entries.map((entry) => ({ ...entry, previousModRevision: 0 })),
-    )
+    const { paths } = this.take(revision, entries)
     return { revision: this.#revision, paths: [...gone.map(([path]) => path), ...paths] }
   }
 

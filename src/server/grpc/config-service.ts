@@ -14,6 +14,9 @@ import type { Watches } from './watches.js'
 
 const defaultHistoryLimit = 100
 
+/** Each page costs a round trip. The time keeps a slow node's answer well within the caller's deadline. */
+const longPageMax = { count: 16_384, ms: 200 }
+
 type Now = () => EntryReads
 
 export function configService(
@@ -39,7 +42,7 @@ export function configService(
     list: unary(context, configMethods.list, async (request, caller) => {
       const query = {
         prefix: fields.prefix(request.prefix),
-        limit: fields.limit(request.limit, listLimitMax),
+        ...pageLength(fields.limit(request.limit, listLimitMax), request.longPage),
         ...(request.after !== '' && { after: fields.path(request.after) }),
         viewer: fields.viewer(request.reader),
         bytesMax: context.pageBytesMax,
@@ -84,6 +87,18 @@ export function configService(
       )
       return joined([...value, configMethods.history.response.encode({ items: [], revision })])
     }),
+  }
+}
+
+function pageLength(
+  limit: number,
+  isLong = false,
+): { readonly limit: number; readonly isEnough?: (count: number) => boolean } {
+  if (!isLong) return { limit }
+  const untilMs = performance.now() + longPageMax.ms
+  return {
+    limit: longPageMax.count,
+    isEnough: (count) => count >= limit && performance.now() >= untilMs,
   }
 }
 

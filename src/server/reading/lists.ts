@@ -13,6 +13,7 @@ interface EntriesQuery {
   readonly prefix: string
   readonly after?: string
   readonly limit: number
+  readonly isEnough?: (count: number) => boolean
   readonly bytesMax: number
   readonly viewer: Viewer | undefined
 }
@@ -22,11 +23,12 @@ interface EntriesQuery {
  */
 export function* entriesPage<Item>(
   now: () => EntryReads,
-  { prefix, after, limit, bytesMax, viewer }: EntriesQuery,
+  { prefix, after, limit, isEnough, bytesMax, viewer }: EntriesQuery,
   finish: (entry: EntryView) => Finished<Item>,
 ): Steps<{ readonly items: readonly Item[]; readonly next: string | null }> {
   const { items, isShort } = yield* pageOf(now, {
     limit,
+    isEnough,
     bytesMax,
     scan(from: string | undefined) {
       const start = from ?? after

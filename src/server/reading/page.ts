@@ -15,6 +15,8 @@ export interface Candidate<Position> {
 
 export interface PagePlan<Position extends string | number, Value, Item> {
   readonly limit: number
+  /** Asked before each scan. True ends the page below its limit. */
+  readonly isEnough?: ((count: number) => boolean) | undefined
   /** The first item is included whatever its size, so that paging makes progress. */
   readonly bytesMax?: number
   /** Returns the next few candidates in ascending order. `upTo` is the last position scanned, or null at the end. */
@@ -72,7 +74,7 @@ export function* pageOf<Position extends string | number, Value, Item>(
     while (items.length < limit) {
       const slot = slots[items.length]
       if (slot === undefined) {
-        if (upTo === null) break
+        if (upTo === null || plan.isEnough?.(items.length) === true) break
         if (upTo !== undefined) yield* written.pause(0)
         const portion = plan.scan(upTo)
         pushAll(
@@ -95,7 +97,8 @@ export function* pageOf<Position extends string | number, Value, Item>(
       }
     }
     if (written.isEmpty) {
-      return { items, isShort: items.length < limit && items.length === slots.length }
+      const isEnd = upTo === null && items.length === slots.length
+      return { items, isShort: isEnd && items.length < limit }
     }
   }
 }

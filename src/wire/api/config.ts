@@ -137,6 +137,7 @@ export const configMethods = {
       /** Empty starts at the first path. */
       after: text,
       reader: joined(viewer),
+      longPage: optional(flag),
     }),
     answer(() => v1.ListEntriesResponse, {
       entries: list(entry),
