@@ -98,9 +98,10 @@ export class TimedCore {
   #reportPause(lateMs: number): void {
     const nowMs = this.#ports.clock.monotonicMs()
     const usedMs = this.#ports.processorMs?.() ?? 0
-    const delayMs = Math.min(lateMs, nowMs - this.#runningAtMs)
+    const elapsedMs = nowMs - this.#runningAtMs
+    const delayMs = Math.min(lateMs, elapsedMs)
     const ranMs = usedMs - this.#usedMs
-    const workedMs = ranMs >= workingShareMin * delayMs ? delayMs : ranMs
+    const workedMs = ranMs >= workingShareMin * elapsedMs ? delayMs : ranMs
     const pausedMs = delayMs - Math.min(workedMs, workedMsMax)
     this.#usedMs = usedMs
     this.#runningAtMs = nowMs
