@@ -1,6 +1,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { parsePath, tileWidthMax } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { turns } from '../../base/turns.js'
 import type {
   ChangeFilter,
   ConfigReads,
@@ -51,7 +52,20 @@ function addAuditLogRoutes(server: FastifyInstance, parts: RouteParts): void {
     const message = 'No external witness has cosigned a checkpoint for this node yet.'
     throw new CountersignError('UNWITNESSED', message)
   })
-  for (const each of [prefix, witnessedPrefix]) addResources(server, parts, each)
+  const read = oneAtATime((path) => audit.resource(path))
+  for (const each of [prefix, witnessedPrefix]) addResources(server, parts, each, read)
+}
+
+type ReadResource = (path: string) => Promise<Uint8Array | null>
+
+/** A bundle can have megabytes, which are hashed when the disk has answered. Many at once would end in the same turn. */
+function oneAtATime(read: ReadResource): ReadResource {
+  let line: Promise<unknown> = Promise.resolve()
+  return (path) => {
+    const reading = line.then(() => read(path))
+    line = Promise.allSettled([reading]).then(() => turns.next())
+    return reading
+  }
 }
 
 function sendCheckpoint(reply: FastifyReply, note: string): FastifyReply {
@@ -60,24 +74,29 @@ function sendCheckpoint(reply: FastifyReply, note: string): FastifyReply {
   return reply.send(note)
 }
 
-function addResources(server: FastifyInstance, parts: RouteParts, base: string): void {
+function addResources(
+  server: FastifyInstance,
+  parts: RouteParts,
+  base: string,
+  readLarge: ReadResource,
+): void {
   const { node, admitToLog } = parts
   const { audit } = node
   server.get(`${base}*`, async (request, reply) => {
     // Use the raw URL, so that percent-encoding cannot give a resource a second name.
     const path = request.url.slice(base.length)
-    const isGuarded = admitToLog !== undefined && parsePath(path)?.kind !== 'hashes'
+    const isHashes = parsePath(path)?.kind === 'hashes'
+    const isGuarded = admitToLog !== undefined && !isHashes
     if (isGuarded) admitToLog(request)
-    const bytes = await audit.resource(path)
+    // A snapshot may have to be written first, and nobody else should wait for that.
+    const isSnapshot = path.startsWith('snapshot/')
+    const bytes = await (isHashes || isSnapshot ? audit.resource(path) : readLarge(path))
     if (bytes === null) throw missingResource(path, audit.entriesFrom())
     void reply.type('application/octet-stream')
     const isPartial = path.includes('.p/')
     const cached = isPartial ? `public, max-age=${partialAge}` : immutable
     // A cache would go on serving entries to everybody after their paths were restricted.
-    void reply.header(
-      'cache-control',
-      isGuarded || path.startsWith('snapshot/') ? 'no-store' : cached,
-    )
+    void reply.header('cache-control', isGuarded || isSnapshot ? 'no-store' : cached)
     return reply.send(Buffer.from(bytes))
   })
 }

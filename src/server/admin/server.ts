@@ -26,6 +26,7 @@ import {
   answerError,
   fastifyWithSchemasOnDemand,
   followRequests,
+  paceReads,
   fromThrown,
   listenOn,
   nodeConfigLimits,
@@ -136,6 +137,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   })
   server.server.maxConnections = options.connectionsMax ?? connectionsMax
   followRequests(server, options.tracing)
+  paceReads(server)
   server.addHook('onRequest', (request, reply, done) => {
     void reply.headers(securityHeaders)
     if (options.node.removal.aborted) refuseOnRemovedNode(options.node, request)

@@ -1,6 +1,6 @@
 export { addConfigRoutes } from './config-routes.js'
 export { addReportRoute } from './report-route.js'
-export { admit, followRequests, isAdmitted, readFor, requestIdFor } from './requests.js'
+export { admit, followRequests, isAdmitted, paceReads, readFor, requestIdFor } from './requests.js'
 export { nodeConfigLimits } from './limits.js'
 export { fastifyWithSchemasOnDemand } from './schemas-on-demand.js'
 export { Encoded, sendJson } from './send-json.js'

@@ -2,6 +2,7 @@ import type { Socket } from 'node:net'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { isLoopback } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
+import { turns } from '../../base/turns.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { Tracing } from '../../node/ports/index.js'
 import {
@@ -76,6 +77,26 @@ export function followRequests(server: FastifyInstance, tracing?: Tracing): void
       })
     }
     done()
+  })
+}
+
+/** A late answer to these would have a busy node restarted, or taken out of service. */
+const probes: ReadonlySet<string> = new Set(['/healthz', '/readyz'])
+
+/**
+ * Begins reads only while the turn has budget left. Hundreds of cheap ones in a single turn would cost a leader its
+ * heartbeats. Signed messages and reports do not wait behind them.
+ */
+export function paceReads(server: FastifyInstance): void {
+  server.addHook('onRequest', ({ method, url, socket }, _reply, done) => {
+    if (method === 'POST' || probes.has(url) || !turns.isSpent()) {
+      done()
+      return
+    }
+    void turns.next().then(() => {
+      // A stream that began on a closed connection would never be told to end.
+      if (!socket.destroyed) done()
+    })
   })
 }
 
