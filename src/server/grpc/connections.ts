@@ -12,6 +12,7 @@ import {
 } from '@grpc/grpc-js'
 import { parseAddress, type HostPort } from '../../base/address.js'
 import { CountersignError, messageOf, systemCodeOf } from '../../base/errors.js'
+import { turns } from '../../base/turns.js'
 import { callsMethods } from '../../wire/index.js'
 import type { Logger } from './handlers.js'
 import type { ApiLimits } from './limits.js'
@@ -103,7 +104,9 @@ export async function listen(options: {
     })
     // A connection reset needs no further handling, because grpc-js ends the peer's calls.
     socket.on('error', () => socket.destroy())
-    injector.injectConnection(socket)
+    whenHandshakeIsDue(socket, () => {
+      injector.injectConnection(socket)
+    })
   })
   await once(acceptor.listen({ host, port }), 'listening').catch((cause: unknown) => {
     const { address } = options
@@ -129,6 +132,21 @@ export async function listen(options: {
       injector.destroy()
     },
   }
+}
+
+/**
+ * Waits for the client's first bytes, and for a turn with budget left. TLS would answer hundreds of clients in one
+ * turn, so a fleet that connects at once could cost a leader its heartbeats.
+ */
+function whenHandshakeIsDue(socket: net.Socket, begin: () => void): void {
+  const beginIfOpen = (): void => {
+    if (socket.readableLength === 0) socket.destroy()
+    else if (!socket.destroyed) begin()
+  }
+  socket.once('readable', () => {
+    if (turns.isSpent()) void turns.next().then(beginIfOpen)
+    else beginIfOpen()
+  })
 }
 
 /** Throws CONFIG_INVALID. */

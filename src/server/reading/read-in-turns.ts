@@ -105,13 +105,15 @@ export async function readInTurns<Reads, T>(
   reading: Reading<Reads, T>,
 ): Promise<LongRead<T>> {
   let work = new Work(reading, false)
+  const advance = (reads: Reads) => {
+    if (caller.isOver()) throw new CountersignError('CANCELLED', 'The caller has gone.')
+    return work.advance(reads, caller.peer)
+  }
   try {
     for (let turn = 1; ; turn++) {
-      const how = turn === 1 ? consistency : 'local'
-      const { value: step, revision } = await source.read(how, (reads) => {
-        if (caller.isOver()) throw new CountersignError('CANCELLED', 'The caller has gone.')
-        return work.advance(reads, caller.peer)
-      })
+      const { value: step, revision } = await (turn === 1
+        ? readWhenDue(source, consistency, advance)
+        : source.read('local', advance))
       const firstRevision = (work.firstRevision ??= revision)
       if (typeof step === 'object') {
         const discard = work.hasSlot ? largeAnswers.leaveWhenSent(caller) : () => undefined

@@ -2,6 +2,7 @@ import { EventEmitter } from 'node:events'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
 import type { Steps } from '../../../src/base/steps.js'
+import { afterEachTurn, turns } from '../../../src/base/turns.js'
 import { LargeAnswers } from '../../../src/server/reading/large-answers.js'
 import { largeAnswersMax } from '../../../src/server/reading/read-in-turns.js'
 import { readInTurns, type Caller } from '../../../src/server/reading/index.js'
@@ -108,3 +109,19 @@ await t.test(
     t.strictSame(served, ['a:1', 'a:1', 'b:1', 'c:1', 'a:1', 'a:1'])
   },
 )
+
+await t.test('reads that arrive together do not all begin in one turn', async (t) => {
+  let turn = 0
+  t.teardown(afterEachTurn(() => (turn += 1)))
+  const reads = Array.from({ length: 20 }, async () => {
+    const how = { consistency: 'local', caller: new TestCaller() } as const
+    const { value } = await readInTurns(source(), how, function* () {
+      const began = turn
+      turns.isSpent(mebibyte)
+      yield 0
+      return began
+    })
+    return value
+  })
+  t.ok(new Set(await Promise.all(reads)).size >= reads.length / 2)
+})
