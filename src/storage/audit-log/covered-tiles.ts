@@ -27,7 +27,7 @@ export class CoveredTiles {
   #store: TileStore | null = null
   #head: TreeHead = { size: 0n, root: emptyRoot() }
   #entriesFrom = 0n
-  #hashes = new TileCache()
+  #cache = new TileCache()
 
   constructor(directory: string, files: Files) {
     this.#directory = directory
@@ -62,11 +62,11 @@ export class CoveredTiles {
 
   /** A reader that shares a cache of hashes, for proofs. */
   get known(): StoredTiles {
-    return this.#storedWith(this.#hashes)
+    return this.#storedWith(this.#cache)
   }
 
   clearCache(): void {
-    this.#hashes = new TileCache()
+    this.#cache = new TileCache()
   }
 
   frontierAt(size: bigint): Promise<Frontier> {
