@@ -78,11 +78,24 @@ export class Turns {
   }
 }
 
+const newBudget = (): Turns =>
+  new Turns(
+    (callback) => setImmediate(callback),
+    () => performance.now(),
+  )
+
 /** The process-wide budget. Code in node/ takes `turns` from its options, so that the simulator can replace it. */
-export const turns: Turns = new Turns(
-  (callback) => setImmediate(callback),
-  () => performance.now(),
-)
+export const turns: Turns = newBudget()
+
+/**
+ * The budgets for beginning what has just arrived. Each kind has its own, so that an operator who connects or asks for
+ * the status does not queue behind hundreds of long reads.
+ */
+export const arrivals: Readonly<Record<'handshakes' | 'http' | 'reads', Turns>> = {
+  handshakes: newBudget(),
+  http: newBudget(),
+  reads: newBudget(),
+}
 
 /** A budget that never pauses, for a node that is not serving yet. */
 export const noPauses: Turns = new (class extends Turns {

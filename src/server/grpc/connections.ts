@@ -12,7 +12,7 @@ import {
 } from '@grpc/grpc-js'
 import { parseAddress, type HostPort } from '../../base/address.js'
 import { CountersignError, messageOf, systemCodeOf } from '../../base/errors.js'
-import { turns } from '../../base/turns.js'
+import { arrivals } from '../../base/turns.js'
 import { callsMethods } from '../../wire/index.js'
 import type { Logger } from './handlers.js'
 import type { ApiLimits } from './limits.js'
@@ -144,7 +144,7 @@ function whenHandshakeIsDue(socket: net.Socket, begin: () => void): void {
     else if (!socket.destroyed) begin()
   }
   socket.once('readable', () => {
-    if (turns.isSpent()) void turns.next().then(beginIfOpen)
+    if (arrivals.handshakes.isSpent()) void arrivals.handshakes.next().then(beginIfOpen)
     else beginIfOpen()
   })
 }

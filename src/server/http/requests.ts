@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { isLoopback } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
-import { turns } from '../../base/turns.js'
+import { arrivals } from '../../base/turns.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { Tracing } from '../../node/ports/index.js'
 import {
@@ -89,11 +89,11 @@ const probes: ReadonlySet<string> = new Set(['/healthz', '/readyz'])
  */
 export function paceReads(server: FastifyInstance): void {
   server.addHook('onRequest', ({ method, url, socket }, _reply, done) => {
-    if (method === 'POST' || probes.has(url) || !turns.isSpent()) {
+    if (method === 'POST' || probes.has(url) || !arrivals.http.isSpent()) {
       done()
       return
     }
-    void turns.next().then(() => {
+    void arrivals.http.next().then(() => {
       // A stream that began on a closed connection would never be told to end.
       if (!socket.destroyed) done()
     })

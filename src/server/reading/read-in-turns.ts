@@ -2,7 +2,7 @@
 import { CountersignError } from '../../base/errors.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
-import { turns } from '../../base/turns.js'
+import { arrivals, turns, type Turns } from '../../base/turns.js'
 import type { Consistency } from '../../node/ports/index.js'
 import { LargeAnswers, type Caller } from './large-answers.js'
 
@@ -46,12 +46,13 @@ export async function readWhenDue<Reads, T>(
   source: Source<Reads>,
   consistency: Consistency,
   query: (reads: Reads) => T,
+  budget: Turns = turns,
 ): Promise<Read<T>> {
   const { value, revision } = await source.read(consistency, (reads) =>
-    turns.isSpent() ? null : { found: query(reads) },
+    budget.isSpent() ? null : { found: query(reads) },
   )
   if (value !== null) return { value: value.found, revision }
-  await turns.next()
+  await budget.next()
   return source.read('local', query)
 }
 
@@ -112,7 +113,7 @@ export async function readInTurns<Reads, T>(
   try {
     for (let turn = 1; ; turn++) {
       const { value: step, revision } = await (turn === 1
-        ? readWhenDue(source, consistency, advance)
+        ? readWhenDue(source, consistency, advance, arrivals.reads)
         : source.read('local', advance))
       const firstRevision = (work.firstRevision ??= revision)
       if (typeof step === 'object') {

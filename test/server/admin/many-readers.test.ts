@@ -4,11 +4,11 @@ import net from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { FastifyInstance } from 'fastify'
 import t, { type Test } from 'tap'
-import { afterEachTurn, turns } from '../../../src/base/turns.js'
+import { afterEachTurn, arrivals, turns } from '../../../src/base/turns.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
 
-const spendTurn = (): boolean => turns.isSpent(Infinity)
+const spendTurn = (): boolean => arrivals.http.isSpent(Infinity)
 
 function serve(t: Test, node = new FakeNode()): FastifyInstance {
   const server = createStatusServer({ node, isLogOpen: true, listen: '127.0.0.1:0' })
@@ -39,6 +39,21 @@ await t.test('costly reads take a turn each, and probes and messages overtake th
   t.ok(inTurns.size >= reads.length / 2, 'a turn has one new request and one that waited, at most')
 })
 
+await t.test('the status does not wait behind long work', async (t) => {
+  const server = serve(t)
+  await server.ready()
+  let stepsDone = 0
+  const steps = Array.from({ length: 100 }, async () => {
+    await turns.next()
+    turns.isSpent(Infinity)
+    stepsDone += 1
+  })
+  await steps[0]
+  t.equal((await server.inject('/status')).statusCode, 200)
+  t.ok(stepsDone < steps.length / 2)
+  await Promise.all(steps)
+})
+
 await t.test('a read whose caller left while it waited is not begun', async (t) => {
   const server = serve(t)
   let begun = 0
@@ -50,7 +65,7 @@ await t.test('a read whose caller left while it waited is not begun', async (t) 
   t.teardown(() => client.destroy())
   client.write('GET /counted HTTP/1.1\r\nHost: localhost\r\n\r\n')
   await once(server.server, 'request')
-  await turns.next()
+  await arrivals.http.next()
   t.equal(begun, 0)
 })
 

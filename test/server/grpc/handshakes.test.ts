@@ -4,7 +4,7 @@ import net from 'node:net'
 import { ServerCredentials, type Server } from '@grpc/grpc-js'
 import { pino } from 'pino'
 import t, { type Test } from 'tap'
-import { afterEachTurn, turns } from '../../../src/base/turns.js'
+import { afterEachTurn, arrivals } from '../../../src/base/turns.js'
 import { listen, splitAddress } from '../../../src/server/grpc/connections.js'
 
 /** A client port on which each handshake uses up its turn. */
@@ -15,7 +15,7 @@ async function port(t: Test) {
   t.teardown(afterEachTurn(() => (turn += 1)))
   const injector = {
     injectConnection: (socket: net.Socket): void => {
-      turns.isSpent(Infinity)
+      arrivals.handshakes.isSpent(Infinity)
       events.emit(String(handshakes.push({ turn, bytes: socket.readableLength })))
       socket.destroy()
     },

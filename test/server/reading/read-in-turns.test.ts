@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import t from 'tap'
 import type { Steps } from '../../../src/base/steps.js'
-import { afterEachTurn, turns } from '../../../src/base/turns.js'
+import { afterEachTurn, arrivals } from '../../../src/base/turns.js'
 import { LargeAnswers } from '../../../src/server/reading/large-answers.js'
 import { largeAnswersMax } from '../../../src/server/reading/read-in-turns.js'
 import { readInTurns, type Caller } from '../../../src/server/reading/index.js'
@@ -117,7 +117,7 @@ await t.test('reads that arrive together do not all begin in one turn', async (t
     const how = { consistency: 'local', caller: new TestCaller() } as const
     const { value } = await readInTurns(source(), how, function* () {
       const began = turn
-      turns.isSpent(mebibyte)
+      arrivals.reads.isSpent(mebibyte)
       yield 0
       return began
     })
