@@ -211,7 +211,11 @@ export function decodeLeaf(bytes: Uint8Array, forms?: SignatureForms): Parsed<Le
   const decoded = decodeCanonical(bytes)
   if (decoded.kind === 'refused')
     return malformed(`it is not canonical JSON: ${decoded.refusal.message}`)
-  const fields = decoded.value
+  return checkLeafFields(decoded.value, forms)
+}
+
+/** Checks a leaf that was decoded as a part of canonical JSON. */
+export function checkLeafFields(fields: Json, forms?: SignatureForms): Parsed<LeafFields> {
   if (!isObject(fields)) return malformed('it is no object')
   for (const [name, check] of Object.entries(checks)) {
     if (!check(fields[name], forms))

@@ -3,7 +3,7 @@
  * record keys, with sixteen children per node (docs/audit-formats.md#state-map).
  */
 import { fromHex, toHex } from '../signing/base64.js'
-import { encodeCanonical } from '../signing/canonical-json.js'
+import { canonicalText } from '../signing/canonical-json.js'
 import { sha256, sha256Hex, sha256Into, sha256OfAll } from '../signing/hash.js'
 import type { JsonObject } from '../signing/json.js'
 import { hashBytes } from './merkle/hash.js'
@@ -61,7 +61,7 @@ export class MapExtract {
   /** Returns the key of the first record that the extract does not prove, or null if it proves all. */
   firstUnproven(records: JsonObject): string | null {
     const missing = Object.entries(records).find(
-      ([key, value]) => !this.holds(key, recordHashHex(key, encodeCanonical(value))),
+      ([key, value]) => !this.holds(key, recordHashHex(key, encoder.encode(canonicalText(value)))),
     )
     return missing?.[0] ?? null
   }

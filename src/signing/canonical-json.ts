@@ -5,9 +5,9 @@
  * Decoding parses, encodes again and compares. JSON.parse alone keeps the last of two duplicate names, rounds
  * 9007199254740993, and reads `-0` as -0 and `1e400` as Infinity. The comparison catches all of these.
  */
-import { isSameBytes } from '../base/bytes.js'
 import { CountersignError, refusal, type Refusal } from '../base/errors.js'
-import { writeCanonical } from './canonical-writer.js'
+import { decodeUtf8 } from './base64.js'
+import { stringifySorted, writeCanonical } from './canonical-writer.js'
 import type { Json } from './json.js'
 
 /** Nesting of a configuration value. Exceeded: `VALUE_NOT_CANONICAL`. See docs/limits.md#json. */
@@ -25,12 +25,12 @@ type Decoded =
   | { readonly kind: 'ok'; readonly value: Json }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
-/** Keeps a leading byte order mark, so that the parser rejects it. The decoder has no state between calls. */
-const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+const decoder = new TextDecoder()
 
 /** Returns a value's canonical text. Throws VALUE_NOT_CANONICAL if the value is not I-JSON. */
 export function canonicalText(value: Json, options: CanonicalOptions = {}): string {
-  return decoder.decode(writeCanonical(value, options.depthMax ?? documentDepthMax))
+  const { depthMax = documentDepthMax } = options
+  return stringifySorted(value, depthMax) ?? decoder.decode(writeCanonical(value, depthMax))
 }
 
 export function encodeCanonical(value: Json, options: CanonicalOptions = {}): Uint8Array {
@@ -39,11 +39,15 @@ export function encodeCanonical(value: Json, options: CanonicalOptions = {}): Ui
 
 /** Fails with NON_CANONICAL if encoding again gives other bytes, and with VALUE_NOT_CANONICAL outside I-JSON. */
 export function decodeCanonical(bytes: Uint8Array, options: CanonicalOptions = {}): Decoded {
-  const value = parse(bytes)
+  return parseCanonical(decodeUtf8(bytes) ?? '', options)
+}
+
+/** {@link decodeCanonical} for bytes that are decoded as UTF-8 already. */
+export function parseCanonical(text: string, options: CanonicalOptions = {}): Decoded {
+  const value = parse(text)
   if (value === undefined) return refused('NON_CANONICAL', 'the bytes are not JSON in UTF-8')
   try {
-    const again = writeCanonical(value, options.depthMax ?? documentDepthMax)
-    if (isSameBytes(again, bytes)) return { kind: 'ok', value }
+    if (canonicalText(value, options) === text) return { kind: 'ok', value }
   } catch (thrown) {
     if (!(thrown instanceof CountersignError)) throw thrown
     return { kind: 'refused', refusal: refusal(thrown.code, thrown.message) }
@@ -59,9 +63,9 @@ export function measureDepth(value: Json): number {
   return deepest + 1
 }
 
-function parse(bytes: Uint8Array): Json | undefined {
+function parse(text: string): Json | undefined {
   try {
-    return JSON.parse(decoder.decode(bytes)) as Json
+    return JSON.parse(text) as Json
   } catch {
     return undefined
   }

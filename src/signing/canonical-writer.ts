@@ -16,6 +16,33 @@ export function writeCanonical(value: Json, depthMax: number): Uint8Array {
   return bytes
 }
 
+/**
+ * Returns the canonical text if `JSON.stringify` gives it, as for most parsed values, and otherwise null. That is fast
+ * from its first call, and a reader verifies its receipts before V8 has optimised the functions below.
+ */
+export function stringifySorted(value: Json, depthMax: number): string | null {
+  const text = isSorted(value, depthMax) ? JSON.stringify(value) : null
+  return text?.includes(surrogateEscape) === false ? text : null
+}
+
+/** A lone surrogate is the only thing that JSON.stringify writes as such an escape. */
+const surrogateEscape = '\\ud'
+
+/** Reports whether the value is plain JSON within the limits, and each object has its keys in canonical order. */
+function isSorted(value: Json | undefined, depthLeft: number): boolean {
+  if (typeof value === 'string' || typeof value === 'boolean' || value === null) return true
+  if (typeof value === 'number') return isNumberInRange(value)
+  if (typeof value !== 'object' || depthLeft === 0 || 'toJSON' in value) return false
+  if (isList(value)) return value.findIndex((each) => !isSorted(each, depthLeft - 1)) < 0
+  const names = Object.keys(value)
+  for (let i = 0; i < names.length; i++) {
+    const name = names[i] as string
+    if (i > 0 && name < (names[i - 1] as string)) return false
+    if (!isSorted(value[name], depthLeft - 1)) return false
+  }
+  return Object.getPrototypeOf(value) === Object.prototype
+}
+
 /** Each write function starts at offset `at` and returns the end offset. */
 function writeValue(value: Json | undefined, depthLeft: number, at: number): number {
   if (typeof value === 'string') return writeString(value, at)
@@ -76,8 +103,7 @@ const utf8BytesMax = 3
 
 function writeAnyString(text: string, at: number): number {
   const quoted = JSON.stringify(text)
-  // A lone surrogate is the only thing that JSON.stringify writes as an escape \ud...
-  if (quoted.includes('\\ud')) checkWellFormed(text)
+  if (quoted.includes(surrogateEscape)) checkWellFormed(text)
   const bytes = withRoom(at + utf8BytesMax * quoted.length)
   return at + encoder.encodeInto(quoted, bytes.subarray(at)).written
 }

@@ -175,6 +175,7 @@ await t.test('what is not JSON is never encoded', (t) => {
   }
   for (const [name, value] of Object.entries(bad)) {
     t.throws(() => encodeCanonical(value as Json), { code: 'VALUE_NOT_CANONICAL' }, name)
+    t.throws(() => canonicalText(value as Json), { code: 'VALUE_NOT_CANONICAL' }, name)
   }
   t.end()
 })
@@ -202,6 +203,32 @@ await t.test('property: agrees with the second implementation on I-JSON', (t) =>
     }),
     { numRuns: 300 },
   )
+  t.end()
+})
+
+await t.test('property: a parsed value, whose keys are sorted, is written alike', (t) => {
+  fc.assert(
+    fc.property(json, (value) => {
+      const text = Buffer.from(encodeCanonical(value)).toString()
+      t.equal(canonicalText(JSON.parse(text) as Json), text)
+    }),
+    { numRuns: 300 },
+  )
+  t.end()
+})
+
+await t.test('text and bytes agree where JSON.stringify has its own ways', (t) => {
+  const values: Record<string, unknown> = {
+    'names that JavaScript sorts as numbers': { 10: 1, 9: 2 },
+    'a text that looks like a lone surrogate': ['\\ud800'],
+    'minus zero': [-0],
+    'a date': { a: new Date(0) },
+    'a boxed number': [Object(1)],
+    'a list with its own form': Object.assign([1], { toJSON: () => 2 }),
+  }
+  for (const [name, value] of Object.entries(values)) {
+    t.same(bytes(canonicalText(value as Json)), encodeCanonical(value as Json), name)
+  }
   t.end()
 })
 

@@ -202,13 +202,7 @@ export const hex16 = hexOf(16)
 export const hex32 = hexOf(32)
 
 export function isHex(text: string, bytes: number): boolean {
-  if (text.length !== 2 * bytes) return false
-  // This avoids `every`, because a body has hundreds of hex digits and a call costs more than the test.
-  for (let i = 0; i < text.length; i++) {
-    const c = text.charCodeAt(i)
-    if (c < 0x30 || c > 0x66 || (c > 0x39 && c < 0x61)) return false
-  }
-  return true
+  return text.length === 2 * bytes && !/[^0-9a-f]/.test(text)
 }
 
 function hexOf(bytes: number): Check {

@@ -5,11 +5,12 @@
  */
 import type { Id, Hex32, Hex16, Tier, Path } from '../../approval/types.js'
 import type { JsonObject, Json } from '../../signing/json.js'
+import { isObject } from '../../base/unknown-json.js'
 import { leafHash } from '../merkle/hash.js'
-import { encodeCanonical } from '../../signing/canonical-json.js'
+import { canonicalText } from '../../signing/canonical-json.js'
 import type { SignatureForms } from '../../signing/envelope.js'
 import { malformed, parsed, type Parsed } from '../../signing/parsed.js'
-import { decodeLeaf } from '../leaf.js'
+import { checkLeafFields } from '../leaf.js'
 
 export interface CountedApproval {
   readonly person: Id
@@ -37,7 +38,7 @@ export interface ActivationFacts {
 }
 
 export function hashOfLeaf(leaf: JsonObject): Uint8Array {
-  return leafHash(encodeCanonical(leaf))
+  return leafHash(new TextEncoder().encode(canonicalText(leaf)))
 }
 
 /** Federation records these messages in the audit log, so they must not be reworded. */
@@ -45,7 +46,7 @@ export function decodeActivationLeaf(
   leaf: JsonObject,
   forms?: SignatureForms,
 ): Parsed<ActivationFacts> {
-  const decoded = decodeLeaf(encodeCanonical(leaf), forms)
+  const decoded = checkLeafFields(leaf, forms)
   if (decoded.kind === 'refused') return malformed(`it is no leaf: ${decoded.why}`)
   const { type, body, origin, rulesDigest } = decoded.value
   if (type !== 'activated') return malformed(`it says that something else happened: ${type}`)
@@ -64,13 +65,8 @@ function isListOf(
   json: Json | undefined,
   fields: Readonly<Record<string, 'string' | 'number'>>,
 ): boolean {
-  return (
-    Array.isArray(json) &&
-    (json as readonly Json[]).every(
-      (each) =>
-        typeof each === 'object' &&
-        each !== null &&
-        Object.entries(fields).every(([name, type]) => typeof (each as JsonObject)[name] === type),
-    )
-  )
+  const names = Object.keys(fields)
+  const hasFields = (each: Json): boolean =>
+    isObject(each) && names.every((name) => typeof each[name] === fields[name])
+  return Array.isArray(json) && (json as readonly Json[]).every(hasFields)
 }

@@ -6,10 +6,10 @@ import { ruleMatches } from '../../approval/rules/effective.js'
 import { decideGrantTerms } from '../../approval/rules/terms.js'
 import type { Hex32, Op, Path, ProposeBody } from '../../approval/types.js'
 import { shortId } from '../../base/short-id.js'
-import { canonicalText, encodeCanonical } from '../../signing/canonical-json.js'
+import { canonicalText } from '../../signing/canonical-json.js'
 import { decodeDetached, detachedDigest, messageDigest } from '../../signing/envelope.js'
 import type { Json, JsonObject } from '../../signing/json.js'
-import { decodeLeaf } from '../leaf.js'
+import { checkLeafFields } from '../leaf.js'
 import { isIncluded } from '../merkle/verify.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import type { IncludedLeaf, ProvenActivation, Receipt } from './receipt.js'
@@ -229,7 +229,7 @@ interface RollbackFacts {
 
 /** Returns null unless the leaf is a well-formed `rolled_back` leaf. */
 function decodeRollbackLeaf(leaf: JsonObject): RollbackFacts | null {
-  const decoded = decodeLeaf(encodeCanonical(leaf))
+  const decoded = checkLeafFields(leaf)
   if (decoded.kind === 'refused' || decoded.value.type !== 'rolled_back') return null
   const { origin, body } = decoded.value
   const { index, at, written, counted } = body

@@ -1,6 +1,6 @@
 /** Decodes receipt files strictly: exactly the expected fields, each in its canonical encoding. */
 import { decodeUtf8 } from '../../signing/base64.js'
-import { decodeCanonical } from '../../signing/canonical-json.js'
+import { parseCanonical } from '../../signing/canonical-json.js'
 import type { Envelope } from '../../signing/envelope.js'
 import type { Json, JsonObject } from '../../signing/json.js'
 import { malformed, parsed, type Parsed } from '../../signing/parsed.js'
@@ -162,14 +162,12 @@ function expectRollbackLeaf(json: Json): IncludedLeaf {
   return expectLeafPosition(expectFields(json, 'takenBack', ['leaf', 'index', 'path']), 'takenBack')
 }
 
-const encoder = new TextEncoder()
-
 /** Decodes JSON that is canonical except for white space. `read` may throw {@link MalformedField}. */
 function decodeFile<Read>(bytes: Uint8Array, read: (json: Json) => Read): Parsed<Read> {
   if (bytes.length > receiptBytesMax) return malformed('it is larger than 32 MiB')
   const text = decodeUtf8(bytes)
   if (text === null) return malformed('it is not UTF-8')
-  const decoded = decodeCanonical(encoder.encode(dense(text)), { depthMax: receiptDepthMax })
+  const decoded = parseCanonical(dense(text), { depthMax: receiptDepthMax })
   if (decoded.kind === 'refused') return malformed(decoded.refusal.message)
   try {
     return parsed(read(decoded.value))
