@@ -1,5 +1,5 @@
 /** Verifies configuration from a node against receipts and the service's trust options. It makes no network calls. */
-import { decodeGenesis, genesisDocuments } from '../approval/genesis.js'
+import { genesisDocuments } from '../approval/genesis.js'
 import { isRestoreName, restoreNameForm } from '../approval/recovery.js'
 import type { Op, Path, ProposeBody } from '../approval/types.js'
 import { parseTrustPolicy } from '../audit/checkpoint/trust-policy.js'
@@ -7,7 +7,7 @@ import { jsonBytes } from '../base/text.js'
 import { CountersignError } from '../base/errors.js'
 import type { EntryView } from '../queries/views.js'
 import type { WrittenPath } from '../state-machine/events.js'
-import type { Trust } from '../audit/receipt/check-cluster.js'
+import { decodeKnownGenesis, type Trust } from '../audit/receipt/check-cluster.js'
 import type { ProvenRollback, WrittenValue } from '../audit/receipt/check-content.js'
 import { asksForLineage } from '../audit/receipt/check-lineage.js'
 import { checkReceipt, checkReceiptFile, type ProvenLevel } from '../audit/receipt/check-receipt.js'
@@ -65,7 +65,8 @@ export class Proofs {
       const message = `\`trust.restores\` must be a list of names, each of ${restoreNameForm}.`
       throw new CountersignError('INPUT_INVALID', message)
     }
-    const decodedGenesis = genesis === undefined ? null : decodeGenesis(jsonBytes(toBytes(genesis)))
+    const decodedGenesis =
+      genesis === undefined ? null : decodeKnownGenesis(jsonBytes(toBytes(genesis)))
     if (decodedGenesis?.kind === 'refused')
       throw CountersignError.fromRefusal(decodedGenesis.refusal)
     this.#genesisValues =

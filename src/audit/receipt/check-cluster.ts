@@ -1,6 +1,6 @@
 /** Checks, by the genesis in a file, that the file is from the expected cluster, and finds its first nodes. */
 import type { Genesis, GenesisNode } from '../../approval/documents/types.js'
-import { decodeGenesis } from '../../approval/genesis.js'
+import { computeClusterId, decodeGenesis } from '../../approval/genesis.js'
 import {
   checkRecoveryByGenesis,
   isDrill,
@@ -8,7 +8,8 @@ import {
   type RecoverBody,
 } from '../../approval/recovery.js'
 import type { Hex32 } from '../../approval/types.js'
-import { encodeCanonical } from '../../signing/canonical-json.js'
+import { Recent } from '../../base/recent.js'
+import { canonicalText } from '../../signing/canonical-json.js'
 import type { JsonObject } from '../../signing/json.js'
 import type { Parsed } from '../../signing/parsed.js'
 import { verifyStrict } from '../../signing/verify.js'
@@ -52,6 +53,13 @@ interface ClusterCheck {
   readonly cluster: Cluster | null
 }
 
+const knownGenesis = new Recent<Hex32, ReturnType<typeof decodeGenesis>>(1)
+
+/** A reader decodes the genesis that it trusts, and then finds the same bytes in its first receipt. */
+export function decodeKnownGenesis(bytes: Uint8Array): ReturnType<typeof decodeGenesis> {
+  return knownGenesis.of(computeClusterId(bytes), () => decodeGenesis(bytes))
+}
+
 const lastRestore = new LastCheck<Trust, Parsed<RestoreDocument>>()
 const lastGenesisCheck = new LastCheck<Trust, ClusterCheck>()
 
@@ -81,7 +89,7 @@ function checkGenesis(
   restore: RestoreDocument | null,
   isTrusted: boolean,
 ): ClusterCheck {
-  const decoded = decodeGenesis(encodeCanonical(json))
+  const decoded = decodeKnownGenesis(new TextEncoder().encode(canonicalText(json)))
   if (decoded.kind === 'refused') {
     const { code, message } = decoded.refusal
     return refused((code === 'VERSION_UNKNOWN' ? missing : bad)('cluster', message))

@@ -11,6 +11,7 @@ import { whyNotCounted } from '../../approval/rules/approvals.js'
 import { minimumApprovals, evaluateQuorum, requiredGroups } from '../../approval/rules/quorum.js'
 import { combineTerms } from '../../approval/rules/terms.js'
 import type { DecisionBody, Id, ProposeBody, Tier } from '../../approval/types.js'
+import { Recent } from '../../base/recent.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import {
   messageDigest,
@@ -152,12 +153,21 @@ function checkApprovalSignatures(
   return good('signatures', `proposed by ${body.person}, approved by ${names}`)
 }
 
+/** An approval is checked twice: by the records of the nodes, and by the lineage. */
+const decodedDecisions = new WeakMap<Envelope, ReturnType<typeof decodeBody>>()
+
+export function decodeDecision(envelope: Envelope): ReturnType<typeof decodeBody> {
+  const decoded = decodedDecisions.get(envelope) ?? decodeBody(envelope, featureLevelMax)
+  decodedDecisions.set(envelope, decoded)
+  return decoded
+}
+
 function decodeApproval(
   envelope: Envelope,
   { person, keyId }: CountedApproval,
   body: ProposeBody,
 ): Parsed<DecisionBody> {
-  const decoded = decodeBody(envelope, featureLevelMax)
+  const decoded = decodeDecision(envelope)
   if (decoded.kind === 'refused') return malformed(decoded.refusal.message)
   const { signed } = decoded
   if (signed.word !== 'approve') return malformed(`what ${person} signed is not an approval`)
@@ -205,6 +215,14 @@ function checkRules(
 
 /** Returns null if the JSON is not a list of rules. */
 export function decodeRules(json: Json): readonly EffectiveRule[] | null {
+  const text = JSON.stringify(json)
+  return knownRules.of(text, () => decodeEachRule(JSON.parse(text) as Json))
+}
+
+/** Most receipts of a prefix have the same rules. These are copies, so they share nothing with a receipt. */
+const knownRules = new Recent<string, readonly EffectiveRule[] | null>(4)
+
+function decodeEachRule(json: Json): readonly EffectiveRule[] | null {
   if (!Array.isArray(json)) return null
   const rules: EffectiveRule[] = []
   for (const each of json as readonly Json[]) {

@@ -25,7 +25,7 @@ import {
 } from '../../approval/rules/quorum.js'
 import type { DecisionBody, Hex32, Id, ProposeBody, Tier } from '../../approval/types.js'
 import { messageDigest, type Envelope } from '../../signing/envelope.js'
-import { isSignedWith } from './check-people.js'
+import { decodeDecision, isSignedWith } from './check-people.js'
 import { Unproven } from './lineage-state.js'
 import { isGoverning, ruleNameOf, type ChangeStep, type Lineage } from './lineage.js'
 
@@ -150,7 +150,7 @@ function verifyDecision(
   authority: Authority,
 ): DecisionBody {
   const { governed } = authority
-  const decoded = decodeBody(envelope, featureLevelMax)
+  const decoded = decodeDecision(envelope)
   if (decoded.kind === 'refused') throw new Unproven(decoded.refusal.message)
   if (decoded.signed.word !== word) throw new Unproven(`a message does not say "${word}"`)
   const named = decoded.signed.body
