@@ -13,6 +13,12 @@ const edits = [
     find: '(0, net_1.isIPv6)',
     put: '((host) => host.includes(":") && net_1.isIPv6(host))',
   })),
+  // Each channel would read the system's DNS settings, for a resolver that only this variable turns on.
+  {
+    file: '@grpc/grpc-js/build/src/resolver-dns.js',
+    find: 'new dns_1.promises.Resolver()',
+    put: '(environment_1.GRPC_NODE_USE_ALTERNATIVE_RESOLVER || target.authority) && new dns_1.promises.Resolver()',
+  },
   // Only a failed assertion needs Node's module, which loads a dozen others.
   {
     file: 'sodium-native/index.js',

@@ -31,6 +31,10 @@ interface Running {
   canReadLocally: boolean
 }
 
+const allRows: CommandRows = Object.fromEntries(
+  commandGroups.flatMap(({ commands }) => Object.entries(commands)),
+)
+
 /** Returns the process's exit code. */
 export async function runCommandLine(
   argv: readonly string[],
@@ -99,7 +103,7 @@ function createProgram(
   program.helpInformation = firstScreen
   addSharedOptions(program)
   refuseRepeatedOptions(program)
-  for (const { commands } of commandGroups) addCommands(program, commands)
+  addCommands(program, rowsNeededFor(argv))
   nameWhatRuns(program)
   program.hook('postAction', () => {
     workDone(running.command)
@@ -162,6 +166,12 @@ function createProgram(
   }
 }
 
+/** Adding every command would slow down each start. Only completion and the hint for a typo need them all. */
+function rowsNeededFor([first = '']: readonly string[]): CommandRows {
+  const row = Object.hasOwn(allRows, first) ? allRows[first] : undefined
+  return row === undefined || first === 'complete' ? allRows : { [first]: row }
+}
+
 function asFailure(thrown: unknown, command: string): CountersignError {
   const seeHelp = `See \`${command === 'countersign' ? command : `countersign ${command}`} --help\`.`
   if (!(thrown instanceof CommanderError)) {
@@ -181,9 +191,7 @@ function asFailure(thrown: unknown, command: string): CountersignError {
 /** Guesses the command's name from `argv`, for errors that occur before it is parsed. */
 function wordsOf(argv: readonly string[]): string {
   const words: string[] = []
-  let rows: CommandRows | undefined = Object.fromEntries(
-    commandGroups.flatMap(({ commands }) => Object.entries(commands)),
-  )
+  let rows: CommandRows | undefined = allRows
   for (const word of argv) {
     if (rows === undefined || !Object.hasOwn(rows, word)) continue
     words.push(word)
