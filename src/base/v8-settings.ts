@@ -1,5 +1,5 @@
 /**
- * Garbage collection options for long-running programs. They are set at run time, to apply however those were started.
+ * V8's options for long-running programs. They are set at run time, to apply however those were started.
  * Only options that V8 rereads between collections belong here: `--no-flush-bytecode` must not change during a
  * collection, and the largest size of the young generation is fixed before any of our code runs.
  */
@@ -14,10 +14,12 @@ const ofNode = [
 
 const settings = {
   node: ofNode,
-  // Verifying many values would grow the young generation to 32 MiB, and an idle process keeps that.
   reader: [
     ...ofNode,
+    // Verifying many values would grow the young generation to 32 MiB, and an idle process keeps that.
     { ours: '--semi-space-growth-factor=1', usual: '--semi-space-growth-factor=2' },
+    // The optimising compiler takes 5 to 10 MiB for good, and a start is over before it pays.
+    { ours: '--no-turbofan', usual: '--turbofan' },
   ],
 }
 
