@@ -2,17 +2,20 @@
  * Each write of the state store lists the records that it changed, so that the next snapshot can write only those, also
  * after a restart. A list is JSON after its SHA-256. A lost one shows when the changes miss the state digest.
  */
+import type { Iterator } from 'level'
 import { sha256 } from '../signing/index.js'
-import { nextTurn, type BinaryLevel } from './disk.js'
+import { nextTurn, uncached, type BinaryLevel } from './disk.js'
 import { changeListsAfter, recordKey, recordKeyRange } from './keys.js'
 import { isDerivedKey, type StateWrite } from './state-store.js'
 
 type Listed = readonly [key: string, replaced: string | null, isDeleted: boolean]
+type Records = Iterator<BinaryLevel, Buffer, Buffer>
+type EarlierValues = ReadonlyMap<string, Buffer | undefined>
 
 /** The keys are sorted in memory. With more of them, a whole snapshot costs little in comparison. */
 const keysMax = 250_000
 const keysPerTurn = 4096
-/** A read takes a turn of the event loop. One at a time, they would fall behind the writes of a busy node. */
+/** An iterator's read takes a turn of the event loop. One at a time, they would fall behind a busy node's writes. */
 const readsAtOnce = 128
 
 export function encodeChangeList(writes: readonly StateWrite[]): Buffer {
@@ -29,29 +32,50 @@ function decodeChangeList(bytes: Buffer): readonly Listed[] {
   return bytes.subarray(0, 32).equals(sha256(json)) ? (JSON.parse(json.toString()) as Listed[]) : []
 }
 
-/** Implements `StateStore.readChanged`. */
-export async function* readChanged(db: BinaryLevel, after: number): AsyncIterable<StateWrite> {
+/** Implements `StateStore.readChanged`. From now on, the store adds each key to `rewritten` before it writes it. */
+export async function* readChanged(
+  db: BinaryLevel,
+  after: number,
+  rewritten: ReadonlySet<string>,
+): AsyncIterable<StateWrite> {
   const changed = await listedAfter(db, after)
   // Unlike single reads, an iterator does not see later writes. A snapshot of LevelDB is not safe (disk.ts).
   const iterators = Array.from({ length: readsAtOnce }, () =>
     db.iterator<Buffer, Buffer>({ ...recordKeyRange, fillCache: false }),
   )
+  let earlier: EarlierValues = new Map()
   try {
-    for (let first = 0; first < changed.length; first += readsAtOnce) {
-      const reads = iterators.map(async (records, at): Promise<StateWrite[]> => {
-        const listed = changed[first + at]
-        if (listed === undefined) return []
-        const [key, replaced, isDeleted] = listed
-        if (isDeleted) return replaced === null ? [] : [{ key, value: null, replaced }]
-        records.seek(recordKey(key))
-        const found = await records.next()
-        return [{ key, value: found?.[1] ?? null, replaced: replaced ?? undefined }]
-      })
-      yield* (await Promise.all(reads)).flat()
+    for (const [at, [key, replaced, isDeleted]] of changed.entries()) {
+      if (isDeleted) {
+        if (replaced !== null) yield { key, value: null, replaced }
+        continue
+      }
+      if (rewritten.has(key) && !earlier.has(key)) {
+        const coming = changed.slice(at, at + readsAtOnce).map(([next]) => next)
+        const needed = coming.filter((next) => rewritten.has(next))
+        earlier = await readEarlier(iterators, needed)
+      }
+      // A single read costs less than half as much as an iterator's, which searches every level and needs a thread.
+      const value = rewritten.has(key) ? earlier.get(key) : db.getSync(recordKey(key), uncached)
+      yield { key, value: value ?? null, replaced: replaced ?? undefined }
     }
   } finally {
     await Promise.all(iterators.map((records) => records.close()))
   }
+}
+
+/** Reads each key with an iterator of its own. */
+async function readEarlier(
+  iterators: readonly Records[],
+  keys: readonly string[],
+): Promise<EarlierValues> {
+  const reads = keys.map(async (key, at) => {
+    const records = iterators[at] as Records
+    records.seek(recordKey(key))
+    const found = await records.next()
+    return [key, found?.[1]] as const
+  })
+  return new Map(await Promise.all(reads))
 }
 
 /** Joins the lists in key order. Each key has what its first write replaced, and what its last write did. */

@@ -21,6 +21,9 @@ export type BatchOperation =
  */
 export const fewMappedTables = { maxOpenFiles: 74, maxFileSize: 1024 * 1024 } as const
 
+/** Reads bypass LevelDB's cache, because the state machine has its own. */
+export const uncached: object = { fillCache: false }
+
 export interface Disk {
   readonly files: Files
   openLevel(

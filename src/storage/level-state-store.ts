@@ -16,6 +16,7 @@ import { encodeChangeList, readChanged } from './changed-records.js'
 import {
   fewMappedTables,
   systemDisk,
+  uncached,
   type BatchOperation,
   type BinaryLevel,
   type Disk,
@@ -156,9 +157,6 @@ interface View {
   copy?: OutgoingState
 }
 
-/** Reads bypass LevelDB's cache, because the state machine has its own. */
-const uncached: object = { fillCache: false }
-
 const keyOf = (key: string): Buffer => (isDerivedKey(key) ? derivedKey(key) : recordKey(key))
 
 class LevelStateStore implements StateStore, VerifiableState {
@@ -176,6 +174,8 @@ class LevelStateStore implements StateStore, VerifiableState {
   /** Undefined until it has been read. Null if nothing was applied. */
   #appliedIndex: number | null | undefined
   readonly #views = new Set<View>()
+  /** For each `readChanged` in progress, the keys that were written since it began. */
+  readonly #rewritten = new Set<Set<string>>()
   readonly #copies: OutgoingState[] = []
   /** A sequence lock for `verify`: incremented at the start and at the end of each `clear`. */
   #clearings = 0
@@ -222,10 +222,14 @@ class LevelStateStore implements StateStore, VerifiableState {
   }
 
   async *readChanged(after: number): AsyncIterable<StateWrite> {
+    const rewritten = new Set<string>()
+    this.#rewritten.add(rewritten)
     try {
-      yield* readChanged(this.#db, after)
+      yield* readChanged(this.#db, after, rewritten)
     } catch (thrown) {
       throw openFailure(this.#file, thrown)
+    } finally {
+      this.#rewritten.delete(rewritten)
     }
   }
 
@@ -323,6 +327,7 @@ class LevelStateStore implements StateStore, VerifiableState {
 
   async write(writes: readonly StateWrite[], applied: AppliedPoint): Promise<void> {
     if (this.#failure !== null) throw this.#failure
+    for (const keys of this.#rewritten) for (const { key } of writes) keys.add(key)
     this.#appliedIndex ??= (await this.readApplied())?.index ?? null
     const from = this.#appliedIndex
     this.#appliedIndex = applied.index

@@ -27,6 +27,26 @@ await t.test('LevelDB state store', async (t) => {
   }
 })
 
+await t.test('the changed records are read as they were, while writes go on', async (t) => {
+  const store = await openLevelStateStore(join(t.testdir(), 'state'))
+  // More than are read at once.
+  const keys = Array.from({ length: 300 }, (_, n) => `key ${1000 + n}`)
+  const earlier = keys.map((key) => ({ key, value: Buffer.from(key), replaced: undefined }))
+  const later = [
+    { key: 'key 1001', value: Buffer.from('later') },
+    { key: 'key 1200', value: Buffer.from('later') },
+    { key: 'key 1201', value: null },
+  ]
+  await store.write([], pointAt(1))
+  await store.write(earlier, pointAt(2))
+  const read = []
+  for await (const write of store.readChanged(1)) {
+    if (read.push(write) === 1) await store.write(later, pointAt(3))
+  }
+  t.same(read, earlier)
+  await store.close()
+})
+
 await t.test('a state store that had to be thrown away says so, and why', async (t) => {
   const file = join(t.testdir(), 'state')
   const first = await openLevelStateStore(file)
