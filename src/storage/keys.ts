@@ -87,6 +87,12 @@ export const stepsAfter = (index: number) =>
 /** The key range of the writes up to and including `index`. */
 export const stepsUpTo = (index: number) => ({ gte: stepKey(0), lte: stepKey(index) }) as const
 
+/**
+ * An empty record between the steps and the lists of changes. An iterator ends only at a live key beyond its range, so
+ * without this one, a start would read every deleted list that LevelDB has not yet compacted.
+ */
+export const endOfStepsKey = Buffer.of(changeListPrefix)
+
 /** The key of the list of records that the write at this applied index changed. */
 export const changeListKey = (index: number): Buffer => indexKey(changeListPrefix, index)
 

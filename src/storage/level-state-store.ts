@@ -27,6 +27,7 @@ import {
   changeListKey,
   changeListsUpTo,
   derivedKey,
+  endOfStepsKey,
   headKey,
   pageIdOf,
   recordKey,
@@ -284,8 +285,11 @@ class LevelStateStore implements StateStore, VerifiableState {
       for (const range of [stepsUpTo(index), changeListsUpTo(index)]) {
         for await (const [key] of this.#db.iterator(range)) removals.push({ type: 'del', key })
       }
-      const value = encodeSettled(index)
-      await this.#db.batch([...removals, { type: 'put', key: stateKeys.settled, value }])
+      await this.#db.batch([
+        ...removals,
+        { type: 'put', key: stateKeys.settled, value: encodeSettled(index) },
+        { type: 'put', key: endOfStepsKey, value: Buffer.alloc(0) },
+      ])
     } catch (thrown) {
       throw writeFailure(this.#file, thrown)
     }

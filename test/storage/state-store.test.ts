@@ -1,6 +1,8 @@
 import { cp, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
+import { systemDisk } from '../../src/storage/disk.js'
+import { changeListKey, stepsAfter } from '../../src/storage/keys.js'
 import { openLevelStateStore } from '../../src/storage/level-state-store.js'
 import { powerCutDisk, powerCutStateStore } from '../../cluster/harness/power-cut-disk.js'
 import type { StateStore } from '../../src/storage/index.js'
@@ -45,6 +47,18 @@ await t.test('the changed records are read as they were, while writes go on', as
   }
   t.same(read, earlier)
   await store.close()
+})
+
+await t.test('a scan of the steps ends before the deleted lists of changes', async (t) => {
+  const file = join(t.testdir(), 'state')
+  const store = await openLevelStateStore(file)
+  for (const index of [1, 2, 3]) await store.write([], pointAt(index))
+  await store.settle(3)
+  await store.close()
+  const db = await systemDisk.openLevel(file, { createIfMissing: false })
+  const between = { gte: stepsAfter(3).lt, lt: changeListKey(0) }
+  t.equal((await db.keys(between).all()).length, 1, 'a live key stops the iterator of LevelDB')
+  await db.close()
 })
 
 await t.test('a state store that had to be thrown away says so, and why', async (t) => {
