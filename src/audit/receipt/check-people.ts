@@ -216,11 +216,14 @@ function checkRules(
 /** Returns null if the JSON is not a list of rules. */
 export function decodeRules(json: Json): readonly EffectiveRule[] | null {
   const text = JSON.stringify(json)
+  if (text.length > knownRulesLengthMax) return decodeEachRule(json)
   return knownRules.of(text, () => decodeEachRule(JSON.parse(text) as Json))
 }
 
 /** Most receipts of a prefix have the same rules. These are copies, so they share nothing with a receipt. */
 const knownRules = new Recent<string, readonly EffectiveRule[] | null>(4)
+/** A node chooses the text, so it must not choose how much a reader keeps. */
+const knownRulesLengthMax = 16 * 1024
 
 function decodeEachRule(json: Json): readonly EffectiveRule[] | null {
   if (!Array.isArray(json)) return null
