@@ -134,20 +134,24 @@ export function openClient(options: ConnectOptions): OpenedClient {
       const { entry, revision } = await read(configMethods.get, request, from)
       return { value: entry, revision }
     },
-    list: (prefix, from) =>
-      allPages(from.limit, async (limit, _before, after) => {
-        const local = from.local ?? isLocal
-        // A leader that works on a long page would be suspected of being frozen.
-        const longPage = local && from.limit === undefined
-        const request = { prefix, local, limit, after, longPage, ...readerOf(from) }
-        const { entries, revision, next } = await read(configMethods.list, request, from)
-        return { items: entries, revision, next }
-      }),
-    async receipts([changeId, ...moreChangeIds], from) {
+    async list(prefix, from, receipts) {
+      const local = from.local ?? isLocal
+      // A leader that works on a long page would be suspected of being frozen.
+      const longPage = local && from.limit === undefined
+      const proof = receipts && { receipts, lineage: proofs?.requiresLineage === true }
+      let receiptSet: Uint8Array | undefined
+      const list = await allPages(from.limit, async (limit, _before, after) => {
+        const request = { prefix, local, limit, after, longPage, ...proof, ...readerOf(from) }
+        const page = await read(configMethods.list, request, from)
+        receiptSet ??= page.receiptSet
+        return { items: page.entries, revision: page.revision, next: page.next }
+      })
+      return { ...list, ...(receiptSet && { receiptSet }) }
+    },
+    receipts([changeId, ...moreChangeIds], from, asSet = false) {
       const lineage = from.lineage ?? proofs?.requiresLineage === true
       const request = { changeId, level: from.level, local: from.local ?? isLocal, lineage }
-      const answer = await read(auditMethods.getReceipt, { ...request, moreChangeIds }, from)
-      return [answer.receipt, ...(answer.moreReceipts ?? [])]
+      return read(auditMethods.getReceipt, { ...request, moreChangeIds, asSet }, from)
     },
     isRetryable: (code) => errorTable[code].retryable,
   }
@@ -262,7 +266,7 @@ export function openClient(options: ConnectOptions): OpenedClient {
     },
 
     receipt: async (changeId, { level = 'certified', ...readOptions } = {}) =>
-      (await plain.receipts([changeId], { ...readOptions, level }))[0],
+      (await plain.receipts([changeId], { ...readOptions, level })).receipt,
 
     checkpoint: (address, { known = 0, size = 0, olderReader = false, ...callOptions } = {}) =>
       ask(auditMethods.getCheckpoint, { known, size, olderReader }, address, callOptions),

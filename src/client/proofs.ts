@@ -16,6 +16,7 @@ import type { Receipt } from '../audit/receipt/receipt.js'
 import type { RestoreTrust } from '../audit/receipt/restores.js'
 import { canonicalText } from '../signing/canonical-json.js'
 import type { Json } from '../signing/json.js'
+import { parsed } from '../signing/parsed.js'
 import type { WatchResponse } from '../wire/index.js'
 import type { TrustOptions } from './types.js'
 
@@ -72,14 +73,14 @@ export class Proofs {
     this.#genesisValues =
       decodedGenesis === null ? null : new Map(genesisDocuments(decodedGenesis.genesis))
     if (policy !== undefined) {
-      const parsed = parseTrustPolicy(toBytes(policy))
-      if (parsed.kind === 'refused') {
+      const read = parseTrustPolicy(toBytes(policy))
+      if (read.kind === 'refused') {
         throw new CountersignError(
           'TRUST_POLICY_INVALID',
-          `The trust policy is not valid: ${parsed.why}.`,
+          `The trust policy is not valid: ${read.why}.`,
         )
       }
-      this.#trust = { ...restores, kind: 'policy', policy: parsed.value }
+      this.#trust = { ...restores, kind: 'policy', policy: read.value }
     } else if (decodedGenesis !== null) {
       this.#trust = { ...restores, kind: 'genesis', clusterId: decodedGenesis.clusterId }
     } else {
@@ -97,8 +98,8 @@ export class Proofs {
   }
 
   /** Throws UNPROVEN. */
-  open(receipt: Uint8Array): ProvenWrites {
-    const decoded = decodeReceiptFile(receipt)
+  open(receipt: Uint8Array | ReceiptFile): ProvenWrites {
+    const decoded = receipt instanceof Uint8Array ? decodeReceiptFile(receipt) : parsed(receipt)
     if (decoded.kind === 'refused') throw unproven(`the receipt: ${decoded.why}`)
     if (decoded.value.kind === 'promise')
       throw unproven('the receipt is only promised, not certified')

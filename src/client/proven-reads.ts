@@ -7,7 +7,8 @@ import type { ErrorCode } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
 import { groupedBy } from '../base/grouped-by.js'
 import { pushAll } from '../base/lists.js'
-import type { ReceiptLevel } from '../audit/receipt/check-receipt.js'
+import type { ProvenLevel, ReceiptLevel } from '../audit/receipt/check-receipt.js'
+import { decodeReceiptSet, type ReceiptFile } from '../audit/receipt/decode-receipt.js'
 import type { EntryView } from '../queries/views.js'
 import { inGroups, type Some } from './call-groups.js'
 import { isBelow, unproven, type Proofs, type ProvenWrites } from './proofs.js'
@@ -16,14 +17,26 @@ import type { ConfigReadOptions, ProvenRead, Read, Snapshot } from './types.js'
 /** `address` pins the read to one node. */
 export type ReadFrom = ConfigReadOptions & { readonly address?: string }
 
+/** The receipt of the first change. Those of the next few follow as files or as a set. An older node sends neither. */
+interface SentReceipts {
+  readonly receipt: Uint8Array
+  readonly moreReceipts?: readonly Uint8Array[]
+  readonly receiptSet?: Uint8Array
+}
+
 export interface PlainReads {
   readonly get: (path: string, from: ReadFrom) => Promise<Read<EntryView>>
-  readonly list: (prefix: string, from: ReadFrom) => Promise<Read<readonly EntryView[]>>
-  /** Returns the receipts of the first few changes. An older node sends one. */
+  /** With `receipts`, the node may add a set of that level. */
+  readonly list: (
+    prefix: string,
+    from: ReadFrom,
+    receipts?: ProvenLevel,
+  ) => Promise<Read<readonly EntryView[]> & Pick<SentReceipts, 'receiptSet'>>
   readonly receipts: (
     changeIds: Some<string>,
     from: ReadFrom & { readonly level: ReceiptLevel; readonly lineage?: boolean },
-  ) => Promise<Some<Uint8Array>>
+    asSet?: boolean,
+  ) => Promise<SentReceipts>
   /** Reports whether a call that failed with this code may succeed later. */
   readonly isRetryable: (code: ErrorCode) => boolean
 }
@@ -35,7 +48,7 @@ const retryElsewhere: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'UNWITNESSED',
 ])
 
-const receiptsPerCall = 8
+const receiptsPerCall = 16
 
 export class ProvenReads {
   readonly #reads: PlainReads
@@ -92,23 +105,35 @@ export class ProvenReads {
     from: ReadFrom,
     { keepsReceipts = false } = {},
   ): Promise<Required<Snapshot>> {
-    const { value: entries, revision } = await this.#reads.list(prefix, from)
+    // A set is smaller and quicker to verify, but has no files to keep.
+    const level = keepsReceipts ? undefined : this.#proofs.level
+    const { value: entries, revision, receiptSet } = await this.#reads.list(prefix, from, level)
     const stray = entries.find(({ path }) => !isBelow(path, prefix))
     if (stray !== undefined) throw unproven(`${stray.path} is not under ${prefix}`)
     const changes = groupedBy(entries, ({ changeId }) => changeId)
     const receipts = new Map<string, Uint8Array>()
     const left = new Set(changes.keys())
-    const prove = async (changeId: string, receipt?: Uint8Array): Promise<void> => {
+    const prove = async (changeId: string, receipt?: Uint8Array | ReceiptFile): Promise<void> => {
       const files = await this.#prove(changeId, changes.get(changeId) ?? [], from, receipt)
       if (keepsReceipts) for (const [id, file] of files) receipts.set(id, file)
       left.delete(changeId)
     }
+    const proveSet = async (set: Uint8Array | undefined): Promise<void> => {
+      if (set === undefined || keepsReceipts) return
+      const files = decodeReceiptSet(set)
+      if (files.kind === 'refused') throw unproven(`the receipts: ${files.why}`)
+      for (const [id, file] of files.value) if (left.has(id)) await prove(id, file)
+    }
+    await proveSet(receiptSet)
     const queue = [...left].filter((id) => id !== '')
     await inGroups(queue, receiptsPerCall, async (ids) => {
-      const sent = await this.#receipts(ids, from)
+      const sent = await this.#receipts(ids, from, !keepsReceipts)
+      const files = [sent.receipt, ...(sent.moreReceipts ?? [])]
+      for (const [at, id] of ids.slice(0, files.length).entries()) await prove(id, files[at])
+      await proveSet(sent.receiptSet)
+      const rest = ids.filter((id) => left.has(id))
       // A node limits the size of its answer. If it sends only one, single calls side by side are faster.
-      if (sent.length > 1) pushAll(queue, ids.slice(sent.length))
-      for (const [at, id] of ids.slice(0, sent.length).entries()) await prove(id, sent[at])
+      if (rest.length < ids.length - 1) pushAll(queue, rest)
     })
     await inGroups([...left], 1, ([id]) => prove(id))
     return { value: entries, revision: provenRevision(entries, revision), receipts }
@@ -124,18 +149,18 @@ export class ProvenReads {
     return epoch.modRevision
   }
 
-  /** Verifies the entries of one change, and returns the receipts by the id that fetches each. Genesis needs none. */
+  /** Verifies the entries of one change, and returns the receipt files by the id that fetches each. Genesis needs none. */
   async #prove(
     changeId: string,
     entries: readonly EntryView[],
     from: ReadFrom,
-    sent?: Uint8Array,
+    sent?: Uint8Array | ReceiptFile,
   ): Promise<ReadonlyMap<string, Uint8Array>> {
     if (changeId === '') {
       for (const entry of entries) this.#proofs.checkGenesisEntry(entry)
       return new Map()
     }
-    const receipt = sent ?? (await this.#receipts([changeId], from))[0]
+    const receipt = sent ?? (await this.#receipts([changeId], from)).receipt
     const proven = this.#proofs.open(receipt)
     const restored =
       changeId === restoreId ? entries.filter((one) => isCarriedOver(one, proven)) : []
@@ -143,14 +168,14 @@ export class ProvenReads {
     for (const entry of own) this.#proofs.checkEntry(entry, proven)
     return new Map([
       ...(restored.length === 0 ? [] : await this.#prove(restoreProofId, restored, from)),
-      [changeId, receipt],
+      ...(receipt instanceof Uint8Array ? [[changeId, receipt] as const] : []),
     ])
   }
 
   /** Any permanent refusal becomes UNPROVEN: the node has served a value that it cannot prove. */
-  async #receipts(changeIds: Some<string>, from: ReadFrom): Promise<Some<Uint8Array>> {
+  async #receipts(changeIds: Some<string>, from: ReadFrom, asSet = false): Promise<SentReceipts> {
     try {
-      return await this.#reads.receipts(changeIds, { ...from, level: this.#proofs.level })
+      return await this.#reads.receipts(changeIds, { ...from, level: this.#proofs.level }, asSet)
     } catch (thrown) {
       const { code, message } = CountersignError.from(thrown)
       if (this.#reads.isRetryable(code) || code === 'CANCELLED') throw thrown

@@ -12,7 +12,6 @@ import { restoreId } from '../../src/approval/index.js'
 import { CountersignError } from '../../src/base/errors.js'
 import type { ConfigReads, Consistency, WatchBatch } from '../../src/node/ports/index.js'
 import { encodeCanonical, type Json } from '../../src/signing/index.js'
-import { auditMethods } from '../../src/wire/index.js'
 import type { FakeNode } from '../support/fake-cluster.js'
 import { grpcHarness, type GrpcHarness } from '../support/grpc-harness.js'
 import { minute } from '../support/state-machine/harness.js'
@@ -138,46 +137,6 @@ await t.test('what is proven is handed out with its receipt', async (t) => {
   on.write('/prod/a', 2)
   t.same(valuesOf(await next(watch)), [['/prod/a', 2]], 'and it may come again')
   await watch.return?.()
-})
-
-await t.test('a list gets many receipts with one call, and verifies each', async (t) => {
-  const on = await setup(t)
-  // A node's time for further receipts must not run out on a busy machine.
-  t.intercept(performance, 'now', { value: () => 0 })
-  for (let n = 0; n < 10; n += 1) on.write(`/prod/v${n}`, n)
-  const { value: entries } = await on.client.list('/prod/')
-  const { request, response } = auditMethods.getReceipt
-  const asked = t.capture(request, 'encode', request.encode.bind(request))
-  const decode = response.decode.bind(response)
-  let twist = (more: readonly Uint8Array[]) => more
-  t.capture(response, 'decode', (bytes: Uint8Array) => {
-    const { receipt, moreReceipts = [] } = decode(bytes)
-    return { receipt, moreReceipts: twist(moreReceipts) }
-  })
-  const client = on.trusting()
-  t.same((await client.list('/prod/')).value, entries)
-  t.ok(asked().length < entries.length)
-
-  twist = () => []
-  t.same((await client.list('/prod/')).value, entries, 'an older node sends one at a time')
-  t.equal(asked().length, entries.length)
-
-  twist = (more) => more.slice(0, 1)
-  t.same((await client.list('/prod/')).value, entries)
-  t.ok(asked().length <= entries.length / 2 + 1, 'what an answer leaves out is asked for together')
-
-  const other = await client.receipt(entries[0]!.changeId)
-  twist = (more) => more.map(() => other)
-  t.equal(await codeOf(client.list('/prod/')), 'UNPROVEN', 'the good receipt of another change')
-
-  twist = (more) => more
-  for (const node of on.cluster.nodes) {
-    const receipt = node.receipt.bind(node)
-    const refusal = new CountersignError('UNKNOWN_CHANGE', 'It is gone.')
-    node.receipt = (id, how) =>
-      id === entries[1]!.changeId ? Promise.reject(refusal) : receipt(id, how)
-  }
-  await t.rejects(client.list('/prod/'), { code: 'UNPROVEN', message: /It is gone/ })
 })
 
 await t.test('a leader that lies is passed over, and others answer', async (t) => {

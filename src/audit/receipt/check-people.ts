@@ -11,6 +11,7 @@ import { whyNotCounted } from '../../approval/rules/approvals.js'
 import { minimumApprovals, evaluateQuorum, requiredGroups } from '../../approval/rules/quorum.js'
 import { combineTerms } from '../../approval/rules/terms.js'
 import type { DecisionBody, Id, ProposeBody, Tier } from '../../approval/types.js'
+import { oncePerObject } from '../../base/once-per-object.js'
 import { Recent } from '../../base/recent.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import {
@@ -22,7 +23,6 @@ import {
 import type { Json, JsonObject } from '../../signing/json.js'
 import { malformed, parsed, type Parsed } from '../../signing/parsed.js'
 import { decodePersonKey } from '../../signing/person-key.js'
-import type { PublicKey } from '../../signing/verify.js'
 import type { ActivationFacts, CountedApproval } from '../frozen/activation-leaf.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import type { PastState } from './past-state.js'
@@ -94,16 +94,11 @@ function checkSignature(envelope: Envelope, person: Id, past: PastState): Receip
 }
 
 /** Caches decoded keys by document, because decoding a key costs as much as verifying a signature. */
-const publicKeys = new WeakMap<PersonKey, PublicKey>()
+const decodeKey = oncePerObject((key: PersonKey) => decodePersonKey(key))
 
 export function isSignedWith(key: PersonKey, envelope: Envelope): boolean {
-  let publicKey = publicKeys.get(key)
-  if (publicKey === undefined) {
-    const decoded = decodePersonKey(key)
-    if (decoded.kind === 'refused') return false
-    publicKeys.set(key, (publicKey = decoded.publicKey))
-  }
-  return verifyEnvelope(envelope, publicKey)
+  const decoded = decodeKey(key)
+  return decoded.kind === 'ok' && verifyEnvelope(envelope, decoded.publicKey)
 }
 
 function checkApprovalSignatures(
@@ -154,13 +149,9 @@ function checkApprovalSignatures(
 }
 
 /** An approval is checked twice: by the records of the nodes, and by the lineage. */
-const decodedDecisions = new WeakMap<Envelope, ReturnType<typeof decodeBody>>()
-
-export function decodeDecision(envelope: Envelope): ReturnType<typeof decodeBody> {
-  const decoded = decodedDecisions.get(envelope) ?? decodeBody(envelope, featureLevelMax)
-  decodedDecisions.set(envelope, decoded)
-  return decoded
-}
+export const decodeDecision = oncePerObject((envelope: Envelope) =>
+  decodeBody(envelope, featureLevelMax),
+)
 
 function decodeApproval(
   envelope: Envelope,

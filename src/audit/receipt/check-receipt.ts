@@ -8,6 +8,7 @@ import { decodeDocument } from '../../approval/documents/registry.js'
 import type { GenesisNode } from '../../approval/documents/types.js'
 import type { Hex16, Id, Op, ProposeBody } from '../../approval/types.js'
 import { pushAll } from '../../base/lists.js'
+import { oncePerObject } from '../../base/once-per-object.js'
 import { shortId } from '../../base/short-id.js'
 import { fromHex } from '../../signing/base64.js'
 import {
@@ -43,7 +44,12 @@ import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { LastCheck } from './last-check.js'
 import { PastState, type StageBegun, type UndoingChange } from './past-state.js'
 import { checkPromise, type PromisedPosition } from './promise.js'
-import { activationJson, type ProvenActivation, type Receipt } from './receipt.js'
+import {
+  activationJson,
+  type ProvenActivation,
+  type Receipt,
+  type StateExtract,
+} from './receipt.js'
 import {
   verifyRestoredState,
   type RestoredEntry,
@@ -236,8 +242,6 @@ function stateAtActivation({ state }: Receipt, { facts }: ProvenContent): PastSt
 /** Checks the records against the state root in the activation's leaf or a later one. */
 function checkState({ state, proof }: Receipt, origin: string): ReceiptFinding {
   const { size, root } = proof.checkpoint
-  const { post } = state.leaf
-  const rootOfState = typeof post === 'string' ? fromHex(post) : null
   const place = {
     index: BigInt(state.index),
     size,
@@ -245,17 +249,26 @@ function checkState({ state, proof }: Receipt, origin: string): ReceiptFinding {
     path: state.path,
     leafHash: hashOfLeaf(state.leaf),
   }
-  if (rootOfState === null || state.leaf['origin'] !== origin || !isIncluded(place)) {
+  if (stateRootIn(state) === null || state.leaf['origin'] !== origin || !isIncluded(place)) {
     return bad('state', `the leaf with the state root is not entry ${state.index} of the log`)
   }
   if (BigInt(state.index) < proof.index) {
     return bad('state', 'the records are older than the activation')
   }
-  const other = new MapExtract(rootOfState, state.nodes).firstUnproven(state.records)
+  const other = firstUnprovenRecord(state)
   if (other !== null) return bad('state', `this record is not in the state: ${other}`)
   const count = Object.keys(state.records).length
   return good('state', `${count} records match the state after entry ${state.index}`)
 }
+
+function stateRootIn({ leaf: { post } }: StateExtract): Uint8Array | null {
+  return typeof post === 'string' ? fromHex(post) : null
+}
+
+/** The receipts of a set share their extract of the state. */
+const firstUnprovenRecord = oncePerObject((state: StateExtract) =>
+  new MapExtract(stateRootIn(state) ?? new Uint8Array(), state.nodes).firstUnproven(state.records),
+)
 
 function summarizeChange({ facts, body, written }: ProvenContent): ProvenChange {
   const { changeId, revision, index, at, counted } = facts

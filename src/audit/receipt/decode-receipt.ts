@@ -1,10 +1,11 @@
 /** Decodes receipt files strictly: exactly the expected fields, each in its canonical encoding. */
+import { oncePerObject } from '../../base/once-per-object.js'
 import { decodeUtf8 } from '../../signing/base64.js'
 import { parseCanonical } from '../../signing/canonical-json.js'
 import type { Envelope } from '../../signing/envelope.js'
 import type { Json, JsonObject } from '../../signing/json.js'
 import { malformed, parsed, type Parsed } from '../../signing/parsed.js'
-import { receiptBytesMax, receiptDepthMax } from './limits.js'
+import { receiptBytesMax, receiptDepthMax, receiptSetMax } from './limits.js'
 import type { Lineage, LineageStep } from './lineage.js'
 import { promiseFormat, type NodePromise } from './promise.js'
 import {
@@ -45,14 +46,38 @@ export function looksLikeReceipt(bytes: Uint8Array): boolean {
 }
 
 export function decodeReceiptFile(bytes: Uint8Array): Parsed<ReceiptFile> {
-  return decodeFile(bytes, (json) => {
-    const { format } = expectObject(json, 'the receipt')
-    if (format === promiseFormat) return { kind: 'promise', promise: expectPromise(json) }
-    if (format === receiptFormat) return { kind: 'receipt', receipt: expectReceipt(json) }
-    if (format === restoredStateFormat) return { kind: 'stood', stood: expectRestoredState(json) }
-    throw new MalformedField(`its format is not ${receiptFormat}`)
+  return decodeFile(bytes, receiptDepthMax, expectFile)
+}
+
+/**
+ * Returns the files of a set by change id (docs/audit-formats.md#receipt-set). Each is complete and must be verified
+ * like any other. Their common members are the same objects, so a check of those can be remembered.
+ */
+export function decodeReceiptSet(bytes: Uint8Array): Parsed<ReadonlyMap<string, ReceiptFile>> {
+  return decodeFile(bytes, receiptDepthMax + 1, (json) => {
+    const of = expectFields(json, 'the set', ['receipts', 'values'])
+    const values = expectList(of('values'), 'values')
+    const valueAt = (at: Json): Json => (typeof at === 'number' ? values[at] : null) ?? null
+    const files = expectList(of('receipts'), 'receipts', receiptSetMax).map((each) => {
+      const receipt = expectFields(each, 'a receipt of the set', ['changeId', 'members'])
+      const places = Object.entries(expectObject(receipt('members'), 'members'))
+      const file = expectFile(Object.fromEntries(places.map(([name, at]) => [name, valueAt(at)])))
+      return [expectText(receipt('changeId'), 'changeId'), file] as const
+    })
+    return new Map(files)
   })
 }
+
+function expectFile(json: Json): ReceiptFile {
+  const { format } = expectObject(json, 'the receipt')
+  if (format === promiseFormat) return { kind: 'promise', promise: expectPromise(json) }
+  if (format === receiptFormat) return { kind: 'receipt', receipt: expectReceipt(json) }
+  if (format === restoredStateFormat) return { kind: 'stood', stood: expectRestoredState(json) }
+  throw new MalformedField(`its format is not ${receiptFormat}`)
+}
+
+const sharedState = oncePerObject((json: JsonObject) => expectState(json))
+const sharedLineage = oncePerObject((json: JsonObject) => expectLineage(json))
 
 function expectRestoredState(json: Json): RestoredStateProof {
   const given = expectObject(json, 'the file')
@@ -86,14 +111,16 @@ function expectReceipt(json: Json): Receipt {
     approvals: expectEnvelopes(of('approvals'), 'approvals'),
     rules: of('rules'),
     risk: hasRisk ? expectEnvelope(of('risk'), 'risk') : null,
-    state: expectState(of('state')),
+    state: sharedState(expectObject(of('state'), 'state')),
     takenBack: isRolledBack ? expectRollbackLeaf(of('takenBack')) : null,
     genesis: expectObject(of('genesis'), 'genesis'),
     epoch: optionalEpoch(given),
     members: expectList(of('members'), 'members').map((each) =>
       expectActivation(expectFields(each, 'members', activationFields), 'members.'),
     ),
-    ...(more.includes('lineage') && { lineage: expectLineage(of('lineage')) }),
+    ...(more.includes('lineage') && {
+      lineage: sharedLineage(expectObject(of('lineage'), 'lineage')),
+    }),
   }
 }
 
@@ -163,11 +190,15 @@ function expectRollbackLeaf(json: Json): IncludedLeaf {
 }
 
 /** Decodes JSON that is canonical except for white space. `read` may throw {@link MalformedField}. */
-function decodeFile<Read>(bytes: Uint8Array, read: (json: Json) => Read): Parsed<Read> {
+function decodeFile<Read>(
+  bytes: Uint8Array,
+  depthMax: number,
+  read: (json: Json) => Read,
+): Parsed<Read> {
   if (bytes.length > receiptBytesMax) return malformed('it is larger than 32 MiB')
   const text = decodeUtf8(bytes)
   if (text === null) return malformed('it is not UTF-8')
-  const decoded = parseCanonical(dense(text), { depthMax: receiptDepthMax })
+  const decoded = parseCanonical(dense(text), { depthMax })
   if (decoded.kind === 'refused') return malformed(decoded.refusal.message)
   try {
     return parsed(read(decoded.value))

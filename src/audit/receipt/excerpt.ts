@@ -8,7 +8,8 @@ import { fromHex } from '../../signing/base64.js'
 import { encodeCanonical } from '../../signing/canonical-json.js'
 import { envelopeToJson, type Envelope } from '../../signing/envelope.js'
 import type { Json } from '../../signing/json.js'
-import { signedLeafJson, stateJson, type Receipt } from './receipt.js'
+import { signedLeafJson, type Receipt } from './receipt.js'
+import { stateJson } from './render.js'
 import type { ReceiptExcerpt } from '../frozen/fields.js'
 
 /** `keep` selects the approvals to include. */

@@ -1,15 +1,10 @@
 /** Encodes and verifies receipts, which prove offline that a change took effect. This folder does no I/O. */
-export {
-  dense,
-  encodeReceipt,
-  renderReceipt,
-  type IncludedLeaf,
-  type ProvenActivation,
-  type Receipt,
-} from './receipt.js'
+export { dense, type IncludedLeaf, type ProvenActivation, type Receipt } from './receipt.js'
+export { encodeReceipt, renderPromise, renderReceipt, renderRestoredState } from './render.js'
+export { packReceipts, type NamedReceipt } from './pack-receipts.js'
 export { excerptOf, renderExcerpt } from './excerpt.js'
 export { decodeReceiptFile, looksLikeReceipt, type ReceiptFile } from './decode-receipt.js'
-export { renderPromise, signPromise, type PromisedPosition } from './promise.js'
+export { signPromise, type PromisedPosition } from './promise.js'
 export { checkCluster, type Trust } from './check-cluster.js'
 export {
   checkReceipt,
@@ -23,9 +18,8 @@ export {
 export { readRestore, whyNotTrusted, type RestoreDocument, type RestoreTrust } from './restores.js'
 export { asksForLineage, requiresLineage, type KeysFrom } from './check-lineage.js'
 export { isGoverning, ruleNameOf, type Lineage, type LineageStep } from './lineage.js'
-export { receiptBytesMax } from './limits.js'
+export { receiptBytesMax, receiptSetMax } from './limits.js'
 export {
-  renderRestoredState,
   restoredStateFormat,
   type RestoredEntry,
   type RestoredStateProof,

@@ -7,3 +7,5 @@ export const receiptBytesMax = 32 * 1024 * 1024
 export const receiptDepthMax = 48
 /** Approvals in a proof for another cluster. Every node there verifies each one. Exceeded: `ORIGIN_INVALID`. */
 export const excerptApprovalsMax = 16
+/** Receipts in one set. Unlisted. */
+export const receiptSetMax = 32

@@ -6,7 +6,6 @@
 import { toHex } from '../../signing/base64.js'
 import { decodeCanonical } from '../../signing/canonical-json.js'
 import {
-  envelopeToJson,
   payloadType,
   signBody,
   verifyEnvelope,
@@ -18,7 +17,6 @@ import { decodePublicKey } from '../../signing/verify.js'
 import { hashOfLeaf } from '../frozen/activation-leaf.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { checkCluster, type ClusterDocuments, type Trust } from './check-cluster.js'
-import { spaced } from './receipt.js'
 
 export const promiseFormat = 'countersign.promise.v1'
 
@@ -50,11 +48,6 @@ interface PromiseReport {
 
 export function signPromise(place: PromisedPosition, signer: Signer): Envelope {
   return signBody(payloadType('promise'), { v: 1, keyId: signer.keyId, ...place }, signer)
-}
-
-export function renderPromise({ leaf, promise, genesis, epoch }: NodePromise): string {
-  const signed = { promise: envelopeToJson(promise), ...(epoch && { epoch }) }
-  return spaced({ format: promiseFormat, leaf, genesis, ...signed })
 }
 
 export function checkPromise(file: NodePromise, trust: Trust): PromiseReport {

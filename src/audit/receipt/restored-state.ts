@@ -4,12 +4,11 @@
  */
 import type { Hex16, Path } from '../../approval/types.js'
 import { MapExtract } from '../state-map-proof.js'
-import { fromHex, toBase64 } from '../../signing/base64.js'
+import { fromHex } from '../../signing/base64.js'
 import type { JsonObject } from '../../signing/json.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { checkCluster, type ClusterDocuments, type Trust } from './check-cluster.js'
 import type { WrittenContent } from './check-content.js'
-import { spaced } from './receipt.js'
 
 export const restoredStateFormat = 'countersign.stood.v1'
 
@@ -31,21 +30,6 @@ interface RestoredStateReport {
   readonly findings: readonly ReceiptFinding[]
   /** Empty unless every finding is valid. */
   readonly entries: readonly RestoredEntry[]
-}
-
-export function renderRestoredState({
-  genesis,
-  epoch,
-  records,
-  nodes,
-}: RestoredStateProof): string {
-  return spaced({
-    format: restoredStateFormat,
-    genesis,
-    records,
-    nodes: nodes.map(toBase64),
-    ...(epoch && { epoch }),
-  })
 }
 
 export function verifyRestoredState(file: RestoredStateProof, trust: Trust): RestoredStateReport {

@@ -5,6 +5,7 @@ import type { ConfigPort } from '../../node/ports/index.js'
 import { auditMethods } from '../../wire/index.js'
 import * as fields from './fields.js'
 import { unary, type ServiceContext } from './handlers.js'
+import { gatherReceipts, receiptSet } from './more-receipts.js'
 import { noteIfOlder } from './older-readers.js'
 
 export function auditService(
@@ -17,12 +18,11 @@ export function auditService(
     const { changeId, lineage = false, moreChangeIds = [] } = request
     const id = changeId === restoreProofId ? changeId : fields.changeId(changeId)
     const receipt = await node.receipt(id, { ...how, lineage })
-    const moreReceipts = await gatherMore(moreChangeIds, receipt.length, async (other) => {
-      context.refuse?.(auditMethods.getReceipt.path, { ...request, changeId: other })
-      // The first receipt has brought this node up to date.
-      return node.receipt(fields.changeId(other), { level, lineage, consistency: 'local' })
-    })
-    return { receipt, moreReceipts }
+    const more = { changeIds: moreChangeIds, level, lineage, local: request.local }
+    if (request.asSet === true)
+      return { receipt, ...(await receiptSet(context, node, more, receipt.length)) }
+    const gathered = await gatherReceipts(context, node, more, receipt.length)
+    return { receipt, moreReceipts: gathered.map(({ file }) => file) }
   })
   return {
     getReceipt(...[call, callback]: Parameters<typeof getReceipt>) {
@@ -46,32 +46,6 @@ export function auditService(
       return { checkpoint: new TextEncoder().encode(note), consistency, revision }
     }),
   }
-}
-
-/** These keep a call for many receipts about as cheap as a call for one large receipt. */
-const moreMax = { count: 15, bytes: 512 * 1024, ms: 200 }
-
-/** Stops at the first that fails. The caller asks for that one again, and then gets the reason. */
-async function gatherMore(
-  changeIds: readonly string[],
-  bytesBefore: number,
-  make: (changeId: string) => Promise<Uint8Array>,
-): Promise<readonly Uint8Array[]> {
-  const untilMs = performance.now() + moreMax.ms
-  const receipts: Uint8Array[] = []
-  let bytes = bytesBefore
-  for (const changeId of changeIds.slice(0, moreMax.count)) {
-    if (bytes >= moreMax.bytes || performance.now() >= untilMs) break
-    try {
-      const receipt = await make(changeId)
-      receipts.push(receipt)
-      bytes += receipt.length
-    } catch (thrown) {
-      if (thrown instanceof CountersignError) break
-      throw thrown
-    }
-  }
-  return receipts
 }
 
 async function proofBetween(

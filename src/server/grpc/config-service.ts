@@ -8,6 +8,7 @@ import { entriesPage, readInTurns, valueAt } from '../reading/index.js'
 import * as fields from './fields.js'
 import { joined, serverStream, unary } from './handlers.js'
 import { listLimitMax } from './limits.js'
+import { receiptSet } from './more-receipts.js'
 import { noteIfOlder } from './older-readers.js'
 import type { ReportContext } from './report-handlers.js'
 import type { Watches } from './watches.js'
@@ -47,15 +48,27 @@ export function configService(
         viewer: fields.viewer(request.reader),
         bytesMax: context.pageBytesMax,
       }
+      const level = fields.watchReceipts(request.receipts)
+      const changeIds = new Set<string>()
       const { response } = configMethods.list
       const how = { consistency: fields.consistency(request), caller }
       const { value, revision } = await readInTurns(node, how, (now: Now) =>
         entriesPage(now, query, (entry) => {
+          // Genesis needs no receipt.
+          if (entry.changeId !== '') changeIds.add(entry.changeId)
           const item = response.encode({ entries: [entry], revision: 0, next: '' })
           return { item, bytes: item.length }
         }),
       )
-      const end = response.encode({ entries: [], revision, next: value.next ?? '' })
+      const next = value.next ?? ''
+      // The pages of a longer list would repeat each other's receipts.
+      const isWhole = request.after === '' && next === ''
+      const { lineage = false, local } = request
+      const receipts =
+        level !== null && isWhole
+          ? await receiptSet(context, node, { changeIds: [...changeIds], level, lineage, local })
+          : {}
+      const end = response.encode({ entries: [], revision, next, ...receipts })
       return joined([...value.items, end])
     }),
     watch: serverStream(context, configMethods.watch, (request, call) => {

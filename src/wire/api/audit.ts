@@ -26,9 +26,14 @@ export const auditMethods = {
       local: flag,
       lineage: optional(flag),
       moreChangeIds: optional(texts),
+      asSet: optional(flag),
     }),
     /** The receipt file (src/audit/receipt/). */
-    answer(() => v1.GetReceiptResponse, { receipt: bytes, moreReceipts: optional(list(bytes)) }),
+    answer(() => v1.GetReceiptResponse, {
+      receipt: bytes,
+      moreReceipts: optional(list(bytes)),
+      receiptSet: optional(bytes),
+    }),
   ),
   getCheckpoint: unary(
     'Audit/GetCheckpoint',

@@ -138,12 +138,15 @@ export const configMethods = {
       after: text,
       reader: joined(viewer),
       longPage: optional(flag),
+      receipts: optional(text),
+      lineage: optional(flag),
     }),
     answer(() => v1.ListEntriesResponse, {
       entries: list(entry),
       revision: uint64,
       /** Empty on the last page. */
       next: text,
+      receiptSet: optional(bytes),
     }),
   ),
   watch: {

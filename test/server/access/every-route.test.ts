@@ -344,7 +344,10 @@ const methods: Readonly<Record<'telling' | 'others', Readonly<Record<string, rea
     telling: {
       'Config/Get': byPath,
       'Config/History': byPath,
-      'Config/List': prefixes.map((prefix) => ({ prefix })),
+      'Config/List': prefixes.flatMap((prefix) => [
+        { prefix },
+        { prefix, receipts: 'certified', lineage: true },
+      ]),
       'Config/Watch': ['', 'certified'].map((receipts) => ({
         prefix: '/',
         afterRevision: 1,
@@ -358,7 +361,9 @@ const methods: Readonly<Record<'telling' | 'others', Readonly<Record<string, rea
       'Audit/GetReceipt': [
         ...byChange,
         // Each change also travels behind one that everybody may read.
-        ...byChange.map((one) => ({ ...one, changeId: last, moreChangeIds: [one.changeId] })),
+        ...[false, true].flatMap((asSet) =>
+          byChange.map((one) => ({ ...one, changeId: last, moreChangeIds: [one.changeId], asSet })),
+        ),
       ],
       'Incidents/List': [{}],
       'Incidents/Get': byChange,
