@@ -9,6 +9,7 @@ import type { GenesisNode } from '../approval/documents/types.js'
 import { later } from '../approval/forms/duration.js'
 import type { Ms, StampBody } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
+import { oncePerObject } from '../base/once-per-object.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import { verifyEnvelope, type Envelope } from '../signing/envelope.js'
 import { compareCodeUnits } from '../signing/json.js'
@@ -128,11 +129,10 @@ function refuseStale(state: State, stamp: StampBody): Refused | null {
 }
 
 /** Caches decoded keys. Documents are immutable, and validating a curve point costs as much as a signature. */
-const nodeKeys = new WeakMap<GenesisNode, ReturnType<typeof decodePublicKey>>()
+const decodeNodeKey = oncePerObject((node: GenesisNode) => decodePublicKey(node.nodeKey))
 
 function stampingKey(node: GenesisNode, stamp: StampBody): Uint8Array | undefined {
-  const decoded = nodeKeys.get(node) ?? decodePublicKey(node.nodeKey)
-  nodeKeys.set(node, decoded)
+  const decoded = decodeNodeKey(node)
   return decoded.kind === 'ok' && decoded.keyId === stamp.keyId ? decoded.publicKey : undefined
 }
 

@@ -1,6 +1,7 @@
 /**
  * Paths of the configuration tree, and globs. They are ASCII and case-sensitive, which rules out look-alike letters.
  */
+import { oncePerObject } from '../../base/once-per-object.js'
 import { limits } from '../limits.js'
 import type { Glob, Path } from '../types.js'
 import { invalid, type Check } from './shape.js'
@@ -126,17 +127,10 @@ export function globMatchesSegments(pattern: ParsedGlob, names: readonly string[
   return at === pattern.length
 }
 
-const parsedLists = new WeakMap<readonly Glob[], readonly ParsedGlob[]>()
-
 /** The globs of a decoded document, parsed once for each list. */
-export function parsedGlobs(globs: readonly Glob[]): readonly ParsedGlob[] {
-  let parsed = parsedLists.get(globs)
-  if (parsed === undefined) {
-    parsed = globs.map((text) => parseGlob(text) ?? [])
-    parsedLists.set(globs, parsed)
-  }
-  return parsed
-}
+export const parsedGlobs = oncePerObject((globs: readonly Glob[]): readonly ParsedGlob[] =>
+  globs.map((text) => parseGlob(text) ?? []),
+)
 
 /** Reports whether some path matches both globs, ignoring the length limits of paths. */
 export function globsOverlap(a: ParsedGlob, b: ParsedGlob): boolean {

@@ -3,6 +3,7 @@
  * file does not give a deep value. A place in the file is a JSON Pointer (RFC 6901) of true names, and "" is the top.
  * A place with `*` for each index stands for all items of its lists.
  */
+import { oncePerObject } from '../../base/once-per-object.js'
 import { isObject } from '../../base/unknown-json.js'
 import { compareCodeUnits, type Json } from '../../signing/json.js'
 
@@ -41,12 +42,13 @@ export const namesOfPlace = (place: string): readonly string[] =>
     .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'))
 
 /** The items of a list share one order, so its ranks are computed once. */
-const ranks = new WeakMap<readonly string[], ReadonlyMap<string, number>>()
+const ranksIn = oncePerObject(
+  (order: readonly string[]) => new Map(order.map((name, index) => [name, index])),
+)
 
 /** Names that `order` lacks come last, sorted. */
 export function inOrder(names: Iterable<string>, order: readonly string[]): readonly string[] {
-  const rank = ranks.get(order) ?? new Map(order.map((name, index) => [name, index]))
-  ranks.set(order, rank)
+  const rank = ranksIn(order)
   const rankOf = (name: string): number => rank.get(name) ?? order.length
   return [...names].sort((a, b) => rankOf(a) - rankOf(b) || compareCodeUnits(a, b))
 }

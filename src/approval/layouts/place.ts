@@ -1,4 +1,5 @@
 /** Follows layouts down a tree, and says what they have for each place. Readers and reviews both ask here. */
+import { oncePerObject } from '../../base/once-per-object.js'
 import { layoutPathOf } from '../layout-path.js'
 import { emptyLayout, placeIn, type Layout } from './layout.js'
 import { nameOfSegment, segmentsOfName } from './names.js'
@@ -32,15 +33,10 @@ export const looksWhole = (value: number): boolean => /^-?\d+$/.test(String(valu
 export const boundMark = (place: string, value: string | number): string =>
   placeIn(place, `=${value}`)
 
-const boundByMarks = new WeakMap<ReadonlySet<string>, ReadonlySet<string>>()
-
-function boundPlaces(marks: ReadonlySet<string>): ReadonlySet<string> {
-  const places =
-    boundByMarks.get(marks) ??
-    new Set([...marks].filter((mark) => /\/=[^/]*$/.test(mark)).map(folderOfPath))
-  boundByMarks.set(marks, places)
-  return places
-}
+const boundPlaces = oncePerObject(
+  (marks: ReadonlySet<string>): ReadonlySet<string> =>
+    new Set([...marks].filter((mark) => /\/=[^/]*$/.test(mark)).map(folderOfPath)),
+)
 
 const noNames: readonly string[] = []
 
@@ -135,13 +131,8 @@ export function stepsTo(
   return [{ folder, place, name, path, inner }, ...stepsTo(target, path, inner, layouts)]
 }
 
-const listedByOrder = new WeakMap<readonly string[], ReadonlyMap<string, string>>()
-
 /** Returns the names by their relative paths. Of two names with one path, the first counts. */
-function listedNames(order: readonly string[]): ReadonlyMap<string, string> {
-  const listed =
-    listedByOrder.get(order) ??
-    new Map(order.toReversed().map((name) => [segmentsOfName(name).join('/'), name]))
-  listedByOrder.set(order, listed)
-  return listed
-}
+const listedNames = oncePerObject(
+  (order: readonly string[]): ReadonlyMap<string, string> =>
+    new Map(order.toReversed().map((name) => [segmentsOfName(name).join('/'), name])),
+)

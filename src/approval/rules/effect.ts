@@ -5,6 +5,7 @@
  * A demand, such as a rule or a freeze, applies if the effect *reaches* one of its globs. A permission, such as a scope
  * or a grant, must *cover* the effect. Below feature level 15, the effect is the paths and nothing else.
  */
+import { oncePerObject } from '../../base/once-per-object.js'
 import { hasFeature } from '../bodies/features.js'
 import { deploymentsPrefix } from '../deployment-path.js'
 import type { Rule, PolicyDocument } from '../documents/types.js'
@@ -190,28 +191,15 @@ export class Effect {
 const isOrdinary = ({ kind = 'ordinary' }: Rule): boolean => kind === 'ordinary'
 
 /** Decoded documents are immutable, so what follows from them is computed once. */
-const knownGlobs = new WeakMap<readonly Glob[], readonly PreparedGlob[]>()
-const knownOpened = new WeakMap<PolicyDocument, ReadonlySet<Path>>()
-
-function prepareGlobs(globs: readonly Glob[]): readonly PreparedGlob[] {
-  let prepared = knownGlobs.get(globs)
-  if (prepared === undefined) {
-    prepared = globs.map((glob) => ({ segments: parseGlob(glob) ?? [], flat: flattenGlob(glob) }))
-    knownGlobs.set(globs, prepared)
-  }
-  return prepared
-}
+const prepareGlobs = oncePerObject((globs: readonly Glob[]): readonly PreparedGlob[] =>
+  globs.map((glob) => ({ segments: parseGlob(glob) ?? [], flat: flattenGlob(glob) })),
+)
 
 /** Returns the paths and folders that the ordinary rules with `propose` spell out. */
-function openedPaths(policy: PolicyDocument): ReadonlySet<Path> {
-  let opened = knownOpened.get(policy)
-  if (opened === undefined) {
-    const rules = policy.rules.filter((rule) => isOrdinary(rule) && rule.propose !== undefined)
-    opened = new Set(rules.flatMap(({ paths }) => paths.map((glob) => glob.replace(/\/\*\*$/, ''))))
-    knownOpened.set(policy, opened)
-  }
-  return opened
-}
+const openedPaths = oncePerObject((policy: PolicyDocument): ReadonlySet<Path> => {
+  const rules = policy.rules.filter((rule) => isOrdinary(rule) && rule.propose !== undefined)
+  return new Set(rules.flatMap(({ paths }) => paths.map((glob) => glob.replace(/\/\*\*$/, ''))))
+})
 
 const largeLists = new Recent<string, readonly Written[]>(8)
 

@@ -1,4 +1,5 @@
 import { isLayoutPath, type ProposeBody } from '../../approval/index.js'
+import { oncePerObject } from '../../base/once-per-object.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import type { JsonObject } from '../../signing/index.js'
 import { decodeParts } from '../../state-machine/apply-context.js'
@@ -7,18 +8,11 @@ import { valueIn } from '../../state-machine/state/config-tree.js'
 import type { Shown } from './read-filter.js'
 import { shownByOps } from './state-filters.js'
 
-/** Thousands of watchers may get the same receipt. */
-const known = new WeakMap<Uint8Array, readonly Shown[]>()
-
 /**
  * Returns what a receipt shows: its change, the values that a rollback or a restore brought back, and the whole earlier
- * changes that wrote them. The bytes must be trusted.
+ * changes that wrote them. The bytes must be trusted. Thousands of watchers may get the same receipt.
  */
-export function shownByReceipt(bytes: Uint8Array): readonly Shown[] {
-  const shown = known.get(bytes) ?? decodeShown(bytes)
-  known.set(bytes, shown)
-  return shown
-}
+export const shownByReceipt = oncePerObject(decodeShown)
 
 /** The fields of a receipt, or of a proof of restored values, that can show a value. */
 interface Showing {

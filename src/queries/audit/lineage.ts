@@ -28,6 +28,7 @@ import {
   type LineageStep,
 } from '../../audit/receipt/index.js'
 import { invariant } from '../../base/invariant.js'
+import { oncePerObject } from '../../base/once-per-object.js'
 import { compareCodeUnits, decodeDetached, detachedDigest } from '../../signing/index.js'
 import { decodeStoredRevision } from '../../state-machine/apply-context.js'
 import type { Activation, CountedApproval } from '../../state-machine/events.js'
@@ -54,13 +55,11 @@ interface Link {
 /** The size of the cache that receipts share. One lineage has a few dozen links at most. */
 const linksKeptMax = 1024
 
-const finders = new WeakMap<State, LineageFinder>()
+const finderFor = oncePerObject((state: State) => new LineageFinder(state))
 
 /** Returns the lineage of an activated change, or null if genesis is enough. */
 export function lineageOf(state: State, change: ChangeRow): Lineage | null {
-  const finder = finders.get(state) ?? new LineageFinder(state)
-  finders.set(state, finder)
-  return finder.find(change)
+  return finderFor(state).find(change)
 }
 
 class LineageFinder {

@@ -1,4 +1,5 @@
 import { invariant } from '../../base/invariant.js'
+import { oncePerObject } from '../../base/once-per-object.js'
 import {
   logIndex,
   term,
@@ -38,11 +39,13 @@ export function isJoint(configuration: Configuration): boolean {
   return configuration.outgoing.length > 0
 }
 
-/** All voters, including the outgoing ones, without duplicates. */
-export const votersOf = memoized(({ voters, outgoing }) => union(voters, outgoing))
+/** All voters, including the outgoing ones, without duplicates. Every message asks this of the same configuration. */
+export const votersOf = oncePerObject(({ voters, outgoing }: Configuration) =>
+  union(voters, outgoing),
+)
 
 /** All nodes that receive the log. */
-export const membersOf = memoized((configuration) =>
+export const membersOf = oncePerObject((configuration: Configuration) =>
   union(votersOf(configuration), configuration.learners),
 )
 
@@ -55,18 +58,20 @@ export function votesIn(configuration: Configuration, id: NodeId): boolean {
  * Checks what every configuration in a log must satisfy: at least one voter, sorted lists without duplicates, no
  * learner that stays a voter, and no `target` while joint.
  */
-export const isValidConfiguration = memoized(({ voters, outgoing, learners, target }) => {
-  if (voters.length === 0 || ![voters, outgoing, learners, target ?? []].every(isSorted)) {
-    return false
-  }
-  const members = [...voters, ...learners]
-  const plans = target === null || (target.length > 0 && outgoing.length === 0)
-  return (
-    plans &&
-    !learners.some((id) => voters.includes(id) && (target === null || target.includes(id))) &&
-    (target === null || target.every((id) => members.includes(id)))
-  )
-})
+export const isValidConfiguration = oncePerObject(
+  ({ voters, outgoing, learners, target }: Configuration) => {
+    if (voters.length === 0 || ![voters, outgoing, learners, target ?? []].every(isSorted)) {
+      return false
+    }
+    const members = [...voters, ...learners]
+    const plans = target === null || (target.length > 0 && outgoing.length === 0)
+    return (
+      plans &&
+      !learners.some((id) => voters.includes(id) && (target === null || target.includes(id))) &&
+      (target === null || target.every((id) => members.includes(id)))
+    )
+  },
+)
 
 export function areEqual(one: Configuration, other: Configuration): boolean {
   const listsOf = ({ voters, outgoing, learners, target }: Configuration) =>
@@ -80,21 +85,6 @@ export function sorted(ids: readonly NodeId[]): readonly NodeId[] {
 
 function union(one: readonly NodeId[], other: readonly NodeId[]): readonly NodeId[] {
   return sorted([...new Set([...one, ...other])])
-}
-
-/** Memoizes a function of a configuration. These run for every message, and configurations are immutable. */
-function memoized<T>(
-  compute: (configuration: Configuration) => T,
-): (configuration: Configuration) => T {
-  const known = new WeakMap<Configuration, { readonly value: T }>()
-  return (configuration) => {
-    let found = known.get(configuration)
-    if (found === undefined) {
-      found = { value: compute(configuration) }
-      known.set(configuration, found)
-    }
-    return found.value
-  }
 }
 
 /** The order must be strict, which also rules out duplicates. */

@@ -8,6 +8,7 @@ import {
   type Path,
   type Service,
 } from '../../approval/index.js'
+import { oncePerObject } from '../../base/once-per-object.js'
 import type { Json } from '../../signing/index.js'
 import type { ConfigurationView } from '../subject.js'
 
@@ -22,13 +23,7 @@ export interface Services {
 }
 
 /** Cached, because several analyses of one change need the index. */
-const indexes = new WeakMap<ConfigurationView, Services>()
-
-export function readServices(configuration: ConfigurationView): Services {
-  const services = indexes.get(configuration) ?? indexServices(configuration)
-  indexes.set(configuration, services)
-  return services
-}
+export const readServices = oncePerObject(indexServices)
 
 function indexServices(configuration: ConfigurationView): Services {
   const byName = new Map<string, Service>()
@@ -76,16 +71,12 @@ export function* amountPaths({ calls, capacity, milliRequestsPerSecond }: Servic
 }
 
 /** Caches validated documents, so that each is checked once however many changes are analysed. */
-const known = new WeakMap<object, Service | null>()
+const validated = oncePerObject((value: Json & object) =>
+  checkService(value, 'service') === null ? (value as unknown as Service) : null,
+)
 
 function serviceOf(value: Json): Service | null {
-  if (typeof value !== 'object' || value === null) return null
-  let service = known.get(value)
-  if (service === undefined) {
-    service = checkService(value, 'service') === null ? (value as unknown as Service) : null
-    known.set(value, service)
-  }
-  return service
+  return typeof value === 'object' && value !== null ? validated(value) : null
 }
 
 /** Indexes globs by their literal prefix, so that a path is matched against only a few of thousands. */

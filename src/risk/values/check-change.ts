@@ -1,4 +1,5 @@
 import { groupedBy } from '../../base/grouped-by.js'
+import { oncePerObject } from '../../base/once-per-object.js'
 import { shortId } from '../../base/short-id.js'
 import { compareCodeUnits, type Json, type JsonObject } from '../../signing/index.js'
 import { differencesOf } from '../changes/compare.js'
@@ -49,15 +50,9 @@ function isRequoted({ path, inside, key, before, after, record }: ChangedLeaf): 
 }
 
 /** Each changed member of a record asks about the same others. */
-const knownTypes = new WeakMap<JsonObject, ReadonlyMap<string, readonly Json[]>>()
-
-function typesIn(record: JsonObject): ReadonlyMap<string, readonly Json[]> {
-  const types =
-    knownTypes.get(record) ??
-    groupedBy(Object.values(record).filter(isScalar), (value) => typeof value)
-  knownTypes.set(record, types)
-  return types
-}
+const typesIn = oncePerObject((record: JsonObject): ReadonlyMap<string, readonly Json[]> =>
+  groupedBy(Object.values(record).filter(isScalar), (value) => typeof value),
+)
 
 /** Reports a change of type, such as from 30 to `"30"`, which many programs do not accept. */
 function checkKind(edit: Edit & { readonly inside: string }): readonly Finding[] {
