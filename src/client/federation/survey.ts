@@ -3,11 +3,12 @@ import { durationMs, followedSince, isOpen, type ChangeState } from '../../appro
 import type { Hex16, Path } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
-import type { ChangeSummary, ChangeView } from '../../queries/index.js'
+import type { ChangeSummary, ChangeView, HistoryView } from '../../queries/index.js'
 import { sha256OfText } from '../../signing/index.js'
 import { pathHere } from '../../state-machine/index.js'
 import type { Followed, Route } from './followed.js'
 import { findStanding, isSameValue, replacedBy, type Standing } from './standing.js'
+import { isWrittenAfter } from './write-order.js'
 
 export interface Surveyed extends Standing {
   readonly there: ChangeSummary
@@ -47,6 +48,12 @@ export async function survey(
     back: there.state === 'ACTIVE' ? none : await proposalsOf(route, there, 'take back'),
   }))
   const imported = new Set(changes.flatMap(({ here, back }) => [here.nextId, back.nextId]))
+  const isSettled = async (path: Path, write: HistoryView): Promise<boolean> => {
+    const [local] = (await route.here.history(path, { limit: 1 })).value
+    if (isSameValue(local, write)) return true
+    const isByHand = local !== undefined && !imported.has(local.changeId)
+    return isByHand && isWrittenAfter(route, local, write)
+  }
   for (const { there, here, back } of changes.toReversed()) {
     const isActive = there.state === 'ACTIVE'
     const later = there.paths.flatMap((path) => nextWriters.get(path) ?? []).sort(byActivation)
@@ -70,11 +77,7 @@ export async function survey(
     const lacking = await mapInGroups(due || isReplaced ? kept : [], async (write) => {
       const path = pathHere(write.path, cluster.carry) ?? write.path
       // A path that cannot be read fails in its own step, and must not hold up the other changes.
-      const read = await route.here.history(path, { limit: 1 }).catch(() => null)
-      if (read === null) return [path]
-      const [local] = read.value
-      const isByHand = local !== undefined && local.at > write.at && !imported.has(local.changeId)
-      return isByHand || isSameValue(local, write) ? [] : [path]
+      return (await isSettled(path, write).catch(() => false)) ? [] : [path]
     })
     all.push({ there, here, back, next, ...standing, ...due, lacking: lacking.flat() })
   }
