@@ -325,6 +325,21 @@ func TestClusterMembersAreLearnedOnlyWithProof(t *testing.T) {
 	equal(t, "replaced in place", c.members.learn(nodeIDs{one: "node-1", two: "node-9"}), all)
 }
 
+func TestClusterTheNodeThatAnswersAfterAFailureIsAskedForTheMembers(t *testing.T) {
+	c := newCluster(t)
+	c.activated(setting("/prod/asked", 1))
+	one := c.config.Addresses[0]
+	client := connect(t, func(config *Config) { config.Addresses = []string{strings.Replace(one, ":7200", ":7201", 1), one} })
+	// No regular question is due.
+	client.members.askedAt = time.Now().Add(time.Hour)
+	must(client.Get(c.ctx, "/prod/asked"))
+	for ; !client.members.has(c.config.Addresses[1]); time.Sleep(50 * time.Millisecond) {
+		if c.ctx.Err() != nil {
+			t.Fatal("it has learned no other node")
+		}
+	}
+}
+
 type logLines chan string
 
 func (l logLines) Write(line []byte) (int, error) {

@@ -29,7 +29,9 @@ type members struct {
 	known    nodeIDs
 	ca       []byte
 	askedAt  time.Time
-	isAsking bool
+	isUnsure bool
+	// The first of these is being asked. An empty address stands for the next in turn.
+	toAsk []string
 }
 
 // difference has the members that a node named last, and when they are worth a closer look again.
@@ -84,33 +86,62 @@ func (m *members) inTurn() func() string {
 	}
 }
 
-// refresh asks a node for the members, unless that was done within the given time. Without an address that has
-// just answered, it asks the next one. It waits for no node.
-func (m *members) refresh(answering string, within time.Duration) {
+// refresh takes the outcome of a call or a watch at an address, and asks for the members if that is due. It waits for no node.
+func (m *members) refresh(address string, failure error) {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
-	if time.Since(m.askedAt) < within {
+	// A removed node still proves its successors, but may be stopped in a moment. And the question
+	// after a failure may have gone to a node that is gone, so the first one that answers is asked too.
+	isUrgent := saysRemoved(failure) || failure == nil && m.isUnsure
+	m.isUnsure = failure != nil
+	every := askEvery
+	if failure != nil {
+		every = askEveryWhileFailing
+	}
+	if !isUrgent && time.Since(m.askedAt) < every {
 		return
 	}
 	m.askedAt = time.Now()
 	m.reread()
-	if m.isAsking {
-		return
+	if _, isKnown := m.known[address]; !isKnown || failure != nil && !isUrgent {
+		address = ""
 	}
-	m.isAsking = true
-	if m.folder != nil {
-		m.restores = m.folder.Restores
+	if len(m.toAsk) == 0 {
+		m.toAsk = []string{address}
+		go m.askAll()
+	} else if isUrgent && !contains(m.toAsk[1:], address) {
+		m.toAsk = append(m.toAsk, address)
 	}
-	go func(known nodeIDs) {
-		learned := m.compare(answering, known)
+}
+
+// doubt has the next node that answers asked at once.
+func (m *members) doubt() {
+	m.mutex.Lock()
+	defer m.mutex.Unlock()
+	m.isUnsure = true
+}
+
+func saysRemoved(failure error) bool {
+	refusal, ok := failure.(*Error)
+	return ok && refusal.Code == "NODE_ISOLATED" && refusal.Details["removed"] == true
+}
+
+func (m *members) askAll() {
+	m.mutex.Lock()
+	defer m.mutex.Unlock()
+	for ; len(m.toAsk) > 0; m.toAsk = m.toAsk[1:] {
+		if m.folder != nil {
+			m.restores = m.folder.Restores
+		}
+		address, known := m.toAsk[0], m.known
+		m.mutex.Unlock()
+		learned := m.compare(address, known)
 		m.mutex.Lock()
-		defer m.mutex.Unlock()
-		m.isAsking = false
 		// The folder may have named other nodes meanwhile.
 		if reflect.DeepEqual(m.known, known) {
 			m.known = learned
 		}
-	}(m.known)
+	}
 }
 
 func (m *members) reread() {

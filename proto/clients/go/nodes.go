@@ -51,9 +51,9 @@ func (c *Client) callEach(ctx context.Context, each time.Duration, method string
 		trailer, err := c.attempt(ctx, each, address, method, request, response)
 		if err == nil {
 			c.leader.Store(address)
-			c.members.refresh(address, askEvery)
+			c.members.refresh(address, nil)
 		} else if contains(outOfService, CodeOf(err)) {
-			c.members.refresh("", askEveryWhileFailing)
+			c.members.refresh(address, err)
 		}
 		if !isPassing(err) {
 			return err

@@ -12,6 +12,9 @@ import (
 	"path/filepath"
 	"reflect"
 	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	pb "example.com/countersign/countersignv1"
 )
@@ -200,5 +203,31 @@ func TestOfflineBadFilesAreNamed(t *testing.T) {
 	for mode, code := range map[os.FileMode]string{0o644: "", 0o664: "KEY_FILE"} {
 		equal(t, "chmod", os.Chmod(mounted, mode), nil)
 		equal(t, "a Kubernetes Secret", codeOf(LoadSigner("ana", mounted)), code)
+	}
+}
+
+func TestOfflineNoChanceToAskForTheMembersIsMissed(t *testing.T) {
+	asked, unreachable := make(chan string), refuse("UNREACHABLE", "Gone.")
+	m := newMembers(Config{Addresses: []string{"a:1", "b:1", "c:1"}}, learner{ask: func(address, _, _ string, _, _ proto.Message) error {
+		asked <- address
+		return unreachable
+	}})
+	// No regular question is due.
+	m.askedAt = time.Now().Add(time.Hour)
+	m.refresh("c:1", nil)
+	m.refresh("a:1", unreachable)
+	m.refresh("b:1", nil)
+	// These come while b:1 has not answered.
+	removed := &Error{Code: "NODE_ISOLATED", Details: map[string]any{"removed": true}}
+	m.refresh("c:1", removed)
+	m.refresh("c:1", removed)
+	m.refresh("a:1", nil)
+	for _, want := range []string{"b:1", "c:1", "a:1"} {
+		select {
+		case address := <-asked:
+			equal(t, "asked", address, want)
+		case <-time.After(waitMax):
+			t.Fatal(want, "is not asked")
+		}
 	}
 }

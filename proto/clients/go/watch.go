@@ -65,8 +65,8 @@ func (c *Client) Watch(ctx context.Context, prefix string, afterRevision uint64,
 			c.config.OnResume(err)
 		}
 		w.failed(address, err.(*Error), c.members.nodes())
+		c.members.refresh(address, err)
 		pause(ctx, w.failures)
-		c.members.refresh("", askEveryWhileFailing)
 		w.failures++
 	}
 }
@@ -111,11 +111,10 @@ func (c *Client) watchAt(ctx context.Context, address string, w *watch) error {
 		}
 		// The time that handle takes is no silence of the node.
 		silence.Stop()
-		if w.hasStarted {
-			c.members.refresh(address, askEvery)
-		} else {
-			c.members.refresh(address, 0)
+		if !w.hasStarted {
+			c.members.doubt()
 		}
+		c.members.refresh(address, nil)
 		if w.err = w.take(&response); w.err != nil {
 			return w.err
 		}

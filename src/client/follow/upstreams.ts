@@ -59,6 +59,8 @@ export class Upstreams {
   readonly #edges = new Set<string>()
   /** The upstream of the reader's watch. Null while it is broken, and undefined before the first. */
   #watched: string | null | undefined
+  /** The upstream of the watch that broke, until it was asked. */
+  #left: string | undefined
   #turn = 0
   #wake = new AbortController()
   #round: Promise<void> = Promise.resolve()
@@ -110,8 +112,11 @@ export class Upstreams {
     if (address === null && this.#watched !== null) {
       this.#edges.clear()
       this.#tried = { digest: '', againAtMs: 0 }
+      this.#left = this.#watched
       this.#wake.abort()
     }
+    // The question after the break may have gone to a node that is gone.
+    if (address !== null && this.#watched === null) this.#wake.abort()
     this.#watched = address
   }
 
@@ -192,7 +197,8 @@ export class Upstreams {
   /** One node's word, which only decides whether to ask the others. */
   async #askForMembers({ client }: Reading): Promise<readonly NamedMember[]> {
     const { addresses } = this
-    const address = this.#watched ?? addresses[this.#turn++ % addresses.length] ?? ''
+    const address = this.#watched ?? this.#left ?? addresses[this.#turn++ % addresses.length] ?? ''
+    this.#left = undefined
     if (this.#edges.has(address)) return []
     try {
       // A deadline would close the connection, which the watch shares.

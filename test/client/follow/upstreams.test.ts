@@ -1,9 +1,13 @@
 import { readFileSync, writeFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import path from 'node:path'
+import { mock } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { computeClusterId } from '../../../src/approval/index.js'
 import type { RestoreDocument } from '../../../src/audit/receipt/index.js'
 import { Upstreams, type UpstreamOptions } from '../../../src/client/follow/index.js'
+import { followAgainMs } from '../../../src/client/follow/limits.js'
 import {
   readClusterDirectory,
   type ClusterFile,
@@ -23,6 +27,11 @@ function reader(options: UpstreamOptions) {
   const client = { mailbox: { members } } as CountersignClient
   return {
     upstreams,
+    /** One round, in which the reader chooses whom to ask. */
+    async asksAmong(servers: readonly Server[]): Promise<void> {
+      connect = connectTo(servers)
+      await upstreams.refresh({ client, trust: {} })
+    },
     /** Lets the reader ask each of its upstreams, and returns those that it has then. */
     async among(servers: readonly Server[]): Promise<string[]> {
       connect = connectTo(servers)
@@ -57,6 +66,37 @@ await t.test('a reader follows replaced nodes, and its next start knows them', a
     t.same(reader({ ...given, files }).upstreams.addresses.slice(0, 2), addressesOf(d, e))
   }
   t.same(reader({ addresses: ['edge:1'], files }).upstreams.addresses, ['edge:1'])
+})
+
+await t.test('the last known node is asked when it ends the watch', async (t) => {
+  const one = reader({ folder: (await folderOf(t)).folder })
+  one.upstreams.watching(c.client)
+  one.upstreams.watching(null)
+  await one.asksAmong([{ ...c, says: [d, e] }, ...agreeing(d, e)])
+  t.same(one.upstreams.addresses.slice(-2), addressesOf(d, e))
+})
+
+await t.test('the node on which a watch resumes is asked without the long pause', async (t) => {
+  mock.timers.enable({ apis: ['setTimeout'] })
+  syncBuiltinESMExports()
+  const upstreams = new Upstreams({ ca: '', addresses: addressesOf(a, b, c) })
+  t.teardown(() => {
+    upstreams.stop()
+    mock.timers.reset()
+    syncBuiltinESMExports()
+  })
+  const asked: string[] = []
+  const members: CountersignClient['mailbox']['members'] = (address = '') => {
+    asked.push(address)
+    return Promise.reject(new Error('silent'))
+  }
+  upstreams.watching(null)
+  upstreams.start({ client: { mailbox: { members } } as CountersignClient, trust: {} })
+  await setImmediate()
+  upstreams.watching(c.client)
+  mock.timers.tick(followAgainMs)
+  await setImmediate()
+  t.same(asked, addressesOf(a, c))
 })
 
 await t.test('a proxy or a pinned address stays the only way', async (t) => {

@@ -5,6 +5,7 @@ import threading
 import time
 from collections.abc import Iterator, Sequence
 
+from ._errors import CountersignError
 from ._folder import Folder
 from ._learn import Ask, learn, members_at
 
@@ -23,7 +24,9 @@ class Members:
         self._lock = threading.Lock()
         self._turns = self.in_turn()
         self._asked_at = time.monotonic()
+        self._has_failed = False
         self._asking: threading.Thread | None = None
+        self._to_ask: list[str] = []
         #: By address: the differing members that it named last, the pause after that, and the end of the pause.
         self._differences: dict[str, tuple[dict[str, str], float, float]] = {}
 
@@ -36,17 +39,34 @@ class Members:
             addresses = sorted(self.known)
             yield addresses[turn % len(addresses)]
 
-    def refresh(self, answering: str | None, *, at_once: bool = False) -> None:
-        """Call it with the address that has answered, or with None after a failure. It waits for no node."""
+    def refresh(self, address: str, failure: CountersignError | None = None, *, at_once: bool = False) -> None:
+        """Takes the outcome of a call or a watch, and asks for the members if that is due. It waits for no node."""
         with self._lock:
-            if not at_once and time.monotonic() - self._asked_at < (_ASK_SECONDS if answering else _ASK_SECONDS_WHILE_FAILING):
+            # A removed node still proves its successors, but may be stopped in a moment. And the question after a
+            # failure may have gone to a node that is gone, so the first one that answers is asked too.
+            is_urgent = at_once or (_says_removed(failure) if failure else self._has_failed)
+            self._has_failed = failure is not None
+            if not is_urgent and time.monotonic() - self._asked_at < (_ASK_SECONDS_WHILE_FAILING if failure else _ASK_SECONDS):
                 return
             self._asked_at = time.monotonic()
             self._reread()
+            if address not in self.known or (failure and not is_urgent):
+                address = next(self._turns)
             if self._asking is None or not self._asking.is_alive():
-                address = answering if answering in self.known else next(self._turns)
-                self._asking = threading.Thread(target=self._compare, args=(address,), name='countersign-members', daemon=True)
+                self._to_ask = [address]
+                self._asking = threading.Thread(target=self._ask_all, name='countersign-members', daemon=True)
                 self._asking.start()
+            elif is_urgent and address not in self._to_ask:
+                self._to_ask.append(address)
+
+    def _ask_all(self) -> None:
+        while True:
+            with self._lock:
+                if not self._to_ask:
+                    self._asking = None
+                    return
+                address = self._to_ask.pop(0)
+            self._compare(address)
 
     def _reread(self) -> None:
         before = self._folder
@@ -74,3 +94,7 @@ class Members:
             # The folder may have named other nodes meanwhile.
             if self.known is known:
                 self.known = learned
+
+
+def _says_removed(failure: CountersignError) -> bool:
+    return failure.code == 'NODE_ISOLATED' and failure.details.get('removed') is True

@@ -81,7 +81,7 @@ class Nodes:
             except grpc.RpcError as failure:
                 error, pause = _error_of(failure, address), _pause(attempt)
                 if error.code in _OUT_OF_SERVICE:
-                    self.members.refresh(None)
+                    self.members.refresh(address, error)
                     self._retire(address)
                 has_no_effect = has_no_effect and error.code in ('NOT_LEADER', 'RATE_LIMITED')
                 if has_no_effect and error.details.get('retryAfterMs', 0) > 1000 * max(0, deadline - time.monotonic()):
@@ -135,8 +135,8 @@ class Nodes:
                     self._ended[prefix] = freshness
                     raise
                 freshness.failed(address, error, self.members.known)
+                self.members.refresh(address, error)
                 self._closed.wait(_pause(failures))
-                self.members.refresh(None)
                 failures += 1
 
     def _watch_at(self, address: str, request: Any, freshness: Freshness) -> Iterator[Any]:

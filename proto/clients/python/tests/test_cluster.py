@@ -1,5 +1,6 @@
 """The client against the cluster that `npm run test:python` starts (test/system/clients/test-cluster.ts)."""
 import json
+import math
 import os
 import queue
 import shutil
@@ -219,6 +220,18 @@ class Cluster(unittest.TestCase):
                     client.get('/sys/people/bob')
                 with self.refused('UNREACHABLE'):
                     next(client.watch('/'))
+
+    def test_the_node_that_answers_after_a_failure_is_asked_for_the_members(self):
+        first, second, _ = Folder.read(FOLDER).nodes
+        options = {'ca': (FOLDER / 'ca.pem').read_bytes(), 'cluster_id': self.client.cluster_id, 'timeout': WAIT_SECONDS}
+        with Client([first.replace(':7200', ':7201'), first], **options) as client:
+            members, deadline = client._nodes.members, time.monotonic() + WAIT_SECONDS
+            # No regular question is due.
+            members._asked_at = math.inf
+            client.get('/sys/people/bob')
+            while second not in members.known:
+                self.assertLess(time.monotonic(), deadline, 'it has learned no other node')
+                time.sleep(0.05)
 
     def test_members_are_learned_only_with_proof(self):
         members, other_id = Folder.read(FOLDER).nodes, self.activated({'/prod/no-node': 1})

@@ -1,9 +1,12 @@
 """The client against the vectors that the nodes are tested with, and what else needs no cluster."""
 import base64
 import json
+import math
 import os
 import pickle
+import queue
 import tempfile
+import threading
 import unittest
 from functools import partial
 from pathlib import Path
@@ -16,6 +19,7 @@ from countersign._canonical import decode_canonical
 from countersign._ed25519 import is_prime_order, verify_ed25519
 from countersign._envelope import digest
 from countersign._keys import is_signed_by, key_id_of
+from countersign._members import Members
 from countersign.v1.config_pb2 import WatchResponse
 
 FIXTURES = Path(os.environ.get('COUNTERSIGN_FIXTURES') or Path(__file__).resolve().parents[4] / 'test/fixtures')
@@ -144,6 +148,28 @@ class WithoutNodes(unittest.TestCase):
             self.assertEqual(Signer.from_file('ana', key).person, 'ana')
             key.write_text('no key')
             self.assertEqual(code_of(Signer.from_file, 'ana', key), 'KEY_FILE')
+
+    def test_no_chance_to_ask_for_the_members_is_missed(self):
+        asked, may_answer, unreachable = queue.Queue(), threading.Event(), CountersignError('UNREACHABLE', 'Gone.')
+
+        def ask(address, *_):
+            asked.put(address)
+            may_answer.wait()
+            raise unreachable
+
+        members = Members(['a:1', 'b:1', 'c:1'], b'', '', ask)
+        # No regular question is due.
+        members._asked_at = math.inf
+        members.refresh('c:1')
+        members.refresh('a:1', unreachable)
+        members.refresh('b:1')
+        # These come while b:1 has not answered.
+        removed = CountersignError('NODE_ISOLATED', 'Removed.', {'removed': True})
+        members.refresh('c:1', removed)
+        members.refresh('c:1', removed)
+        members.refresh('a:1')
+        may_answer.set()
+        self.assertEqual([asked.get(timeout=60) for _ in range(3)], ['b:1', 'c:1', 'a:1'])
 
     def test_errors_and_values_can_go_to_another_process(self):
         error, value = pickle.loads(pickle.dumps((CountersignError('BUSY', 'Wait.'), DELETED)))
