@@ -11,12 +11,15 @@ import { decodeKnownGenesis, type Trust } from '../audit/receipt/check-cluster.j
 import type { ProvenRollback, WrittenValue } from '../audit/receipt/check-content.js'
 import { asksForLineage } from '../audit/receipt/check-lineage.js'
 import { checkReceipt, checkReceiptFile, type ProvenLevel } from '../audit/receipt/check-receipt.js'
-import { decodeReceiptFile, type ReceiptFile } from '../audit/receipt/decode-receipt.js'
+import {
+  decodeReceiptFile,
+  decodeUnpacked,
+  type ReceiptFile,
+} from '../audit/receipt/decode-receipt.js'
 import type { Receipt } from '../audit/receipt/receipt.js'
 import type { RestoreTrust } from '../audit/receipt/restores.js'
 import { canonicalText } from '../signing/canonical-json.js'
-import type { Json } from '../signing/json.js'
-import { parsed } from '../signing/parsed.js'
+import type { Json, JsonObject } from '../signing/json.js'
 import type { WatchResponse } from '../wire/index.js'
 import type { TrustOptions } from './types.js'
 
@@ -73,14 +76,14 @@ export class Proofs {
     this.#genesisValues =
       decodedGenesis === null ? null : new Map(genesisDocuments(decodedGenesis.genesis))
     if (policy !== undefined) {
-      const read = parseTrustPolicy(toBytes(policy))
-      if (read.kind === 'refused') {
+      const parsed = parseTrustPolicy(toBytes(policy))
+      if (parsed.kind === 'refused') {
         throw new CountersignError(
           'TRUST_POLICY_INVALID',
-          `The trust policy is not valid: ${read.why}.`,
+          `The trust policy is not valid: ${parsed.why}.`,
         )
       }
-      this.#trust = { ...restores, kind: 'policy', policy: read.value }
+      this.#trust = { ...restores, kind: 'policy', policy: parsed.value }
     } else if (decodedGenesis !== null) {
       this.#trust = { ...restores, kind: 'genesis', clusterId: decodedGenesis.clusterId }
     } else {
@@ -97,9 +100,10 @@ export class Proofs {
     return asksForLineage(this.#trust)
   }
 
-  /** Throws UNPROVEN. */
-  open(receipt: Uint8Array | ReceiptFile): ProvenWrites {
-    const decoded = receipt instanceof Uint8Array ? decodeReceiptFile(receipt) : parsed(receipt)
+  /** Takes a file, or a receipt of a set. Throws UNPROVEN. */
+  open(receipt: Uint8Array | JsonObject): ProvenWrites {
+    const decoded =
+      receipt instanceof Uint8Array ? decodeReceiptFile(receipt) : decodeUnpacked(receipt)
     if (decoded.kind === 'refused') throw unproven(`the receipt: ${decoded.why}`)
     if (decoded.value.kind === 'promise')
       throw unproven('the receipt is only promised, not certified')

@@ -8,8 +8,9 @@ import { CountersignError } from '../base/errors.js'
 import { groupedBy } from '../base/grouped-by.js'
 import { pushAll } from '../base/lists.js'
 import type { ProvenLevel, ReceiptLevel } from '../audit/receipt/check-receipt.js'
-import { decodeReceiptSet, type ReceiptFile } from '../audit/receipt/decode-receipt.js'
+import { unpackReceipts } from '../audit/receipt/decode-receipt.js'
 import type { EntryView } from '../queries/views.js'
+import type { JsonObject } from '../signing/json.js'
 import { inGroups, type Some } from './call-groups.js'
 import { isBelow, unproven, type Proofs, type ProvenWrites } from './proofs.js'
 import type { ConfigReadOptions, ProvenRead, Read, Snapshot } from './types.js'
@@ -113,14 +114,14 @@ export class ProvenReads {
     const changes = groupedBy(entries, ({ changeId }) => changeId)
     const receipts = new Map<string, Uint8Array>()
     const left = new Set(changes.keys())
-    const prove = async (changeId: string, receipt?: Uint8Array | ReceiptFile): Promise<void> => {
+    const prove = async (changeId: string, receipt?: Uint8Array | JsonObject): Promise<void> => {
       const files = await this.#prove(changeId, changes.get(changeId) ?? [], from, receipt)
       if (keepsReceipts) for (const [id, file] of files) receipts.set(id, file)
       left.delete(changeId)
     }
     const proveSet = async (set: Uint8Array | undefined): Promise<void> => {
       if (set === undefined || keepsReceipts) return
-      const files = decodeReceiptSet(set)
+      const files = unpackReceipts(set)
       if (files.kind === 'refused') throw unproven(`the receipts: ${files.why}`)
       for (const [id, file] of files.value) if (left.has(id)) await prove(id, file)
     }
@@ -154,7 +155,7 @@ export class ProvenReads {
     changeId: string,
     entries: readonly EntryView[],
     from: ReadFrom,
-    sent?: Uint8Array | ReceiptFile,
+    sent?: Uint8Array | JsonObject,
   ): Promise<ReadonlyMap<string, Uint8Array>> {
     if (changeId === '') {
       for (const entry of entries) this.#proofs.checkGenesisEntry(entry)

@@ -20,11 +20,12 @@ async function setup(t: Test, changes: number) {
   const harness = new ReceiptHarness()
   harness.tick(minute)
   const on = await grpcHarness(t, { harness })
+  // A node's time for further receipts must not run out on a busy machine.
+  t.intercept(performance, 'now', { value: () => 0 })
   const files = new Map<string, Uint8Array>()
   const ids = Array.from({ length: changes }, (_, n) =>
     harness.activated({ [`/prod/v${100 + n}`]: n }),
   )
-  // The files are ready, so that a node's time for further receipts cannot run out on a busy machine.
   for (const id of ids) files.set(id, await harness.receiptBytes(id))
   const answers = { receipt: (id: string) => Promise.resolve(files.get(id)!) }
   for (const node of on.cluster.nodes) node.receipt = (id) => answers.receipt(id)
@@ -59,10 +60,10 @@ await t.test('the receipts come with the list', async (t) => {
 })
 
 await t.test('those that do not fit come in further sets', async (t) => {
-  const { calls, wire } = await setup(t, receiptSetMax + 20)
+  const { calls, wire } = await setup(t, receiptSetMax.count + 20)
   t.equal(await calls(), 2)
   wire.twist = () => ({})
-  t.equal(await calls(), receiptSetMax + 20, 'an older node sends one at a time')
+  t.equal(await calls(), receiptSetMax.count + 20, 'an older node sends one at a time')
 })
 
 await t.test('what an answer leaves out is asked for together', async (t) => {
@@ -73,11 +74,19 @@ await t.test('what an answer leaves out is asked for together', async (t) => {
   t.equal(await calls(), 5)
 })
 
-await t.test('a large receipt comes by itself', async (t) => {
-  const { calls, files, ids } = await setup(t, 2)
+await t.test('a large receipt comes by itself, and the later ones with the list', async (t) => {
+  const { calls, files, ids } = await setup(t, 20)
   // White space does not change a receipt.
-  files.set(ids[1]!, Buffer.concat([files.get(ids[1]!)!, Buffer.alloc(300_000, ' ')]))
+  files.set(ids[0]!, Buffer.concat([files.get(ids[0]!)!, Buffer.alloc(2_000_000, ' ')]))
   t.equal(await calls(), 1)
+})
+
+await t.test('a receipt that the list does not need is not decoded', async (t) => {
+  const { calls, wire, files, ids } = await setup(t, 3)
+  const needed = ids.map((changeId) => ({ changeId, file: files.get(changeId)! }))
+  const other = { changeId: 'f'.repeat(32), file: Buffer.from('{"format":"none"}') }
+  wire.twist = () => ({ receiptSet: atOnce(packReceipts([other, ...needed])) })
+  t.equal(await calls(), 0)
 })
 
 await t.test('a receipt that has to wait does not hold the list back', async (t) => {

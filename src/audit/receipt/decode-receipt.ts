@@ -46,26 +46,32 @@ export function looksLikeReceipt(bytes: Uint8Array): boolean {
 }
 
 export function decodeReceiptFile(bytes: Uint8Array): Parsed<ReceiptFile> {
+  if (bytes.length > receiptBytesMax) return malformed('it is larger than 32 MiB')
   return decodeFile(bytes, receiptDepthMax, expectFile)
 }
 
 /**
- * Returns the files of a set by change id (docs/audit-formats.md#receipt-set). Each is complete and must be verified
- * like any other. Their common members are the same objects, so a check of those can be remembered.
+ * Returns the receipts of a set by change id (docs/audit-formats.md#receipt-set). Their common members are the same
+ * objects, so a check of those can be remembered. Decode one at a time: each may multiply a large common member.
  */
-export function decodeReceiptSet(bytes: Uint8Array): Parsed<ReadonlyMap<string, ReceiptFile>> {
+export function unpackReceipts(bytes: Uint8Array): Parsed<ReadonlyMap<string, JsonObject>> {
+  if (bytes.length > receiptSetMax.bytes) return malformed('it is larger than 2 MiB')
   return decodeFile(bytes, receiptDepthMax + 1, (json) => {
     const of = expectFields(json, 'the set', ['receipts', 'values'])
     const values = expectList(of('values'), 'values')
     const valueAt = (at: Json): Json => (typeof at === 'number' ? values[at] : null) ?? null
-    const files = expectList(of('receipts'), 'receipts', receiptSetMax).map((each) => {
+    const receipts = expectList(of('receipts'), 'receipts', receiptSetMax.count).map((each) => {
       const receipt = expectFields(each, 'a receipt of the set', ['changeId', 'members'])
       const places = Object.entries(expectObject(receipt('members'), 'members'))
-      const file = expectFile(Object.fromEntries(places.map(([name, at]) => [name, valueAt(at)])))
-      return [expectText(receipt('changeId'), 'changeId'), file] as const
+      const members = Object.fromEntries(places.map(([name, at]) => [name, valueAt(at)]))
+      return [expectText(receipt('changeId'), 'changeId'), members] as const
     })
-    return new Map(files)
+    return new Map(receipts)
   })
+}
+
+export function decodeUnpacked(receipt: JsonObject): Parsed<ReceiptFile> {
+  return decodeJson(receipt, expectFile)
 }
 
 function expectFile(json: Json): ReceiptFile {
@@ -195,13 +201,16 @@ function decodeFile<Read>(
   depthMax: number,
   read: (json: Json) => Read,
 ): Parsed<Read> {
-  if (bytes.length > receiptBytesMax) return malformed('it is larger than 32 MiB')
   const text = decodeUtf8(bytes)
   if (text === null) return malformed('it is not UTF-8')
   const decoded = parseCanonical(dense(text), { depthMax })
   if (decoded.kind === 'refused') return malformed(decoded.refusal.message)
+  return decodeJson(decoded.value, read)
+}
+
+function decodeJson<Read>(json: Json, read: (json: Json) => Read): Parsed<Read> {
   try {
-    return parsed(read(decoded.value))
+    return parsed(read(json))
   } catch (thrown) {
     if (!(thrown instanceof MalformedField)) throw thrown
     return malformed(thrown.message)

@@ -5,7 +5,7 @@ import type { ConfigPort } from '../../node/ports/index.js'
 import { auditMethods } from '../../wire/index.js'
 import * as fields from './fields.js'
 import { unary, type ServiceContext } from './handlers.js'
-import { gatherReceipts, receiptSet } from './more-receipts.js'
+import { receiptFiles, receiptSet } from './more-receipts.js'
 import { noteIfOlder } from './older-readers.js'
 
 export function auditService(
@@ -19,10 +19,8 @@ export function auditService(
     const id = changeId === restoreProofId ? changeId : fields.changeId(changeId)
     const receipt = await node.receipt(id, { ...how, lineage })
     const more = { changeIds: moreChangeIds, level, lineage, local: request.local }
-    if (request.asSet === true)
-      return { receipt, ...(await receiptSet(context, node, more, receipt.length)) }
-    const gathered = await gatherReceipts(context, node, more, receipt.length)
-    return { receipt, moreReceipts: gathered.map(({ file }) => file) }
+    if (request.asSet === true) return { receipt, ...(await receiptSet(context, node, more)) }
+    return { receipt, moreReceipts: await receiptFiles(context, node, more, receipt.length) }
   })
   return {
     getReceipt(...[call, callback]: Parameters<typeof getReceipt>) {

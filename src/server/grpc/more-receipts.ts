@@ -17,35 +17,69 @@ interface WantedReceipts {
   readonly local: boolean
 }
 
+type Context = Pick<ServiceContext, 'refuse'>
 type Source = Pick<ConfigPort, 'receipt'>
 
-/** These keep a call for many receipts about as cheap as a call for one large receipt. Each is packed in one turn. */
-const moreMax = { bytes: 1024 * 1024, bytesEach: 256 * 1024, ms: 200 }
+/** These keep a call for many receipts about as cheap as a call for one large receipt. */
+const moreMax = { bytes: 1024 * 1024, ms: 200 }
+/** A receipt may wait seconds for its cosignatures, and must not hold the rest of the answer back. */
+const waitMsMax = 1000
+/** Each receipt is packed in one turn. */
+const packedBytesMax = 256 * 1024
+
+/** Returns the receipts of the first few changes, for an answer that has `bytesBefore` already. */
+export async function receiptFiles(
+  context: Context,
+  node: Source,
+  wanted: WantedReceipts,
+  bytesBefore: number,
+): Promise<readonly Uint8Array[]> {
+  const receipts = await gather(context, node, wanted, { bytes: moreMax.bytes - bytesBefore })
+  return receipts.map(({ file }) => file)
+}
+
+/** The units of a service ask for the same set. It is found by its content, so only by a caller who may read all of it. */
+const packedSets = new Recent<string, Promise<Uint8Array>>(16)
+const digestOf = oncePerObject(sha256Hex)
+
+/** Returns the field of the answer, which is absent if there is no receipt for it. */
+export async function receiptSet(
+  context: Context,
+  node: Source,
+  wanted: WantedReceipts,
+): Promise<{ readonly receiptSet?: Uint8Array }> {
+  const room = { bytes: moreMax.bytes, bytesEach: packedBytesMax }
+  const receipts = await gather(context, node, wanted, room)
+  if (receipts.length === 0) return {}
+  const name = receipts.map(({ changeId, file }) => changeId + digestOf(file)).join()
+  return { receiptSet: await packedSets.of(name, () => turns.run(packReceipts(receipts))) }
+}
 
 /**
- * Stops at the first that fails, is large, or waits for its cosignatures. The caller asks for that one by itself, and
- * then gets the reason. The first part of the answer, of `bytesBefore`, has brought this node up to date.
+ * Skips a receipt above `bytesEach`, and stops at the first that fails. The caller asks for that one by itself, and then
+ * gets the reason. The first part of the answer has brought this node up to date.
  */
-export async function gatherReceipts(
-  context: Pick<ServiceContext, 'refuse'>,
+async function gather(
+  context: Context,
   node: Source,
   { changeIds, level, lineage, local }: WantedReceipts,
-  bytesBefore = 0,
+  { bytes, bytesEach = Infinity }: { readonly bytes: number; readonly bytesEach?: number },
 ): Promise<readonly NamedReceipt[]> {
-  if (changeIds.length === 0 || bytesBefore > moreMax.bytesEach) return []
+  const untilMs = performance.now() + moreMax.ms
   let timer: NodeJS.Timeout | undefined
-  const late = new Promise<null>((resolve) => (timer = setTimeout(resolve, moreMax.ms, null)))
+  const late = new Promise<null>((resolve) => (timer = setTimeout(resolve, waitMsMax, null)))
   const receipts: NamedReceipt[] = []
-  let bytes = bytesBefore
+  let bytesLeft = bytes
   try {
-    for (const changeId of changeIds.slice(0, receiptSetMax)) {
+    for (const changeId of changeIds.slice(0, receiptSetMax.count)) {
+      if (bytesLeft <= 0 || performance.now() >= untilMs) break
       context.refuse?.(auditMethods.getReceipt.path, { changeId, local })
       const made = node.receipt(fields.changeId(changeId), { level, lineage, consistency: 'local' })
       const file = await Promise.race([late, made])
-      if (file === null || file.length > moreMax.bytesEach) break
+      if (file === null) break
+      if (file.length > bytesEach) continue
       receipts.push({ changeId, file })
-      bytes += file.length
-      if (bytes >= moreMax.bytes) break
+      bytesLeft -= file.length
     }
   } catch (thrown) {
     if (!(thrown instanceof CountersignError)) throw thrown
@@ -54,18 +88,3 @@ export async function gatherReceipts(
   }
   return receipts
 }
-
-/** The units of a service ask for the same set. It is found by its content, so only by a caller who may read all of it. */
-const packedSets = new Recent<string, Promise<Uint8Array>>(16)
-
-/** Returns the field of the answer, which is absent if no receipt was gathered. */
-export async function receiptSet(
-  ...wanted: Parameters<typeof gatherReceipts>
-): Promise<{ readonly receiptSet?: Uint8Array }> {
-  const receipts = await gatherReceipts(...wanted)
-  if (receipts.length === 0) return {}
-  const name = receipts.map(({ changeId, file }) => changeId + digestOf(file)).join()
-  return { receiptSet: await packedSets.of(name, () => turns.run(packReceipts(receipts))) }
-}
-
-const digestOf = oncePerObject(sha256Hex)

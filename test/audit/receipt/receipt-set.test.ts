@@ -1,6 +1,6 @@
 /** A set of receipts proves what its files prove, and nothing else. */
 import t from 'tap'
-import { decodeReceiptSet } from '../../../src/audit/receipt/decode-receipt.js'
+import { decodeUnpacked, unpackReceipts } from '../../../src/audit/receipt/decode-receipt.js'
 import {
   checkReceiptFile,
   decodeReceiptFile,
@@ -28,6 +28,11 @@ function valueOf<T>(result: Parsed<T>): T {
 }
 
 const pack = (receipts: readonly NamedReceipt[]): Uint8Array => atOnce(packReceipts(receipts))
+
+function decodeSet(bytes: Uint8Array): ReadonlyMap<string, ReceiptFile> {
+  const receipts = [...valueOf(unpackReceipts(bytes))]
+  return new Map(receipts.map(([changeId, json]) => [changeId, valueOf(decodeUnpacked(json))]))
+}
 
 async function filesOf(harness: ReceiptHarness, ids: readonly string[]): Promise<NamedReceipt[]> {
   const files: NamedReceipt[] = []
@@ -61,7 +66,7 @@ const large = harness.activated({ '/prod/large': 'x'.repeat(20_000) })
 const files = [...ofEarlierState, ...(await filesOf(harness, [...values, byFrank, large]))]
 
 await t.test('each receipt of a set proves what its file proves', async (t) => {
-  const set = valueOf(decodeReceiptSet(pack(files)))
+  const set = decodeSet(pack(files))
   t.same(
     [...set.keys()],
     files.map(({ changeId }) => changeId),
@@ -76,12 +81,15 @@ await t.test('each receipt of a set proves what its file proves', async (t) => {
 await t.test('lineages, rollbacks and forgeries keep their verdicts', async (t) => {
   const forged = (await forgedLineages()).map(({ receipt }) => receipt)
   // These come from different clusters, which a node's set never does.
-  const receipts = [...Object.values(await honestLineages()), ...forged].slice(0, receiptSetMax)
+  const receipts = [...Object.values(await honestLineages()), ...forged].slice(
+    0,
+    receiptSetMax.count,
+  )
   const named = receipts.map((receipt, at) => ({
     changeId: String(at),
     file: Buffer.from(renderReceipt(receipt)),
   }))
-  const set = valueOf(decodeReceiptSet(pack(named)))
+  const set = decodeSet(pack(named))
   const verdicts = new Set<unknown>()
   for (const [at, receipt] of receipts.entries()) {
     const { clusterId } = JSON.parse(Buffer.from(receipt.revision.body).toString()) as {
@@ -98,7 +106,7 @@ await t.test('lineages, rollbacks and forgeries keep their verdicts', async (t) 
 await t.test('what the receipts share is sent and decoded once', async (t) => {
   const bytes = pack(files)
   t.ok(bytes.length < files.reduce((sum, { file }) => sum + file.length, 0) / 2)
-  const receipts = [...valueOf(decodeReceiptSet(bytes)).values()].flatMap((file) =>
+  const receipts = [...decodeSet(bytes).values()].flatMap((file) =>
     file.kind === 'receipt' ? file.receipt : [],
   )
   t.equal(new Set(receipts.map(({ genesis }) => genesis)).size, 1)
@@ -112,7 +120,7 @@ await t.test('a forged record fails every receipt that shares it', async (t) => 
     }
     records['entry//sys/groups/operators'] = { modRevision: 1 }
   })
-  const verdicts = [...valueOf(decodeReceiptSet(bytes)).values()].map(
+  const verdicts = [...decodeSet(bytes).values()].map(
     (file) => checkReceiptFile(file, harness.trust).verdict,
   )
   t.same(verdicts, ['valid', ...files.slice(1).map(() => 'invalid')])
@@ -123,7 +131,7 @@ await t.test('a receipt cannot borrow the members of another', async (t) => {
     const bytes = edited(pack(files), ({ receipts }) => {
       receipts.at(-1)!.members[name] = receipts[0]!.members[name]!
     })
-    const set = valueOf(decodeReceiptSet(bytes))
+    const set = decodeSet(bytes)
     t.equal(checkReceiptFile(set.get(beforeRestore)!, harness.trust).verdict, 'valid')
     t.not(checkReceiptFile(set.get(large)!, harness.trust).verdict, 'valid', name)
   }
@@ -138,15 +146,18 @@ await t.test('a malformed set is refused', async (t) => {
     [/too long/, ({ receipts }) => receipts.push(...receipts, ...receipts)],
   ]
   for (const [why, edit] of cases) {
-    t.match(decodeReceiptSet(edited(pack(files), edit)), { kind: 'refused', why })
+    t.throws(() => decodeSet(edited(pack(files), edit)), why)
   }
-  t.match(decodeReceiptSet(files[0]!.file), { kind: 'refused' }, 'a receipt is no set')
+  t.throws(() => decodeSet(files[0]!.file), /the set has a field/, 'a receipt is no set')
+  const padded = (length: number) => Buffer.alloc(length, ' ').fill(pack([]), 0, pack([]).length)
+  t.equal(decodeSet(padded(receiptSetMax.bytes)).size, 0)
+  t.throws(() => decodeSet(padded(receiptSetMax.bytes + 1)), /larger than 2 MiB/)
 })
 
 await t.test('values from before a restore travel in a set too', async (t) => {
   harness.restore()
   const after = harness.activated({ '/prod/after': 1 })
-  const set = valueOf(decodeReceiptSet(pack(await filesOf(harness, [beforeRestore, after]))))
+  const set = decodeSet(pack(await filesOf(harness, [beforeRestore, after])))
   t.match(
     [...set.values()].map((file) => checkReceiptFile(file, harness.trust)),
     [
