@@ -1,6 +1,6 @@
 /** Answers "is it live?" for one change. */
 import { groupedBy } from '../../base/grouped-by.js'
-import type { Steps } from '../../base/steps.js'
+import { mapInSteps, type Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { History } from './blame.js'
 import { Reach, type DeliveredChange } from './reach.js'
@@ -31,18 +31,23 @@ export function* adoptionOf(
   const readers = standings.filter(({ state }) => state !== 'elsewhere')
   const history: History = { changes: [], revisionAt: (time) => reach.loggedAt(time) }
   const reporters = reportersOf(readers, () => true, { delivery, applied: 100, history })
+  yield 0
   const survivors = survivorsOf(reporters.flat(), rolledBackAt)
+  yield 0
   const present = withoutRepeats(survivors)
   const counts = countsOf(present)
+  yield 0
   // A unit that is gone is not waited for. It is still named, unless another has replaced it.
   const counted = new Set(survivors.map(({ unit }) => unit))
   const uncounted = readers.filter(
     ({ state, unit }) => unheard.includes(state) && !unit.isReplaced && !counted.has(unit),
   )
+  const stragglers = yield* mapInSteps([...present, ...withoutRepeats(uncounted)], stragglerOf)
   const byState = groupedBy(
-    [...present, ...withoutRepeats(uncounted)].flatMap((one) => stragglerOf(one) ?? []),
+    stragglers.filter((one) => one !== undefined),
     ({ state }) => state,
   )
+  yield 0
   const isRollingOut =
     rolledBackAt === undefined && delivery.moves.length < (delivery.stages?.length ?? 1)
   const isEverywhere =
@@ -91,7 +96,17 @@ export const stragglersNamedMax = 10
 
 /** Returns those that have been in their state the longest. */
 export function firstOf(stragglers: readonly Straggler[]): readonly Straggler[] {
-  return stragglers
-    .toSorted((a, b) => a.since - b.since || compareCodeUnits(a.unit, b.unit))
-    .slice(0, stragglersNamedMax)
+  const first: Straggler[] = []
+  // A whole fleet may be pending, and sorting it would take long.
+  for (const straggler of stragglers) {
+    const last = first[stragglersNamedMax - 1]
+    if (last !== undefined && longestFirst(straggler, last) >= 0) continue
+    first.splice(first.findLastIndex((one) => longestFirst(one, straggler) <= 0) + 1, 0, straggler)
+    first.splice(stragglersNamedMax)
+  }
+  return first
+}
+
+function longestFirst(a: Straggler, b: Straggler): number {
+  return a.since - b.since || compareCodeUnits(a.unit, b.unit)
 }

@@ -31,6 +31,8 @@ interface Remembered {
 
 /** One step hashes this many names, in a few milliseconds. */
 const hashesInStep = 500
+/** Units whose names are hashed already take about as long. */
+const unitsInStep = 1024
 /** Beyond twice the units and this many, the remembered names are mostly of units that are gone. */
 const spareNames = 1000
 
@@ -109,12 +111,12 @@ export class Reach {
     return position
   }
 
-  /** Maps the units, and ends a step whenever enough names have been hashed. */
+  /** Maps the units, and ends a step after many of them, or when enough names have been hashed. */
   *map<Unit, Result>(units: readonly Unit[], map: (unit: Unit) => Result): Steps<Result[]> {
     const results: Result[] = []
     for (const unit of units) {
       results.push(map(unit))
-      if (this.#hashed < hashesInStep) continue
+      if (this.#hashed < hashesInStep && results.length % unitsInStep !== 0) continue
       this.#hashed = 0
       yield 0
     }

@@ -6,7 +6,6 @@ import {
   type ReportBody,
   type UnitReport,
 } from '../../approval/index.js'
-import { groupedBy } from '../../base/grouped-by.js'
 import {
   knownOf,
   standing,
@@ -20,7 +19,7 @@ import {
 import * as limits from './limits.js'
 import { withProcesses } from './own-labels.js'
 import { Room } from './room.js'
-import { hasNeverRun, replacedAmong, Service, serviceKeyOf } from './services.js'
+import { findReplaced, hasNeverRun, Service, serviceKeyOf } from './services.js'
 import type { KnownUnit } from './types.js'
 
 /** The time without a report after which its sender counts as silent. */
@@ -121,7 +120,8 @@ export class UnitRegistry {
   /** Returns the same array until something is heard or changes. A unit that has left is in it until it is replaced. */
   units(): readonly KnownUnit[] {
     if (this.#list !== null) return this.#list
-    const present = new Map<Entry, KnownUnit>()
+    const present: Entry[] = []
+    const shared = new Map<Entry, number>()
     const names = new Set<string>()
     const unreporting: Entry[] = []
     for (const entries of this.#units.values()) {
@@ -129,19 +129,21 @@ export class UnitRegistry {
         if (entry.state === 'unreporting') unreporting.push(entry)
         else if (this.#room.unreporting.used > 0) names.add(entry.report.unit)
         if (entry.state === 'unreporting' || entry.state === 'left') continue
-        const processes = entries.length > 1 ? countProcesses(entries, entry.signer) : 1
-        present.set(entry, processes > 1 ? { ...knownOf(entry), processes } : knownOf(entry))
+        present.push(entry)
+        if (entries.length > 1) shared.set(entry, countProcesses(entries, entry.signer))
       }
     }
-    for (const own of groupedBy([...present.keys()], ({ run }) => run.service).values()) {
-      for (const gone of replacedAmong(own))
-        present.set(gone, { ...knownOf(gone), isReplaced: true })
+    const replaced = findReplaced(present)
+    const describe = (entry: Entry): KnownUnit => {
+      if (replaced.has(entry)) return { ...knownOf(entry), isReplaced: true }
+      const processes = shared.get(entry) ?? 1
+      return processes > 1 ? { ...knownOf(entry), processes } : knownOf(entry)
     }
     return (this.#list = [
-      ...present.values(),
+      ...present.map(describe),
       ...[...this.#services.values()].flatMap((service) => service.vacancies()),
       // A unit that reports also watches, often at another node and without a token.
-      ...unreporting.filter(({ report }) => !names.has(report.unit)).map(knownOf),
+      ...unreporting.filter(({ report }) => !names.has(report.unit)).map(describe),
     ])
   }
 

@@ -3,6 +3,7 @@
  * start a unit again under another name, so its failures and its stops are followed across the names of a service.
  */
 import type { Ms, Revision } from '../../approval/index.js'
+import { groupedBy } from '../../base/grouped-by.js'
 import { knownOf, personOf, type Entry, type Run } from './entries.js'
 import type { KnownUnit, Problem, Trouble } from './types.js'
 
@@ -217,21 +218,26 @@ function alsoWith(trouble: Trouble, revision: Revision, lastAt: Ms): Trouble {
   return { ...trouble, lastAt, revisions: [...revisions.slice(0, rememberedMax), revision] }
 }
 
-/** Returns the silent units of one service for each of which another has started since. */
-export function replacedAmong(entries: readonly Entry[]): readonly Entry[] {
-  const silent = entries.filter(({ state }) => state === 'silent')
-  if (silent.length === 0) return []
-  const starts = entries.map(({ aliveSince }) => aliveSince).sort((a, b) => a - b)
-  const lastHeard = (entry: Entry): Ms =>
-    Math.max(
-      entry.aliveSince,
-      Math.min(entry.heardAt, (entry.problem?.since ?? Infinity) - entry.everyMs),
-    )
-  let next = 0
-  return silent
-    .sort((a, b) => lastHeard(a) - lastHeard(b))
-    .filter((entry) => {
-      while ((starts[next] ?? Infinity) <= lastHeard(entry)) next += 1
-      return next++ < starts.length
-    })
+/** Returns the silent units for each of which another of its service has started since. */
+export function findReplaced(entries: readonly Entry[]): ReadonlySet<Entry> {
+  const silent = groupedBy(
+    entries.filter(({ state }) => state === 'silent'),
+    ({ run }) => run.service,
+  )
+  const replaced = new Set<Entry>()
+  // Mostly no unit is silent, and then none has to be sorted.
+  const others = silent.size === 0 ? [] : entries.filter(({ run }) => silent.has(run.service))
+  for (const [service, own] of groupedBy(others, ({ run }) => run.service)) {
+    const starts = own.map(({ aliveSince }) => aliveSince).sort((a, b) => a - b)
+    let next = 0
+    for (const entry of silent.get(service)?.toSorted((a, b) => lastSeen(a) - lastSeen(b)) ?? []) {
+      while ((starts[next] ?? Infinity) <= lastSeen(entry)) next += 1
+      if (next++ < starts.length) replaced.add(entry)
+    }
+  }
+  return replaced
+}
+
+function lastSeen({ aliveSince, heardAt, problem, everyMs }: Entry): Ms {
+  return Math.max(aliveSince, Math.min(heardAt, (problem?.since ?? Infinity) - everyMs))
 }

@@ -93,6 +93,7 @@ export class Conclusions {
     // Most changes only bake, and need no look at the healthy units.
     const some = yield* standingsOf(reach, isWatched ? situation.units : situation.troubled)
     let reporters = reportersOf(some, counts, criteria)
+    yield 0
     const blamed = reporters.flatMap((own) => own.filter((one) => countsAgainst(one, history)))
     if (blamed.length > 0) {
       this.#harmedAt.set(

@@ -85,6 +85,7 @@ export function* adoptionsOf(
   }
   ids.delete('')
   const units = withoutClosedReasons(port.units(), seesAllOf)
+  yield 0
   const adoptions: Adoption[] = []
   for (const changeId of ids) {
     const change = now().delivered(changeId)

@@ -1,6 +1,10 @@
+import { isDeepStrictEqual } from 'node:util'
+import fc from 'fast-check'
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'
 import { adoptionOf, Reach, type KnownUnit } from '../../../src/incidents/index.js'
+import { firstOf } from '../../../src/incidents/units/adoption.js'
+import { compareCodeUnits } from '../../../src/signing/index.js'
 import { fleet, naming, plainChange, problem, rollout, unit } from './fleet.js'
 
 const applied = { revision: 11 }
@@ -30,6 +34,31 @@ await t.test('it counts the readers of its paths, and names failures first', (t)
 await t.test('it names ten stragglers of a state, and counts all', (t) => {
   const { states, stragglers } = adoption(plainChange(10), fleet(25))
   t.same([states.pending, stragglers.length], [25, 10])
+  t.end()
+})
+
+await t.test('the named stragglers are those that have waited longest, then by name', (t) => {
+  const straggler = fc.record({ unit: fc.constantFrom('a', 'b', 'c'), since: fc.nat(5) })
+  fc.assert(
+    fc.property(fc.array(straggler, { maxLength: 40, size: 'max' }), (some) => {
+      const all = some.map((one, revision) => ({
+        ...one,
+        revision,
+        person: 'p',
+        state: 'pending' as const,
+      }))
+      const sorted = all.toSorted((a, b) => a.since - b.since || compareCodeUnits(a.unit, b.unit))
+      return isDeepStrictEqual(firstOf(all), sorted.slice(0, 10))
+    }),
+    { seed: 1 },
+  )
+  t.pass()
+  t.end()
+})
+
+await t.test('a large fleet is looked at in many steps', (t) => {
+  const steps = adoptionOf(plainChange(10), fleet(10_000), { isViewComplete: true })
+  t.ok([...steps].length >= 10)
   t.end()
 })
 
