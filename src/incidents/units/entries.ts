@@ -128,9 +128,9 @@ export function knownOf(entry: Entry): KnownUnit {
   const { report, state, run } = entry
   const problem = problemOf(entry)
   const trouble = run.trouble ?? (problem?.kind === 'died' ? run.follows : undefined)
-  return {
+  // This runs for every unit each second, and spreading the optional fields would take most of its time.
+  const known: { -readonly [Name in keyof KnownUnit]: KnownUnit[Name] } = {
     unit: report.unit,
-    ...(report.labels !== undefined && { labels: report.labels }),
     signer: entry.signer,
     person: personOf(entry),
     reads: report.reads,
@@ -139,12 +139,14 @@ export function knownOf(entry: Entry): KnownUnit {
     revisionSince: entry.revisionSince,
     heardAt: lastHeard(entry),
     presence: state === 'alive' || state === 'silent' ? 'reporting' : state,
-    ...(problem !== undefined && { problem }),
-    ...(trouble !== undefined && { trouble }),
-    ...(run.follows !== undefined && { follows: run.follows }),
-    ...(run.stops.length > 0 && { stops: run.stops }),
-    ...(run.service.isSettling(entry) && { isSettling: true }),
   }
+  if (report.labels !== undefined) known.labels = report.labels
+  if (problem !== undefined) known.problem = problem
+  if (trouble !== undefined) known.trouble = trouble
+  if (run.follows !== undefined) known.follows = run.follows
+  if (run.stops.length > 0) known.stops = run.stops
+  if (run.service.isSettling(entry)) known.isSettling = true
+  return known
 }
 
 /** Counts the runs that have been heard since the latest of them began. The others have ended. */
