@@ -13,10 +13,10 @@ export interface OpenFile {
   write(bytes: Uint8Array, position: number): Promise<void>
   /** Writes a few kilobytes synchronously. They only go to the page cache, so the thread pool is not worth using. */
   writeSmall(bytes: Uint8Array, position: number): void
-  /** Returns fewer bytes than requested at the end of the file. */
-  read(position: number, length: number): Promise<Buffer>
+  /** Returns fewer bytes than requested at the end of the file. It may use `into` instead of a new buffer. */
+  read(position: number, length: number, into?: Buffer): Promise<Buffer>
   /** Reads a few kilobytes synchronously. */
-  readSmall(position: number, length: number): Buffer
+  readSmall(position: number, length: number, into?: Buffer): Buffer
   size(): Promise<number>
   sync(): Promise<void>
   close(): Promise<void>
@@ -97,8 +97,9 @@ class SystemFile implements OpenFile {
     }
   }
 
-  async read(position: number, length: number): Promise<Buffer> {
-    const bytes = Buffer.allocUnsafeSlow(length)
+  async read(position: number, length: number, into?: Buffer): Promise<Buffer> {
+    const bytes =
+      into !== undefined && into.length >= length ? into : Buffer.allocUnsafeSlow(length)
     let filled = 0
     while (filled < length) {
       const { bytesRead } = await this.#handle.read(
@@ -113,8 +114,8 @@ class SystemFile implements OpenFile {
     return bytes.subarray(0, filled)
   }
 
-  readSmall(position: number, length: number): Buffer {
-    const bytes = Buffer.allocUnsafe(length)
+  readSmall(position: number, length: number, into?: Buffer): Buffer {
+    const bytes = into !== undefined && into.length >= length ? into : Buffer.allocUnsafe(length)
     return bytes.subarray(0, readSync(this.#handle.fd, bytes, 0, length, position))
   }
 

@@ -17,6 +17,7 @@
  * | `state/`   | `x` + index, 8 bytes big-endian        | changed-records.ts          |
  * | `state/DOUBTS` | -                                  | doubts-file.ts              |
  * | `state/`   | number, 6 digits or more, `.pages`     | page-files.ts               |
+ * | `state/pages.index` | -                             | index-file.ts               |
  * | `snapshots/` | index, 16 digits, `.snapshot`        | snapshot-file.ts            |
  * | `snapshots/` | index, 16 digits, `.increment`       | increments.ts               |
  * | `tlog/`    | stored-audit-log.ts                    | leaves, tiles, parts        |

@@ -68,12 +68,15 @@ export interface StateStoreSizes {
   /** Page files are used after this many bytes of records, or at once if the store was too big to check. */
   readonly smallBytesMax: number
   readonly pageFileBytes: number
+  /** The written pages whose locations stay in memory, and whose listings a start reads. */
+  readonly checkpointPages: number
 }
 
 const defaultSizes: StateStoreSizes = {
   checkedBytesMax: checkedAtStartBytes,
   smallBytesMax: 8 * 1024 * 1024,
   pageFileBytes: 8 * 1024 * 1024,
+  checkpointPages: 32_768,
 }
 
 interface StoreLocation {
@@ -133,7 +136,8 @@ async function open({ file, disk, sizes }: StoreLocation): Promise<Opened> {
     // With page files, the head is stored there. A head in LevelDB was written later, by a build without page files.
     const head = (await db.get(derivedKey(headKey))) as Buffer | undefined
     const isKept = !ofRecords && head === undefined
-    const folder = { files, directory: file, fileBytes: sizes.pageFileBytes }
+    const { pageFileBytes: fileBytes, checkpointPages } = sizes
+    const folder = { files, directory: file, fileBytes, checkpointPages }
     pages = await PageFiles.open(db, folder, isKept)
     return { db, pages, doubts: await DoubtsFile.open(file, files) }
   } catch (thrown) {
@@ -358,8 +362,11 @@ class LevelStateStore implements StateStore, VerifiableState {
       ])
       await frame?.listed()
     } catch (thrown) {
-      this.#failure = writeFailure(this.#file, thrown)
-      throw this.#failure
+      const failure = writeFailure(this.#file, thrown)
+      // After damage, unlike after a failed write, the store can still be cleared and filled again.
+      if (failure.code === 'STORE_DAMAGED') this.distrust(failure)
+      else this.#failure = failure
+      throw failure
     }
   }
 

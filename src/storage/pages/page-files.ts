@@ -5,17 +5,19 @@
  *
  * The frame's listing (an f64 id and a u32 length for each page, where length 0 deletes) then goes into the write's
  * LevelDB batch, keyed by the frame's position. So pages and records change atomically, and a frame without a listing
- * is ignored. At startup the index is rebuilt from the listings.
+ * is ignored. A start reads only the listings after the last checkpoint of the index (page-index.ts). If the index file
+ * is missing or does not fit them, it is made again from all listings.
  *
  * While more than half of the bytes are garbage, each write also copies the live pages out of the oldest file.
  */
 import { join } from 'node:path'
-import { sha256 } from '../../signing/index.js'
+import { sha256, sha256Hex } from '../../signing/index.js'
 import type { BatchOperation, BinaryLevel } from '../disk.js'
 import { damaged } from '../failure.js'
 import type { Files, OpenFile } from '../files.js'
 import { listingKey, listingKeyRange, positionOfListing } from '../keys.js'
-import { PageIndex, type PageLocation } from './page-index.js'
+import { IndexFile, viewOf, type Checkpoint } from './index-file.js'
+import { PageIndex } from './page-index.js'
 
 /** Hashing a whole file would hold up the node for tens of milliseconds. */
 const hashedAtOnceBytes = 1024 * 1024
@@ -38,14 +40,14 @@ export interface PageFolder {
   readonly directory: string
   /** A file gets no more frames once it has this size. */
   readonly fileBytes: number
+  /** The index gets a checkpoint after this many written pages, or more if it is very large. */
+  readonly checkpointPages: number
 }
 
 interface PageFile {
   readonly number: number
   readonly file: OpenFile
-  /** The positions of the file's listed frames. */
-  readonly frames: number[]
-  /** The total size of those frames. */
+  /** The total size of the file's listed frames. */
   size: number
 }
 
@@ -54,6 +56,7 @@ const fileSpan = 2 ** 32
 const frameHeadBytes = 4 + 32
 const listedBytes = 8 + 4
 const fileName = /^\d+\.pages$/
+const indexName = 'pages.index'
 /**
  * The last few retired files are kept, because the batch that retires a file is not synced. If a power cut lost that
  * batch and the file were gone, the next start would have to derive all pages again.
@@ -61,30 +64,35 @@ const fileName = /^\d+\.pages$/
 const retiredKept = 3
 
 export class PageFiles {
+  readonly #db: BinaryLevel
   readonly #folder: PageFolder
-  #index = new PageIndex()
+  #index: PageIndex
   /** Keyed by file number, oldest first. */
   readonly #inUse = new Map<number, PageFile>()
   readonly #retired: number[] = []
   #newest: PageFile | null = null
   #bytes = 0
 
-  private constructor(folder: PageFolder) {
+  private constructor(db: BinaryLevel, folder: PageFolder) {
+    this.#db = db
     this.#folder = folder
+    this.#index = new PageIndex(this.#indexPath, folder.files, null)
   }
 
   /** Loads the pages that `db` lists. All are dropped if they do not match the listings, or if `isKept` is false. */
   static async open(db: BinaryLevel, folder: PageFolder, isKept: boolean): Promise<PageFiles> {
-    const names = (await folder.files.list(folder.directory)).filter((name) => fileName.test(name))
-    let pages = new PageFiles(folder)
+    const names = await folder.files.list(folder.directory)
+    let pages = new PageFiles(db, folder)
     try {
-      if (!isKept || !(await pages.#load(db, names))) {
+      if (!isKept || !(await pages.#load(names))) {
         await pages.close()
-        pages = new PageFiles(folder)
-        await removeListings(db)
+        pages = new PageFiles(db, folder)
+        await folder.files.remove(pages.#indexPath)
+        const removals = (await keysIn(db, listingKeyRange)).map(removal)
+        if (removals.length > 0) await db.batch(removals, { sync: true })
       }
       for (const name of names) {
-        if (pages.#inUse.has(Number.parseInt(name))) continue
+        if (!fileName.test(name) || pages.#inUse.has(Number.parseInt(name))) continue
         await folder.files.remove(join(folder.directory, name))
       }
       return pages
@@ -102,8 +110,12 @@ export class PageFiles {
   get(id: number): Uint8Array | undefined {
     const location = this.#index.get(id)
     if (location === undefined) return undefined
-    const { file } = this.#inUse.get(Math.floor(location.position / fileSpan)) as PageFile
-    return file.readSmall(location.position % fileSpan, location.length)
+    const found = this.#inUse.get(Math.floor(location.position / fileSpan))
+    const offset = location.position % fileSpan
+    if (found === undefined || offset + location.length > found.size) {
+      throw damaged(this.#indexPath, 'the index of pages', 'points outside of the page files')
+    }
+    return found.file.readSmall(offset, location.length)
   }
 
   /** The frame is durable when this resolves. */
@@ -115,17 +127,20 @@ export class PageFiles {
     await target.file.write(frame, target.size)
     await target.file.sync()
     const key = listingKey(target.number * fileSpan + target.size)
+    const retired = retiring === null ? [] : await keysIn(this.#db, listingsOf(retiring))
     return {
-      operations: [{ type: 'put', key, value: listing }, ...(retiring?.frames.map(removal) ?? [])],
+      operations: [{ type: 'put', key, value: listing }, ...retired.map(removal)],
       listed: async () => {
-        this.#list(target, listing)
+        const position = this.#list(target, listing)
         if (retiring !== null) await this.#retire(retiring)
+        await this.#saveIndexIfDue(position, listing)
       },
     }
   }
 
-  /** Checks every frame without blocking the writer, and awaits `rest` after each file. Rejects with STORE_DAMAGED. */
+  /** Checks the index and every frame without blocking the writer, and awaits `rest` after each file. Rejects with STORE_DAMAGED. */
   async verify(rest: () => Promise<void>): Promise<void> {
+    await this.#index.verify(rest)
     for (const { number, file, size } of [...this.#inUse.values()]) {
       if (!this.#inUse.has(number)) continue
       const bytes = await file.read(0, size).catch(() => null)
@@ -141,17 +156,19 @@ export class PageFiles {
     const open = [...this.#inUse.values()]
     this.#inUse.clear()
     for (const { file } of open) await file.close()
+    await this.#index.close()
   }
 
   /** Returns false if a listing or a file is missing, or a file is too short. */
-  async #load(db: BinaryLevel, names: readonly string[]): Promise<boolean> {
-    const range = { ...listingKeyRange, fillCache: false, highWaterMarkBytes: 1024 * 1024 }
-    const listings: (readonly [key: Buffer, listing: Buffer])[] = []
-    for await (const record of db.iterator(range)) listings.push(record)
-    // Up to half of what is listed is outdated, so a slot for each usually saves the index from growing.
-    const listed = listings.reduce((sum, [, { length }]) => sum + length / listedBytes, 0)
-    this.#index = new PageIndex(listed)
-    for (const [key, listing] of listings) {
+  async #load(names: readonly string[]): Promise<boolean> {
+    const resumed = names.includes(indexName) ? await this.#resumeIndex() : null
+    for (const { number, size } of resumed?.files ?? []) {
+      if (!names.includes(nameOf(number))) return false
+      await this.#openFile(number, 'update', size)
+    }
+    const gte = listingKey(resumed === null ? 0 : resumed.position + 1)
+    const range = { ...listingKeyRange, gte, fillCache: false, highWaterMarkBytes: 1024 * 1024 }
+    for await (const [key, listing] of this.#db.iterator(range)) {
       const position = positionOfListing(key)
       if (position === null || listing.length % listedBytes !== 0) return false
       const number = Math.floor(position / fileSpan)
@@ -162,26 +179,48 @@ export class PageFiles {
       }
       const newest = this.#newest as PageFile
       if (position % fileSpan !== newest.size) return false
-      this.#list(newest, listing)
+      await this.#saveIndexIfDue(this.#list(newest, listing), listing)
     }
     for (const { file, size } of this.#inUse.values()) if ((await file.size()) < size) return false
     return true
   }
 
-  /** Adds the frame at the end of this file to the index. */
-  #list(target: PageFile, listing: Buffer): void {
+  /**
+   * Returns the checkpoint of the index file, without the page files that were retired since. Removes the file and
+   * returns null if it does not fit the listings: a power cut has lost some, or an older build has replaced them.
+   */
+  async #resumeIndex(): Promise<Checkpoint | null> {
+    const { files } = this.#folder
+    const file = await IndexFile.open(this.#indexPath, files)
+    this.#index = new PageIndex(this.#indexPath, files, file)
+    const resumed = file && (await fitToListings(this.#db, file.summary.checkpoint))
+    if (resumed !== null) return resumed
+    await this.#index.close()
+    this.#index = new PageIndex(this.#indexPath, files, null)
+    await files.remove(this.#indexPath)
+    return null
+  }
+
+  /** Adds the frame at the end of this file to the index, and returns its position. */
+  #list(target: PageFile, listing: Buffer): number {
     const start = target.number * fileSpan + target.size
     let position = start + frameHeadBytes
-    // A start reads every listing, and a DataView is quicker than the methods of Buffer.
-    const view = new DataView(listing.buffer, listing.byteOffset, listing.length)
+    const view = viewOf(listing)
     for (let at = 0; at < listing.length; at += listedBytes) {
       const length = view.getUint32(at + 8)
       this.#index.set(view.getFloat64(at), position, length)
       position += length
     }
-    target.frames.push(start)
     target.size += position - start
     this.#bytes += position - start
+    return start
+  }
+
+  /** Takes the position and the listing of the newest frame. */
+  async #saveIndexIfDue(position: number, listing: Buffer): Promise<void> {
+    if (!this.#index.isCheckpointDue(this.#folder.checkpointPages)) return
+    const files = [...this.#inUse.values()].map(({ number, size }) => ({ number, size }))
+    await this.#index.save({ position, listing: sha256Hex(listing), files })
   }
 
   async #fileWithRoom(): Promise<PageFile> {
@@ -192,9 +231,10 @@ export class PageFiles {
     return made
   }
 
-  async #openFile(number: number, mode: 'update' | 'create'): Promise<PageFile> {
+  async #openFile(number: number, mode: 'update' | 'create', size = 0): Promise<PageFile> {
     const file = await this.#folder.files.open(this.#pathOf(number), mode)
-    this.#newest = { number, file, frames: [], size: 0 }
+    this.#newest = { number, file, size }
+    this.#bytes += size
     this.#inUse.set(number, this.#newest)
     return this.#newest
   }
@@ -208,10 +248,11 @@ export class PageFiles {
   async #currentIn({ number, file, size }: PageFile): Promise<readonly PageWrite[]> {
     const bytes = await file.read(0, size)
     const start = number * fileSpan
-    return this.#index.within(start, start + fileSpan).map((id) => {
-      const { position, length } = this.#index.get(id) as PageLocation
-      return { id, value: bytes.subarray(position - start, position - start + length) }
-    })
+    const live = await this.#index.within(start, start + fileSpan)
+    return [...live].map(([id, { position, length }]) => ({
+      id,
+      value: bytes.subarray(position - start, position - start + length),
+    }))
   }
 
   async #retire({ number, file, size }: PageFile): Promise<void> {
@@ -222,6 +263,10 @@ export class PageFiles {
     await this.#folder.files.remove(this.#pathOf(this.#retired.shift() as number))
   }
 
+  get #indexPath(): string {
+    return join(this.#folder.directory, indexName)
+  }
+
   #pathOf(number: number): string {
     return join(this.#folder.directory, nameOf(number))
   }
@@ -229,12 +274,33 @@ export class PageFiles {
 
 const nameOf = (number: number): string => `${String(number).padStart(6, '0')}.pages`
 
-const removal = (position: number): BatchOperation => ({ type: 'del', key: listingKey(position) })
+interface KeyRange {
+  readonly gte: Buffer
+  readonly lt: Buffer
+}
 
-async function removeListings(db: BinaryLevel): Promise<void> {
-  const removals: BatchOperation[] = []
-  for await (const [key] of db.iterator(listingKeyRange)) removals.push({ type: 'del', key })
-  if (removals.length > 0) await db.batch(removals, { sync: true })
+const listingsOf = ({ number }: PageFile): KeyRange => ({
+  gte: listingKey(number * fileSpan),
+  lt: listingKey((number + 1) * fileSpan),
+})
+
+async function keysIn(db: BinaryLevel, range: KeyRange, limit = Infinity): Promise<Buffer[]> {
+  const keys: Buffer[] = []
+  const options = { ...range, limit, values: false, fillCache: false }
+  for await (const [key] of db.iterator(options)) keys.push(key)
+  return keys
+}
+
+const removal = (key: Buffer): BatchOperation => ({ type: 'del', key })
+
+/** The listings must include the checkpoint's frame, and begin with one of its files. Earlier files are left out. */
+async function fitToListings(db: BinaryLevel, checkpoint: Checkpoint): Promise<Checkpoint | null> {
+  const listing = (await db.get(listingKey(checkpoint.position))) as Buffer | undefined
+  if (listing === undefined || sha256Hex(listing) !== checkpoint.listing) return null
+  const [first] = await keysIn(db, listingKeyRange, 1)
+  const start = first && positionOfListing(first)
+  const oldest = checkpoint.files.findIndex(({ number }) => number * fileSpan === start)
+  return oldest < 0 ? null : { ...checkpoint, files: checkpoint.files.slice(oldest) }
 }
 
 function encode(pages: readonly PageWrite[]): { readonly frame: Buffer; readonly listing: Buffer } {

@@ -1,99 +1,124 @@
 /**
- * Maps each page to the location of its newest version. It is a hash table with linear probing in one buffer. A slot
- * takes 20 bytes outside the heap, so half a million pages give the garbage collector no work.
+ * Maps each page to the location of its newest version. Only the pages that were written since the last checkpoint are
+ * in memory. The others are looked up in the index file, into which each checkpoint merges the recent ones.
  */
+import type { Files } from '../files.js'
+import {
+  IndexFile,
+  IndexWriter,
+  visitEntries,
+  type Checkpoint,
+  type PageLocation,
+} from './index-file.js'
 
-export interface PageLocation {
-  /** The file number and offset, combined as in page-files.ts. */
-  readonly position: number
-  readonly length: number
-}
-
-const slotsMin = 1024
-const loadMax = 0.8
-const loadAfterRebuild = 0.5
-
-/**
- * A slot holds an f64 id, an f64 position and a u32 length side by side, so a lookup misses the processor's cache once.
- * Id 0 marks a free slot. Length 0 marks a deleted page, whose slot is freed at the next rebuild.
- */
-const slotBytes = 20
-const positionAt = 8
-const lengthAt = 16
+/** A checkpoint rewrites at most this many entries for each page that was written, however large the index is. */
+const rewrittenMax = 32
 
 export class PageIndex {
-  #slots: number
-  #table: DataView
-  #usedSlots = 0
-  #pages = 0
-  #bytes = 0
+  readonly #path: string
+  readonly #files: Files
+  #file: IndexFile | null
+  /** Length 0 marks a deleted page. */
+  readonly #recent = new Map<number, PageLocation>()
+  /** Counts a page each time it is written, because a start reads each of its listings. */
+  #recentWrites = 0
+  #recentBytes = 0
 
-  /** `slots` is the initial capacity. The table grows when needed. */
-  constructor(slots = 0) {
-    this.#slots = Math.max(slotsMin, Math.ceil(slots))
-    // Fresh memory that is read before it is written costs two page faults instead of one.
-    this.#table = new DataView(new Uint8Array(this.#slots * slotBytes).fill(0).buffer)
+  /** Without `file`, the index is empty. */
+  constructor(path: string, files: Files, file: IndexFile | null) {
+    this.#path = path
+    this.#files = files
+    this.#file = file
   }
 
-  /** The total size of all live pages. */
+  /** At least the total size of all live pages. Until the next checkpoint, a rewritten page counts twice. */
   get bytes(): number {
-    return this.#bytes
+    return (this.#file?.summary.pageBytes ?? 0) + this.#recentBytes
   }
 
   get(id: number): PageLocation | undefined {
-    const at = this.#find(id)
-    const length = this.#table.getUint32(at + lengthAt)
-    return length === 0 ? undefined : { position: this.#table.getFloat64(at + positionAt), length }
+    const location = this.#recent.get(id) ?? this.#file?.get(id)
+    return location?.length === 0 ? undefined : location
   }
 
-  /** `id` must be a positive safe integer. A length of 0 deletes the page. */
+  /** A length of 0 deletes the page. */
   set(id: number, position: number, length: number): void {
-    const table = this.#table
-    const at = this.#find(id)
-    const before = table.getUint32(at + lengthAt)
-    if (table.getFloat64(at) === 0) this.#usedSlots += 1
-    this.#pages += Math.sign(length) - Math.sign(before)
-    this.#bytes += length - before
-    table.setFloat64(at, id)
-    table.setFloat64(at + positionAt, position)
-    table.setUint32(at + lengthAt, length)
-    if (this.#usedSlots > loadMax * this.#slots) this.#rebuild()
+    this.#recentWrites += 1
+    this.#recentBytes += length - (this.#recent.get(id)?.length ?? 0)
+    this.#recent.set(id, { position, length })
   }
 
-  /** Returns the ids of the pages whose position is at least `from` and below `to`. */
-  within(from: number, to: number): number[] {
-    const table = this.#table
-    const found: number[] = []
-    for (let at = 0; at < this.#slots * slotBytes; at += slotBytes) {
-      const position = table.getFloat64(at + positionAt)
-      if (position < from || position >= to || table.getUint32(at + lengthAt) === 0) continue
-      found.push(table.getFloat64(at))
+  /** Returns the live pages whose position is at least `from` and below `to`. */
+  async within(from: number, to: number): Promise<ReadonlyMap<number, PageLocation>> {
+    const found = new Map<number, PageLocation>()
+    const isWithin = (position: number): boolean => position >= from && position < to
+    for await (const portion of this.#file?.portions({ isVerified: false }) ?? []) {
+      visitEntries(portion, (id, position, length) => {
+        if (isWithin(position) && !this.#recent.has(id)) found.set(id, { position, length })
+      })
+    }
+    for (const [id, location] of this.#recent) {
+      if (isWithin(location.position) && location.length > 0) found.set(id, location)
     }
     return found
   }
 
-  /** Returns the offset of the slot that has this id, or of the free slot where it would go. */
-  #find(id: number): number {
-    const mixed = Math.imul(id ^ Math.imul(id / 2 ** 32, 0x85ebca6b), 0x9e3779b1)
-    const hash = Math.imul(mixed ^ (mixed >>> 15), 0x85ebca6b) >>> 0
-    // Scaling keeps the order of the slots at every size, so a rebuild writes the new table from front to back.
-    let slot = Math.floor((hash / 2 ** 32) * this.#slots)
-    for (;;) {
-      const held = this.#table.getFloat64(slot * slotBytes)
-      if (held === 0 || held === id) return slot * slotBytes
-      slot = slot + 1 === this.#slots ? 0 : slot + 1
+  isCheckpointDue(writesMin: number): boolean {
+    const entries = this.#file?.summary.entries ?? 0
+    return this.#recentWrites >= Math.max(writesMin, entries / rewrittenMax)
+  }
+
+  /** Replaces the index file. Pages may be read meanwhile, but not set. Rejects with STORE_DAMAGED. */
+  async save(checkpoint: Checkpoint): Promise<void> {
+    const next = `${this.#path}.next`
+    // A killed process may have left this file.
+    await this.#files.remove(next)
+    const file = await this.#files.open(next, 'create')
+    await this.#mergeInto(new IndexWriter(file, checkpoint)).finally(() => file.close())
+    // The folder needs no sync: the earlier file and the listings after it give the same index.
+    await this.#files.rename(next, this.#path)
+    const saved = await IndexFile.open(this.#path, this.#files)
+    if (saved === null) throw new Error('the index of pages does not read as it was written')
+    const earlier = this.#file
+    this.#file = saved
+    this.#recent.clear()
+    this.#recentWrites = 0
+    this.#recentBytes = 0
+    await earlier?.close()
+  }
+
+  /** Awaits `rest` after each portion of the index file. Rejects with STORE_DAMAGED. */
+  async verify(rest: () => Promise<void>): Promise<void> {
+    const file = this.#file
+    for await (const _portion of file?.portions({ isVerified: true }) ?? []) {
+      await rest()
+      // The checkpoint that replaced the file has verified it.
+      if (this.#file !== file) return
     }
   }
 
-  #rebuild(): void {
-    const old = this.#table
-    const rebuilt = new PageIndex(this.#pages / loadAfterRebuild)
-    for (let at = 0; at < this.#slots * slotBytes; at += slotBytes) {
-      const length = old.getUint32(at + lengthAt)
-      if (length > 0) rebuilt.set(old.getFloat64(at), old.getFloat64(at + positionAt), length)
+  async close(): Promise<void> {
+    await this.#file?.close()
+  }
+
+  async #mergeInto(writer: IndexWriter): Promise<void> {
+    const recentIds = Float64Array.from(this.#recent.keys()).sort()
+    let next = 0
+    const addRecentBelow = (limit: number): void => {
+      for (; next < recentIds.length && (recentIds[next] as number) < limit; next += 1) {
+        const id = recentIds[next] as number
+        const { position, length } = this.#recent.get(id) as PageLocation
+        if (length > 0) writer.add(id, position, length)
+      }
     }
-    this.#slots = rebuilt.#slots
-    this.#table = rebuilt.#table
-    this.#usedSlots = this.#pages
+    for await (const portion of this.#file?.portions({ isVerified: true }) ?? []) {
+      visitEntries(portion, (id, position, length) => {
+        addRecentBelow(id)
+        if (recentIds[next] !== id) writer.add(id, position, length)
+      })
+      await writer.flush()
+    }
+    addRecentBelow(Infinity)
+    await writer.finish()
   }
 }

@@ -20,7 +20,7 @@ const head = { log: 'level-9.ndjson', index: 20 }
 const { genesis, clusterId, log } = recorded(head.log)
 const folder = await mkdtemp(path.join(tmpdir(), 'countersign-record-'))
 // With these sizes the store switches to page files midway, so pages end up both in LevelDB and in files.
-const sizes = { smallBytesMax: 32 * 1024, pageFileBytes: 16 * 1024 }
+const sizes = { smallBytesMax: 32 * 1024, pageFileBytes: 16 * 1024, checkpointPages: 24 }
 const stateStore = await openLevelStateStore(folder, systemDisk, sizes)
 const { machine } = await recoverState({
   ...{ genesis, clusterId, stateStore, firstIndex: 1, lastIndex: 0 },
@@ -37,7 +37,7 @@ await stateStore.close()
 
 const db = await systemDisk.openLevel(folder, { createIfMissing: false })
 const files: Record<string, string> = {}
-for (const name of (await readdir(folder)).filter((each) => each.endsWith('.pages'))) {
+for (const name of (await readdir(folder)).filter((each) => each.includes('pages'))) {
   files[name] = await readFile(path.join(folder, name), 'base64')
 }
 const lines: unknown[] = [{ ...head, files }]

@@ -54,6 +54,10 @@ for (const name of readdirSync(folder)) {
       const stateStore = await openLevelStateStore(directory)
       const hasPageFiles = head.files !== undefined && how === 'as it is'
       t.equal(stateStore.isUnchecked, hasPageFiles, 'page files are taken as they are')
+      if (hasPageFiles) {
+        const isIndexed = readdirSync(directory).includes('pages.index')
+        t.equal(isIndexed, 'pages.index' in (head.files ?? {}), 'and so is their index')
+      }
       const { machine, appliedIndex, rebuilt } = await recoverState({
         ...{ genesis, clusterId, stateStore, auditLog, firstIndex: 1, lastIndex: log.length },
         snapshotStore: await new MemorySnapshotDisk(clusterId).open(),

@@ -1,18 +1,19 @@
 /** The state store with its derived pages in page files: through restarts, power cuts, damage and an older build. */
 import assert from 'node:assert/strict'
-import { cp, readdir } from 'node:fs/promises'
+import { cp, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
 import { powerCutDisk } from '../../../cluster/harness/power-cut-disk.js'
 import { systemDisk, type StateStore, type StateWrite } from '../../../src/storage/index.js'
-import { derivedKey, headKey, pageIdOf } from '../../../src/storage/keys.js'
+import { derivedKey, headKey } from '../../../src/storage/keys.js'
 import { openLevelStateStore } from '../../../src/storage/level-state-store.js'
-import { PageIndex } from '../../../src/storage/pages/page-index.js'
 import { corruptions } from '../corruption.js'
+import { flipBit } from '../data-directories.js'
 import { StoppingDisk } from '../stopping-disk.js'
 
-/** The first write goes to LevelDB, and a page file is full after two. */
-const sizes = { smallBytesMax: 1, pageFileBytes: 500 }
+/** The first write goes to LevelDB, a page file is full after two, and the index has a checkpoint after about three. */
+const sizes = { smallBytesMax: 1, pageFileBytes: 500, checkpointPages: 8 }
+const indexName = 'pages.index'
 const open = (directory: string, disk = systemDisk) => openLevelStateStore(directory, disk, sizes)
 
 const keys = [
@@ -57,45 +58,6 @@ const pageFilesIn = async (directory: string) =>
 
 const noRest = () => Promise.resolve()
 
-await t.test('the index answers as a map does, while it grows and forgets', (t) => {
-  const index = new PageIndex()
-  const model = new Map<number, { position: number; length: number }>()
-  const idOf = (n: number) =>
-    pageIdOf(`~map/page/${((n % 5000) * 0x1000193f).toString(16).slice(0, 11)}`) ?? 0
-  for (let n = 0; n < 20_000; n += 1) {
-    const [id, length] = [idOf(n * 7), n % 3 === 0 ? 0 : 1 + (n % 900)]
-    index.set(id, n, length)
-    if (length === 0) model.delete(id)
-    else model.set(id, { position: n, length })
-  }
-  for (let n = 0; n < 5000; n += 1) assert.deepEqual(index.get(idOf(n)), model.get(idOf(n)))
-  t.equal(
-    index.bytes,
-    [...model.values()].reduce((sum, { length }) => sum + length, 0),
-  )
-  const late = [...model].filter(([, { position }]) => position >= 19_900).map(([id]) => id)
-  t.same(index.within(19_900, Infinity).sort(), late.sort())
-  t.end()
-})
-
-await t.test(
-  'an index of any initial capacity holds more pages, and outlives deleted ones',
-  (t) => {
-    for (const slots of [0, 1025, 3000.5, 20_000]) {
-      const index = new PageIndex(slots)
-      for (let id = 1; id <= 30_000; id += 1) {
-        index.set(id, id * 2 ** 32, 7)
-        if (id > 4000) index.set(id - 4000, 0, 0)
-      }
-      for (let id = 1; id <= 30_000; id += 1) {
-        assert.equal(index.get(id)?.position, id > 26_000 ? id * 2 ** 32 : undefined)
-      }
-      t.equal(index.bytes, 4000 * 7)
-    }
-    t.end()
-  },
-)
-
 await t.test('pages are read as written last, and outdated ones leave the disk', async (t) => {
   const directory = t.testdir()
   for (let first = 1; first < 90; first += 30) {
@@ -126,8 +88,10 @@ await t.test(
   async (t) => {
     const folder = t.testdir()
     const base = await open(join(folder, 'base'))
-    await writeRange(base, 1, 8)
+    await writeRange(base, 1, 12)
     await base.close()
+    // A start removes the files that are retired.
+    await (await open(join(folder, 'base'))).close()
     const [oldest] = await pageFilesIn(join(folder, 'base'))
     const found = new Set<number>()
     for (let point = 1, isOver = false; !isOver; point += 1) {
@@ -136,7 +100,7 @@ await t.test(
       const power = powerCutDisk()
       const disk = new StoppingDisk(power, point)
       try {
-        await writeRange(await open(directory, disk), 9, 12)
+        await writeRange(await open(directory, disk), 13, 16)
         isOver = true
       } catch (thrown) {
         if (!disk.hasStopped) throw thrown
@@ -156,9 +120,167 @@ await t.test(
       await store.close()
       if (isOver) t.not((await pageFilesIn(directory))[0], oldest, 'a file was retired on the way')
     }
-    t.ok(found.has(8) && found.has(12) && found.size > 2, [...found].join())
+    t.ok(found.has(12) && found.has(16) && found.size > 2, [...found].join())
   },
 )
+
+await t.test('a power cut may keep a checkpoint and lose the listings in it', async (t) => {
+  const folder = t.testdir()
+  for (let kept = 0; kept < 9; kept += 1) {
+    const directory = join(folder, String(kept))
+    // In one large file nothing is retired, so that the simulated LevelDB holds back every batch.
+    const reopen = (disk = systemDisk) =>
+      openLevelStateStore(directory, disk, { ...sizes, pageFileBytes: 100_000 })
+    const base = await reopen()
+    await writeRange(base, 1, 8)
+    await base.close()
+    const power = powerCutDisk()
+    const disk = new StoppingDisk(power, Infinity)
+    await writeRange(await reopen(disk), 9, 16)
+    await power.files.cut(() => 1)
+    let left = kept
+    await power.cut(() => (left-- > 0 ? 1 : 0))
+    await disk.release()
+
+    const store = await reopen()
+    t.same(shownBy(store.reader()), expectedAt(8 + kept), `with ${kept} batches`)
+    await writeRange(store, 9 + kept, 20)
+    t.same(shownBy(store.reader()), expectedAt(20))
+    await store.verify(noRest)
+    await store.close()
+  }
+})
+
+await t.test(
+  'after a kill at any operation, the pages are those of the applied index',
+  async (t) => {
+    const folder = t.testdir()
+    const base = await open(join(folder, 'base'))
+    await writeRange(base, 1, 8)
+    await base.close()
+    // The start has to make the index file again, so it is killed too.
+    await rm(join(folder, 'base', indexName))
+    for (let point = 1, isOver = false; !isOver; point += 1) {
+      const directory = join(folder, String(point))
+      await cp(join(folder, 'base'), directory, { recursive: true })
+      const disk = new StoppingDisk(systemDisk, point)
+      try {
+        await writeRange(await open(directory, disk), 9, 13)
+        isOver = true
+      } catch (thrown) {
+        if (!disk.hasStopped) throw thrown
+      }
+      await disk.settled()
+      await disk.release()
+
+      const store = await open(directory)
+      const index = (await store.readApplied())?.index ?? 0
+      assert.ok(index >= 8)
+      assert.deepEqual(shownBy(store.reader()), expectedAt(index), `at operation ${point}`)
+      await writeRange(store, index + 1, index + 4)
+      assert.deepEqual(shownBy(store.reader()), expectedAt(index + 4))
+      await store.verify(noRest)
+      await store.close()
+    }
+    t.pass()
+  },
+)
+
+await t.test('an index file that does not fit the listings is made again from them', async (t) => {
+  const folder = t.testdir()
+  const lasts = { 'much older': 5, older: 26, base: 30, newer: 36 }
+  for (const [name, last] of Object.entries(lasts)) {
+    const store = await open(join(folder, name))
+    await writeRange(store, 1, last)
+    await store.close()
+  }
+  const other = await open(join(folder, 'of other pages'))
+  await writeRange(other, 11, 25)
+  await other.close()
+  for (const name of ['much older', 'older', 'newer', 'of other pages']) {
+    const directory = join(folder, `with ${name}`)
+    await cp(join(folder, 'base'), directory, { recursive: true })
+    await cp(join(folder, name, indexName), join(directory, indexName))
+    for (const last of [30, 40]) {
+      const store = await open(directory)
+      t.same(shownBy(store.reader()), expectedAt(last), name)
+      await writeRange(store, last + 1, last + 10)
+      await store.verify(noRest)
+      await store.close()
+    }
+  }
+})
+
+await t.test('a damaged index file is made again, or found by the scrub', async (t) => {
+  const folder = t.testdir()
+  const [older, base] = [join(folder, 'older'), join(folder, 'base')]
+  for (const [directory, last] of [
+    [older, 6],
+    [base, 12],
+  ] as const) {
+    const store = await open(directory)
+    await writeRange(store, 1, last)
+    await store.close()
+  }
+  for (const [how, hurt] of Object.entries(corruptions)) {
+    const directory = join(folder, how)
+    await cp(base, directory, { recursive: true })
+    await hurt(join(directory, indexName), indexName, older)
+    const store = await open(directory)
+    // Only this one spares the summary at the end of the file.
+    if (how === 'a bit at the beginning') {
+      await t.rejects(store.verify(noRest), { code: 'STORE_DAMAGED' })
+    } else {
+      t.same(shownBy(store.reader()), expectedAt(12), how)
+      await store.verify(noRest)
+    }
+    await store.close()
+  }
+})
+
+await t.test('a checkpoint does not take over a damaged entry', async (t) => {
+  const folder = t.testdir()
+  const base = await open(join(folder, 'base'))
+  await writeRange(base, 1, 12)
+  await base.close()
+  await flipBit(join(folder, 'base', indexName), 5)
+  for (const then of ['start again', 'clear']) {
+    const directory = join(folder, then)
+    await cp(join(folder, 'base'), directory, { recursive: true })
+    let store = await open(directory)
+    await t.rejects(writeRange(store, 13, 20), { code: 'STORE_DAMAGED' })
+    if (then === 'clear') await store.clear()
+    else {
+      await store.close()
+      store = await open(directory)
+    }
+    t.equal(store.reader().get(headKey), undefined, `${then}: the pages are dropped`)
+    await writeRange(store, 21, 30)
+    await store.verify(noRest)
+    await store.close()
+  }
+})
+
+await t.test('a start checks the sizes of the files that the index covers', async (t) => {
+  const folder = t.testdir()
+  const base = await open(join(folder, 'base'))
+  await writeRange(base, 1, 12)
+  await base.close()
+  const names = await pageFilesIn(join(folder, 'base'))
+  // The start removes retired files.
+  await (await open(join(folder, 'base'))).close()
+  const [oldest = ''] = await pageFilesIn(join(folder, 'base'))
+  t.not(oldest, names.at(-1))
+  for (const how of ['cut in half', 'missing']) {
+    const directory = join(folder, how)
+    await cp(join(folder, 'base'), directory, { recursive: true })
+    await corruptions[how]?.(join(directory, oldest), oldest, '')
+    const store = await open(directory)
+    t.equal(store.reader().get(headKey), undefined, how)
+    t.notOk((await readdir(directory)).includes(indexName))
+    await store.close()
+  }
+})
 
 await t.test('a damaged page file is found, and the next start drops the pages', async (t) => {
   const folder = t.testdir()
