@@ -13,7 +13,10 @@ export interface OpenFile {
   write(bytes: Uint8Array, position: number): Promise<void>
   /** Writes a few kilobytes synchronously. They only go to the page cache, so the thread pool is not worth using. */
   writeSmall(bytes: Uint8Array, position: number): void
-  /** Returns fewer bytes than requested at the end of the file. It may use `into` instead of a new buffer. */
+  /**
+   * Returns fewer bytes than requested at the end of the file. It may use `into` instead of a new buffer. Long scans
+   * should pass one: V8 lets 64 MiB of unused buffers pile up, and the allocator keeps that memory.
+   */
   read(position: number, length: number, into?: Buffer): Promise<Buffer>
   /** Reads a few kilobytes synchronously. */
   readSmall(position: number, length: number, into?: Buffer): Buffer

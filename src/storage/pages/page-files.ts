@@ -11,6 +11,7 @@
  * While more than half of the bytes are garbage, each write also copies the live pages out of the oldest file.
  */
 import { join } from 'node:path'
+import { maxOf } from '../../base/lists.js'
 import { sha256, sha256Hex } from '../../signing/index.js'
 import type { BatchOperation, BinaryLevel } from '../disk.js'
 import { damaged } from '../failure.js'
@@ -141,9 +142,11 @@ export class PageFiles {
   /** Checks the index and every frame without blocking the writer, and awaits `rest` after each file. Rejects with STORE_DAMAGED. */
   async verify(rest: () => Promise<void>): Promise<void> {
     await this.#index.verify(rest)
-    for (const { number, file, size } of [...this.#inUse.values()]) {
+    const inUse = [...this.#inUse.values()]
+    const buffer = Buffer.allocUnsafeSlow(maxOf([0, ...inUse.map(({ size }) => size)]))
+    for (const { number, file, size } of inUse) {
       if (!this.#inUse.has(number)) continue
-      const bytes = await file.read(0, size).catch(() => null)
+      const bytes = await file.read(0, size, buffer).catch(() => null)
       const isSound = bytes?.length === size && (await areSoundFrames(bytes, rest))
       if (this.#inUse.has(number) && !isSound) {
         throw damaged(this.#pathOf(number), 'the pages', 'do not match their checksum')

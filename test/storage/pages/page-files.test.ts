@@ -4,6 +4,7 @@ import { cp, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
 import { powerCutDisk } from '../../../cluster/harness/power-cut-disk.js'
+import type { Files } from '../../../src/storage/files.js'
 import { systemDisk, type StateStore, type StateWrite } from '../../../src/storage/index.js'
 import { derivedKey, headKey } from '../../../src/storage/keys.js'
 import { openLevelStateStore } from '../../../src/storage/level-state-store.js'
@@ -73,6 +74,31 @@ await t.test('pages are read as written last, and outdated ones leave the disk',
     const { length } = await pageFilesIn(directory)
     t.ok(length > 0 && length <= 9, `${length} files`)
   }
+})
+
+await t.test('the scrub reads all page files into one buffer', async (t) => {
+  const buffers = new Set<ArrayBufferLike>()
+  const files: Files = {
+    ...systemDisk.files,
+    open: async (path, mode) => {
+      const file = await systemDisk.files.open(path, mode)
+      const read = file.read.bind(file)
+      file.read = async (...given) => {
+        const bytes = await read(...given)
+        if (path.endsWith('.pages')) buffers.add(bytes.buffer)
+        return bytes
+      }
+      return file
+    },
+  }
+  const directory = t.testdir()
+  const store = await open(directory, { ...systemDisk, files })
+  await writeRange(store, 1, 8)
+  buffers.clear()
+  await store.verify(noRest)
+  t.ok((await pageFilesIn(directory)).length > 2)
+  t.equal(buffers.size, 1)
+  await store.close()
 })
 
 await t.test('a small store has no page files', async (t) => {
