@@ -207,13 +207,14 @@ export class FileSnapshotStore implements SnapshotStore {
     await files.remove(draft)
     const file = await files.open(draft, 'create')
     try {
-      const digests: Buffer[] = []
+      const digests: Uint8Array[] = []
       let position = 0
       const append = async (kind: 'head' | 'part' | 'end', content: Uint8Array): Promise<void> => {
         const block = encodeBlock(kind, digests.length, content)
         await file.write(block.bytes, position)
         position += block.bytes.length
-        digests.push(block.digest)
+        // A small Buffer would keep 8 KiB of Node's pool in memory.
+        digests.push(new Uint8Array(block.digest))
       }
       await append('head', encodeHead(head))
       for await (const part of partsOf(records)) await append('part', part)

@@ -235,7 +235,7 @@ function takeRecords(bytes: Buffer): {
 /** Verifies the blocks of one snapshot in order, and reports when they form a complete file. */
 export class SnapshotScan {
   #head: SnapshotHead | null = null
-  #digests: Buffer[] = []
+  #digests: Uint8Array[] = []
   #bytes = 0
   #digest: string | null = null
 
@@ -270,8 +270,8 @@ export class SnapshotScan {
         return { why: 'has lost or changed blocks' }
       this.#digest = block.digest.toString('hex')
     }
-    // Copy the digest, because a view would keep the whole block in memory.
-    this.#digests.push(Buffer.from(block.digest))
+    // A view would keep the whole block in memory, and a small Buffer 8 KiB of Node's pool.
+    this.#digests.push(new Uint8Array(block.digest))
     this.#bytes += block.bytes.length
     return { block }
   }
