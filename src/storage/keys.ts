@@ -85,8 +85,9 @@ export function stepKey(index: number): Buffer {
 export const stepsAfter = (index: number) =>
   ({ gt: stepKey(index), lt: Buffer.of(stepPrefix + 1) }) as const
 
-/** The key range of the writes up to and including `index`. */
-export const stepsUpTo = (index: number) => ({ gte: stepKey(0), lte: stepKey(index) }) as const
+/** The key range of the writes above `after`, up to and including `last`. */
+export const stepsBetween = (after: number, last: number) =>
+  ({ gt: stepKey(after), lte: stepKey(last) }) as const
 
 /**
  * An empty record between the steps and the lists of changes. An iterator ends only at a live key beyond its range, so
@@ -100,8 +101,8 @@ export const changeListKey = (index: number): Buffer => indexKey(changeListPrefi
 export const changeListsAfter = (index: number) =>
   ({ gt: changeListKey(index), lt: Buffer.of(changeListPrefix + 1) }) as const
 
-export const changeListsUpTo = (index: number) =>
-  ({ gte: changeListKey(0), lte: changeListKey(index) }) as const
+export const changeListsBetween = (after: number, last: number) =>
+  ({ gt: changeListKey(after), lte: changeListKey(last) }) as const
 
 function indexKey(prefix: number, index: number): Buffer {
   const key = Buffer.alloc(9)

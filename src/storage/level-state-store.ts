@@ -25,7 +25,7 @@ import { DoubtsFile } from './doubts-file.js'
 import { damaged, openFailure, writeFailure } from './failure.js'
 import {
   changeListKey,
-  changeListsUpTo,
+  changeListsBetween,
   derivedKey,
   endOfStepsKey,
   headKey,
@@ -36,7 +36,7 @@ import {
   stateKeys,
   stepKey,
   stepsAfter,
-  stepsUpTo,
+  stepsBetween,
 } from './keys.js'
 import { damagedTables, tablesExceed } from './leveldb-tables.js'
 import { OutgoingState } from './outgoing-state.js'
@@ -269,8 +269,7 @@ class LevelStateStore implements StateStore, VerifiableState {
     const applied = await this.readApplied()
     if (applied === null || this.#doubts.doubts.ofRecords) return false
     try {
-      const bytes = (await this.#db.get(stateKeys.settled)) as Buffer | undefined
-      const settled = bytes === undefined ? null : decodeSettled(bytes)
+      const settled = await this.#readSettled()
       if (settled === null) return false
       const steps = []
       for await (const [, value] of this.#db.iterator(stepsAfter(settled))) {
@@ -286,7 +285,9 @@ class LevelStateStore implements StateStore, VerifiableState {
     try {
       await this.#makeDurable()
       const removals: BatchOperation[] = []
-      for (const range of [stepsUpTo(index), changeListsUpTo(index)]) {
+      // An iterator from the beginning would read, and map, everything deleted that LevelDB has not yet compacted.
+      const before = (await this.#readSettled()) ?? 0
+      for (const range of [stepsBetween(before, index), changeListsBetween(before, index)]) {
         for await (const [key] of this.#db.iterator(range)) removals.push({ type: 'del', key })
       }
       await this.#db.batch([
@@ -298,6 +299,11 @@ class LevelStateStore implements StateStore, VerifiableState {
       throw writeFailure(this.#file, thrown)
     }
     if (!this.#isDistrusted) this.#doubts.recordsCleared()
+  }
+
+  async #readSettled(): Promise<number | null> {
+    const bytes = (await this.#db.get(stateKeys.settled)) as Buffer | undefined
+    return bytes === undefined ? null : decodeSettled(bytes)
   }
 
   /**

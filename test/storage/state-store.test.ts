@@ -1,8 +1,8 @@
 import { cp, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
-import { systemDisk } from '../../src/storage/disk.js'
-import { changeListKey, stepsAfter } from '../../src/storage/keys.js'
+import { systemDisk, type Disk } from '../../src/storage/disk.js'
+import { changeListKey, endOfStepsKey, stepKey, stepsAfter } from '../../src/storage/keys.js'
 import { openLevelStateStore } from '../../src/storage/level-state-store.js'
 import { powerCutDisk, powerCutStateStore } from '../../cluster/harness/power-cut-disk.js'
 import type { StateStore } from '../../src/storage/index.js'
@@ -58,6 +58,30 @@ await t.test('a scan of the steps ends before the deleted lists of changes', asy
   const db = await systemDisk.openLevel(file, { createIfMissing: false })
   const between = { gte: stepsAfter(3).lt, lt: changeListKey(0) }
   t.equal((await db.keys(between).all()).length, 1, 'a live key stops the iterator of LevelDB')
+  await db.close()
+})
+
+await t.test('settling scans only what was written since the last time', async (t) => {
+  const file = join(t.testdir(), 'state')
+  const lowerBounds: (Buffer | undefined)[] = []
+  const openLevel: Disk['openLevel'] = async (path, options) => {
+    const db = await systemDisk.openLevel(path, options)
+    const iterator = db.iterator.bind(db)
+    db.iterator = ((range: { readonly gt?: Buffer }) => {
+      lowerBounds.push(range.gt)
+      return iterator(range)
+    }) as never
+    return db
+  }
+  const store = await openLevelStateStore(file, { ...systemDisk, openLevel })
+  for (const index of [1, 2, 3, 4, 5, 6]) await store.write([], pointAt(index))
+  await store.settle(3)
+  lowerBounds.length = 0
+  await store.settle(5)
+  t.same(lowerBounds, [stepKey(3), changeListKey(3)])
+  await store.close()
+  const db = await systemDisk.openLevel(file, { createIfMissing: false })
+  t.same(await db.keys({ gte: stepKey(0) }).all(), [stepKey(6), endOfStepsKey, changeListKey(6)])
   await db.close()
 })
 

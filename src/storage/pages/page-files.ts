@@ -300,7 +300,9 @@ const removal = (key: Buffer): BatchOperation => ({ type: 'del', key })
 async function fitToListings(db: BinaryLevel, checkpoint: Checkpoint): Promise<Checkpoint | null> {
   const listing = (await db.get(listingKey(checkpoint.position))) as Buffer | undefined
   if (listing === undefined || sha256Hex(listing) !== checkpoint.listing) return null
-  const [first] = await keysIn(db, listingKeyRange, 1)
+  // An iterator from the beginning would read the deleted listings that LevelDB has not yet compacted.
+  const gte = listingKey((checkpoint.files[0]?.number ?? 0) * fileSpan)
+  const [first] = await keysIn(db, { ...listingKeyRange, gte }, 1)
   const start = first && positionOfListing(first)
   const oldest = checkpoint.files.findIndex(({ number }) => number * fileSpan === start)
   return oldest < 0 ? null : { ...checkpoint, files: checkpoint.files.slice(oldest) }
