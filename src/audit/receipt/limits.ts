@@ -7,5 +7,7 @@ export const receiptBytesMax = 32 * 1024 * 1024
 export const receiptDepthMax = 48
 /** Approvals in a proof for another cluster. Every node there verifies each one. Exceeded: `ORIGIN_INVALID`. */
 export const excerptApprovalsMax = 16
-/** Receipts in one set, and its size. Together they bound the work that one answer can cause. Unlisted. */
+
+// Users do not meet the rest.
+/** Together these bound the work that one set of receipts can cause a reader. */
 export const receiptSetMax = { count: 32, bytes: 2 * 1024 * 1024 } as const

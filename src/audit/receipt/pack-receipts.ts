@@ -5,7 +5,8 @@
 import { tryParseJson } from '../../base/parse-json.js'
 import type { Steps } from '../../base/steps.js'
 import { isObject } from '../../base/unknown-json.js'
-import { canonicalText, type Json, type JsonObject } from '../../signing/index.js'
+import { canonicalText } from '../../signing/canonical-json.js'
+import type { Json, JsonObject } from '../../signing/json.js'
 
 export interface NamedReceipt {
   readonly changeId: string
