@@ -53,7 +53,7 @@ function faultOf(line: string): string | undefined {
 }
 
 /** These labels of stored data only look like commands. */
-const labels = new Set(['epoch', 'raft log', 'example person'])
+const labels = new Set(['epoch', 'raft log', 'example person', 'page index 1'])
 
 function faultsIn(text: string): string[] {
   return [...text.matchAll(advised)].flatMap(([, line = '']) => {
