@@ -328,14 +328,18 @@ func TestClusterMembersAreLearnedOnlyWithProof(t *testing.T) {
 func TestClusterTheNodeThatAnswersAfterAFailureIsAskedForTheMembers(t *testing.T) {
 	c := newCluster(t)
 	c.activated(setting("/prod/asked", 1))
-	one := c.config.Addresses[0]
-	client := connect(t, func(config *Config) { config.Addresses = []string{strings.Replace(one, ":7200", ":7201", 1), one} })
-	// No regular question is due.
-	client.members.askedAt = time.Now().Add(time.Hour)
-	must(client.Get(c.ctx, "/prod/asked"))
-	for ; !client.members.has(c.config.Addresses[1]); time.Sleep(50 * time.Millisecond) {
-		if c.ctx.Err() != nil {
-			t.Fatal("it has learned no other node")
+	gone := strings.Replace(c.config.Addresses[0], ":7200", ":7201", 1)
+	// Two of the three only name the leader, which the client does not know yet.
+	for _, address := range c.config.Addresses {
+		client := connect(t, func(config *Config) { config.Addresses = []string{gone, address} })
+		// No regular question is due, and a question to the next in turn finds nobody.
+		client.members.askedAt = time.Now().Add(time.Hour)
+		client.members.next = func() string { return gone }
+		must(client.Get(c.ctx, "/prod/asked"))
+		for ; !every(c.config.Addresses, client.members.has); time.Sleep(50 * time.Millisecond) {
+			if c.ctx.Err() != nil {
+				t.Fatal("it has learned no other node from", address)
+			}
 		}
 	}
 }

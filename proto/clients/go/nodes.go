@@ -51,9 +51,12 @@ func (c *Client) callEach(ctx context.Context, each time.Duration, method string
 		trailer, err := c.attempt(ctx, each, address, method, request, response)
 		if err == nil {
 			c.leader.Store(address)
-			c.members.refresh(address, nil)
-		} else if contains(outOfService, CodeOf(err)) {
+		}
+		if contains(outOfService, CodeOf(err)) {
 			c.members.refresh(address, err)
+		} else {
+			// A refusal is an answer too. The node that names the leader may be the only known one that is left.
+			c.members.refresh(address, nil)
 		}
 		if !isPassing(err) {
 			return err

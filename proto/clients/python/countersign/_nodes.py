@@ -83,6 +83,9 @@ class Nodes:
                 if error.code in _OUT_OF_SERVICE:
                     self.members.refresh(address, error)
                     self._retire(address)
+                else:
+                    # A refusal is an answer too. The node that names the leader may be the only known one that is left.
+                    self.members.refresh(address)
                 has_no_effect = has_no_effect and error.code in ('NOT_LEADER', 'RATE_LIMITED')
                 if has_no_effect and error.details.get('retryAfterMs', 0) > 1000 * max(0, deadline - time.monotonic()):
                     raise _FinalRefusal(error.code, error.message, error.details) from None

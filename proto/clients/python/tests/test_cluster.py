@@ -1,4 +1,5 @@
 """The client against the cluster that `npm run test:python` starts (test/system/clients/test-cluster.ts)."""
+import itertools
 import json
 import math
 import os
@@ -222,16 +223,19 @@ class Cluster(unittest.TestCase):
                     next(client.watch('/'))
 
     def test_the_node_that_answers_after_a_failure_is_asked_for_the_members(self):
-        first, second, _ = Folder.read(FOLDER).nodes
+        addresses = [*Folder.read(FOLDER).nodes]
+        gone = addresses[0].replace(':7200', ':7201')
         options = {'ca': (FOLDER / 'ca.pem').read_bytes(), 'cluster_id': self.client.cluster_id, 'timeout': WAIT_SECONDS}
-        with Client([first.replace(':7200', ':7201'), first], **options) as client:
-            members, deadline = client._nodes.members, time.monotonic() + WAIT_SECONDS
-            # No regular question is due.
-            members._asked_at = math.inf
-            client.get('/sys/people/bob')
-            while second not in members.known:
-                self.assertLess(time.monotonic(), deadline, 'it has learned no other node')
-                time.sleep(0.05)
+        # Two of the three only name the leader, which the client does not know yet.
+        for address in addresses:
+            with Client([gone, address], **options) as client:
+                members, deadline = client._nodes.members, time.monotonic() + WAIT_SECONDS
+                # No regular question is due, and a question to the next in turn finds nobody.
+                members._asked_at, members._turns = math.inf, itertools.repeat(gone)
+                client.get('/sys/people/bob')
+                while not members.known.keys() >= {*addresses}:
+                    self.assertLess(time.monotonic(), deadline, f'it has learned no other node from {address}')
+                    time.sleep(0.05)
 
     def test_members_are_learned_only_with_proof(self):
         members, other_id = Folder.read(FOLDER).nodes, self.activated({'/prod/no-node': 1})
