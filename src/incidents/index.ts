@@ -19,15 +19,16 @@ export { hasUnheardPlaces } from './units/places.js'
 export { lastStepOf, Reach } from './units/reach.js'
 export { selectionOf } from './units/selection.js'
 export type { StandsIn } from './units/entries.js'
-export { countingReporters, membersOf } from './units/reporters.js'
+export { countingReporters, distinctReporters, membersOf } from './units/reporters.js'
 export { UnitRegistry, type RegistryOptions, type Taken } from './units/registry.js'
 export { relayCycleMs, reportClockSkewMsMax } from './units/limits.js'
 export { countsAgainst, suspectsOf, type History } from './units/blame.js'
 export { recoveryOf, settled, survivorsOf } from './units/recovery.js'
 export type { SignalProblem } from './units/stage-wait.js'
 export { findStageWarnings } from './units/stage-warnings.js'
-export { standingsOf, stragglerOf } from './units/standing.js'
+export { standingsOf, stragglerOf, type Standing } from './units/standing.js'
 export {
+  allOf,
   countsOf,
   failureOf,
   firstHarmOf,

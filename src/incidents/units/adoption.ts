@@ -1,5 +1,5 @@
 /** Answers "is it live?" for one change. */
-import { groupedBy } from '../../base/grouped-by.js'
+import { eachInSteps, filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { mapInSteps, type Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { History } from './blame.js'
@@ -8,7 +8,7 @@ import { isSettling, survivorsOf } from './recovery.js'
 import { explainWait, type StageTerms } from './stage-wait.js'
 import { standingsOf, stragglerOf, type Standing } from './standing.js'
 import type { Adoption, KnownUnit, Straggler } from './types.js'
-import { countsOf, reportersOf } from './verdicts.js'
+import { allOf, countsOf, reportersOf } from './verdicts.js'
 
 export interface AdoptionOptions {
   /** False while the node does not know all units yet, as after its start. */
@@ -28,26 +28,25 @@ export function* adoptionOf(
   const reach = change instanceof Reach ? change : new Reach(change)
   const { delivery, rolledBackAt } = reach.change
   const standings = yield* standingsOf(reach, units)
-  const readers = standings.filter(({ state }) => state !== 'elsewhere')
+  const readers = yield* filterInSteps(standings, ({ state }) => state !== 'elsewhere')
   const history: History = { changes: [], revisionAt: (time) => reach.loggedAt(time) }
-  const reporters = reportersOf(readers, () => true, { delivery, applied: 100, history })
-  yield 0
-  const survivors = survivorsOf(reporters.flat(), rolledBackAt)
-  yield 0
-  const present = withoutRepeats(survivors)
+  const reporters = yield* reportersOf(readers, () => true, { delivery, applied: 100, history })
+  const survivors = yield* survivorsOf(allOf(reporters), rolledBackAt)
+  const present = yield* withoutRepeats(survivors)
   const counts = countsOf(present)
-  yield 0
   // A unit that is gone is not waited for. It is still named, unless another has replaced it.
-  const counted = new Set(survivors.map(({ unit }) => unit))
-  const uncounted = readers.filter(
+  const counted = new Set<KnownUnit>()
+  yield* eachInSteps(survivors, ({ unit }) => counted.add(unit))
+  const uncounted = yield* filterInSteps(
+    readers,
     ({ state, unit }) => unheard.includes(state) && !unit.isReplaced && !counted.has(unit),
   )
-  const stragglers = yield* mapInSteps([...present, ...withoutRepeats(uncounted)], stragglerOf)
-  const byState = groupedBy(
+  const shown = present.concat(yield* withoutRepeats(uncounted))
+  const stragglers = yield* mapInSteps(shown, stragglerOf)
+  const byState = yield* groupInSteps(
     stragglers.filter((one) => one !== undefined),
     ({ state }) => state,
   )
-  yield 0
   const isRollingOut =
     rolledBackAt === undefined && delivery.moves.length < (delivery.stages?.length ?? 1)
   const isEverywhere =
@@ -64,14 +63,14 @@ export function* adoptionOf(
     isComplete: options.isViewComplete && !isRollingOut && isEverywhere,
     ...(isRollingOut &&
       options.reports &&
-      explainWait({ delivery, history }, readers, options.reports)),
+      (yield* explainWait({ delivery, history }, readers, options.reports))),
   }
 }
 
 /** The registry lists a unit with a problem once for each signer that reports it. */
-function withoutRepeats(readers: readonly Standing[]): readonly Standing[] {
+function withoutRepeats(readers: readonly Standing[]): Steps<readonly Standing[]> {
   const seen = new Set<string>()
-  return readers.filter(({ unit, state }) => {
+  return filterInSteps(readers, ({ unit, state }) => {
     if (unit.problem === undefined) return true
     const key = JSON.stringify([state, unit.person, unit.unit, unit.reads])
     if (seen.has(key)) return false

@@ -1,5 +1,5 @@
-/** The labels by which our own programs say more about a unit. Released nodes refuse new fields in a report. */
-import { waitingLabel, withLabel, type UnitReport } from '../../approval/index.js'
+/** The labels of a unit. Our own programs say more about it by some, since released nodes refuse new fields in a report. */
+import { waitingLabel, withLabel, type Label, type UnitReport } from '../../approval/index.js'
 import type { KnownUnit } from './types.js'
 
 const processesLabel = 'countersign/processes'
@@ -20,4 +20,10 @@ export const isWaiting = (unit: KnownUnit): boolean => labelOf(unit, waitingLabe
 
 export function withProcesses(report: UnitReport, processes: number): UnitReport {
   return processes < 2 ? report : withLabel(report, processesLabel, String(processes))
+}
+
+export function hasLabels(unit: KnownUnit, labels: readonly Label[]): boolean {
+  return labels.every(({ name, value }) =>
+    unit.labels?.some((own) => own.name === name && own.value === value),
+  )
 }

@@ -2,9 +2,12 @@
  * A unit that leaves with a change keeps its place, because a clean exit and a probe's stop look like a deployment. The
  * units without the change tell them apart, and so does what happens next in that place.
  */
-import { durationMs, type Delivery, type Ms } from '../../approval/index.js'
+import { durationMs, type Delivery, type Ms, type Stage } from '../../approval/index.js'
+import { eachInSteps, filterInSteps } from '../../base/lists-in-steps.js'
+import type { Steps } from '../../base/steps.js'
+import { withFields } from '../../base/with-fields.js'
 import type { History } from './blame.js'
-import type { Reporter } from './reporters.js'
+import { distinctReporters, type Reporter } from './reporters.js'
 import { settleMsOf, briefMsAfter } from './services.js'
 import { isReached, type Standing } from './standing.js'
 
@@ -17,93 +20,120 @@ const unwantedAfterMsMin = 30_000
  * Returns the standings of one reporter's units. A loop of restarts becomes `died`. A place that the current stage has
  * lost stays as `left`, or as `heir` if a unit without the change has taken it. All others that have left are dropped.
  */
-export function withPlaces(
+export function* withPlaces(
   own: readonly Standing[],
   delivery: Delivery,
   history: History,
-): readonly Standing[] {
+): Steps<readonly Standing[]> {
   if (!own.some(({ unit, stops }) => unit.presence === 'left' || stops !== undefined)) return own
-  const places = new Places(own, delivery, history)
-  return own.flatMap((one) => places.standingOf(one) ?? [])
+  const places = new Places(delivery, history)
+  const losses = yield* places.lossesAmong(own)
+  const standings: Standing[] = []
+  yield* eachInSteps(own, (one) => {
+    const standing = places.standingOf(one, losses)
+    if (standing !== undefined) standings.push(standing)
+  })
+  return standings
 }
 
 /**
  * True if the current stage got its units before this node listened, and none of them has reported since. The change may
  * have stopped them, so their places are not free.
  */
-export function hasUnheardPlaces(
+export function* hasUnheardPlaces(
   standings: readonly Standing[],
   counts: (reporter: Reporter) => boolean,
   { moves, selections }: Delivery,
   listensSince: Ms,
-): boolean {
+): Steps<boolean> {
   const begunAt = moves.at(-1)?.index ?? 0
   const { index = -1, at: selectedAt = 0 } = selections?.at(-1) ?? {}
   if (index < begunAt || selectedAt >= listensSince) return false
   const isOfStage = (one: Standing): boolean => isReached(one) && (one.at ?? 0) >= begunAt
-  return !standings.some((one) => [one, ...stopsOf(one)].some(isOfStage) && counts(one.unit))
+  const heard = yield* filterInSteps(standings, (one) => [one, ...stopsOf(one)].some(isOfStage))
+  return !(yield* distinctReporters(heard.map(({ unit }) => unit))).some(counts)
 }
 
 const stopsOf = (one: Standing): readonly Standing[] =>
   one.state === 'left' ? [...(one.stops ?? []), one] : (one.stops ?? [])
 
+/** What the current stage has lost of one reporter's units, compared with the units that it has not reached. */
+interface Losses {
+  /** The places whose unit has left during this stage, before it had run the change for the stage's time. */
+  readonly lost: ReadonlySet<Standing>
+  readonly isUndisturbed: boolean
+  /** True if leaving is at least half as common without the change, and the stage still has a unit. */
+  readonly isCommon: boolean
+  /** True if the lost units were few and well, and nobody has asked for them again. */
+  readonly isScaledDown: boolean
+}
+
 class Places {
   readonly #history: History
   readonly #begunAt: number
-  /** The places whose unit has left during this stage, before it had run the change for the stage's time. */
-  readonly #lost: ReadonlySet<Standing>
-  readonly #isUndisturbed: boolean
-  /** True if leaving is at least half as common without the change. */
-  readonly #isCommon: boolean
-  /** True if the lost units were few and well, and nobody has asked for them again. */
-  readonly #isScaledDown: boolean
-  readonly #isEmpty: boolean
-  readonly #selects: boolean
+  /** Undefined in the last stage. */
+  readonly #stage: Stage | undefined
 
-  constructor(own: readonly Standing[], { stages = [], moves }: Delivery, history: History) {
-    const stage = moves.length < stages.length ? stages[moves.length - 1] : undefined
-    const bakeMs = durationMs(stage?.bake ?? '0s')
+  constructor({ stages = [], moves }: Delivery, history: History) {
     this.#history = history
     this.#begunAt = moves.at(-1)?.index ?? 0
-    this.#selects = stage !== undefined && 'share' in stage
-    const readers = own.filter((one) => one.state !== 'elsewhere' && !this.#isShortLived(one))
+    this.#stage = moves.length < stages.length ? stages[moves.length - 1] : undefined
+  }
+
+  *lossesAmong(own: readonly Standing[]): Steps<Losses> {
+    const stage = this.#stage
+    const bakeMs = durationMs(stage?.bake ?? '0s')
+    const readers = yield* filterInSteps(
+      own,
+      (one) => one.state !== 'elsewhere' && !this.#isShortLived(one),
+    )
     const having = readers.filter((one) => one.state !== 'left' && isReached(one))
-    const names = new Set(having.map(({ unit }) => unit.unit))
-    const lost = readers.filter((one) => {
+    const names = new Set<string>()
+    yield* eachInSteps(having, ({ unit }) => names.add(unit.unit))
+    const lost = yield* filterInSteps(readers, (one) => {
       const stop = stopsOf(one).findLast((each) => this.#hadChange(each))
       if (stage === undefined || stop === undefined) return false
       return !names.has(one.unit.unit) && !names.has(stop.unit.unit) && !this.#wasWell(stop, bakeMs)
     })
-    this.#lost = new Set(lost)
     // Jobs come and go all the time, so only the units that ran when the stage began are compared.
-    const others = readers.filter(
+    const others = yield* filterInSteps(
+      readers,
       (one) => !names.has(one.unit.unit) && !this.#hasLostChange(one) && this.#wasSteady(one),
     )
-    const gone = others.filter((one) => stopsOf(one).some((stop) => this.#isOfStage(stop))).length
+    const { length: gone } = yield* filterInSteps(others, (one) =>
+      stopsOf(one).some((stop) => this.#isOfStage(stop)),
+    )
     const expected = gone === 0 ? 0 : ((having.length + lost.length) * gone) / others.length
     const nowMs = readers.reduce((latest, { unit }) => Math.max(latest, unit.heardAt), 0)
     const unwantedAt = nowMs - Math.max(bakeMs, unwantedAfterMsMin)
     const vacant = lost.filter(({ state }) => state === 'left')
-    this.#isEmpty = having.every(({ at = 0 }) => at < this.#begunAt)
-    this.#isUndisturbed = stage !== undefined && others.length > 0 && gone === 0
-    this.#isCommon = lost.length <= 2 * expected
-    this.#isScaledDown =
-      vacant.length <= Math.min(gone + 1, 3 * expected + 2) &&
-      vacant.every(({ unit }) => unit.heardAt <= unwantedAt)
+    const isEmpty = having.every(({ at = 0 }) => at < this.#begunAt)
+    const places = new Set<Standing>()
+    yield* eachInSteps(lost, (one) => places.add(one))
+    return {
+      lost: places,
+      isUndisturbed: stage !== undefined && others.length > 0 && gone === 0,
+      isCommon: lost.length <= 2 * expected && !isEmpty,
+      isScaledDown:
+        vacant.length <= Math.min(gone + 1, 3 * expected + 2) &&
+        vacant.every(({ unit }) => unit.heardAt <= unwantedAt),
+    }
   }
 
-  standingOf(one: Standing): Standing | undefined {
+  standingOf(one: Standing, losses: Losses): Standing | undefined {
+    const { lost, isUndisturbed, isCommon, isScaledDown } = losses
     if (one.state === 'elsewhere') return one.unit.presence === 'left' ? undefined : one
-    if (this.#isShortLived(one)) return { ...one, hasOlderProblem: true }
-    const looping = this.#asLoop(one)
+    if (this.#isShortLived(one)) return withFields(one, { hasOlderProblem: true })
+    const looping = this.#asLoop(one, isUndisturbed ? loopStops.compared : loopStops.alone)
     if (looping !== undefined) return looping
     if (one.state === 'left') {
-      const isExcused = this.#isScaledDown || (this.#isCommon && !this.#isEmpty)
-      const isKept = this.#lost.has(one) && (one.unit.problem !== undefined || !isExcused)
+      const isExcused = isScaledDown || isCommon
+      const isKept = lost.has(one) && (one.unit.problem !== undefined || !isExcused)
       return isKept ? { ...one, at: one.at ?? this.#begunAt } : undefined
     }
-    const isHeir = this.#selects && this.#lost.has(one) && one.unit.problem === undefined
-    if (!isHeir || (this.#isCommon && !this.#isEmpty)) return one
+    const selects = this.#stage !== undefined && 'share' in this.#stage
+    const isHeir = selects && lost.has(one) && one.unit.problem === undefined
+    if (!isHeir || isCommon) return one
     return { ...one, at: this.#begunAt, state: 'heir' }
   }
 
@@ -115,20 +145,19 @@ class Places {
   }
 
   /** Only stops count after which the unit was started again, and only in a place that was steady before the change. */
-  #asLoop(one: Standing): Standing | undefined {
+  #asLoop(one: Standing, stopsMin: number): Standing | undefined {
     const { stops = [], unit } = one
     const given = stops.filter((stop) => this.#hadChange(stop))
     const [first] = given
     const last = stopsOf(one).at(-1)?.unit.trouble
     if (first?.unit.trouble === undefined || last === undefined) return undefined
-    if (given.length < (this.#isUndisturbed ? loopStops.compared : loopStops.alone))
-      return undefined
+    if (given.length < stopsMin) return undefined
     const hasRunBefore = this.#history.revisionAt(stops[0]?.unit.startedAt ?? 0) < (first.at ?? 0)
     if (!hasRunBefore) return undefined
     const hasLasted = unit.revision > 0 && unit.heardAt - unit.revisionSince > settleMsOf(last)
     if (hasLasted) return undefined
     const why = 'it is stopped and started again and again'
-    const problem = { ...last.first, kind: 'died', why } as const
+    const problem = withFields(last.first, { kind: 'died', why })
     const trouble = {
       ...first.unit.trouble,
       revisions: stopsOf(one).map((stop) => stop.unit.revision),
@@ -137,7 +166,7 @@ class Places {
     return {
       at: first.at,
       state: 'died',
-      unit: { ...unit, unit: first.unit.unit, problem, trouble },
+      unit: withFields(unit, { unit: first.unit.unit, problem, trouble }),
     }
   }
 

@@ -6,6 +6,9 @@ import {
   type ReportBody,
   type UnitReport,
 } from '../../approval/index.js'
+import { eachInSteps } from '../../base/lists-in-steps.js'
+import type { Steps } from '../../base/steps.js'
+import { withFields } from '../../base/with-fields.js'
 import {
   knownOf,
   standing,
@@ -17,9 +20,10 @@ import {
   type Run,
 } from './entries.js'
 import * as limits from './limits.js'
+import { Listing } from './listing.js'
 import { withProcesses } from './own-labels.js'
 import { Room } from './room.js'
-import { findReplaced, hasNeverRun, Service, serviceKeyOf } from './services.js'
+import { hasNeverRun, Service, serviceKeyOf } from './services.js'
 import type { KnownUnit } from './types.js'
 
 /** The time without a report after which its sender counts as silent. */
@@ -54,14 +58,16 @@ type Arrival = Pick<Entry, 'signer' | 'relay' | 'everyMs' | 'through'>
 export class UnitRegistry {
   readonly #options: RegistryOptions
   readonly #standsIn: StandsIn
-  readonly #units = new Map<string, Entry[]>()
+  readonly #units = new Map<string, readonly Entry[]>()
   readonly #services = new Map<string, Run['service']>()
   readonly #sources = new Map<string, Source>()
   readonly #peers = new Map<string, { readonly tick: number; readonly backTick: number }>()
   readonly #missedTicks = new Map<Id, number>()
   readonly #room: Readonly<Record<'units' | 'unreporting' | 'sources', Room>>
   #pausedMs = 0
-  #list: readonly KnownUnit[] | null = null
+  #listing: Listing | null = null
+  /** True if something was heard or has changed since the listing began. */
+  #hasNews = false
 
   constructor(options: RegistryOptions) {
     const { unitsPerSignerMax = limits.unitsPerSignerMax, unitsMax = limits.unitsMax } = options
@@ -78,7 +84,7 @@ export class UnitRegistry {
     if (typeof source === 'string') return source
     const { person: signer, everyMs } = report
     const arrival = { signer, everyMs, through, relay: source?.isRelay === true ? source : null }
-    this.#list = null
+    this.#hasNews = true
     let taken: Taken = 'taken'
     for (const unit of report.units) if (!this.#hear(unit, arrival, now)) taken = 'full'
     return taken
@@ -104,47 +110,35 @@ export class UnitRegistry {
   }
 
   /** Finds silence and death, and forgets. Call it a few times a second. */
-  advance(now: Ms): void {
+  *advance(now: Ms): Steps<void> {
     const tick = now - this.#pausedMs
-    for (const [key, entries] of this.#units) {
+    yield* eachInSteps(this.#units, ([key, entries]) => {
       for (const entry of entries) this.#review(key, entry, tick)
-    }
-    for (const [key, source] of this.#sources) {
+    })
+    yield* eachInSteps(this.#sources, ([key, source]) => {
       // After twice the allowed skew, the clock alone refuses a replay.
-      if (source.entries > 0 || now - source.heardAt <= 2 * limits.reportClockSkewMsMax) continue
+      if (source.entries > 0 || now - source.heardAt <= 2 * limits.reportClockSkewMsMax) return
       this.#sources.delete(key)
       this.#room.sources.release(source.signer, 1)
-    }
+    })
   }
 
   /** Returns the same array until something is heard or changes. A unit that has left is in it until it is replaced. */
-  units(): readonly KnownUnit[] {
-    if (this.#list !== null) return this.#list
-    const present: Entry[] = []
-    const shared = new Map<Entry, number>()
-    const names = new Set<string>()
-    const unreporting: Entry[] = []
-    for (const entries of this.#units.values()) {
-      for (const entry of standing(entries, this.#standsIn)) {
-        if (entry.state === 'unreporting') unreporting.push(entry)
-        else if (this.#room.unreporting.used > 0) names.add(entry.report.unit)
-        if (entry.state === 'unreporting' || entry.state === 'left') continue
-        present.push(entry)
-        if (entries.length > 1) shared.set(entry, countProcesses(entries, entry.signer))
-      }
+  *units(): Steps<readonly KnownUnit[]> {
+    const earlier = this.#listing
+    // An outdated list is finished first, so that only one is being made, however many ask.
+    const isOutdated = this.#hasNews
+    if (earlier !== null && isOutdated) yield* earlier.units()
+    if (this.#listing === null || (isOutdated && this.#listing === earlier)) {
+      this.#hasNews = false
+      this.#listing = new Listing({
+        units: [...this.#units.values()],
+        vacancies: [...this.#services.values()].map((service) => service.vacancies()),
+        hasUnreporting: this.#room.unreporting.used > 0,
+        standsIn: this.#standsIn,
+      })
     }
-    const replaced = findReplaced(present)
-    const describe = (entry: Entry): KnownUnit => {
-      if (replaced.has(entry)) return { ...knownOf(entry), isReplaced: true }
-      const processes = shared.get(entry) ?? 1
-      return processes > 1 ? { ...knownOf(entry), processes } : knownOf(entry)
-    }
-    return (this.#list = [
-      ...present.map(describe),
-      ...[...this.#services.values()].flatMap((service) => service.vacancies()),
-      // A unit that reports also watches, often at another node and without a token.
-      ...unreporting.filter(({ report }) => !names.has(report.unit)).map(describe),
-    ])
+    return yield* this.#listing.units()
   }
 
   /** False while units may be missing because the registry has just started. No relay can prolong that by much. */
@@ -165,6 +159,13 @@ export class UnitRegistry {
 
   keys(): IterableIterator<string> {
     return this.#units.keys()
+  }
+
+  /** Returns the names of all units, also of those that have left. */
+  names(): ReadonlySet<string> {
+    const names = new Set<string>()
+    for (const [entry] of this.#units.values()) if (entry) names.add(entry.report.unit)
+    return names
   }
 
   /** Returns what a relay says of the unit; undefined if it does not know its state. */
@@ -194,7 +195,7 @@ export class UnitRegistry {
     if (known !== undefined) return Object.assign(known, latest, { relays: relays ?? 0 })
     if (!this.#room.sources.take(signer, 1)) return 'full'
     const isRelay = relays !== undefined
-    const source = { ...latest, signer, isRelay, relays: relays ?? 0, entries: 0 }
+    const source = { signer, isRelay, relays: relays ?? 0, entries: 0, ...latest }
     this.#sources.set(key, source)
     return source
   }
@@ -203,21 +204,22 @@ export class UnitRegistry {
   #hear(report: UnitReport, arrival: Arrival, now: Ms): boolean {
     const { signer, relay } = arrival
     const key = unitKeyOf(report.person ?? signer, report)
-    const known = this.#units
-      .get(key)
-      ?.find(
-        (one) =>
-          one.signer === signer &&
-          one.relay === relay &&
-          (relay !== null || one.report.run === report.run),
-      )
+    const entries = this.#units.get(key) ?? []
+    const known = entries.find(
+      (one) =>
+        one.signer === signer &&
+        one.relay === relay &&
+        (relay !== null || one.report.run === report.run),
+    )
     const tick = now - this.#pausedMs
     const isSameRun = known !== undefined && (known.state !== 'left' || report.presence === 'left')
     const run = isSameRun ? known.run : this.#serviceOf({ signer, report }, tick).newRun()
-    const entry = heard(known, report, { ...arrival, run }, { now, tick })
+    const entry = heard(known, report, { run, ...arrival }, { now, tick })
     if (known?.weight === entry.weight && roomFor(known) === roomFor(entry)) {
       run.service.heard(entry, known)
-      Object.assign(known, entry)
+      // A list that is being made must go on seeing the entry as it was when the vacancies were noted.
+      if ((known.state === 'left') === (entry.state === 'left')) Object.assign(known, entry)
+      else this.#units.set(key, entries.with(entries.indexOf(known), entry))
     } else {
       if (known !== undefined) this.#remove(key, known)
       if (!this.#add(key, entry)) return false
@@ -256,7 +258,7 @@ export class UnitRegistry {
     this.#room[roomFor(entry)].release(entry.signer, entry.weight)
     if (entry.relay !== null && roomFor(entry) === 'units') entry.relay.entries -= 1
     if (--entry.run.service.entries === 0) this.#services.delete(entry.run.service.key)
-    this.#list = null
+    this.#hasNews = true
   }
 
   #review(key: string, entry: Entry, tick: number): void {
@@ -272,7 +274,7 @@ export class UnitRegistry {
     if (silence !== undefined) entry.run.service.failed(entry, silence)
     if (death !== null && entry.heardTick > death.untilTick) entry.death = null
     if (state === next && death === entry.death) return
-    this.#list = null
+    this.#hasNews = true
     this.#options.changed?.(key)
   }
 
@@ -381,9 +383,9 @@ function problemAfter(
   const { forMs = 0, ...rest } = problem
   const hasDiedAgain = before?.kind === 'died' && now - forMs > before.since + peerGapMs
   if (before?.kind !== rest.kind || before.revision !== rest.revision || hasDiedAgain) {
-    return { ...rest, since: Math.max(0, now - forMs) }
+    return withFields(rest, { since: Math.max(0, now - forMs) })
   }
-  return before.why === rest.why ? before : { ...rest, since: before.since }
+  return before.why === rest.why ? before : withFields(rest, { since: before.since })
 }
 
 const roomFor = ({ state }: Entry): 'units' | 'unreporting' =>

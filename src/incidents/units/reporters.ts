@@ -8,6 +8,8 @@ import {
   type Person,
   type ReportTerms,
 } from '../../approval/index.js'
+import { filterInSteps } from '../../base/lists-in-steps.js'
+import type { Steps } from '../../base/steps.js'
 import type { KnownUnit } from './types.js'
 
 /** The keys on which a report depends: that of the unit's person, and that of the relay which signs for it. */
@@ -23,6 +25,17 @@ export interface Documents {
 export function membersOf(documents: Documents, group: Id): readonly Id[] {
   const document = documents.get(`/sys/groups/${group}`, 'tree')?.content.value
   return (document as Group | undefined)?.members ?? []
+}
+
+/** Returns each reporter of these units once. Whether one counts is read from documents, which is too slow for every unit. */
+export function distinctReporters(units: readonly Reporter[]): Steps<readonly Reporter[]> {
+  const seen = new Set<string>()
+  return filterInSteps(units, ({ signer, person }) => {
+    const key = `${signer} ${person}`
+    if (seen.has(key)) return false
+    seen.add(key)
+    return true
+  })
 }
 
 /** Returns a test for the reporters that count. Every rule must name the person in `from`, and a relay in `relays`. */

@@ -1,11 +1,12 @@
 /** Selects the units of a share stage. The share alone would select none of a few units, or too many. */
-import { limits, type Selection } from '../../approval/index.js'
+import { limits, type Id, type Selection } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
+import { eachInSteps, filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
-import { independentOf, isEvidence, isHeir, type Reporters } from './verdicts.js'
+import { allOf, independentOf, isEvidence, isHeir, type Reporters } from './verdicts.js'
 
 const ppmPerPercent = 10_000
 
@@ -19,82 +20,87 @@ export function* selectionOf(
   reporters: Reporters,
   share: number,
 ): Steps<Selection | null> {
-  const live = reporters.flat().filter(isLive)
+  const live = yield* filterInSteps(allOf(reporters), isLive)
   const heirs = begunAtOf(reach, share) === Infinity ? [] : live.filter(isHeir)
-  if (heirs.length > 0) return selectionOfHeirs(reach, heirs, sharedNamesOf(live))
-  const names = [...new Set(live.map(nameOf))]
-  const ranked = yield* reach.map(names, (name) => ({ name, position: reach.positionOf(name) }))
-  ranked.sort((a, b) => a.position - b.position)
+  if (heirs.length > 0) return yield* selectionOfHeirs(reach, heirs, yield* sharedNamesOf(live))
+  const names = yield* namesOf(live)
+  const placed = yield* reach.map(names, (name) => ({ name, position: reach.positionOf(name) }))
   const isGuarded = isOftenSelected(reach, live, share)
-  const shared = isGuarded ? sharedNamesOf(live) : new Set<string>()
-  let standIns = isGuarded ? [] : standInsOf(reach, reporters, share)
+  const shared = isGuarded ? yield* sharedNamesOf(live) : new Set<string>()
+  let standIns = isGuarded ? [] : yield* standInsOf(reach, reporters, share)
   for (;;) {
-    const selection = selectionWith(standIns, { reach, reporters, share, ranked })
+    const selection = yield* selectionWith(standIns, { reach, reporters, share, placed })
     const isSelected = ({ unit: { unit } }: Standing): boolean =>
       selection !== null &&
       (selection.units.includes(unit) || reach.positionOf(unit) < selection.cutPpm)
     const willHave = (one: Standing): boolean =>
       isEvidence(one) || (isLive(one) && one.unit.problem === undefined && isSelected(one))
-    const independent = independentOf(reporters, willHave).filter(
+    const independent = yield* filterInSteps(
+      yield* independentOf(reporters, willHave),
       (one) => isLive(one) && !isSelected(one) && !shared.has(nameOf(one)),
     )
-    if (independent.length === 0) return selection && byNames(selection, reach, ranked)
+    if (independent.length === 0) return selection && (yield* byNames(selection, reach, placed))
     // It goes first, since a selection has room for few names.
-    standIns = [...firstOf(reach, independent), ...standIns]
+    standIns = [...(yield* firstOf(reach, independent)), ...standIns]
   }
 }
 
 /** A lost place goes to the unit that has taken it, so the change reaches no further part of the fleet. */
-function selectionOfHeirs(
+function* selectionOfHeirs(
   reach: Reach,
   heirs: readonly Standing[],
   shared: ReadonlySet<string>,
-): Selection | null {
+): Steps<Selection | null> {
   // A liar could otherwise call honest units the heirs of its own.
-  const names = [...new Set(heirs.map(nameOf))].filter((name) => !shared.has(name))
+  const names = yield* filterInSteps(yield* namesOf(heirs), (name) => !shared.has(name))
   const units = names.sort(compareCodeUnits).slice(0, limits.unitsAddedMax)
   const { cutPpm = 0 } = reach.change.delivery.selections?.at(-1) ?? {}
   return units.length === 0 ? null : { cutPpm, units }
 }
 
 /** Names the units of the cut if they are few, because a cut also reaches some of those that start later. */
-function byNames(selection: Selection, reach: Reach, ranked: Choice['ranked']): Selection {
+function* byNames(selection: Selection, reach: Reach, placed: Choice['placed']): Steps<Selection> {
   const { cutPpm = 0, units: before = [] } = reach.change.delivery.selections?.at(-1) ?? {}
-  const added = ranked
-    .filter(({ position }) => position >= cutPpm && position < selection.cutPpm)
-    .map(({ name }) => name)
-    .filter((name) => !before.includes(name))
-  const units = [...selection.units, ...added].sort(compareCodeUnits)
+  const added = yield* filterInSteps(
+    placed,
+    ({ name, position }) =>
+      position >= cutPpm && position < selection.cutPpm && !before.includes(name),
+  )
+  const units = selection.units.concat(added.map(({ name }) => name))
   // Half of the names are kept for heirs.
   const room = Math.min(limits.unitsAddedMax, limits.selectedUnitsMax / 2 - before.length)
-  return units.length > room ? selection : { cutPpm, units }
+  return units.length > room ? selection : { cutPpm, units: units.sort(compareCodeUnits) }
 }
 
 interface Choice {
   readonly reach: Reach
   readonly reporters: Reporters
   readonly share: number
-  /** The names of the live units, by position. */
-  readonly ranked: readonly { readonly name: string; readonly position: number }[]
+  /** The names of the live units, with their positions. */
+  readonly placed: readonly { readonly name: string; readonly position: number }[]
 }
 
 /** Returns the selection with these names, and with the cut that fills the rest of the share. */
-function selectionWith(
+function* selectionWith(
   standIns: readonly string[],
-  { reach, reporters, share, ranked }: Choice,
-): Selection | null {
+  { reach, reporters, share, placed }: Choice,
+): Steps<Selection | null> {
   const before = reach.change.delivery.selections?.at(-1)
   const named = new Set([...(before?.units ?? []), ...standIns])
-  const others = ranked.filter(({ name }) => !named.has(name))
-  const room = Math.max(0, shareOf(ranked.length, share) - (ranked.length - others.length))
+  const others = yield* filterInSteps(placed, ({ name }) => !named.has(name))
+  const positions = Float64Array.from(others.map(({ position }) => position)).sort()
+  yield 0
+  const room = Math.max(0, shareOf(placed.length, share) - (placed.length - others.length))
   const cutPpm = Math.max(
     before?.cutPpm ?? 0,
-    Math.min(share * ppmPerPercent, others[room]?.position ?? Infinity),
+    Math.min(share * ppmPerPercent, positions[room] ?? Infinity),
   )
   const isBelowCut = (name: string): boolean => reach.positionOf(name) < cutPpm
-  const candidates = candidatesOf(reach, reporters.flat(), share)
-  const gains = standIns.length > 0 || candidates.map(nameOf).some(isBelowCut)
-  const added = gains ? standIns : firstOf(reach, candidates)
+  const candidates = yield* candidatesOf(reach, allOf(reporters), share)
+  const gains =
+    standIns.length > 0 ||
+    (yield* filterInSteps(candidates, (one) => isBelowCut(nameOf(one)))).length > 0
+  const added = gains ? standIns : yield* firstOf(reach, candidates)
   if (!gains && added.length === 0) return null
   const units = added.filter((name) => !isBelowCut(name)).slice(0, limits.unitsAddedMax)
   return { cutPpm, units: units.sort(compareCodeUnits) }
@@ -112,12 +118,16 @@ function isOftenSelected(reach: Reach, live: readonly Standing[], share: number)
 }
 
 /** Returns the names that several reporters use. */
-function sharedNamesOf(live: readonly Standing[]): ReadonlySet<string> {
+function* sharedNamesOf(live: readonly Standing[]): Steps<ReadonlySet<string>> {
   const isShared = ([first, ...others]: readonly Standing[]): boolean =>
     others.some(
       ({ unit }) => unit.signer !== first?.unit.signer || unit.person !== first.unit.person,
     )
-  return new Set([...groupedBy(live, nameOf)].flatMap(([name, all]) => (isShared(all) ? name : [])))
+  const shared = new Set<string>()
+  yield* eachInSteps(yield* groupInSteps(live, nameOf), ([name, all]) => {
+    if (isShared(all)) shared.add(name)
+  })
+  return shared
 }
 
 /** Returns the revision at which the stage with this share began, or Infinity if it is the next one. */
@@ -131,15 +141,19 @@ function begunAtOf({ change: { delivery } }: Reach, share: number): number {
  * Names one unit of each reporter that has less than its share. Signers take turns, so that one who speaks for many
  * persons cannot use up the names.
  */
-function standInsOf(reach: Reach, reporters: Reporters, share: number): readonly string[] {
-  const lacking = reporters.filter((own) => {
-    const live = own.filter(isLive)
-    return live.filter(isEvidence).length < shareOf(live.length, share)
-  })
-  const inTurns = [...groupedBy(lacking, (own) => own[0]?.unit.signer).values()]
+function* standInsOf(reach: Reach, reporters: Reporters, share: number): Steps<readonly string[]> {
+  const firsts: { readonly name: string; readonly signer: Id | undefined }[] = []
+  for (const own of reporters) {
+    const live = yield* filterInSteps(own, isLive)
+    if (live.filter(isEvidence).length >= shareOf(live.length, share)) continue
+    const [name] = yield* firstOf(reach, yield* candidatesOf(reach, own, share))
+    if (name !== undefined) firsts.push({ name, signer: own[0]?.unit.signer })
+    yield 0
+  }
+  const inTurns = [...groupedBy(firsts, ({ signer }) => signer).values()]
     .flatMap((ofSigner) =>
       ofSigner
-        .flatMap((own) => firstOf(reach, candidatesOf(reach, own, share)))
+        .map(({ name }) => name)
         .sort(compareCodeUnits)
         .map((name, turn) => ({ name, turn })),
     )
@@ -151,24 +165,40 @@ function standInsOf(reach: Reach, reporters: Reporters, share: number): readonly
  * Returns the units of which the stage may name one. It names no second one while it has a unit that can show
  * something. A unit with a problem can show little, but if all have one, the change may be their fix.
  */
-function candidatesOf(reach: Reach, own: readonly Standing[], share: number): readonly Standing[] {
+function* candidatesOf(
+  reach: Reach,
+  own: readonly Standing[],
+  share: number,
+): Steps<readonly Standing[]> {
   const begunAt = begunAtOf(reach, share)
   const ofStage = own.filter(({ at }) => at !== undefined && at >= begunAt)
   if (ofStage.some(isEvidence)) return []
-  const unreached = own.filter((one) => one.at === undefined && isLive(one))
-  const healthy = unreached.filter((one) => one.unit.problem === undefined && !one.hasOlderProblem)
+  const unreached = yield* filterInSteps(own, (one) => one.at === undefined && isLive(one))
+  const healthy = yield* filterInSteps(
+    unreached,
+    (one) => one.unit.problem === undefined && !one.hasOlderProblem,
+  )
   return healthy.length > 0 || ofStage.length > 0 ? healthy : unreached
 }
 
 /** Returns the name to select first, usually that with the lowest position, or none. */
-function firstOf(reach: Reach, standings: readonly Standing[]): readonly string[] {
+function* firstOf(reach: Reach, standings: readonly Standing[]): Steps<readonly string[]> {
   // A new service may need several changes to start at all, so each must select the same unit.
-  if (standings.every(({ unit }) => unit.revision === 0)) {
-    return standings.map(nameOf).sort(compareCodeUnits).slice(0, 1)
-  }
-  const [first, ...others] = standings.map(nameOf)
-  if (first === undefined) return []
-  return [others.reduce((a, b) => (reach.positionOf(b) < reach.positionOf(a) ? b : a), first)]
+  const isNew = standings.every(({ unit }) => unit.revision === 0)
+  const isBefore = (a: string, b: string): boolean =>
+    isNew ? compareCodeUnits(a, b) < 0 : reach.positionOf(a) < reach.positionOf(b)
+  let first: string | undefined
+  yield* eachInSteps(standings, ({ unit: { unit: name } }) => {
+    if (first === undefined || isBefore(name, first)) first = name
+  })
+  return first === undefined ? [] : [first]
+}
+
+/** Returns each name once. */
+function* namesOf(standings: readonly Standing[]): Steps<string[]> {
+  const names = new Set<string>()
+  yield* eachInSteps(standings, (one) => names.add(nameOf(one)))
+  return [...names]
 }
 
 function isLive({ state, unit }: Standing): boolean {

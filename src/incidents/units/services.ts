@@ -3,7 +3,7 @@
  * start a unit again under another name, so its failures and its stops are followed across the names of a service.
  */
 import type { Ms, Revision } from '../../approval/index.js'
-import { groupedBy } from '../../base/grouped-by.js'
+import { withFields } from '../../base/with-fields.js'
 import { knownOf, personOf, type Entry, type Run } from './entries.js'
 import type { KnownUnit, Problem, Trouble } from './types.js'
 
@@ -21,6 +21,8 @@ const lifeMsMax = { first: 20_000, again: 60_000 }
 const rememberedMax = 64
 /** Blame needs the first stops of a loop, and a recovery needs the last. */
 const stopsKept = { first: 6, last: 2 }
+/** Each unit may be a service of its own, and all services are asked in one step. */
+const noVacancies: readonly KnownUnit[] = []
 
 /** Returns how long a run must last to show that a trouble is over. */
 export const settleMsOf = ({ lifeMs }: Trouble): number => 1.5 * lifeMs + 2000
@@ -70,6 +72,7 @@ export class Service {
 
   /** Returns the units that have left, and whose place nobody has taken. */
   vacancies(): readonly KnownUnit[] {
+    if (this.#left.size === 0) return noVacancies
     return [...this.#left.values()].filter(({ isReplaced }) => isReplaced !== true)
   }
 
@@ -168,7 +171,10 @@ export class Service {
     const isInLoop = heardAt - aliveSince <= briefMsAfter(run.stops)
     const trouble = run.trouble ?? this.#newTrouble(entry, stop)
     this.#left.delete(report.unit)
-    this.#left.set(report.unit, { ...unit, trouble, ...(isInLoop && { stops: run.stops }) })
+    this.#left.set(
+      report.unit,
+      withFields(unit, { trouble, ...(isInLoop && { stops: run.stops }) }),
+    )
     this.#vacant.add(report.unit)
     for (const name of this.#left.keys()) {
       if (this.#left.size <= 2 * this.entries) break
@@ -183,7 +189,7 @@ export class Service {
     if (left === undefined) return []
     this.#vacant.delete(left.unit)
     if (left.unit === name) this.#left.delete(name)
-    else this.#left.set(left.unit, { ...left, isReplaced: true })
+    else this.#left.set(left.unit, withFields(left, { isReplaced: true }))
     if (heardAt > left.heardAt + backOffMsMax) return []
     const { stops: earlier = [], ...last } = left
     const stops = [...earlier, last]
@@ -216,28 +222,4 @@ function alsoWith(trouble: Trouble, revision: Revision, lastAt: Ms): Trouble {
   const { revisions } = trouble
   if (revisions.includes(revision)) return { ...trouble, lastAt }
   return { ...trouble, lastAt, revisions: [...revisions.slice(0, rememberedMax), revision] }
-}
-
-/** Returns the silent units for each of which another of its service has started since. */
-export function findReplaced(entries: readonly Entry[]): ReadonlySet<Entry> {
-  const silent = groupedBy(
-    entries.filter(({ state }) => state === 'silent'),
-    ({ run }) => run.service,
-  )
-  const replaced = new Set<Entry>()
-  // Mostly no unit is silent, and then none has to be sorted.
-  const others = silent.size === 0 ? [] : entries.filter(({ run }) => silent.has(run.service))
-  for (const [service, own] of groupedBy(others, ({ run }) => run.service)) {
-    const starts = own.map(({ aliveSince }) => aliveSince).sort((a, b) => a - b)
-    let next = 0
-    for (const entry of silent.get(service)?.toSorted((a, b) => lastSeen(a) - lastSeen(b)) ?? []) {
-      while ((starts[next] ?? Infinity) <= lastSeen(entry)) next += 1
-      if (next++ < starts.length) replaced.add(entry)
-    }
-  }
-  return replaced
-}
-
-function lastSeen({ aliveSince, heardAt, problem, everyMs }: Entry): Ms {
-  return Math.max(aliveSince, Math.min(heardAt, (problem?.since ?? Infinity) - everyMs))
 }

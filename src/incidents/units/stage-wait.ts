@@ -1,13 +1,15 @@
 /** Says why the current stage of a change has not passed, and what people can do about it. */
-import { groupedBy } from '../../base/grouped-by.js'
+import { filterInSteps } from '../../base/lists-in-steps.js'
 import { shortId } from '../../base/short-id.js'
+import type { Steps } from '../../base/steps.js'
 import { isOnlySignalled } from './own-labels.js'
 import { hasUnheardPlaces } from './places.js'
-import type { Reporter } from './reporters.js'
+import { distinctReporters, type Reporter } from './reporters.js'
 import { someOf } from './stage-warnings.js'
 import type { Standing } from './standing.js'
 import type { Adoption } from './types.js'
 import {
+  allOf,
   isEvidence,
   lackOf,
   lacksUnit,
@@ -38,7 +40,7 @@ interface Reason {
   readonly remedy?: string
 }
 
-export function explainWait(
+export function* explainWait(
   { delivery, history }: Pick<Criteria, 'delivery' | 'history'>,
   readers: readonly Standing[],
   {
@@ -49,11 +51,11 @@ export function explainWait(
     isWaivable = false,
     listensSince = 0,
   }: StageTerms,
-): Pick<Adoption, 'waitsFor' | 'nextSteps'> {
+): Steps<Pick<Adoption, 'waitsFor' | 'nextSteps'>> {
   const criteria = { delivery, applied, history }
-  const reporters = reportersOf(readers, counts, criteria)
+  const reporters = yield* reportersOf(readers, counts, criteria)
   const reasons = [
-    ...(isHeld ? [] : reasonsOfUnits(readers, reporters, counts, criteria, listensSince)),
+    ...(isHeld ? [] : yield* reasonsOfUnits(readers, reporters, counts, criteria, listensSince)),
     ...signals.map(({ name, problem }) => ({
       why: `the watched signal ${name} ${problem}`,
       remedy: 'To see the signals and their sources: countersign signal list',
@@ -69,10 +71,9 @@ export function explainWait(
   // A waiver is for evidence that is missing, not for evidence of harm.
   const isHarmful =
     signals.some(({ problem }) => problem === 'is bad') ||
-    reporters
-      .flat()
-      .filter(isEvidence)
-      .some(({ state }) => state === 'failing' || state === 'refused' || state === 'died')
+    (yield* filterInSteps(allOf(reporters), isEvidence)).some(
+      ({ state }) => state === 'failing' || state === 'refused' || state === 'died',
+    )
   if (isHarmful) nextSteps.push(`To undo the change: countersign rollback ${id}`)
   else if (isWaivable && !isHeld) {
     nextSteps.push(
@@ -85,22 +86,22 @@ export function explainWait(
   }
 }
 
-function reasonsOfUnits(
+function* reasonsOfUnits(
   readers: readonly Standing[],
   reporters: Reporters,
   counts: StageTerms['counts'],
   criteria: Criteria,
   listensSince: number,
-): readonly Reason[] {
-  if (hasUnheardPlaces(readers, counts, criteria.delivery, listensSince)) {
+): Steps<readonly Reason[]> {
+  if (yield* hasUnheardPlaces(readers, counts, criteria.delivery, listensSince)) {
     const why = 'the units that it selected have not reported since this node started'
     const remedy = `The change may have stopped them. Start them again, or: countersign rollback ${shortId(criteria.delivery.changeId)}`
     return [{ why, remedy }]
   }
-  const why = lackOf(reporters, criteria)
+  const why = yield* lackOf(reporters, criteria)
   if (why === null) return []
-  const standings = reporters.flat()
-  const signalled = standings.filter(
+  const signalled = yield* filterInSteps(
+    allOf(reporters),
     ({ state, unit }) => state === 'pending' && isOnlySignalled(unit),
   )
   if (signalled.length > 0) {
@@ -112,18 +113,13 @@ function reasonsOfUnits(
       },
     ]
   }
-  if (!lacksUnit(reporters, criteria.delivery)) return [{ why }]
-  // The test reads documents, so it runs once for each reporter.
-  const heard = groupedBy(
-    readers.filter(({ unit }) => unit.presence === 'reporting'),
-    ({ unit }) => `${unit.signer} ${unit.person}`,
-  )
-  const uncounted = [...heard.values()]
-    .flatMap(([first]) => first?.unit ?? [])
-    .find((unit) => !counts(unit))
+  if (!(yield* lacksUnit(reporters, criteria.delivery))) return [{ why }]
+  const reporting = yield* filterInSteps(readers, ({ unit }) => unit.presence === 'reporting')
+  const heard = yield* distinctReporters(reporting.map(({ unit }) => unit))
+  const uncounted = heard.find((reporter) => !counts(reporter))
   if (uncounted !== undefined) return [{ why }, { why: whyUncounted(uncounted, counts) }]
   return [
-    heard.size > 0 ? { why } : { why, remedy: 'Start a unit that reads its paths and reports.' },
+    heard.length > 0 ? { why } : { why, remedy: 'Start a unit that reads its paths and reports.' },
   ]
 }
 

@@ -1,6 +1,8 @@
 /** Says where the stages of a change protect less than they seem to, on the units that read its paths now. */
-import type { Label, Stage } from '../../approval/index.js'
-import { isOnlySignalled, processesOf } from './own-labels.js'
+import type { Stage } from '../../approval/index.js'
+import { filterInSteps } from '../../base/lists-in-steps.js'
+import type { Steps } from '../../base/steps.js'
+import { hasLabels, isOnlySignalled, processesOf } from './own-labels.js'
 import type { KnownUnit } from './types.js'
 
 export interface StagePlan {
@@ -9,24 +11,26 @@ export interface StagePlan {
   readonly evidence: 'reports' | 'signals' | 'none'
 }
 
-export function findStageWarnings(
+export function* findStageWarnings(
   { stages, evidence }: StagePlan,
   readers: readonly KnownUnit[],
-): readonly string[] {
+): Steps<readonly string[]> {
   const [first] = readers
   if (first === undefined) return withoutUnits[evidence]
-  const shared = readers.find((unit) => processesOf(unit) > 1)
-  const signalled = readers.filter(isOnlySignalled)
+  const [shared] = yield* filterInSteps(readers, (unit) => processesOf(unit) > 1)
+  const signalled = yield* filterInSteps(readers, isOnlySignalled)
   const isSingle = readers.every(({ unit }) => unit === first.unit)
-  const warnings = stages.flatMap((stage, at) => {
-    if (!('labels' in stage)) return []
-    const having = readers.filter((unit) => hasLabels(unit, stage.labels)).length
+  const warnings: string[] = []
+  for (const [at, stage] of stages.entries()) {
+    if (!('labels' in stage)) continue
+    const having = yield* filterInSteps(readers, (unit) => hasLabels(unit, stage.labels))
     const labels = stage.labels.map(({ name, value }) => `${name}=${value}`).join(' and ')
-    if (having === 0)
-      return `No known unit has ${labels}, so stage ${at + 1} tries the change on nobody.`
-    if (having < readers.length || isSingle) return []
-    return `Every known unit has ${labels}, so stage ${at + 1} reaches all of them.`
-  })
+    if (having.length === 0) {
+      warnings.push(`No known unit has ${labels}, so stage ${at + 1} tries the change on nobody.`)
+    } else if (having.length === readers.length && !isSingle) {
+      warnings.push(`Every known unit has ${labels}, so stage ${at + 1} reaches all of them.`)
+    }
+  }
   if (shared !== undefined) {
     warnings.push(
       `${processesOf(shared)} processes report under one name, ${nameOf(shared)}, so a stage reaches all of them at once. Give each its own --unit.`,
@@ -52,12 +56,6 @@ const withoutUnits: Readonly<Record<StagePlan['evidence'], readonly string[]>> =
   none: [
     'No unit is known to read these paths and no signal is watched, so the stages pass on their time alone.',
   ],
-}
-
-function hasLabels(unit: KnownUnit, labels: readonly Label[]): boolean {
-  return labels.every(({ name, value }) =>
-    unit.labels?.some((own) => own.name === name && own.value === value),
-  )
 }
 
 /** A unit chooses its name, so it is quoted and cannot pass for our words. */

@@ -1,6 +1,7 @@
 /** Where each unit stands with one change. */
 import type { Revision } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
+import { withFields } from '../../base/with-fields.js'
 import type { Reach } from './reach.js'
 import type { KnownUnit, Straggler, Problem } from './types.js'
 
@@ -25,7 +26,8 @@ export function standingsOf(reach: Reach, units: readonly KnownUnit[]): Steps<St
   return reach.map(units, (unit): Standing => {
     if (!reach.isReadBy(unit)) return { unit, at: undefined, state: 'elsewhere' }
     const stops = unit.stops?.map((stop) => standingOf(reach, stop))
-    return stops === undefined ? standingOf(reach, unit) : { ...standingOf(reach, unit), stops }
+    const standing = standingOf(reach, unit)
+    return stops === undefined ? standing : withFields(standing, { stops })
   })
 }
 
@@ -66,10 +68,10 @@ export function stragglerOf({ unit, state }: Standing): Straggler | undefined {
   if (state === 'applied' || state === 'unreached' || state === 'elsewhere') return undefined
   if (state === 'left' || state === 'heir') return undefined
   const { person, revision, problem, heardAt, revisionSince } = unit
-  const straggler = { unit: unit.unit, person, state, revision }
-  if (problem?.kind !== state) {
-    return { ...straggler, since: state === 'unknown' ? heardAt : revisionSince }
-  }
-  const { since, why } = problem
-  return { ...straggler, since, ...(why !== undefined && { why }) }
+  const isOwn = problem?.kind === state
+  const since = isOwn ? problem.since : state === 'unknown' ? heardAt : revisionSince
+  const straggler = { unit: unit.unit, person, state, revision, since }
+  return isOwn && problem.why !== undefined
+    ? withFields(straggler, { why: problem.why })
+    : straggler
 }

@@ -3,7 +3,10 @@
  * cannot outvote those of another.
  */
 import type { Delivery, Id, Ms, Revision, UnitCounts } from '../../approval/index.js'
-import { groupedBy } from '../../base/grouped-by.js'
+import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
+import { pushAll } from '../../base/lists.js'
+import { mapInSteps, type Steps } from '../../base/steps.js'
+import { withFields } from '../../base/with-fields.js'
 import {
   countsAgainst,
   isGoneBefore,
@@ -11,6 +14,7 @@ import {
   lackedFirstValues,
   type History,
 } from './blame.js'
+import { hasLabels } from './own-labels.js'
 import { withPlaces } from './places.js'
 import type { Reporter } from './reporters.js'
 import { isReached, type Standing } from './standing.js'
@@ -18,6 +22,26 @@ import type { KnownUnit } from './types.js'
 
 /** The standings of each reporter's units. */
 export type Reporters = readonly (readonly Standing[])[]
+
+/** Returns the standings of all reporters, about ten times as fast as `flat`. */
+export function allOf(reporters: Reporters): readonly Standing[] {
+  const all: Standing[] = []
+  for (const own of reporters) pushAll(all, own)
+  return all
+}
+
+/** Returns those of each reporter's standings that pass the test. */
+export function* filterEach(
+  reporters: Reporters,
+  isKept: (one: Standing) => boolean,
+): Steps<Reporters> {
+  const kept: Standing[][] = []
+  for (const own of reporters) {
+    kept.push(yield* filterInSteps(own, isKept))
+    yield 0
+  }
+  return kept
+}
 
 export interface Criteria {
   readonly delivery: Delivery
@@ -30,13 +54,13 @@ export interface Criteria {
  * Groups the units of the reporters that count. Units that were no longer heard before the change was activated are left
  * out: they are gone, and say nothing about it. So are those that have been replaced, unless the change is to blame.
  */
-export function reportersOf(
+export function* reportersOf(
   standings: readonly Standing[],
   counts: (reporter: Reporter) => boolean,
   { delivery, history }: Criteria,
-): Reporters {
+): Steps<Reporters> {
   const activatedAt = delivery.moves[0]?.index ?? 0
-  const present = standings.filter((one) => {
+  const present = yield* filterInSteps(standings, (one) => {
     const { unit } = one
     if (unit.presence === 'unreporting' || isGoneBefore(unit, activatedAt, history)) return false
     return unit.isReplaced !== true || countsAgainst(one, history)
@@ -46,13 +70,17 @@ export function reportersOf(
   // A unit that has fallen silent since then is waited for, so that a stage cannot pass because reports have stopped.
   const marked = (one: Standing): Standing =>
     one.state !== 'silent' && hasOtherCause(one) && !countsAgainst(one, history)
-      ? { ...one, hasOlderProblem: true }
+      ? withFields(one, { hasOlderProblem: true })
       : one
-  return [...groupedBy(present, ({ unit }) => unit.signer)].flatMap(([signer, all]) =>
-    [...groupedBy(all, ({ unit }) => unit.person)]
-      .filter(([person]) => counts({ signer, person }))
-      .map(([, own]) => withPlaces(own, delivery, history).map(marked)),
-  )
+  const reporters: Standing[][] = []
+  for (const [signer, all] of yield* groupInSteps(present, ({ unit }) => unit.signer)) {
+    for (const [person, own] of yield* groupInSteps(all, ({ unit }) => unit.person)) {
+      yield 0
+      if (!counts({ signer, person })) continue
+      reporters.push(yield* mapInSteps(yield* withPlaces(own, delivery, history), marked))
+    }
+  }
+  return reporters
 }
 
 /** True for a reached unit whose state says something about the change. */
@@ -79,21 +107,27 @@ export interface Failure {
 }
 
 /** Returns null unless more of some reporter's reached units have failed than the rule allows. */
-export function failureOf(reporters: Reporters, { applied, history }: Criteria): Failure | null {
-  const failures = reporters.flatMap((own): Failure[] => {
-    const blamed = own.filter((one) => isEvidence(one) && countsAgainst(one, history))
-    if (blamed.length === 0) return []
-    const reached = own.filter(isEvidence).length
+export function* failureOf(
+  reporters: Reporters,
+  { applied, history }: Criteria,
+): Steps<Failure | null> {
+  const failures: Failure[] = []
+  for (const own of reporters) {
+    yield 0
+    const evidence = own.filter(isEvidence)
+    const blamed = yield* filterInSteps(evidence, (one) => countsAgainst(one, history))
+    if (blamed.length === 0) continue
+    const reached = evidence.length
     const isTooMany = ({ length }: readonly Standing[]): boolean =>
       !isEnough(reached - length, reached, applied)
-    const failed = blamed.filter(isTelling(own, blamed, reached))
-    if (!isTooMany(failed)) return []
+    const failed = yield* filterInSteps(blamed, isTelling(own, blamed, reached))
+    if (!isTooMany(failed)) continue
     const restsOnSilence = !isTooMany(failed.filter(({ state }) => state !== 'silent'))
-    return [{ failed, reached, restsOnSilence }]
-  })
+    failures.push({ failed, reached, restsOnSilence })
+  }
   if (failures.length === 0) return null
   return {
-    failed: failures.flatMap(({ failed }) => failed),
+    failed: allOf(failures.map(({ failed }) => failed)),
     reached: failures.reduce((sum, { reached }) => sum + reached, 0),
     restsOnSilence: failures.every(({ restsOnSilence }) => restsOnSilence),
   }
@@ -133,19 +167,12 @@ export const isEnough = (good: number, all: number, percent: number): boolean =>
   good * 100 >= all * percent
 
 /** Returns the units that the current stage has added, or that have its labels, except those with an older problem. */
-function unitsOfStage(own: readonly Standing[], delivery: Delivery): readonly Standing[] {
+function unitsOfStage(reporters: Reporters, delivery: Delivery): Steps<Reporters> {
   const stage = delivery.stages?.[delivery.moves.length - 1]
-  if (stage === undefined || 'share' in stage) {
-    const begunAt: Revision = delivery.moves.at(-1)?.index ?? 0
-    return own.filter(isEvidence).filter(({ at = 0 }) => at >= begunAt)
-  }
-  return own
-    .filter(isEvidence)
-    .filter(({ unit }) =>
-      stage.labels.every(({ name, value }) =>
-        unit.labels?.some((label) => label.name === name && label.value === value),
-      ),
-    )
+  const begunAt: Revision = delivery.moves.at(-1)?.index ?? 0
+  const isOfStage = ({ at = 0, unit }: Standing): boolean =>
+    stage === undefined || 'share' in stage ? at >= begunAt : hasLabels(unit, stage.labels)
+  return filterEach(reporters, (one) => isEvidence(one) && isOfStage(one))
 }
 
 /** True for a reader that a later selection may add. One that has fallen silent is waited for. */
@@ -161,15 +188,15 @@ const keysOf = (own: readonly Standing[]): readonly Id[] =>
  * If one key could have invented all the units that have the change, returns the readers that do not depend on that key.
  * A share stage needs one of them, so that no key passes it alone.
  */
-export function independentOf(
+export function* independentOf(
   reporters: Reporters,
   hasChange: (one: Standing) => boolean = isEvidence,
-): readonly Standing[] {
-  const [first = [], ...others] = reporters.filter((own) => own.some(hasChange)).map(keysOf)
+): Steps<readonly Standing[]> {
+  const having = (yield* filterEach(reporters, hasChange)).filter(({ length }) => length > 0)
+  const [first = [], ...others] = having.map(keysOf)
   const sole = first.filter((key) => others.every((keys) => keys.includes(key)))
-  return reporters
-    .filter((own) => sole.some((key) => !keysOf(own).includes(key)))
-    .flatMap((own) => own.filter(isAwaited))
+  const independent = reporters.filter((own) => sole.some((key) => !keysOf(own).includes(key)))
+  return allOf(yield* filterEach(independent, isAwaited))
 }
 
 const isShare = ({ stages, moves }: Delivery): boolean =>
@@ -178,35 +205,36 @@ const isShare = ({ stages, moves }: Delivery): boolean =>
 export const isHeir = ({ state }: Standing): boolean => state === 'heir'
 
 /** True if the current stage has no unit, or needs an heir or an independent one. */
-export function lacksUnit(reporters: Reporters, delivery: Delivery): boolean {
-  if (reporters.every((own) => unitsOfStage(own, delivery).length === 0)) return true
+export function* lacksUnit(reporters: Reporters, delivery: Delivery): Steps<boolean> {
+  if ((yield* unitsOfStage(reporters, delivery)).every(({ length }) => length === 0)) return true
   if (reporters.some((own) => own.some(isHeir))) return true
-  return isShare(delivery) && independentOf(reporters).length > 0
+  return isShare(delivery) && (yield* independentOf(reporters)).length > 0
 }
 
 /**
  * Returns what the current stage lacks, or null if its units have applied the change. Only units that were heard at
  * `heardSince` or later count as applied.
  */
-export function lackOf(
+export function* lackOf(
   reporters: Reporters,
   { delivery, applied }: Pick<Criteria, 'delivery' | 'applied'>,
   heardSince: Ms = -Infinity,
-): string | null {
-  const ofStage = reporters.map((own) => unitsOfStage(own, delivery))
+): Steps<string | null> {
+  const ofStage = yield* unitsOfStage(reporters, delivery)
   if (ofStage.every(({ length }) => length === 0)) {
-    const lack = emptinessOf(reporters, delivery)
+    const lack = yield* emptinessOf(reporters, delivery)
     if (lack !== null) return lack
   }
-  for (const units of [...ofStage, ...reporters.map((own) => own.filter(isEvidence))]) {
-    const good = units.filter(
+  for (const units of [...ofStage, ...(yield* filterEach(reporters, isEvidence))]) {
+    const good = yield* filterInSteps(
+      units,
       ({ state, unit }) => state === 'applied' && unit.heardAt >= heardSince,
     )
     if (isEnough(good.length, units.length, applied)) continue
     const person = units[0]?.unit.person ?? ''
     return `${good.length} of ${units.length} units of ${person} have applied it, and ${applied} % must${leftText(units)}`
   }
-  const others = isShare(delivery) ? independentOf(reporters) : []
+  const others = isShare(delivery) ? yield* independentOf(reporters) : []
   if (others.length === 0) return null
   return `all its units depend on one key, so it needs one that does not: ${awaitedText(others)}`
 }
@@ -218,10 +246,10 @@ function leftText(units: readonly Standing[]): string {
 }
 
 /** True if half of each reporter's units in the stage have run since then. Others may have been restarted unseen. */
-export function hasLasted(reporters: Reporters, delivery: Delivery, since: Ms): boolean {
-  return reporters
-    .map((own) => unitsOfStage(own, delivery))
-    .every((all) => 2 * all.filter(({ unit }) => unit.startedAt <= since).length >= all.length)
+export function* hasLasted(reporters: Reporters, delivery: Delivery, since: Ms): Steps<boolean> {
+  return (yield* unitsOfStage(reporters, delivery)).every(
+    (all) => 2 * all.filter(({ unit }) => unit.startedAt <= since).length >= all.length,
+  )
 }
 
 function awaitedText(awaited: readonly Standing[]): string {
@@ -233,8 +261,8 @@ function awaitedText(awaited: readonly Standing[]): string {
 }
 
 /** A share stage that adds nobody has its evidence only if the earlier stages have reached every healthy unit. */
-function emptinessOf(reporters: Reporters, { stages, moves }: Delivery): string | null {
-  const readers = reporters.flat().filter(({ state }) => state !== 'elsewhere')
+function* emptinessOf(reporters: Reporters, { stages, moves }: Delivery): Steps<string | null> {
+  const readers = yield* filterInSteps(allOf(reporters), ({ state }) => state !== 'elsewhere')
   if (readers.length === 0) return 'no unit that reads its paths reports with a key that counts'
   const stage = stages?.[moves.length - 1]
   if (stage !== undefined && 'labels' in stage) {
@@ -242,7 +270,7 @@ function emptinessOf(reporters: Reporters, { stages, moves }: Delivery): string 
     const kind = readers.some(({ hasOlderProblem }) => hasOlderProblem) ? 'healthy' : 'reporting'
     return `no ${kind} unit has ${labels.join(' and ')}`
   }
-  const awaited = readers.filter(isAwaited)
+  const awaited = yield* filterInSteps(readers, isAwaited)
   if (awaited.length > 0) return awaitedText(awaited)
   return readers.some(isEvidence) ? null : 'all its units had a problem before they got it'
 }

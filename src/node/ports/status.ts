@@ -1,5 +1,6 @@
 import type { Reader, Signal, SignalSource } from '../../approval/index.js'
 import type { KnownCertificate } from '../../base/certificates.js'
+import type { Steps } from '../../base/steps.js'
 import type {
   CheckedClock,
   KnownUnit,
@@ -290,7 +291,7 @@ export interface ResponsePort {
 /** What this node has heard of the units that read the configuration. */
 export interface UnitsPort {
   /** Returns the same array until something is heard or changes. */
-  units(): readonly KnownUnit[]
+  units(): Steps<readonly KnownUnit[]>
   /** False while units may be missing because the node has just started. Conclude nothing until then. */
   isComplete(): boolean
   /** When the node began to listen. It knows nothing of the units that ended before. */

@@ -1,7 +1,9 @@
 /** What this node concludes about one change from the reports of its units. */
 import { durationMs, type Hex16, type Id, type Ms, type TallyBody } from '../../approval/index.js'
+import { filterInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import {
+  allOf,
   countingReporters,
   countsAgainst,
   countsOf,
@@ -22,6 +24,7 @@ import {
   type History,
   type KnownUnit,
   type Reporters,
+  type Standing,
 } from '../../incidents/index.js'
 import type { MachineReads } from '../../queries/index.js'
 import type { RecentChange } from './recent-changes.js'
@@ -92,9 +95,8 @@ export class Conclusions {
     const counts = countingReporters(situation.reads, terms)
     // Most changes only bake, and need no look at the healthy units.
     const some = yield* standingsOf(reach, isWatched ? situation.units : situation.troubled)
-    let reporters = reportersOf(some, counts, criteria)
-    yield 0
-    const blamed = reporters.flatMap((own) => own.filter((one) => countsAgainst(one, history)))
+    let reporters = yield* reportersOf(some, counts, criteria)
+    const blamed = yield* filterInSteps(allOf(reporters), (one) => countsAgainst(one, history))
     if (blamed.length > 0) {
       this.#harmedAt.set(
         changeId,
@@ -105,16 +107,16 @@ export class Conclusions {
     if (!isAnySilent) this.#silenceCountsAt.delete(changeId)
     if (!isWatched) {
       if (reports === undefined || blamed.length === 0) return null
-      reporters = reportersOf(yield* standingsOf(reach, situation.units), counts, criteria)
+      reporters = yield* reportersOf(yield* standingsOf(reach, situation.units), counts, criteria)
     }
-    if (isRecovering) return this.#recovery(change, reporters, criteria, nowMs)
-    const failure = failureOf(reporters, criteria)
+    if (isRecovering) return yield* this.#recovery(change, reporters, criteria, nowMs)
+    const failure = yield* failureOf(reporters, criteria)
     if (failure !== null) {
       this.#good.delete(changeId)
       return this.#isCertain(changeId, failure, nowMs) ? { kind: 'failure', failure } : null
     }
     if (isAnySilent) this.#silenceCountsAt.set(changeId, Infinity)
-    if (hasUnheardPlaces(some, counts, delivery, situation.listensSince)) return null
+    if (yield* hasUnheardPlaces(some, counts, delivery, situation.listensSince)) return null
     return isRollingOut ? yield* this.#stage(change, reporters, criteria, situation) : null
   }
 
@@ -132,14 +134,15 @@ export class Conclusions {
     return false
   }
 
-  #recovery(
+  *#recovery(
     { changeId, reports, rollback }: RecentChange,
     reporters: Reporters,
     criteria: Criteria,
     nowMs: Ms,
-  ): Conclusion | null {
+  ): Steps<Conclusion | null> {
     const harmedAt = this.#harmedAt.get(changeId)
-    const survivors = reporters.map((own) => survivorsOf(own, rollback?.index))
+    const survivors: (readonly Standing[])[] = []
+    for (const own of reporters) survivors.push(yield* survivorsOf(own, rollback?.index))
     const isAnyLeft = survivors.some(({ length }) => length > 0)
     const isEnough = {
       all: true,
@@ -147,13 +150,13 @@ export class Conclusions {
       few: false,
       'nobody had it': reports !== undefined && (isAnyLeft || harmedAt === undefined),
     }
-    if (!isEnough[recoveryOf(survivors, criteria)]) {
+    if (!isEnough[yield* recoveryOf(survivors, criteria)]) {
       this.#good.delete(changeId)
       return null
     }
     // The recovery is dated from when the units ran again, and signed once they have lasted.
     const sinceMs = this.#goodSince(changeId, afterRollback, nowMs)
-    if (!isEnough[recoveryOf(survivors.map(settled), criteria)]) return null
+    if (!isEnough[yield* recoveryOf(yield* settled(survivors), criteria)]) return null
     const harm = harmedAt === undefined ? {} : { harmedAt: Math.floor(harmedAt) }
     return { kind: 'tally', tally: { ...tallyOf('recovered', survivors, sinceMs), ...harm } }
   }
@@ -174,11 +177,11 @@ export class Conclusions {
     const { moves, stages = [], selections = [] } = delivery
     const [stage, next] = stages.slice(moves.length - 1)
     if (stage === undefined) return null
-    const isEmpty = lacksUnit(reporters, delivery)
+    const isEmpty = yield* lacksUnit(reporters, delivery)
     const emptySinceMs = this.#emptySince.get(changeId) ?? nowMs
     if (isEmpty) this.#emptySince.set(changeId, emptySinceMs)
     else this.#emptySince.delete(changeId)
-    if (lackOf(reporters, criteria) !== null || !watch.every(isSignalGood)) {
+    if ((yield* lackOf(reporters, criteria)) !== null || !watch.every(isSignalGood)) {
       this.#good.delete(changeId)
       if (!isEmpty || !wants.includes('select') || !('share' in stage)) return null
       const hasSelected = (selections.at(-1)?.index ?? 0) >= (moves.at(-1)?.index ?? 0)
@@ -191,10 +194,9 @@ export class Conclusions {
     const sinceMs = this.#goodSince(changeId, moves.length + selections.length, nowMs)
     const dueMs = sinceMs + durationMs(stage.bake)
     // Units must be heard after the stage's time, so that one that has just died cannot pass it.
-    if (nowMs < dueMs || !wants.includes('pass') || lackOf(reporters, criteria, dueMs) !== null) {
-      return null
-    }
-    if (!hasLasted(reporters, delivery, nowMs - durationMs(stage.bake))) return null
+    if (nowMs < dueMs || !wants.includes('pass')) return null
+    if ((yield* lackOf(reporters, criteria, dueMs)) !== null) return null
+    if (!(yield* hasLasted(reporters, delivery, nowMs - durationMs(stage.bake)))) return null
     const selects = next !== undefined && 'share' in next && next !== stages.at(-1)
     const selection = selects ? yield* selectionOf(reach, reporters, next.share) : null
     const tally = { ...tallyOf('pass', reporters, sinceMs), ...(selection && { selection }) }
@@ -203,5 +205,5 @@ export class Conclusions {
 }
 
 function tallyOf(verdict: Tally['verdict'], reporters: Reporters, sinceMs: Ms): Tally {
-  return { verdict, counts: countsOf(reporters.flat()), since: Math.floor(sinceMs) }
+  return { verdict, counts: countsOf(allOf(reporters)), since: Math.floor(sinceMs) }
 }

@@ -7,11 +7,12 @@ import {
   type Revision,
   type UnitCounts,
 } from '../../approval/index.js'
+import { filterInSteps } from '../../base/lists-in-steps.js'
 import { maxOf } from '../../base/lists.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import type { Turns } from '../../base/turns.js'
-import { Reach } from '../../incidents/index.js'
+import { Reach, type KnownUnit } from '../../incidents/index.js'
 import type { RecordedSource } from '../../queries/index.js'
 import { inRounds } from '../clock.js'
 import { OwnService, type DetectorOptions } from '../incidents/own-service.js'
@@ -85,10 +86,12 @@ export class RecordKeeper {
     const passedMs = nowMs - this.#lookedMs > gapMsMax ? 0 : nowMs - this.#lookedMs
     this.#lookedMs = nowMs
     const due: (readonly [Watched, UnitCounts])[] = []
+    let known: readonly KnownUnit[] | undefined
     for (const watched of this.#watched.values()) {
       const { source, reach, counter } = watched
       if (source.isRollingOut) continue
-      const readers = units.units().filter((unit) => reach.isReadBy(unit))
+      known ??= yield* units.units()
+      const readers = yield* filterInSteps(known, (unit) => reach.isReadBy(unit))
       const sight = yield* lookAtUnits(source, reach, readers, machine.reads)
       counter.add(sight.units, passedMs, source)
       if (hasNews(watched) && nowMs >= this.#quietUntil(watched)) due.push([watched, sight.counts])

@@ -1,8 +1,10 @@
 /** Counts how long the units of one change have been healthy, as far as this node has watched them (docs/promotion.md). */
 import type { Ms, UnitCounts, UnitRecord } from '../../approval/index.js'
+import { filterInSteps } from '../../base/lists-in-steps.js'
 import { maxOf } from '../../base/lists.js'
 import type { Steps } from '../../base/steps.js'
 import {
+  allOf,
   countingReporters,
   reportersOf,
   standingsOf,
@@ -23,7 +25,7 @@ export function* lookAtUnits(
   units: readonly KnownUnit[],
   reads: Pick<MachineReads, 'get'>,
 ): Steps<Sight> {
-  const readers = (yield* standingsOf(reach, units)).filter(({ unit, state }) => {
+  const readers = yield* filterInSteps(yield* standingsOf(reach, units), ({ unit, state }) => {
     if (state === 'elsewhere' || unit.isReplaced === true) return false
     if (unit.problem === undefined)
       return unit.presence === 'reporting' || unit.presence === 'unknown'
@@ -34,7 +36,7 @@ export function* lookAtUnits(
   })
   const history = { changes: [], revisionAt: (time: Ms) => reach.loggedAt(time) }
   const criteria = { delivery, applied: reports.applied, history }
-  const reporters = reportersOf(readers, countingReporters(reads, reports), criteria)
+  const reporters = yield* reportersOf(readers, countingReporters(reads, reports), criteria)
   const count = (some: readonly (typeof readers)[number][]): UnitCounts => {
     // A unit that a rolled-back change never reached has had the restored values all along.
     const others = some.filter(
@@ -44,7 +46,7 @@ export function* lookAtUnits(
     const failed = others.filter(({ unit }) => unit.problem !== undefined).length
     return { reached: some.length, applied: some.length - others.length, failed }
   }
-  const [each, counts] = [reporters.map(count), count(reporters.flat())]
+  const [each, counts] = [reporters.map(count), count(allOf(reporters))]
   const isShort = (good: number, all: number): boolean => good * 100 < all * reports.applied
   if (each.some(({ reached, failed }) => isShort(reached - failed, reached)))
     return { units: 'unwell', counts }

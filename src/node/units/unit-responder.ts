@@ -4,6 +4,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { features, unitReportsTrigger, type Hex16 } from '../../approval/index.js'
+import { filterInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import type { Turns } from '../../base/turns.js'
 import { firstHarmOf, firstOf, stragglerOf, type Failure } from '../../incidents/index.js'
@@ -83,7 +84,7 @@ export class UnitResponder {
     })
     this.#cancel = inRounds(clock, checkEveryMs, () => {
       const isSkipped = this.#isChecking || this.#skipsRound
-      this.#skipsRound = !isSkipped && this.#options.units.units().length > manyUnits
+      this.#skipsRound = false
       if (isSkipped) return
       this.#isChecking = true
       void turns.run(this.#untilStopped(this.#check())).finally(() => {
@@ -104,7 +105,15 @@ export class UnitResponder {
 
   *#check(): Steps<void> {
     const { units, machine, isInTouch, isSignalGood, clock } = this.#options
-    const isWatching = units.units().length > 0 && units.isComplete() && isInTouch()
+    // Completeness is asked before the list begins, and the changes are read after it, so that no unit is ahead of them.
+    const isComplete = units.isComplete()
+    const known = yield* units.units()
+    this.#skipsRound = known.length > manyUnits
+    const troubled = yield* filterInSteps(
+      known,
+      ({ problem, stops = [] }) => problem !== undefined || stops.length > 1,
+    )
+    const isWatching = known.length > 0 && isComplete && isInTouch()
     const person = isWatching ? this.#service.person() : null
     if (person === null || this.#service.isPending()) {
       this.#conclusions.interrupt()
@@ -116,10 +125,8 @@ export class UnitResponder {
     const situation: Situation = {
       nowMs: clock.wallMs(),
       listensSince: units.listensSince(),
-      units: units.units(),
-      troubled: units
-        .units()
-        .filter(({ problem, stops = [] }) => problem !== undefined || stops.length > 1),
+      units: known,
+      troubled,
       history: { changes: changes.map(({ reach }) => reach), revisionAt: this.#recent.revisionAt },
       reads: machine.reads,
       isSignalGood,

@@ -1,6 +1,7 @@
 /** All of Countersign's own metrics, and how each gets its value. docs/metrics.md is generated from this list. */
 import { performance } from 'node:perf_hooks'
 import { commit } from '../../base/version.js'
+import type { KnownUnit } from '../../incidents/index.js'
 import type {
   LatencyListener,
   NodeStatus,
@@ -22,6 +23,7 @@ export interface Scrape extends NodeStatus {
   readonly webhooks: readonly WebhookFacts[]
   readonly limited: Callers['refused'] | undefined
   readonly units: NodeReports | undefined
+  readonly knownUnits: readonly KnownUnit[]
   /** These two are null if the node cannot read its state. */
   readonly blocked: { readonly failed: number; readonly pending: number } | null
   readonly stragglers: number | null
@@ -465,8 +467,8 @@ export const metricCatalogue = {
   ),
   countersign_units: gauge(
     'Units that this node knows. `state` is one of well, refused, failing, reverted, silent, died, unknown or unreporting.',
-    by(['state'], ({ units }) =>
-      tally(unitStates, units?.units() ?? [], ({ presence, problem }) =>
+    by(['state'], ({ knownUnits }) =>
+      tally(unitStates, knownUnits, ({ presence, problem }) =>
         presence === 'reporting' ? (problem?.kind ?? 'well') : presence,
       ),
     ),

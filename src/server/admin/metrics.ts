@@ -1,7 +1,7 @@
 /** The Prometheus registries of a running node, and of one that repairs its log. */
 import { performance } from 'node:perf_hooks'
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client'
-import { afterEachTurn } from '../../base/turns.js'
+import { afterEachTurn, turns } from '../../base/turns.js'
 import type { ConfigReads, NodePort, RepairFacts, WebhookFacts } from '../../node/ports/index.js'
 import type { Callers } from '../access/index.js'
 import { LongestTurn } from './longest-turn.js'
@@ -61,7 +61,10 @@ export function createMetrics(
       const blocked = await readPaced(node, readForAll, (reads: ConfigReads) =>
         reads.blockedByChecks(),
       ).catch(() => null)
-      const stragglers = options.units ? await options.units.stragglers().catch(() => null) : 0
+      const knownUnits = options.units ? await turns.run(options.units.units()) : []
+      const stragglers = options.units
+        ? await options.units.stragglers(knownUnits).catch(() => null)
+        : 0
       const scrape: Scrape = {
         ...node.status(),
         tickMs: options.tickMs,
@@ -72,6 +75,7 @@ export function createMetrics(
         webhooks: options.webhooks?.() ?? [],
         limited: options.callers?.refused,
         units: options.units,
+        knownUnits,
         blocked: blocked?.value ?? null,
         stragglers,
       }

@@ -122,9 +122,9 @@ function* changeAnswer(
   const change = found.length > 1 ? undefined : yield* paced(() => now().change(changeId, asker))
   if (change === undefined) throw unknownChange(given, found)
   const groups = groupsAround(now(), change, asker)
-  const warned = warnedChange(now(), units, change)
   const revision = now().status().appliedIndex
   const before = yield* entriesBefore(now, change, revision)
+  const warned = yield* warnedChange(now, units, change)
   yield 0
   return { change: shown(warned), before, groups, revision }
 }

@@ -70,16 +70,20 @@ export function changesService(
       const id = fields.changeId(request.changeId)
       const asker = fields.optionalId(request.asker, 'asker')
       const how = { consistency: fields.consistency(request), caller }
-      const { value, revision } = await readPaced(reads, how, (state: ConfigReads) => {
-        const change = state.change(id, asker)
-        return change && warnedChange(state, context.units, change)
-      })
+      const { value, revision } = await readPaced(reads, how, (state: ConfigReads) =>
+        state.change(id, asker),
+      )
       if (value === undefined) {
         throw new CountersignError('UNKNOWN_CHANGE', `There is no change ${id}.`, {
           details: { changeId: id },
         })
       }
-      return { change: value, revision }
+      const warned = await readInTurns(
+        reads,
+        { consistency: 'local', caller },
+        (now: () => ConfigReads) => warnedChange(now, context.units, value),
+      )
+      return { change: warned.value, revision }
     }),
     list: unary(context, methods.list, async (request, caller) => {
       const filter = filterOf(request)
@@ -112,8 +116,13 @@ export function changesService(
     preview: unary(context, methods.preview, async (message, caller) => {
       const command = commandOf(message, allTypes)
       const how = { consistency: 'linearizable', caller } as const
-      const { value, revision } = await readPaced(reads, how, (state: ConfigReads) =>
-        warnedPreview(state, context.units, state.preview(command), message.envelope),
+      const { value: found, revision } = await readPaced(reads, how, (state: ConfigReads) =>
+        state.preview(command),
+      )
+      const { value } = await readInTurns(
+        reads,
+        { consistency: 'local', caller },
+        (now: () => ConfigReads) => warnedPreview(now, context.units, found, message.envelope),
       )
       // Risk analysis is expensive, so it runs only for a proposal that would be accepted.
       const risk = value.result.kind === 'accepted' ? await reads.previewRisk(command) : null

@@ -1,8 +1,9 @@
 /** Compares what a node knows of units with its changes: for one reader's question, and for the metrics. */
 import type { Hex16, Path, Revision } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { filterInSteps } from '../../base/lists-in-steps.js'
 import { paced } from '../../base/pacing.js'
-import type { Steps } from '../../base/steps.js'
+import { mapInSteps, type Steps } from '../../base/steps.js'
 import {
   adoptionOf,
   countingReporters,
@@ -36,7 +37,7 @@ export interface Fleet extends UnitsPort {
 
 /** For a node that takes no reports. */
 export const noUnits: Fleet = {
-  units: () => [],
+  units: () => mapInSteps([], (unit) => unit),
   isComplete: () => false,
   listensSince: () => 0,
   deliveries: () => [],
@@ -78,23 +79,24 @@ export function* adoptionsOf(
     throw new CountersignError('INPUT_INVALID', message, { details: { field: 'change_ids' } })
   }
   const prefixes = paths.filter((path) => path.endsWith('/'))
-  const ids = new Set([...(yield* changesLackedUnder(prefixes, now, port)), ...changeIds])
+  const isViewComplete = port.isComplete()
+  const known = yield* port.units()
+  const ids = new Set([...(yield* changesLackedUnder(prefixes, now, port, known)), ...changeIds])
   for (const path of paths.filter((one) => !prefixes.includes(one))) {
     ids.add(now().get(path, 'tree')?.changeId ?? '')
     yield 0
   }
   ids.delete('')
-  const units = withoutClosedReasons(port.units(), seesAllOf)
-  yield 0
+  const units = yield* withoutClosedReasons(known, seesAllOf)
   const adoptions: Adoption[] = []
   for (const changeId of ids) {
     const change = now().delivered(changeId)
     if (change === undefined) continue
-    const options = { isViewComplete: port.isComplete(), ...termsOf(now(), port, change) }
+    const options = { isViewComplete, ...termsOf(now(), port, change) }
     const reach = reachOf(port, change)
     const adoption = yield* adoptionOf(reach, units, options)
     const isUnwell = adoption.of === 'rollback' && !adoption.isComplete
-    const readers = isUnwell ? units.filter((one) => reach.isReadBy(one)) : []
+    const readers = isUnwell ? yield* filterInSteps(units, (one) => reach.isReadBy(one)) : []
     const nextSteps = yield* explainSuspects(now, port.deliveries, readers)
     adoptions.push(nextSteps.length === 0 ? adoption : { ...adoption, nextSteps })
     yield 0
@@ -117,8 +119,8 @@ function termsOf(
 function withoutClosedReasons(
   units: readonly KnownUnit[],
   seesAllOf: AdoptionQuery['seesAllOf'],
-): readonly KnownUnit[] {
-  return units.map((unit) => {
+): Steps<readonly KnownUnit[]> {
+  return mapInSteps(units, (unit) => {
     if (unit.problem?.why === undefined || unit.reads.every(seesAllOf)) return unit
     const { kind, revision, since } = unit.problem
     return { ...unit, problem: { kind, revision, since } }
@@ -133,11 +135,13 @@ function* changesLackedUnder(
   prefixes: readonly string[],
   now: () => ConfigReads,
   port: Fleet,
+  units: readonly KnownUnit[],
 ): Steps<readonly Hex16[]> {
   if (prefixes.length === 0) return []
-  const readers = port
-    .units()
-    .filter(({ reads, problem }) => !problem && reads.some((one) => prefixes.includes(one)))
+  const readers = yield* filterInSteps(
+    units,
+    ({ reads, problem }) => !problem && reads.some((one) => prefixes.includes(one)),
+  )
   const { lackedFrom } = yield* findStragglers(port, readers, yield* paced(port.deliveries))
   const ids = [...lackedFrom].sort(([, a], [, b]) => a - b).map(([id]) => id)
   return ids.slice(-lackedChangesMax).filter((id) => now().pathsOf(id).length > 0)
@@ -149,7 +153,8 @@ export function* findStragglers(
   units: readonly KnownUnit[],
   changes: readonly DeliveredChange[],
 ): Steps<{ readonly count: number; readonly lackedFrom: ReadonlyMap<Hex16, Revision> }> {
-  const reporting = units.filter(
+  const reporting = yield* filterInSteps(
+    units,
     ({ presence, isReplaced }) => presence !== 'unreporting' && presence !== 'left' && !isReplaced,
   )
   const oldest = reporting.reduce((least, { revision }) => Math.min(least, revision), Infinity)
@@ -159,7 +164,8 @@ export function* findStragglers(
     const { changeId, delivery, rollback } = change
     if (lastStepOf({ delivery, rolledBackAt: rollback?.index }) <= oldest) continue
     const reach = reachOf(port, change)
-    const behind = reporting.filter(
+    const behind = yield* filterInSteps(
+      reporting,
       (unit) => reach.mayDeliverAfter(unit.revision) && reach.isReadBy(unit),
     )
     yield* reach.map(behind, (unit) => {

@@ -2,6 +2,7 @@
 import type { Id, ReportBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { paced } from '../../base/pacing.js'
+import type { Steps } from '../../base/steps.js'
 import { turns } from '../../base/turns.js'
 import type { KnownUnit, Taken } from '../../incidents/index.js'
 import type { Clock, PassedReports, PeerReports, PresentState } from '../../node/ports/index.js'
@@ -48,6 +49,7 @@ export class NodeReports implements Fleet {
   readonly #olderReaderSeenMs = new Map<string, number>()
   #incomingBytes = 0
   #incoming = Promise.resolve()
+  #advancing: Promise<void> | null = null
   #sentAtMs = 0
   #cancelFlush: (() => void) | null = null
 
@@ -74,7 +76,7 @@ export class NodeReports implements Fleet {
     options.peers.listen(this.#received.bind(this))
   }
 
-  units(): readonly KnownUnit[] {
+  units(): Steps<readonly KnownUnit[]> {
     return this.#listening.registry.units()
   }
 
@@ -98,19 +100,19 @@ export class NodeReports implements Fleet {
     return [...this.#olderReaderSeenMs].flatMap(([id, atMs]) => (atMs > sinceMs ? id : [])).sort()
   }
 
-  async stragglers(): Promise<number> {
-    if (this.units().length === 0) return 0
+  async stragglers(units: readonly KnownUnit[]): Promise<number> {
+    if (units.length === 0) return 0
     const changes = await turns.run(paced(this.#options.deliveries))
-    return (await turns.run(findStragglers(this, this.units(), changes))).count
+    return (await turns.run(findStragglers(this, units, changes))).count
   }
 
   /** Call it every `reportTickMs`. Never rejects. */
   async tick(): Promise<void> {
     const { registry } = this.#listening
     const nowMs = this.#listening.now()
-    registry.advance(nowMs)
+    this.#advancing ??= turns.run(registry.advance(nowMs)).finally(() => (this.#advancing = null))
     if (registry.size > 0 && Math.abs(nowMs - this.#sentAtMs) >= heartbeatMs) this.#flushSoon()
-    await this.#relay.tick()
+    await Promise.all([this.#advancing, this.#relay.tick()])
   }
 
   stop(): void {

@@ -11,6 +11,7 @@ import {
   type UnitReport,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { atOnce } from '../../base/steps.js'
 import { relayCycleMs, type Taken } from '../../incidents/index.js'
 import {
   encodeCanonical,
@@ -101,7 +102,8 @@ export class ReportRelay {
   /** Call it every `reportTickMs`. Resolves when what was due is sent, and never rejects. */
   async tick(): Promise<void> {
     const nowMs = this.#listening.now()
-    this.#listening.registry.advance(nowMs)
+    // A relay has few enough units, and its heartbeat must not wait for other work.
+    atOnce(this.#listening.registry.advance(nowMs))
     if (this.#isSending) return
     const changed = firstOf(this.#changed, changedInTickMax)
     for (const key of changed) this.#changed.delete(key)
@@ -125,7 +127,7 @@ export class ReportRelay {
     const troubled = firstOf(this.#troubled, troubledInHeartbeatMax)
     const keys = new Set([...changed, ...troubled, ...this.#sliceOf([...registry.keys()])])
     const readers = this.#sliceOf(this.readers.current())
-    const reporting = new Set(readers.length === 0 ? [] : registry.units().map(({ unit }) => unit))
+    const reporting = readers.length === 0 ? new Set() : registry.names()
     return [
       ...this.#reportsOf([...keys], nowMs),
       ...readers.filter((one) => !reporting.has(one.unit)),

@@ -1,5 +1,6 @@
 /** Says which changes are left to undo when a rollback has not made its units well, and how. */
 import type { Hex16 } from '../../approval/index.js'
+import { filterInSteps } from '../../base/lists-in-steps.js'
 import { maxOf } from '../../base/lists.js'
 import { paced } from '../../base/pacing.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
@@ -19,11 +20,7 @@ export function* explainSuspects(
   deliveries: () => readonly DeliveredChange[],
   readers: readonly KnownUnit[],
 ): Steps<readonly string[]> {
-  // A unit in a crash loop looks well between two crashes.
-  const troubled = readers.flatMap((unit) => {
-    const trouble = unit.trouble ?? (unit.isSettling && unit.follows)
-    return trouble === undefined ? [] : { ...unit, trouble }
-  })
+  const troubled = yield* filterInSteps(readers, (unit) => troubleOf(unit) !== undefined)
   if (troubled.length === 0) return []
   const changes: Reach[] = []
   for (const { delivery, paths, overwritten, rollback } of yield* paced(deliveries)) {
@@ -37,7 +34,9 @@ export function* explainSuspects(
   const ids = new Set<Hex16>()
   const stride = Math.ceil(troubled.length / unitsAskedMax)
   for (const unit of troubled.filter((_unit, at) => at % stride === 0)) {
-    for (const { change } of suspectsOf(unit, history)) ids.add(change.delivery.changeId)
+    const trouble = troubleOf(unit)
+    const suspects = suspectsOf({ ...unit, ...(trouble && { trouble }) }, history)
+    for (const { change } of suspects) ids.add(change.delivery.changeId)
     yield 0
   }
   const sentences = new Set<string>()
@@ -46,6 +45,10 @@ export function* explainSuspects(
   }
   return [...sentences]
 }
+
+/** A unit in a crash loop looks well between two crashes. */
+const troubleOf = (unit: KnownUnit): KnownUnit['trouble'] =>
+  unit.trouble ?? (unit.isSettling && unit.follows)
 
 function suspectText(reads: ConfigReads, changeId: Hex16): string {
   const isVisible = reads.pathsOf(changeId).length > 0

@@ -8,38 +8,48 @@ import {
   type ProposeBody,
   type Stage,
 } from '../../approval/index.js'
-import { groupedBy } from '../../base/grouped-by.js'
+import { filterInSteps } from '../../base/lists-in-steps.js'
+import type { Steps } from '../../base/steps.js'
 import { olderReadersText, whyOlderReadersStop } from '../../describe/index.js'
-import { countingReporters, findStageWarnings, Reach } from '../../incidents/index.js'
+import {
+  countingReporters,
+  distinctReporters,
+  findStageWarnings,
+  Reach,
+} from '../../incidents/index.js'
 import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
 import type { ChangeView, PreviewView } from '../../queries/index.js'
 import type { Envelope } from '../../signing/index.js'
 import type { Fleet } from './adoptions.js'
 
-export function warnedChange(reads: ConfigReads, port: Fleet, change: ChangeView): ChangeView {
+export function* warnedChange(
+  now: () => ConfigReads,
+  port: Fleet,
+  change: ChangeView,
+): Steps<ChangeView> {
   const { rollout, paths, rules, state, revisions } = change
   const isOver = rollout === undefined || ['everywhere', 'ended'].includes(rollout.state)
   const stages = isOver ? [] : rollout.plan
   const open = state === 'OPEN' || state === 'APPROVED' ? revisions.at(-1) : undefined
   const warnings = [
-    ...warnOfStages(reads, port, { stages, paths, rules, isActive: state === 'ACTIVE' }),
-    ...(open ? warnOfOlderReaders(reads, port, open.envelope, rules) : []),
+    ...(yield* warnOfStages(now, port, { stages, paths, rules, isActive: state === 'ACTIVE' })),
+    ...(open ? warnOfOlderReaders(now(), port, open.envelope, rules) : []),
   ]
   return warnings.length === 0 ? change : { ...change, warnings }
 }
 
-export function warnedPreview(
-  reads: ConfigReads,
+export function* warnedPreview(
+  now: () => ConfigReads,
   port: Fleet,
   preview: PreviewView,
   envelope: Envelope,
-): PreviewView {
+): Steps<PreviewView> {
   const { result, diff, rules } = preview
   if (result.kind !== 'accepted') return preview
   const { stages = [] } = decodeProposal(envelope) ?? {}
   const warnings = [
-    ...warnOfStages(reads, port, { stages, paths: diff.map(({ path }) => path), rules }),
-    ...warnOfOlderReaders(reads, port, envelope, rules),
+    ...(yield* warnOfStages(now, port, { stages, paths: diff.map(({ path }) => path), rules })),
+    ...warnOfOlderReaders(now(), port, envelope, rules),
   ]
   return warnings.length === 0 ? preview : { ...preview, warnings }
 }
@@ -68,15 +78,15 @@ interface Planned {
   readonly isActive?: boolean
 }
 
-function warnOfStages(
-  reads: ConfigReads,
+function* warnOfStages(
+  now: () => ConfigReads,
   port: UnitsPort,
   { stages, paths, rules, isActive = false }: Planned,
-): readonly string[] {
+): Steps<readonly string[]> {
   if (stages.length < 2 || !port.isComplete()) return []
   const { reports } = combineReports(rules)
   const reach = new Reach({ delivery: { changeId: '', moves: [] }, paths })
-  const present = port.units().filter((unit) => {
+  const present = yield* filterInSteps(yield* port.units(), (unit) => {
     const isGone =
       unit.presence === 'left' || unit.isReplaced === true || unit.problem?.kind === 'silent'
     return !isGone && reach.isReadBy(unit)
@@ -84,14 +94,9 @@ function warnOfStages(
   const isWatched = rules.some(({ rule }) => (rule.bake?.watch ?? []).length > 0)
   const evidence = reports !== undefined ? 'reports' : isWatched ? 'signals' : 'none'
   const reporting = present.filter(({ presence }) => presence !== 'unreporting')
-  // The test reads documents, so it runs once for each reporter.
-  const reporters = [
-    ...groupedBy(reporting, ({ signer, person }) => `${signer} ${person}`).values(),
-  ]
-  const isHeard =
-    reports === undefined ||
-    reporters.flatMap(([first]) => first ?? []).some(countingReporters(reads, reports))
+  const reporters = yield* distinctReporters(reporting)
+  const isHeard = reports === undefined || reporters.some(countingReporters(now(), reports))
   // A stage that has begun gives this as the reason for its wait.
   if (isActive && !isHeard) return []
-  return findStageWarnings({ stages, evidence }, isHeard ? present : [])
+  return yield* findStageWarnings({ stages, evidence }, isHeard ? present : [])
 }

@@ -2,6 +2,7 @@
 /** Reports of units through real edges and chains of them, up to the registry of a node. */
 import t, { type Test } from 'tap'
 import type { UnitReport } from '../../../src/approval/index.js'
+import { atOnce } from '../../../src/base/steps.js'
 import { composeReport, connect, sign } from '../../../src/client/index.js'
 import type { EdgeOptions } from '../../../src/daemons/edge/index.js'
 import { startApi } from '../../../src/server/grpc/index.js'
@@ -47,7 +48,7 @@ async function reporting(t: Test) {
       await until(() => below.edge.status().ready)
       return below
     },
-    known: () => units.units().toSorted((a, b) => a.unit.localeCompare(b.unit)),
+    known: () => atOnce(units.units()).toSorted((a, b) => a.unit.localeCompare(b.unit)),
     /** Lets the time of the edges and the node pass, in steps that they do not take for a stall. */
     passUntil: (holds: () => boolean): Promise<void> =>
       until(() => {

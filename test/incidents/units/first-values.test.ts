@@ -25,7 +25,7 @@ function failing(wellRevision: number): KnownUnit {
 
 function isBlamed(one: KnownUnit, second: Reach): boolean {
   const { reporters, criteria } = evaluated(rollout(naming('a')), [one], second)
-  return failureOf(reporters, criteria) !== null
+  return atOnce(failureOf(reporters, criteria)) !== null
 }
 
 await t.test('a failure with a part of the first values counts against no change', (t) => {

@@ -1,6 +1,6 @@
 /** Units and a staged change, for tests of the pure evaluation. The change is activated at revision 10. */
 import type { Delivery, Selection, Stage, UnitProblemKind } from '../../../src/approval/index.js'
-import { atOnce } from '../../../src/base/steps.js'
+import { atOnce, mapInSteps, type Steps } from '../../../src/base/steps.js'
 import type { History } from '../../../src/incidents/units/blame.js'
 import { Reach } from '../../../src/incidents/units/reach.js'
 import { standingsOf } from '../../../src/incidents/units/standing.js'
@@ -21,6 +21,10 @@ export function unit(name: string, fields: Partial<KnownUnit> = {}): KnownUnit {
 
 export const fleet = (count: number, fields: Partial<KnownUnit> = {}): KnownUnit[] =>
   Array.from({ length: count }, (_, n) => unit(`${fields.person ?? 'shop'}-${n}`, fields))
+
+/** These units, as a registry gives them. */
+export const listed = (units: readonly KnownUnit[]): Steps<KnownUnit[]> =>
+  mapInSteps(units, (one) => one)
 
 /** A problem that began at that revision, and in the second after it. */
 export const problem = (kind: UnitProblemKind, revision: number, since = revision * 1000) => ({
@@ -61,6 +65,6 @@ export function evaluated(reach: Reach, units: readonly KnownUnit[], ...others: 
   const history: History = { changes: [reach, ...others], revisionAt }
   const criteria = { delivery: reach.change.delivery, applied: 90, history }
   const standings = atOnce(standingsOf(reach, units))
-  const reporters = reportersOf(standings, ({ person }) => person !== 'stranger', criteria)
+  const reporters = atOnce(reportersOf(standings, ({ person }) => person !== 'stranger', criteria))
   return { standings, reporters, criteria, history }
 }

@@ -44,16 +44,17 @@ class Fleet {
     while (this.#second < second) {
       this.#second += 1
       for (const unit of this.#running.keys()) this.says(unit)
-      this.#registry.advance(this.#second * 1000)
+      atOnce(this.#registry.advance(this.#second * 1000))
     }
     return this
   }
 
   verdict(reach: Reach, ...others: Reach[]): string {
-    const { reporters, criteria } = evaluated(reach, this.#registry.units(), ...others)
-    if (failureOf(reporters, criteria) !== null) return 'fails'
+    const { reporters, criteria } = evaluated(reach, atOnce(this.#registry.units()), ...others)
+    if (atOnce(failureOf(reporters, criteria)) !== null) return 'fails'
     if (reach.change.delivery.stages === undefined) return 'stays'
-    if (!lacksUnit(reporters, criteria.delivery)) return lackOf(reporters, criteria) ?? 'is good'
+    if (!atOnce(lacksUnit(reporters, criteria.delivery)))
+      return atOnce(lackOf(reporters, criteria)) ?? 'is good'
     return `selects ${atOnce(selectionOf(reach, reporters, 10))?.units.join() ?? 'nobody'}`
   }
 }

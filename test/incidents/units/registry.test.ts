@@ -1,6 +1,7 @@
 /** The registry of units, on a clock that the test moves. */
 import t from 'tap'
 import type { UnitReport } from '../../../src/approval/index.js'
+import { atOnce } from '../../../src/base/steps.js'
 import { UnitRegistry, type RegistryOptions } from '../../../src/incidents/index.js'
 
 const unit = (fields: Partial<UnitReport> = {}): UnitReport => ({
@@ -15,12 +16,10 @@ function setup(options: Partial<RegistryOptions> = {}) {
   const relayed = (person: string, at: number, units: readonly UnitReport[], relays = 1) =>
     registry.take({ person, source: person, at, everyMs: 1000, relays, units }, at)
   const statesAt = (at: number): readonly string[] => {
-    registry.advance(at)
-    return registry
-      .units()
-      .map(({ presence, problem }) =>
-        presence === 'reporting' ? (problem?.kind ?? 'well') : presence,
-      )
+    atOnce(registry.advance(at))
+    return atOnce(registry.units()).map(({ presence, problem }) =>
+      presence === 'reporting' ? (problem?.kind ?? 'well') : presence,
+    )
   }
   return { registry, own, relayed, statesAt }
 }
@@ -30,7 +29,7 @@ await t.test('a unit is silent after three intervals and a second, and then forg
   own(0)
   t.same(statesAt(4000), ['well'])
   t.same(statesAt(4001), ['silent'])
-  t.match(registry.units(), [{ heardAt: 0, problem: { revision: 5, since: 1000 } }])
+  t.match(atOnce(registry.units()), [{ heardAt: 0, problem: { revision: 5, since: 1000 } }])
   t.same(statesAt(16 * 60_000), [])
   t.equal(registry.size, 0)
   t.end()
@@ -66,7 +65,7 @@ await t.test('a new run is a death, unless the old one has left or still reports
   crashed.own(0, { run: 'a' })
   crashed.own(500, { run: 'b', revision: 6 })
   t.same(crashed.statesAt(1600), ['died'])
-  t.match(crashed.registry.units(), [{ revision: 6, problem: { revision: 5, since: 500 } }])
+  t.match(atOnce(crashed.registry.units()), [{ revision: 6, problem: { revision: 5, since: 500 } }])
   crashed.own(6000, { run: 'b', revision: 6 })
   t.same(crashed.statesAt(6000), ['well'], 'the new run has lasted')
 
@@ -100,7 +99,7 @@ await t.test('only a relay that stands in for another hides its silence', (t) =>
   const { registry, relayed, statesAt } = setup({ standsIn: (signer) => signer === 'edge-b' })
   const problem = { kind: 'silent', revision: 5, forMs: 3000 } as const
   relayed('edge-a', 9000, [unit({ person: 'shop', problem })])
-  t.match(registry.units(), [{ problem: { since: 6000 } }])
+  t.match(atOnce(registry.units()), [{ problem: { since: 6000 } }])
   relayed('stranger', 9000, [unit({ person: 'shop' })])
   t.same(statesAt(9000), ['well', 'silent'])
   relayed('edge-b', 9100, [unit({ person: 'shop' })])
@@ -125,7 +124,7 @@ await t.test('a replay and a wrong clock change nothing', (t) => {
     )
   const outcomes = [take(100, 1), take(100, 2), take(99, 3), take(60_101, 4)]
   t.same(outcomes, ['taken', 'repeated', 'replayed', 'untimely'])
-  t.match(registry.units(), [{ revision: 1 }])
+  t.match(atOnce(registry.units()), [{ revision: 1 }])
   t.end()
 })
 
@@ -134,7 +133,7 @@ await t.test('a signer that fills the registry leaves room for the others', (t) 
   const many = Array.from({ length: 201 }, (_one, at) => unit({ unit: `made-up-${at}` }))
   t.equal(relayed('flood', 0, many), 'full')
   t.equal(own(0), 'taken')
-  t.equal(registry.units().length, 201)
+  t.equal(atOnce(registry.units()).length, 201)
   t.end()
 })
 

@@ -145,7 +145,7 @@ await t.test('no key passes a share stage alone, and the honest unit is selected
       )
       const lackIn = (reach: Reach, units: readonly KnownUnit[]) => {
         const { reporters, criteria } = evaluated(reach, units)
-        return lackOf(reporters, criteria)
+        return atOnce(lackOf(reporters, criteria))
       }
       const units = [...honest, ...invented]
       const before = rollout({ changeId })
@@ -167,7 +167,8 @@ await t.test('no key passes a share stage alone, and the honest unit is selected
 await t.test('a reporter that appears during a stage gets one unit selected', (t) => {
   const reach = rollout(naming('shop-0'))
   const units = [...fleet(3), ...fleet(3, { person: 'cart' })]
-  const lacks = (one: Reach) => lacksUnit(evaluated(one, units).reporters, one.change.delivery)
+  const lacks = (one: Reach) =>
+    atOnce(lacksUnit(evaluated(one, units).reporters, one.change.delivery))
   const after = selecting(reach, select(reach, units), 12)
   t.same([lacks(reach), lacks(after)], [true, false])
   t.match(reachedOf(after, units), [{ person: 'shop' }, { person: 'cart' }])

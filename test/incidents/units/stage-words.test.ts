@@ -16,12 +16,12 @@ import { canary, fleet, naming, problem, rollout, shares, unit } from './fleet.j
 const signalled = { labels: [{ name: 'countersign/on-change', value: 'SIGUSR1' }] }
 const byLabel = [{ labels: canary, bake: '1m' }, ...shares()]
 const warned = (units: KnownUnit[], stages = shares(10)) =>
-  findStageWarnings({ stages, evidence: 'reports' }, units).join('\n')
+  atOnce(findStageWarnings({ stages, evidence: 'reports' }, units)).join('\n')
 
 await t.test('a stage that protects nothing gets one line, and others none', async (t) => {
   t.equal(warned(fleet(2)), '')
   t.equal(warned([unit('a', { labels: canary }), unit('b')], byLabel), '')
-  t.same(findStageWarnings({ stages: byLabel, evidence: 'signals' }, []), [])
+  t.same(atOnce(findStageWarnings({ stages: byLabel, evidence: 'signals' }, [])), [])
   t.match(warned([], byLabel), /^No unit .*$/)
   t.match(warned([unit('a')]), /^"a" is the only known unit.*$/)
   t.match(warned([unit('a', { processes: 4 })]), /^4 processes report under one name, "a".*$/)

@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
+import { atOnce } from '../../../src/base/steps.js'
 import type { KnownUnit, Reach } from '../../../src/incidents/index.js'
 import { countsAgainst } from '../../../src/incidents/units/blame.js'
 import { recoveryOf } from '../../../src/incidents/units/recovery.js'
@@ -25,12 +26,12 @@ const selected = rollout(naming('a', 'b', ...fleet(30, liar).map((one) => one.un
 
 function lack(reach: Reach, units: readonly KnownUnit[], heardSince?: number) {
   const { reporters, criteria } = evaluated(reach, units)
-  return lackOf(reporters, criteria, heardSince)
+  return atOnce(lackOf(reporters, criteria, heardSince))
 }
 
 function failed(reach: Reach, units: readonly KnownUnit[]): number {
   const { reporters, criteria } = evaluated(reach, units)
-  return failureOf(reporters, criteria)?.failed.length ?? 0
+  return atOnce(failureOf(reporters, criteria))?.failed.length ?? 0
 }
 
 await t.test('a problem counts against the last change that reached the unit before it', (t) => {
@@ -198,7 +199,7 @@ await t.test('when a rollback has recovered', (t) => {
   ]
   for (const [name, units, expected] of cases) {
     const { reporters, criteria } = evaluated(plainChange(11, '/prod/a', 20), units)
-    t.equal(recoveryOf(reporters, criteria), expected, name)
+    t.equal(atOnce(recoveryOf(reporters, criteria)), expected, name)
   }
   t.end()
 })

@@ -4,6 +4,7 @@ import type { Rule } from '../../../src/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
 import type { KnownUnit } from '../../../src/incidents/index.js'
 import { RecordKeeper } from '../../../src/node/units/record-keeper.js'
+import { listed } from '../../incidents/units/fleet.js'
 import { ManualClock } from '../../support/manual-clock.js'
 import { minute, second, signerOf } from '../../support/state-machine/harness.js'
 import { approved, promoted } from '../../support/state-machine/required-rollouts.js'
@@ -27,7 +28,7 @@ function cluster(staging: Partial<Rule> = { ...reported, bake: { ...reported.bak
           ...{ nodeId: `node-${n}`, key: signerOf(`detector-${n}`), mode: 'act', clock },
           ...{ clusterId: harness.clusterId, machine: harness.machine, agreementMs: minute },
           isInTouch: () => true,
-          units: { units: () => units, isComplete: () => true, listensSince: () => 0 },
+          units: { units: () => listed(units), isComplete: () => true, listensSince: () => 0 },
           node: {
             onApplied: () => ({ close: () => undefined }),
             pass: (statement) =>

@@ -7,6 +7,7 @@ import type { AppliedListener, Statement } from '../../../src/node/ports/index.j
 import { UnitResponder } from '../../../src/node/units/unit-responder.js'
 import { payloadWord } from '../../../src/signing/index.js'
 import type { Applied, Command } from '../../../src/state-machine/index.js'
+import { listed } from '../../incidents/units/fleet.js'
 import { ManualClock, startMs } from '../../support/manual-clock.js'
 import {
   minute,
@@ -40,7 +41,7 @@ class Node extends StateMachineHarness {
       isSignalGood: () => true,
       isInTouch: () => true,
       units: {
-        units: () => this.#units,
+        units: () => listed(this.#units),
         isComplete: () => true,
         listensSince: () => this.listensSince,
       },

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'
 import { adoptionsOf, noUnits } from '../../../src/server/reports/index.js'
-import { unit } from '../../incidents/units/fleet.js'
+import { listed, unit } from '../../incidents/units/fleet.js'
 import { authorityHarness, Scene } from '../../support/state-machine/authority-stories.js'
 import { rule } from '../../support/state-machine/harness.js'
 import { undoable } from '../../support/state-machine/required-rollouts.js'
@@ -13,7 +13,7 @@ await t.test('a prefix stands for the changes that its readers lack, oldest firs
   scene.rules(rule('all', ['**'], undoable))
   scene.set({ 'web/applied': 1 })
   const units = [unit('u', { reads: ['/shop/web/'], revision: scene.harness.index })]
-  const fleet = { ...noUnits, units: () => units, deliveries: () => reads.deliveries() }
+  const fleet = { ...noUnits, units: () => listed(units), deliveries: () => reads.deliveries() }
   const ask = (changeIds: string[], seen = reads): string[] =>
     atOnce(
       adoptionsOf(() => seen, fleet, { changeIds, paths: ['/shop/web/'], seesAllOf: () => true }),

@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import { limits, reasonOf, type ReportBody, type UnitReport } from '../../../src/approval/index.js'
+import { atOnce } from '../../../src/base/steps.js'
 import { composeReadToken, composeReport, connect, sign } from '../../../src/client/index.js'
 import type { NodePort, PassedReports } from '../../../src/node/ports/index.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
@@ -94,7 +95,7 @@ await t.test('every node hears a signed report, and counts it for the change', a
   const problem = { kind: 'refused', revision, why: 'quotes a secret' } as const
   const units = [unit('good'), unit('bad', { revision: revision - 1, problem })]
   await (await clientOf(t, a)).report(signed('bob', { units }))
-  await until(() => b.units().length === 2)
+  await until(() => atOnce(b.units()).length === 2)
   const [alice, bob] = [await clientOf(t, b, 'alice'), await clientOf(t, b, 'bob')]
   const { value } = await alice.adoption({ paths: ['/prod/a', '/prod/none'] }, { local: true })
   t.match(value, [
@@ -103,8 +104,8 @@ await t.test('every node hears a signed report, and counts it for the change', a
   const seenByBob = await bob.adoption({ changeIds: [changeId] }, { local: true })
   t.same(seenByBob.value[0]?.states, { refused: 1 })
   t.equal(seenByBob.value[0]?.stragglers[0]?.why, undefined, 'he may not read all that it reads')
-  t.equal(await b.stragglers(), 1)
-  await until(() => b.units().every((one) => one.problem?.kind === 'silent'))
+  t.equal(await b.stragglers(atOnce(b.units())), 1)
+  await until(() => atOnce(b.units()).every((one) => one.problem?.kind === 'silent'))
 })
 
 await t.test('a report that proves nothing is refused, and says why', async (t) => {
@@ -129,7 +130,7 @@ await t.test('a report that proves nothing is refused, and says why', async (t) 
   ] as const
   for (const [code, report] of cases) await t.rejects(client.report(report), { code }, code)
   await t.rejects((await clientOf(t, b, 'bob')).report(plain), { code: 'REPORT_UNSIGNED' })
-  t.equal(a.units().length, 1)
+  t.equal(atOnce(a.units()).length, 1)
   t.equal(a.intake.refused.get('BODY_INVALID'), 3)
 })
 
@@ -150,8 +151,10 @@ await t.test('a node relays what curl sends, and shows readers that do not repor
   t.equal(await post(JSON.stringify(envelopeToJson(own.envelope))), 204)
   t.equal(await post('unit=curl'), 400)
   for (const name of ['old', 'curl']) await server.inject(`/config/prod/a?unit=${name}`)
-  await until(() => b.units().length === 3)
-  const shown = b.units().map((one) => `${one.unit} ${one.signer} ${one.person} ${one.presence}`)
+  await until(() => atOnce(b.units()).length === 3)
+  const shown = atOnce(b.units()).map(
+    (one) => `${one.unit} ${one.signer} ${one.person} ${one.presence}`,
+  )
   t.same(shown.sort(), [
     'curl alice bob reporting',
     'old alice alice unreporting',
@@ -181,15 +184,19 @@ await t.test('an edge batches many units, watches them, and repeats what was los
   await relay.tick()
   isDown = false
   await relay.tick()
-  t.equal(a.units().length, 800)
+  t.equal(atOnce(a.units()).length, 800)
   await until(() => {
     void relay.tick()
-    return a.units().every(({ problem }) => problem?.kind === 'silent')
+    return atOnce(a.units()).every(({ problem }) => problem?.kind === 'silent')
   })
   await edge.signed(
     signed('bob', { relays: 1, units: [unit('far', { person: 'alice' })] }).envelope,
   )
-  t.match(a.units().at(-1), { signer: 'bob', person: 'alice' }, 'another relay keeps its own name')
+  t.match(
+    atOnce(a.units()).at(-1),
+    { signer: 'bob', person: 'alice' },
+    'another relay keeps its own name',
+  )
 })
 
 await t.test('a report may reach each limit, and not exceed it', async (t) => {

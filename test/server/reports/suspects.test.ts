@@ -4,7 +4,7 @@ import { ofMissingRecovery } from '../../../src/node/notifications/events/units.
 import { plainText } from '../../../src/node/notifications/phrase.js'
 import { noUnits } from '../../../src/server/reports/index.js'
 import { noticeSources, publicAdoption } from '../../../src/server/start/notice-sources.js'
-import { problem, unit } from '../../incidents/units/fleet.js'
+import { listed, problem, unit } from '../../incidents/units/fleet.js'
 import { authorityHarness, Scene } from '../../support/state-machine/authority-stories.js'
 import { hour, minute, rule } from '../../support/state-machine/harness.js'
 import { undoable } from '../../support/state-machine/required-rollouts.js'
@@ -32,7 +32,7 @@ function afterRollback(secondPath = 'b') {
   const units = [
     unit('u', { reads: ['/shop/'], revision, ...problem('failing', revision), trouble }),
   ]
-  const fleet = { ...noUnits, units: () => units, deliveries: () => reads.deliveries() }
+  const fleet = { ...noUnits, units: () => listed(units), deliveries: () => reads.deliveries() }
   const adoption = () => publicAdoption(reads, fleet, changeId)
   const steps = async () =>
     (await adoption())?.nextSteps?.join().replaceAll(suspect.slice(0, 8), 'ID')

@@ -93,7 +93,7 @@ export class SimCluster {
   adoptionOf(reach: Reach): Adoption {
     const [node] = this.#running.values()
     const options = { isViewComplete: true, reports: { applied: 90, counts: () => true } }
-    return atOnce(adoptionOf(reach, node?.registry.units() ?? [], options))
+    return atOnce(adoptionOf(reach, node ? atOnce(node.registry.units()) : [], options))
   }
 
   /** Every node gets the report at once. */
@@ -134,7 +134,7 @@ export class SimCluster {
   }
 
   async step(): Promise<void> {
-    for (const { registry } of this.#running.values()) registry.advance(this.clock.wallMs())
+    for (const { registry } of this.#running.values()) atOnce(registry.advance(this.clock.wallMs()))
     this.clock.pass(stepMs)
     // A signer begins its next round only after the promise of the last has settled.
     await new Promise(setImmediate)

@@ -1,4 +1,5 @@
 /** An edge that watches units with the real registry, and reports all of them whenever one changes and in a heartbeat. */
+import { atOnce } from '../../../../src/base/steps.js'
 import { UnitRegistry, type HeardReport } from '../../../../src/incidents/units/registry.js'
 import { everyMs } from './sim-units.js'
 
@@ -9,7 +10,7 @@ export class SimEdge {
   /** Returns the batch that it sends now, if any. */
   step(wallMs: number): HeardReport | null {
     const { registry } = this
-    registry.advance(wallMs)
+    atOnce(registry.advance(wallMs))
     if (wallMs < this.#dueMs) return null
     this.#dueMs = wallMs + everyMs
     const units = [...registry.keys()].flatMap((key) => registry.reportOf(key, wallMs) ?? [])
