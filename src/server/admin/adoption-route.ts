@@ -3,7 +3,7 @@ import type { Adoption } from '../../incidents/index.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import { admit, readFor } from '../http/index.js'
-import { readInTurns } from '../reading/index.js'
+import { readFewAtOnce } from '../reading/index.js'
 import { adoptionsOf, type Fleet } from '../reports/index.js'
 import type { ReaderOf } from './page-reader.js'
 import { changeParams } from './routes.js'
@@ -22,7 +22,7 @@ export function addAdoptionRoute(
       const { changeId } = request.params
       const { node } = readers.of(request)
       const query = { changeIds: [changeId], paths: [], seesAllOf: node.seesAllOf() }
-      const { value } = await readInTurns(node, readFor(reply), (now: () => ConfigReads) =>
+      const { value } = await readFewAtOnce(node, readFor(reply), (now: () => ConfigReads) =>
         adoptionsOf(now, units, query),
       )
       const counts = { units: 0, reached: 0, applied: 0, failed: 0, states: {}, stragglers: [] }

@@ -5,7 +5,7 @@ import { CountersignError } from '../../base/errors.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import { configMethods } from '../../wire/index.js'
 import type { NodeReads, ReaderIdentity } from '../access/index.js'
-import { readInTurns } from '../reading/index.js'
+import { readFewAtOnce } from '../reading/index.js'
 import { adoptionsOf, type Fleet, type ReportIntake } from '../reports/index.js'
 import * as fields from './fields.js'
 import { addressOf, unary, type ServiceContext } from './handlers.js'
@@ -42,7 +42,7 @@ export function reportHandlers(
         seesAllOf: source.node.seesAllOf(),
       }
       const how = { consistency: fields.consistency(request), caller }
-      const { value, revision } = await readInTurns(source.node, how, (now: () => ConfigReads) =>
+      const { value, revision } = await readFewAtOnce(source.node, how, (now: () => ConfigReads) =>
         adoptionsOf(now, source.units, query),
       )
       return { adoptions: value, revision }

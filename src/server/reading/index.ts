@@ -3,5 +3,12 @@ export { differenceOf } from './differences.js'
 export { changesPage, entriesPage, incidentsPage, rowsOf, valueAt } from './lists.js'
 export type { Ranked } from './urgency.js'
 export { rankWaiting, type WaitingReader } from './waiting.js'
-export { readForAll, readInTurns, readPaced, readWhenDue, type Caller } from './read-in-turns.js'
+export {
+  readFewAtOnce,
+  readForAll,
+  readInTurns,
+  readPaced,
+  readWhenDue,
+  type Caller,
+} from './read-in-turns.js'
 export { reportStatus, shownHealth, type ViewClock, type Watching } from './status.js'

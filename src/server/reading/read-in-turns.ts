@@ -133,6 +133,26 @@ export async function readInTurns<Reads, T>(
   }
 }
 
+/** One host gets only half of the slots, so that it cannot keep the others waiting. */
+export const heavyReadsMax = { total: 4, perHost: 2, perConnection: 2 }
+const heavyReads = new LargeAnswers({ ...heavyReadsMax, stallMs: largeAnswerStallMs })
+
+/** Runs a read whose answer is small, but which holds much memory while it works. Only a few of those run at a time. */
+export async function readFewAtOnce<Reads, T>(
+  source: Source<Reads>,
+  { consistency, caller }: { readonly consistency: Consistency; readonly caller: Caller },
+  reading: Reading<Reads, T>,
+): Promise<Read<T>> {
+  // The wait for the leader takes no slot.
+  await source.read(consistency, () => null)
+  await heavyReads.wait(caller.peer)
+  try {
+    return await readInTurns(source, { consistency: 'local', caller }, reading)
+  } finally {
+    heavyReads.leave(caller.peer)
+  }
+}
+
 class Work<Reads, T> {
   hasSlot: boolean
   firstRevision: number | undefined

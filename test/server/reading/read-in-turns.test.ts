@@ -4,8 +4,8 @@ import t from 'tap'
 import type { Steps } from '../../../src/base/steps.js'
 import { afterEachTurn, arrivals } from '../../../src/base/turns.js'
 import { LargeAnswers } from '../../../src/server/reading/large-answers.js'
-import { largeAnswersMax } from '../../../src/server/reading/read-in-turns.js'
-import { readInTurns, type Caller } from '../../../src/server/reading/index.js'
+import { heavyReadsMax, largeAnswersMax } from '../../../src/server/reading/read-in-turns.js'
+import { readFewAtOnce, readInTurns, type Caller } from '../../../src/server/reading/index.js'
 
 const mebibyte = 1024 * 1024
 
@@ -54,6 +54,24 @@ await t.test('nothing more is read for a caller that has gone', async (t) => {
   })
   await t.rejects(reading, { code: 'CANCELLED' })
   t.equal(steps, 3)
+})
+
+await t.test('only a few heavy reads run at a time, and one that fails makes room', async (t) => {
+  const node = source()
+  const running = { now: 0, most: 0 }
+  const reads = Array.from({ length: 20 }, (_, n) =>
+    readFewAtOnce(node, { consistency: 'linearizable', caller: new TestCaller() }, function* () {
+      running.most = Math.max(running.most, ++running.now)
+      // So many steps take more than one turn.
+      for (let step = 0; step < 10_000; step++) yield 0
+      running.now -= 1
+      if (n % 2 === 0) throw new Error('It fails.')
+    }),
+  )
+  const ended = await Promise.allSettled(reads)
+  t.equal(ended.filter(({ status }) => status === 'fulfilled').length, 10)
+  t.equal(running.most, heavyReadsMax.total)
+  t.equal(node.asked.filter((how) => how === 'linearizable').length, 20)
 })
 
 await t.test('large answers wait until others are taken; small ones do not', async (t) => {
