@@ -1,11 +1,19 @@
 /**
- * Lists the units of a registry in steps. Which runs there are, and which places are vacant, is fixed when it begins, so
- * a unit that leaves or returns meanwhile is neither missed nor listed twice. What a run says may be newer than that.
+ * Lists the units of a registry in steps, as they were when it began. Verdicts compare units with each other, and the
+ * entries of one unit, so a mix of moments could show a failure that never was.
  */
+import type { Ms } from '../../approval/index.js'
 import { eachInSteps, filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { mapInSteps, type Steps } from '../../base/steps.js'
 import { withFields } from '../../base/with-fields.js'
-import { countProcesses, knownOf, standing, type Entry, type StandsIn } from './entries.js'
+import {
+  countProcesses,
+  knownOf,
+  standing,
+  type Entry,
+  type Run,
+  type StandsIn,
+} from './entries.js'
 import type { KnownUnit } from './types.js'
 
 export interface Contents {
@@ -17,80 +25,112 @@ export interface Contents {
   readonly standsIn: StandsIn
 }
 
-/** All who wait for the list share the work: each of them takes the next step. */
+/** What the list needs of an entry. Later reports do not change it. */
+interface Row {
+  readonly unit: KnownUnit
+  readonly service: Run['service']
+  /** Null unless the unit is silent. */
+  readonly lastSeen: Ms | null
+}
+
 export class Listing {
-  readonly #steps: Steps<readonly KnownUnit[]>
+  readonly #standsIn: StandsIn
+  readonly #begin: () => Steps<readonly KnownUnit[]>
+  #steps: Steps<readonly KnownUnit[]>
   #last: IteratorResult<number, readonly KnownUnit[]> = { value: 0 }
+  /** The units that have changed since it began, as they were before. Null once all units are read. */
+  #preserved: WeakMap<readonly Entry[], readonly Row[]> | null = new WeakMap()
 
   constructor(contents: Contents) {
-    this.#steps = list(contents)
+    this.#standsIn = contents.standsIn
+    this.#begin = () => this.#list(contents)
+    this.#steps = this.#begin()
   }
 
+  /** Call it before anything changes in the entries of a unit. */
+  preserve(entries: readonly Entry[]): void {
+    if (this.#preserved?.has(entries) === false) this.#preserved.set(entries, this.#rowsOf(entries))
+  }
+
+  /** All who wait for the list share the work: each of them takes the next step. */
   *units(): Steps<readonly KnownUnit[]> {
     while (this.#last.done !== true) {
-      this.#last = this.#steps.next()
+      try {
+        this.#last = this.#steps.next()
+      } catch (thrown) {
+        this.#steps = this.#begin()
+        throw thrown
+      }
       if (this.#last.done !== true) yield 0
     }
     return this.#last.value
   }
-}
 
-function* list({ units, vacancies, hasUnreporting, standsIn }: Contents): Steps<KnownUnit[]> {
-  const present: Entry[] = []
-  const shared = new Map<Entry, number>()
-  const names = new Set<string>()
-  const unreporting: Entry[] = []
-  yield* eachInSteps(units, (entries) => {
-    for (const entry of standing(entries, standsIn)) {
-      if (entry.state === 'unreporting') unreporting.push(entry)
-      else if (hasUnreporting) names.add(entry.report.unit)
-      if (entry.state === 'unreporting' || entry.state === 'left') continue
-      present.push(entry)
-      if (entries.length > 1) shared.set(entry, countProcesses(entries, entry.signer))
-    }
-  })
-  const replaced = yield* findReplaced(present)
-  const listed = yield* mapInSteps(present, (entry): KnownUnit => {
-    const known = knownOf(entry)
-    // It may have reported again since it was found.
-    if (entry.state === 'silent' && replaced.has(entry))
-      return withFields(known, { isReplaced: true })
-    const processes = shared.get(entry) ?? 1
-    return processes > 1 ? withFields(known, { processes }) : known
-  })
-  yield* eachInSteps(vacancies, (left) => {
-    for (const unit of left) listed.push(unit)
-  })
-  yield* eachInSteps(unreporting, (entry) => {
-    // A unit that reports also watches, often at another node and without a token.
-    if (!names.has(entry.report.unit)) listed.push(knownOf(entry))
-  })
-  return listed
+  *#list({ units, vacancies, hasUnreporting }: Contents): Steps<KnownUnit[]> {
+    const present: Row[] = []
+    const names = new Set<string>()
+    const unreporting: KnownUnit[] = []
+    yield* eachInSteps(units, (entries) => {
+      for (const row of this.#preserved?.get(entries) ?? this.#rowsOf(entries)) {
+        const { presence, unit: name } = row.unit
+        if (presence === 'unreporting') unreporting.push(row.unit)
+        else if (hasUnreporting) names.add(name)
+        if (presence !== 'unreporting' && presence !== 'left') present.push(row)
+      }
+    })
+    this.#preserved = null
+    const replaced = yield* findReplaced(present)
+    const listed = yield* mapInSteps(present, (row): KnownUnit =>
+      replaced.has(row) ? withFields(row.unit, { isReplaced: true }) : row.unit,
+    )
+    yield* eachInSteps(vacancies, (left) => {
+      for (const unit of left) listed.push(unit)
+    })
+    yield* eachInSteps(unreporting, (unit) => {
+      // A unit that reports also watches, often at another node and without a token.
+      if (!names.has(unit.unit)) listed.push(unit)
+    })
+    return listed
+  }
+
+  #rowsOf(entries: readonly Entry[]): readonly Row[] {
+    return standing(entries, this.#standsIn).map((entry) => {
+      const isShared = entries.length > 1 && entry.state !== 'unreporting'
+      const processes = isShared ? countProcesses(entries, entry.signer) : 1
+      return {
+        unit: processes > 1 ? withFields(knownOf(entry), { processes }) : knownOf(entry),
+        service: entry.run.service,
+        lastSeen: entry.state === 'silent' ? lastSeenOf(entry) : null,
+      }
+    })
+  }
 }
 
 /** Returns the silent units for each of which another of its service has started since. */
-function* findReplaced(entries: readonly Entry[]): Steps<ReadonlySet<Entry>> {
-  const replaced = new Set<Entry>()
-  const serviceOf = ({ run }: Entry): unknown => run.service
-  const allSilent = yield* filterInSteps(entries, ({ state }) => state === 'silent')
+function* findReplaced(rows: readonly Row[]): Steps<ReadonlySet<Row>> {
+  const replaced = new Set<Row>()
+  const serviceOf = ({ service }: Row): Row['service'] => service
+  const allSilent = yield* filterInSteps(rows, ({ lastSeen }) => lastSeen !== null)
   // Mostly no unit is silent, and then none has to be sorted.
   if (allSilent.length === 0) return replaced
-  const services = yield* groupInSteps(entries, serviceOf)
+  const services = yield* groupInSteps(rows, serviceOf)
+  const endOf = ({ lastSeen }: Row): Ms => lastSeen ?? 0
   for (const [service, silent] of yield* groupInSteps(allSilent, serviceOf)) {
     const own = services.get(service) ?? []
-    const starts = Float64Array.from(yield* mapInSteps(own, ({ aliveSince }) => aliveSince)).sort()
-    const ends = yield* mapInSteps(silent, (entry) => ({ entry, at: lastSeen(entry) }))
-    ends.sort((a, b) => a.at - b.at)
+    const starts = Float64Array.from(yield* mapInSteps(own, ({ unit }) => unit.startedAt)).sort()
     let next = 0
-    yield* eachInSteps(ends, ({ entry, at }) => {
-      while ((starts[next] ?? Infinity) <= at) next += 1
-      if (next++ < starts.length) replaced.add(entry)
-    })
+    yield* eachInSteps(
+      silent.toSorted((a, b) => endOf(a) - endOf(b)),
+      (row) => {
+        while ((starts[next] ?? Infinity) <= endOf(row)) next += 1
+        if (next++ < starts.length) replaced.add(row)
+      },
+    )
     yield 0
   }
   return replaced
 }
 
-function lastSeen({ aliveSince, heardAt, problem, everyMs }: Entry): number {
+function lastSeenOf({ aliveSince, heardAt, problem, everyMs }: Entry): Ms {
   return Math.max(aliveSince, Math.min(heardAt, (problem?.since ?? Infinity) - everyMs))
 }

@@ -87,6 +87,8 @@ export class UnitRegistry {
     this.#hasNews = true
     let taken: Taken = 'taken'
     for (const unit of report.units) if (!this.#hear(unit, arrival, now)) taken = 'full'
+    // This is last, or a list in progress would show the units as heard now, but without this news.
+    if (source !== null) source.heardAt = now
     return taken
   }
 
@@ -161,10 +163,16 @@ export class UnitRegistry {
     return this.#units.keys()
   }
 
-  /** Returns the names of all units, also of those that have left. */
+  /** Returns the names in {@link units}, in a fraction of its time. */
   names(): ReadonlySet<string> {
     const names = new Set<string>()
-    for (const [entry] of this.#units.values()) if (entry) names.add(entry.report.unit)
+    for (const entries of this.#units.values()) {
+      for (const { state, report } of standing(entries, this.#standsIn))
+        if (state !== 'left') names.add(report.unit)
+    }
+    for (const service of this.#services.values()) {
+      for (const { unit } of service.vacancies()) names.add(unit)
+    }
     return names
   }
 
@@ -191,11 +199,11 @@ export class UnitRegistry {
     const key = `${signer} ${report.source}`
     const known = this.#sources.get(key)
     if (known !== undefined && at <= known.at) return at === known.at ? 'repeated' : 'replayed'
-    const latest = { at, everyMs, heardAt: now, heardTick: now - this.#pausedMs }
+    const latest = { at, everyMs, heardTick: now - this.#pausedMs }
     if (known !== undefined) return Object.assign(known, latest, { relays: relays ?? 0 })
     if (!this.#room.sources.take(signer, 1)) return 'full'
     const isRelay = relays !== undefined
-    const source = { signer, isRelay, relays: relays ?? 0, entries: 0, ...latest }
+    const source = { signer, isRelay, relays: relays ?? 0, entries: 0, heardAt: now, ...latest }
     this.#sources.set(key, source)
     return source
   }
@@ -204,22 +212,22 @@ export class UnitRegistry {
   #hear(report: UnitReport, arrival: Arrival, now: Ms): boolean {
     const { signer, relay } = arrival
     const key = unitKeyOf(report.person ?? signer, report)
-    const entries = this.#units.get(key) ?? []
-    const known = entries.find(
-      (one) =>
-        one.signer === signer &&
-        one.relay === relay &&
-        (relay !== null || one.report.run === report.run),
-    )
+    this.#willChange(key)
+    const known = this.#units
+      .get(key)
+      ?.find(
+        (one) =>
+          one.signer === signer &&
+          one.relay === relay &&
+          (relay !== null || one.report.run === report.run),
+      )
     const tick = now - this.#pausedMs
     const isSameRun = known !== undefined && (known.state !== 'left' || report.presence === 'left')
     const run = isSameRun ? known.run : this.#serviceOf({ signer, report }, tick).newRun()
     const entry = heard(known, report, { run, ...arrival }, { now, tick })
     if (known?.weight === entry.weight && roomFor(known) === roomFor(entry)) {
       run.service.heard(entry, known)
-      // A list that is being made must go on seeing the entry as it was when the vacancies were noted.
-      if ((known.state === 'left') === (entry.state === 'left')) Object.assign(known, entry)
-      else this.#units.set(key, entries.with(entries.indexOf(known), entry))
+      Object.assign(known, entry)
     } else {
       if (known !== undefined) this.#remove(key, known)
       if (!this.#add(key, entry)) return false
@@ -252,12 +260,18 @@ export class UnitRegistry {
   }
 
   #remove(key: string, entry: Entry): void {
+    this.#willChange(key)
     const others = (this.#units.get(key) ?? []).filter((one) => one !== entry)
     if (others.length === 0) this.#units.delete(key)
     else this.#units.set(key, others)
     this.#room[roomFor(entry)].release(entry.signer, entry.weight)
     if (entry.relay !== null && roomFor(entry) === 'units') entry.relay.entries -= 1
     if (--entry.run.service.entries === 0) this.#services.delete(entry.run.service.key)
+  }
+
+  #willChange(key: string): void {
+    const entries = this.#units.get(key)
+    if (entries !== undefined) this.#listing?.preserve(entries)
     this.#hasNews = true
   }
 
@@ -269,12 +283,13 @@ export class UnitRegistry {
       this.#remove(key, entry)
       return
     }
+    const hasOutlivedDeath = death !== null && entry.heardTick > death.untilTick
+    if (state === next && !hasOutlivedDeath) return
+    this.#willChange(key)
     entry.state = next
     const silence = next === 'silent' && state !== next ? problemOf(entry) : undefined
     if (silence !== undefined) entry.run.service.failed(entry, silence)
-    if (death !== null && entry.heardTick > death.untilTick) entry.death = null
-    if (state === next && death === entry.death) return
-    this.#hasNews = true
+    if (hasOutlivedDeath) entry.death = null
     this.#options.changed?.(key)
   }
 
@@ -308,6 +323,7 @@ export class UnitRegistry {
     if (hasNeverRun(dead)) return true
     const since = Math.min(dead.heardAt + dead.everyMs, heir.aliveSince)
     const problem = { kind: 'died', revision: dead.report.revision, since } as const
+    this.#willChange(key)
     dead.run.service.failed(dead, problem)
     heir.run.follows = dead.run.trouble
     heir.death = { problem, untilTick: tick + silenceMsOf(heir.everyMs) }

@@ -26,30 +26,82 @@ function begun(registry: UnitRegistry): Steps<readonly KnownUnit[]> {
   return steps
 }
 
-const placesOf = (units: readonly KnownUnit[]): string[] =>
-  units.map(({ unit, presence, stops = [] }) => `${unit} ${presence} ${stops.length}`)
+/** A few names, spread over the fleet and beyond it, so that the events meet. */
+const report = fc.record({
+  unit: fc.constantFrom(0, 70, 150, 299, 300, 301).map((n) => `shop-${n}`),
+  revision: fc.constantFrom(5, 6),
+  run: fc.constantFrom('a', 'b'),
+  fate: fc.constantFrom<Partial<UnitReport>>(
+    {},
+    {},
+    { presence: 'left' },
+    { problem: { kind: 'failing', revision: 5 } },
+  ),
+  relay: fc.constantFrom(null, null, 'edge-1', 'edge-2'),
+  afterMs: fc.constantFrom(1, 1, 600, 2500),
+})
+type Event = typeof report extends fc.Arbitrary<infer One> ? One : never
 
-await t.test('units that leave, return or take a place meanwhile are listed as they were', (t) => {
-  // The numbers beyond the fleet are new names.
-  const news = fc.array(fc.tuple(fc.integer({ min: 0, max: size + 50 }), fc.boolean()), {
-    minLength: 20,
-    maxLength: 60,
-  })
-  fc.assert(
-    fc.property(news, fc.array(news, { minLength: 1 }), (before, meanwhile) => {
-      const [twin, listed] = [setup(), setup()]
-      const tell = ({ hear }: typeof twin, reports: typeof before): void => {
-        for (const [n, leaves] of reports) hear(n, leaves ? { presence: 'left' } : {})
-      }
-      tell(twin, before)
-      tell(listed, before)
-      const steps = listed.registry.units()
-      let step = steps.next()
-      for (; step.done !== true; step = steps.next()) tell(listed, meanwhile.pop() ?? [])
-      t.same(placesOf(step.value), placesOf(atOnce(twin.registry.units())))
-    }),
-    { seed: 1, numRuns: 50 },
-  )
+/** Returns a function that lets time pass in the registry, and then has it hear the report. */
+function player(registry: UnitRegistry): (event: Event) => void {
+  let at = 0
+  return ({ fate, relay, afterMs, ...fields }) => {
+    atOnce(registry.advance((at += afterMs)))
+    const units = [{ reads: ['/prod/'], person: 'shop', ...fields, ...fate }]
+    const sender = relay === null ? {} : { source: relay, at, relays: 1 }
+    registry.take({ person: 'shop', everyMs: 1000, units, ...sender }, at)
+  }
+}
+
+await t.test(
+  'whatever happens between its steps, it shows the units as they were when it began',
+  (t) => {
+    // The time at which a relay was heard, and the trouble of a service, belong to no one unit.
+    const shown = (units: readonly KnownUnit[]): string[] =>
+      units.map((unit) => JSON.stringify({ ...unit, heardAt: undefined, isSettling: undefined }))
+    const events = fc.array(report, { maxLength: 12, size: 'max' })
+    fc.assert(
+      fc.property(events, fc.array(events, { minLength: 8 }), (before, meanwhile) => {
+        const [twin, { registry }] = [setup().registry, setup()]
+        const play = player(registry)
+        before.forEach(player(twin))
+        before.forEach(play)
+        const [steps, rest] = [registry.units(), [...meanwhile]]
+        let step = steps.next()
+        for (; step.done !== true; step = steps.next()) rest.pop()?.forEach(play)
+        t.same(shown(step.value), shown(atOnce(twin.units())))
+      }),
+      { seed: 1, numRuns: 100 },
+    )
+    t.end()
+  },
+)
+
+await t.test('a unit does not look heard by the report that tells of its failure', (t) => {
+  const { registry } = setup()
+  const relay = (at: number, fields: Partial<UnitReport> = {}): void => {
+    const units = [{ unit: 'far', reads: ['/prod/'], revision: 5, ...fields }]
+    registry.take({ person: 'shop', source: 'edge', at, everyMs: 1000, relays: 1, units }, at)
+  }
+  relay(1)
+  const steps = begun(registry)
+  relay(900, { problem: { kind: 'failing', revision: 5 } })
+  t.match(atOnce(steps).at(-1), { unit: 'far', heardAt: 1 })
+  t.end()
+})
+
+await t.test('a list that has failed is made again', (t) => {
+  let isBroken = true
+  const standsIn = (): boolean => {
+    if (isBroken) throw new Error('The state cannot be read.')
+    return true
+  }
+  const registry = new UnitRegistry({ startedAt: 0, standsIn })
+  const units = [{ unit: 'shop-1', person: 'shop', reads: ['/prod/'], revision: 5 }]
+  for (const person of ['edge-1', 'edge-2']) registry.take({ person, everyMs: 1000, units }, 0)
+  t.throws(() => atOnce(registry.units()), /cannot be read/)
+  isBroken = false
+  t.equal(atOnce(registry.units()).length, 1)
   t.end()
 })
 
