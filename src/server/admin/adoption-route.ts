@@ -21,9 +21,8 @@ export function addAdoptionRoute(
       admit(request, readers.callers)
       const { changeId } = request.params
       const { node } = readers.of(request)
-      const query = { changeIds: [changeId], paths: [], seesAllOf: node.seesAllOf() }
       const { value } = await readFewAtOnce(node, readFor(reply), (now: () => ConfigReads) =>
-        adoptionsOf(now, units, query),
+        adoptionsOf(now, units, { changeIds: [changeId], paths: [], seesAllOf: node.seesAllOf() }),
       )
       const counts = { units: 0, reached: 0, applied: 0, failed: 0, states: {}, stragglers: [] }
       return value[0] ?? { changeId, of: 'change', ...counts, isComplete: false }

@@ -39,11 +39,10 @@ export function reportHandlers(
       const query = {
         changeIds: request.changeIds.map(fields.changeId),
         paths: request.paths.map((one) => (one.endsWith('/') ? fields.prefix : fields.path)(one)),
-        seesAllOf: source.node.seesAllOf(),
       }
       const how = { consistency: fields.consistency(request), caller }
       const { value, revision } = await readFewAtOnce(source.node, how, (now: () => ConfigReads) =>
-        adoptionsOf(now, source.units, query),
+        adoptionsOf(now, source.units, { ...query, seesAllOf: source.node.seesAllOf() }),
       )
       return { adoptions: value, revision }
     }),

@@ -16,6 +16,12 @@ const largeAnswersPerHostMax = 24
 const largeAnswersPerConnectionMax = 2
 /** Time to take a large answer while others wait. Exceeded: the connection is closed. */
 const largeAnswerStallMs = 10_000
+/** Questions about units (`Config.Adoption`) that a node works on at one time. Exceeded: the next one waits. */
+export const heavyReadsMax = 16
+/** Such questions at one time, for one host. Exceeded: the next one waits. */
+const heavyReadsPerHostMax = 8
+/** Such questions at one time, for one connection. Exceeded: the next one waits. */
+const heavyReadsPerConnectionMax = 4
 
 export type { Caller }
 
@@ -133,9 +139,12 @@ export async function readInTurns<Reads, T>(
   }
 }
 
-/** One host gets only half of the slots, so that it cannot keep the others waiting. */
-export const heavyReadsMax = { total: 4, perHost: 2, perConnection: 2 }
-const heavyReads = new LargeAnswers({ ...heavyReadsMax, stallMs: largeAnswerStallMs })
+const heavyReads = new LargeAnswers({
+  total: heavyReadsMax,
+  perHost: heavyReadsPerHostMax,
+  perConnection: heavyReadsPerConnectionMax,
+  stallMs: largeAnswerStallMs,
+})
 
 /** Runs a read whose answer is small, but which holds much memory while it works. Only a few of those run at a time. */
 export async function readFewAtOnce<Reads, T>(

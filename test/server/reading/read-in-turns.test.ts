@@ -70,7 +70,7 @@ await t.test('only a few heavy reads run at a time, and one that fails makes roo
   )
   const ended = await Promise.allSettled(reads)
   t.equal(ended.filter(({ status }) => status === 'fulfilled').length, 10)
-  t.equal(running.most, heavyReadsMax.total)
+  t.equal(running.most, heavyReadsMax)
   t.equal(node.asked.filter((how) => how === 'linearizable').length, 20)
 })
 
