@@ -90,6 +90,25 @@ await t.test('a unit does not look heard by the report that tells of its failure
   t.end()
 })
 
+await t.test(
+  'a unit is shown as it was, also if another of its entries is forgotten first',
+  (t) => {
+    const { registry } = setup()
+    const relay = (person: string, at: number, revision: number): void => {
+      const units = [{ unit: 'far', person: 'shop', reads: ['/prod/'], revision }]
+      registry.take({ person, everyMs: 1000, units }, at)
+    }
+    const later = 20 * 60_000
+    relay('edge', 0, 5)
+    relay('shop', later, 5)
+    const steps = begun(registry)
+    atOnce(registry.advance(later))
+    relay('shop', later, 6)
+    t.match(atOnce(steps).at(-1), { unit: 'far', signer: 'shop', revision: 5 })
+    t.end()
+  },
+)
+
 await t.test('a list that has failed is made again', (t) => {
   let isBroken = true
   const standsIn = (): boolean => {
