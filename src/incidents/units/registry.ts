@@ -35,6 +35,7 @@ const warmUpMs = 5000
 const unrepeatedMs = 3 * limits.relayCycleMs + 5000
 /** Nodes that pass on reports are heard twice a second. In a longer gap reports may have been lost. */
 const peerGapMs = 2000
+const reviewsPerStep = 256
 
 export interface RegistryOptions {
   readonly startedAt: Ms
@@ -114,9 +115,12 @@ export class UnitRegistry {
   /** Finds silence and death, and forgets. Call it a few times a second. */
   *advance(now: Ms): Steps<void> {
     const tick = now - this.#pausedMs
-    yield* eachInSteps(this.#units, ([key, entries]) => {
+    // This runs so often that a callback for each unit would double its time.
+    let reviewed = 0
+    for (const [key, entries] of this.#units) {
       for (const entry of entries) this.#review(key, entry, tick)
-    })
+      if (++reviewed % reviewsPerStep === 0) yield 0
+    }
     yield* eachInSteps(this.#sources, ([key, source]) => {
       // After twice the allowed skew, the clock alone refuses a replay.
       if (source.entries > 0 || now - source.heardAt <= 2 * limits.reportClockSkewMsMax) return
