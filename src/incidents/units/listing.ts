@@ -49,7 +49,9 @@ export class Listing {
 
   /** Call it before anything changes in the entries of a unit. */
   preserve(entries: readonly Entry[]): void {
-    if (this.#preserved?.has(entries) === false) this.#preserved.set(entries, this.#rowsOf(entries))
+    if (this.#preserved === null || this.#preserved.has(entries)) return
+    const rows = standing(entries, this.#standsIn).map((entry) => rowOf(entry, entries))
+    this.#preserved.set(entries, rows)
   }
 
   /** All who wait for the list share the work: each of them takes the next step. */
@@ -70,13 +72,16 @@ export class Listing {
     const present: Row[] = []
     const names = new Set<string>()
     const unreporting: KnownUnit[] = []
+    const add = (row: Row): void => {
+      const { presence, unit: name } = row.unit
+      if (presence === 'unreporting') unreporting.push(row.unit)
+      else if (hasUnreporting) names.add(name)
+      if (presence !== 'unreporting' && presence !== 'left') present.push(row)
+    }
     yield* eachInSteps(units, (entries) => {
-      for (const row of this.#preserved?.get(entries) ?? this.#rowsOf(entries)) {
-        const { presence, unit: name } = row.unit
-        if (presence === 'unreporting') unreporting.push(row.unit)
-        else if (hasUnreporting) names.add(name)
-        if (presence !== 'unreporting' && presence !== 'left') present.push(row)
-      }
+      const preserved = this.#preserved?.get(entries)
+      if (preserved !== undefined) preserved.forEach(add)
+      else for (const entry of standing(entries, this.#standsIn)) add(rowOf(entry, entries))
     })
     this.#preserved = null
     const replaced = yield* findReplaced(present)
@@ -92,17 +97,17 @@ export class Listing {
     })
     return listed
   }
+}
 
-  #rowsOf(entries: readonly Entry[]): readonly Row[] {
-    return standing(entries, this.#standsIn).map((entry) => {
-      const isShared = entries.length > 1 && entry.state !== 'unreporting'
-      const processes = isShared ? countProcesses(entries, entry.signer) : 1
-      return {
-        unit: processes > 1 ? withFields(knownOf(entry), { processes }) : knownOf(entry),
-        service: entry.run.service,
-        lastSeen: entry.state === 'silent' ? lastSeenOf(entry) : null,
-      }
-    })
+/** `entries` are all those of its unit. */
+function rowOf(entry: Entry, entries: readonly Entry[]): Row {
+  const isShared = entries.length > 1 && entry.state !== 'unreporting'
+  const processes = isShared ? countProcesses(entries, entry.signer) : 1
+  const unit = knownOf(entry)
+  return {
+    unit: processes > 1 ? withFields(unit, { processes }) : unit,
+    service: entry.run.service,
+    lastSeen: entry.state === 'silent' ? lastSeenOf(entry) : null,
   }
 }
 
