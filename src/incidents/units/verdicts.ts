@@ -23,7 +23,7 @@ import type { KnownUnit } from './types.js'
 /** The standings of each reporter's units. */
 export type Reporters = readonly (readonly Standing[])[]
 
-/** Returns the standings of all reporters, about ten times as fast as `flat`. */
+/** Returns the standings of all reporters. With a large fleet, `flat` would take too long for one step. */
 export function allOf(reporters: Reporters): readonly Standing[] {
   const all: Standing[] = []
   for (const own of reporters) pushAll(all, own)
