@@ -4,8 +4,16 @@ import { noUnboundedSpread } from './scripts/test/no-unbounded-spread.js'
 
 /** Folders whose code must be deterministic: the same input gives the same output on every node and version. */
 const pureFolders = [
-  ...['raft', 'approval', 'audit', 'state-machine', 'describe', 'risk', 'incidents', 'queries'],
-  ...['client/deployments', 'client/review'],
+  'raft',
+  'approval',
+  'audit',
+  'state-machine',
+  'describe',
+  'risk',
+  'incidents',
+  'queries',
+  'client/deployments',
+  'client/review',
 ]
 const pureFiles = [
   ...pureFolders.map((folder) => `src/${folder}/**/*.ts`),
@@ -13,7 +21,9 @@ const pureFiles = [
   'src/signing/**/*.ts',
 ]
 const signingWithIo = [
-  ...['src/signing/key-file.ts', 'src/signing/sealed-key.ts', 'src/signing/ssh/*.ts'],
+  'src/signing/key-file.ts',
+  'src/signing/sealed-key.ts',
+  'src/signing/ssh/*.ts',
   'src/signing/async-signer.ts',
   'src/signing/key-file-access.ts',
   // This stands in for node:crypto in a browser, so it also provides randomness.
@@ -24,8 +34,18 @@ const handedIn = 'Time, randomness and effects are handed to a pure folder as da
 
 /** Globals that do I/O, or that differ between machines. */
 const bannedGlobals = [
-  ...['Date', 'setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask', 'process', 'console'],
-  ...['performance', 'crypto', 'fetch', 'Promise', 'Intl'],
+  'Date',
+  'setTimeout',
+  'setInterval',
+  'setImmediate',
+  'queueMicrotask',
+  'process',
+  'console',
+  'performance',
+  'crypto',
+  'fetch',
+  'Promise',
+  'Intl',
   // Without this one, `globalThis.Date` slips through.
   'globalThis',
 ].map((name) => ({ name, message: handedIn }))
@@ -39,9 +59,28 @@ const localeDependent = [
 
 /** The results of these differ between builds of V8. */
 const inexactMath = [
-  ...['exp', 'expm1', 'log', 'log1p', 'log2', 'log10', 'pow', 'cbrt', 'hypot'],
-  ...['sin', 'cos', 'tan', 'asin', 'acos', 'atan', 'atan2'],
-  ...['sinh', 'cosh', 'tanh', 'asinh', 'acosh', 'atanh'],
+  'exp',
+  'expm1',
+  'log',
+  'log1p',
+  'log2',
+  'log10',
+  'pow',
+  'cbrt',
+  'hypot',
+  'sin',
+  'cos',
+  'tan',
+  'asin',
+  'acos',
+  'atan',
+  'atan2',
+  'sinh',
+  'cosh',
+  'tanh',
+  'asinh',
+  'acosh',
+  'atanh',
 ]
 
 const bannedProperties = [
@@ -58,7 +97,14 @@ const bannedInexact = inexactMath.map((property) => ({
   message: 'Builds of V8 disagree in the last bit. Use integers, or replicate the result as data.',
 }))
 
+/** `...{ a, b }` and `...[a, b]` mean the same as `a, b`, and hide misspelt fields from the compiler. */
+const spreadLiterals = [
+  'ObjectExpression > SpreadElement > ObjectExpression',
+  'SpreadElement > ArrayExpression',
+].map((selector) => ({ selector, message: 'Write the items out, without the spread.' }))
+
 const bannedSyntax = [
+  ...spreadLiterals,
   { selector: 'ForInStatement', message: 'The order is not stated. Loop over sorted keys.' },
   ...[
     ':function[async=true]',
@@ -72,10 +118,19 @@ const bannedSyntax = [
 export default defineConfig(
   {
     ignores: [
-      ...['node_modules/', 'dist/', 'dist.next/', '.tap/', '.countersign/', 'site/', '.fuzz/'],
-      ...['.builds/', 'src/wire/generated/', 'test/fixtures/'],
+      'node_modules/',
+      'dist/',
+      'dist.next/',
+      '.tap/',
+      '.countersign/',
+      'site/',
+      '.fuzz/',
+      '.builds/',
+      'src/wire/generated/',
+      'test/fixtures/',
     ],
   },
+  { rules: { 'no-restricted-syntax': ['error', ...spreadLiterals] } },
   {
     files: ['**/*.ts', '**/*.tsx'],
     extends: [tseslint.configs.strictTypeChecked],

@@ -8,9 +8,14 @@ import { runProgram } from './harness/program.js'
 
 /** It leaves /prod/payments/ alone, which the README has its reader change. */
 const proposal = [
-  ...['--as', 'alice', '--set', '/prod/checkout/retries=3'],
-  ...['--title', 'Retry a failed checkout 3 times'],
-  ...['--reason', 'An example. It takes effect once bob and carol have approved it.'],
+  '--as',
+  'alice',
+  '--set',
+  '/prod/checkout/retries=3',
+  '--title',
+  'Retry a failed checkout 3 times',
+  '--reason',
+  'An example. It takes effect once bob and carol have approved it.',
 ]
 
 /** Proposes the change if this is an example cluster that has never had one. Returns whether it did. */

@@ -13,8 +13,15 @@ export async function createWitness(directory: string): Promise<WitnessProcess> 
   const folder = path.join(directory, '..', 'witness')
   const [host = ''] = loopbackHosts(1)
   const made = await runProgram([
-    ...['witness', 'init', folder, '--name', 'witness.example/w1', '--listen', `${host}:7400`],
-    ...['--genesis', path.join(directory, 'genesis.json')],
+    'witness',
+    'init',
+    folder,
+    '--name',
+    'witness.example/w1',
+    '--listen',
+    `${host}:7400`,
+    '--genesis',
+    path.join(directory, 'genesis.json'),
   ])
   if (made.code !== 0) throw new Error(`countersign witness init failed:\n${made.stderr}`)
   return startWitness(path.join(folder, 'witness.yaml'))

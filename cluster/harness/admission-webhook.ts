@@ -65,9 +65,19 @@ export async function runWebhook(
   listen = '127.0.0.1:0',
 ): Promise<WebhookProcess> {
   const server = await startServer<Started>([
-    ...['admission', '--dir', directory, '--data', path.join(api.directory, 'webhook')],
-    ...['--listen', listen, '--http', '127.0.0.1:0'],
-    ...['--certificate', certificate, '--certificate-key', key],
+    'admission',
+    '--dir',
+    directory,
+    '--data',
+    path.join(api.directory, 'webhook'),
+    '--listen',
+    listen,
+    '--http',
+    '127.0.0.1:0',
+    '--certificate',
+    certificate,
+    '--certificate-key',
+    key,
   ])
   return {
     ...server,

@@ -65,8 +65,13 @@ export function billOfMaterials(root, dist, parts) {
     metadata: {
       lifecycles: [{ phase: 'build' }],
       component: {
-        ...{ type: 'application', 'bom-ref': ownUrl, name: own.name, version: own.version },
-        ...{ description: own.description, licenses: licenses(own.license), purl: ownUrl },
+        type: 'application',
+        'bom-ref': ownUrl,
+        name: own.name,
+        version: own.version,
+        description: own.description,
+        licenses: licenses(own.license),
+        purl: ownUrl,
       },
     },
     components: sorted(components.keys()).map((ref) => components.get(ref)),
@@ -112,7 +117,12 @@ function archiveHashes(root) {
 function library({ url, name, version, licence, bundledIn }) {
   if (typeof licence !== 'string') throw new Error(`The package ${name} states no licence.`)
   return {
-    ...{ type: 'library', 'bom-ref': url, name, version, licenses: licenses(licence), purl: url },
+    type: 'library',
+    'bom-ref': url,
+    name,
+    version,
+    licenses: licenses(licence),
+    purl: url,
     properties: sorted(bundledIn).map((value) => ({ name: 'countersign:bundled-in', value })),
   }
 }
@@ -137,7 +147,9 @@ function nativeParts(dist, { name, version }) {
       return library({ url, name, version, licence, bundledIn: ['program'] })
     }),
     ...binaries.map((file) => ({
-      ...{ type: 'file', 'bom-ref': `dist/${file}`, name: `dist/${file}` },
+      type: 'file',
+      'bom-ref': `dist/${file}`,
+      name: `dist/${file}`,
       hashes: [{ alg: 'SHA-256', content: sha256(readFileSync(path.join(dist, file))) }],
     })),
   ]

@@ -103,8 +103,11 @@ export async function bundleProgram(dist) {
   const dir = path.join(dist, 'bundle')
   // V8 takes compiled code only for scripts, so the bundles are CommonJS (src/cli/loader/).
   const script = {
-    ...{ dir, format: 'cjs', dynamicImportInCjs: false },
-    ...{ entryFileNames: '[name].cjs', chunkFileNames: '[name]-[hash].cjs' },
+    dir,
+    format: 'cjs',
+    dynamicImportInCjs: false,
+    entryFileNames: '[name].cjs',
+    chunkFileNames: '[name]-[hash].cjs',
   }
   const [ofPrograms, ofLoader, ofLibrary] = await Promise.all([
     bundle(programs, {

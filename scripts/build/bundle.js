@@ -116,7 +116,10 @@ async function bundleViews() {
     preserveEntrySignatures: false,
   })
   const { output } = await made.write({
-    ...{ dir: web, minify: true, comments: false, sourcemap: true },
+    dir: web,
+    minify: true,
+    comments: false,
+    sourcemap: true,
     hashCharacters: 'hex',
   })
   await made.close()

@@ -20,8 +20,17 @@ const generator = path.join('node_modules', 'protobufjs-cli')
 
 /** The `--no-*` flags leave out code that we do not use. src/wire/protobuf.ts explains the choice of generator. */
 const flags = [
-  ...['-t', 'static-module', '-w', 'esm', '--dts', '--force-number'],
-  ...['--no-verify', '--no-convert', '--no-delimited', '--no-typeurl', '--no-service'],
+  '-t',
+  'static-module',
+  '-w',
+  'esm',
+  '--dts',
+  '--force-number',
+  '--no-verify',
+  '--no-convert',
+  '--no-delimited',
+  '--no-typeurl',
+  '--no-service',
 ]
 
 export function makeWire(root) {

@@ -86,7 +86,8 @@ function copyPages() {
     const text = readFileSync(path.join(docs, `${name}.md`), 'utf8')
     const [, title] = /^# (.+)$/m.exec(text) ?? ['', name]
     return copyPage(name, {
-      ...{ title, chapter: chapterOf(name) },
+      title,
+      chapter: chapterOf(name),
       text: withoutOutsideLinks(text, isPageFrom(path.posix.dirname(name))),
     })
   })

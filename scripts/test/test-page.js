@@ -20,7 +20,11 @@ await build({
     .filter(isAboutModules),
   outdir: path.join(root, 'dist/test/web'),
   tsconfig: path.join(root, 'src/web/tsconfig.json'),
-  ...{ bundle: true, packages: 'external', platform: 'node', format: 'esm', sourcemap: true },
+  bundle: true,
+  packages: 'external',
+  platform: 'node',
+  format: 'esm',
+  sourcemap: true,
 })
 
 const words = process.argv.slice(2).map((name) => `test/web/${name}`)

@@ -65,16 +65,32 @@ function firstSentence(sentence: string): string {
 
 /** Details that are shown elsewhere or do not help a person. `--json` includes them all. */
 const hiddenDetails: ReadonlySet<string> = new Set([
-  ...['next', 'requestId', 'logIndex', 'repeated', 'revision'],
-  ...['verdict', 'findings', 'cosignatures', 'level', 'change', 'promised'],
+  'next',
+  'requestId',
+  'logIndex',
+  'repeated',
+  'revision',
+  'verdict',
+  'findings',
+  'cosignatures',
+  'level',
+  'change',
+  'promised',
   // The message says who can approve, and when the others can.
-  ...['floor', 'canApprove', 'keysCountFrom'],
+  'floor',
+  'canApprove',
+  'keysCountFrom',
   // The message names the addresses.
-  ...['tried', 'deadlineMs'],
+  'tried',
+  'deadlineMs',
   // The message says how far the two clocks are apart.
   'serverTimeMs',
   // Details of `check` and `drift`, which print their own report.
-  ...['settings', 'knownGood', 'compared', 'same', 'differences'],
+  'settings',
+  'knownGood',
+  'compared',
+  'same',
+  'differences',
   // For several decisions, the message names those that failed.
   'changes',
   // The message of `--wait` names the units.

@@ -113,7 +113,9 @@ function turningPointsOf(context: ReadContext, change: ChangeRow): readonly (Ms 
   const waitsForReport = terms.asksRisk && change.risk === undefined
   const baked = bakedUntil(context, change)
   return [
-    ...[window, refresh, context.reader.body(change).schedule?.notBefore],
+    window,
+    refresh,
+    context.reader.body(change).schedule?.notBefore,
     waitsForReport ? riskDeadline(context, change) : undefined,
     baked === 'unknown' ? undefined : baked,
     exemptUntil(context, change),

@@ -3,11 +3,24 @@ import { CountersignError } from '../base/errors.js'
 
 export const order = [
   // Background work stops first, so that nothing new begins.
-  ...['certificates', 'scrub', 'replacedNodes', 'detector', 'units', 'signals', 'notifier'],
+  'certificates',
+  'scrub',
+  'replacedNodes',
+  'detector',
+  'units',
+  'signals',
+  'notifier',
   // Leadership is transferred while clients are still served.
-  ...['drain', 'status', 'client', 'api'],
+  'drain',
+  'status',
+  'client',
+  'api',
   // The node also closes its stores. The parts that it uses stop after it.
-  ...['node', 'peerRecords', 'ownClock', 'analysis', 'tracing'],
+  'node',
+  'peerRecords',
+  'ownClock',
+  'analysis',
+  'tracing',
   // Stores are closed here only if startup failed before the node was created.
   'stores',
 ] as const

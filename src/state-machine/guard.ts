@@ -48,8 +48,14 @@ export function firstObstacle(context: ReadContext, change: ChangeRow): Refusal 
 export function allObstacles(context: ReadContext, change: ChangeRow): readonly Refusal[] {
   const timed = [riskObstacle, timingObstacle, freezeObstacle, dependencyObstacle, bakeObstacle]
   const possible = [
-    ...[approvalObstacle, baseObstacle, afterStateObstacle, ticketObstacle],
-    ...[stagesObstacle, promotionObstacle, failedCheckObstacle, pendingCheckObstacle],
+    approvalObstacle,
+    baseObstacle,
+    afterStateObstacle,
+    ticketObstacle,
+    stagesObstacle,
+    promotionObstacle,
+    failedCheckObstacle,
+    pendingCheckObstacle,
     ...(setsClock(change) ? [] : timed),
     deadlineObstacle,
   ]

@@ -13,7 +13,11 @@ import { genesisOf, governed } from './example.js'
 const prom = { id: 'prom', kind: 'prometheus', query: 'errors' } as const
 const probe = { id: 'probe', kind: 'push', posters: ['prober', 'tester'] } as const
 const errors: Signal = {
-  ...{ name: 'errors', unit: '1/s', direction: 'up', critical: 'no', interval: '5s' },
+  name: 'errors',
+  unit: '1/s',
+  direction: 'up',
+  critical: 'no',
+  interval: '5s',
   sources: [prom, probe],
   threshold: { milli: 500, of: 3, samples: 5 },
 }
@@ -64,7 +68,10 @@ await t.test('what a signal sees', async (t) => {
 })
 
 const shop: Service = {
-  ...{ name: 'shop', reads: ['/prod/shop/**'], calls: [], signals: ['errors', 'idle'] },
+  name: 'shop',
+  reads: ['/prod/shop/**'],
+  calls: [],
+  signals: ['errors', 'idle'],
   oneWay: ['/prod/shop/schema'],
 }
 /** `watch`: the signals that a policy watches. */
@@ -81,10 +88,14 @@ const blindsWatch = (watch: readonly string[], document: GovernedDocument): bool
   })
 }
 const signalTo = (signal: Signal | 'deleted'): GovernedDocument => ({
-  ...{ kind: 'signal', name: 'errors', value: signal },
+  kind: 'signal',
+  name: 'errors',
+  value: signal,
 })
 const serviceTo = (service: Service | 'deleted'): GovernedDocument => ({
-  ...{ kind: 'service', name: 'shop', value: service },
+  kind: 'service',
+  name: 'shop',
+  value: service,
 })
 
 await t.test('only what a policy watches can be blinded', async (t) => {

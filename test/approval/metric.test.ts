@@ -11,9 +11,24 @@ await t.test('a metric of OpenTelemetry, with the attributes that it must have',
     ],
   })
   const bad = [
-    ...['', '{', '{a="b"}', 'errors{', 'errors{}', 'errors{a}', 'errors{a=b}', 'errors{a="b"'],
-    ...['errors{a="b"}x', 'errors{a="b",}', 'errors{a="b" }', 'errors{="b"}', 'errors{a="\\""}'],
-    ...['errors{a="1",a="2"}', 'sum(errors)', 'errors ', 'f\u00fcr', '@'],
+    '',
+    '{',
+    '{a="b"}',
+    'errors{',
+    'errors{}',
+    'errors{a}',
+    'errors{a=b}',
+    'errors{a="b"',
+    'errors{a="b"}x',
+    'errors{a="b",}',
+    'errors{a="b" }',
+    'errors{="b"}',
+    'errors{a="\\""}',
+    'errors{a="1",a="2"}',
+    'sum(errors)',
+    'errors ',
+    'f\u00fcr',
+    '@',
   ]
   for (const text of bad) t.equal(parseMetricSelector(text), null, text)
   t.end()

@@ -20,8 +20,16 @@ const hostile = 'a|b=c\\d"e]f\n externalId=99 "unmapped":{"index":99, [leaf@3247
 
 function exported(index: number, draft: Partial<LeafDraft>, before = chainStart): ExportedLeaf {
   const whole: LeafDraft = {
-    ...{ ri: 7, rt: 1, type: 'proposed', ts: Date.UTC(2026, 0, 5), actor: 'alice' },
-    ...{ subj: 'change/01', subjSeq: 1, cmdHash: 'none', sigs: [], rulesDigest: 'none' },
+    ri: 7,
+    rt: 1,
+    type: 'proposed',
+    ts: Date.UTC(2026, 0, 5),
+    actor: 'alice',
+    subj: 'change/01',
+    subjSeq: 1,
+    cmdHash: 'none',
+    sigs: [],
+    rulesDigest: 'none',
     body: { title: hostile, revision: 2 },
     ...draft,
   }
@@ -66,7 +74,11 @@ await t.test('no format passes on a character that acts on a terminal or hides t
 await t.test('OCSF has its ids, and the proof fields beside them', (t) => {
   const line = JSON.parse(exportFormats.ocsf.line(leaf, '1.2.3')) as Record<string, unknown>
   t.match(line, {
-    ...{ class_uid: 3004, category_uid: 3, activity_id: 1, type_uid: 300401, time: leaf.fields.ts },
+    class_uid: 3004,
+    category_uid: 3,
+    activity_id: 1,
+    type_uid: 300401,
+    time: leaf.fields.ts,
     entity: { type: 'change', uid: '01', name: hostile, version: '2' },
     actor: { user: { uid: 'alice' } },
     unmapped: { index: 3, leafHash: leaf.leafHash, chain: leaf.chain, treeSize: 9 },

@@ -5,8 +5,11 @@ import { dayMs } from './certificate-pairs.js'
 
 const nowMs = Date.UTC(2030, 0, 1)
 const one = (name: string, days: number): KnownCertificate => ({
-  ...{ kind: name === 'ca' ? ('ca' as const) : ('node' as const), name, issuer: null },
-  ...{ endsAtMs: nowMs + days * dayMs, fingerprint: `${name} ${days}` },
+  kind: name === 'ca' ? ('ca' as const) : ('node' as const),
+  name,
+  issuer: null,
+  endsAtMs: nowMs + days * dayMs,
+  fingerprint: `${name} ${days}`,
 })
 
 const cases: readonly (readonly [string, readonly KnownCertificate[], readonly RegExp[]])[] = [

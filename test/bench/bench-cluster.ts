@@ -102,7 +102,11 @@ export async function startBenchCluster(
   await writeFile(genesisFile, genesisText(signers))
   const level = featureLevel === undefined ? [] : ['--feature-level', String(featureLevel)]
   const made = await runProgram([
-    ...['init', '--dir', directory, '--genesis-file', genesisFile],
+    'init',
+    '--dir',
+    directory,
+    '--genesis-file',
+    genesisFile,
     ...loopbackNodes(size),
     ...level,
   ])

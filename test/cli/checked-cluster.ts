@@ -41,7 +41,9 @@ export async function checkedCluster(t: Test) {
   await approve(await propose('--set', '/prod/shop/a=1', '--set', '/prod/shop/b=1'))
   const operators = [{ count: 2, group: 'operators' }]
   const rule = {
-    ...{ id: 'shop', paths: ['/prod/shop/**'], need: operators },
+    id: 'shop',
+    paths: ['/prod/shop/**'],
+    need: operators,
     checks: [{ name: 'lint', by: ['linter'] }],
   }
   await put('/sys/policies/shop', { format: 1, rules: [rule] })

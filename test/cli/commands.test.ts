@@ -216,7 +216,8 @@ await t.test('revise keeps what is not said anew; reject and withdraw', async (t
   const { result } = await json(`show ${id}`)
   t.match(result, { signed: { title: 'keep', activate: 'manual', open: '24h' }, rationale: 'why' })
   const no = await run(['reject', id, '--as', 'bob', '--dir', 'c'], {
-    ...{ workingDirectory, client },
+    workingDirectory,
+    client,
     answers: ['Not\u202enow', 'y'],
   })
   t.equal(no.exit, 0, no.stderr)

@@ -64,8 +64,12 @@ await t.test("the key of a drill's folder refuses a proposal of any command", as
   const signIn = (modRevision: number) =>
     signAsync(
       composePropose({
-        ...{ clusterId: drill.clusterId, person: 'carol', keyId: signer.keyId, notAfter: 1 },
-        ...{ title: 'x', ops: [{ action: 'put', path: '/prod/a', value: 1 }] },
+        clusterId: drill.clusterId,
+        person: 'carol',
+        keyId: signer.keyId,
+        notAfter: 1,
+        title: 'x',
+        ops: [{ action: 'put', path: '/prod/a', value: 1 }],
         base: [
           { path: '/prod/a', modRevision: 0 },
           { path: epochPath, modRevision },

@@ -40,8 +40,13 @@ export async function harnessTerminal(harness: StateMachineHarness, workingDirec
   }
   const client: CountersignClient = {
     ...lone,
-    ...{ propose: keep, decide: keep, withdraw: keep, activate: keep },
-    ...{ rollback: keep, stage: keep, acknowledge: keep },
+    propose: keep,
+    decide: keep,
+    withdraw: keep,
+    activate: keep,
+    rollback: keep,
+    stage: keep,
+    acknowledge: keep,
     notAfter: () => Promise.resolve(harness.machine.logTime + day),
   }
   const cs = (argv: readonly string[], more: Partial<TerminalOptions> = {}) =>

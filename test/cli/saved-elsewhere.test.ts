@@ -54,8 +54,13 @@ const commands = [
   'schema check limit.yaml --value value.json --offline',
 ]
 const files = [
-  ...['change.receipt.json', 'genesis.json', 'trust.txt', 'export.jsonl'],
-  ...['prod.yaml', 'limit.yaml', 'value.json'],
+  'change.receipt.json',
+  'genesis.json',
+  'trust.txt',
+  'export.jsonl',
+  'prod.yaml',
+  'limit.yaml',
+  'value.json',
 ]
 
 await t.test('documents, receipts, exports and whom one trusts', async (t) => {

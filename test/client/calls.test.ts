@@ -27,8 +27,12 @@ async function attemptMs(target: CallPlan['target']): Promise<number> {
   const attempts = {
     connections: { to: () => client, callerOn: () => new Caller(client) },
     search: {
-      ...{ addresses: ['a:1', 'b:1'], answered: () => undefined, forAny: () => 'a:1' },
-      ...{ answeredAsLeader: () => undefined, forLeader: () => 'a:1', isGiven: () => true },
+      addresses: ['a:1', 'b:1'],
+      answered: () => undefined,
+      forAny: () => 'a:1',
+      answeredAsLeader: () => undefined,
+      forLeader: () => 'a:1',
+      isGiven: () => true,
     },
     backoffMs: { first: 1, most: 1 },
     leaderProbe: { whileSilent: () => () => undefined },
@@ -64,8 +68,12 @@ await t.test('the only address gets more time after an attempt ran out of it', a
   const attempts = {
     connections: { to: nothing, drop: nothing, callerOn: () => ({ attempt }) },
     search: {
-      ...{ addresses: ['a:1'], isOneAddress: true, forAny: () => 'a:1', isGiven: () => true },
-      ...{ answered: nothing, failed: nothing },
+      addresses: ['a:1'],
+      isOneAddress: true,
+      forAny: () => 'a:1',
+      isGiven: () => true,
+      answered: nothing,
+      failed: nothing,
     },
     backoffMs: { min: 1, max: 1 },
   } as unknown as Attempts

@@ -28,8 +28,10 @@ const member = await signInvitation(
   generateSigner(),
 )
 const founding: Invitation = {
-  ...{ kind: 'founding', address: 'alice.example:7400' },
-  ...{ pin: digest('c'), secret: new Uint8Array(16).fill(255) },
+  kind: 'founding',
+  address: 'alice.example:7400',
+  pin: digest('c'),
+  secret: new Uint8Array(16).fill(255),
 }
 
 const program = { kind: 'agent', sponsor: 'alice', scope: ['/a/**'], uses: ['propose'] } as const

@@ -81,7 +81,9 @@ await t.test(
     const { bytes, digest, size } = encodeDetached('later', '11'.repeat(16))
     const ops = [{ action: 'put', path: '/prod/a', detached: { digest, size } }] as const
     const { changeId } = harness.propose({
-      ...{ by: 'alice', set: { '/prod/a': 1 }, detached: [bytes] },
+      by: 'alice',
+      set: { '/prod/a': 1 },
+      detached: [bytes],
       rollback: { plan: 'ops', ops },
     })
     const change = harness.change(changeId)

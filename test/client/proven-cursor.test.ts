@@ -8,9 +8,16 @@ type Batch = Extract<WatchResponse, { kind: 'batch' }>
 
 function batch(revision: number, written: Readonly<Record<string, number>>): Batch {
   return {
-    ...{ kind: 'batch', revision, at: revision, changeId: String(revision), more: false },
+    kind: 'batch',
+    revision,
+    at: revision,
+    changeId: String(revision),
+    more: false,
     written: Object.entries(written).map(([path, previousModRevision]) => ({
-      ...{ path, previousModRevision, modRevision: revision, createRevision: revision },
+      path,
+      previousModRevision,
+      modRevision: revision,
+      createRevision: revision,
       content: { kind: 'value', value: revision },
     })),
   } as unknown as Batch

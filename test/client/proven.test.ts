@@ -37,7 +37,9 @@ async function setup(t: Test, limits: Parameters<typeof grpcHarness>[1] = {}): P
   t.intercept(Math, 'random', { value: () => 0 })
   const genesis = encodeCanonical(harness.genesis as unknown as Json)
   return {
-    ...{ ...on, harness, genesis },
+    ...on,
+    harness,
+    genesis,
     trusting(trust = { genesis }, options = {}) {
       const { addresses } = on
       const client = connect({ addresses, plaintext: true, trust, ...options })

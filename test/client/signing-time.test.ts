@@ -42,7 +42,9 @@ for (const { name, nodes, now, told } of cases) {
       return Promise.resolve({ logTime: own + ahead })
     }
     const time = new SigningTime({
-      ...{ addressesNow: () => addresses, wallMs: () => own, clusterAhead: (ms) => heard.push(ms) },
+      addressesNow: () => addresses,
+      wallMs: () => own,
+      clusterAhead: (ms) => heard.push(ms),
       status: status as unknown as CountersignClient['status'],
     })
     t.equal((await time.now()) - own, now)

@@ -21,7 +21,11 @@ async function served(t: Test, aheadMs: readonly number[]) {
     })
     const limits = { stopGraceMs: 100, watchProgressMs: 50 }
     const api = await startApi({
-      ...{ node, callers, limits, listen: '127.0.0.1:0', tls: 'plaintext' },
+      node,
+      callers,
+      limits,
+      listen: '127.0.0.1:0',
+      tls: 'plaintext',
     })
     node.clientAddress = api.address
     t.teardown(() => api.stop())
@@ -29,9 +33,13 @@ async function served(t: Test, aheadMs: readonly number[]) {
   const said: string[] = []
   const addresses = cluster.nodes.map(({ clientAddress }) => clientAddress)
   const client = connect({
-    ...{ addresses, plaintext: true, deadlineMs: 30_000 },
+    addresses,
+    plaintext: true,
+    deadlineMs: 30_000,
     readAs: {
-      ...{ clusterId: cluster.harness.clusterId, person: 'alice', signer: signerOf('alice') },
+      clusterId: cluster.harness.clusterId,
+      person: 'alice',
+      signer: signerOf('alice'),
       clockWrong: (problem) => said.push(problem.replace(addresses[0] ?? '', 'LEADER')),
     },
   })

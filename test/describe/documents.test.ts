@@ -72,8 +72,10 @@ await t.test('each kind says what it loses, and marks no tightening', async (t) 
       one.replace(`Key ${code} of bob: `, ''),
     ),
     [
-      ...['is new.', '[access] can approve and propose.'],
-      ...['is a security key, device-bound (sk-ssh-ed25519).', 'is made for "ssh:".'],
+      'is new.',
+      '[access] can approve and propose.',
+      'is a security key, device-bound (sk-ssh-ed25519).',
+      'is made for "ssh:".',
     ],
   )
 })

@@ -115,7 +115,9 @@ await t.test('a field without words is shown with its values, as a weakening', a
   t.same(compareFields<Record<string, number>>({}, { 'a b': 1, same: 1 }, { 'a b': 2, same: 1 }), [
     {
       text: '"a\\u0020b" changes, with an effect that this version does not know',
-      ...{ weakens: 'unknown', before: 1, after: 2 },
+      weakens: 'unknown',
+      before: 1,
+      after: 2,
     },
   ])
 })

@@ -24,20 +24,31 @@ export const lines = (sentences: readonly Sentence[] = []): readonly string[] =>
 export const line = (count: number, group: string) => ({ count, group })
 
 export const ordinary = {
-  ...{ id: 'checkout', note: 'Money', kind: 'ordinary', paths: ['/prod/**'] },
+  id: 'checkout',
+  note: 'Money',
+  kind: 'ordinary',
+  paths: ['/prod/**'],
   propose: { groups: ['devs'], agents: 'never' },
-  ...{ need: [line(2, 'ops')], veto: [line(2, 'sre')], distinct: 'global', keys: 'device-bound' },
+  need: [line(2, 'ops')],
+  veto: [line(2, 'sre')],
+  distinct: 'global',
+  keys: 'device-bound',
   risk: { medium: { need: [line(3, 'ops')] }, high: { need: [line(2, 'security')] } },
   windows: [
     { days: ['mon', 'tue'], from: '8h', to: '15h' },
     { days: ['wed'], from: '9h', to: '16h', zone: berlin },
   ],
-  ...{ open: '2h', use: '2h', weakeningDelay: '2h', bake: { for: '2h', watch: ['errors'] } },
+  open: '2h',
+  use: '2h',
+  weakeningDelay: '2h',
+  bake: { for: '2h', watch: ['errors'] },
   rollback: { plan: 'inverse', by: [line(2, 'detectors'), line(2, 'oncall')], freeze: '2h' },
   origins: [{ from: 'eu', stood: '2h', need: [line(2, 'owners')] }],
   checks: [{ name: 'nginx', by: ['runner', 'spare'] }],
-  ...{ secrets: 'sealed', notSecret: ['/prod/demo/**'] },
-  ...{ ticket: ['https://tracker.example/browse/'], notify: ['payments', 'security'] },
+  secrets: 'sealed',
+  notSecret: ['/prod/demo/**'],
+  ticket: ['https://tracker.example/browse/'],
+  notify: ['payments', 'security'],
 }
 
 const stages = [
@@ -47,7 +58,10 @@ const stages = [
 ]
 
 export const staged = {
-  ...{ id: 'staged', paths: ['/prod/**'], stages, risk: { medium: { stages }, high: { stages } } },
+  id: 'staged',
+  paths: ['/prod/**'],
+  stages,
+  risk: { medium: { stages }, high: { stages } },
   promote: { from: '/staging/', to: '/prod/', stood: '2h', except: ['/prod/url'] },
   bake: {
     for: '2h',
@@ -57,8 +71,13 @@ export const staged = {
 }
 
 export const emergency = {
-  ...{ id: 'glass', kind: 'emergency', paths: ['/prod/**'], propose: { groups: ['ops'] } },
-  ...{ need: [line(2, 'ops')], ttl: '2h', rollback: { plan: 'none' } },
+  id: 'glass',
+  kind: 'emergency',
+  paths: ['/prod/**'],
+  propose: { groups: ['ops'] },
+  need: [line(2, 'ops')],
+  ttl: '2h',
+  rollback: { plan: 'none' },
   ratify: { need: [line(2, 'ops')], within: '2h', else: 'inverse' },
 }
 
@@ -105,9 +124,13 @@ export const examples: Readonly<Record<DocumentName, readonly (readonly [string,
     [
       'shop',
       {
-        ...{ name: 'shop', reads: ['/prod/**'], oneWay: ['/prod/db'], signals: ['errors'] },
+        name: 'shop',
+        reads: ['/prod/**'],
+        oneWay: ['/prod/db'],
+        signals: ['errors'],
         calls: [{ service: 'ledger', timeoutMs: '/prod/db', retries: 2, milliCalls: 2, pool: 2 }],
-        ...{ capacity: { servers: 2, microsPerRequest: 2 }, milliRequestsPerSecond: 2 },
+        capacity: { servers: 2, microsPerRequest: 2 },
+        milliRequestsPerSecond: 2,
         recipient: 'age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p',
       },
     ],
@@ -116,7 +139,11 @@ export const examples: Readonly<Record<DocumentName, readonly (readonly [string,
     [
       'errors',
       {
-        ...{ name: 'errors', unit: '1/s', direction: 'up', critical: 'yes', interval: '5s' },
+        name: 'errors',
+        unit: '1/s',
+        direction: 'up',
+        critical: 'yes',
+        interval: '5s',
         threshold: { milli: 2, of: 2, samples: 5 },
         sources: [
           { id: 'prom', kind: 'prometheus', query: 'errors', units: { total: 'sum', by: 'pod' } },
@@ -130,7 +157,12 @@ export const examples: Readonly<Record<DocumentName, readonly (readonly [string,
     [
       'eu',
       {
-        ...{ name: 'eu', clusterId, epoch: 2, need: 2, after: '2h', since: 2 },
+        name: 'eu',
+        clusterId,
+        epoch: 2,
+        need: 2,
+        after: '2h',
+        since: 2,
         nodes: [{ id: 'eu-1', logKey, cosignerKey }],
         people: [
           { person: 'bob', ...hardware },
@@ -200,7 +232,7 @@ export function edited(whole: Json, { steps: [step, ...steps], value }: FieldEdi
 
 // prettier-ignore
 const others: readonly (Json | undefined)[] = [
-  ...['+03:00', 'sat>=04-01T02:00Z'],
+  '+03:00', 'sat>=04-01T02:00Z',
   undefined, 1, 3, '1h', '3h', '9h', '20h', '2s', 'other', 'Other text', '/prod/a/**', '/other/', 'github:other', 'wed',
   'rule', 'sponsored', 'rollback', 'emergency', 'suspended', 'revoked', 'service', 'human', 'check', 'learner', 'down',
   'no', 'otlp', 'max', 'off', 'replace', 'other:1', 'a'.repeat(32), 'a'.repeat(64), nodeOf('other').logKey,

@@ -4,11 +4,16 @@ import { summarizePlan } from '../../src/formats/index.js'
 const secret = 'hunter2'
 const configuration = { root_module: { resources: [{ address: 'db.main' }] } }
 const planOf = (changes: readonly object[], more: object = {}) => ({
-  ...{ format_version: '1.2', planned_values: {}, configuration },
-  ...{ variables: { password: { value: secret } }, resource_changes: changes, ...more },
+  format_version: '1.2',
+  planned_values: {},
+  configuration,
+  variables: { password: { value: secret } },
+  resource_changes: changes,
+  ...more,
 })
 const resource = (actions: readonly string[], change: object = {}, more: object = {}) => ({
-  ...{ address: 'db.main', ...more },
+  address: 'db.main',
+  ...more,
   change: { actions, before: { password: secret }, after: { password: secret }, ...change },
 })
 

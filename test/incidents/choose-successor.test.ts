@@ -3,7 +3,10 @@ import { chooseSuccessor, type NodeHealth } from '../../src/incidents/index.js'
 import type { NodeSymptom } from '../../src/incidents/node-health.js'
 
 const health = (node: string, ...symptoms: NodeSymptom[]): NodeHealth => ({
-  ...{ node, symptoms, since: 0, why: '' },
+  node,
+  symptoms,
+  since: 0,
+  why: '',
   score: symptoms.length === 0 ? 0 : 0.6,
 })
 const log = (b: number, c: number, commitIndex = 5) => ({

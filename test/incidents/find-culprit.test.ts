@@ -5,7 +5,10 @@ import { findCulprit, type SignalState, type CandidateChange } from '../../src/i
 
 const minute = 60_000
 const alert = {
-  ...{ sources: ['prom'], since: 40 * minute, confirmed: 41 * minute, latest: 42 * minute },
+  sources: ['prom'],
+  since: 40 * minute,
+  confirmed: 41 * minute,
+  latest: 42 * minute,
   why: 'too many errors',
 }
 
@@ -14,7 +17,10 @@ const change = (
   at: number,
   fields: Partial<CandidateChange> = {},
 ): CandidateChange => ({
-  ...{ changeId, at: at * minute, services: [], triggers: ['shop-errors'] },
+  changeId,
+  at: at * minute,
+  services: [],
+  triggers: ['shop-errors'],
   ...fields,
 })
 
@@ -27,7 +33,8 @@ const of = (service: string, at = 20): CandidateChange =>
   change(service, at, { services: [service], triggers: [`${service}-errors`, 'shop-errors'] })
 
 const state = (service: string, since?: number, isKnown = true): SignalState => ({
-  ...{ name: `${service}-errors`, service: isKnown ? service : '' },
+  name: `${service}-errors`,
+  service: isKnown ? service : '',
   problem: since === undefined ? null : { since: since * minute, confirmed: (since + 1) * minute },
 })
 
@@ -38,7 +45,9 @@ function blamed(changes: readonly CandidateChange[], signals: readonly SignalSta
   const isKnown = signals.some(({ service }) => service !== '')
   const service = isKnown ? 'shop' : ''
   return findCulprit(alert, {
-    ...{ signal: { name: 'shop-errors', direction: 'up', intervalMs: minute }, service, changes },
+    signal: { name: 'shop-errors', direction: 'up', intervalMs: minute },
+    service,
+    changes,
     signals: [state('shop', 40, isKnown), ...signals],
     calls: [{ caller: 'shop', callee: 'cart' }],
     dependsOn: (caller, callee) => callees[caller]?.includes(callee) ?? caller === callee,

@@ -23,7 +23,9 @@ await t.test('a symptom begins, is confirmed, becomes an alert, and ends', (t) =
   t.equal(after([0, 0]), null)
   t.match(after([0, 9]), { since: 2000, confirmed: null, alert: null })
   t.match(after([0, 9, 9]), {
-    ...{ since: 2000, confirmed: 3000, latest: 3000 },
+    since: 2000,
+    confirmed: 3000,
+    latest: 3000,
     alert: 'the value is 9 1/s, the threshold is 0.5 1/s; 2 recent samples are bad',
   })
   t.match(after([9, 9, 9, 9, 0, 9, 0, 0]), { since: 1000, confirmed: 2000, latest: 6000 })
@@ -49,7 +51,10 @@ await t.test('without a threshold, what never was before is bad', (t) => {
 
 const bad: Symptom = { since: 10, confirmed: 20, latest: 30, alert: 'too many' }
 const source = (id: string, fields: Partial<WatchedSource> = {}): WatchedSource => ({
-  ...{ id, isHeard: true, lastAt: 30, symptom: null },
+  id,
+  isHeard: true,
+  lastAt: 30,
+  symptom: null,
   ...fields,
 })
 
@@ -73,7 +78,9 @@ await t.test('silence counts when all sources have gone silent, and one was hear
   t.equal(silenceOf([silent(null)], now), null)
   t.equal(silenceOf([silent(30_000), source('b')], now), null)
   t.match(silenceOf([silent(20_000), silent(30_000)], now), {
-    ...{ since: 35_000, confirmed: 40_000, latest: 60_000 },
+    since: 35_000,
+    confirmed: 40_000,
+    latest: 60_000,
     why: 'no source has sent a sample for 30 s',
   })
   t.end()
@@ -85,7 +92,8 @@ await t.test('what is no alert yet is known already, silence too', (t) => {
   const first: Symptom = { since: 5, confirmed: null, latest: 5, alert: null }
   t.same(known(40, true, source('a')), null)
   t.match(known(40, true, source('a', { symptom: bad }), source('b', { symptom: first })), {
-    ...{ since: 5, confirmed: null },
+    since: 5,
+    confirmed: null,
   })
   t.same(known(46, true, source('a')), { since: 40, confirmed: null }, 'its sample is overdue')
   t.same(known(46, false, source('a')), null)

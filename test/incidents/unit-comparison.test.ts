@@ -49,35 +49,45 @@ interface Case {
 const cases: Readonly<Record<string, Case>> = {
   'all suffer alike': {
     measured: harmed(differing(1), 1, 60, () => true),
-    ...{ verdict: 'no difference', alike: true },
+    verdict: 'no difference',
+    alike: true,
   },
   'only those with it suffer': {
     measured: harmed(differing(1), 1, 60, withIt),
-    ...{ verdict: 'worse', alike: false },
+    verdict: 'worse',
+    alike: false,
   },
   'only those without it suffer': {
     measured: harmed(differing(1), 1, 60, (unit) => !withIt(unit)),
-    ...{ verdict: 'no difference', alike: true },
+    verdict: 'no difference',
+    alike: true,
   },
   'less, where less is better': {
     measured: harmed(differing(1), 1, -40, withIt),
-    ...{ verdict: 'no difference', alike: false },
+    verdict: 'no difference',
+    alike: false,
   },
   'less, where less is worse': {
     measured: harmed(differing(1), 1, -40, withIt),
-    ...{ direction: 'down', verdict: 'worse', alike: false },
+    direction: 'down',
+    verdict: 'worse',
+    alike: false,
   },
   'failures where there never were any': {
     measured: (unit, at) => (at > 0 && withIt(unit) ? 0.2 : 0),
-    ...{ verdict: 'worse', alike: false },
+    verdict: 'worse',
+    alike: false,
   },
   'certain, but too little to matter': {
     measured: (unit, at) => 100 + unit / 10 + (at > 0 && withIt(unit) ? 5 : 0),
-    ...{ verdict: 'no difference', alike: false },
+    verdict: 'no difference',
+    alike: false,
   },
   'one odd unit of many that have it': {
     measured: harmed(differing(1), 1, 500, (unit) => unit === 0),
-    ...{ having: 5, verdict: 'no difference', alike: false },
+    having: 5,
+    verdict: 'no difference',
+    alike: false,
   },
   'nobody has it': { measured: differing(1), having: 0, verdict: 'no data', alike: false },
   'everybody has it': { measured: differing(1), having: 20, verdict: 'no data', alike: false },
@@ -117,7 +127,8 @@ await t.test('without a past, and of units that nobody can place, nothing is sai
   const fleet = { units: 10, having: 2, measured: harmed(differing(1), 1, 500, withIt) }
   const unplaced = new UnitComparison({ direction: 'up', has: () => undefined, before: [] })
   const young = new UnitComparison({
-    ...{ direction: 'up', has: (unit) => unit < 'unit-2' },
+    direction: 'up',
+    has: (unit) => unit < 'unit-2',
     before: Array.from({ length: 19 }, (_, at) => roundOf(fleet, at - 19)),
   })
   for (let at = 1; at <= 12; at += 1) {

@@ -33,7 +33,9 @@ await t.test('a result blocks, is outdated and activates alike on every node', a
   const apis = await Promise.all(
     cluster.ids.map((id) =>
       startApi({
-        ...{ node: cluster.node(id), listen: '127.0.0.1:0', tls: 'plaintext' },
+        node: cluster.node(id),
+        listen: '127.0.0.1:0',
+        tls: 'plaintext',
         limits: { stopGraceMs: 10 },
       }),
     ),

@@ -63,7 +63,9 @@ function messageOf(said: Words, currentTerm: number): Message {
     }
     case 'appendReply':
       return {
-        ...{ kind: 'appendReply', ...head, session },
+        kind: 'appendReply',
+        ...head,
+        session,
         result: { kind: 'matched', matchIndex: at(said.index) },
       }
     case 'appendRejected': {
@@ -134,7 +136,7 @@ await t.test('no words of peers break the state of a node, or end it without evi
 
 await t.test('a term from nowhere is not taken over: the next campaign would have none', (t) => {
   const node = new LoneNode()
-  node.hear({ kind: 'vote', from: 'b', ...{ term: 3, transfer: true }, ...end(0, 0) })
+  node.hear({ kind: 'vote', from: 'b', term: 3, transfer: true, ...end(0, 0) })
   node.out()
   for (const far of [2 ** 32, Number.MAX_SAFE_INTEGER]) {
     node.hear({ kind: 'preVoteReply', from: 'b', term: far, granted: false })

@@ -36,7 +36,9 @@ function restarted(disk: Disk): LoneNode {
   const { entries } = disk
   const { limits } = optionsOf('a', [])
   return new LoneNode({
-    ...{ entries, readEntry: disk.read, applied: at(entries.length) },
+    entries,
+    readEntry: disk.read,
+    applied: at(entries.length),
     hardState: hardStateOf(entries.at(-1)?.term ?? 0, null, entries.length),
     limits: { ...limits, appendBytesMax: 100_000, inflightBytesMax: 2 ** 30, keptEntries: 0 },
   })
@@ -73,7 +75,10 @@ await t.test('a follower far behind gets every entry, one read of the disk for e
   node.outWithSessions()
   const { term: now, lastIndex } = node.status
   node.hear({
-    ...{ kind: 'appendReply', from: 'b', term: now, session: node.sessionOf('b') },
+    kind: 'appendReply',
+    from: 'b',
+    term: now,
+    session: node.sessionOf('b'),
     result: { kind: 'rejected', rejectedIndex: at(5000), hintIndex: at(0), hintTerm: term(0) },
   })
   const sent: Entry[] = []

@@ -26,13 +26,17 @@ function ci(
   ...options: readonly string[]
 ): Ran {
   const rows = Object.entries(steps).map(([name, more]) => ({
-    ...{ name, npm: `run ${name}`, cores: 1, seconds: 1 },
+    name,
+    npm: `run ${name}`,
+    cores: 1,
+    seconds: 1,
     ...more,
   }))
   const notes = (name: string) => `#!/bin/sh\necho "${name} $*" >>calls\n`
   const root = t.testdir({
     bin: {
-      ...{ 'apt-get': notes('apt-get'), sudo: '#!/bin/sh\nshift\nexec "$@"\n' },
+      'apt-get': notes('apt-get'),
+      sudo: '#!/bin/sh\nshift\nexec "$@"\n',
       micromamba: `${notes('micromamba')}exit 1\n`,
       npm: `${notes('npm')}shift\ncase "$*" in\n${cases}\nesac\n`,
     },

@@ -16,19 +16,47 @@ await t.test('--all runs every suite, in its full size', async (t) => {
   const seeds = (level: string, count: number, twice: number) =>
     `simulate -- --level ${level} --seeds ${count} --twice ${twice} --threads 1 --set {"faultyMs":58000}`
   const nemeses = [
-    ...['kill-all', 'pause', 'byte-flip', 'membership', 'rolling-restart', 'expired-certificate'],
-    ...['power-cut', 'partition', 'one-way', 'bridge', 'slow-link', 'clock-jump', 'disk-full'],
-    ...['log-disk-full', 'mixed-version'],
+    'kill-all',
+    'pause',
+    'byte-flip',
+    'membership',
+    'rolling-restart',
+    'expired-certificate',
+    'power-cut',
+    'partition',
+    'one-way',
+    'bridge',
+    'slow-link',
+    'clock-jump',
+    'disk-full',
+    'log-disk-full',
+    'mixed-version',
   ]
   const wanted = [
-    ...['check', 'check:alerts', 'docs', 'test:all', 'test:page', 'test:python', 'test:go'],
-    ...['test:kubernetes', 'test:gitea', 'test:install', 'demo', 'incident-demo', 'deploy-demo'],
-    ...['attack', 'chaos:life', 'crash-points', 'corruption-sweep', 'scenario -- 18'],
+    'check',
+    'check:alerts',
+    'docs',
+    'test:all',
+    'test:page',
+    'test:python',
+    'test:go',
+    'test:kubernetes',
+    'test:gitea',
+    'test:install',
+    'demo',
+    'incident-demo',
+    'deploy-demo',
+    'attack',
+    'chaos:life',
+    'crash-points',
+    'corruption-sweep',
+    'scenario -- 18',
     'outages -- --only blank-field,health-check,removed-minimum,crash-loop --harmless 2 --staged-only --heartbeat-ms 6000',
     'formal -- --traces 200 --steps 40',
     'mutants -- --ten --seeds 0 --jobs 1',
     'search -- --exhaust --beginning rest,figure-3.7,vote-on-its-way --terms 1 --entries 1 --crashes 1 --messages 1',
-    ...[seeds('core', 570, 90), seeds('cluster', 30, 5)],
+    seeds('core', 570, 90),
+    seeds('cluster', 30, 5),
     ...nemeses.map((name) => `chaos -- --seconds 10 --nemesis ${name}`),
   ]
   t.same(
@@ -101,7 +129,10 @@ await t.test(
 )
 
 const step = (name: string, seconds: number, more: Partial<Step>): Step => ({
-  ...{ name, npm: `run ${name}`, cores: 1, seconds },
+  name,
+  npm: `run ${name}`,
+  cores: 1,
+  seconds,
   ...more,
 })
 const example = {

@@ -13,9 +13,26 @@ const type = (target: string) => `import type { T } from '${target}'\nexport typ
 
 /** `import type` of the folder that comes next from the ground up. */
 const layers = [
-  ...['base', 'raft', 'signing', 'approval', 'audit', 'state-machine', 'describe', 'risk'],
-  ...['incidents', 'queries', 'wire', 'storage', 'formats', 'client', 'node', 'server'],
-  ...['provisioning', 'daemons', 'web', 'cli'],
+  'base',
+  'raft',
+  'signing',
+  'approval',
+  'audit',
+  'state-machine',
+  'describe',
+  'risk',
+  'incidents',
+  'queries',
+  'wire',
+  'storage',
+  'formats',
+  'client',
+  'node',
+  'server',
+  'provisioning',
+  'daemons',
+  'web',
+  'cli',
 ]
 
 /** A value import of a folder whose types are allowed. */

@@ -61,6 +61,8 @@ const bannedEverywhere: readonly (readonly [code: string, rule: string])[] = [
   ['export const f5 = (x: number) => x == 1', 'eqeqeq'],
   ['export const f6 = (x: number[]) => Math.max(...x)', 'local/no-unbounded-spread'],
   ['export const f7 = (x: [1, ...1[]]) => new Array(...x)', 'local/no-unbounded-spread'],
+  ['export const f8 = { ...{ a: 1, b: 2 }, c: 3 }', 'no-restricted-syntax'],
+  ['export const f9 = [...[1, 2], 3]', 'no-restricted-syntax'],
 ]
 
 async function reported(

@@ -23,7 +23,9 @@ async function simulate(jobs: readonly Job[], cores: number): Promise<string> {
 }
 
 const job = (name: string, cores: number, wall: number, more: Partial<Job> = {}): Job => ({
-  ...{ name, cores, seconds: cores * wall },
+  name,
+  cores,
+  seconds: cores * wall,
   ...more,
 })
 const low = (name: string, wall: number) => job(name, 1, wall, { isBackground: true })

@@ -40,7 +40,15 @@ function linesMatching(
 }
 
 const vagueNames = new Set([
-  ...['util', 'utils', 'helper', 'helpers', 'common', 'manager', 'misc', 'shared', 'stuff'],
+  'util',
+  'utils',
+  'helper',
+  'helpers',
+  'common',
+  'manager',
+  'misc',
+  'shared',
+  'stuff',
 ])
 
 const vagueName: TidyRule = (tree) =>
@@ -359,8 +367,23 @@ const indexedPages: TidyRule = (tree) =>
     .map(([file]) => ({ file, line: 1, sentence: 'Add a link to this page to docs/README.md.' }))
 
 export const tidyRules: Readonly<Record<string, TidyRule>> = {
-  ...{ vagueName, openEnds, deadCode, sleepingTest, noMachinePath, lockFile, links },
-  ...{ shownCommands, documentedCommands, contractSuites, testsMirrorSource },
-  ...{ decisions, citedDecisions, citedPages, printedPages, plainWords, plainComments },
-  ...{ longPages, indexedPages },
+  vagueName,
+  openEnds,
+  deadCode,
+  sleepingTest,
+  noMachinePath,
+  lockFile,
+  links,
+  shownCommands,
+  documentedCommands,
+  contractSuites,
+  testsMirrorSource,
+  decisions,
+  citedDecisions,
+  citedPages,
+  printedPages,
+  plainWords,
+  plainComments,
+  longPages,
+  indexedPages,
 }

@@ -27,18 +27,31 @@ function reportOn(edits: readonly Edit[], setup: Setup = {}): RiskReport {
   const { values, findings = [], ...more } = setup
   const old = edits.flatMap(({ path, before }) => (before === undefined ? [] : [[path, before]]))
   const subject: Subject = {
-    ...{ changeId: '1', title: 'A change', author: 'alice', now: 0, dependsOn: [] },
-    ...{ edits, open: [], history: [], ...more },
+    changeId: '1',
+    title: 'A change',
+    author: 'alice',
+    now: 0,
+    dependsOn: [],
+    edits,
+    open: [],
+    history: [],
+    ...more,
     configuration: viewOf({ ...(Object.fromEntries(old) as Values), ...values }),
   }
   return assess(subject, { find: [() => findings], explain: gatherBasis }, 'test')
 }
 
 const edit = (name: string, before?: Json, after?: Json): Edit => ({
-  ...{ path: `/prod/shop/${name}`, before, after },
+  path: `/prod/shop/${name}`,
+  before,
+  after,
 })
 const past = (outcome: Outcome, ...edits: readonly Edit[]): PastChange => ({
-  ...{ changeId: '0', author: 'bob', activatedAt: 0, edits, outcome },
+  changeId: '0',
+  author: 'bob',
+  activatedAt: 0,
+  edits,
+  outcome,
 })
 const schemaOf = (schema: Json): Values => ({
   '/sys/schemas/shop': { paths: ['/prod/shop/**'], schema },
@@ -169,7 +182,9 @@ await t.test('the basis in words', (t) => {
         '/prod/shop/deeper/idle': 1,
         '/sys/services/web': { name: 'web', reads: ['/prod/**'], calls: [] },
       },
-      ...{ signals: ['errors'], checks: ['nginx'], limits: ['history', 'large-values'] },
+      signals: ['errors'],
+      checks: ['nginx'],
+      limits: ['history', 'large-values'],
     },
   )
   t.same(basisFacts(basis), [
@@ -209,8 +224,11 @@ await t.test('the basis of many paths is a short summary, without values', (t) =
 await t.test('an AI agent is told not to pass the tier on as the risk', (t) => {
   const told = (one: Edit): Json => previewedRisk(reportOn([one]) as unknown as Json)
   t.match(told(edit('host', 'a', 'b')), {
-    ...{ rating: 'unknown', tier: 'low', note: /the risk is unknown/ },
-    ...{ notEvaluated: [/^\/prod\/shop\/host: /], basis: [/1 earlier value/, /no signal/] },
+    rating: 'unknown',
+    tier: 'low',
+    note: /the risk is unknown/,
+    notEvaluated: [/^\/prod\/shop\/host: /],
+    basis: [/1 earlier value/, /no signal/],
   })
   t.match(told(edit('pool', 1, 2)), { rating: 'low', verdict: /does not replace a review/ })
   t.end()

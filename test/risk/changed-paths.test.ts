@@ -9,7 +9,10 @@ const past = (
   outcome: PastChange['outcome'],
   values: Readonly<Record<string, Json>>,
 ): PastChange => ({
-  ...{ changeId: changeId.repeat(16), author: 'alice', activatedAt: at, outcome },
+  changeId: changeId.repeat(16),
+  author: 'alice',
+  activatedAt: at,
+  outcome,
   edits: Object.entries(values).map(([path, after]) => ({ path, before: 0, after })),
 })
 

@@ -13,8 +13,14 @@ function graveOf([, file, old, now]: Row): string {
   const path = '/prod/shop/values'
   const before = parse(file) as Json
   const subject: Subject = {
-    ...{ changeId: '1', title: 'A change', author: 'alice', now: 0, dependsOn: [] },
-    ...{ open: [], history: [], configuration: viewOf({ [path]: before }) },
+    changeId: '1',
+    title: 'A change',
+    author: 'alice',
+    now: 0,
+    dependsOn: [],
+    open: [],
+    history: [],
+    configuration: viewOf({ [path]: before }),
     edits: [{ path, before, after: parse(file.replace(old, now)) as Json }],
   }
   const { findings } = assess(subject, analysesWith([]), 'test')

@@ -13,8 +13,15 @@ const values = new Map<string, Json>([
 /** Every edit that an analysis of settings sees becomes a finding. */
 function found(before: Json | undefined, after: Json | undefined, ...more: Edit[]): string[] {
   const subject = {
-    ...{ changeId: '', title: '', author: 'al', now: 0, dependsOn: [], open: [], history: [] },
-    ...{ configuration: configurationOf(values), edits: [{ path, before, after }, ...more] },
+    changeId: '',
+    title: '',
+    author: 'al',
+    now: 0,
+    dependsOn: [],
+    open: [],
+    history: [],
+    configuration: configurationOf(values),
+    edits: [{ path, before, after }, ...more],
     around: { values, isPartial: false },
   }
   const seen = { ruleId: 'seen', severity: 'low', message: '', advice: '' } as const
@@ -47,8 +54,16 @@ await t.test('another name or type of an existing setting is a finding', async (
 await t.test('a rollback plan is rated against what its change leaves', async (t) => {
   const edits = [{ path, before: undefined, after: {} }]
   const subject = {
-    ...{ changeId: '', title: '', author: 'al', now: 0, dependsOn: [], open: [], history: [] },
-    ...{ configuration: configurationOf(values), edits, around: { values, isPartial: false } },
+    changeId: '',
+    title: '',
+    author: 'al',
+    now: 0,
+    dependsOn: [],
+    open: [],
+    history: [],
+    configuration: configurationOf(values),
+    edits,
+    around: { values, isPartial: false },
     plan: { edits: [{ path, before: undefined, after: { float: ['/m'] } }] },
   }
   t.match(assess(subject, { find: [] }, 'test').findings, [

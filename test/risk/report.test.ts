@@ -11,7 +11,11 @@ import {
 import { encodeDetached, type Json } from '../../src/signing/index.js'
 
 const subject = (count: number, after?: Json): Subject => ({
-  ...{ changeId: '1', title: 'A change', author: 'alice', now: 0, dependsOn: [] },
+  changeId: '1',
+  title: 'A change',
+  author: 'alice',
+  now: 0,
+  dependsOn: [],
   edits: Array.from({ length: count }, (_, at) => ({ path: `/a/${at}`, before: 1, after })),
   configuration: { valueAt: () => undefined, under: () => [] },
   open: [],
@@ -19,7 +23,10 @@ const subject = (count: number, after?: Json): Subject => ({
 })
 
 const finding = (ruleId: string, severity: Severity, path?: string): Finding => ({
-  ...{ ruleId, severity, message: 'm', advice: 'a' },
+  ruleId,
+  severity,
+  message: 'm',
+  advice: 'a',
   ...(path !== undefined && { path }),
 })
 
@@ -72,7 +79,8 @@ await t.test('a report can be signed, whatever its findings quote', (t) => {
   const text = `${'\u0001'.repeat(599)}${'🐢'.repeat(50_000)}`
   const findings = Array.from({ length: limits.opsMax }, (_, at) => ({
     ...finding('way-back.one-way', 'low', `/${at}/`.padEnd(limits.pathBytesMax, 'a')),
-    ...{ message: text, advice: text },
+    message: text,
+    advice: text,
   }))
   const report = assess(subject(1), { find: [() => findings] }, 'test')
   const { bytes } = encodeDetached(report as unknown as Json, '00'.repeat(16))
@@ -85,7 +93,11 @@ await t.test('a report of another build is read as far as it is understood', (t)
     t.equal(readReport(other as Json), null)
   }
   const report = readReport({
-    ...{ tier: 'low', scorePpm: 1, findings: [1, { ruleId: 'a' }], reasons: {}, wayBack: null },
+    tier: 'low',
+    scorePpm: 1,
+    findings: [1, { ruleId: 'a' }],
+    reasons: {},
+    wayBack: null,
     more: true,
   })
   t.match(report, { tier: 'low', findings: [], reasons: [], wayBack: { restores: 0, stays: [] } })

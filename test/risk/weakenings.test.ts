@@ -23,8 +23,16 @@ const ofPolicy = (fields: object) => edit('/sys/policies/prod', policy({}), poli
 
 function reportOn(edits: readonly Edit[], more: Partial<Subject> = {}) {
   const subject = {
-    ...{ changeId: '', title: '', author: 'al', now: 0, dependsOn: [], open: [], history: [] },
-    ...{ configuration: configurationOf(new Map()), edits, ...more },
+    changeId: '',
+    title: '',
+    author: 'al',
+    now: 0,
+    dependsOn: [],
+    open: [],
+    history: [],
+    configuration: configurationOf(new Map()),
+    edits,
+    ...more,
   }
   const { tier, findings } = assess(subject, { find: [findWeakenings] }, 'test')
   return [tier, ...findings.map(({ ruleId, message }) => `${ruleId} ${message}`)]

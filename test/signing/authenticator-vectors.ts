@@ -174,7 +174,10 @@ function plainKeyCases(): readonly SignatureCase[] {
 function casesOf(key: KeyDescription, rows: Rows, isValid: boolean): readonly SignatureCase[] {
   return Object.entries(rows).map(([name, signature]) => ({
     name: `${key.algorithm ?? ''}: ${name}`,
-    ...{ key, message: toHex(message), signature: toHex(signature), isValid },
+    key,
+    message: toHex(message),
+    signature: toHex(signature),
+    isValid,
   }))
 }
 

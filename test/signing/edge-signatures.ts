@@ -91,7 +91,11 @@ export function edges(): readonly Edge[] {
   }
   const honest = { A: honestA, R: honestR }
   const refused = (name: string, A: Uint8Array, R: Uint8Array, S: bigint): Edge => ({
-    ...{ name, A, R, S, valid: false },
+    name,
+    A,
+    R,
+    S,
+    valid: false,
   })
   return [
     { name: 'honest', ...honest, S, valid: true },

@@ -4,7 +4,11 @@ import type { Json } from '../../src/signing/index.js'
 import { StateMachineHarness, json } from '../support/state-machine/harness.js'
 
 const errors: Signal = {
-  ...{ name: 'errors', unit: '1/s', direction: 'up', critical: 'no', interval: '5s' },
+  name: 'errors',
+  unit: '1/s',
+  direction: 'up',
+  critical: 'no',
+  interval: '5s',
   sources: [{ id: 'prom', kind: 'prometheus', query: 'errors' }],
   threshold: { milli: 500, of: 3, samples: 5 },
 }
@@ -21,15 +25,19 @@ interface Case {
 const cases: readonly Case[] = [
   { kind: 'policy', path: '/sys/signals/errors', before: json(errors), after: json(deaf) },
   {
-    ...{ kind: 'policy', path: '/sys/services/shop', before: json(shop) },
+    kind: 'policy',
+    path: '/sys/services/shop',
+    before: json(shop),
     after: json({ ...shop, signals: [] }),
   },
 ]
 
 function stateAfterBlinding({ kind, path, before, after }: Case, featureLevel: number): string {
   const harness = new StateMachineHarness({
-    ...{ genesis: { featureLevel }, governance: { weakeningDelay: '24h' } },
-    ...{ humans: ['alice', 'bob', 'carol'], prod: { bake: { for: '5m', watch: ['errors'] } } },
+    genesis: { featureLevel },
+    governance: { weakeningDelay: '24h' },
+    humans: ['alice', 'bob', 'carol'],
+    prod: { bake: { for: '5m', watch: ['errors'] } },
   })
   // To watch more is no weakening: it does not wait.
   harness.carry({ by: 'alice', kind, set: { [path]: before } }, ['bob', 'carol'])

@@ -66,7 +66,9 @@ await t.test('nothing that counts in log time holds the way back up', (t) => {
   const right = harness.now
   const closed = { days: ['sun'], from: '3h', to: '4h' } as const
   const governance = rule('governance', ['/sys/**'], {
-    ...{ weakeningDelay: '48h', windows: [closed], bake: { for: '24h' } },
+    weakeningDelay: '48h',
+    windows: [closed],
+    bake: { for: '24h' },
   })
   harness.carry(
     { by: 'alice', set: { '/sys/policies/governance': json(policy(governance)) } },

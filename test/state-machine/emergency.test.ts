@@ -220,7 +220,9 @@ await t.test('an auditor comes to the same from the leaves alone, and so does a 
   harness.tick(minute)
   harness.tick(day)
   const replay = new LogReplay({
-    ...{ genesis: harness.genesis, clusterId: harness.clusterId, verify: verifyStrict },
+    genesis: harness.genesis,
+    clusterId: harness.clusterId,
+    verify: verifyStrict,
     part: (digest) => (digest === detachedDigest(why.bytes) ? why.bytes : undefined),
   })
   for (const { bytes } of harness.leaves) t.equal(replay.take(bytes), null)

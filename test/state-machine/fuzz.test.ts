@@ -223,7 +223,8 @@ await t.test('so are those of the newest level, with ways back, detectors and st
         const [path, value] = Object.entries(documents(harness))[which] as [string, Json]
         const ops = [{ action: 'put', path, value }] as const
         const proposal = harness.proposeBody({
-          ...{ by: 'alice', set: { [path]: value } },
+          by: 'alice',
+          set: { [path]: value },
           ...(/services|signals/.test(path) && { kind: 'policy' }),
           ...(path.startsWith('/prod/') && { stages }),
           rollback: hasPlan ? { plan: 'ops', ops } : { plan: 'inverse', until: '5m' },

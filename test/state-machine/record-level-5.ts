@@ -59,7 +59,11 @@ function governed(harness: StateMachineHarness): void {
   const standing = { paths: ['/watched/**'], schema: { type: 'string' } }
   harness.propose({ by: 'alice', set: { '/sys/schemas/late': json(standing) }, kind: 'schema' })
   const errors = {
-    ...{ name: 'errors', unit: '1/s', direction: 'up', critical: 'no', interval: '5s' },
+    name: 'errors',
+    unit: '1/s',
+    direction: 'up',
+    critical: 'no',
+    interval: '5s',
     sources: [{ id: 'probe', kind: 'push', posters: ['detector'] }],
   }
   harness.carry(

@@ -93,7 +93,8 @@ function emergencies(harness: StateMachineHarness): void {
 /** A schema that arrives between two approvals blocks the change until the schema is loosened. */
 function barred(harness: StateMachineHarness): void {
   const only = (type: string): ProposeFields => ({
-    ...{ by: 'alice', kind: 'schema' },
+    by: 'alice',
+    kind: 'schema',
     set: { '/sys/schemas/types': json({ paths: ['/prod/typed'], schema: { type } }) },
   })
   const waits = harness.propose({ by: 'alice', set: { '/prod/typed': 'a text' } })

@@ -43,17 +43,32 @@ await t.test('a ticket is a plain https URL, in a proposal and in a rule', async
   const longest = tracker.padEnd(limits.ticketBytesMax, 'x')
   const good = [longest, 'https://t', 'https://t.example:8443/a%20b?id=1#c', 'https://t/a..b/@c']
   const bad = [
-    ...['', 'OPS-1', 'http://t.example/1', 'javascript:alert(1)', 'https://', `${longest}x`],
-    ...['https://t.example@evil.example/', 'https://t.example:1@evil.example', 'https://T.example'],
-    ...['https://t.example\\@evil.example', 'https://tré.example', 'https://t/a b', 'https://t/\n'],
-    ...['https://t/<b>', 'https://t/a/../b', 'https://t/a/%2E%2e/b', 'https://t/a/..?x'],
+    '',
+    'OPS-1',
+    'http://t.example/1',
+    'javascript:alert(1)',
+    'https://',
+    `${longest}x`,
+    'https://t.example@evil.example/',
+    'https://t.example:1@evil.example',
+    'https://T.example',
+    'https://t.example\\@evil.example',
+    'https://tré.example',
+    'https://t/a b',
+    'https://t/\n',
+    'https://t/<b>',
+    'https://t/a/../b',
+    'https://t/a/%2E%2e/b',
+    'https://t/a/..?x',
   ]
   const harness = harnessWith({})
   for (const url of [...good, ...bad]) {
     const document = json(policy(rule('a', ['/a'], { ticket: [url] })))
     const verdicts = [
-      ...[isTicket(url), proposed(harness, url) === 'OPEN'],
-      ...[decodePolicy(document).kind === 'ok', schemaFaults(document).length === 0],
+      isTicket(url),
+      proposed(harness, url) === 'OPEN',
+      decodePolicy(document).kind === 'ok',
+      schemaFaults(document).length === 0,
     ]
     t.strictSame(new Set(verdicts), new Set([good.includes(url)]), url.slice(0, 60))
   }

@@ -58,8 +58,11 @@ await t.test('a new data directory begins with it, and opens without', async (t)
   const stores = await openAt(directory)
   t.ok(stores.logStore, 'as those of older builds do')
   for (const store of [
-    ...[stores.logStore, stores.stateStore, stores.auditLog],
-    ...[stores.signedTrees, stores.snapshots],
+    stores.logStore,
+    stores.stateStore,
+    stores.auditLog,
+    stores.signedTrees,
+    stores.snapshots,
   ]) {
     await store.close()
   }

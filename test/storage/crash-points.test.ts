@@ -45,7 +45,9 @@ await t.test('a state without its applied index is noticed', async (t) => {
       {
         run: async ({ stateStore }) => {
           await stateStore.write([{ key: 'n', value: Buffer.from('1') }], {
-            ...{ index: 2, term: 1, digest: 'ab'.repeat(32) },
+            index: 2,
+            term: 1,
+            digest: 'ab'.repeat(32),
           })
         },
       },

@@ -126,7 +126,9 @@ async function logIn(directory: string): Promise<string> {
 function logOf({ recovered }: OpenedStores): string {
   const { anchor, entries, hardState } = recovered
   const lines = entries.map(({ index, term, payload }) => [
-    ...[index, term, Buffer.from(payload).toString('base64')],
+    index,
+    term,
+    Buffer.from(payload).toString('base64'),
   ])
   return JSON.stringify([hardState.term, hardState.votedFor, anchor.index, ...lines])
 }

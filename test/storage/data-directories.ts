@@ -74,7 +74,9 @@ export async function createCompacted(directory: string, older: string): Promise
   await saveSnapshot(snapshots, { index: 60, term: 3, chain })
   await logStore.write(batch({ purgeTo: 50 }))
   await first.stateStore.write([{ key: 'a', value: Buffer.from('0') }], {
-    ...{ index: 60, term: 3, digest: 'ab'.repeat(32) },
+    index: 60,
+    term: 3,
+    digest: 'ab'.repeat(32),
   })
   await closeAll(first)
   await closeAll(await openAt(directory))

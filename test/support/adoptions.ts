@@ -17,8 +17,14 @@ export function adoption(
   for (const { state } of stragglers) states[state] = (states[state] ?? 0) + 1
   const missing = stragglers.length - (states.unreporting ?? 0)
   return {
-    ...{ changeId: 'ab'.repeat(16), of: 'change', units, reached: units, applied: units - missing },
-    ...{ failed: missing - (states.pending ?? 0), states, stragglers },
+    changeId: 'ab'.repeat(16),
+    of: 'change',
+    units,
+    reached: units,
+    applied: units - missing,
+    failed: missing - (states.pending ?? 0),
+    states,
+    stragglers,
     isComplete: units > 0 && missing === 0,
     ...more,
   }

@@ -122,7 +122,9 @@ export class FakeNode implements NodePort {
   readonly removal = new AbortController().signal
   refuseClients = (): void => undefined
   readonly present = {
-    ...{ get: () => undefined, list: () => [], revision: () => 0 },
+    get: () => undefined,
+    list: () => [],
+    revision: () => 0,
     filterFor: (person: string | null) => new View([]).filterFor(person),
     clusterId: () => this.clusterId,
   }
@@ -298,8 +300,12 @@ export class FakeNode implements NodePort {
         ],
         rollouts: [
           {
-            ...{ changeId: 'e3'.repeat(16), title: 'Slowly', state: 'held' },
-            ...{ stage: 0, stages: 2, share: 10 },
+            changeId: 'e3'.repeat(16),
+            title: 'Slowly',
+            state: 'held',
+            stage: 0,
+            stages: 2,
+            share: 10,
           },
         ],
       },
@@ -319,8 +325,15 @@ export class FakeNode implements NodePort {
     const pageUrl = this.pageUrls[nodeId]
     if (pageUrl === undefined) return null
     return {
-      ...{ clusterId: this.clusterId, nodeId, incarnation: '2'.repeat(32), pageUrl },
-      ...{ protocolMin: 1, protocolMax: 3, featureLevelMax: 1, clientAddress: '', peerAddress: '' },
+      clusterId: this.clusterId,
+      nodeId,
+      incarnation: '2'.repeat(32),
+      pageUrl,
+      protocolMin: 1,
+      protocolMax: 3,
+      featureLevelMax: 1,
+      clientAddress: '',
+      peerAddress: '',
     }
   }
 

@@ -112,7 +112,8 @@ export class FakeCluster {
       prefix: request.prefix,
       reader: request.everyStage === true ? ('every-stage' as const) : request.reader,
       next,
-      ...{ delivered: after, isLive: false },
+      delivered: after,
+      isLive: false,
     }
     this.#watchers.add(watcher)
     setImmediate(() => {

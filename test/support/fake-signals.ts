@@ -10,13 +10,24 @@ interface FakeSignal {
 /** Signals with one source each, which are bad above 0.5. */
 export function fakeSignals(signals: readonly FakeSignal[]): SignalsPort {
   const factsOf = ({ name, samples, badSince }: FakeSignal): SignalFacts => ({
-    ...{ name, unit: '1/s', direction: 'up', critical: false, intervalMs: 5000 },
-    ...{ state: 'fresh', failing: false, threshold: { milli: 500, of: 2, samples: 3 } },
+    name,
+    unit: '1/s',
+    direction: 'up',
+    critical: false,
+    intervalMs: 5000,
+    state: 'fresh',
+    failing: false,
+    threshold: { milli: 500, of: 2, samples: 3 },
     ...(badSince !== undefined && { alert: { since: badSince, why: 'prom: too many' } }),
     sources: [
       {
-        ...{ id: 'prom', kind: 'prometheus', state: 'fresh', problem: null, units: null },
-        ...{ last: samples.at(-1) ?? null, ageMs: 0 },
+        id: 'prom',
+        kind: 'prometheus',
+        state: 'fresh',
+        problem: null,
+        units: null,
+        last: samples.at(-1) ?? null,
+        ageMs: 0,
       },
     ],
   })

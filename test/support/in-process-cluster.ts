@@ -240,8 +240,11 @@ export class InProcessCluster {
       const snapshots = new MemorySnapshotDisk(this.clusterId)
       const log = new MemoryLogDisk(this.clusterId, snapshots)
       disk = {
-        ...{ log, state: new MemoryStateDisk(), snapshots },
-        ...{ audit: new MemoryAuditLogDisk(), signedTrees: new MemorySignedTreeDisk() },
+        log,
+        state: new MemoryStateDisk(),
+        snapshots,
+        audit: new MemoryAuditLogDisk(),
+        signedTrees: new MemorySignedTreeDisk(),
       }
       this.#disks.set(id, disk)
     }

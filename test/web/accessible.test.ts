@@ -22,14 +22,25 @@ const samples = Array.from({ length: 60 }, (_, i) => {
   return { at, value: at >= began && at < began + 25 * second ? 7 + (i % 3) : (i % 4) / 10 }
 })
 const source: SourceFacts = {
-  ...{ id: 'prom', kind: 'prometheus', state: 'fresh', last: null, ageMs: null },
-  ...{ problem: null, units: null },
+  id: 'prom',
+  kind: 'prometheus',
+  state: 'fresh',
+  last: null,
+  ageMs: null,
+  problem: null,
+  units: null,
 }
 const signals: Partial<SignalsPort> = {
   list: () => [
     {
-      ...{ name: 'errors', unit: '1/s', direction: 'up', critical: true, intervalMs: second },
-      ...{ state: 'fresh', failing: false, sources: [source] },
+      name: 'errors',
+      unit: '1/s',
+      direction: 'up',
+      critical: true,
+      intervalMs: second,
+      state: 'fresh',
+      failing: false,
+      sources: [source],
     },
   ],
   samplesOf: () => samples,
@@ -79,7 +90,9 @@ for (const [name, view, ready] of views) {
 
 await t.test('an incident without the plot: a sentence says what it shows', async (t) => {
   const { page, complaints } = await pageHarness(t, {
-    ...{ node: await node(), view: `/incidents/${changeId}`, status },
+    node: await node(),
+    view: `/incidents/${changeId}`,
+    status,
   })
   const caption = page.locator('figcaption', { hasText: 'errors' })
   await caption.waitFor()
@@ -87,7 +100,10 @@ await t.test('an incident without the plot: a sentence says what it shows', asyn
   t.same(
     (await page.locator('.timeline li .what').allInnerTexts()).map((text) => text.split(',')[0]),
     [
-      ...['alice proposes it', 'bob approves it', 'carol approves it', 'activated'],
+      'alice proposes it',
+      'bob approves it',
+      'carol approves it',
+      'activated',
       'errors goes bad',
       'detector-1 on node-1 blames it for errors and asks for a rollback',
       'detector-2 on node-2 blames it for errors and asks for a rollback',

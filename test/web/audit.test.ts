@@ -31,7 +31,9 @@ async function auditRoom(
 }
 
 const genesisFile = (harness: ReceiptHarness) => ({
-  ...{ name: 'genesis.json', mimeType: 'application/json', buffer: genesisOf(harness) },
+  name: 'genesis.json',
+  mimeType: 'application/json',
+  buffer: genesisOf(harness),
 })
 
 async function trust(page: Page, harness: ReceiptHarness): Promise<void> {

@@ -49,8 +49,13 @@ async function launch(): Promise<Browser> {
   return chromium.launch({
     executablePath,
     args: [
-      ...['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run'],
-      ...['--disable-background-networking', '--disable-component-update', '--disable-sync'],
+      '--no-sandbox',
+      '--disable-gpu',
+      '--disable-quic',
+      '--no-first-run',
+      '--disable-background-networking',
+      '--disable-component-update',
+      '--disable-sync',
     ],
   })
 }
@@ -60,7 +65,8 @@ export async function pageHarness(t: Test, options: PageOptions = {}): Promise<P
   node.changes = options.changes ?? []
   const { messages, view = '/' } = options
   const status = await startStatus({
-    ...{ node, listen: '127.0.0.1:0' },
+    node,
+    listen: '127.0.0.1:0',
     ...(messages && { messages }),
     ...options.status,
   })

@@ -39,7 +39,11 @@ await t.test('a question, its answer, a revision, and the approval', async (t) =
   })
   harness.carry({ by: 'alice', set: { [path]: 1500 } }, ['bob', 'carol'])
   const { changeId } = harness.propose({
-    ...{ by: 'dave', title: 'Wait longer for the bank', ticket, stages, open: '2h' },
+    by: 'dave',
+    title: 'Wait longer for the bank',
+    ticket,
+    stages,
+    open: '2h',
     set: { [path]: 2500, '/prod/pay/route': { note: 'a -> b' } },
   })
   harness.approve('bob', changeId)
@@ -217,7 +221,9 @@ await t.test("a sponsor revises an agent's change", async (t) => {
   const harness = cluster(features.comments)
   const provenance = { model: 'm-1', promptDigest: 'none', tool: 'bot' }
   const { changeId } = harness.propose({
-    ...{ by: 'agent', sponsor: 'dave', provenance },
+    by: 'agent',
+    sponsor: 'dave',
+    provenance,
     set: { [path]: 1 },
   })
   const { page } = await pageHarnessOf(t, harness, '/key')

@@ -31,7 +31,8 @@ await t.test('the overview begins with what waits for me, the most urgent first'
   t.strictSame(await titlesIn(page, 'Waiting for others'), ['הגדלת המטמון של הקטלוג'])
   await page.getByRole('table', { name: 'Recently decided' }).waitFor()
   t.strictSame((await titlesIn(page, 'Recently decided')).slice(0, 3), [
-    ...['Add a key for carol', 'Move the sessions to Zürich'],
+    'Add a key for carol',
+    'Move the sessions to Zürich',
     'Lower the checkout timeout to 200 ms',
   ])
   t.notMatch(await page.locator('main').innerText(), /Term|State hash|Feature level/)

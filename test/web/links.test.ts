@@ -3,7 +3,10 @@ import t from 'tap'
 import { linksOf } from '../../src/web/nodes/members.js'
 
 const told = (from: string, to: string, roundTripMs: number | null, silentMs: number) => ({
-  ...{ from, to, roundTripMs, silentMs },
+  from,
+  to,
+  roundTripMs,
+  silentMs,
 })
 
 await t.test('the graver word of both ends counts', (t) => {

@@ -30,7 +30,8 @@ export function busyHarness() {
         ),
       ],
       groups: [
-        ...[group('oncall', ['alice', 'bob', 'dave']), group('detectors', detectors)],
+        group('oncall', ['alice', 'bob', 'dave']),
+        group('detectors', detectors),
         group('leads', ['carol', 'dave', 'erin']),
       ],
       prod: { ...watched, bake: { for: '15m', watch: ['checkout-errors'] } },
@@ -43,7 +44,9 @@ export function busyHarness() {
     6,
   )
   const fieldsOf = (by: string, title: string, set: Readonly<Record<string, Json>>) => ({
-    ...{ by, title, set },
+    by,
+    title,
+    set,
     changeId: sha256Hex(new TextEncoder().encode(title)).slice(0, 32),
   })
   const propose = (fields: ProposeFields, approvers: readonly string[] = []): string => {

@@ -43,7 +43,11 @@ t.before(async () => {
   await stage.carry('People decide', { '/sys/cluster/automation': 'off' })
   await stage.carry('Watch payments', {
     '/sys/signals/checkout-errors': {
-      ...{ name: 'checkout-errors', unit: '1/s', direction: 'up', critical: 'no', interval: '1s' },
+      name: 'checkout-errors',
+      unit: '1/s',
+      direction: 'up',
+      critical: 'no',
+      interval: '1s',
       sources: [{ id: 'prom', kind: 'prometheus', query: 'sum(rate(errors[10s]))' }],
       threshold: { milli: 500, of: 2, samples: 3 },
     },
@@ -51,7 +55,9 @@ t.before(async () => {
       format: 1,
       rules: [
         {
-          ...{ id: 'watched', paths, bake: { for: '10m', watch: ['checkout-errors'] } },
+          id: 'watched',
+          paths,
+          bake: { for: '10m', watch: ['checkout-errors'] },
           rollback: { plan: 'inverse', by: [{ count: 2, group: 'detectors' }, ...operators(2)] },
         },
       ],
@@ -60,12 +66,14 @@ t.before(async () => {
       format: 1,
       rules: [
         {
-          ...{ id: 'break-glass', kind: 'emergency', paths, propose: { groups: ['operators'] } },
-          ...{
-            need: operators(1),
-            ttl: '2h',
-            ratify: { need: operators(2), within: '24h', else: 'inverse' },
-          },
+          id: 'break-glass',
+          kind: 'emergency',
+          paths,
+          propose: { groups: ['operators'] },
+
+          need: operators(1),
+          ttl: '2h',
+          ratify: { need: operators(2), within: '24h', else: 'inverse' },
         },
       ],
     },

@@ -36,7 +36,10 @@ const row = (page: Page, name: string): Promise<string> =>
 
 await t.test('nodes, the log, and changes with who has signed', async (t) => {
   const done: FakeChange = {
-    ...{ changeId: id('b'), state: 'ACTIVE', title: 'Open a second region', activatedIndex: 77 },
+    changeId: id('b'),
+    state: 'ACTIVE',
+    title: 'Open a second region',
+    activatedIndex: 77,
     approvedBy: ['bob', 'carol'],
     rejectedBy: ['dave'],
     paths: Array.from({ length: 9 }, (_, index) => `/regions/eu-${index}`),
@@ -132,7 +135,10 @@ await t.test(
 await t.test('what people wrote stays text, and cannot disguise itself', async (t) => {
   const hostile = '<img src=x onerror="document.title=1"><script>document.title=2</script>\u202e'
   const change: FakeChange = {
-    ...{ changeId: id('e'), state: 'OPEN', title: hostile, paths: ['/a/<b>x</b>'] },
+    changeId: id('e'),
+    state: 'OPEN',
+    title: hostile,
+    paths: ['/a/<b>x</b>'],
     approvedBy: ['<i>eve</i>'],
     seats: [{ ...seat, group: '<u>g</u>', candidates: ['"><svg onload=alert(1)>'] }],
   }
@@ -146,7 +152,9 @@ await t.test('what people wrote stays text, and cannot disguise itself', async (
 
 await t.test('axe finds nothing, wide and narrow, light and dark', async (t) => {
   const long: FakeChange = {
-    ...{ changeId: id('f'), state: 'APPROVED', title: 'W'.repeat(200) },
+    changeId: id('f'),
+    state: 'APPROVED',
+    title: 'W'.repeat(200),
     paths: [`/${'deep/'.repeat(60)}end`, '/short'],
     approvedBy: ['a-person-with-a-very-long-name-that-goes-on-and-on-and-on-and-on', 'bob'],
   }

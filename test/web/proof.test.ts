@@ -82,7 +82,9 @@ await t.test('a person checks a file by a genesis of his own', async (t) => {
   // The stream of events ends with the page before it.
   complaints.length = 0
   const file = (name: string, bytes: Uint8Array) => ({
-    ...{ name, mimeType: 'application/json', buffer: Buffer.from(bytes) },
+    name,
+    mimeType: 'application/json',
+    buffer: Buffer.from(bytes),
   })
   const result = page.locator('#result')
   const files = page.locator('#files')

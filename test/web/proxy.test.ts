@@ -51,7 +51,9 @@ await t.test('under a path, the page is live, signs, and runs its workers', { sk
   complaints.length = 0
   page.on('request', (request) => asked.push(request.url()))
   const file = (name: string, text: string) => ({
-    ...{ name, mimeType: 'application/json', buffer: Buffer.from(text) },
+    name,
+    mimeType: 'application/json',
+    buffer: Buffer.from(text),
   })
   await page.locator('#files').setInputFiles([file('a', '{"format":"x"}'), file('b', '{}')])
   await page.locator('#result').waitFor()

@@ -23,8 +23,16 @@ const humans = ['alice', 'bob', 'carol', 'dave', 'erin']
 const detach = (value: Json) => encodeDetached(value, '00'.repeat(16))
 
 const gateway = (verify: boolean, timeout: number) => ({
-  ...{ access_log: 'json', buffer_kb: 64, compress: true, drain_seconds: 30, idle_seconds: 90 },
-  ...{ keepalive: true, max_body_kb: 512, max_connections: 4000, protocol: 'h2', retries: 2 },
+  access_log: 'json',
+  buffer_kb: 64,
+  compress: true,
+  drain_seconds: 30,
+  idle_seconds: 90,
+  keepalive: true,
+  max_body_kb: 512,
+  max_connections: 4000,
+  protocol: 'h2',
+  retries: 2,
   tls: { min_version: '1.2', verify },
   upstream: `https://psp.example/v2/charges?timeout=${timeout}&region=eu-west`,
 })
@@ -84,16 +92,21 @@ export class ReviewHarness extends AuditHarness {
       'The provider answers slowly since their migration.\nCheckout gives up too early. 🐢',
     )
     const fields = (timeout: number): ProposeFields => ({
-      ...{ by: 'agent', sponsor: 'alice', title: 'Give the payment provider more time' },
+      by: 'agent',
+      sponsor: 'alice',
+      title: 'Give the payment provider more time',
       provenance: {
         model: 'example-model-2',
         promptDigest: '00'.repeat(32),
         tool: 'countersign mcp',
       },
-      ...{ rationaleDigest: reason.digest, detached: [reason.bytes] },
+      rationaleDigest: reason.digest,
+      detached: [reason.bytes],
       set: {
-        ...{ '/prod/payments/timeout_ms': timeout, '/prod/payments/gateway': gateway(false, 25) },
-        ...{ '/prod/payments/legacy': null, '/prod/payments/banner': 'Payments may take longer' },
+        '/prod/payments/timeout_ms': timeout,
+        '/prod/payments/gateway': gateway(false, 25),
+        '/prod/payments/legacy': null,
+        '/prod/payments/banner': 'Payments may take longer',
       },
     })
     const { changeId } = this.propose(fields(9000))
@@ -109,8 +122,11 @@ export class ReviewHarness extends AuditHarness {
   small(): string {
     const reason = detach('The provider answers faster now.')
     const { changeId } = this.propose({
-      ...{ by: 'alice', title: 'Give up sooner', set: { '/prod/payments/timeout_ms': 15 } },
-      ...{ rationaleDigest: reason.digest, detached: [reason.bytes] },
+      by: 'alice',
+      title: 'Give up sooner',
+      set: { '/prod/payments/timeout_ms': 15 },
+      rationaleDigest: reason.digest,
+      detached: [reason.bytes],
     })
     this.analyse(changeId)
     return changeId
@@ -122,11 +138,15 @@ export class ReviewHarness extends AuditHarness {
     const reason = detach(steps.map((n) => `Step ${n} of the migration adds a host.`).join('\n'))
     const value = { ...gateway(false, 15), hosts: steps.map((n) => `psp-${n}.example`) }
     const { changeId } = this.propose({
-      ...{ by: 'agent', sponsor: 'alice', set: { '/prod/payments/gateway': value } },
+      by: 'agent',
+      sponsor: 'alice',
+      set: { '/prod/payments/gateway': value },
       title: 'Move the payment gateway to the new hosts of the provider before the winter sale',
       provenance: { model: 'example-model-2', promptDigest: '00'.repeat(32), tool: 'mcp' },
-      ...{ activate: 'manual', schedule: { notBefore: Date.now() + hour } },
-      ...{ rationaleDigest: reason.digest, detached: [reason.bytes] },
+      activate: 'manual',
+      schedule: { notBefore: Date.now() + hour },
+      rationaleDigest: reason.digest,
+      detached: [reason.bytes],
     })
     this.analyse(changeId)
     return changeId
@@ -154,7 +174,9 @@ export class ReviewHarness extends AuditHarness {
   weakerPolicy(): string {
     const prod = rule('prod', ['/prod/**'], {
       propose: { groups: ['operators'], agents: 'sponsored' },
-      ...{ need: [{ count: 3, group: 'operators' }], bake: { for: '15m' }, open: '1h' },
+      need: [{ count: 3, group: 'operators' }],
+      bake: { for: '15m' },
+      open: '1h',
       note: 'Rule prod: security can veto.',
     })
     const set = { '/sys/policies/prod': json(policy(prod)) }

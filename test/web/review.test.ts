@@ -49,8 +49,12 @@ await t.test('all that there is to know about a change', async (t) => {
   t.match(await finding.innerText(), /^high risk\s+tls\.verify: true -> false/i, 'beside its line')
   t.same(await gateway.locator('ins mark').allInnerTexts(), ['false', '25'])
   t.same(await page.locator('.said li > p:first-child').allInnerTexts(), [
-    ...['agent proposed this', 'analyser rated the risk as high', 'carol approved revision 1'],
-    ...['erin rejected revision 1', 'agent proposed revision 2', 'analyser rated the risk as high'],
+    'agent proposed this',
+    'analyser rated the risk as high',
+    'carol approved revision 1',
+    'erin rejected revision 1',
+    'agent proposed revision 2',
+    'analyser rated the risk as high',
     'bob approved',
   ])
   await looksRight(t, page, 'review-discussed')
@@ -253,7 +257,8 @@ await t.test('a stale change names what overtook it, and can be proposed again',
   await visit(changeId, 'Too late')
   const links = await page.locator('.change-side a').all()
   t.same(await Promise.all(links.map((link) => link.getAttribute('href'))), [
-    ...[`#/changes/${first.changeId}`, `#/propose?like=${changeId}`],
+    `#/changes/${first.changeId}`,
+    `#/propose?like=${changeId}`,
   ])
   await looksRight(t, page, 'review-stale')
 })

@@ -33,8 +33,14 @@ await t.test('ages, and exact times with 24 hours and their zone', async (t) => 
   t.same(
     minutes.map((count) => ageText(now + count * 60_000, now)),
     [
-      ...['just now', '5 min ago', 'in under a minute', 'in 1 h', '47 h ago', '3 d ago'],
-      ...['on 22 Jan', 'on 3 Dec 2025'],
+      'just now',
+      '5 min ago',
+      'in under a minute',
+      'in 1 h',
+      '47 h ago',
+      '3 d ago',
+      'on 22 Jan',
+      'on 3 Dec 2025',
     ],
   )
 })

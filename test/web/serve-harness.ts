@@ -25,7 +25,9 @@ export async function serve(
   await auditLog.flush()
   const { machine } = harness
   const view = new AuditView({
-    ...{ machine, auditLog, clock: systemClock },
+    machine,
+    auditLog,
+    clock: systemClock,
     witnesses: { joined: (text) => text, latest: () => null },
     nodeAudit: {
       note: { of: (certified) => certified.note },
@@ -49,7 +51,10 @@ export async function serve(
   node.clusterId = harness.clusterId
   const size = machine.audit()?.certified?.size ?? 0
   node.auditFacts = {
-    ...{ size: harness.leaves.length, flushed: size, missing: null, differing: [] },
+    size: harness.leaves.length,
+    flushed: size,
+    missing: null,
+    differing: [],
     certified: { size, ageMs: 0 },
   }
   node.applied()

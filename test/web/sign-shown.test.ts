@@ -69,7 +69,10 @@ async function tried(
   const sent: object[] = []
   const signed = await signShown(
     {
-      ...{ action, shown: opened.value, comment: 'because', logTimeMs: harness.machine.logTime },
+      action,
+      shown: opened.value,
+      comment: 'because',
+      logTimeMs: harness.machine.logTime,
       ...told,
       // The port below signs nothing.
       signer: { person: 'carol', keyId, publicKeySpki, clusterId, privateKey: {} as CryptoKey },

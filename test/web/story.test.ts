@@ -44,7 +44,11 @@ const stage = await ProcessCluster.open({
 t.teardown(() => stage.close())
 
 const signal = (name: string, unit: string, query: string, milli: number) => ({
-  ...{ name, unit, direction: 'up', critical: 'no', interval: '1s' },
+  name,
+  unit,
+  direction: 'up',
+  critical: 'no',
+  interval: '1s',
   sources: [{ id: 'prom', kind: 'prometheus', query }],
   threshold: { milli, of: 2, samples: 3 },
 })

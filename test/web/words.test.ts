@@ -27,7 +27,9 @@ await t.test('each leaf of a history is a whole sentence', (t) => {
 await t.test('a course in words: what was usual, what was worst, what is now', (t) => {
   const times = [0, 1, 2, 3, 4, 5]
   t.same(summaryOf({ times, values: [2, 1, 2, 9, null, 3] }, 3), {
-    ...{ before: 2, farthest: { at: 3, value: 9 }, last: { at: 5, value: 3 } },
+    before: 2,
+    farthest: { at: 3, value: 9 },
+    last: { at: 5, value: 3 },
   })
   t.same(summaryOf({ times: [], values: [] }, 3), { before: null, farthest: null, last: null })
   t.same(
@@ -39,7 +41,8 @@ await t.test('a course in words: what was usual, what was worst, what is now', (
 
 await t.test('a line is not drawn through a time without samples', (t) => {
   t.same(withGaps({ times: [0, 10, 20, 100], values: [1, 2, 3, 4] }, 10), {
-    ...{ times: [0, 10, 20, 30, 100], values: [1, 2, 3, null, 4] },
+    times: [0, 10, 20, 30, 100],
+    values: [1, 2, 3, null, 4],
   })
   t.end()
 })

@@ -49,8 +49,11 @@ const plainEntry = {
 }
 const moment = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER })
 const rollout = record({
-  ...{ changeId: word, modRevision: safe },
-  ...{ stage: fc.nat(7), stages: fc.nat(8), share: fc.nat(100) },
+  changeId: word,
+  modRevision: safe,
+  stage: fc.nat(7),
+  stages: fc.nat(8),
+  share: fc.nat(100),
 })
 const entry = fc.oneof(
   record(plainEntry),
@@ -354,12 +357,20 @@ await t.test('a status survives the wire', (t) => {
     misplaced: [{ nodeId: 'node-2', address: '10.0.0.12:7101', from: '10.0.0.13' }],
     certificates: [
       {
-        ...{ kind: 'node' as const, name: 'node-1', endsAtMs: 9, fingerprint: 'ab' },
-        ...{ issuer: 'cd', problem: 'It ends.' },
+        kind: 'node' as const,
+        name: 'node-1',
+        endsAtMs: 9,
+        fingerprint: 'ab',
+        issuer: 'cd',
+        problem: 'It ends.',
       },
       {
-        ...{ kind: 'ca' as const, name: 'ca', endsAtMs: 10, fingerprint: 'cd' },
-        ...{ issuer: null, problem: null },
+        kind: 'ca' as const,
+        name: 'ca',
+        endsAtMs: 10,
+        fingerprint: 'cd',
+        issuer: null,
+        problem: null,
       },
     ],
     unratified: [
@@ -368,12 +379,21 @@ await t.test('a status survives the wire', (t) => {
     ],
     rollouts: [
       {
-        ...{ changeId: 'ef', title: 'Slowly', state: 'running' as const },
-        ...{ stage: 0, stages: 3, share: 10, until: 9 },
+        changeId: 'ef',
+        title: 'Slowly',
+        state: 'running' as const,
+        stage: 0,
+        stages: 3,
+        share: 10,
+        until: 9,
       },
       {
-        ...{ changeId: 'ff', title: 'Later', state: 'paused' as const },
-        ...{ stage: 1, stages: 2, share: 0 },
+        changeId: 'ff',
+        title: 'Later',
+        state: 'paused' as const,
+        stage: 1,
+        stages: 2,
+        share: 0,
       },
     ],
     health: [{ nodeId: 'node-2', score: 0.75, symptoms: ['slow-disk'], since: 8, why: 'slow' }],
@@ -385,7 +405,11 @@ await t.test('a status survives the wire', (t) => {
   t.same(codec.decode(codec.encode(status)), status)
   const older = {
     ...status,
-    ...{ auditLog: null, timeHeldBack: null, clocks: [], clockProblem: null, certificates: [] },
+    auditLog: null,
+    timeHeldBack: null,
+    clocks: [],
+    clockProblem: null,
+    certificates: [],
   }
   t.same(codec.decode(codec.encode(older)), older)
   t.same(clusterMethods.status.request.decode(clusterMethods.status.request.encode({})), {})

@@ -12,7 +12,9 @@ const exported = (name: string): Buffer =>
 const bytesOf = (json: unknown): Buffer => Buffer.from(JSON.stringify(json))
 
 const shown = ({ metric, kind, value, attributes }: MetricPoint): unknown => [
-  ...[metric, kind, value],
+  metric,
+  kind,
+  value,
   Object.fromEntries(attributes),
 ]
 

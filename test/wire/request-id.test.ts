@@ -10,8 +10,13 @@ for (const isSampled of [true, false]) {
 }
 t.match(readTraceparent(`cc-${traceId}-${spanId}-03-of-a-later-version`), { isSampled: true })
 for (const text of [
-  ...[undefined, '', 'x', `ff-${traceId}-${spanId}-01`, `00-${'0'.repeat(32)}-${spanId}-01`],
-  ...[`00-${traceId}-${'0'.repeat(16)}-01`, `00-${traceId.toUpperCase()}-${spanId}-01`],
+  undefined,
+  '',
+  'x',
+  `ff-${traceId}-${spanId}-01`,
+  `00-${'0'.repeat(32)}-${spanId}-01`,
+  `00-${traceId}-${'0'.repeat(16)}-01`,
+  `00-${traceId.toUpperCase()}-${spanId}-01`,
 ]) {
   t.equal(readTraceparent(text), null, String(text))
 }

@@ -121,8 +121,15 @@ export const forgedOrigin: Attack = {
 
     record.action('forges two approvals there, and lets the courier run')
     const { stdout } = await runProgram([
-      ...['federate', `source=${source.harness.directory}`, '--once', '--as', 'mallory'],
-      ...['--dir', harness.directory, '--yes', '--json'],
+      'federate',
+      `source=${source.harness.directory}`,
+      '--once',
+      '--as',
+      'mallory',
+      '--dir',
+      harness.directory,
+      '--yes',
+      '--json',
     ])
     const evidence = stdout.split('\n').find((line) => line.includes(forged)) ?? ''
     const code = /ORIGIN_[A-Z]+/.exec(evidence)?.[0] ?? ''

@@ -131,8 +131,15 @@ interface Review {
  */
 async function startWebhook(sandbox: Sandbox) {
   const server = await sandbox.startServer([
-    ...['admission', '--listen', '127.0.0.1:0', '--data', sandbox.file('webhook')],
-    ...['--certificate', sandbox.file('tls.pem'), '--certificate-key', sandbox.file('tls.key.pem')],
+    'admission',
+    '--listen',
+    '127.0.0.1:0',
+    '--data',
+    sandbox.file('webhook'),
+    '--certificate',
+    sandbox.file('tls.pem'),
+    '--certificate-key',
+    sandbox.file('tls.key.pem'),
   ])
   const denial = async (image: string): Promise<Notice | undefined> => {
     const { ca } = sandbox.harness.cluster.file

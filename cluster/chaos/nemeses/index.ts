@@ -15,10 +15,27 @@ import { unfitLeader } from './unfit.js'
 import { mixedVersion } from './versions.js'
 
 const all: readonly Nemesis[] = [
-  ...[kill, killAll, powerCut, freeze, rollingRestart],
-  ...[partition, oneWay, bridge, slowLink, unfitLeader],
-  ...[clockJump, diskFull, byteFlip, membership, mixedVersion],
-  ...[clockReturn, imageBack, copiedFolder, logDiskFull, expiredCertificate, heavyReaders],
+  kill,
+  killAll,
+  powerCut,
+  freeze,
+  rollingRestart,
+  partition,
+  oneWay,
+  bridge,
+  slowLink,
+  unfitLeader,
+  clockJump,
+  diskFull,
+  byteFlip,
+  membership,
+  mixedVersion,
+  clockReturn,
+  imageBack,
+  copiedFolder,
+  logDiskFull,
+  expiredCertificate,
+  heavyReaders,
 ]
 
 export const nemesisNames = all.map(({ name }) => name)

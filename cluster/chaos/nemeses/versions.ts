@@ -65,8 +65,11 @@ export const mixedVersion: Nemesis = {
 }
 
 export const levelProposal = [
-  ...['propose', '--set', `${levelPath}=${featureLevelMax}`],
-  ...['--title', 'Raise the feature level'],
+  'propose',
+  '--set',
+  `${levelPath}=${featureLevelMax}`,
+  '--title',
+  'Raise the feature level',
 ]
 
 /** Checks that the level cannot be raised while a node runs a build that does not support it. */

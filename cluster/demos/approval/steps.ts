@@ -194,8 +194,15 @@ export async function fourthPerson(demo: Demo): Promise<void> {
   const made = await harness.countersign('key', 'new', '--as', 'dave')
   if (!made.ok) throw new Error(made.error.message)
   const added = await harness.countersign(
-    ...['person', 'add', 'dave', '--as', 'alice', '--group', 'operators'],
-    ...['--key-file', path.relative('.', String(made.result['requestFile']))],
+    'person',
+    'add',
+    'dave',
+    '--as',
+    'alice',
+    '--group',
+    'operators',
+    '--key-file',
+    path.relative('.', String(made.result['requestFile'])),
   )
   expectWord(demo, added, 'OPEN', 'person, key and group are one change')
   const joining = changeOf(added)

@@ -35,7 +35,11 @@ export const admissionPolicy = {
 
 export const watchPolicy = {
   '/sys/signals/shop-errors': {
-    ...{ name: 'shop-errors', unit: '1/s', direction: 'up', critical: 'no', interval: '1s' },
+    name: 'shop-errors',
+    unit: '1/s',
+    direction: 'up',
+    critical: 'no',
+    interval: '1s',
     sources: [{ id: 'metrics', kind: 'prometheus', query: errorsOf('shop') }],
     threshold: { milli: 500, of: 2, samples: 3 },
   },

@@ -32,7 +32,9 @@ export function manifestWith(web: string): string {
   const envFrom = [{ configMapRef: { name: 'settings' } }]
   const objects = [
     {
-      ...{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings', namespace } },
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: 'settings', namespace },
       data: { CURRENCY: 'EUR' },
     },
     deployment('web', webReplicas, [

@@ -35,7 +35,13 @@ export type ReceiptFile =
 
 const activationFields = ['leaf', 'proof', 'revision', 'parts'] as const
 const receiptFields = [
-  ...['format', ...activationFields, 'approvals', 'rules', 'state', 'genesis', 'members'],
+  'format',
+  ...activationFields,
+  'approvals',
+  'rules',
+  'state',
+  'genesis',
+  'members',
 ] as const
 const restoredStateFields = ['format', 'genesis', 'records', 'nodes'] as const
 const promiseFields = ['format', 'leaf', 'promise', 'genesis'] as const

@@ -104,8 +104,14 @@ export async function featuresOfRange(
 async function commitsBefore(git: Git, revision: string): Promise<PastTouch[]> {
   const names = ['--name-only', '--no-renames', '--no-ext-diff', '-z']
   const output = await git.run([
-    ...['log', '--no-merges', '--reverse', `--max-count=${commitsMax}`, ...names],
-    ...['--format=%x01%x00%aE%x00%ct', revision, '--'],
+    'log',
+    '--no-merges',
+    '--reverse',
+    `--max-count=${commitsMax}`,
+    ...names,
+    '--format=%x01%x00%aE%x00%ct',
+    revision,
+    '--',
   ])
   const commits = output.split(`${commitMark}\0`).slice(1)
   return commits.map((text) => {
@@ -213,7 +219,9 @@ export function gitIn(folder: string, variables: CliEnvironment['variables']): G
     run: (args) =>
       new Promise((resolve, reject) => {
         const all = [
-          ...['--no-pager', '--literal-pathspecs', '--no-optional-locks'],
+          '--no-pager',
+          '--literal-pathspecs',
+          '--no-optional-locks',
           ...settings.flatMap((setting) => ['-c', setting]),
           ...args,
         ]

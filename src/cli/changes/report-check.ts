@@ -69,7 +69,11 @@ export function define(command: Command, open: OpenSession): void {
       }
       const signatory = { ...author, notAfter: await client.notAfter() }
       const message = composeCheck({
-        ...{ ...signatory, change, contentDigest, name, outcome },
+        ...signatory,
+        change,
+        contentDigest,
+        name,
+        outcome,
         basedOn: basedOn ?? found.revision,
         rollbackPlanChecked: rollbackChecked && body.rollback?.ops !== undefined,
         ...definedFields({ text, link, reads }),

@@ -75,8 +75,13 @@ async function fetchCopy(session: Session, policyPath: string): Promise<Admissio
     // A daemon prints these as events. Here the copy completes or the command fails.
     const quiet = () => undefined
     return await readOnce({
-      ...{ ...copyOptions, stuck: quiet, switched: quiet, alarmed: quiet },
-      ...{ policyPath, patienceMs: session.timeoutMs(), signal: stop.signal },
+      ...copyOptions,
+      stuck: quiet,
+      switched: quiet,
+      alarmed: quiet,
+      policyPath,
+      patienceMs: session.timeoutMs(),
+      signal: stop.signal,
     })
   } finally {
     done()
@@ -127,7 +132,8 @@ function section(title: string, findings: readonly Finding[]): readonly string[]
   const { findingsShownMax } = admissionLimits
   const more = findings.length - findingsShownMax
   return [
-    ...['', title],
+    '',
+    title,
     ...table(head, findings.slice(0, findingsShownMax).map(rowOf)),
     ...(more > 0 ? [`And ${more} more. --json has all.`] : []),
   ]

@@ -126,8 +126,14 @@ function linesOf(event: AdmissionEvent): readonly string[] {
       const object = [namespace, name, event.subResource].filter((part) => part !== '').join('/')
       const why = event.wouldDeny === undefined ? reason : `${reason}: ${event.wouldDeny}`
       const words = [
-        ...[time, allowed ? 'admitted' : 'DENIED', `(${why})`, operation, kind, object],
-        ...[`by ${user}`, ...(event.dryRun ? ['(dry run)'] : [])],
+        time,
+        allowed ? 'admitted' : 'DENIED',
+        `(${why})`,
+        operation,
+        kind,
+        object,
+        `by ${user}`,
+        ...(event.dryRun ? ['(dry run)'] : []),
         ...new Set(images.flatMap(({ image }) => image ?? [])),
       ]
       return [words.join(' ')]

@@ -34,7 +34,10 @@ export async function runChecks(session: Session, plan: Plan, options: Options):
   const keyText = await peekKeyFile(session.resolve(keyFile))
   const { stop, done } = session.abortOnInterrupt()
   const runner = new Runner({
-    ...{ client, author, signer, keyText },
+    client,
+    author,
+    signer,
+    keyText,
     plan: { ...plan, check },
     variables: environment.variables,
     signal: stop.signal,

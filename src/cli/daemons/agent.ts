@@ -76,7 +76,14 @@ async function install(session: Session, plan: Plan, options: Options): Promise<
   const aside = await environment.connect(upstreams.place)
   try {
     await runAgent({
-      ...{ plan, memory, client, upstreams, aside, reader, isOnce, warn },
+      plan,
+      memory,
+      client,
+      upstreams,
+      aside,
+      reader,
+      isOnce,
+      warn,
       // A key that may ask its owner cannot sign a heartbeat every few seconds.
       key: readAs?.signer.mayAskOwner === true ? undefined : readAs,
       variables: environment.variables,

@@ -91,7 +91,10 @@ export function define(command: Command, open: OpenSession): void {
       }
       environment.outliveOutput()
       const ending = await runProgram({
-        ...{ prefix, command: program, descriptors, allowed: options.allow ?? [] },
+        prefix,
+        command: program,
+        descriptors,
+        allowed: options.allow ?? [],
         onChange: actionOf(options.onChange),
         stopMs: parseTime(options.stopTimeout),
         startMs: parseTimer(options.startTimeout),
@@ -187,7 +190,8 @@ async function readingOf(session: Session, options: Options): Promise<RunOptions
     ...(cacheDir !== undefined && { cacheDir }),
     ...(readAs && {
       report: {
-        ...{ key: readAs.signer, person: readAs.person },
+        key: readAs.signer,
+        person: readAs.person,
         ...(audience !== undefined && { audience }),
       },
     }),

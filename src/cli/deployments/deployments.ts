@@ -81,9 +81,14 @@ async function noteRevocations(
 function releaseLines(releases: readonly TargetReleases[]): string[] {
   if (releases.length === 0) return []
   const rows = releaseRows(releases).map((row) => [
-    ...[escapeLine(row.target), row.which, shortDigest(row.digest)],
-    ...[escapeLine(shortCommit(row.source.commit ?? '-')), timeText(row.at)],
-    ...[escapeLine(row.approvers.join(', ')), escapeLine(shortId(row.changeId)), row.state],
+    escapeLine(row.target),
+    row.which,
+    shortDigest(row.digest),
+    escapeLine(shortCommit(row.source.commit ?? '-')),
+    timeText(row.at),
+    escapeLine(row.approvers.join(', ')),
+    escapeLine(shortId(row.changeId)),
+    row.state,
   ])
   const titles = ['TARGET', 'RELEASE', 'DIGEST', 'COMMIT', 'SINCE', 'BY', 'CHANGE', 'STATE']
   return [...table(titles, rows), '']
@@ -103,9 +108,14 @@ const head = [
 function rowOf(deployment: RecordedDeployment, style: Style): string[] {
   const { at, target, artifact, digest, author, approvers, changeId } = deployment
   return [
-    ...[timeText(at), target, escapeLine(artifact), shortDigest(digest)],
-    ...[escapeLine(author ?? '(rollback)'), escapeLine(approvers.join(', '))],
-    ...[escapeLine(shortId(changeId)), stateText(deployment, style)],
+    timeText(at),
+    target,
+    escapeLine(artifact),
+    shortDigest(digest),
+    escapeLine(author ?? '(rollback)'),
+    escapeLine(approvers.join(', ')),
+    escapeLine(shortId(changeId)),
+    stateText(deployment, style),
   ]
 }
 

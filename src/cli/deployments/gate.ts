@@ -141,7 +141,10 @@ async function passGate(
   })
   const gate = new Gate(
     {
-      ...{ client, cluster, timeoutMs, nowMs },
+      client,
+      cluster,
+      timeoutMs,
+      nowMs,
       clusterId: cluster.clusterId,
       person: session.person(),
       signal: stop.signal,

@@ -95,7 +95,10 @@ function nodeLines({ nodes }: Genesis): string[] {
   const rows = table(
     ['NODE', 'ADDRESS', 'ROLE', 'OWNER', 'CODE'],
     nodes.map((node) => [
-      ...[node.id, escapeLine(node.address), node.role, escapeLine(node.owner)],
+      node.id,
+      escapeLine(node.address),
+      node.role,
+      escapeLine(node.owner),
       nodeCode(node),
     ]),
   )

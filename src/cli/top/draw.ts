@@ -144,8 +144,12 @@ function nodeLines(snapshot: ClusterSnapshot, { filter, sort }: View, style: Sty
       ]
     }
     return [
-      ...[escapeLine(name), roleText(status, style), lag, linked],
-      ...[String(status.appliedIndex), String(status.auditLog?.certifiedSize ?? '-')],
+      escapeLine(name),
+      roleText(status, style),
+      lag,
+      linked,
+      String(status.appliedIndex),
+      String(status.auditLog?.certifiedSize ?? '-'),
       healthText(
         [...(symptoms.get(name) ?? []), ...leaderless],
         newest?.isolated.includes(name) === true,

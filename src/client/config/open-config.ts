@@ -253,7 +253,10 @@ class ConfigSource implements Source, Unit {
     this.config = new HeldConfig(prefix, this.#uptake.running, this.#secrets)
     this.config.followedBy(this)
     this.#receiver = new Receiver({
-      ...{ client, values: this.#received, uptake: this.#uptake, signal: this.#stop.signal },
+      client,
+      values: this.#received,
+      uptake: this.#uptake,
+      signal: this.#stop.signal,
       unproven: (error) => {
         // A stale service has been told, and would get this again with each retry.
         if (this.#follower.freshness.why?.code !== error.code) this.config.problem(error)
@@ -399,7 +402,9 @@ class ConfigSource implements Source, Unit {
     if (report === false || reader === undefined || supervised?.isJob === true) return undefined
     const labels = [...(reader.labels ?? []), ...(supervised?.labels ?? [])]
     return new Reporter({
-      ...{ client: this.#parts.aside.client, reads: [prefix], key },
+      client: this.#parts.aside.client,
+      reads: [prefix],
+      key,
       reader: { ...reader, ...(labels.length > 0 && { labels }) },
       everyMs: report === true ? undefined : report.everyMs,
       health: health && { ask: health },

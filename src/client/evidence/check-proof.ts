@@ -128,8 +128,17 @@ async function check(next: NextLine, trust: Trust): Promise<EvidenceCheck> {
     receipts,
   ]
   const evidence = {
-    ...{ scope: { since, until, prefix }, version, origin, first, size, root: toHex(root) },
-    ...{ signedAt, lateStart, rows, outside: period.outside, setBacks: period.setBacks },
+    scope: { since, until, prefix },
+    version,
+    origin,
+    first,
+    size,
+    root: toHex(root),
+    signedAt,
+    lateStart,
+    rows,
+    outside: period.outside,
+    setBacks: period.setBacks,
     hasReasons: head.reasons !== undefined,
   }
   return { verdict: worstVerdict(findings), findings, evidence, reached }

@@ -44,8 +44,13 @@ export function proposalOfRequest(
     value: value as Json,
   })
   const putKey = put(`keys/${textOf(keyId)}`, {
-    ...{ keyId, person: id, algorithm: 'ed25519', ...copyKeyDescription(key as KeyDescription) },
-    ...{ uses, proof, status: 'active' },
+    keyId,
+    person: id,
+    algorithm: 'ed25519',
+    ...copyKeyDescription(key as KeyDescription),
+    uses,
+    proof,
+    status: 'active',
   })
   if (terms.adds === 'key') return { ops: [putKey], title: `New key of ${id}` }
   const person = invitedPerson(terms)

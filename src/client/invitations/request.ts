@@ -157,7 +157,14 @@ export function termsIn(json: unknown): SignedTerms {
   }
   const [holder, signature] = [text('holder'), text('signature')]
   return {
-    ...{ clusterId, keyId, adds, id, groups, notAfter, holder, signature },
+    clusterId,
+    keyId,
+    adds,
+    id,
+    groups,
+    notAfter,
+    holder,
+    signature,
     ...(program !== undefined && { program: programIn(program, id) }),
     ...(replaces !== undefined && { replaces: text('replaces') }),
   }

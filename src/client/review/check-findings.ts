@@ -68,7 +68,12 @@ export function readFindings(
       continue
     }
     findings.push({
-      ...{ check, level, message, severity: severities[level], ruleId: '', advice: '' },
+      check,
+      level,
+      message,
+      severity: severities[level],
+      ruleId: '',
+      advice: '',
       ...definedFields({ path, line: line === undefined ? undefined : Number(line) }),
       member: JSON.parse(member) as string,
     })

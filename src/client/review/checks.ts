@@ -80,7 +80,10 @@ function shownResult(
   const { person, outcome, attempt } = body
   const outdated = isOpen(change) ? whyOutdated(result) : undefined
   return {
-    ...{ person, outcome, at: result.at, attempt },
+    person,
+    outcome,
+    at: result.at,
+    attempt,
     ...definedFields({ text, link, outdated }),
   }
 }

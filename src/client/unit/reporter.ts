@@ -180,7 +180,9 @@ export class Reporter {
     const revision = this.#revision
     const problem = this.#dated(this.#problem) ?? this.#unwell
     const report: UnitReport = {
-      ...{ unit: reader.unit, reads, revision },
+      unit: reader.unit,
+      reads,
+      revision,
       ...(reader.labels && { labels: reader.labels }),
       ...(!isOnce && { run: this.#source }),
       ...(problem && { problem: { ...problem, why: await this.#shown(problem.why ?? '') } }),

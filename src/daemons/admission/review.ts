@@ -40,10 +40,20 @@ export interface Answer {
 export const tooManyValues = Symbol('too many values')
 
 const headSelection = selectionOf([
-  ...['apiVersion', 'kind'],
+  'apiVersion',
+  'kind',
   ...[
-    ...['uid', 'operation', 'kind.group', 'kind.kind', 'subResource', 'namespace', 'name'],
-    ...['userInfo.username', 'dryRun', 'object.metadata.name', 'object.metadata.generateName'],
+    'uid',
+    'operation',
+    'kind.group',
+    'kind.kind',
+    'subResource',
+    'namespace',
+    'name',
+    'userInfo.username',
+    'dryRun',
+    'object.metadata.name',
+    'object.metadata.generateName',
   ].map((field) => `request.${field}`),
 ])
 

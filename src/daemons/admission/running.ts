@@ -122,7 +122,10 @@ function creationOf(object: KubernetesObject, policy: Policy): Buffer {
     spec: { ...membersOf(object['spec']), ephemeralContainers: undefined },
   }
   const request = {
-    ...{ uid: 'check', operation: 'CREATE', name, namespace },
+    uid: 'check',
+    operation: 'CREATE',
+    name,
+    namespace,
     kind: { group: groupOf(object.apiVersion), kind: object.kind },
     userInfo: { username: makerOf(object, policy) },
     object: { ...object, ...spec, status: undefined },
@@ -155,7 +158,10 @@ function findingOf(
   const exception = reason === 'exception' ? exceptionFor(policy, namespace, image ?? '') : null
   const untilMs = exception?.untilMs ?? Infinity
   return {
-    ...{ namespace, target: targetOf(policy, namespace), reason, image },
+    namespace,
+    target: targetOf(policy, namespace),
+    reason,
+    image,
     message: message || warnings.join('\n'),
     digests: [],
     until: untilMs === Infinity ? null : momentText(untilMs),

@@ -111,8 +111,16 @@ function metadataDifference(released: Template, given: Template): string | null 
 
 /** Admission plugins, the DaemonSet controller and batch queues say where and when a pod runs. */
 const placement = [
-  ...['nodeName', 'nodeSelector', 'affinity', 'tolerations', 'topologySpreadConstraints'],
-  ...['schedulerName', 'schedulingGates', 'priority', 'priorityClassName', 'preemptionPolicy'],
+  'nodeName',
+  'nodeSelector',
+  'affinity',
+  'tolerations',
+  'topologySpreadConstraints',
+  'schedulerName',
+  'schedulingGates',
+  'priority',
+  'priorityClassName',
+  'preemptionPolicy',
   'overhead',
 ]
 

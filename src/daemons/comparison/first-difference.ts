@@ -12,7 +12,10 @@ const containers = ['containers', 'initContainers']
 
 /** Autoscalers and limit ranges set resources, and with a digest it does not matter how an image is pulled. */
 const free: ReadonlySet<string> = new Set([
-  ...['resources.requests', 'resources.limits', 'spec.imagePullSecrets', 'image.pullPolicy'],
+  'resources.requests',
+  'resources.limits',
+  'spec.imagePullSecrets',
+  'image.pullPolicy',
   ...containers.flatMap((list) => [`${list}.imagePullPolicy`, `${list}.resizePolicy`]),
   'metadata.creationTimestamp',
 ])

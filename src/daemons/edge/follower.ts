@@ -72,7 +72,10 @@ export class CopyFollower {
     const { client, upstreams, replica, pace } = ports
     const { listener = { stale: () => undefined, fresh: () => undefined } } = ports
     this.#follower = new Follower({
-      ...{ client, upstreams, listener, pace },
+      client,
+      upstreams,
+      listener,
+      pace,
       watch: { prefix: '/', everyStage: true },
       revision: () => replica.view.revision,
       confirmedAt: replica.confirmed ? seenAtMs(replica.confirmed.certified) : undefined,

@@ -213,8 +213,13 @@ export class Supervisor {
     this.#sent.clear()
     const program = await Program.start(this.#options, environment)
     const run: Run = {
-      ...{ program, environment, revision, told: environment, over: new AbortController() },
-      ...{ beganMs: performance.now(), formerMs: this.#former?.ranMs ?? 0 },
+      program,
+      environment,
+      revision,
+      told: environment,
+      over: new AbortController(),
+      beganMs: performance.now(),
+      formerMs: this.#former?.ranMs ?? 0,
       state: 'starting',
     }
     this.#run = run

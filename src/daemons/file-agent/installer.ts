@@ -61,7 +61,12 @@ export function createReporter(
 ): Reporter | undefined {
   if (key === undefined) return undefined
   return new Reporter({
-    ...{ client: aside, reader, key, isOnce, reads, refused: warn },
+    client: aside,
+    reader,
+    key,
+    isOnce,
+    reads,
+    refused: warn,
     everyMs: isOnce ? limits.reportEveryMsMax : undefined,
     health: health && {
       // The command's own time limit ends it first.

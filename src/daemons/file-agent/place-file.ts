@@ -29,7 +29,15 @@ export async function placeFile(file: string, content: Uint8Array, mode?: number
  * folder named like the temporary file. A full disk may lack room for a second file but not for overwriting this one.
  */
 const cannotReplace: ReadonlySet<string> = new Set([
-  ...['EBUSY', 'EXDEV', 'EACCES', 'EPERM', 'EROFS', 'EISDIR', 'ERR_FS_EISDIR', 'ENOSPC', 'EDQUOT'],
+  'EBUSY',
+  'EXDEV',
+  'EACCES',
+  'EPERM',
+  'EROFS',
+  'EISDIR',
+  'ERR_FS_EISDIR',
+  'ENOSPC',
+  'EDQUOT',
 ])
 
 async function overwrite(handle: FileHandle, content: Uint8Array, mode?: number): Promise<void> {

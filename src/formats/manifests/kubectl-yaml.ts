@@ -78,8 +78,12 @@ function yamlDocument(text: string, linesBefore: number, budget: Budget): Manife
   const lineCounter = new LineCounter()
   const lineOf = (offset: number): number => linesBefore + lineCounter.linePos(offset).line
   const [document, second] = parseAllDocuments(text.replace(/^---#/, '#'), {
-    ...{ schema: 'failsafe', uniqueKeys: false, prettyErrors: false, logLevel: 'error' },
-    ...{ resolveKnownTags: false, lineCounter },
+    schema: 'failsafe',
+    uniqueKeys: false,
+    prettyErrors: false,
+    logLevel: 'error',
+    resolveKnownTags: false,
+    lineCounter,
   })
   if (document === undefined) return { value: null, line: linesBefore + 1 }
   // kubectl takes a comment that follows a quote without a space.

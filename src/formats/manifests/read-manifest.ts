@@ -99,7 +99,12 @@ function whyNameless(value: Json): string {
 
 /** `kubectl get` prints these. They describe one stored copy, and would make applying it to another fail. */
 const serverFields: ReadonlySet<string> = new Set([
-  ...['creationTimestamp', 'generation', 'managedFields', 'resourceVersion', 'selfLink', 'uid'],
+  'creationTimestamp',
+  'generation',
+  'managedFields',
+  'resourceVersion',
+  'selfLink',
+  'uid',
 ])
 
 /** It repeats the whole object, with the data of a Secret. kubectl writes it again. */

@@ -189,7 +189,12 @@ export class UnitResponder {
     const gist = `${verdict} ${stage} ${verdict === 'select' ? textOf(tally) : times.since}`
     return this.#once(changeId, verdict === 'recovered' ? verdict : gist, () =>
       this.#service.sign('tally', person, {
-        ...{ changeId, contentDigest, stage, verdict, counts: { ...counts }, ...times },
+        changeId,
+        contentDigest,
+        stage,
+        verdict,
+        counts: { ...counts },
+        ...times,
         ...(selection && { selection: { ...selection } }),
       }),
     )
@@ -241,8 +246,15 @@ export class UnitResponder {
         randomBytes(16).toString('hex'),
       )
       const body = {
-        ...{ changeId, contentDigest, trigger: unitReportsTrigger, action, sources: ['units'] },
-        ...{ ...times, scorePpm: certainPpm, leadPpm: certainPpm, evidenceDigest: evidence.digest },
+        changeId,
+        contentDigest,
+        trigger: unitReportsTrigger,
+        action,
+        sources: ['units'],
+        ...times,
+        scorePpm: certainPpm,
+        leadPpm: certainPpm,
+        evidenceDigest: evidence.digest,
       }
       return this.#service.sign('detect', person, body, [evidence.bytes])
     })

@@ -38,8 +38,14 @@ export interface CopiedLog extends Round {
 
 /** After these errors, the next source is tried. An alarm or a failure of the backup's own disk ends the backup. */
 const failuresOfOneSource: readonly string[] = [
-  ...['LOG_UNAVAILABLE', 'UNKNOWN_TILE', 'FETCHED_DAMAGED', 'REPLAY_DIFFERS', 'STORE_DAMAGED'],
-  ...['CHECKPOINT_MALFORMED', 'CHECKPOINT_INVALID', 'CHECKPOINT_UNDECIDED'],
+  'LOG_UNAVAILABLE',
+  'UNKNOWN_TILE',
+  'FETCHED_DAMAGED',
+  'REPLAY_DIFFERS',
+  'STORE_DAMAGED',
+  'CHECKPOINT_MALFORMED',
+  'CHECKPOINT_INVALID',
+  'CHECKPOINT_UNDECIDED',
 ]
 
 export async function copyLog(copy: LogCopy): Promise<CopiedLog> {

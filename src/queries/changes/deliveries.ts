@@ -78,7 +78,11 @@ export function deliveredChange(
   const reports = triggers.length < granted.length ? undefined : activation.reports
   const watched = isRollingOut(change) ? (grant?.triggers ?? reader.terms(change).watch) : []
   return {
-    ...{ changeId, contentDigest, title, paths, at },
+    changeId,
+    contentDigest,
+    title,
+    paths,
+    at,
     delivery: deliveryAt(activation, change),
     ...(reports && { reports }),
     ...(stages !== undefined && addsValues(activation) && { addsValues: true }),

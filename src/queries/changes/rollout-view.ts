@@ -167,7 +167,14 @@ export function tallyViews(context: ReadContext, change: ChangeRow): readonly Ta
   return verdicts
     .flatMap((verdict) => countingTallies(context, change, verdict))
     .map(({ node, person, stage, verdict, selection, counts, since, index, at }) => ({
-      ...{ node, person, stage, verdict, counts, since, index, at },
+      node,
+      person,
+      stage,
+      verdict,
+      counts,
+      since,
+      index,
+      at,
       ...(selection && { selection }),
     }))
 }

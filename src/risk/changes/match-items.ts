@@ -53,8 +53,27 @@ export function matchItems(before: readonly Json[], after: readonly Json[]): Mat
 
 /** The last words of names that identify an item, the most telling first. */
 const identityWords = [
-  ...['name', 'id', 'key', 'alert', 'term', 'sid', 'host', 'hostname', 'domain', 'path', 'prefix'],
-  ...['address', 'url', 'region', 'zone', 'topic', 'queue', 'table', 'user', 'label', 'title'],
+  'name',
+  'id',
+  'key',
+  'alert',
+  'term',
+  'sid',
+  'host',
+  'hostname',
+  'domain',
+  'path',
+  'prefix',
+  'address',
+  'url',
+  'region',
+  'zone',
+  'topic',
+  'queue',
+  'table',
+  'user',
+  'label',
+  'title',
 ]
 
 /** Returns a field that every item has, and whose values are unique in the old list. */

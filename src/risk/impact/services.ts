@@ -65,7 +65,9 @@ export function amountOf(
 export function* amountPaths({ calls, capacity, milliRequestsPerSecond }: Service): Iterable<Path> {
   const amounts = [
     ...calls.flatMap(({ timeoutMs, retries, pool }) => [timeoutMs, retries, pool]),
-    ...[capacity?.servers, capacity?.microsPerRequest, milliRequestsPerSecond],
+    capacity?.servers,
+    capacity?.microsPerRequest,
+    milliRequestsPerSecond,
   ]
   for (const amount of amounts) if (typeof amount === 'string') yield amount
 }

@@ -162,15 +162,13 @@ const immutableFields: ReadonlyMap<string, readonly string[]> = new Map([
 
 /** Writing out one of these defaults changes nothing. */
 const unsaid: ReadonlySet<unknown> = new Set([
-  ...[
-    '',
-    'NonIndexed',
-    'OrderedReady',
-    'Filesystem',
-    'Delete',
-    'Immediate',
-    'PreemptLowerPriority',
-  ],
+  '',
+  'NonIndexed',
+  'OrderedReady',
+  'Filesystem',
+  'Delete',
+  'Immediate',
+  'PreemptLowerPriority',
 ])
 
 function* checkImmutable(kind: string, old: Members, object: Members): Generator<Placed> {
@@ -203,7 +201,9 @@ function fixedInPod(pod: Members): Members {
     listOf(spec[list]).map((container) => ({ ...membersOf(container), image: null }))
   return {
     ...spec,
-    ...{ tolerations: null, activeDeadlineSeconds: null, schedulingGates: null },
+    tolerations: null,
+    activeDeadlineSeconds: null,
+    schedulingGates: null,
     containers: withoutImages('containers'),
     initContainers: withoutImages('initContainers'),
   }

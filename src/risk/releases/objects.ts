@@ -8,11 +8,16 @@ import type { Placed } from './pods.js'
 
 /** Deleting one of these deletes data, which no rollback restores. */
 const holdsData = new Set([
-  ...['Namespace', 'PersistentVolume', 'PersistentVolumeClaim', 'StatefulSet.apps'],
+  'Namespace',
+  'PersistentVolume',
+  'PersistentVolumeClaim',
+  'StatefulSet.apps',
   'CustomResourceDefinition.apiextensions.k8s.io',
 ])
 const isNeeded = new Set([
-  ...['Service', 'Ingress.networking.k8s.io', 'NetworkPolicy.networking.k8s.io'],
+  'Service',
+  'Ingress.networking.k8s.io',
+  'NetworkPolicy.networking.k8s.io',
   'PodDisruptionBudget.policy',
 ])
 /** These run once, and often have the version in their name. */

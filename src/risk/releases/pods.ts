@@ -117,7 +117,8 @@ function command(at: string, what: string, severity: Severity = 'medium'): Place
 
 const probes = ['livenessProbe', 'readinessProbe', 'startupProbe']
 const commandPlaces = [
-  ...['lifecycle.postStart.exec', 'lifecycle.preStop.exec'],
+  'lifecycle.postStart.exec',
+  'lifecycle.preStop.exec',
   ...probes.map((probe) => `${probe}.exec`),
 ]
 

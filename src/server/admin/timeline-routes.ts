@@ -124,7 +124,10 @@ export function addTimelineRoutes(
       )
       const { nodeId, startedAt, failures } = node.status()
       return {
-        ...{ ...period, ...value, nowMs, revision },
+        ...period,
+        ...value,
+        nowMs,
+        revision,
         node: { id: nodeId, startedAtMs: startedAt },
         freezes: rowsOf(request, value.freezes),
         failures: failures.filter(
@@ -183,7 +186,11 @@ function* seriesIn(
     const kept = signals.samplesOf(name, source, 0, Number.MAX_SAFE_INTEGER)
     const samples = kept.filter(({ at }) => from <= at && at <= to)
     series.push({
-      ...{ name, source, unit, direction, intervalMs },
+      name,
+      source,
+      unit,
+      direction,
+      intervalMs,
       ...(threshold && { threshold }),
       ...(alert && { alert }),
       times: samples.map(({ at }) => at),

@@ -157,8 +157,14 @@ export class ReportRelay {
     for (const units of batchesOf(due)) {
       this.#lastAt = Math.max(this.#lastAt + 1, this.#listening.now())
       const report: ReportBody = {
-        ...{ v: 1, clusterId: this.#options.clusterId(), person, keyId: key.keyId },
-        ...{ source: this.#source, at: this.#lastAt, everyMs, units },
+        v: 1,
+        clusterId: this.#options.clusterId(),
+        person,
+        keyId: key.keyId,
+        source: this.#source,
+        at: this.#lastAt,
+        everyMs,
+        units,
         relays: this.#listening.registry.size,
       }
       const body = encodeCanonical(report as unknown as Json)

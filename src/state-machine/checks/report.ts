@@ -31,8 +31,17 @@ export function reportCheck(
   const { changeId, revision, name, person, keyId, outcome, attempt, basedOn, reads = [] } = body
   const { dependsOn } = context.reader.body(change)
   const row: CheckRow = {
-    ...{ person, keyId, outcome, attempt, basedOn, reads },
-    ...{ index, at: state.logTime, messageDigest, envelope, detached },
+    person,
+    keyId,
+    outcome,
+    attempt,
+    basedOn,
+    reads,
+    index,
+    at: state.logTime,
+    messageDigest,
+    envelope,
+    detached,
     ...definedFields({ outdatedIndex: outdatedOnArrival(state, body, dependsOn) }),
     result: { kind: 'accepted', changeId, revision, index },
   }

@@ -97,7 +97,16 @@ export function whySignerFails(
 export function resultView(row: CheckRow, counts: boolean): CheckResultView {
   const { person, outcome, attempt, basedOn, index, at, messageDigest, envelope, detached } = row
   return {
-    ...{ person, outcome, attempt, basedOn, index, at, messageDigest, envelope, detached, counts },
+    person,
+    outcome,
+    attempt,
+    basedOn,
+    index,
+    at,
+    messageDigest,
+    envelope,
+    detached,
+    counts,
     reads: row.reads,
     ...definedFields({ outdatedIndex: row.outdatedIndex }),
   }

@@ -83,7 +83,8 @@ export function nextStageAt(context: ReadContext, change: Staged): Ms | undefine
   if (until === undefined || paused !== undefined) return undefined
   if (checkMayGoOn(context, change) !== null) return undefined
   const from = maxOf([
-    ...[until, context.state.logTime],
+    until,
+    context.state.logTime,
     blamedUntil(context, change.changeId) ?? 0,
     frozenUntil(context, change) ?? 0,
   ])

@@ -149,10 +149,15 @@ function encodeEntry(change: ChangeRow): string {
   const begin = first.slice(0, commonLength(first, paths.at(-1) ?? ''))
   const ends = some.map((path) => path.slice(begin.length)).join(',')
   const head = [
-    ...[changeId, state, author, isTimed(change) ? 't' : '', begin],
+    changeId,
+    state,
+    author,
+    isTimed(change) ? 't' : '',
+    begin,
     revision > 1 || ends.length > pathEndsLengthMax ? '*' : ends,
     authorSet.length > 1 ? authorSet.join(',') : '',
-    ...[openedAt, settledNoLaterThan(change) - openedAt],
+    openedAt,
+    settledNoLaterThan(change) - openedAt,
   ]
   return `${head.join(' ')}\n${title}`
 }

@@ -138,7 +138,13 @@ function decodeHead(content: Uint8Array): SnapshotHead | null {
     target: reader.u8() === 0 ? null : readIds(reader),
   }
   const head = {
-    ...{ clusterId, index, term, chain, stateDigest, configurationIndex, configuration },
+    clusterId,
+    index,
+    term,
+    chain,
+    stateDigest,
+    configurationIndex,
+    configuration,
     ...(format === formats.increment && {
       follows: { index: reader.u64(), stateDigest: reader.hex(32) },
     }),

@@ -169,7 +169,8 @@ function peopleIn({ actor, body }: LeafFields): readonly Json[] {
   const { person = '', by = [], counted = [] } = body as Readonly<Record<string, Json | undefined>>
   const approvals = Array.isArray(counted) ? (counted as readonly { person?: Json }[]) : []
   return [
-    ...[actor, person],
+    actor,
+    person,
     ...(Array.isArray(by) ? (by as readonly Json[]) : [by]),
     ...approvals.map((approval) => approval.person ?? ''),
   ]

@@ -47,8 +47,18 @@ function spanOf(text: string, now: Date): Span | null {
 }
 
 const months = [
-  ...['january', 'february', 'march', 'april', 'may', 'june', 'july'],
-  ...['august', 'september', 'october', 'november', 'december'],
+  'january',
+  'february',
+  'march',
+  'april',
+  'may',
+  'june',
+  'july',
+  'august',
+  'september',
+  'october',
+  'november',
+  'december',
 ]
 
 /** Matches a date as the page shows it, or with the month first. A time of day is accepted and ignored. */

@@ -29,7 +29,11 @@ const examples: { readonly [Kind in DocumentName]: readonly [string, Standing<Ki
   signal: [
     'errors',
     {
-      ...{ name: 'errors', unit: '1/s', direction: 'up', critical: 'no', interval: '5s' },
+      name: 'errors',
+      unit: '1/s',
+      direction: 'up',
+      critical: 'no',
+      interval: '5s',
       sources: [{ id: 'prom', kind: 'prometheus', query: 'errors' }],
     },
   ],
@@ -37,7 +41,12 @@ const examples: { readonly [Kind in DocumentName]: readonly [string, Standing<Ki
   federation: [
     'eu',
     {
-      ...{ name: 'eu', clusterId, nodes: [eu], need: 1, after: '1h', since: 0 },
+      name: 'eu',
+      clusterId,
+      nodes: [eu],
+      need: 1,
+      after: '1h',
+      since: 0,
       people: [{ person: 'bob', publicKey: key.publicKey }],
       carry: [{ from: '/prod/', to: '/prod/' }],
     },
@@ -78,8 +87,15 @@ await t.test('a change may write a document from the feature level of its kind o
     const path = pathOf({ kind, name: examples[kind][0] })
     const at = (committed: number): string => {
       const body = {
-        ...{ v: 1, clusterId, person: 'bob', keyId: key.keyId, notAfter: 1, revision: 1 },
-        ...{ changeId: '0'.repeat(32), kind: change, title: 'x' },
+        v: 1,
+        clusterId,
+        person: 'bob',
+        keyId: key.keyId,
+        notAfter: 1,
+        revision: 1,
+        changeId: '0'.repeat(32),
+        kind: change,
+        title: 'x',
         ops: [{ action: 'put', path, value: 1 }],
         base: [{ path, modRevision: 0 }],
       }

@@ -55,7 +55,11 @@ await t.test('a stranger who knows genesis sees who changed what, and who agreed
   ])
   t.equal(report.level, 'certified')
   t.match(report.change, {
-    ...{ changeId, revision: 1, title: 'Raise the limit', author: 'alice', approvers: quorum },
+    changeId,
+    revision: 1,
+    title: 'Raise the limit',
+    author: 'alice',
+    approvers: quorum,
     written: [{ path: '/prod/limit', content: { kind: 'value', value: 25 } }],
   })
   t.end()

@@ -120,10 +120,15 @@ const prodRule = (fields: Partial<Rule>): Json => json(policy(rule('prod', ['/pr
 
 export async function honestLineages() {
   return {
-    ...{ generations: await generations(), regranted: await regranted() },
-    ...{ replanned: await regranted(true), undone: await undone(), recreated: await recreated() },
-    ...{ restoredValues: await restoredValues(), ratified: await ratified() },
-    ...{ lowTier: await tiered('low'), highTier: await tiered('high') },
+    generations: await generations(),
+    regranted: await regranted(),
+    replanned: await regranted(true),
+    undone: await undone(),
+    recreated: await recreated(),
+    restoredValues: await restoredValues(),
+    ratified: await ratified(),
+    lowTier: await tiered('low'),
+    highTier: await tiered('high'),
   }
 }
 
@@ -300,11 +305,15 @@ export interface ForgedLineage {
 }
 
 const invalid = (name: string, receipt: Receipt, why: RegExp): ForgedLineage => ({
-  ...{ name, receipt, why },
+  name,
+  receipt,
+  why,
   verdict: 'invalid',
 })
 const undecided = (name: string, receipt: Receipt, why: RegExp): ForgedLineage => ({
-  ...{ name, receipt, why },
+  name,
+  receipt,
+  why,
   verdict: 'undecided',
 })
 
@@ -386,7 +395,9 @@ async function forgedRollbackSteps(): Promise<readonly ForgedLineage[]> {
   const granted = signedStep(harness, fields)
   const back = (step: ChangeStep, path = copyPath) => ({ rollback: idOf(step), paths: [path] })
   const undoing = signedStep(harness, {
-    ...{ ...fields, kind: 'rollback', approvers: ['dave', 'erin'] },
+    ...fields,
+    kind: 'rollback',
+    approvers: ['dave', 'erin'],
     target: { changeId: idOf(granted), contentDigest: '00'.repeat(32) },
     base: [{ path: copyPath, modRevision: 20 }],
   })

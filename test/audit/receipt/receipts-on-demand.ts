@@ -34,7 +34,9 @@ export async function receiptOnDemand(
   await auditLog.append(kept)
   return new Receipts({
     turns,
-    ...{ auditLog, clock: systemClock, nodeKey: log },
+    auditLog,
+    clock: systemClock,
+    nodeKey: log,
     checkpoint: () => renderNote({ text, signatures }),
     cosigned: { covering: () => Promise.resolve(null) },
     identity: { nodeId, clusterId: machine.status().clusterId },

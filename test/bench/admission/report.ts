@@ -120,8 +120,11 @@ async function measure(
     const usedSeconds = cpuSeconds(webhookPid)
     const times = await run(requests, width)
     rows.push({
-      ...{ what, atOnce: width, requests },
-      ...{ p50Ms: percentile(times, 0.5), p99Ms: percentile(times, 0.99) },
+      what,
+      atOnce: width,
+      requests,
+      p50Ms: percentile(times, 0.5),
+      p99Ms: percentile(times, 0.99),
       perSecond: (requests * 1000) / (performance.now() - beganMs),
       webhookMs: ((cpuSeconds(webhookPid) - usedSeconds) * 1000) / requests,
     })

@@ -69,7 +69,10 @@ export async function largeLog(options: {
       const fsckSeconds = (performance.now() - begin) / 1000
       const bytes = harness.leaves.reduce((sum, leaf) => sum + leaf.bytes.length, 0)
       return {
-        ...{ leaves, replayPerSecond, replayedLeaves: harness.leaves.length, ...receipts },
+        leaves,
+        replayPerSecond,
+        replayedLeaves: harness.leaves.length,
+        ...receipts,
         leafBytes: bytes / harness.leaves.length,
         diskBytesEach: ((await diskMiB(folder)) * 2 ** 20) / leaves,
         fsckPerSecond: leaves / fsckSeconds,

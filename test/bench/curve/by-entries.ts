@@ -50,7 +50,9 @@ export async function curveByEntries(options: {
       const { perSecond, costs } = await measuredWindow(cluster, client, window)
       written += window
       found.push({
-        ...{ entries, perSecond, cpuMsEach: costs[0]?.cpuMsEach ?? Number.NaN },
+        entries,
+        perSecond,
+        cpuMsEach: costs[0]?.cpuMsEach ?? Number.NaN,
         cpuMsEachOnTheWay,
         memoryMiB: residentMiB(node.pid ?? 0),
         logMiB: await diskMiB(path.join(data, 'raft')),

@@ -41,7 +41,8 @@ async function pointOf(
     const sum = (some: typeof costs) => some.reduce((total, { cpuMsEach }) => total + cpuMsEach, 0)
     const followers = costs.filter(({ id }) => id !== leader)
     return {
-      ...{ nodes, perSecond },
+      nodes,
+      perSecond,
       leaderCpuMsEach: sum(costs) - sum(followers),
       followerCpuMsEach: sum(followers) / followers.length,
       allCpuMsEach: sum(costs),

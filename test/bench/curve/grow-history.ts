@@ -84,7 +84,10 @@ function* commands(
     for (let change = 0; change < changesPerTick; change += 1) {
       const target = freshPath()
       const composed = composePropose({
-        ...{ clusterId, person: 'alice', keyId: signers.alice.keyId, notAfter },
+        clusterId,
+        person: 'alice',
+        keyId: signers.alice.keyId,
+        notAfter,
         title: `Set ${target}`,
         ops: [{ action: 'put', path: target, value: 1 }],
         base: [{ path: target, modRevision: 0 }],

@@ -82,7 +82,9 @@ export class DrilledCluster {
     this.#measure = measure
     const numbers = Array.from({ length: nodes }, (_, at) => at + 1)
     this.harness = new ObservedHarness({
-      ...{ humans: people, nodes, genesis: { featureLevel: 6 } },
+      humans: people,
+      nodes,
+      genesis: { featureLevel: 6 },
       people: [
         ...people.map((id) => person(id)),
         ...numbers.map((number) =>
@@ -164,12 +166,19 @@ export class DrilledCluster {
       } as Pick<NodePort, 'read' | 'onApplied'> as SignalsOptions['node'],
       sources: { prometheus: sources, ofToken: () => new Set() },
       random: this.#random,
-      ...{ clock, log },
+      clock,
+      log,
     })
     await signals.start()
     const responder = new Responder({
-      ...{ nodeId: `node-${number}`, clusterId: harness.clusterId, mode: 'act' },
-      ...{ key: signerOf(detectorOf(number)), machine: harness.machine, signals, clock, log },
+      nodeId: `node-${number}`,
+      clusterId: harness.clusterId,
+      mode: 'act',
+      key: signerOf(detectorOf(number)),
+      machine: harness.machine,
+      signals,
+      clock,
+      log,
       agreementMs: minute,
       node: {
         onApplied,
@@ -223,7 +232,11 @@ export class DrilledCluster {
 /** Returns a signal that each node queries from its own Prometheus. */
 export function signalOf(name: string, fields: Partial<Signal> = {}): Signal {
   return {
-    ...{ name, unit: '1/s', direction: 'up', critical: 'yes', interval: '5s' },
+    name,
+    unit: '1/s',
+    direction: 'up',
+    critical: 'yes',
+    interval: '5s',
     sources: [{ id: 'prom', kind: 'prometheus', query: name }],
     ...fields,
   }

@@ -15,7 +15,8 @@ export async function runHealthyWindows(seed: number): Promise<{ readonly rolled
   const names = Array.from({ length: services }, (_, at) => `service-${at}`)
   const formOf = new Map<string, Form>(names.map((name, at) => [name, forms[at % 2] ?? 'errors']))
   const cluster = new DrilledCluster({
-    ...{ nodes: 3, seed },
+    nodes: 3,
+    seed,
     measure: (request) => measuredValue(formOf.get(request.query) ?? 'errors', seed, request),
     prod: { paths: ['/prod/nobody/**'] },
     policies: names.map((name) => ({

@@ -105,7 +105,13 @@ function tryPlan(kind: DrillKind, seed: number, random: SeededRandom): Plan {
   }))
   const nodes = random.pick([3, 5])
   return {
-    ...{ kind, seed, nodes, services, faulty, beginsMs, guilty },
+    kind,
+    seed,
+    nodes,
+    services,
+    faulty,
+    beginsMs,
+    guilty,
     form: kind === 'latency' ? 'latency' : 'errors',
     rule: random.pick(rules),
     areDescribed: random.chance(0.5),

@@ -43,7 +43,10 @@ export async function runIncident(plan: Plan): Promise<Outcome> {
     return value
   }
   const cluster = new DrilledCluster({
-    ...{ nodes, seed, measure, policies: services.map((service) => policyOf(plan, service.name)) },
+    nodes,
+    seed,
+    measure,
+    policies: services.map((service) => policyOf(plan, service.name)),
     prod: { paths: ['/prod/nobody/**'] },
   })
   await cluster.pass(1)
@@ -94,7 +97,9 @@ function documentsOf({ services, rule: counted, areDescribed }: Plan): Record<st
     documents[`/sys/signals/${signal}`] = signalOf(signal, { interval, threshold })
     if (!areDescribed) continue
     documents[`/sys/services/${name}`] = {
-      ...{ name, reads: [`/prod/${name}/**`], signals: [signal] },
+      name,
+      reads: [`/prod/${name}/**`],
+      signals: [signal],
       calls: calls
         .map(({ service }) => ({ service, timeoutMs: 1000, retries: 0, milliCalls: 1000 }))
         .sort((a, b) => (a.service < b.service ? -1 : 1)),

@@ -106,7 +106,10 @@ async function measure(
   await edge.kill('SIGTERM')
   client.close()
   return {
-    ...{ fillMs: filling.ms, startMs: starting.ms, diskMiB: diskOfAll, memoryMiB: memoryBefore },
+    fillMs: filling.ms,
+    startMs: starting.ms,
+    diskMiB: diskOfAll,
+    memoryMiB: memoryBefore,
     cpuUsEach: (cpu * 1e6) / changes / readers,
     kiBOfReader: ((memoryAfter - memoryBefore) * 1024) / readers,
     firstMs: spread(times.first),

@@ -40,8 +40,11 @@ export async function evaluateDrill(): Promise<Section> {
       },
     ],
     json: {
-      ...{ precision, recall, precisionBetween: [...between], healthy },
-      ...{ all: { ...all } },
+      precision,
+      recall,
+      precisionBetween: [...between],
+      healthy,
+      all: { ...all },
       kinds: [...byKind].map(([kind, of]) => ({ kind, ...figuresOf(of) })),
     },
   }

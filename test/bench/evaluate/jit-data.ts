@@ -5,8 +5,20 @@ import type { Example } from '../../../src/risk/models/linear-model.js'
 
 /** The columns, in the order of `changeFeatures`. `entrophy` is the data set's spelling. */
 const columns = [
-  ...['ns', 'nd', 'nf', 'entrophy', 'la', 'ld', 'lt'],
-  ...['fix', 'ndev', 'age', 'nuc', 'exp', 'rexp', 'sexp'],
+  'ns',
+  'nd',
+  'nf',
+  'entrophy',
+  'la',
+  'ld',
+  'lt',
+  'fix',
+  'ndev',
+  'age',
+  'nuc',
+  'exp',
+  'rexp',
+  'sexp',
 ]
 export const linesAdded = columns.indexOf('la')
 

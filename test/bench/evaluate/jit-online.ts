@@ -38,7 +38,9 @@ export function scoreOnline(changes: readonly CodeChange[], scoredFrom: number) 
     scored,
     figures: {
       error: calibrationError(scored),
-      ...{ recallBad, recallGood, gMean: Math.sqrt(recallBad * recallGood) },
+      recallBad,
+      recallGood,
+      gMean: Math.sqrt(recallBad * recallGood),
     },
   }
 }

@@ -37,7 +37,9 @@ export function tableOf(name: string, results: Readonly<Record<string, Figures>>
     columns: [
       name,
       ...profiles.map((profile) => profile.name),
-      ...['found', 'false per 10,000 rows', 'rows after begin of window'],
+      'found',
+      'false per 10,000 rows',
+      'rows after begin of window',
     ],
     rows: Object.entries(results).map(
       ([name, { scores, found, falsePer10k, rowsToDetection }]) =>

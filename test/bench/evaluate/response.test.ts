@@ -64,8 +64,8 @@ await t.test('an issue of PetShop, and calm hours in which nobody is named', asy
   const metrics = (rows: number, slow: number): string =>
     csv(
       ['microservice', 'shop', 'shop', 'search', 'search', 'mail', 'mail'],
-      ['metric', ...['latency', 'requests', 'latency', 'requests', 'latency', 'requests']],
-      ['statistic', ...['Average', 'Sum', 'Average', 'Sum', 'Average', 'Sum']],
+      ['metric', 'latency', 'requests', 'latency', 'requests', 'latency', 'requests'],
+      ['statistic', 'Average', 'Sum', 'Average', 'Sum', 'Average', 'Sum'],
       ['unix_timestamp', '', '', '', '', '', ''],
       ...Array.from({ length: rows }, (_, at) => {
         const usual = 10 + (at % 3)

@@ -16,13 +16,30 @@ export async function edgeSource(cluster: BenchCluster, folder: string): Promise
   const { directory, ca } = cluster.running.file
   const certificate = path.join(folder, 'edge')
   const made = await runProgram([
-    ...['edge', 'certificate', 'localhost', '127.0.0.1', '--dir', directory, '--out', certificate],
+    'edge',
+    'certificate',
+    'localhost',
+    '127.0.0.1',
+    '--dir',
+    directory,
+    '--out',
+    certificate,
   ])
   if (made.code !== 0) throw new Error(made.stderr)
   const edge = await startServer<{ readonly url: string; readonly grpc: string }>([
-    ...['edge', '--dir', directory, '--data', path.join(folder, 'data'), '--http', '127.0.0.1:0'],
-    ...['--grpc', '127.0.0.1:0', '--certificate', `${certificate}.pem`],
-    ...['--certificate-key', `${certificate}.key.pem`],
+    'edge',
+    '--dir',
+    directory,
+    '--data',
+    path.join(folder, 'data'),
+    '--http',
+    '127.0.0.1:0',
+    '--grpc',
+    '127.0.0.1:0',
+    '--certificate',
+    `${certificate}.pem`,
+    '--certificate-key',
+    `${certificate}.key.pem`,
   ])
   while (!(await fetch(`${edge.url}/readyz`)).ok) await delay(50)
   const client = cluster.connect()
@@ -32,8 +49,11 @@ export async function edgeSource(cluster: BenchCluster, folder: string): Promise
     name: 'countersign edge',
     pid: edge.pid,
     watched: {
-      ...{ url: `https://${edge.grpc}`, ca, path: configMethods.watch.path },
-      ...{ request: Buffer.from(request).toString('base64'), marker: prefix },
+      url: `https://${edge.grpc}`,
+      ca,
+      path: configMethods.watch.path,
+      request: Buffer.from(request).toString('base64'),
+      marker: prefix,
       answersWhenEnded: true,
     },
     write: () => write(1),
@@ -58,8 +78,10 @@ export async function etcdSource(): Promise<Source> {
     name: `etcd ${etcd.version}`,
     pid: member.pid,
     watched: {
-      ...{ url: `http://${member.address}`, path: '/etcdserverpb.Watch/Watch' },
-      ...{ request: field(1, Buffer.concat(create)).toString('base64'), marker: prefix },
+      url: `http://${member.address}`,
+      path: '/etcdserverpb.Watch/Watch',
+      request: field(1, Buffer.concat(create)).toString('base64'),
+      marker: prefix,
       answersWhenEnded: false,
     },
     write: () => {

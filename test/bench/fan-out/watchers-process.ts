@@ -46,7 +46,9 @@ function received(): void {
 function follow(session: http2.ClientHttp2Session): Promise<void> {
   return new Promise((resolve) => {
     const stream = session.request({
-      ...{ ':method': 'POST', ':path': watched.path, te: 'trailers' },
+      ':method': 'POST',
+      ':path': watched.path,
+      te: 'trailers',
       'content-type': 'application/grpc',
     })
     if (watched.answersWhenEnded) stream.end(request)

@@ -13,12 +13,30 @@ import { measureReaderCost } from './readers.js'
 import { measureTerminal } from './terminal.js'
 
 const full = {
-  ...{ approvals: 20, restarts: 3, changes: 400, idleSeconds: 15, failovers: 7, watched: 100 },
-  ...{ scale: 0.5, pointSecondsMax: 3, entries: 20_000, fillSecondsMax: 120, history: 50_000 },
+  approvals: 20,
+  restarts: 3,
+  changes: 400,
+  idleSeconds: 15,
+  failovers: 7,
+  watched: 100,
+  scale: 0.5,
+  pointSecondsMax: 3,
+  entries: 20_000,
+  fillSecondsMax: 120,
+  history: 50_000,
 }
 const quick: typeof full = {
-  ...{ approvals: 6, restarts: 1, changes: 100, idleSeconds: 5, failovers: 3, watched: 20 },
-  ...{ scale: 0.1, pointSecondsMax: 2, entries: 5000, fillSecondsMax: 60, history: 20_000 },
+  approvals: 6,
+  restarts: 1,
+  changes: 100,
+  idleSeconds: 5,
+  failovers: 3,
+  watched: 20,
+  scale: 0.1,
+  pointSecondsMax: 2,
+  entries: 5000,
+  fillSecondsMax: 60,
+  history: 20_000,
 }
 /** The log length that is the baseline for the cost of a longer log. */
 const shortLog = 10_000
@@ -101,8 +119,12 @@ async function measureBesideEtcd(
   failures: string[],
 ): Promise<Measurements> {
   const comparison = await compareWithEtcd({
-    ...{ ...sizes, withEtcd, progress },
-    ...{ rounds: 1, failovers: 1, commandBytes: meanCommandBytes() },
+    ...sizes,
+    withEtcd,
+    progress,
+    rounds: 1,
+    failovers: 1,
+    commandBytes: meanCommandBytes(),
   })
   failures.push(...comparison.failures)
   const of = ({ name }: FigureKind): Measured => {

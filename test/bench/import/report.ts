@@ -66,8 +66,20 @@ async function measureCountersign(folder: string, names: readonly string[]) {
     await writeKeyFile(key, cluster.signers.alice)
     const begin = performance.now()
     const { code, stdout, stderr } = await runProgram([
-      ...['import', file, '--below', '/prod/bench/', '--as', 'alice', '--key', key],
-      ...['--dir', cluster.running.file.directory, '--timeout', '60s', '--yes', '--json'],
+      'import',
+      file,
+      '--below',
+      '/prod/bench/',
+      '--as',
+      'alice',
+      '--key',
+      key,
+      '--dir',
+      cluster.running.file.directory,
+      '--timeout',
+      '60s',
+      '--yes',
+      '--json',
     ])
     if (code !== 0) throw new Error(stderr)
     const proposedMs = performance.now() - begin

@@ -69,7 +69,9 @@ export async function compareWithEtcd(options: ComparisonOptions): Promise<Compa
   }
   const figures = [...all.values()].map(({ kind, etcd, countersign }) => ({
     ...kind,
-    ...{ etcd, countersign, ratios: ratiosOf(kind.sense, etcd, countersign) },
+    etcd,
+    countersign,
+    ratios: ratiosOf(kind.sense, etcd, countersign),
   }))
   return { figures, ed25519Bounds, failures }
 }

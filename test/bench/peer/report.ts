@@ -8,12 +8,22 @@ import type { Figure } from './figures.js'
 import { meanCommandBytes } from './payload.js'
 
 const full = {
-  ...{ rounds: 3, scale: 1, pointSecondsMax: 10, failovers: 10, restarts: 3 },
-  ...{ entries: 100_000, fillSecondsMax: 900 },
+  rounds: 3,
+  scale: 1,
+  pointSecondsMax: 10,
+  failovers: 10,
+  restarts: 3,
+  entries: 100_000,
+  fillSecondsMax: 900,
 }
 const quick = {
-  ...{ rounds: 1, scale: 0.1, pointSecondsMax: 3, failovers: 3, restarts: 1 },
-  ...{ entries: 5_000, fillSecondsMax: 120 },
+  rounds: 1,
+  scale: 0.1,
+  pointSecondsMax: 3,
+  failovers: 3,
+  restarts: 1,
+  entries: 5_000,
+  fillSecondsMax: 120,
 }
 
 /** Resolves to the exit status: 2 for a usage error, 1 if a measurement failed. A missed aim is not a failure. */
@@ -38,7 +48,10 @@ export async function runComparison(flags: BenchFlags): Promise<number> {
   const begin = performance.now()
   const comparison = await compareWithEtcd({
     ...usual,
-    ...{ rounds, entries, commandBytes, progress },
+    rounds,
+    entries,
+    commandBytes,
+    progress,
     withEtcd: true,
   })
   progress('')

@@ -8,8 +8,16 @@ const approvers = ['bob', 'carol']
 const authors = ['alice', 'bob', 'carol'] as const
 
 const components = [
-  ...['database', 'cache', 'queue', 'search', 'mail'],
-  ...['billing', 'session', 'upload', 'report', 'admin'],
+  'database',
+  'cache',
+  'queue',
+  'search',
+  'mail',
+  'billing',
+  'session',
+  'upload',
+  'report',
+  'admin',
 ]
 
 /** Typical settings in typical proportions: mostly numbers, then switches and names. */

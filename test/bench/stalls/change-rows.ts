@@ -40,19 +40,24 @@ const by = [
   { count: 1, group: 'operators' },
 ]
 const guarded = {
-  ...{ id: 'guarded', paths: [`${guardedPrefix}**`] },
-  ...{ bake: { for: '5m', watch: ['errors'] }, rollback: { plan: 'inverse', by } },
+  id: 'guarded',
+  paths: [`${guardedPrefix}**`],
+  bake: { for: '5m', watch: ['errors'] },
+  rollback: { plan: 'inverse', by },
 }
 
 /** The documents that the rows need. */
 export const governance: Values = {
   '/sys/policies/guarded': { format: 1, rules: [guarded] },
   '/sys/signals/errors': {
-    ...{ ...signal, name: 'errors', threshold: { milli: 500, of: 2, samples: 3 } },
+    ...signal,
+    name: 'errors',
+    threshold: { milli: 500, of: 2, samples: 3 },
     sources: [{ id: 'probe', kind: 'push', posters: [poster] }],
   },
   '/sys/signals/load': {
-    ...{ ...signal, name: 'load' },
+    ...signal,
+    name: 'load',
     sources: [{ id: 'collector', kind: 'otlp', query: 'load' }],
   },
 }
@@ -104,13 +109,18 @@ async function attachRisk(driver: ClusterDriver): Promise<void> {
   const { changeId, revision, contentDigest } = await driver.change('bob')
   const part = encodeDetached({}, randomBytes(16).toString('hex'))
   const body = {
-    ...{ v: 1, clusterId: driver.people.clusterId, person: 'analyser', keyId: key.keyId },
-    ...{ notAfter: Date.now() + 3_600_000, changeId, revision, contentDigest },
-    ...{
-      basedOn: (await driver.status()).indexes.applied,
-      tier: 'high',
-      reportDigest: part.digest,
-    },
+    v: 1,
+    clusterId: driver.people.clusterId,
+    person: 'analyser',
+    keyId: key.keyId,
+    notAfter: Date.now() + 3_600_000,
+    changeId,
+    revision,
+    contentDigest,
+
+    basedOn: (await driver.status()).indexes.applied,
+    tier: 'high',
+    reportDigest: part.digest,
   }
   const envelope = signBody(payloadType('risk'), body, key)
   await driver.client.attachRisk({ envelope, detached: [part.bytes] })
@@ -127,8 +137,12 @@ async function addKey(
   const ack = (): SignedMessage => sign(composeAck(head), signer)
   await driver.carry({
     [`/sys/keys/${keyId}`]: {
-      ...{ keyId, person, status: 'active', uses: [use] },
-      ...{ algorithm: 'ed25519', publicKey: toBase64(signer.publicKeySpki) },
+      keyId,
+      person,
+      status: 'active',
+      uses: [use],
+      algorithm: 'ed25519',
+      publicKey: toBase64(signer.publicKeySpki),
       proof: envelopeToJson(ack().envelope),
     },
   })

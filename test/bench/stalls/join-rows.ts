@@ -10,8 +10,11 @@ export const joinRows: readonly Row[] = [
   {
     name: 'hand in a request to join, and list the requests',
     covers: [
-      ...['Invitations.GetFiles', 'Invitations.HandIn', 'Invitations.ListRequests'],
-      ...['GET /join-requests', 'POST /join-requests'],
+      'Invitations.GetFiles',
+      'Invitations.HandIn',
+      'Invitations.ListRequests',
+      'GET /join-requests',
+      'POST /join-requests',
     ],
     async run(driver) {
       const { client, leader, nodes, people } = driver

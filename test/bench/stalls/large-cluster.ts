@@ -69,7 +69,10 @@ export async function startLargeCluster(directory: string, size: Size): Promise<
     readyWithinMs: 600_000,
   })
   return {
-    ...{ running, size, turns, notices: () => notices },
+    running,
+    size,
+    turns,
+    notices: () => notices,
     async stop() {
       await running.stop()
       receiver.close()

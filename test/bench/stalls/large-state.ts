@@ -16,8 +16,11 @@ export interface Size {
 
 export const sizes = {
   full: {
-    ...{ values: 100_000, largeValues: 300, closedChanges: 100_000 },
-    ...{ openChanges: 80, watchers: 1000 },
+    values: 100_000,
+    largeValues: 300,
+    closedChanges: 100_000,
+    openChanges: 80,
+    watchers: 1000,
   },
   quick: { values: 10_000, largeValues: 100, closedChanges: 3000, openChanges: 20, watchers: 100 },
 } as const satisfies Record<string, Size>

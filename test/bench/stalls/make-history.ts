@@ -67,7 +67,10 @@ function change(
   const signer = people.signers[author]
   const notAfter = machine.logTime
   const composed = composePropose({
-    ...{ clusterId, person: author, keyId: signer.keyId, notAfter },
+    clusterId,
+    person: author,
+    keyId: signer.keyId,
+    notAfter,
     title: `Set ${puts[0]?.[0] ?? ''}`,
     ops: puts.map(([path, value]) => ({ action: 'put', path, value })),
     base: puts.map(([path]) => ({ path, modRevision: written.get(path) ?? 0 })),
@@ -107,7 +110,9 @@ tick()
 
 progress('writing the data directories')
 const snapshot = {
-  ...{ index: logIndex(index), term: term(1), configurationIndex: logIndex(0) },
+  index: logIndex(index),
+  term: term(1),
+  configurationIndex: logIndex(0),
   configuration: genesisSnapshotOf(genesis).configuration,
 }
 const records = [...machine.records()]

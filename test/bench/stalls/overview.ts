@@ -46,8 +46,12 @@ export async function measureOverview(
 /** Nothing follows the import, so every row of the overview is a change of the largest size. */
 async function visitCluster(browser: Browser, directory: string, values: number): Promise<Visits> {
   const cluster = await startLargeCluster(`${directory}-of-${values}`, {
-    ...{ values, valuesInChange: limits.largeOpsMax },
-    ...{ largeValues: 0, closedChanges: 0, openChanges: 0, watchers: 1 },
+    values,
+    valuesInChange: limits.largeOpsMax,
+    largeValues: 0,
+    closedChanges: 0,
+    openChanges: 0,
+    watchers: 1,
   })
   try {
     await cluster.turns.takeWhenQuiet()

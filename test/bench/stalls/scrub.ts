@@ -23,10 +23,16 @@ await new Promise<void>((resolve, reject) => {
     if (fields.includes('audit log verified')) resolve()
   }
   new Scrub({
-    ...{ ...stores, snapshotStore, machine, isUnchecked: false, everyHours: 0 },
+    ...stores,
+    snapshotStore,
+    machine,
+    isUnchecked: false,
+    everyHours: 0,
     // The scrub's pauses are shortened. The work between two pauses stays the same.
     clock: { ...systemClock, after: (_ms, callback) => systemClock.after(1, callback) },
-    ...{ log: { info, error: reject }, failed: reject, leavesLost: reject },
+    log: { info, error: reject },
+    failed: reject,
+    leavesLost: reject,
   }).now()
 })
 const { logStore, stateStore, auditLog, signedTrees } = stores

@@ -63,7 +63,12 @@ class Followed {
     try {
       const client = new LogClient({ url: this.url, signal, wait, timeoutMs: this.timeoutMs })
       return await followOnce({
-        ...{ client, mirror, policy, url: this.url, signal, wait },
+        client,
+        mirror,
+        policy,
+        url: this.url,
+        signal,
+        wait,
         wallMs: () => 1_700_000_000_000,
         onFetched: () => undefined,
       })

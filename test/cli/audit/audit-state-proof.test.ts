@@ -32,8 +32,16 @@ await log.close()
 
 const prove = (index: number, at = '/prod/a', out = 'proof.json') =>
   cli(
-    ...['proof', 'mirror', '--state', at, '--index', String(index)],
-    ...['--genesis', 'genesis.json', '--out', out],
+    'proof',
+    'mirror',
+    '--state',
+    at,
+    '--index',
+    String(index),
+    '--genesis',
+    'genesis.json',
+    '--out',
+    out,
   )
 
 await t.test('a value, an older one, and none', async (t) => {

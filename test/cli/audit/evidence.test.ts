@@ -58,7 +58,11 @@ async function office(t: Test, harness: ReceiptHarness) {
   const client = { receipt, list, get, close: () => undefined } as unknown as CountersignClient
   const at = (...names: string[]): string => path.join(workingDirectory, ...names)
   return {
-    ...{ log, restricted, access, at, client },
+    log,
+    restricted,
+    access,
+    at,
+    client,
     exporting: (folder: string, ...argv: string[]) =>
       run(['audit', 'export', url, '--evidence', folder, ...argv], { workingDirectory, client }),
     /** The auditor has no cluster folder and no client. */
@@ -93,15 +97,23 @@ await t.test('the changes of a period', async (t) => {
   )
   const [early, hostile, rollback, ratified, undone, undoing, lapsed] = rows
   t.has(early, {
-    ...{ change: `change/${ids.early}`, author: 'alice', approvers: 'bob, carol', ticket },
-    ...{ difference: 'timeout_ms -> 1500', emergency: 'no', receipt: 'included' },
-    ...{ proposed_at: '2026-01-06T00:02:00Z', approved_at: '2026-01-07T00:03:00Z' },
-    ...{ effective_at: '2026-01-07T00:03:00Z', rolled_back_at: '' },
+    change: `change/${ids.early}`,
+    author: 'alice',
+    approvers: 'bob, carol',
+    ticket,
+    difference: 'timeout_ms -> 1500',
+    emergency: 'no',
+    receipt: 'included',
+    proposed_at: '2026-01-06T00:02:00Z',
+    approved_at: '2026-01-07T00:03:00Z',
+    effective_at: '2026-01-07T00:03:00Z',
+    rolled_back_at: '',
   })
   t.match(early, { rules: /^\S+\/prod$/ })
   t.has(hostile, {
     title: `'=HYPERLINK("x");'@SUM(1) <img src=x> Größe`,
-    ...{ difference: 'timeout_ms 1500 -> 2500', rolled_back_by: 'alice' },
+    difference: 'timeout_ms 1500 -> 2500',
+    rolled_back_by: 'alice',
   })
   t.has(rollback, { change: `change/${ids.hostile}`, requested_by: 'alice' })
   t.has(ratified, { emergency: 'yes', approvers: 'bob', ratified_by: 'carol, dave' })

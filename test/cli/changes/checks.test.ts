@@ -121,12 +121,14 @@ await t.test('a key that signs checks is for nothing else, and for a service', a
 await t.test('an emergency shows that it did not wait', async (t) => {
   const { paths, need } = rule
   const urgent = {
-    ...{ id: 'urgent', kind: 'emergency', paths, propose: { groups: ['operators'] } },
-    ...{
-      need: [{ count: 1, group: 'operators' }],
-      ttl: '1h',
-      ratify: { need, within: '1h', else: 'inverse' },
-    },
+    id: 'urgent',
+    kind: 'emergency',
+    paths,
+    propose: { groups: ['operators'] },
+
+    need: [{ count: 1, group: 'operators' }],
+    ttl: '1h',
+    ratify: { need, within: '1h', else: 'inverse' },
   }
   await put('/sys/policies/shop', { format: 1, rules: [rule, urgent] })
   const id = await propose('--emergency', '--reason', 'Fire', '--set', '/prod/shop/b=0')

@@ -11,7 +11,8 @@ const day = 24 * 60 * 60
 /** Inside a git hook GIT_DIR is set, and a developer may have personal git settings. */
 const environment = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('GIT_'))),
-  ...{ HOME: '/nowhere', GIT_CONFIG_NOSYSTEM: '1' },
+  HOME: '/nowhere',
+  GIT_CONFIG_NOSYSTEM: '1',
 }
 
 class Clone {
@@ -43,9 +44,12 @@ class Clone {
       cwd: this.folder,
       env: {
         ...environment,
-        ...{ GIT_AUTHOR_NAME: author, GIT_AUTHOR_EMAIL: `${author}@example.com` },
-        ...{ GIT_COMMITTER_NAME: 'merger', GIT_COMMITTER_EMAIL: 'merger@example.com' },
-        ...{ GIT_AUTHOR_DATE: date, GIT_COMMITTER_DATE: date },
+        GIT_AUTHOR_NAME: author,
+        GIT_AUTHOR_EMAIL: `${author}@example.com`,
+        GIT_COMMITTER_NAME: 'merger',
+        GIT_COMMITTER_EMAIL: 'merger@example.com',
+        GIT_AUTHOR_DATE: date,
+        GIT_COMMITTER_DATE: date,
       },
     })
     return this.git('rev-parse', 'HEAD')
@@ -62,10 +66,20 @@ const next = clone.commit('ana', 10, 'Say more', { 'core/in/ü.txt': 7 })
 await t.test('the features of a range are those of one change with its whole diff', async (t) => {
   const git = gitIn(folder, environment)
   t.same(await featuresOfRange(git, { from: running, to: next }), {
-    ...{ services: 1, folders: 2, files: 2 },
+    services: 1,
+    folders: 2,
+    files: 2,
     spread: -(1 / 8) * Math.log2(1 / 8) - (7 / 8) * Math.log2(7 / 8),
-    ...{ added: 8, removed: 0, size: 12, restores: 0, authors: 2, idleDays: 1, revisions: 4 },
-    ...{ experience: 4, recentExperience: 2 + 2 / 11, localExperience: 2 },
+    added: 8,
+    removed: 0,
+    size: 12,
+    restores: 0,
+    authors: 2,
+    idleDays: 1,
+    revisions: 4,
+    experience: 4,
+    recentExperience: 2 + 2 / 11,
+    localExperience: 2,
   })
   const back = await featuresOfRange(git, { from: next, to: running })
   t.same([back.restores, back.added, back.removed], [1, 0, 8], 'going back is a repair')
@@ -105,17 +119,15 @@ await t.test('who proposes sees the code, why it is risky, and signs the commits
   const preview = async (...more: readonly string[]) =>
     run(
       [
-        ...[
-          'preview',
-          '--dir',
-          'c',
-          '--as',
-          'alice',
-          '--set',
-          '/prod/pay/version=2',
-          '--title',
-          'x',
-        ],
+        'preview',
+        '--dir',
+        'c',
+        '--as',
+        'alice',
+        '--set',
+        '/prod/pay/version=2',
+        '--title',
+        'x',
         ...more,
       ],
       { workingDirectory, client },

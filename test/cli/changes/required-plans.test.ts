@@ -162,7 +162,10 @@ await t.test('environments are compared, and values are promoted', async (t) => 
   t.match(stdout, /~ \/prod\/shop\/pool .*\n +- 1\n +\+ 2\n4 of 5 paths differ/)
   t.notMatch(stdout, 'correct-horse')
   t.match((await cs('diff /prod/shop --json')).json.result, {
-    ...{ from: '/staging/shop/', to: '/prod/shop/', same: 1, sealed: [] },
+    from: '/staging/shop/',
+    to: '/prod/shop/',
+    same: 1,
+    sealed: [],
     differences: ['old', 'password', 'pool'].map((name) => ({ path: `/prod/shop/${name}` })),
   })
 

@@ -13,7 +13,10 @@ await run(['init', '--example', '--dir', 'c'], { workingDirectory })
 const lone = await loneMachine(path.join(workingDirectory, 'c'))
 
 const report: Json = {
-  ...{ tier: 'high', scorePpm: 700_000, omitted: 0, analyser: '0.1.0' },
+  tier: 'high',
+  scorePpm: 700_000,
+  omitted: 0,
+  analyser: '0.1.0',
   findings: [
     { ruleId: 'a.b', severity: 'high', path: '/prod/a', message: 'Open \u001b[31m', advice: '' },
     { ruleId: 'a.c', severity: 'low', message: 'Late', advice: '' },

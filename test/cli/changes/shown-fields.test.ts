@@ -90,7 +90,9 @@ await t.test('a proposal', async (t) => {
   )
 
   const people = fieldEdits<Person>({
-    ...{ form: personForm, withoutEffect: {}, count: 2 },
+    form: personForm,
+    withoutEffect: {},
+    count: 2,
     examples: [
       exampleAgent,
       person('dave', { accounts: ['github:dave'] }),

@@ -231,9 +231,21 @@ await t.test('a restore file that is replaced or signed while somebody reads it'
   const { clusterId } = client.machine.status()
   const restore = (reason: string) => {
     const body: RecoverBody = {
-      ...{ v: 1, clusterId, epoch: 1, origin: `example/${hex}`, size: 1, root: hex, post: hex },
-      ...{ revision: 1, logTime: 0, index: 1_000_000_000, term: 2, featureLevel: 8, at: 0 },
-      ...{ nodes: [nodeOf('node-4')], reason: stateOldCluster(reason, 'lives') },
+      v: 1,
+      clusterId,
+      epoch: 1,
+      origin: `example/${hex}`,
+      size: 1,
+      root: hex,
+      post: hex,
+      revision: 1,
+      logTime: 0,
+      index: 1_000_000_000,
+      term: 2,
+      featureLevel: 8,
+      at: 0,
+      nodes: [nodeOf('node-4')],
+      reason: stateOldCluster(reason, 'lives'),
     }
     return writeRestoreFile(file, unsigned(body))
   }

@@ -50,7 +50,8 @@ await t.test('show and approve say what differs from it', async (t) => {
   const { result } = await json(`show ${id} --as bob`)
   t.match(result, {
     sinceDecision: {
-      ...{ decision: 'approve', revision: 1 },
+      decision: 'approve',
+      revision: 1,
       difference: { writes: [{ path: '/prod/new' }, {}, {}, {}], terms: [{ name: 'open for' }] },
     },
   })

@@ -26,11 +26,27 @@ function statusWith(...roles: readonly StatusView['role'][]) {
     const members = [nodeId, ...joined].map((id) => ({ nodeId: id, role: 'voter' }))
     return Promise.resolve({
       ...lone.machine.status(),
-      ...{ nodeId, role, term: 2, ready: true, clusterName: 'example', auditLog: null },
-      ...{ featureLevel, members, peers: [], misplaced: [], certificates: [] },
-      ...{ leaderId: roles.includes('leader') ? 'node-1' : null, away: [], isolated: [] },
-      ...{ health: [], badSignals: [], timeHeldBack: null, clockProblem: null },
-      ...{ setBack: [], copies: [], voters: ['node-1', 'node-2', 'node-3'] },
+      nodeId,
+      role,
+      term: 2,
+      ready: true,
+      clusterName: 'example',
+      auditLog: null,
+      featureLevel,
+      members,
+      peers: [],
+      misplaced: [],
+      certificates: [],
+      leaderId: roles.includes('leader') ? 'node-1' : null,
+      away: [],
+      isolated: [],
+      health: [],
+      badSignals: [],
+      timeHeldBack: null,
+      clockProblem: null,
+      setBack: [],
+      copies: [],
+      voters: ['node-1', 'node-2', 'node-3'],
     } as unknown as StatusView)
   }
   return run(['status', ...options], {

@@ -12,8 +12,14 @@ import { fakeSignals } from '../../support/fake-signals.js'
 const clock = { nowMs: 60_000, tickMs: 10 }
 const healthy: StatusView = {
   ...reportStatus(new FakeNode().status(), clock, {}),
-  ...{ nodeId: 'a', leaderId: 'a', voters: ['a', 'b', 'c'], members: [] },
-  ...{ away: [], isolated: [], health: [], clockProblem: null },
+  nodeId: 'a',
+  leaderId: 'a',
+  voters: ['a', 'b', 'c'],
+  members: [],
+  away: [],
+  isolated: [],
+  health: [],
+  clockProblem: null,
 }
 const judge = (...answers: readonly (Partial<StatusView> | null)[]) =>
   judgeCluster(answers.map((own) => own && { ...healthy, ...own }))

@@ -13,8 +13,18 @@ const here = { workingDirectory, client: lone }
 const title = 'Raise the timeout'
 await run(
   [
-    ...['propose', '--dir', 'c', '--as', 'alice', '--yes', '--title', title],
-    ...['--reason', 'slow', '--set', '/prod/payments/timeout_ms=2500'],
+    'propose',
+    '--dir',
+    'c',
+    '--as',
+    'alice',
+    '--yes',
+    '--title',
+    title,
+    '--reason',
+    'slow',
+    '--set',
+    '/prod/payments/timeout_ms=2500',
   ],
   here,
 )
@@ -60,8 +70,12 @@ await t.test('bash takes it', async (t) => {
     const typed = `COMP_WORDS=(countersign ${words.map((word) => `'${word}'`).join(' ')})`
     const lines = [
       `countersign() { '${process.execPath}' '${main}' "$@"; }`,
-      ...['compopt() { :; }', script, typed, `COMP_CWORD=${words.length}`],
-      ...['_countersign', 'printf "%s\\n" "${COMPREPLY[@]}"'],
+      'compopt() { :; }',
+      script,
+      typed,
+      `COMP_CWORD=${words.length}`,
+      '_countersign',
+      'printf "%s\\n" "${COMPREPLY[@]}"',
     ]
     const ran = spawnSync('bash', ['-c', lines.join('\n')], { encoding: 'utf8' })
     t.equal(ran.stderr, '')

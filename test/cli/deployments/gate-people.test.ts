@@ -15,7 +15,9 @@ const digestOf = (build: string) => `sha256:${createHash('sha256').update(build)
 const pathOf = (build: string) => deploymentPath({ target, digest: digestOf(build) })
 const idOf = ({ json }: Ran) => String((json.ok ? json.result : json.error.details)['changeId'])
 const github = (actor: string, again = actor) => ({
-  ...{ GITHUB_ACTIONS: 'true', GITHUB_ACTOR: actor, GITHUB_TRIGGERING_ACTOR: again },
+  GITHUB_ACTIONS: 'true',
+  GITHUB_ACTOR: actor,
+  GITHUB_TRIGGERING_ACTOR: again,
 })
 
 async function clusterAt(level: number) {
@@ -93,7 +95,9 @@ await t.test('founders get them by their key request, or the founding file', asy
   await run(['init', ...names.map((name) => `--person=${name}.key-request.json`), '--dir=a'], here)
   const rule = { id: 'all', paths: ['/**'], propose: { groups: ['g'] } }
   const founding = {
-    ...{ name: 'shop', floor: { config: 2, sys: 2 }, groups: [{ name: 'g', members: names }] },
+    name: 'shop',
+    floor: { config: 2, sys: 2 },
+    groups: [{ name: 'g', members: names }],
     people: names.map((id) => ({ id, kind: 'human', accounts: [`GitLab:${id}`] })),
     keys: names.map((person) => ({ person, publicKeyFile: `${person}.key-request.json` })),
     policies: { all: { format: 1, rules: [{ ...rule, need: [{ count: 2, group: 'g' }] }] } },

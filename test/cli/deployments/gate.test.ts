@@ -17,8 +17,10 @@ import { run, type Ran, type TerminalOptions } from '../terminal.js'
 
 const digestOf = (text: string) => `sha256:${createHash('sha256').update(text).digest('hex')}`
 const workingDirectory = t.testdir({
-  ...{ 'app.tar': 'bytes', folder: {} },
-  ...{ [`app@${digestOf('a')}`]: 'other bytes', [digestOf('a')]: {} },
+  'app.tar': 'bytes',
+  folder: {},
+  [`app@${digestOf('a')}`]: 'other bytes',
+  [digestOf('a')]: {},
 })
 const directory = path.join(workingDirectory, '.countersign')
 await run(['init', '--example'], { workingDirectory })
@@ -101,7 +103,11 @@ await t.test('a change on another path that holds the id is passed over', async 
   )
   const alice = await readKeyFile(path.join(directory, 'people', 'alice.key.pem'))
   const other = composePropose({
-    ...{ clusterId, person: 'alice', keyId: alice.keyId, changeId, title: 'Other' },
+    clusterId,
+    person: 'alice',
+    keyId: alice.keyId,
+    changeId,
+    title: 'Other',
     ops: [{ action: 'put', path: '/prod/other', value: 1 }],
     base: [{ path: '/prod/other', modRevision: 0 }],
   })
@@ -252,16 +258,26 @@ await t.test('after an expiry a retry asks again, unless somebody had rejected i
 await t.test('the CI system gives the source, and its run goes into the reason', async (t) => {
   const systems = [
     {
-      ...{ GITHUB_ACTIONS: 'true', GITHUB_SERVER_URL: 'https://git.example', GITHUB_SHA: 'c0ffee' },
-      ...{ GITHUB_REPOSITORY: 'shop', GITHUB_RUN_ID: '7', GITHUB_ACTOR: 'dave' },
+      GITHUB_ACTIONS: 'true',
+      GITHUB_SERVER_URL: 'https://git.example',
+      GITHUB_SHA: 'c0ffee',
+      GITHUB_REPOSITORY: 'shop',
+      GITHUB_RUN_ID: '7',
+      GITHUB_ACTOR: 'dave',
     },
     {
-      ...{ GITLAB_CI: 'true', CI_PROJECT_URL: 'https://git.example/shop', CI_COMMIT_SHA: 'c0ffee' },
-      ...{ CI_JOB_URL: 'https://git.example/shop/-/jobs/7', GITLAB_USER_LOGIN: 'dave' },
+      GITLAB_CI: 'true',
+      CI_PROJECT_URL: 'https://git.example/shop',
+      CI_COMMIT_SHA: 'c0ffee',
+      CI_JOB_URL: 'https://git.example/shop/-/jobs/7',
+      GITLAB_USER_LOGIN: 'dave',
     },
     {
-      ...{ JENKINS_URL: 'x', GIT_URL: 'https://me:t@ken@git.example/shop', GIT_COMMIT: 'c0ffee' },
-      ...{ BUILD_URL: 'https://ci.example/job/7', BUILD_USER_ID: 'dave' },
+      JENKINS_URL: 'x',
+      GIT_URL: 'https://me:t@ken@git.example/shop',
+      GIT_COMMIT: 'c0ffee',
+      BUILD_URL: 'https://ci.example/job/7',
+      BUILD_USER_ID: 'dave',
     },
   ]
   for (const [at, environment] of systems.entries()) {

@@ -22,19 +22,32 @@ const machine = await loneMachine(path.join(workingDirectory, 'c'))
 
 const nowMs = 1_700_000_000_000
 const compared: UnitsComparisonView = {
-  ...{ changeId: '5c1f09aa'.repeat(4), source: 'prom', stage: 0, verdict: 'worse' },
-  ...{ units: { with: 2, without: 18 }, rounds: 3, shift: 1.25, usual: 0.5, p: 0.004 },
+  changeId: '5c1f09aa'.repeat(4),
+  source: 'prom',
+  stage: 0,
+  verdict: 'worse',
+  units: { with: 2, without: 18 },
+  rounds: 3,
+  shift: 1.25,
+  usual: 0.5,
+  p: 0.004,
 }
 const viewOf = (nodeId: string, values: readonly number[]): ListSignalsResponse => ({
   nodeId,
   nowMs,
   signals: [
     {
-      ...{ name: 'errors', unit: '1/s', direction: 'up', critical: true, intervalMs: 5000 },
+      name: 'errors',
+      unit: '1/s',
+      direction: 'up',
+      critical: true,
+      intervalMs: 5000,
       state: values.length === 0 ? 'missing' : 'fresh',
       sources: [
         {
-          ...{ id: 'prom', kind: 'prometheus', state: values.length === 0 ? 'missing' : 'fresh' },
+          id: 'prom',
+          kind: 'prometheus',
+          state: values.length === 0 ? 'missing' : 'fresh',
           problem: values.length === 0 ? 'it does not answer: refused' : null,
           units: values.length === 0 ? 0 : 20,
           samples: values.map((value, i) => ({

@@ -129,7 +129,10 @@ await t.test('Enter takes what is usual, and the shown command says the same', a
   const again = await run([...words, '--dir', 'again', '--json'], { workingDirectory: folder })
   t.equal(again.exit, 0, again.stdout)
   const decided = ({ name, people, keys, policies, groups, coolOff }: Genesis) => ({
-    ...{ name, policies, coolOff, people },
+    name,
+    policies,
+    coolOff,
+    people,
     keys: keys.filter(({ uses }) => uses.includes('approve')),
     groups: groups.filter(({ name: group }) => group === 'operators'),
   })

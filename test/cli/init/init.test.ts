@@ -41,8 +41,15 @@ await t.test('the answer names the cluster and its nodes', async (t) => {
         { id: 'node-3', peer: '127.0.0.1:7103' },
       ],
       people: [
-        ...['agent', 'alice', 'analyser', 'bob', 'carol'],
-        ...['detector-node-1', 'detector-node-2', 'detector-node-3', 'pipeline'],
+        'agent',
+        'alice',
+        'analyser',
+        'bob',
+        'carol',
+        'detector-node-1',
+        'detector-node-2',
+        'detector-node-3',
+        'pipeline',
       ],
     },
   })
@@ -159,16 +166,20 @@ await t.test('with --if-missing, what is left of a founded cluster may start', a
   const init = () =>
     run(
       [
-        ...[
-          'init',
-          '--example',
-          '--if-missing',
-          '--json',
-          '--dir',
-          path.join(volumes, 'operator/c'),
-        ],
-        ...['--node', 'node-1=node-1', '--place', `node-1=${first}`],
-        ...['--node', 'node-2=node-2', '--place', `node-2=${second}`],
+        'init',
+        '--example',
+        '--if-missing',
+        '--json',
+        '--dir',
+        path.join(volumes, 'operator/c'),
+        '--node',
+        'node-1=node-1',
+        '--place',
+        `node-1=${first}`,
+        '--node',
+        'node-2=node-2',
+        '--place',
+        `node-2=${second}`,
       ],
       { workingDirectory: base },
     )
@@ -183,7 +194,8 @@ await t.test('with --if-missing, what is left of a founded cluster may start', a
   t.match(withoutNode.json, {
     ok: true,
     result: {
-      ...{ created: false, lost: ['node-2'] },
+      created: false,
+      lost: ['node-2'],
       warnings: [/countersign node replace node-2/],
     },
   })
@@ -229,10 +241,25 @@ await t.test('folders of nodes can be placed elsewhere, for containers', async (
   const at = (id: string) => path.join(volumes, id, 'node')
   const ran = await run(
     [
-      ...['init', '--example', '--json', '--dir', path.join(volumes, 'client')],
-      ...['--node', 'node-1=node-1', '--node', 'node-2=node-2', '--node', 'node-3=10.1.2.3'],
-      ...['--listen', '0.0.0.0', '--also-name', 'gateway.example'],
-      ...['--place', `node-1=${at('node-1')}`, '--place', `node-2=${at('node-2')}`],
+      'init',
+      '--example',
+      '--json',
+      '--dir',
+      path.join(volumes, 'client'),
+      '--node',
+      'node-1=node-1',
+      '--node',
+      'node-2=node-2',
+      '--node',
+      'node-3=10.1.2.3',
+      '--listen',
+      '0.0.0.0',
+      '--also-name',
+      'gateway.example',
+      '--place',
+      `node-1=${at('node-1')}`,
+      '--place',
+      `node-2=${at('node-2')}`,
     ],
     { workingDirectory: base },
   )
@@ -328,7 +355,8 @@ floor: {config: 2, sys: 2, lowRisk: []}
   t.equal(good.exit, 0, good.stdout)
   t.same(good.json.result['warnings'], [], 'four operators and a day of cool-off need no warning')
   t.match(await genesisOf(path.join(folder, 'good')), {
-    ...{ coolOff: '24h', lifeMax: '30d' },
+    coolOff: '24h',
+    lifeMax: '30d',
     schemas: [{ name: 'limits', document: { paths: ['/prod/*/limit'] } }],
   })
   t.same(await readdir(path.join(folder, 'good/people')), [])

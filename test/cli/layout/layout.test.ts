@@ -40,7 +40,9 @@ await t.test('a command that people copy stays in one line', async (t) => {
     [`Then run this: ${propose}`, 'Then run this:', `  ${propose}`],
     [
       'Read it again: countersign show b634. Then sign it.',
-      ...['Read it again:', '  countersign show b634. Then', '  sign it.'],
+      'Read it again:',
+      '  countersign show b634. Then',
+      '  sign it.',
     ],
     ['To see the rules, run `policy show prod`.', 'To see the rules, run', '  `policy show prod`.'],
     ['A lone ` does not hold the rest together', 'A lone ` does not hold the', '  rest together'],
@@ -56,7 +58,8 @@ await t.test('values and their diffs are never wrapped', async (t) => {
     { path: '/new', modRevision: 0, after: value(text('x')) },
     { path: '/gone', modRevision: 1, before: value(text('x')) },
     {
-      ...{ path: '/text', modRevision: 2 },
+      path: '/text',
+      modRevision: 2,
       before: value(`${heading}\n1  ${text('same')}\n${text('x')}`),
       after: value(`${heading}\n1  ${text('same')}\n${text('y')}`),
     },

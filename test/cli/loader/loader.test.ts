@@ -26,7 +26,9 @@ function installation(t: Test) {
   fs.chmodSync(bundle, 0o755)
   const files = () => (fs.existsSync(cache) ? fs.readdirSync(cache) : []).sort()
   return {
-    ...{ bundle, cache, files },
+    bundle,
+    cache,
+    files,
     /** A file that is written again is another inode: both exist until the new one is renamed. */
     inodes: () => files().map((name) => fs.statSync(path.join(cache, name)).ino),
     run: async (job: string, variables: Record<string, string> = {}): Promise<string> => {

@@ -28,7 +28,11 @@ async function setup(t: Test) {
   const machine = on('machine')
   const made = await machine(`key new --node a=${host} --listen 0.0.0.0 --json`)
   return {
-    ...{ root, at, machine, founder: on('founder'), other: on('other') },
+    root,
+    at,
+    machine,
+    founder: on('founder'),
+    other: on('other'),
     code: String(made.json.result['shortCode']),
     read: (file: string): Promise<string> => readFile(at(file), 'utf8'),
   }

@@ -28,7 +28,9 @@ async function office(t: Test, ...init: readonly string[]) {
   const agents = await agentsOf(t)
   const as = (person: Name, line: string, more: Partial<TerminalOptions> = {}) =>
     run([...line.split(' '), '--as', person, '--dir', 'c'], {
-      ...{ workingDirectory, client, ...more },
+      workingDirectory,
+      client,
+      ...more,
       environment: { SSH_AUTH_SOCK: agents[person].socket },
     })
   const proposed = async (line: string): Promise<string> =>

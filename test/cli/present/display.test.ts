@@ -125,8 +125,13 @@ await t.test(
     }
     const text = (third: string) => `one\ntwo\n${third}\u001b\n`
     t.same(of(text('x'), text('y')), [
-      ...['      one', '      two'],
-      ...['    - x\\u{1b}', '    : ^', '    + y\\u{1b}', '    : ^', '      '],
+      '      one',
+      '      two',
+      '    - x\\u{1b}',
+      '    : ^',
+      '    + y\\u{1b}',
+      '    : ^',
+      '      ',
     ])
     t.same(
       of({ a: 'x'.repeat(80) }, `{\n  "a": "${'x'.repeat(80)}"\n}`).filter((line) =>
@@ -152,8 +157,10 @@ await t.test(
     t.same(
       of(limit, other),
       [
-        ...['    - "60 s for 東京 each"', '    :  ^^       ^^^^'],
-        ...['    + "90 s for 大阪 each"', '    :  ^^       ^^^^'],
+        '    - "60 s for 東京 each"',
+        '    :  ^^       ^^^^',
+        '    + "90 s for 大阪 each"',
+        '    :  ^^       ^^^^',
       ],
       'without colours too',
     )

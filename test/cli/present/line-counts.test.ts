@@ -21,7 +21,12 @@ const finding = (severity: string, ruleId: string) => ({
   advice: 'Check the unit.',
 })
 const report = {
-  ...{ tier: 'medium', scorePpm: 400_000, omitted: 0, analyser: '0.1.0', reasons: [], models: [] },
+  tier: 'medium',
+  scorePpm: 400_000,
+  omitted: 0,
+  analyser: '0.1.0',
+  reasons: [],
+  models: [],
   findings: [
     { ...finding('medium', 'values.range'), path: '/prod/till/NAME_20' },
     finding('low', 'conflict.bake'),
@@ -57,15 +62,17 @@ async function attachReport(changeId: string): Promise<void> {
   const { revision, contentDigest } = (await lone.getChange(changeId)).value
   const part = encodeDetached(report, '11'.repeat(16))
   const body = {
-    ...{
-      v: 1,
-      clusterId,
-      person: 'analyser',
-      keyId: signer.keyId,
-      notAfter: await lone.notAfter(),
-    },
-    ...{ changeId, revision, contentDigest, basedOn: appliedIndex },
-    ...{ tier: report.tier, reportDigest: part.digest },
+    v: 1,
+    clusterId,
+    person: 'analyser',
+    keyId: signer.keyId,
+    notAfter: await lone.notAfter(),
+    changeId,
+    revision,
+    contentDigest,
+    basedOn: appliedIndex,
+    tier: report.tier,
+    reportDigest: part.digest,
   }
   await lone.attachRisk({
     envelope: signBody(payloadType('risk'), body, signer),

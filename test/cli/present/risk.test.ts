@@ -8,7 +8,10 @@ import { encodeDetached, type Json } from '../../../src/signing/index.js'
 import { minute, person, StateMachineHarness } from '../../support/state-machine/harness.js'
 
 const report: Json = {
-  ...{ tier: 'high', scorePpm: 700_000, omitted: 2, analyser: '0.1.0' },
+  tier: 'high',
+  scorePpm: 700_000,
+  omitted: 2,
+  analyser: '0.1.0',
   findings: [
     {
       ruleId: 'a.b',
@@ -70,7 +73,9 @@ await t.test('a report that came too late is shown as such', (t) => {
 
 await t.test('a preview says what the rule asks for at this risk, and what otherwise', (t) => {
   const rule = {
-    ...{ id: 'prod', paths: ['/prod/**'], need: [{ count: 2, group: 'operators' }] },
+    id: 'prod',
+    paths: ['/prod/**'],
+    need: [{ count: 2, group: 'operators' }],
     risk: {
       high: {
         need: [

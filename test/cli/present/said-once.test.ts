@@ -28,7 +28,12 @@ function diffWith(folder = 'none', fields: object = {}): ShownDiff[] {
 }
 
 const report = {
-  ...{ tier: 'high', scorePpm: 0, omitted: 0, analyser: '0.1.0', reasons: [], models: [] },
+  tier: 'high',
+  scorePpm: 0,
+  omitted: 0,
+  analyser: '0.1.0',
+  reasons: [],
+  models: [],
   wayBack: { restores: 1, stays: [] },
 }
 

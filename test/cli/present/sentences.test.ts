@@ -20,7 +20,10 @@ const weaker = '  ! weakens Rule prod: needs 1 approval from ops instead of 2.'
 await t.test('a document is shown in sentences, and its JSON on request', async (t) => {
   const lines = diffLines([item], plainStyle, { jsonHint: 'As JSON: elsewhere' })
   t.same(lines, [
-    ...['~ /sys/policies/prod  (index 7)', weaker, '  * Rule prod: its note changes:', '      ok'],
+    '~ /sys/policies/prod  (index 7)',
+    weaker,
+    '  * Rule prod: its note changes:',
+    '      ok',
     '    +   * Rule prod: needs 9 approvals from ops, which is more than before.',
     'As JSON: elsewhere',
   ])

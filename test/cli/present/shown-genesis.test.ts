@@ -46,35 +46,34 @@ const example = genesisOf({
   ],
   groups: [group('oncall', ['alice', 'bob']), group('nobody', [])],
   prod: {
-    ...{
-      note: 'For the shop',
-      veto: [line(1, 'oncall')],
-      distinct: 'global',
-      keys: 'device-bound',
-      checks: [{ name: 'nginx', by: ['detector'] }],
-    },
+    note: 'For the shop',
+    veto: [line(1, 'oncall')],
+    distinct: 'global',
+    keys: 'device-bound',
+    checks: [{ name: 'nginx', by: ['detector'] }],
     risk: {
       medium: { need: [line(3, 'operators')], stages },
       high: { need: [line(1, 'oncall')], stages },
     },
     stages,
-    ...{ secrets: 'sealed', notSecret: ['/prod/demo/**'] },
-    ...{ ticket: ['https://tracker.example/browse/'], notify: ['payments'] },
+    secrets: 'sealed',
+    notSecret: ['/prod/demo/**'],
+    ticket: ['https://tracker.example/browse/'],
+    notify: ['payments'],
     promote: { from: '/staging/', to: '/prod/', stood: '1h' },
     windows: [
       { days: ['mon', 'tue'], from: '8h', to: '17h' },
       { days: ['wed'], from: '9h', to: '16h', zone: berlin },
     ],
-    ...{
-      open: '4h',
-      use: '2h',
-      weakeningDelay: '12h',
-      bake: {
-        for: '15m',
-        watch: ['errors'],
-        reports: { from: ['oncall'], relays: ['operators'], applied: 80 },
-        overlap: 'allow',
-      },
+
+    open: '4h',
+    use: '2h',
+    weakeningDelay: '12h',
+    bake: {
+      for: '15m',
+      watch: ['errors'],
+      reports: { from: ['oncall'], relays: ['operators'], applied: 80 },
+      overlap: 'allow',
     },
     rollback: { plan: 'inverse', by: [line(1, 'oncall'), line(2, 'operators')], freeze: '30m' },
     origins: [{ from: 'staging', stood: '2h', need: [line(1, 'operators')] }],
@@ -129,7 +128,10 @@ const otherKey = withKey(keyOf('another', { person: 'alice' }))
 
 await t.test('each field that has an effect changes what `genesis` shows', async (t) => {
   const edits = fieldEdits({
-    ...{ form: genesisDocument, examples: [example], withoutEffect, count: 2 },
+    form: genesisDocument,
+    examples: [example],
+    withoutEffect,
+    count: 2,
     special: {
       '.policies[].document.rules[].rollback.plan': (genesis, place) =>
         replaced(genesis, place.slice(0, -1), { plan: 'none' }),

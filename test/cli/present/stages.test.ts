@@ -54,7 +54,11 @@ await t.test('a reader is a unit, with labels or without', async (t) => {
 const nowMs = Date.UTC(2026, 11, 17, 12)
 const options = { style: plainStyle, nowMs }
 const running: RolloutView = {
-  ...{ state: 'running', stage: 1, stages: 3, share: 10, asked: [] },
+  state: 'running',
+  stage: 1,
+  stages: 3,
+  share: 10,
+  asked: [],
   plan: [
     { share: 10, bake: '5m' },
     { labels: [eu], bake: '10m' },
@@ -107,7 +111,9 @@ await t.test('a stage that waits for reports is on hold only after its time', as
 
 await t.test('a paused one says who has paused it, and who wants it to go on', async (t) => {
   const paused: RolloutView = {
-    ...{ ...running, state: 'paused', asked: ['erin'] },
+    ...running,
+    state: 'paused',
+    asked: ['erin'],
     paused: { at: nowMs - 30_000, by: ['dave'] },
   }
   const pause = refusal('HELD', 'It was paused by dave.')

@@ -46,7 +46,9 @@ const relatives = fc
 /** As the eye reads it: without blanks at the end of a line, and without the marks under it. */
 function sheet(before: Json | undefined, after: Json, unverified?: string): readonly string[] {
   const item = {
-    ...{ path: '/p', modRevision: 2, after: { kind: 'value', value: after } as const },
+    path: '/p',
+    modRevision: 2,
+    after: { kind: 'value', value: after } as const,
     ...(before !== undefined && { before: { kind: 'value', value: before } as const }),
     ...(unverified !== undefined && { unverified }),
   }

@@ -80,7 +80,10 @@ await t.test('a receipt is judged offline, and each ending has its own code', as
   const { json } = await verify('change.receipt.json --genesis genesis.json --json')
   t.match(json, {
     result: {
-      ...{ verdict: 'valid', level: 'certified', index: '5', size: '6' },
+      verdict: 'valid',
+      level: 'certified',
+      index: '5',
+      size: '6',
       change: { changeId, author: 'alice', approvers: quorum, written: [{ path: '/prod/limit' }] },
     },
   })

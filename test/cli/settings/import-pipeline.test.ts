@@ -47,7 +47,9 @@ await t.test('approvers see commit, repository and job, and no model is needed',
 await t.test('so they do in Gitea and GitLab', async (t) => {
   const gitea = { ...job, GITEA_ACTIONS: 'true', GITHUB_RUN_NUMBER: '3' }
   const gitLab = {
-    ...{ GITLAB_CI: 'true', CI_COMMIT_SHA: job.GITHUB_SHA, GITLAB_USER_LOGIN: 'erin' },
+    GITLAB_CI: 'true',
+    CI_COMMIT_SHA: job.GITHUB_SHA,
+    GITLAB_USER_LOGIN: 'erin',
     CI_PROJECT_URL: 'https://git.example/shop/config',
     CI_JOB_URL: 'https://git.example/shop/config/-/jobs/9',
   }

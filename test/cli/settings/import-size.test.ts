@@ -58,8 +58,12 @@ await t.test('a change holds as much as it may, and not more', async (t) => {
   const sizes = (given: readonly DiffView[], level: number, most?: number) =>
     splitImport(given, level, most).batches.map((batch) => {
       const { bytes, detached } = composePropose({
-        ...{ clusterId: 'c'.repeat(64), person: 'p'.repeat(63), keyId: 'k'.repeat(64) },
-        ...{ title: 't'.repeat(limits.titleBytesMax), rationale: 'why', ops: batch.map(opOf) },
+        clusterId: 'c'.repeat(64),
+        person: 'p'.repeat(63),
+        keyId: 'k'.repeat(64),
+        title: 't'.repeat(limits.titleBytesMax),
+        rationale: 'why',
+        ops: batch.map(opOf),
         base: batch.map(({ path, modRevision }) => ({ path, modRevision })),
       })
       const beside = detached.reduce((sum, part) => sum + part.length, 0)

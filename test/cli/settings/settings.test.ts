@@ -281,7 +281,9 @@ await t.test(
       return 'y'
     }
     const ran = await run('import read.env --below /prod/read --as alice --dir c'.split(' '), {
-      ...{ workingDirectory, client, answers: [whileReading, 'y'] },
+      workingDirectory,
+      client,
+      answers: [whileReading, 'y'],
     })
     t.equal(ran.exit, 0, ran.stderr)
     t.equal(ran.asked.length, 2)
@@ -456,7 +458,10 @@ await t.test(
 await t.test('a file of comments is left out of a folder, and named', async (t) => {
   await mkdir(at('sparse'))
   for (const [name, text] of Object.entries({
-    ...{ 'a.yaml': 'b: 1', 'empty.yaml': '# later', '.env': '# A=1\n', 'none.json': '{}' },
+    'a.yaml': 'b: 1',
+    'empty.yaml': '# later',
+    '.env': '# A=1\n',
+    'none.json': '{}',
     LOG_LEVEL: 'info',
   })) {
     await writeFile(at(`sparse/${name}`), text)

@@ -46,7 +46,10 @@ await t.test('a cluster with open changes, live, while a node goes away', async 
   })
   harness.propose({ by: 'alice', set: { '/prod/b': 1 }, title: 'Another one' })
   const cluster = {
-    ...{ format: 1, clusterId: harness.clusterId, name: 'example', ca: 'ca.pem' },
+    format: 1,
+    clusterId: harness.clusterId,
+    name: 'example',
+    ca: 'ca.pem',
     nodes: on.addresses.map((client, i) => ({ id: `node-${i + 1}`, client, status: '' })),
   }
   const workingDirectory = t.testdir({
@@ -109,14 +112,20 @@ await t.test('a cluster with open changes, live, while a node goes away', async 
 
 const many: ClusterSnapshot = {
   nodes: Array.from({ length: 5 }, (_, i) => ({
-    ...{ name: `node-${i}`, address: `10.0.0.${i}:7200` },
-    ...{ status: null, problem: 'UNREACHABLE' },
+    name: `node-${i}`,
+    address: `10.0.0.${i}:7200`,
+    status: null,
+    problem: 'UNREACHABLE',
   })),
   perSecond: { entries: 12.34, changes: 0 },
   changes: Array.from({ length: 30 }, (_, i) => ({
     summary: {
-      ...{ changeId: i.toString(16).padStart(32, '0'), state: 'OPEN', author: 'alice' },
-      ...{ title: `変更 ${'long '.repeat(30)}`, paths: [`/prod/${i}`], openedAt: 0 },
+      changeId: i.toString(16).padStart(32, '0'),
+      state: 'OPEN',
+      author: 'alice',
+      title: `変更 ${'long '.repeat(30)}`,
+      paths: [`/prod/${i}`],
+      openedAt: 0,
     } as unknown as ClusterSnapshot['changes'][number]['summary'],
     missing: '2 of operators',
   })),
@@ -147,7 +156,10 @@ await t.test('it fills any size and never more', (t) => {
     many,
     { ...firstView, filter: '/PROD/29' },
     {
-      ...{ rows: 24, columns: 80, style: plainStyle, nowMs: 0 },
+      rows: 24,
+      columns: 80,
+      style: plainStyle,
+      nowMs: 0,
     },
   )
   t.match(filtered.join('\n'), /OPEN CHANGES 1\n/)
@@ -191,11 +203,13 @@ await t.test('only what differs is written, and the terminal is given back', (t)
   let written = ''
   let isRaw = false
   const stdout = Object.assign(new EventEmitter(), {
-    ...{ rows: 24, columns: 80 },
+    rows: 24,
+    columns: 80,
     write: (text: string) => (written += text),
   }) as unknown as NodeJS.WriteStream
   const stdin = Object.assign(new EventEmitter(), {
-    ...{ resume: () => undefined, pause: () => undefined },
+    resume: () => undefined,
+    pause: () => undefined,
     setRawMode: (mode: boolean) => (isRaw = mode),
   }) as unknown as NodeJS.ReadStream
   const keys: string[] = []

@@ -14,7 +14,10 @@ await t.test('a prefix is nested, and a text is exact', async (t) => {
   harness.activated({ '/prod/app/db/port': 5432, '/prod/acl': 'a\r\n\u001bb\n', '/prod/word': 'a' })
   const on = await grpcHarness(t, { harness, size: 1 })
   const cluster = {
-    ...{ format: 1, clusterId: harness.clusterId, name: 'example', ca: 'ca.pem' },
+    format: 1,
+    clusterId: harness.clusterId,
+    name: 'example',
+    ca: 'ca.pem',
     nodes: on.addresses.map((client, i) => ({ id: `node-${i + 1}`, client, status: '' })),
   }
   const workingDirectory = t.testdir({

@@ -16,7 +16,10 @@ await t.test('get and watch take what is proven, and nothing else', async (t) =>
   node.receipt = (changeId, { level }) => harness.receiptBytes(changeId, level)
 
   const cluster = {
-    ...{ format: 1, clusterId: harness.clusterId, name: 'example', ca: 'ca.pem' },
+    format: 1,
+    clusterId: harness.clusterId,
+    name: 'example',
+    ca: 'ca.pem',
     nodes: on.addresses.map((client, i) => ({ id: `node-${i + 1}`, client, status: '' })),
   }
   const workingDirectory = t.testdir({

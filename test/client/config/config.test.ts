@@ -43,10 +43,13 @@ async function setup(
     rmSync(cacheDir, { recursive: true, force: true })
   })
   return {
-    ...{ ...on, cacheDir },
+    ...on,
+    cacheDir,
     async open(options = {}) {
       const config = await openConfig({
-        ...{ cluster: { addresses: on.addresses }, prefix: '/prod/', cacheDir },
+        cluster: { addresses: on.addresses },
+        prefix: '/prod/',
+        cacheDir,
         trust: { genesis: encodeCanonical(on.harness.genesis as unknown as Json) },
         startWithinMs: 10_000,
         ...options,

@@ -23,7 +23,9 @@ async function setup(t: Test) {
   const cacheDir = t.testdir()
   const open = (options: Partial<ConfigOptions>): Promise<Config> =>
     openConfig({
-      ...{ cluster: { addresses: on.addresses }, prefix: '/prod/', cacheDir },
+      cluster: { addresses: on.addresses },
+      prefix: '/prod/',
+      cacheDir,
       trust: { genesis: encodeCanonical(harness.genesis as unknown as Json) },
       startWithinMs: 120_000,
       ...options,
@@ -34,7 +36,8 @@ async function setup(t: Test) {
   harness.tick(20 * minute)
   harness.certify()
   return {
-    ...{ ...on, open },
+    ...on,
+    open,
     /** Leaves a cache in which whatever `happen` does is on trial, if it may be. */
     async runThrough(happen: () => void): Promise<void> {
       const config = await open({ revertAfterMs: longMs })

@@ -55,7 +55,9 @@ await t.test('the longest target still gives a path', async (t) => {
 await t.test('a reference has a digest, is a tag, or is malformed', async (t) => {
   t.same(readReference(digest), { kind: 'digest', name: null, digest })
   t.same(readReference(`host:5000/a:1@${digest}`), {
-    ...{ kind: 'digest', name: 'host:5000/a:1', digest },
+    kind: 'digest',
+    name: 'host:5000/a:1',
+    digest,
   })
   for (const tag of ['nginx', 'nginx:1.27', 'host:5000/a', hex]) {
     t.equal(readReference(tag).kind, 'tag', tag)
@@ -83,13 +85,18 @@ await t.test('only the name of one image may stand before a digest', async (t) =
 await t.test('the reader takes exactly the form that is written', async (t) => {
   const source = { repository: 'shop/payments', commit: 'c0ffee' }
   t.same(readDeploymentValue(deploymentValue({ ...deployment, source })), {
-    ...{ kind: 'ok', deployment: { ...deployment, source } },
+    kind: 'ok',
+    deployment: { ...deployment, source },
   })
   t.same(deploymentValue({ ...deployment, source: {} }), deployment)
   const longest = 'x'.repeat(deploymentLimits.textBytesMax)
   t.equal(readDeploymentValue({ ...value, artifact: longest }).kind, 'ok')
   const refused: Json[] = [
-    ...[null, true, digest, [value], wanted],
+    null,
+    true,
+    digest,
+    [value],
+    wanted,
     ...[{ until: 'friday' }, { digest: hex }, { target: '/prod' }, { source: 'git' }].map(
       (edit) => ({ ...value, ...edit }),
     ),
@@ -122,8 +129,13 @@ await t.test('an entry approves only the digest and target of its path and value
 
 await t.test('a receipt approves what its change, or the rollback of it, left', async (t) => {
   const change: ProvenChange = {
-    ...{ changeId: 'c'.repeat(32), revision: 1, title: 'Deploy', author: 'pipeline' },
-    ...{ approvers: ['bob', 'carol'], index: 7, at: 1000 },
+    changeId: 'c'.repeat(32),
+    revision: 1,
+    title: 'Deploy',
+    author: 'pipeline',
+    approvers: ['bob', 'carol'],
+    index: 7,
+    at: 1000,
     written: [{ path, modRevision: 7, content: holding(value) }],
   }
   const judged = (edit: Partial<ProvenChange>, key = wanted) =>
@@ -141,18 +153,25 @@ await t.test('a receipt approves what its change, or the rollback of it, left', 
 
   const deleted = { kind: 'deleted' } as const
   const rollbackTo = (content: typeof deleted | ReturnType<typeof holding>) => ({
-    ...{ index: 9, at: 2000, written: [{ path, previousModRevision: 7, content }] },
+    index: 9,
+    at: 2000,
+    written: [{ path, previousModRevision: 7, content }],
   })
   t.equal(judged({ takenBack: rollbackTo(deleted) }).kind, 'revoked')
   t.equal(judged({ undoneBy: { changeId: 'ab', index: 9, at: 2000 } }).kind, 'revoked')
   const revocation = [{ path, modRevision: 7, content: deleted }]
   t.equal(judged({ written: revocation }).kind, 'revoked')
   t.strictSame(judged({ written: revocation, takenBack: rollbackTo(holding(value)) }), {
-    ...{ ...approval, revision: 9, restoredAt: 2000, signed: null },
+    ...approval,
+    revision: 9,
+    restoredAt: 2000,
+    signed: null,
   })
 
   const stood = [{ path, changeId: change.changeId, modRevision: 7, content: holding(value) }]
   t.strictSame(checkReceiptAt({ verdict: 'valid', change: null, stood }, digestClaim(wanted)), {
-    ...{ ...approval, revision: 7, signed: null },
+    ...approval,
+    revision: 7,
+    signed: null,
   })
 })

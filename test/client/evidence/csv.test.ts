@@ -14,7 +14,9 @@ await t.test('a spreadsheet finds nothing to compute or convert', async (t) => {
 
 await t.test('a period includes both days, in UTC', async (t) => {
   t.strictSame(parseScope({ since: '2026-01-01', until: '2026-01-01', prefix: '/prod' }), {
-    ...{ since: Date.UTC(2026, 0, 1), until: Date.UTC(2026, 0, 2), prefix: '/prod/' },
+    since: Date.UTC(2026, 0, 1),
+    until: Date.UTC(2026, 0, 2),
+    prefix: '/prod/',
   })
   t.equal(parseScope({ since: '2026-01-01T01:00+01:00' }).since, Date.UTC(2026, 0, 1))
   for (const since of ['2026-04-31', '2026-13-01', '1/2/2026', '2026-01-01T10:00', '']) {

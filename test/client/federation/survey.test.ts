@@ -15,8 +15,14 @@ const [move, correction, byHand] = ['1'.repeat(32), '2'.repeat(32), '3'.repeat(3
 function signedAt(seconds: number, index = 10) {
   const signer = signerOf('alice')
   const body = {
-    ...{ v: 1, clusterId: 'a'.repeat(64), person: 'alice', keyId: signer.keyId },
-    ...{ changeId: move, revision: 1, contentDigest: 'b'.repeat(64), seq: 1 },
+    v: 1,
+    clusterId: 'a'.repeat(64),
+    person: 'alice',
+    keyId: signer.keyId,
+    changeId: move,
+    revision: 1,
+    contentDigest: 'b'.repeat(64),
+    seq: 1,
     notAfter: msOf(seconds) + messageLifeMs,
   }
   return { index, envelope: signBody(payloadType('activate'), body, signer) }
@@ -30,7 +36,10 @@ function changeOf([, ...signed]: Times) {
 }
 
 const writeOf = (path: string, changeId: string, [logTime]: Times, modRevision = 10) => ({
-  ...{ path, changeId, modRevision, at: msOf(logTime) },
+  path,
+  changeId,
+  modRevision,
+  at: msOf(logTime),
   content: { kind: 'value', value: changeId },
 })
 

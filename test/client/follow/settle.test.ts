@@ -3,7 +3,11 @@ import t from 'tap'
 import { settle } from '../../../src/client/follow/settle.js'
 
 const batch = (revision: number, path: string, more: object = {}) => ({
-  ...{ kind: 'batch', revision, written: [{ path }], more: false, ...more },
+  kind: 'batch',
+  revision,
+  written: [{ path }],
+  more: false,
+  ...more,
 })
 const [started, progress, resuming, snapshot] = ['started', 'progress', 'resuming', 'snapshot'].map(
   (kind) => ({ kind }),

@@ -18,7 +18,9 @@ const standing = {
   holds: (write: Entry) => checkDeployment(write, deployment).kind === 'approved',
 }
 const approvedAt = (modRevision: number) => ({
-  ...{ path, modRevision, content: { kind: 'value', value: deployment } },
+  path,
+  modRevision,
+  content: { kind: 'value', value: deployment },
 })
 const revokedAt = (modRevision: number) => ({ path, modRevision, content: { kind: 'deleted' } })
 
@@ -65,8 +67,12 @@ async function outcomeOf(
     return Promise.resolve(client as unknown as CountersignClient)
   }
   const poll = {
-    ...{ approvals, voters: ['a', 'b', 'c'], dial, timeoutMs },
-    ...{ addresses: Object.keys(addresses), signal: new AbortController().signal },
+    approvals,
+    voters: ['a', 'b', 'c'],
+    dial,
+    timeoutMs,
+    addresses: Object.keys(addresses),
+    signal: new AbortController().signal,
   }
   return askMajority(poll).then(
     (dissent) => (dissent === null ? 'holds' : `${dissent.nodeId} knows better`),

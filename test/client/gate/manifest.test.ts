@@ -20,7 +20,10 @@ function releaseOf(objects: readonly Json[], { namespace = '', pins = pinsOf() }
 }
 
 const object = (kind: string, name: string, more: JsonObject = {}, apiVersion = 'v1') => ({
-  ...{ apiVersion, kind, metadata: { name }, ...more },
+  apiVersion,
+  kind,
+  metadata: { name },
+  ...more,
 })
 const pod = (name: string, image: Json) =>
   object('Pod', name, { spec: { containers: [{ name: 'main', image }] } })
@@ -49,9 +52,12 @@ await t.test('lists are opened, and --namespace fills in what needs one', (t) =>
     { namespace: 'shop' },
   )
   t.strictSame(Object.keys(release.objects), [
-    ...['Namespace/shop', 'Service/shop/a', 'Service/other/a'],
+    'Namespace/shop',
+    'Service/shop/a',
+    'Service/other/a',
     'CustomResourceDefinition.apiextensions.k8s.io/things.example.test',
-    ...['Thing.example.test/a', 'Other.example.test/shop/a'],
+    'Thing.example.test/a',
+    'Other.example.test/shop/a',
   ])
   t.strictSame(release.objects['Service/shop/a']?.['metadata'], { name: 'a', namespace: 'shop' })
   t.equal(readRelease(release as unknown as Json, 'prod').kind, 'ok')
@@ -151,7 +157,10 @@ await t.test('nothing of a release depends on the data of a Secret', (t) => {
   const release = releaseOf([{ kind: 'List', items: [secret('correct horse')] }])
   t.strictSame(release.objects, {
     'Secret/db': {
-      ...{ apiVersion: 'v1', kind: 'Secret', type: 'Opaque', data: { a: '', b: '' } },
+      apiVersion: 'v1',
+      kind: 'Secret',
+      type: 'Opaque',
+      data: { a: '', b: '' },
       metadata: { name: 'db', annotations: { owner: 'payments' } },
     },
   })

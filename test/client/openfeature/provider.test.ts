@@ -95,7 +95,10 @@ await t.test('rules: attributes first, then a share that only grows', async (t) 
   t.same(await Promise.all(people.map((person) => of('split', person))), some, 'the same once more')
   values.take(2, [
     {
-      ...{ path: '/prod/flags/split', modRevision: 2, previousModRevision: 1, createRevision: 1 },
+      path: '/prod/flags/split',
+      modRevision: 2,
+      previousModRevision: 1,
+      createRevision: 1,
       content: { kind: 'value', value: split(60) },
     },
   ])

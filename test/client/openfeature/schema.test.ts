@@ -33,17 +33,20 @@ await t.test('it is a schema document', (t) => {
 
 await t.test('it judges the form of a flag as the provider does', (t) => {
   const flags: readonly Json[] = [
-    ...[true, 3, 'green', ['a'], { dark: true }, example],
-    ...[
-      { ...example, otherwise: 1 },
-      { ...example, rules: {} },
-      { ...example, rule: [] },
-    ],
-    ...[
-      { variants: { on: true } },
-      { ...example, rules: [{ percent: 101, variant: 'on' }] },
-      { ...example, rules: [{ percentage: 1, variant: 'on' }] },
-    ],
+    true,
+    3,
+    'green',
+    ['a'],
+    { dark: true },
+    example,
+
+    { ...example, otherwise: 1 },
+    { ...example, rules: {} },
+    { ...example, rule: [] },
+
+    { variants: { on: true } },
+    { ...example, rules: [{ percent: 101, variant: 'on' }] },
+    { ...example, rules: [{ percentage: 1, variant: 'on' }] },
   ]
   for (const flag of flags) {
     const { faults } = validateAgainst(document.schema, flag, workOfEntry())

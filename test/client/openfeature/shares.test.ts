@@ -10,7 +10,8 @@ const names = ['a', 'b', 'c', 'd', 'e']
 
 const flagOf = (rules: readonly Json[]): Json => ({
   variants: Object.fromEntries([...names, 'none'].map((name) => [name, name])),
-  ...{ otherwise: 'none', rules },
+  otherwise: 'none',
+  rules,
 })
 const splitBy = (shares: readonly number[]): Json =>
   flagOf(shares.map((percent, n) => ({ percent, variant: names[n] ?? '' })))

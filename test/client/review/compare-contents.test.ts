@@ -26,8 +26,16 @@ await t.test('one changed line of a long text is one changed line', (t) => {
     const of = (word: string) =>
       text(length, (at) => (at === 500 ? `is ${word} here` : `line ${at}`))
     t.same(drawn(compare(of('old'), of('new'))), [
-      ...['(497)', ' line 497', ' line 498', ' line 499', '-is [old] here', '+is [new] here'],
-      ...[' line 501', ' line 502', ' line 503', `(${length - 504})`],
+      '(497)',
+      ' line 497',
+      ' line 498',
+      ' line 499',
+      '-is [old] here',
+      '+is [new] here',
+      ' line 501',
+      ' line 502',
+      ' line 503',
+      `(${length - 504})`,
     ])
   }
   t.end()

@@ -74,10 +74,8 @@ await t.test('everything else that a signature covers, in words and safe to prin
 await t.test('the rollback that is signed with the change is compared too', (t) => {
   const set = { '/prod/a': 1 }
   const withOps = (value: number) => ({
-    ...{
-      set,
-      rollback: { plan: 'ops' as const, ops: [{ action: 'put', path: '/prod/a', value }] },
-    },
+    set,
+    rollback: { plan: 'ops' as const, ops: [{ action: 'put', path: '/prod/a', value }] },
   })
   const difference = differenceOf(withOps(3) as never, withOps(4) as never)
   t.match(difference, { writes: [], terms: [], rollbackWrites: [{ path: '/prod/a' }] })

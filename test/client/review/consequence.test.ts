@@ -228,7 +228,8 @@ await t.test('under any rules: what is offered is accepted, and does what was to
         const prod: Partial<Rule> = {
           need: [line(1, 'red'), line(1, 'blue')],
           ...(vetoes.length > 0 && { veto: vetoes }),
-          ...{ bake: { for: '15m' }, rollback: { plan: 'inverse', by: [line(2, 'red')] } },
+          bake: { for: '15m' },
+          rollback: { plan: 'inverse', by: [line(2, 'red')] },
         }
         const groups = [group('red', red), group('blue', blue)]
         const [harness, changeId] = proposed([], prod, isManual ? manual : {}, groups)

@@ -23,7 +23,10 @@ await t.test('a deployment', async (t) => {
   const path = deploymentPath(wanted)
   const deployment = { ...wanted, artifact: 'shop', source: { commit: 'c0ffee' } }
   t.same(lines(deploymentFacts(path, value(deployment))), [
-    ...['artifact: shop', 'target: prod/shop', `digest: ${wanted.digest}`, 'commit: c0ffee'],
+    'artifact: shop',
+    'target: prod/shop',
+    `digest: ${wanted.digest}`,
+    'commit: c0ffee',
   ])
   t.equal(deploymentFacts(path, value({ ...deployment, target: 'test/shop' })), undefined)
   t.equal(deploymentFacts(path, value({ ...deployment, until: 'noon' })), undefined)

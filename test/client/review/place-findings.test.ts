@@ -7,7 +7,11 @@ import type { Json } from '../../../src/signing/index.js'
 
 const path = '/prod/gateway'
 const finding = (message: string): Finding => ({
-  ...{ ruleId: 'values.range', severity: 'low', path, message, advice: '' },
+  ruleId: 'values.range',
+  severity: 'low',
+  path,
+  message,
+  advice: '',
 })
 
 function placed(
@@ -41,7 +45,8 @@ const listeners = (verify: boolean) => [
 
 await t.test('by the member that its message names', async (t) => {
   t.match(placed({ ...filler, tls: { verify: true } }, { ...filler, tls: { verify: false } }), {
-    ...{ lines: ['+"verify": false'], rest: 0 },
+    lines: ['+"verify": false'],
+    rest: 0,
   })
   t.same(placed({ listeners: listeners(true) }, { listeners: listeners(false) }).lines, [
     '+"verify": false',

@@ -72,7 +72,9 @@ const stories: readonly Story[] = [
     (w) =>
       refused(
         w.propose({
-          ...{ by: 'agent', sponsor: 'alice', set: { '/sys/freezes/a': {} } },
+          by: 'agent',
+          sponsor: 'alice',
+          set: { '/sys/freezes/a': {} },
           provenance: { model: 'm', promptDigest: 'p', tool: 't' },
         }),
       ),

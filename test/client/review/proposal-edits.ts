@@ -35,7 +35,10 @@ const bodyOf = (fields: Omit<ProposeFields, 'by'>): ProposeBody =>
 
 const examples: readonly ProposeBody[] = [
   bodyOf({
-    ...{ revision: 2, previousDigest: digest, rationaleDigest: reason.digest, sponsor: 'bob' },
+    revision: 2,
+    previousDigest: digest,
+    rationaleDigest: reason.digest,
+    sponsor: 'bob',
     ops: [
       { action: 'delete', path: '/prod/d/old' },
       { action: 'put', path: '/prod/l/large', detached: detached(large), schemaId: 'texts' },
@@ -43,7 +46,9 @@ const examples: readonly ProposeBody[] = [
       { action: 'put', path: '/prod/s/secret', sealed: sealed('c2VjcmV0IG9uZSBmb3IgdGhlIGFwaQ==') },
     ],
     rollback: {
-      ...{ plan: 'ops', triggers: ['errors', 'latency'], until: '10m' },
+      plan: 'ops',
+      triggers: ['errors', 'latency'],
+      until: '10m',
       ops: [
         { action: 'put', path: '/prod/d/old', detached: detached(planned) },
         { action: 'delete', path: '/prod/l/large' },
@@ -72,7 +77,10 @@ const examples: readonly ProposeBody[] = [
       { share: 100, bake: '20m' },
     ],
     dependsOn: ['1a'.repeat(16), '7c'.repeat(16)],
-    ...{ schedule: { notBefore: monday + 90 * minute }, activate: 'manual', open: '4h', use: '2h' },
+    schedule: { notBefore: monday + 90 * minute },
+    activate: 'manual',
+    open: '4h',
+    use: '2h',
     provenance: { model: 'model-2', promptDigest: digest, tool: 'editor' },
     requestedBy: ['github:bob', 'gitlab:carol'],
     ticket: 'https://tracker.example/browse/OPS-1',
@@ -118,7 +126,9 @@ const withoutEffect = {
 }
 
 const envelopeOf = (body: ProposeBody) => ({
-  ...{ type: payloadType('propose'), keyId: body.keyId, signature: new Uint8Array(64) },
+  type: payloadType('propose'),
+  keyId: body.keyId,
+  signature: new Uint8Array(64),
   body: encodeCanonical(body as unknown as Json),
 })
 
@@ -136,7 +146,10 @@ function otherAction(body: ProposeBody, place: JsonPath) {
 
 export function proposalEdits(count: number): readonly FieldEdit<ProposeBody>[] {
   return fieldEdits({
-    ...{ form: bodyForms.propose!, examples, withoutEffect, count },
+    form: bodyForms.propose!,
+    examples,
+    withoutEffect,
+    count,
     isTaken: (body) => decodeBody(envelopeOf(body), featureLevelMax).kind === 'ok',
     special: {
       '.rationaleDigest': (body) => ({ ...body, rationaleDigest: other.digest }),
@@ -156,7 +169,13 @@ export function viewOf(body: ProposeBody): ChangeView {
   const { changeId, revision, title, kind, person: author } = body
   const parts = [large, planned, reason, other].map(({ bytes }) => bytes)
   return {
-    ...{ ...real, changeId, revision, title, kind, author, contentDigest },
+    ...real,
+    changeId,
+    revision,
+    title,
+    kind,
+    author,
+    contentDigest,
     paths: body.ops.map(({ path }) => path),
     revisions: [
       { ...real.revisions[0]!, revision, author, contentDigest, envelope, detached: parts },

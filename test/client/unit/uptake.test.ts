@@ -63,7 +63,11 @@ function unit(kept: KeptValues | null = { revision: 1, values: [] }, everyMs = 6
   const valueAt = (path: string): unknown => uptake.running.get(path)?.value
   const isCut = (): boolean => world.isDown || valueAt('/a') === 'cut'
   const reporter = new Reporter({
-    ...{ clock, key, everyMs, reader: { unit: 'shop-1' }, reads: ['/'] },
+    clock,
+    key,
+    everyMs,
+    reader: { unit: 'shop-1' },
+    reads: ['/'],
     client: {
       report(report) {
         if (isCut()) throw new CountersignError('UNREACHABLE', 'nobody answers')
@@ -82,7 +86,8 @@ function unit(kept: KeptValues | null = { revision: 1, values: [] }, everyMs = 6
     kept,
     reporter,
     revert: {
-      ...{ afterMs, clock },
+      afterMs,
+      clock,
       async reach(withinMs, signal) {
         if (isCut()) await clock.pause(withinMs, signal)
         return !isCut()
@@ -107,7 +112,15 @@ function unit(kept: KeptValues | null = { revision: 1, values: [] }, everyMs = 6
     uptake.receive(revision, new Map([[path, { value, revision }]]))
   }
   return {
-    ...{ clock, reports, problems, used, world, uptake, reporter, valueAt, receive },
+    clock,
+    reports,
+    problems,
+    used,
+    world,
+    uptake,
+    reporter,
+    valueAt,
+    receive,
     said: () => {
       const { revision, problem } = reports.at(-1) ?? {}
       return problem ? [revision, problem.kind, problem.revision] : [revision]

@@ -3,8 +3,11 @@ import t from 'tap'
 import { Values } from '../../../src/client/unit/values.js'
 
 const entry = (path: string, value: number, modRevision: number) => ({
-  ...{ path, content: { kind: 'value' as const, value } },
-  ...{ modRevision, createRevision: modRevision, changeId: 'c'.repeat(32) },
+  path,
+  content: { kind: 'value' as const, value },
+  modRevision,
+  createRevision: modRevision,
+  changeId: 'c'.repeat(32),
 })
 
 const held = [

@@ -23,7 +23,10 @@ await t.test('where the policy only warns, each denial becomes warnings', async 
   )
   const initContainers = [{ name: 'first', image: 'nginx' }]
   t.match(ask(current, pod(imageOf(2), { initContainers })), {
-    ...{ allowed: true, reason: 'warn-only', wouldDeny: 'revoked', message: /^$/ },
+    allowed: true,
+    reason: 'warn-only',
+    wouldDeny: 'revoked',
+    message: /^$/,
     warnings: [
       'This would be denied, but /admission/default only warns here.',
       /^container web: .* was revoked[^\n]*$/,
@@ -103,7 +106,8 @@ await t.test('no exception admits a revoked digest', async (t) => {
   }
   const current = copyWith(fields, { 'prod/shop': { 1: 'revoked' }, mesh: { 2: 'revoked' } })
   t.match(ask(current, pod(image)), {
-    ...{ allowed: false, reason: 'revoked' },
+    allowed: false,
+    reason: 'revoked',
     message: 'An exception does not cover a revoked image.',
   })
   for (const name of ['[::1]:5000/shop@', 'shop:1@', '']) {

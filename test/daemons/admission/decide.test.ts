@@ -17,7 +17,10 @@ function knowing(fields: object = {}, more: Partial<AdmissionState> = {}): Admis
   const namespaces = { shop: 'prod/shop', bank: 'prod/bank' }
   const { policy, faults } = readPolicy(json({ format: 1, namespaces, ...fields }))
   return {
-    ...{ policyPath: '/admission/default', nowMs, ageMs: 0, isCutOff: false },
+    policyPath: '/admission/default',
+    nowMs,
+    ageMs: 0,
+    isCutOff: false,
     state: { kind: 'active', policy: policy!, faults },
     approvalOf({ target, digest }): Approval {
       if (target === 'prod/shop' && digest === digestOf(1))
@@ -66,7 +69,8 @@ await t.test('only an approved digest is admitted, and only for its target', asy
   }
   t.match(ask(pod(approved), { namespace: 'bank' }), { allowed: false, reason: 'not-approved' })
   t.match(ask(pod(approved), { namespace: 'other' }), {
-    ...{ allowed: false, reason: 'no-target' },
+    allowed: false,
+    reason: 'no-target',
     message: 'The namespace other has no target. Add it to `namespaces` in /admission/default',
   })
 })
@@ -109,7 +113,8 @@ await t.test('an update is checked for what it adds', async (t) => {
 
   const scaling = { ...ofKind('apps', 'Deployment'), ...update(workload(revoked)) }
   t.match(ask(workload(revoked, { replicas: 5 }), scaling), {
-    ...{ allowed: true, reason: 'unchanged' },
+    allowed: true,
+    reason: 'unchanged',
     warnings: ['container web: New pods will be denied. Revoked.'],
   })
 })
@@ -172,7 +177,8 @@ await t.test('an exception admits with its reason, until it expires', async (t) 
   const at = (ms: number, image: string, namespace = 'kube-system') =>
     ask(pod(image), { namespace }, knowing({ exceptions }, { nowMs: nowMs + ms }))
   t.match(at(999, 'coredns:1'), {
-    ...{ allowed: true, reason: 'exception' },
+    allowed: true,
+    reason: 'exception',
     warnings: [`container web: Admitted by an exception until ${until}: Moving`],
   })
   t.match(at(1000, 'coredns:1'), { allowed: false, message: `Its exception expired at ${until}.` })

@@ -14,7 +14,10 @@ export function copyWith(
   const namespaces = { shop: 'prod/shop', bank: 'prod/bank' }
   const { policy, faults } = readPolicy(json({ format: 1, namespaces, ...fields }))
   return {
-    ...{ policyPath: '/admission/default', nowMs: Date.UTC(2030, 0), ageMs: 0, isCutOff: false },
+    policyPath: '/admission/default',
+    nowMs: Date.UTC(2030, 0),
+    ageMs: 0,
+    isCutOff: false,
     state: { kind: 'active', policy: policy!, faults },
     releasesOf: () => ({ current: null, earlier: [] }),
     approvalOf({ target, digest }): Approval {

@@ -61,13 +61,17 @@ const earlier = [
 
 function knowing(fields: object = {}, more: Partial<AdmissionState> = {}): AdmissionState {
   const releases = {
-    ...{ namespaces: ['shop'], controllers: ['operator'] },
+    namespaces: ['shop'],
+    controllers: ['operator'],
     injected: { containers: ['proxy'], volumes: ['mesh-*'], env: ['MESH_*'] },
   }
   const namespaces = { '*': 'prod/shop' }
   const { policy, faults } = readPolicy(json({ format: 1, namespaces, releases, ...fields }))
   return {
-    ...{ policyPath: '/admission/default', nowMs: 0, ageMs: 0, isCutOff: false },
+    policyPath: '/admission/default',
+    nowMs: 0,
+    ageMs: 0,
+    isCutOff: false,
     state: { kind: 'active', policy: policy!, faults },
     approvalOf({ digest }) {
       if (digest === digestOf(2)) return { kind: 'revoked', why: 'Revoked.' }
@@ -205,7 +209,8 @@ await t.test('after a rollback, controllers replace pods and nobody else does', 
   for (const spec of [rolledBack, debugging]) {
     for (const object of [podOf(spec), replicaSet(spec)]) {
       t.match(ask(object, controller), {
-        ...{ allowed: true, reason: 'replacement' },
+        allowed: true,
+        reason: 'replacement',
         warnings: [/not the current release of prod\/shop/],
       })
       t.equal(ask(object).reason, 'not-released', 'a forged owner')

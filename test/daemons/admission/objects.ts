@@ -43,10 +43,15 @@ export function pod(image: unknown, more: object = {}, name = 'web'): object {
 /** Returns an AdmissionReview as the API server posts it. */
 export function reviewBody(object: object, request: object = {}): object {
   return {
-    ...{ apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview' },
+    apiVersion: 'admission.k8s.io/v1',
+    kind: 'AdmissionReview',
     request: {
-      ...{ uid: 'uid-1', operation: 'CREATE', namespace: 'shop', object },
-      ...{ kind: { group: '', version: 'v1', kind: 'Pod' }, userInfo: { username: 'mallory' } },
+      uid: 'uid-1',
+      operation: 'CREATE',
+      namespace: 'shop',
+      object,
+      kind: { group: '', version: 'v1', kind: 'Pod' },
+      userInfo: { username: 'mallory' },
       ...request,
     },
   }

@@ -86,14 +86,16 @@ await t.test('each image is listed once for a namespace, with its workloads', as
   const until = '2031-01-01T00:00:00Z'
   const fields = {
     exceptions: [{ namespaces: ['bank'], images: ['redis:*'], reason: 'Moving', until }],
-    ...{ warnOnly: ['shop'], stale: { afterMinutes: 5, fail: 'closed' } },
+    warnOnly: ['shop'],
+    stale: { afterMinutes: 5, fail: 'closed' },
   }
   const copy = copyWith(fields, { 'prod/shop': { 1: 'approved', 3: 'revoked' } })
   const status = { containerStatuses: [{ name: 'web', imageID: `nginx@${digestOf(9)}` }] }
   const debugged = podSpec(imageOf(1), { ephemeralContainers: [{ name: 'a', image: 'busybox' }] })
   const report = await check(
     [
-      ...[podOf('web-5d8-a', imageOf(2), ofWeb), podOf('web-5d8-b', imageOf(2), ofWeb)],
+      podOf('web-5d8-a', imageOf(2), ofWeb),
+      podOf('web-5d8-b', imageOf(2), ofWeb),
       deploymentOf('web', podSpec(imageOf(2))),
       podOf('db-0', imageOf(2), ownedBy('StatefulSet', 'db')),
       podOf('old', imageOf(3)),

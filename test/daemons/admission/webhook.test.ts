@@ -70,9 +70,16 @@ async function webhookBelow(t: Test, on: Upstream, options: Partial<AdmissionOpt
   const passed = { wallMs: 0, elapsedMs: 0 }
   const directory = options.directory ?? path.join(t.testdir(), 'copy')
   const admission = await startAdmission({
-    ...{ name: 'default', listen: '127.0.0.1:0', http: '127.0.0.1:0', tls, directory },
-    ...{ join: [on.address], genesis: encodeCanonical(json(harness.genesis)), level: 'certified' },
-    ...{ wallMs: () => harness.now + passed.wallMs, elapsedMs: () => passed.elapsedMs },
+    name: 'default',
+    listen: '127.0.0.1:0',
+    http: '127.0.0.1:0',
+    tls,
+    directory,
+    join: [on.address],
+    genesis: encodeCanonical(json(harness.genesis)),
+    level: 'certified',
+    wallMs: () => harness.now + passed.wallMs,
+    elapsedMs: () => passed.elapsedMs,
     log: (event) => events.push(event) > 0,
     alarmed: () => undefined,
     failed: (error) => {
@@ -93,7 +100,12 @@ async function webhookBelow(t: Test, on: Upstream, options: Partial<AdmissionOpt
     )
   }
   return {
-    ...{ admission, events, passed, directory, ask, caughtUp },
+    admission,
+    events,
+    passed,
+    directory,
+    ask,
+    caughtUp,
     reasonOf: async (n: number) => (await ask(n)).auditAnnotations.reason,
     get: (route: string) => fetch(`${admission.statusUrl}${route}`),
     async set(values: Readonly<Record<string, Json>>, fields = {}): Promise<string> {
@@ -120,12 +132,19 @@ await t.test('it follows approvals, revocations, rollbacks and its policy', asyn
 
   await webhook.set({ [policyPath]: usual })
   t.same(await webhook.ask(1, { dryRun: true }), {
-    ...{ uid: 'uid-1', allowed: true },
+    uid: 'uid-1',
+    allowed: true,
     auditAnnotations: { reason: 'approved', changes: changeId },
   })
   t.match(webhook.events.at(-1), {
-    ...{ event: 'decision', allowed: true, kind: 'Pod', namespace: 'shop', name: 'web' },
-    ...{ user: 'mallory', dryRun: true, images: [{ image: imageOf(1), changeId }] },
+    event: 'decision',
+    allowed: true,
+    kind: 'Pod',
+    namespace: 'shop',
+    name: 'web',
+    user: 'mallory',
+    dryRun: true,
+    images: [{ image: imageOf(1), changeId }],
   })
   t.notOk('object' in webhook.events.at(-1)!)
 
@@ -161,7 +180,8 @@ await t.test("it has its unit's stage of a release, and remembers a rolled back 
   const early = await webhookBelow(t, on, { unit, directory: path.join(folder, 'early') })
   const late = await webhookBelow(t, on, { directory: path.join(folder, 'late') })
   const web = (n: number, spec: object = {}) => ({
-    ...{ apiVersion: 'v1', kind: 'Pod' },
+    apiVersion: 'v1',
+    kind: 'Pod',
     ...pod(imageOf(n), spec),
   })
   const release = (n: number) => ({
@@ -201,7 +221,9 @@ await t.test('it logs and counts warnings, and shows when an exception ends', as
   await webhook.set({ [policyPath]: { ...usual, warnOnly: ['shop'], exceptions } })
   t.match(await metrics(), `exception_expires_seconds ${Date.parse(until) / 1000}`)
   t.match(await webhook.ask(1), {
-    ...{ allowed: true, status: undefined, auditAnnotations: { reason: 'warn-only' } },
+    allowed: true,
+    status: undefined,
+    auditAnnotations: { reason: 'warn-only' },
     warnings: [/would be denied/, /no approval/],
   })
   t.match(webhook.events.at(-1), { allowed: true, reason: 'warn-only', wouldDeny: 'not-approved' })
@@ -261,13 +283,16 @@ await t.test('a copy that is read once knows revocations, or fails', async (t) =
   const folder = t.testdir()
   const read = (name: string, patienceMs: number, signal = new AbortController().signal) =>
     readOnce({
-      ...{ policyPath, patienceMs, signal, directory: path.join(folder, name) },
-      ...{
-        join: [on.address],
-        genesis: encodeCanonical(json(harness.genesis)),
-        level: 'certified',
-      },
-      ...{ wallMs: () => harness.now, alarmed: () => undefined },
+      policyPath,
+      patienceMs,
+      signal,
+      directory: path.join(folder, name),
+
+      join: [on.address],
+      genesis: encodeCanonical(json(harness.genesis)),
+      level: 'certified',
+      wallMs: () => harness.now,
+      alarmed: () => undefined,
     })
   const copy = await read('a', hour)
   t.equal(copy.state.kind, 'active')
@@ -338,11 +363,13 @@ await t.test('what is no review gets an error, and the next one its answer', asy
   const { url } = webhook.admission
   const good = reviewBody(pod(imageOf(1)))
   const bad = [
-    ...['', '{', 'null', '['.repeat(100_000) + ']'.repeat(100_000)],
-    ...[
-      { ...good, request: {} },
-      { ...good, apiVersion: 'admission.k8s.io/v1beta1' },
-    ],
+    '',
+    '{',
+    'null',
+    '['.repeat(100_000) + ']'.repeat(100_000),
+
+    { ...good, request: {} },
+    { ...good, apiVersion: 'admission.k8s.io/v1beta1' },
   ]
   for (const body of bad) t.equal((await post(url, body, { ca })).status, 400)
   const { reviewBytesMax } = admissionLimits
@@ -378,7 +405,8 @@ await t.test('the largest stored objects pass, and a heavier one is denied unrea
     (await update({ containers: Array.from({ length: 15_000 }, (_, n) => container(n)) })).allowed,
   )
   t.match(await update({ containers: Array(admissionLimits.valuesReadMax / 2).fill({}) }), {
-    ...{ uid: 'uid-1', allowed: false },
+    uid: 'uid-1',
+    allowed: false,
     status: { message: /more than 131072 values/ },
   })
 })

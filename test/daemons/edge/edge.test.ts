@@ -48,7 +48,9 @@ await t.test('an edge whose clock is behind takes no token that is over', async 
   on.write('/prod/a', 1)
   const { harness } = on
   const below = await edgeBelow(t, harness, {
-    ...{ join: [on.address], directory: t.testdir(), wallMs: () => harness.now - 60 * minute },
+    join: [on.address],
+    directory: t.testdir(),
+    wallMs: () => harness.now - 60 * minute,
   })
   await until(() => below.edge.status().ready)
   const readAs = { clusterId: harness.clusterId, person: 'alice', signer: signerOf('alice') }
@@ -96,7 +98,8 @@ await t.test('edges form a tree, and the lower one proves what it takes', async 
   on.write('/prod/a', 1)
   const folder = t.testdir()
   const upper = await edgeBelow(t, on.harness, {
-    ...{ join: [on.address], directory: path.join(folder, 'upper') },
+    join: [on.address],
+    directory: path.join(folder, 'upper'),
   })
   await until(() => upper.edge.status().ready)
   t.equal(upper.completions(), 1)
@@ -134,7 +137,8 @@ await t.test(
       })
     const folder = t.testdir()
     const alone = await edgeBelow(t, on.harness, {
-      ...{ join: [liar.address], directory: path.join(folder, 'alone') },
+      join: [liar.address],
+      directory: path.join(folder, 'alone'),
     })
     await until(() => {
       const { refused, problem } = alone.edge.status().above

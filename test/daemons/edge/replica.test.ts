@@ -15,7 +15,10 @@ async function below(t: Test) {
   const store = await EdgeStore.open(t.testdir(), clusterId)
   t.teardown(() => store.close())
   const replica = await Replica.read({
-    ...{ store, genesis, clusterId, trust },
+    store,
+    genesis,
+    clusterId,
+    trust,
     completed: () => undefined,
   })
   const port = new EdgePort({

@@ -13,7 +13,9 @@ import { signerOf } from '../../support/state-machine/harness.js'
 import { edgeBelow, upstream, type EdgeHarness } from './upstream.js'
 
 const unitOf = (unit: string, fields: Partial<UnitReport> = {}): UnitReport => ({
-  ...{ unit, reads: ['/prod/'], revision: 1 },
+  unit,
+  reads: ['/prod/'],
+  revision: 1,
   ...fields,
 })
 
@@ -42,7 +44,9 @@ async function reporting(t: Test) {
     return edgeBelow(t, harness, { join: [api.address], directory, wallMs, ...options })
   }
   return {
-    ...{ older, as, start },
+    older,
+    as,
+    start,
     edge: async (options: Partial<EdgeOptions> = {}): Promise<EdgeHarness> => {
       const below = await start(options)
       await until(() => below.edge.status().ready)

@@ -68,7 +68,9 @@ await t.test('a new edge, one below it, and who watches them', async (t) => {
   const revision = on.write('/prod/after', 1)
   const folder = t.testdir()
   const place = (name: string, address: string) => ({
-    ...{ join: [address], directory: path.join(folder, name), restores: on.harness.restores },
+    join: [address],
+    directory: path.join(folder, name),
+    restores: on.harness.restores,
   })
   const upper = await edgeBelow(t, on.harness, place('upper', on.address))
   await until(() => upper.edge.status().ready && upper.edge.status().revision === revision)

@@ -20,7 +20,10 @@ import { watched } from '../../support/state-machine/watched-changes.js'
 const page = { limit: 100 }
 
 const sent = ({ revision, at, changeId, written }: WatchBatch): WatchBatch => ({
-  ...{ revision, at, changeId, written },
+  revision,
+  at,
+  changeId,
+  written,
 })
 
 /** A receipt that is made now proves the change's delivery so far. */

@@ -60,7 +60,11 @@ export async function upstream(
   })
   if (harness.machine.audit()?.certified === null) harness.certify()
   const setup: Upstream = {
-    ...{ ...on, node, address, harness, showsCheckpoint: true },
+    ...on,
+    node,
+    address,
+    harness,
+    showsCheckpoint: true,
     write(path, value) {
       const changeId = harness.activated({ [path]: value })
       on.cluster.deliver()
@@ -105,7 +109,9 @@ export async function edgeBelow(
   })
   t.teardown(() => edge.stop())
   return {
-    ...{ edge, alarms, completions: () => completions },
+    edge,
+    alarms,
+    completions: () => completions,
     async get(path, headers = {}) {
       const answer = await fetch(`${edge.url}${path}`, { headers })
       const text = await answer.text()

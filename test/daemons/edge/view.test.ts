@@ -5,7 +5,10 @@ import type { Json } from '../../../src/signing/index.js'
 
 function batch(revision: number, set: Readonly<Record<string, Json | undefined>>): WatchBatch {
   const written = Object.entries(set).map(([path, value]) => ({
-    ...{ path, modRevision: revision, previousModRevision: 0, createRevision: 0 },
+    path,
+    modRevision: revision,
+    previousModRevision: 0,
+    createRevision: 0,
     content:
       value === undefined ? ({ kind: 'deleted' } as const) : ({ kind: 'value', value } as const),
   }))

@@ -16,8 +16,16 @@ function staged(path: string): EntryView {
 /** The unit holds `/a`. */
 function waits(entries: readonly EntryView[], fields: Partial<Adoption> = {}): Promise<boolean> {
   const adoption: Adoption = {
-    ...{ changeId, of: 'change', units: 1, reached: 0, applied: 0, failed: 0 },
-    ...{ states: {}, stragglers: [], isComplete: false, ...fields },
+    changeId,
+    of: 'change',
+    units: 1,
+    reached: 0,
+    applied: 0,
+    failed: 0,
+    states: {},
+    stragglers: [],
+    isComplete: false,
+    ...fields,
   }
   const unit = {
     latestEntries: () => Promise.resolve(entries),

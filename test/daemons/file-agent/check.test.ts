@@ -227,7 +227,9 @@ await t.test('it follows through an outage, past a slow change, to a new revisio
   const slow = await propose('--set', '/prod/shop/a=slow')
   const quick = await signed('propose', '--title', 't', '--as', 'bob', '--set', '/prod/shop/a=13')
   const following = new Runner({
-    ...{ signer, variables: environment, signal: stop.signal },
+    signer,
+    variables: environment,
+    signal: stop.signal,
     client: { ...client, listChanges },
     plan: { ...rest, check: check! },
     author: { clusterId, person: 'linter', keyId: signer.keyId },

@@ -93,8 +93,11 @@ await t.test('it removes only what it applied, and nothing that holds data', asy
   t.same(ran.stdout.match(/^deleted .*/gm), ['deleted ConfigMap/shop/old'])
   t.match(ran.stderr, /PersistentVolumeClaim\/shop\/data is not in the release, but may hold data/)
   t.same(await keys(), [
-    ...['ConfigMap/by-hand', 'ConfigMap/moved', 'ConfigMap/same'],
-    ...['Database/db', 'PersistentVolumeClaim/data'],
+    'ConfigMap/by-hand',
+    'ConfigMap/moved',
+    'ConfigMap/same',
+    'Database/db',
+    'PersistentVolumeClaim/data',
   ])
 })
 

@@ -92,8 +92,18 @@ await t.test('schemas of tools are plain enough for every client', async (t) => 
   const { tools } = await (await started(t, 'legacy')).listTools()
   /** What the services of all large models take. */
   const known = new Set([
-    ...['type', 'description', 'properties', 'required', 'additionalProperties', 'items', 'enum'],
-    ...['minimum', 'maximum', 'default', 'minLength', 'pattern'],
+    'type',
+    'description',
+    'properties',
+    'required',
+    'additionalProperties',
+    'items',
+    'enum',
+    'minimum',
+    'maximum',
+    'default',
+    'minLength',
+    'pattern',
   ])
   type Schema = Readonly<Record<string, unknown>>
   const check = (schema: Schema, place: string): void => {

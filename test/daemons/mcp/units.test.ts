@@ -28,7 +28,8 @@ async function call(
   more: Partial<CountersignClient> = {},
 ): Promise<Answer> {
   const client: CountersignClient = {
-    ...{ ...lone, ...more },
+    ...lone,
+    ...more,
     adoption: () =>
       heard === undefined
         ? Promise.reject(new CountersignError('MALFORMED_REQUEST', 'no such method'))

@@ -64,7 +64,9 @@ if (chosen.length < wanted.length) {
 const results: SearchResult[] = []
 for (const beginning of chosen) {
   const result = search({
-    ...{ bounds: boundsFrom(beginning), beginning, worldsMax },
+    bounds: boundsFrom(beginning),
+    beginning,
+    worldsMax,
     progress: (worlds, depth) => {
       if (!process.stderr.isTTY) return
       process.stderr.write(`\r\u001b[K${beginning.name}: ${worlds} worlds, depth ${depth}`)

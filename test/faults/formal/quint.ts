@@ -56,9 +56,14 @@ export function followsAllRules(trace: Trace): boolean {
 export async function randomTraces(walk: Walk): Promise<readonly Trace[]> {
   const traces = await withTraces('{seq}.json', async (output) => {
     const args = [
-      ...['run', '--backend=typescript', output],
-      ...['--invariant=safety', `--seed=${walk.seed}`, `--max-steps=${walk.steps}`],
-      ...[`--max-samples=${walk.traces}`, `--n-traces=${walk.traces}`],
+      'run',
+      '--backend=typescript',
+      output,
+      '--invariant=safety',
+      `--seed=${walk.seed}`,
+      `--max-steps=${walk.steps}`,
+      `--max-samples=${walk.traces}`,
+      `--n-traces=${walk.traces}`,
     ]
     await quint([...args, specification], 60_000 + walk.traces * walk.steps * 100)
   })

@@ -70,7 +70,9 @@ export class ReplayCluster {
   submit(id: NodeId, command: string): void {
     this.proposals += 1
     this.step(this.member(id), {
-      ...{ kind: 'propose', id: this.proposals, payload: Buffer.from(command) },
+      kind: 'propose',
+      id: this.proposals,
+      payload: Buffer.from(command),
     })
   }
 
@@ -159,8 +161,14 @@ function start(
   entries: readonly Entry[],
 ): Pick<Member, 'raft' | 'checker'> {
   const raft = new Raft({
-    ...{ id, snapshot: initialSnapshot(voters), anchor: origin, hardState, random },
-    ...{ entries: [...entries], applied: logIndex(0), trace: false },
+    id,
+    snapshot: initialSnapshot(voters),
+    anchor: origin,
+    hardState,
+    random,
+    entries: [...entries],
+    applied: logIndex(0),
+    trace: false,
     heartbeatTicks: ticks.heartbeat,
     electionTicksMin: ticks.electionMin,
     electionTicksMax: ticks.electionMax,

@@ -38,7 +38,9 @@ const lying = (message: Message): Message =>
 await t.test('two leaders of one term are found, and the way to them', (t) => {
   const narrow: Bounds = { nodes: 2, terms: 1, entries: 1, crashes: 0, messages: 2 }
   const { fault, worlds } = search({
-    ...{ bounds: narrow, beginning: rest, worldsMax: 50_000 },
+    bounds: narrow,
+    beginning: rest,
+    worldsMax: 50_000,
     distort: lying,
   })
   t.comment(`${worlds} worlds`)

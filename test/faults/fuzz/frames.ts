@@ -46,9 +46,14 @@ function codec<Value>(
 }
 
 const hello: Hello = {
-  ...{ clusterId: 'c'.repeat(64), nodeId: 'node-1', incarnation: '1'.repeat(32) },
-  ...{ protocolMin: 1, protocolMax: 1, featureLevelMax: 9 },
-  ...{ clientAddress: '127.0.0.1:7101', peerAddress: '127.0.0.1:7201' },
+  clusterId: 'c'.repeat(64),
+  nodeId: 'node-1',
+  incarnation: '1'.repeat(32),
+  protocolMin: 1,
+  protocolMax: 1,
+  featureLevelMax: 9,
+  clientAddress: '127.0.0.1:7101',
+  peerAddress: '127.0.0.1:7201',
   run: { id: 'run', attempt: 1, ageMs: 5 },
 }
 const head = { from: 'node-1', to: 'node-2', term: term(3) }
@@ -64,8 +69,12 @@ const peerFrames: readonly Frame[] = [
       { kind: 'vote', ...head, ...last, transfer: false },
       { kind: 'heartbeat', ...head, session: 1, commit: logIndex(7), readToken: 2 },
       {
-        ...{ kind: 'append', ...head, session: 1, commit: logIndex(7) },
-        ...{ prevIndex: logIndex(7), prevTerm: term(2) },
+        kind: 'append',
+        ...head,
+        session: 1,
+        commit: logIndex(7),
+        prevIndex: logIndex(7),
+        prevTerm: term(2),
         entries: [
           { index: logIndex(8), term: term(3), kind: 'command', payload: Uint8Array.of(1) },
         ],
@@ -74,12 +83,18 @@ const peerFrames: readonly Frame[] = [
   },
   {
     kind: 'cosignature',
-    ...{ size: 9, root: new Uint8Array(32), signature: new Uint8Array(72), logSignature: null },
+    size: 9,
+    root: new Uint8Array(32),
+    signature: new Uint8Array(72),
+    logSignature: null,
   },
   {
     kind: 'vitals',
     report: {
-      ...{ id: 2, answeredId: 1, heldMs: 3, wallMs: 4 },
+      id: 2,
+      answeredId: 1,
+      heldMs: 3,
+      wallMs: 4,
       vitals: { diskMs: 1, pausedMs: 0, links: [link] },
     },
   },

@@ -35,11 +35,20 @@ async function fuzz(name: string, seconds: number): Promise<boolean> {
   const child = spawn(
     'npx',
     [
-      ...[...jazzer, path.join(import.meta.dirname, 'targets.js'), corpus],
-      ...['--includes', path.join(repositoryRoot, 'dist', 'src'), '--timeout', '10000'],
+      ...jazzer,
+      path.join(import.meta.dirname, 'targets.js'),
+      corpus,
+      '--includes',
+      path.join(repositoryRoot, 'dist', 'src'),
+      '--timeout',
+      '10000',
       // The bug detectors look for shell and path injection, and these parsers use neither.
-      ...['--disable_bug_detectors', '.*', '--'],
-      ...[`-max_total_time=${seconds}`, '-rss_limit_mb=2048', `-artifact_prefix=${corpus}-`],
+      '--disable_bug_detectors',
+      '.*',
+      '--',
+      `-max_total_time=${seconds}`,
+      '-rss_limit_mb=2048',
+      `-artifact_prefix=${corpus}-`,
     ],
     { env: { ...process.env, FUZZ_TARGET: name }, stdio: ['ignore', output, output] },
   )

@@ -42,8 +42,12 @@ export function notHunted(mutant: Mutant, why: string): MutantResult {
   return {
     mutant,
     notHunted: why,
-    ...{ scenarios: [], scenarioSeconds: 0 },
-    ...{ seed: null, seedsRan: 0, seedSeconds: 0, cutShort: false },
+    scenarios: [],
+    scenarioSeconds: 0,
+    seed: null,
+    seedsRan: 0,
+    seedSeconds: 0,
+    cutShort: false,
     sentence: '',
   }
 }
@@ -82,8 +86,11 @@ async function huntPlanted(
     return {
       mutant,
       notHunted: null,
-      ...{ scenarios: scenarios.numbers, scenarioSeconds },
-      ...{ seed: seeds.seed, seedsRan: seeds.ran, seedSeconds: secondsSince(seedsFromMs) },
+      scenarios: scenarios.numbers,
+      scenarioSeconds,
+      seed: seeds.seed,
+      seedsRan: seeds.ran,
+      seedSeconds: secondsSince(seedsFromMs),
       cutShort: seeds.seed === null && seeds.ran < options.seeds,
       sentence: scenarios.sentence || seeds.sentence,
     }

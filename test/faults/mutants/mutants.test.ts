@@ -20,8 +20,13 @@ const mutant = { name: 'x', breaks: '', source: '', file: 'a.ts', find: 'b', rep
 const held: MutantResult = {
   mutant,
   notHunted: null,
-  ...{ scenarios: [3], scenarioSeconds: 1.5, sentence: '' },
-  ...{ seed: null, seedsRan: 20, seedSeconds: 4, cutShort: false },
+  scenarios: [3],
+  scenarioSeconds: 1.5,
+  sentence: '',
+  seed: null,
+  seedsRan: 20,
+  seedSeconds: 4,
+  cutShort: false,
 }
 
 await t.test('each mutant fits its source exactly once and changes it', (t) => {

@@ -118,7 +118,10 @@ export class Sandbox {
   private write(file: string, source: string): void {
     const target = join(this.folder, file.replace(/\.ts$/, '.js'))
     const { code } = transformSync(source, {
-      ...{ loader: 'ts', format: 'esm', target: 'node20.19', sourcefile: file },
+      loader: 'ts',
+      format: 'esm',
+      target: 'node20.19',
+      sourcefile: file,
       tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
     })
     mkdirSync(dirname(target), { recursive: true })

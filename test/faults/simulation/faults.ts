@@ -9,8 +9,13 @@ import { electionTicksMax, electionTicksMin, refusalTicksMax, type SimNode } fro
 
 /** The timing that every node starts with. */
 const startTiming: RaftTiming = {
-  ...{ electionTicksMin, electionTicksMax, refusalTicksMax },
-  ...{ turnTicks: 2, restTicks: 0, doubtTicks: 0, yields: false },
+  electionTicksMin,
+  electionTicksMax,
+  refusalTicksMax,
+  turnTicks: 2,
+  restTicks: 0,
+  doubtTicks: 0,
+  yields: false,
 }
 
 export class Faults {
@@ -185,7 +190,8 @@ export class Faults {
     return {
       electionTicksMin,
       electionTicksMax: 2 * electionTicksMin,
-      ...{ turnTicks, refusalTicksMax: 2 * turnTicks },
+      turnTicks,
+      refusalTicksMax: 2 * turnTicks,
       restTicks: random.pick([0, 20, 100]),
       doubtTicks: random.pick([0, 5, 30]),
       yields: random.chance(0.5),

@@ -38,17 +38,18 @@ const reductions: readonly Reduction[] = [
 
 /** Options that shrinking must not turn off. */
 const untouched: ReadonlySet<string> = new Set([
-  ...[
-    'seed',
-    'mutant',
-    'attrition',
-    'featureLevel',
-    'tickMs',
-    'heartbeatTicks',
-    'electionTicksMin',
-    'electionTicksMax',
-  ],
-  ...['delayMinMs', 'delayMeanMs', 'diskMeanMs', 'thinkMs'],
+  'seed',
+  'mutant',
+  'attrition',
+  'featureLevel',
+  'tickMs',
+  'heartbeatTicks',
+  'electionTicksMin',
+  'electionTicksMax',
+  'delayMinMs',
+  'delayMeanMs',
+  'diskMeanMs',
+  'thinkMs',
   ...reductions.map(({ name }) => name),
 ])
 

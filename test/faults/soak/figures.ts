@@ -24,9 +24,19 @@ export interface Figures {
 
 export function noFigures(): Figures {
   return {
-    ...{ seeds: 0, virtualHours: 0, faults: 0, messageFaults: 0, sites: new Map() },
-    ...{ nemesesPassed: 0, strikes: 0, kills: 0, operations: 0 },
-    ...{ mutants: 0, surviving: [], worlds: 0, diskPoints: 0 },
+    seeds: 0,
+    virtualHours: 0,
+    faults: 0,
+    messageFaults: 0,
+    sites: new Map(),
+    nemesesPassed: 0,
+    strikes: 0,
+    kills: 0,
+    operations: 0,
+    mutants: 0,
+    surviving: [],
+    worlds: 0,
+    diskPoints: 0,
   }
 }
 

@@ -80,7 +80,8 @@ function resultOf(part: Part, ended: ChildResult): PartResult {
     command: [part.program, ...part.parameters].join(' '),
     status: hasPassed ? 'passed' : isMissing ? 'not exercised' : 'failed',
     exit: ended.timedOut ? 'out of time' : String(ended.code ?? 'killed'),
-    ...{ seconds: ended.seconds, facts: facts === '' ? 'it said nothing' : facts },
+    seconds: ended.seconds,
+    facts: facts === '' ? 'it said nothing' : facts,
   }
 }
 
@@ -88,7 +89,10 @@ async function runPart(part: Part): Promise<PartResult> {
   const { name, program, parameters, limitSeconds } = part
   console.log(`${name} (at most ${limitSeconds} s) ...`)
   const ended = await runChild({
-    ...{ program, parameters, limitSeconds, signal: interrupted.signal },
+    program,
+    parameters,
+    limitSeconds,
+    signal: interrupted.signal,
     progress: (seconds, stderrTail) => {
       console.error(`  ${name} ${seconds} s  ${stderrTail.slice(0, 140)}`)
     },
@@ -142,7 +146,12 @@ for (const part of chosen) {
   parts.push(await runPart(part))
 }
 const result: SoakResult = {
-  ...{ minutes, seed, parts, figures, commit: startedAt, machine: machine() },
+  minutes,
+  seed,
+  parts,
+  figures,
+  commit: startedAt,
+  machine: machine(),
   date: new Date().toISOString().slice(0, 10),
 }
 if (values.report !== undefined) writeFileSync(values.report, soakPage(result))

@@ -221,7 +221,7 @@ await t.test('the hour that comes twice when clocks are set back', async (t) => 
   for (const lines of [hours, hours.toReversed()]) {
     t.same(
       (await read(lines.join('\n'))).map((line) => line.slice(11, 16)),
-      [...['00:30', '00:59', '01:00', '01:31', '02:00']],
+      ['00:30', '00:59', '01:00', '01:31', '02:00'],
     )
   }
 })

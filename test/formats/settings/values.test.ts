@@ -41,7 +41,13 @@ await t.test('what would lose a character as a number stays a text, wherever it 
     t.strictSame(valueAt('/x', parseTyped(text)), text, `--set ${text}`)
   }
   t.strictSame(read('yaml', 'a: 72\nb: -0.5\nc: true\nd: "72"\ne:\nf: off\ng: !!str 72'), {
-    ...{ a: 72, b: -0.5, c: true, d: '72', e: null, f: 'off', g: '72' },
+    a: 72,
+    b: -0.5,
+    c: true,
+    d: '72',
+    e: null,
+    f: 'off',
+    g: '72',
   })
   t.strictSame(read('json', '{"a": 1.0, "b": 2e-05, "c": 4.20}'), { a: 1, b: 0.00002, c: 4.2 })
   t.end()
@@ -110,11 +116,21 @@ await t.test('items of a list take no type from their place', (t) => {
 await t.test('a text in effect is no drift when the file has it without quotes', (t) => {
   const written = parseValues('a: 80\nb: 4.21', 'yaml') as ReadonlyMap<string, RawValue>
   const settings = [...written].map(([name, item]) => ({
-    ...{ path: `/${name}`, file: 'a.yaml', written: item, value: valueAt(`/${name}`, item) },
-    ...{ prefix: '/', names: [name], spellings: [], isTyped: true },
+    path: `/${name}`,
+    file: 'a.yaml',
+    written: item,
+    value: valueAt(`/${name}`, item),
+    prefix: '/',
+    names: [name],
+    spellings: [],
+    isTyped: true,
   }))
   const entry = (path: string, value: Json): EntryView => ({
-    ...{ path, content: { kind: 'value', value }, createRevision: 1, modRevision: 1, changeId: '' },
+    path,
+    content: { kind: 'value', value },
+    createRevision: 1,
+    modRevision: 1,
+    changeId: '',
   })
   const { differences, same } = compareSettings(settings, [entry('/a', '80'), entry('/b', 4.2)])
   t.equal(same, 1)
@@ -171,7 +187,9 @@ const forms: readonly (readonly [format: Format, text: string, value: Json])[] =
     'yaml',
     '--- # c\nall: &all {a: 1, b: 2}\nx: {<<: *all, b: 3}\ny: *all\n---\n',
     {
-      ...{ all: { a: 1, b: 2 }, x: { a: 1, b: 3 }, y: { a: 1, b: 2 } },
+      all: { a: 1, b: 2 },
+      x: { a: 1, b: 3 },
+      y: { a: 1, b: 2 },
     },
   ],
   [

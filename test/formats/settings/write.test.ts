@@ -25,7 +25,9 @@ await t.test('one tree is written in each format', (t) => {
     t.equal(writeSettings(settings, format), expected, format)
   }
   t.strictSame(parse(writeSettings(settings, 'configmap', { name: configMapNameOf('/a/B_c/') })), {
-    ...{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'b-c' } },
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'b-c' },
     data: { 'db.hosts': '["a","b"]', 'db.pool-size': '5', mode: 'no' },
   })
   t.equal(variablesOf(settings).get('db_hosts'), '["a","b"]')
@@ -34,8 +36,9 @@ await t.test('one tree is written in each format', (t) => {
 
 await t.test('YAML 1.1 and 1.2 read the same', (t) => {
   const value = {
-    ...{ on: ['y', 'Null', '0o7', '1:30', '1e3', 'e3', '2024-01-31', '', '=', 1e-7, 1e21] },
-    ...{ '<<': [['a\n b\n', 'a\n\n', ' a\nb', 'a\r\n']], ['k'.repeat(1100)]: { a: null } },
+    on: ['y', 'Null', '0o7', '1:30', '1e3', 'e3', '2024-01-31', '', '=', 1e-7, 1e21],
+    '<<': [['a\n b\n', 'a\n\n', ' a\nb', 'a\r\n']],
+    ['k'.repeat(1100)]: { a: null },
   }
   for (const version of ['1.1', '1.2'] as const) {
     t.strictSame(parse(writeSettings(tree(value), 'yaml'), { version }), value, version)

@@ -14,8 +14,16 @@ export const shares = (...percents: number[]): Stage[] =>
 export function unit(name: string, fields: Partial<KnownUnit> = {}): KnownUnit {
   const person = fields.person ?? 'shop'
   return {
-    ...{ unit: name, signer: person, person, reads: ['/prod/'], presence: 'reporting' },
-    ...{ revision: 5, startedAt: 0, revisionSince: 0, heardAt: 100_000, ...fields },
+    unit: name,
+    signer: person,
+    person,
+    reads: ['/prod/'],
+    presence: 'reporting',
+    revision: 5,
+    startedAt: 0,
+    revisionSince: 0,
+    heardAt: 100_000,
+    ...fields,
   }
 }
 
@@ -34,7 +42,10 @@ export const problem = (kind: UnitProblemKind, revision: number, since = revisio
 /** A change in the first of the stages 10 % and 100 %, with nobody selected. */
 export function rollout(fields: Partial<Delivery> = {}, rolledBackAt?: number): Reach {
   const delivery = {
-    ...{ changeId: 'c'.repeat(32), stages: shares(10), moves: [{ index: 10 }], selections: [] },
+    changeId: 'c'.repeat(32),
+    stages: shares(10),
+    moves: [{ index: 10 }],
+    selections: [],
     ...fields,
   }
   return new Reach({ delivery, paths: ['/prod/a'], ...(rolledBackAt && { rolledBackAt }) })

@@ -5,7 +5,9 @@ import { atOnce } from '../../../src/base/steps.js'
 import { UnitRegistry, type RegistryOptions } from '../../../src/incidents/index.js'
 
 const unit = (fields: Partial<UnitReport> = {}): UnitReport => ({
-  ...{ unit: 'shop-1', reads: ['/prod/'], revision: 5 },
+  unit: 'shop-1',
+  reads: ['/prod/'],
+  revision: 5,
   ...fields,
 })
 

@@ -81,7 +81,10 @@ await t.test('a key that is registered later is taken up by the node that holds 
   const request = await makeKeyRequest({ clusterId, person, nowMs: Date.now() }, key, ['analyse'])
   await cluster.govern({
     [`/sys/people/${person}`]: {
-      ...{ id: person, kind: 'service', displayName: person, status: 'active' },
+      id: person,
+      kind: 'service',
+      displayName: person,
+      status: 'active',
     },
     [`/sys/keys/${key.keyId}`]: keyDocument(request) as unknown as Json,
   })

@@ -49,7 +49,10 @@ const configuration = viewOf(Object.fromEntries(tree))
 const names = ['port', 'pool_min', 'pool_max', 'tls_enabled', 'mode', 'timeout_ms', 'host', 'retry']
 
 const subject: Subject = {
-  ...{ changeId: '01'.repeat(16), title: 'Move the port', author: 'alice', dependsOn: [] },
+  changeId: '01'.repeat(16),
+  title: 'Move the port',
+  author: 'alice',
+  dependsOn: [],
   now: Date.UTC(2026, 0, 5),
   edits: [
     { path: '/prod/api/skip_tls_verify', before: false, after: true },
@@ -57,7 +60,9 @@ const subject: Subject = {
   ],
   open: [
     {
-      ...{ changeId: '02'.repeat(16), title: 'Another port', dependsOn: [] },
+      changeId: '02'.repeat(16),
+      title: 'Another port',
+      dependsOn: [],
       edits: [{ path: '/prod/api/port', before: 8443, after: 9443 }],
     },
   ],

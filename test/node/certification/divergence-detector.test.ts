@@ -28,7 +28,9 @@ function nodeA(own = (at: number) => Promise.resolve(rootAt(at))) {
     machine: {
       audit: () => factsOf(keys, { cosignQuorum: 3 }),
       membership: () => ({
-        ...{ revision: 1, removed: [], departed: [] },
+        revision: 1,
+        removed: [],
+        departed: [],
         nodes: ids.map((id) => {
           const role = id === 'e' ? ('learner' as const) : ('voter' as const)
           return { id, address: '', role, incarnation: '', nodeKey: new Uint8Array() }

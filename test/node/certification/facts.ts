@@ -14,12 +14,17 @@ export function factsOf(
   change: Partial<AuditFacts> = {},
 ): AuditFacts {
   return {
-    ...{ origin, size: 10, root: rootAt(10), frontier: [], post: new Uint8Array(32) },
+    origin,
+    size: 10,
+    root: rootAt(10),
+    frontier: [],
+    post: new Uint8Array(32),
     certified: null,
     keys: [...keys].map(([node, { log, cosigner }]) => {
       return { node, logKey: rawOf(log), cosignerKey: rawOf(cosigner), fromSize: 0 }
     }),
-    ...{ cosignQuorum: 2, wantsCheckpoint: true },
+    cosignQuorum: 2,
+    wantsCheckpoint: true,
     ...change,
   }
 }

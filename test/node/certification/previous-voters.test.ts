@@ -35,8 +35,17 @@ function machineOf(story: Story): Pick<Machine, 'membership' | 'reads'> {
 const auditLog = {
   entry: (at: number) => {
     const draft: LeafDraft = {
-      ...{ ri: 10 * at, rt: 1, type: 'tick', ts: 1, actor: 'cluster', subj: 'cluster' },
-      ...{ subjSeq: 1, cmdHash: 'none', sigs: [], rulesDigest: 'none', body: {} },
+      ri: 10 * at,
+      rt: 1,
+      type: 'tick',
+      ts: 1,
+      actor: 'cluster',
+      subj: 'cluster',
+      subjSeq: 1,
+      cmdHash: 'none',
+      sigs: [],
+      rulesDigest: 'none',
+      body: {},
     }
     return Promise.resolve(encodeLeaf(draft, { origin, post: '00'.repeat(32), k: 0, n: 1 }))
   },

@@ -31,7 +31,9 @@ class Fixture {
   readonly machine = {
     audit: () => this.facts,
     membership: () => ({
-      ...{ revision: 1, removed: [], departed: [] },
+      revision: 1,
+      removed: [],
+      departed: [],
       nodes: ids.map((id) => {
         const role = 'voter' as const
         return { id, address: '', role, incarnation: '', nodeKey: new Uint8Array() }
@@ -57,12 +59,14 @@ class Fixture {
   readonly cosignatures = new Cosignatures(this)
   readonly cosigned = new CosignedTrees(this)
   readonly certifier = new Certifier({
-    ...{ machine: this.machine, cosignatures: this.cosignatures, clock: this.clock, log: this.log },
-    ...{
-      cosigned: this.cosigned,
-      previousVoters: this.previousVoters,
-      checkpointWait: this.checkpointWait,
-    },
+    machine: this.machine,
+    cosignatures: this.cosignatures,
+    clock: this.clock,
+    log: this.log,
+
+    cosigned: this.cosigned,
+    previousVoters: this.previousVoters,
+    checkpointWait: this.checkpointWait,
     leads: () => this.leads,
     propose: (command) => {
       this.proposed.push(command)

@@ -51,8 +51,16 @@ await t.test('every part of the schema has the same first fault as with ajv', (t
     fc.assert(holds, { seed: 1, numRuns: schema.type === 'array' ? 300 : 50 })
   }
   t.same([...keywords].sort(), [
-    ...['additionalProperties', 'enum', 'maxItems', 'maximum', 'minItems', 'minLength', 'minimum'],
-    ...['pattern', 'required', 'type'],
+    'additionalProperties',
+    'enum',
+    'maxItems',
+    'maximum',
+    'minItems',
+    'minLength',
+    'minimum',
+    'pattern',
+    'required',
+    'type',
   ])
   t.end()
 })

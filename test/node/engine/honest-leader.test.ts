@@ -75,7 +75,10 @@ await t.test('a stranger that writes to a leader in its first moment forges noth
   const leader = await setup.anyLeader()
   const stranger = generateSigner()
   const composed = composePropose({
-    ...{ clusterId: cluster.clusterId, person: 'mallory', keyId: stranger.keyId, title: 'Hello' },
+    clusterId: cluster.clusterId,
+    person: 'mallory',
+    keyId: stranger.keyId,
+    title: 'Hello',
     ops: [{ action: 'put', path: '/prod/a', value: 1 }],
     base: [{ path: '/prod/a', modRevision: 0 }],
   })
@@ -95,7 +98,10 @@ await t.test('a Tick does not follow an approval that changes the voters', async
   const first = (await cluster.leader()).status().nodeId
   const paths = cluster.ids.filter((id) => id !== first).map((id) => `/sys/nodes/${id}`)
   const composed = composePropose({
-    ...{ clusterId: cluster.clusterId, person: 'alice', keyId: alice.keyId, title: 'One node' },
+    clusterId: cluster.clusterId,
+    person: 'alice',
+    keyId: alice.keyId,
+    title: 'One node',
     ops: paths.map((path) => ({ action: 'delete', path })),
     base: paths.map((path) => ({ path, modRevision: 1 })),
   })

@@ -28,7 +28,9 @@ async function batchesOf(
   await auditLog.startAt({ size: 0, frontier: [] })
   const snapshotStore = await new MemorySnapshotDisk(clusterId).open()
   const entries = Array.from({ length: 100 }, (_, at): Entry => ({
-    ...{ index: logIndex(at + 1), term: term(1), kind },
+    index: logIndex(at + 1),
+    term: term(1),
+    kind,
     payload: new Uint8Array(each.bytes),
   }))
   const nothing = () => Promise.resolve()
@@ -36,9 +38,16 @@ async function batchesOf(
   let nowMs = 0
   await new Promise<void>((resolve, failed) => {
     new ApplyLoop({
-      ...{ machine, auditLog, snapshotStore, stateStore: new MemoryStateDisk().open(), failed },
-      ...{ batchStored: nothing, restoring: nothing, restored: nothing },
-      ...{ defer: setImmediate, turns: new Turns(setImmediate, () => nowMs) },
+      machine,
+      auditLog,
+      snapshotStore,
+      stateStore: new MemoryStateDisk().open(),
+      failed,
+      batchStored: nothing,
+      restoring: nothing,
+      restored: nothing,
+      defer: setImmediate,
+      turns: new Turns(setImmediate, () => nowMs),
       clock: { monotonicMs: () => nowMs, after: () => () => undefined },
       snapshots: { snapshotEntries: Infinity, snapshotBytes: Infinity },
       configuration: { configuration: initialSnapshot(['a']).configuration, index: logIndex(0) },

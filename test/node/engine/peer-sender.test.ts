@@ -7,8 +7,14 @@ import { ManualClock } from '../../support/manual-clock.js'
 function append(to: string, at: { after: number; commit: number; isEmpty?: true }): Append {
   const entry = { index: logIndex(at.after + 1), term: term(2), payload: new Uint8Array() }
   return {
-    ...{ kind: 'append', from: 'a', to, term: term(2), session: 1 },
-    ...{ prevIndex: logIndex(at.after), prevTerm: term(1), commit: logIndex(at.commit) },
+    kind: 'append',
+    from: 'a',
+    to,
+    term: term(2),
+    session: 1,
+    prevIndex: logIndex(at.after),
+    prevTerm: term(1),
+    commit: logIndex(at.commit),
     entries: at.isEmpty ? [] : [{ ...entry, kind: 'command' }],
   }
 }

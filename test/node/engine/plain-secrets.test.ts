@@ -33,7 +33,10 @@ async function entry() {
 async function submit(fields: Pick<ProposeInput, 'ops'> & Partial<ProposeInput>) {
   const signer = cluster.people.alice
   const composed = composePropose({
-    ...{ clusterId: cluster.clusterId, person: 'alice', keyId: signer.keyId, title: 'A change' },
+    clusterId: cluster.clusterId,
+    person: 'alice',
+    keyId: signer.keyId,
+    title: 'A change',
     base: [{ path, modRevision: (await entry())?.modRevision ?? 0 }],
     ...fields,
   })
@@ -87,8 +90,12 @@ await t.test('large values are searched one by one, while the node does other wo
   )
   const signer = cluster.people.alice
   const composed = composePropose({
-    ...{ clusterId: cluster.clusterId, person: 'alice', keyId: signer.keyId, title: 'Large' },
-    ...{ ops, base: ops.map((op) => ({ path: op.path, modRevision: 0 })) },
+    clusterId: cluster.clusterId,
+    person: 'alice',
+    keyId: signer.keyId,
+    title: 'Large',
+    ops,
+    base: ops.map((op) => ({ path: op.path, modRevision: 0 })),
   })
   const large = command(sign(composed, signer))
   t.equal([...findSuspects(large)].length, ops.length)

@@ -17,8 +17,11 @@ const prod = {
   format: 1,
   rules: [
     {
-      ...{ id: 'prod-default', paths: ['/prod/**'], propose: { groups: ['operators'] } },
-      ...{ need: [{ count: 2, group: 'operators' }], bake: { for: '1h' } },
+      id: 'prod-default',
+      paths: ['/prod/**'],
+      propose: { groups: ['operators'] },
+      need: [{ count: 2, group: 'operators' }],
+      bake: { for: '1h' },
       rollback: { plan: 'inverse', by: [{ count: 1, group: 'operators' }] },
     },
   ],
@@ -49,8 +52,12 @@ await t.test(
     }
     const signer = cluster.people.alice
     const composed = composePropose({
-      ...{ clusterId: cluster.clusterId, person: 'alice', keyId: signer.keyId, title: 'Slowly' },
-      ...{ ops: [{ action: 'put', path: '/prod/pool', value: 40 }], stages },
+      clusterId: cluster.clusterId,
+      person: 'alice',
+      keyId: signer.keyId,
+      title: 'Slowly',
+      ops: [{ action: 'put', path: '/prod/pool', value: 40 }],
+      stages,
       base: [{ path: '/prod/pool', modRevision: 0 }],
     })
     await submit(sign(composed, signer))

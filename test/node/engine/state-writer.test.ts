@@ -33,7 +33,11 @@ function setup(snapshotEntries = 1000) {
   })
   const add = (index: number, leaves = Promise.resolve(index)) =>
     writer.add({
-      ...{ point: { index, term: 1, digest: '' }, entries: 1, bytes: 10, leaves, configuration },
+      point: { index, term: 1, digest: '' },
+      entries: 1,
+      bytes: 10,
+      leaves,
+      configuration,
       writes: ['meta', `row${index}`].map((key) => ({ key, value: Uint8Array.of(index) })),
     })
   const endWrite = async (failure?: Error) => {

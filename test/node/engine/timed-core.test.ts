@@ -7,8 +7,13 @@ import { ManualClock } from '../../support/manual-clock.js'
 const heartbeat: Event = {
   kind: 'receive',
   message: {
-    ...{ kind: 'heartbeat', from: 'b', to: 'a', term: term(1) },
-    ...{ session: 1, commit: logIndex(0), readToken: 0 },
+    kind: 'heartbeat',
+    from: 'b',
+    to: 'a',
+    term: term(1),
+    session: 1,
+    commit: logIndex(0),
+    readToken: 0,
   },
 }
 
@@ -41,7 +46,10 @@ function following(restTicks = 0) {
   drain({ kind: 'retime', timing: { ...raft.status().timing, restTicks, doubtTicks: 30 } })
   drain(heartbeat)
   return {
-    ...{ clock, core, seen, drain },
+    clock,
+    core,
+    seen,
+    drain,
     role: () => raft.status().role,
     hear: (times: number, everyMs: number): void => {
       for (let heard = 0; heard < times; heard += 1) {

@@ -67,7 +67,9 @@ function fixture(
     }
   }
   return {
-    ...{ hub, turn, gathered: () => gathered },
+    hub,
+    turn,
+    gathered: () => gathered,
     apply: (...batches) => {
       applied.push(...batches)
       hub.written(batches)

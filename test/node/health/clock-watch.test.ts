@@ -18,7 +18,9 @@ function clusterOf(skews: Readonly<Record<string, number>>) {
       const clock = new ManualClock()
       clock.skewMs = skews[id] ?? 0
       const watch = new ClockWatch({
-        ...{ nodeId: id, clock, voters: () => ids },
+        nodeId: id,
+        clock,
+        voters: () => ids,
         log: {
           warn: (facts: { readonly problem: string }) => lines.push(`${id}: ${facts.problem}`),
           info: (text: string) => lines.push(`${id}: ${text}`),
@@ -47,7 +49,9 @@ function clusterOf(skews: Readonly<Record<string, number>>) {
     return found
   }
   return {
-    ...{ node, lines, silent },
+    node,
+    lines,
+    silent,
     pass: (seconds: number) => {
       for (let at = 0; at < seconds; at += 1) {
         for (const { clock } of nodes.values()) clock.pass(1_000)

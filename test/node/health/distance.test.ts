@@ -24,11 +24,17 @@ function run(disks: Disks, tripMs: number, addressOfC = 'c') {
   for (const nodeId of voters) {
     const others = voters.filter((id) => id !== nodeId)
     const status = {
-      ...{ voters, leader: 'c', commitIndex: 1, configuration: configurationOf(voters) },
+      voters,
+      leader: 'c',
+      commitIndex: 1,
+      configuration: configurationOf(voters),
       peers: others.map((id) => ({ id, matchIndex: 1 })),
     } as unknown as RaftStatus
     const watch = new HealthWatch({
-      ...{ nodeId, clock, log, raft: { status: () => status } },
+      nodeId,
+      clock,
+      log,
+      raft: { status: () => status },
       disk: { diskMs: () => 3, writeMs: () => 3 },
       clocks: new ClockWatch({ nodeId, clock, log, voters: () => voters }),
       peers: {
@@ -103,7 +109,9 @@ await t.test('an answer to an earlier process is no round trip', (t) => {
   const clock = new ManualClock()
   const trips: number[] = []
   const exchange = new VitalsExchange({
-    ...{ clock, peers: { sendFrame: () => true }, clockShown: () => undefined },
+    clock,
+    peers: { sendFrame: () => true },
+    clockShown: () => undefined,
     tripTook: (_, ms) => trips.push(ms),
   })
   const vitals = { diskMs: 1, pausedMs: 0, links: [] }

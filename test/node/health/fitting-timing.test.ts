@@ -40,16 +40,24 @@ const rows: readonly [string, Partial<Measured>, ReturnType<typeof fittingTiming
     'nodes that are far: turns after a refused redial are longer, too',
     { roundTripMs: 400 },
     {
-      ...{ electionTicksMin: 170, electionTicksMax: 340 },
-      ...{ turnTicks: 61, refusalTicksMax: 122, restTicks: 100, doubtTicks: 0 },
+      electionTicksMin: 170,
+      electionTicksMax: 340,
+      turnTicks: 61,
+      refusalTicksMax: 122,
+      restTicks: 100,
+      doubtTicks: 0,
     },
   ],
 ]
 
 function timing(electionTicksMin: number, doubtTicks: number): ReturnType<typeof fittingTiming> {
   return {
-    ...{ electionTicksMin, electionTicksMax: 2 * electionTicksMin, doubtTicks },
-    ...{ turnTicks: 2, refusalTicksMax: 4, restTicks: 100 },
+    electionTicksMin,
+    electionTicksMax: 2 * electionTicksMin,
+    doubtTicks,
+    turnTicks: 2,
+    refusalTicksMax: 4,
+    restTicks: 100,
   }
 }
 

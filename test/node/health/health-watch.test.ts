@@ -8,8 +8,13 @@ import { ManualClock } from '../../support/manual-clock.js'
 
 const voters = ['a', 'b', 'c']
 const timing = {
-  ...{ electionTicksMin: 100, electionTicksMax: 200, turnTicks: 2, refusalTicksMax: 4 },
-  ...{ restTicks: 50, doubtTicks: 0, yields: false },
+  electionTicksMin: 100,
+  electionTicksMax: 200,
+  turnTicks: 2,
+  refusalTicksMax: 4,
+  restTicks: 50,
+  doubtTicks: 0,
+  yields: false,
 }
 
 /** Node `a`, which follows `b`; `c` does not answer. */
@@ -20,19 +25,28 @@ function watched(protocolMax: number) {
   let isolated: readonly string[] = []
   const log = pino({ level: 'silent' })
   const watch = new HealthWatch({
-    ...{ nodeId: 'a', clock, log },
+    nodeId: 'a',
+    clock,
+    log,
     clocks: new ClockWatch({ nodeId: 'a', clock, log, voters: () => voters }),
     raft: {
       status: () =>
         ({
-          ...{ voters, leader: 'b', peers: [], commitIndex: 1, timing },
+          voters,
+          leader: 'b',
+          peers: [],
+          commitIndex: 1,
+          timing,
           configuration: configurationOf(voters),
         }) as unknown as RaftStatus,
     },
     peers: {
       links: () => [
         {
-          ...{ id: 'b', address: 'b', connected: true, lastError: null },
+          id: 'b',
+          address: 'b',
+          connected: true,
+          lastError: null,
           hello: { protocolMax } as PeerHello,
         },
       ],
@@ -42,14 +56,20 @@ function watched(protocolMax: number) {
     push: (event) => events.push(event),
     isolated: () => isolated,
     pace: {
-      ...{ tickMs: 10, heartbeatTicks: 10, ...timing },
-      ...{ electionTicksFloor: 50, electionTicksCeiling: 1000 },
+      tickMs: 10,
+      heartbeatTicks: 10,
+      ...timing,
+      electionTicksFloor: 50,
+      electionTicksCeiling: 1000,
     },
   })
   watch.start()
   const symptoms = () => watch.all().map(({ node, symptoms: all }) => `${node} ${all.join()}`)
   return {
-    ...{ clock, watch, events, symptoms },
+    clock,
+    watch,
+    events,
+    symptoms,
     setDisk: (ms: number) => (diskMs = ms),
     isolate: (...nodes: readonly string[]) => (isolated = nodes),
   }

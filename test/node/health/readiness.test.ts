@@ -3,8 +3,15 @@ import { Readiness } from '../../../src/node/health/health-watch.js'
 import { logIndex, term, type Append, type RaftStatus } from '../../../src/raft/index.js'
 
 const append = (from: string, inTerm: number, commit: number): Append => ({
-  ...{ kind: 'append', from, to: 'node-1', term: term(inTerm), session: 1 },
-  ...{ prevIndex: logIndex(0), prevTerm: term(0), entries: [], commit: logIndex(commit) },
+  kind: 'append',
+  from,
+  to: 'node-1',
+  term: term(inTerm),
+  session: 1,
+  prevIndex: logIndex(0),
+  prevTerm: term(0),
+  entries: [],
+  commit: logIndex(commit),
 })
 
 const follows = (leader: string | null, inTerm: number, applied: number): RaftStatus =>

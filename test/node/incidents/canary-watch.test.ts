@@ -21,12 +21,22 @@ const units = Array.from({ length: 40 }, (_, n) => `unit-${n}`)
 const has = (unit: string, upTo: number): boolean => isReached(stages, upTo, changeId, { unit })
 
 const signal: SignalFacts = {
-  ...{ name: 'errors', unit: '1/s', direction: 'up', critical: true, intervalMs: second },
-  ...{ state: 'fresh', failing: false },
+  name: 'errors',
+  unit: '1/s',
+  direction: 'up',
+  critical: true,
+  intervalMs: second,
+  state: 'fresh',
+  failing: false,
   sources: [
     {
-      ...{ id: 'prom', kind: 'prometheus', state: 'fresh', problem: null },
-      ...{ last: null, ageMs: 0, units: units.length },
+      id: 'prom',
+      kind: 'prometheus',
+      state: 'fresh',
+      problem: null,
+      last: null,
+      ageMs: 0,
+      units: units.length,
     },
   ],
 }
@@ -81,8 +91,13 @@ class Fleet {
     if (first === undefined) return []
     return [
       {
-        ...{ changeId, contentDigest: '', title: 'Raise the limit', paths: ['/prod/a'] },
-        ...{ at: first.at, triggers: ['errors'], mayFreeze: true },
+        changeId,
+        contentDigest: '',
+        title: 'Raise the limit',
+        paths: ['/prod/a'],
+        at: first.at,
+        triggers: ['errors'],
+        mayFreeze: true,
         rollout: {
           stages,
           moves: this.moves,
@@ -196,8 +211,13 @@ await t.test('of two changes that share units, the one that did it', async (t) =
   })
   const begun = start + 59 * second
   const change = (id: string): LiveChange => ({
-    ...{ changeId: id, contentDigest: '', title: id, paths: [`/prod/${id}`], at: begun },
-    ...{ triggers: ['errors'], mayFreeze: true },
+    changeId: id,
+    contentDigest: '',
+    title: id,
+    paths: [`/prod/${id}`],
+    at: begun,
+    triggers: ['errors'],
+    mayFreeze: true,
     rollout: { stages: half, moves: [{ stage: 0, index: 1, at: begun }] },
   })
   for (const order of [
@@ -223,7 +243,8 @@ await t.test('of two changes that share units, the one that did it', async (t) =
 await t.test('of large fleets one signal after the other is begun, and none is left out', (t) => {
   const many = Array.from({ length: 1000 }, (_, n) => `unit-${n}`)
   const rounds = Array.from({ length: 100 }, (_, n) => ({
-    ...{ at: start + n * second, values: new Map(many.map((unit) => [unit, n % 7])) },
+    at: start + n * second,
+    values: new Map(many.map((unit) => [unit, n % 7])),
   }))
   const now = start + rounds.length * second
   const watch = new CanaryWatch({
@@ -232,8 +253,14 @@ await t.test('of large fleets one signal after the other is begun, and none is l
   })
   const names = ['errors', 'latency', 'timeouts']
   const change: LiveChange = {
-    ...{ changeId, contentDigest: '', title: '', paths: [], at: now, triggers: names },
-    ...{ mayFreeze: false, rollout: { stages, moves: [{ stage: 0, at: now, index: 1 }] } },
+    changeId,
+    contentDigest: '',
+    title: '',
+    paths: [],
+    at: now,
+    triggers: names,
+    mayFreeze: false,
+    rollout: { stages, moves: [{ stage: 0, at: now, index: 1 }] },
   }
   const signals = names.map((name) => ({ ...signal, name }))
   const begun = [1, 2, 3, 4].map((check) => {

@@ -37,7 +37,14 @@ await t.test('a dead voter is replaced, unless automation is off', async (t) => 
     if (machine === undefined) throw new Error(`${id} has no machine`)
     const log = pino({ level: process.env['TEST_LOG'] ?? 'silent', base: { node: id } })
     const healer = new Healer({
-      ...{ nodeId: id, clusterId, key, mode: 'act', machine, node, clock, log },
+      nodeId: id,
+      clusterId,
+      key,
+      mode: 'act',
+      machine,
+      node,
+      clock,
+      log,
       agreementMs: 60_000,
     })
     healer.start()

@@ -36,7 +36,11 @@ export const prod = {
 } as const satisfies Partial<Rule>
 
 export const errors: Signal = {
-  ...{ name: 'errors', unit: '1/s', direction: 'up', critical: 'yes', interval: '1s' },
+  name: 'errors',
+  unit: '1/s',
+  direction: 'up',
+  critical: 'yes',
+  interval: '1s',
   sources: [{ id: 'prom', kind: 'prometheus', query: 'errors' }],
   threshold: { milli: 500, of: 2, samples: 3 },
 }
@@ -77,7 +81,8 @@ export class IncidentHarness {
     ...options
   }: IncidentHarnessOptions = {}) {
     const people = [
-      ...[exampleAgent, ...humans.map((id) => person(id))],
+      exampleAgent,
+      ...humans.map((id) => person(id)),
       ...nodes.map((node) => person(detectorOf(node), { kind: 'service', node })),
     ]
     const groups = [group('detectors', nodes.map(detectorOf))]
@@ -95,8 +100,13 @@ export class IncidentHarness {
       this.lines.push(`${nodeId}: ${facts.action ?? '-'}: ${message}`)
     }
     const responder = new Responder({
-      ...{ nodeId, clusterId: harness.clusterId, key: signerOf(detectorOf(nodeId)), mode, clock },
-      ...{ machine: harness.machine, agreementMs: minute },
+      nodeId,
+      clusterId: harness.clusterId,
+      key: signerOf(detectorOf(nodeId)),
+      mode,
+      clock,
+      machine: harness.machine,
+      agreementMs: minute,
       node: {
         onApplied: (listener) => {
           harness.listeners.add(listener)

@@ -14,15 +14,28 @@ const second = 1000
 const ids = ['node-1', 'node-2', 'node-3', 'standby-1']
 
 const problems = (node: string, symptom: NodeSymptom, forMs = 30 * second): NodeHealth => ({
-  ...{ node, score: 0.9, symptoms: [symptom], since: now - forMs, why: 'it is' },
+  node,
+  score: 0.9,
+  symptoms: [symptom],
+  since: now - forMs,
+  why: 'it is',
 })
 const well = (node: string, forMs = 3600 * second): NodeHealth => ({
-  ...{ node, score: 0, symptoms: [], since: now - forMs, why: 'nothing is wrong' },
+  node,
+  score: 0,
+  symptoms: [],
+  since: now - forMs,
+  why: 'nothing is wrong',
 })
 
 const apart = (node: string, more: Partial<HealingView['isolated'][number]> = {}) => ({
-  ...{ node, symptoms: ['silent'], reason: '', by: 'detectors' as const },
-  ...{ at: now - 600 * second, index: 9, ...more },
+  node,
+  symptoms: ['silent'],
+  reason: '',
+  by: 'detectors' as const,
+  at: now - 600 * second,
+  index: 9,
+  ...more,
 })
 
 interface Case extends Partial<Omit<HealingView, 'autopilot'>> {
@@ -37,12 +50,21 @@ function say({ health, finding, ...view }: Case): readonly NodeReportDraft[] {
   return reportsOnNodes(
     {
       autopilot: { document: autopilot, changeId: '', contentDigest: '', since: 5 },
-      ...{ isAutomationOn: true, logTime: now, voters: ids.slice(0, 3) },
-      ...{ isolated: [], standbys: ['standby-1'], episodes: [], experience: [], ...view },
+      isAutomationOn: true,
+      logTime: now,
+      voters: ids.slice(0, 3),
+      isolated: [],
+      standbys: ['standby-1'],
+      episodes: [],
+      experience: [],
+      ...view,
     },
     {
-      ...{ health: [...health, ...others], nowMs: now },
-      ...{ isHeld: () => false, holdsLog: () => false, ...finding },
+      health: [...health, ...others],
+      nowMs: now,
+      isHeld: () => false,
+      holdsLog: () => false,
+      ...finding,
     },
   )
 }

@@ -14,7 +14,9 @@ await t.test('a bad change goes back as soon as two nodes have seen enough', (t)
   t.same(setup.said(changeId), ['detector-1 rollback', 'detector-2 rollback'])
   const part = decodeDetached(setup.passed[0]?.detached[0] ?? new Uint8Array())
   t.match(part.kind === 'ok' && part.value, {
-    ...{ node: 'node-1', signal: 'errors', blamed: 'no other change explains it' },
+    node: 'node-1',
+    signal: 'errors',
+    blamed: 'no other change explains it',
     why: 'prom: the value is 9 1/s, the threshold is 0.5 1/s; 2 recent samples are bad',
     sources: [{ id: 'prom', picture: /█.*0 to 9\n *▲$/ }],
     ranking: [{ changeId, votes: [/^it went live/] }],

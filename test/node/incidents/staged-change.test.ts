@@ -8,7 +8,9 @@ const byUnit: Signal = {
   ...errors,
   sources: [
     {
-      ...{ id: 'prom', kind: 'prometheus', query: 'sum by (instance) (errors)' },
+      id: 'prom',
+      kind: 'prometheus',
+      query: 'sum by (instance) (errors)',
       units: { total: 'sum', by: 'instance' },
     },
   ],

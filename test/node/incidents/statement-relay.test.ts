@@ -13,8 +13,10 @@ import { ManualClock } from '../../support/manual-clock.js'
 
 const statement = (word: PayloadWord, bytes = 10): Statement => ({
   envelope: {
-    ...{ type: payloadType(word), body: new Uint8Array(10) },
-    ...{ signature: new Uint8Array(64), keyId: '' },
+    type: payloadType(word),
+    body: new Uint8Array(10),
+    signature: new Uint8Array(64),
+    keyId: '',
   },
   detached: [new Uint8Array(bytes)],
 })

@@ -10,7 +10,9 @@ function started(voters: readonly string[]) {
   const connected = new Set<string>()
   const seen = { reports: 0, present: 0 }
   const watch = new IdentityWatch({
-    ...{ nodeId: 'a', clock, log: pino({ level: 'silent' }) },
+    nodeId: 'a',
+    clock,
+    log: pino({ level: 'silent' }),
     peers: {
       sendFrame: () => {
         seen.reports += 1
@@ -18,8 +20,11 @@ function started(voters: readonly string[]) {
       },
       links: () =>
         [...connected].map((id) => ({
-          ...{ id, address: id, connected: true },
-          ...{ hello: null, lastError: null },
+          id,
+          address: id,
+          connected: true,
+          hello: null,
+          lastError: null,
         })),
     },
     written: () => disk,
@@ -29,7 +34,9 @@ function started(voters: readonly string[]) {
   })
   watch.start()
   return {
-    ...{ clock, disk, seen },
+    clock,
+    disk,
+    seen,
     apply: (): void => {
       disk.writes += 1
       disk.lastIndex += 1

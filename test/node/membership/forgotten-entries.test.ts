@@ -8,11 +8,14 @@ const end = (lastTerm: number, lastIndex: number) => ({
 })
 const to = { from: 'b', to: 'a', term: term(5) }
 const vote = (lastTerm: number, lastIndex: number): Message => ({
-  ...{ kind: 'vote', transfer: false, ...to },
+  kind: 'vote',
+  transfer: false,
+  ...to,
   ...end(lastTerm, lastIndex),
 })
 const preVote = (lastTerm: number, lastIndex: number): Message => ({
-  ...{ kind: 'preVote', ...to },
+  kind: 'preVote',
+  ...to,
   ...end(lastTerm, lastIndex),
 })
 const granted = (is: boolean): Message => ({ kind: 'voteReply', granted: is, ...to })

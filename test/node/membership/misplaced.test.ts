@@ -6,7 +6,12 @@ import { ManualClock } from '../../support/manual-clock.js'
 const second = 1000
 
 const link = (id: string, connected: boolean, comesFrom: string | null): PeerLink => ({
-  ...{ id, connected, comesFrom, address: `${id}:7100`, hello: null, lastError: null },
+  id,
+  connected,
+  comesFrom,
+  address: `${id}:7100`,
+  hello: null,
+  lastError: null,
 })
 
 function watching(first: readonly PeerLink[]) {
@@ -14,7 +19,10 @@ function watching(first: readonly PeerLink[]) {
   const warned: unknown[] = []
   let links = first
   const misplaced = new Misplaced({
-    ...{ nodeId: 'a', ownAddress: () => 'old:7100', links: () => links, clock },
+    nodeId: 'a',
+    ownAddress: () => 'old:7100',
+    links: () => links,
+    clock,
     log: { info: () => undefined, warn: (facts: unknown) => warned.push(facts) },
   })
   return {

@@ -10,11 +10,18 @@ const raft = {
 
 const append = (inTerm: number, first: number, terms: readonly number[]): Message => ({
   kind: 'append',
-  ...{ from: 'b', to: 'a', term: term(inTerm), session: 1, commit: logIndex(0) },
-  ...{ prevIndex: logIndex(first - 1), prevTerm: term(2) },
+  from: 'b',
+  to: 'a',
+  term: term(inTerm),
+  session: 1,
+  commit: logIndex(0),
+  prevIndex: logIndex(first - 1),
+  prevTerm: term(2),
   entries: terms.map((each, n) => ({
-    ...{ index: logIndex(first + n), term: term(each) },
-    ...{ kind: 'command' as const, payload: new Uint8Array() },
+    index: logIndex(first + n),
+    term: term(each),
+    kind: 'command' as const,
+    payload: new Uint8Array(),
   })),
 })
 

@@ -35,7 +35,9 @@ function shownTo(t: Test, harness: AuditHarness, { old, by, ran, knowsLeader }: 
   const clock = new ManualClock()
   const ends: Replaced[] = []
   const replacement = new Replacement({
-    ...{ machine: harness.machine, clock, log: quiet },
+    machine: harness.machine,
+    clock,
+    log: quiet,
     startedAt: () => harness.now + (ran ? -1 : 1),
     knowsLeader: () => knowsLeader ?? false,
     end: (why) => ends.push(why),
@@ -93,7 +95,9 @@ function leaderOf(old: OldCluster | null, answers: Readonly<Record<string, Resto
   restored(harness, beginEpoch(ended(harness), restore, verifyStrict))
   const said: string[] = []
   const nodes = new ReplacedNodes({
-    ...{ machine: harness.machine, clock: new ManualClock(), log: quiet },
+    machine: harness.machine,
+    clock: new ManualClock(),
+    log: quiet,
     leads: () => true,
     show: ({ id, address }, shown: RestoreNotice) => {
       said.push(`${shown.asks ? 'ask' : 'tell'} ${id} at ${address}`)

@@ -43,7 +43,9 @@ function reported(answers: readonly Answer[]): readonly unknown[] {
 }
 
 const stand = (writes: number, lastTerm: number, lastIndex: number) => ({
-  ...{ writes, lastTerm, lastIndex },
+  writes,
+  lastTerm,
+  lastIndex,
   setBack: [],
 })
 

@@ -37,8 +37,11 @@ function stage(more: Partial<ConstructorParameters<typeof Delivery>[0]> = {}) {
     })
   const delivery = new Delivery({
     ...optionsOn(clock),
-    ...{ webhook: { name: 'hook', send }, types: new Set(['incident.open'] as const) },
-    ...{ clock, random: { next: () => 1 }, log: pino({ enabled: false }) },
+    webhook: { name: 'hook', send },
+    types: new Set(['incident.open'] as const),
+    clock,
+    random: { next: () => 1 },
+    log: pino({ enabled: false }),
     ...more,
   })
   const offer = (id: string) => {
@@ -150,7 +153,10 @@ async function answered(t: Test, answers: readonly (readonly [number, string?])[
   }
   const delivery = new Delivery({
     ...optionsOn(clock),
-    ...{ webhook: { name: 'hook', send }, types: null, clock, random: { next: () => 1 } },
+    webhook: { name: 'hook', send },
+    types: null,
+    clock,
+    random: { next: () => 1 },
     log: {
       info: () => undefined,
       warn: (facts: { readonly why?: string }, line: string) => lines.push(facts.why ?? line),

@@ -101,12 +101,19 @@ class Told {
       node: node as unknown as NotifierOptions['node'],
       webhooks: [
         {
-          ...{ webhook, identity: url, types: new Set(types), channel: null },
+          webhook,
+          identity: url,
+          types: new Set(types),
+          channel: null,
           bodyOf: (notice) => bodyOf(notice, 'json', audience),
         },
       ],
-      ...{ peers, disk, sources: noticeSources },
-      ...{ clock: this.clock, random: { next: () => 1 }, log: pino({ enabled: false }) },
+      peers,
+      disk,
+      sources: noticeSources,
+      clock: this.clock,
+      random: { next: () => 1 },
+      log: pino({ enabled: false }),
     })
     this.notifier.start()
   }

@@ -39,7 +39,8 @@ export async function receiver(
       ) as [string, string, string]
       const expected = createHmac('sha256', secret).update(`${id}.${timestamp}.${text}`)
       received.push({
-        ...{ id, timestamp: Number(timestamp) },
+        id,
+        timestamp: Number(timestamp),
         isSigned: signature === `v1,${expected.digest('base64')}`,
         body: JSON.parse(text) as Received['body'],
       })

@@ -19,8 +19,12 @@ export function scanOf(
   // Like the notifier, this takes each notice only once.
   const taken = new Set<string>()
   return noticesIn({
-    ...{ reads: machine.reads, sources: noticeSources, nowMs, others: new Set<string>() },
-    ...{ conversations: new Conversations(), mayRead: () => true },
+    reads: machine.reads,
+    sources: noticeSources,
+    nowMs,
+    others: new Set<string>(),
+    conversations: new Conversations(),
+    mayRead: () => true,
     isNew: (id, type) => {
       const isNew = type === wanted && !taken.has(id)
       taken.add(id)

@@ -16,7 +16,8 @@ const folder = t.testdir({
   bare: Buffer.alloc(24).toString('base64'),
 })
 const hook = (secretFile: string, url = 'https://hooks.example/services/T0/SECRET') => ({
-  ...{ url, secretFile: path.join(folder, secretFile) },
+  url,
+  secretFile: path.join(folder, secretFile),
 })
 
 const configured = (...webhooks: NodeConfig['webhooks']) =>

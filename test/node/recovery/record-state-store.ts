@@ -23,7 +23,11 @@ const folder = await mkdtemp(path.join(tmpdir(), 'countersign-record-'))
 const sizes = { smallBytesMax: 32 * 1024, pageFileBytes: 16 * 1024, checkpointPages: 24 }
 const stateStore = await openLevelStateStore(folder, systemDisk, sizes)
 const { machine } = await recoverState({
-  ...{ genesis, clusterId, stateStore, firstIndex: 1, lastIndex: 0 },
+  genesis,
+  clusterId,
+  stateStore,
+  firstIndex: 1,
+  lastIndex: 0,
   auditLog: new MemoryAuditLogDisk().open(),
   snapshotStore: await new MemorySnapshotDisk(clusterId).open(),
 })

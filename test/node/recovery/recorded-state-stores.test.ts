@@ -59,7 +59,12 @@ for (const name of readdirSync(folder)) {
         t.equal(isIndexed, 'pages.index' in (head.files ?? {}), 'and so is their index')
       }
       const { machine, appliedIndex, rebuilt } = await recoverState({
-        ...{ genesis, clusterId, stateStore, auditLog, firstIndex: 1, lastIndex: log.length },
+        genesis,
+        clusterId,
+        stateStore,
+        auditLog,
+        firstIndex: 1,
+        lastIndex: log.length,
         snapshotStore: await new MemorySnapshotDisk(clusterId).open(),
       })
       t.same([appliedIndex, rebuilt], [head.index, null])

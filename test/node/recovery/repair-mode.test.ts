@@ -16,7 +16,9 @@ await t.test('a peer port that cannot be opened leaves nothing behind', async (t
     },
   }
   const mode = new RepairMode({
-    ...{ peers, clock: new ManualClock(), report: { damages: [] } },
+    peers,
+    clock: new ManualClock(),
+    report: { damages: [] },
     storage: { heldLog: () => null },
   } as unknown as RepairModeOptions)
   await t.rejects(mode.run(), { code: 'CONFIG_INVALID' })

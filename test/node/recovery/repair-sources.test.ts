@@ -23,14 +23,12 @@ function sourcesOf(answers: Answering, configuration: Partial<Configuration>): R
   const peers = { fetch: answers, links: () => [] }
   const log = pino({ level: 'silent' })
   const trust = new SnapshotTrust({
-    ...{
-      nodeId: 'n1',
-      machine: new StateMachineHarness().machine,
-      peers,
-      clock: systemClock,
-      turns,
-      log,
-    },
+    nodeId: 'n1',
+    machine: new StateMachineHarness().machine,
+    peers,
+    clock: systemClock,
+    turns,
+    log,
     relied: () => Promise.resolve(),
   })
   return createRepairSources({

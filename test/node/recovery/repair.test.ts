@@ -88,7 +88,10 @@ async function appendUnsent(directory: string, identity: OpenOptions['identity']
   const { recovered, ...stores } = await openStores({ directory, identity })
   const last = recovered.entries.at(-1)!
   await stores.logStore.write({
-    ...{ install: null, purgeTo: null, hardState: null, truncateAfter: null },
+    install: null,
+    purgeTo: null,
+    hardState: null,
+    truncateAfter: null,
     entries: [
       { ...last, index: logIndex(last.index + 1), kind: 'noop', payload: new Uint8Array() },
     ],

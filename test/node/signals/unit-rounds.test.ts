@@ -93,8 +93,12 @@ await t.test('no flood of names fills the memory', async (t) => {
   rounds.keep(roundOf(start + 2, { 'unit-0': 1 }))
   t.notOk(rounds.leavesOut)
   const point = (host: string, seconds: number): MetricPoint => ({
-    ...{ metric: 'errors', attributes: new Map([['host', host]]), kind: 'gauge', value: 1 },
-    ...{ startMs: 0, atMs: start + 1000 * seconds },
+    metric: 'errors',
+    attributes: new Map([['host', host]]),
+    kind: 'gauge',
+    value: 1,
+    startMs: 0,
+    atMs: start + 1000 * seconds,
   })
   for (const host of Object.keys(many)) readers.read(point(host, 0))
   t.match(readers.read(point('unit-3', 5)), { reader: { unit: 'unit-3' } })

@@ -34,7 +34,11 @@ async function setup(ports: Partial<SnapshotMakerPorts>): Promise<{
   await auditLog.startAt({ size: 0, frontier: [] })
   const maker = new SnapshotMaker({
     appliedBefore: { entries: 0, bytes: 0 },
-    ...{ clusterId, stateStore, logStore, auditLog, snapshotStore },
+    clusterId,
+    stateStore,
+    logStore,
+    auditLog,
+    snapshotStore,
     turns,
     featureLevel: () => 14,
     repeatStored: () => undefined,
@@ -44,7 +48,8 @@ async function setup(ports: Partial<SnapshotMakerPorts>): Promise<{
     failed: (thrown) => {
       throw thrown
     },
-    ...{ snapshotEntries: 1, snapshotBytes: 1 << 20 },
+    snapshotEntries: 1,
+    snapshotBytes: 1 << 20,
     ...ports,
   })
   return { maker, snapshotStore, logStore, stateStore }
@@ -176,7 +181,9 @@ await t.test('no leaf is lost with the log that is cut for a snapshot', async (t
   })
   await auditLog.append(leavesOf(0, 3))
   await stateStore.write([{ key: 'row/a', value: payload }], {
-    ...{ index: 1, term: 1, digest: digest.hex() },
+    index: 1,
+    term: 1,
+    digest: digest.hex(),
   })
   const configuration = { configuration: configurationOf(['1']), index: logIndex(0) }
   await maker.stored({ entries: 1, bytes: 1, leaves: 3, configuration })
@@ -233,7 +240,9 @@ await t.test('a large state is saved as its changes, if these lead to its digest
     })
     index = logIndex(index + 1)
     await logStore.write({
-      ...{ install: null, purgeTo: null, truncateAfter: null },
+      install: null,
+      purgeTo: null,
+      truncateAfter: null,
       hardState: { term: term(1), votedFor: null, commit: index },
       entries: [{ index, term: term(1), kind: 'command', payload: new Uint8Array([1]) }],
     })

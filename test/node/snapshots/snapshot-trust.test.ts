@@ -48,8 +48,11 @@ async function judged({ records, shown, machine }: Offered): Promise<string> {
   const peers: Pick<Peers, 'fetch' | 'links'> = {
     links: () =>
       shown.map((_, at) => ({
-        ...{ id: `node-${at}`, address: '', connected: true },
-        ...{ hello: null, lastError: null },
+        id: `node-${at}`,
+        address: '',
+        connected: true,
+        hello: null,
+        lastError: null,
       })),
     fetch: async function* (from, wanted) {
       if (wanted.kind !== 'tree') throw new Error('no such question')
@@ -59,7 +62,12 @@ async function judged({ records, shown, machine }: Offered): Promise<string> {
   }
   let word = 'taken'
   const trust = new SnapshotTrust({
-    ...{ nodeId: 'node-3', machine, peers, clock: hurried, turns, log },
+    nodeId: 'node-3',
+    machine,
+    peers,
+    clock: hurried,
+    turns,
+    log,
     relied: ({ on }) => {
       word = `taken on the word of ${on}`
       return Promise.resolve()
@@ -331,7 +339,10 @@ await t.test(
     // Without its keys the log is not certified while another node is away.
     const keyless = new Set<string>()
     const cluster = new InProcessCluster({
-      ...{ certifies: true, keyless, snapshotEntries: 20, keptEntries: 4 },
+      certifies: true,
+      keyless,
+      snapshotEntries: 20,
+      keptEntries: 4,
     })
     const [sender = '', behind = '', other = ''] = cluster.ids
     keyless.add(other)

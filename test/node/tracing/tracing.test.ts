@@ -13,7 +13,11 @@ const high = 'fffffff1'.padEnd(32, 'a')
 
 function tracingOf(on: Collector, instance: string, more: Partial<TracingOptions> = {}): Tracing {
   return startTracing({
-    ...{ url: on.url, share: 100, service: 'countersign', instance, version: '1' },
+    url: on.url,
+    share: 100,
+    service: 'countersign',
+    instance,
+    version: '1',
     onProblem: () => undefined,
     ...more,
   })
@@ -27,7 +31,9 @@ await t.test('a message is one trace, though its nodes tell each other nothing',
   const [client, leader, follower] = ['cli', 'a', 'b'].map((name) => tracingOf(on, name))
   const call = client?.began({ side: 'client', name: 'Propose', requestId: low })
   const served = leader?.began({
-    ...{ side: 'server', name: 'Propose', requestId: low },
+    side: 'server',
+    name: 'Propose',
+    requestId: low,
     traceparent: call?.traceparent ?? '',
   })
   leader?.passed(log(low, 'admit'))
@@ -61,7 +67,9 @@ await t.test('a caller with a trace of its own finds the call there, and a link'
   const tracing = tracingOf(on, 'a')
   const traceId = 'c'.repeat(32)
   const served = tracing.began({
-    ...{ side: 'server', name: 'Propose', requestId: low },
+    side: 'server',
+    name: 'Propose',
+    requestId: low,
     traceparent: writeTraceparent({ traceId, spanId: 'd'.repeat(16), isSampled: true }),
   })
   tracing.passed(log(low, 'commit'))

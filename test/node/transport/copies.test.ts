@@ -73,7 +73,10 @@ await t.test('alone in its cluster, a copy finds the node at the address of the 
   const [own] = await group(1)
   if (own === undefined) throw new Error('one node')
   const known = {
-    ...{ members: [], removed: [], joins: false, anyone: false },
+    members: [],
+    removed: [],
+    joins: false,
+    anyone: false,
     ownAddress: own.listen,
   }
   const original = createPeers({ ...own, ...aged(60_000) })

@@ -54,8 +54,11 @@ export async function tlsOf(authority: Authority, id: string): Promise<PeersOpti
 
 /** Long timeouts, so that a busy machine does not look like a dead peer. */
 export const patient = {
-  ...{ backoffMaxMs: 100, keepaliveMs: 30_000 },
-  ...{ helloTimeoutMs: 30_000, helloTimeoutMaxMs: 30_000, fetchStallMs: 60_000 },
+  backoffMaxMs: 100,
+  keepaliveMs: 30_000,
+  helloTimeoutMs: 30_000,
+  helloTimeoutMaxMs: 30_000,
+  fetchStallMs: 60_000,
 }
 
 /** Returns the options of `count` nodes that know each other. */

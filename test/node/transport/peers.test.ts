@@ -108,8 +108,10 @@ await t.test('a drain is one frame; what it says and who says it arrive whole', 
   await b.seen.until(() => b.seen.cosignRequests.length === 1)
   t.strictSame(b.seen.cosignRequests, [{ from: 'node-1', size: 4000 }])
   const signed = {
-    ...{ size: 4000, root: new Uint8Array(32).fill(7) },
-    ...{ signature: new Uint8Array(72), logSignature: new Uint8Array(64).fill(8) },
+    size: 4000,
+    root: new Uint8Array(32).fill(7),
+    signature: new Uint8Array(72),
+    logSignature: new Uint8Array(64).fill(8),
   }
   b.peers.sendFrame('node-1', { kind: 'cosignature', ...signed })
   await a.seen.until(() => a.seen.cosignatures.length === 1)

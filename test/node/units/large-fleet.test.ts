@@ -56,14 +56,22 @@ for (const [name, { expected, delivery, units: fields, rolledBackAt }] of Object
     reach.positionOf = counted(reach.positionOf.bind(reach))
     reach.deliveredAt = counted(reach.deliveredAt.bind(reach))
     const change = {
-      ...{ reach, changeId: 'c'.repeat(32), delivery: reach.change.delivery, watch: [] },
-      ...{ reports: { from: [], applied: 100 }, wants: ['select', 'pass', 'recovered'] },
+      reach,
+      changeId: 'c'.repeat(32),
+      delivery: reach.change.delivery,
+      watch: [],
+      reports: { from: [], applied: 100 },
+      wants: ['select', 'pass', 'recovered'],
       ...(rolledBackAt && { rollback: { index: rolledBackAt, at: 0 } }),
     } as unknown as RecentChange
     const units = fleet(size, fields)
     const person = { content: { kind: 'json', value: { status: 'active' } } }
     const steps = new Conclusions().about(change, {
-      ...{ nowMs: 100_000, listensSince: 0, units, troubled: units, isSignalGood: () => true },
+      nowMs: 100_000,
+      listensSince: 0,
+      units,
+      troubled: units,
+      isSignalGood: () => true,
       history: { changes: [reach], revisionAt: counted((time) => Math.floor(time / 1000)) },
       reads: { get: () => person } as unknown as Situation['reads'],
     })

@@ -25,8 +25,13 @@ function cluster(staging: Partial<Rule> = { ...reported, bake: { ...reported.bak
     keepers = [1, 2].map(
       (n) =>
         new RecordKeeper({
-          ...{ nodeId: `node-${n}`, key: signerOf(`detector-${n}`), mode: 'act', clock },
-          ...{ clusterId: harness.clusterId, machine: harness.machine, agreementMs: minute },
+          nodeId: `node-${n}`,
+          key: signerOf(`detector-${n}`),
+          mode: 'act',
+          clock,
+          clusterId: harness.clusterId,
+          machine: harness.machine,
+          agreementMs: minute,
           isInTouch: () => true,
           units: { units: () => listed(units), isComplete: () => true, listensSince: () => 0 },
           node: {
@@ -48,7 +53,10 @@ function cluster(staging: Partial<Rule> = { ...reported, bake: { ...reported.bak
   const hear = async (seconds: number, ...heard: Partial<KnownUnit>[]): Promise<void> => {
     units = heard.map((fields, n) => ({
       ...({ unit: `shop-${n}`, signer: 'bob', person: 'bob', presence: 'reporting' } as const),
-      ...{ reads: ['/staging/'], revision, revisionSince: harness.now, heardAt: harness.now },
+      reads: ['/staging/'],
+      revision,
+      revisionSince: harness.now,
+      heardAt: harness.now,
       startedAt: 0,
       ...fields,
     }))

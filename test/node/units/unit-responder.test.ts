@@ -36,8 +36,13 @@ class Node extends StateMachineHarness {
     this.tick(second)
     this.clock.skewMs = this.now - startMs
     new UnitResponder({
-      ...{ nodeId: 'node-1', clusterId: this.clusterId, key: signerOf('detector-1'), mode: 'act' },
-      ...{ machine: this.machine, clock: this.clock, agreementMs: minute },
+      nodeId: 'node-1',
+      clusterId: this.clusterId,
+      key: signerOf('detector-1'),
+      mode: 'act',
+      machine: this.machine,
+      clock: this.clock,
+      agreementMs: minute,
       isSignalGood: () => true,
       isInTouch: () => true,
       units: {

@@ -13,9 +13,21 @@ await t.test('no text of the document leaves its line', (t) => {
   const evil = 'x\u001b[2J\u202e\nshort code'
   const hex = '0'.repeat(64)
   const body: RecoverBody = {
-    ...{ v: 1, clusterId: hex, epoch: 1, origin: `${evil}/${hex}`, size: 1, root: hex, post: hex },
-    ...{ revision: 1, logTime: 0, index: 1_000_000_000, term: 2, featureLevel: 8, at: 0 },
-    ...{ nodes: [nodeOf('node-4')], reason: evil },
+    v: 1,
+    clusterId: hex,
+    epoch: 1,
+    origin: `${evil}/${hex}`,
+    size: 1,
+    root: hex,
+    post: hex,
+    revision: 1,
+    logTime: 0,
+    index: 1_000_000_000,
+    term: 2,
+    featureLevel: 8,
+    at: 0,
+    nodes: [nodeOf('node-4')],
+    reason: evil,
   }
   const lines = restoreLines(body, unsigned(body), { nowMs: 0 })
   t.notMatch(lines.join(''), /[\p{Cc}\p{Cf}]/u)
@@ -51,14 +63,29 @@ const time = fc.integer({ min: 1_767_000_000_000, max: 1_767_000_002_000 })
 type Fields<Of> = { readonly [Name in keyof Of]-?: fc.Arbitrary<Of[Name]> }
 
 const nodeFields: Fields<GenesisNode> = {
-  ...{ id: word, owner: word, address: word, role: fc.constantFrom('voter', 'learner') },
-  ...{ incarnation: hex(32), nodeKey: hex(60), logKey: hex(60), cosignerKey: hex(60) },
+  id: word,
+  owner: word,
+  address: word,
+  role: fc.constantFrom('voter', 'learner'),
+  incarnation: hex(32),
+  nodeKey: hex(60),
+  logKey: hex(60),
+  cosignerKey: hex(60),
 }
 
 const fields: Fields<Omit<RecoverBody, 'v'>> = {
-  ...{ clusterId: hex(64), root: hex(64), post: hex(64), origin: word.map((id) => `shop/${id}`) },
-  ...{ epoch: count, size: count, revision: count, index: count, term: count, featureLevel: count },
-  ...{ logTime: time, at: time },
+  clusterId: hex(64),
+  root: hex(64),
+  post: hex(64),
+  origin: word.map((id) => `shop/${id}`),
+  epoch: count,
+  size: count,
+  revision: count,
+  index: count,
+  term: count,
+  featureLevel: count,
+  logTime: time,
+  at: time,
   nodes: fc.array(fc.record(nodeFields), { minLength: 1, maxLength: 3 }),
   reason: fc
     .constantFrom('gone', 'silent', 'lives', null)

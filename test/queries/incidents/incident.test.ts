@@ -17,7 +17,10 @@ await t.test('detectors take a change back: when it began, was noticed and was o
   harness.tick(30 * second)
   harness.detect('detector-1', changeId, { from: began })
   t.match(harness.machine.reads.incident(changeId), {
-    ...{ state: 'open', trigger: 'errors', timeToDetectMs: 20 * second, obstacle: '' },
+    state: 'open',
+    trigger: 'errors',
+    timeToDetectMs: 20 * second,
+    obstacle: '',
     timeline: [
       { what: 'activated', by: quorum },
       { what: 'blamed', by: ['detector-1'] },
@@ -70,7 +73,8 @@ await t.test('people take one back, by its own approvals or by another change', 
   harness.tick(minute)
   for (const by of quorum) harness.approve(by, back.changeId)
   t.match(harness.machine.reads.incident(other), {
-    ...{ state: 'rolled-back', timeToRestoreMs: minute },
+    state: 'rolled-back',
+    timeToRestoreMs: minute,
     timeline: [
       { what: 'activated' },
       { what: 'asked', by: ['alice'], through: back.changeId },
@@ -85,7 +89,9 @@ await t.test('what nobody acted on was watched, what could not go back is frozen
   const first = bad(harness)
   for (const by of ['detector-1', 'detector-2']) harness.detect(by, first, { action: 'freeze' })
   t.match(harness.machine.reads.incident(first), {
-    ...{ state: 'frozen', obstacle: '', inTheWay: [] },
+    state: 'frozen',
+    obstacle: '',
+    inTheWay: [],
     timeline: { 3: { what: 'frozen', by: ['detector-1', 'detector-2'] } },
   })
   harness.tick(31 * minute)

@@ -24,7 +24,11 @@ function historyOf(count: number): PastChange[] {
 
 function subject(after: number, history: readonly PastChange[]): Subject {
   return {
-    ...{ changeId: 'new', title: 'Raise the limit', author: 'person-1', dependsOn: [], open: [] },
+    changeId: 'new',
+    title: 'Raise the limit',
+    author: 'person-1',
+    dependsOn: [],
+    open: [],
     edits: [{ path: '/prod/service-1/limit-2', before: 200, after }],
     now: history.length * 5 * hour,
     configuration: { valueAt: () => undefined, under: () => [] },
@@ -70,18 +74,20 @@ await t.test('a first change is assessed by what changes of code have taught', (
 
 await t.test('code that adds much to files of many people is riskier to deploy', (t) => {
   const small = {
-    ...{
-      services: 1,
-      folders: 1,
-      files: 1,
-      spread: 0,
-      added: 3,
-      removed: 2,
-      size: 300,
-      restores: 0,
-    },
-    ...{ authors: 2, idleDays: 90, revisions: 6 },
-    ...{ experience: 900, recentExperience: 40, localExperience: 80 },
+    services: 1,
+    folders: 1,
+    files: 1,
+    spread: 0,
+    added: 3,
+    removed: 2,
+    size: 300,
+    restores: 0,
+    authors: 2,
+    idleDays: 90,
+    revisions: 6,
+    experience: 900,
+    recentExperience: 40,
+    localExperience: 80,
   }
   const large = { ...small, added: 900, files: 14, spread: 3, authors: 25, idleDays: 1 }
   const [low, high] = [small, large].map(assessDeployment)

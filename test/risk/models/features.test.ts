@@ -50,7 +50,9 @@ await t.test('values of a configuration count like lines of code', (t) => {
   const countsOf = (before: Json | undefined, after: Json | undefined): number[] => {
     const edits = [{ path: '/prod/pay/x', before, after }]
     const { added, removed, size } = new ConfigurationMemory().featuresOf({
-      ...{ author: 'ana', at: 0, edits },
+      author: 'ana',
+      at: 0,
+      edits,
     })
     return [added, removed, size]
   }
@@ -72,7 +74,8 @@ await t.test('a configuration tells of jumps, restored values, busy days and bad
   for (const change of [first, other]) memory.remember(change)
   const next = (path: string, before: Json, after: Json) =>
     memory.featuresOf({
-      ...{ author: 'ana', at: monday + day - 1 },
+      author: 'ana',
+      at: monday + day - 1,
       edits: [edit(path, before, after)],
     })
   t.equal(next('/prod/pay/a', 20, 10).restores, 1)

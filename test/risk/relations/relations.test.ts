@@ -100,7 +100,10 @@ await t.test('history and other environments decide a doubtful relation, in any 
   const now = pair('kanal-eins', 'kanal-eins')
   const rated = (others: Values, ...earlier: readonly Json[]): string => {
     const history = earlier.map((before): PastChange => ({
-      ...{ changeId: '1', author: 'bob', activatedAt: 0, outcome: 'quiet' },
+      changeId: '1',
+      author: 'bob',
+      activatedAt: 0,
+      outcome: 'quiet',
       edits: [{ path, before, after: now }],
     }))
     const after = { ...others, [path]: pair('kanal-zwei', 'kanal-eins') }

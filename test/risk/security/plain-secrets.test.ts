@@ -48,8 +48,13 @@ await t.test('a secret is found where no = follows its name', (t) => {
 
 await t.test('references, counts and switches are no secrets', (t) => {
   const value = {
-    ...{ password: '${DB_PASSWORD}', token: '/run/secrets/token', secret: '', max_token: 4096 },
-    ...{ existingSecret: 'shop-db', url: 'postgres://shop:${PASS}@db', credentials: 'include' },
+    password: '${DB_PASSWORD}',
+    token: '/run/secrets/token',
+    secret: '',
+    max_token: 4096,
+    existingSecret: 'shop-db',
+    url: 'postgres://shop:${PASS}@db',
+    credentials: 'include',
     'cert-manager.io/inject-ca-from-secret': 'shop/webhook-ca',
   }
   t.same([...plainSecretsIn('/prod/a', value)], [])
@@ -80,30 +85,42 @@ await t.test('only a new secret under a rule that demands sealing is refused', (
 })
 
 const lookups = [
-  ...['login.get("access_token", "")', 'os.environ["API_TOKEN"]', "ENV.fetch('DB_PASSWORD')"],
-  ...['process.env.API_TOKEN', 'System.getenv("S3_SECRET")', 'var.db_password', 'self._token'],
-  ...['get_token()', 'await vault.read(path)', "$_ENV['TOKEN']", '$this->token', 'sys.argv[1]'],
-  ...[
-    'secrets.token_hex(32)',
-    'params[:token]',
-    'std::env::var("TOKEN")?',
-    'fetchToken(user, scope)',
-  ],
-  ...[
-    'base64.b64decode(raw).decode("utf-8")',
-    'open("/run/secrets/token").read()',
-    'reply.access_token',
-  ],
-  ...['<%= ENV["TOKEN"] %>', '{% vault token %}', '((db-password))', '__API_TOKEN__', '{token}'],
-  ...[
-    '$db_password',
-    '$env:TOKEN',
-    '%env(TOKEN)%',
-    '`cat token.txt`',
-    '!Ref DbPassword',
-    '<your token>',
-  ],
-  ...['Bearer ${TOKEN}', 'shop-{{ .Release.Name }}', 'projects/shop/secrets/db/versions/2'],
+  'login.get("access_token", "")',
+  'os.environ["API_TOKEN"]',
+  "ENV.fetch('DB_PASSWORD')",
+  'process.env.API_TOKEN',
+  'System.getenv("S3_SECRET")',
+  'var.db_password',
+  'self._token',
+  'get_token()',
+  'await vault.read(path)',
+  "$_ENV['TOKEN']",
+  '$this->token',
+  'sys.argv[1]',
+
+  'secrets.token_hex(32)',
+  'params[:token]',
+  'std::env::var("TOKEN")?',
+  'fetchToken(user, scope)',
+
+  'base64.b64decode(raw).decode("utf-8")',
+  'open("/run/secrets/token").read()',
+  'reply.access_token',
+  '<%= ENV["TOKEN"] %>',
+  '{% vault token %}',
+  '((db-password))',
+  '__API_TOKEN__',
+  '{token}',
+
+  '$db_password',
+  '$env:TOKEN',
+  '%env(TOKEN)%',
+  '`cat token.txt`',
+  '!Ref DbPassword',
+  '<your token>',
+  'Bearer ${TOKEN}',
+  'shop-{{ .Release.Name }}',
+  'projects/shop/secrets/db/versions/2',
 ]
 
 await t.test('code and templates that look a secret up are no secret', async (t) => {
@@ -132,13 +149,17 @@ await t.test('code and templates that look a secret up are no secret', async (t)
 
 await t.test('a secret inside code, or one that resembles code, is found', async (t) => {
   for (const text of [
-    ...[
-      `os.getenv("PASSWORD", "${secret}")`,
-      `process.env.PASSWORD || '${secret}'`,
-      `Secret("${secret}")`,
-    ],
-    ...[`lookup()\ntoken = "${secret}"`, `login(token="${secret}")`, `${secret}\${SUFFIX}`],
-    ...['Summer(2024)', 'my.pass1', 'my_secret_password', 'pass(w0rd', '$ecret-1'],
+    `os.getenv("PASSWORD", "${secret}")`,
+    `process.env.PASSWORD || '${secret}'`,
+    `Secret("${secret}")`,
+    `lookup()\ntoken = "${secret}"`,
+    `login(token="${secret}")`,
+    `${secret}\${SUFFIX}`,
+    'Summer(2024)',
+    'my.pass1',
+    'my_secret_password',
+    'pass(w0rd',
+    '$ecret-1',
   ]) {
     for (const value of [{ password: text }, `password = ${text}`]) {
       t.not(plainSecretsIn('/prod/a', value).size, 0, text)

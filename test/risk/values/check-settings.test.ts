@@ -111,18 +111,16 @@ await t.test('no secret is shown, neither the new one nor those that were accept
 })
 
 const name = fc.constantFrom(
-  ...[
-    'a.port',
-    'a.min',
-    'a.max',
-    'a.enabled',
-    'a.dir',
-    'b.timeout',
-    'b.mode',
-    'c',
-    'd.url',
-    'd.hosts',
-  ],
+  'a.port',
+  'a.min',
+  'a.max',
+  'a.enabled',
+  'a.dir',
+  'b.timeout',
+  'b.mode',
+  'c',
+  'd.url',
+  'd.hosts',
 )
 const text = fc.oneof(
   fc.constantFrom(

@@ -51,8 +51,12 @@ await t.test('nobody gets a closed change explained by a preview that names it',
   const { harness, ask } = setup()
   const { changeId } = harness.propose({ by: 'alice', set: { [secret]: 1 } })
   const forged = harness.proposeCommand({
-    ...{ by: 'bob', changeId, revision: 2, previousDigest: '0'.repeat(64) },
-    ...{ set: { '/prod/open': 1 }, signer: signerOf('stranger') },
+    by: 'bob',
+    changeId,
+    revision: 2,
+    previousDigest: '0'.repeat(64),
+    set: { '/prod/open': 1 },
+    signer: signerOf('stranger'),
   })
   await t.rejects(
     ask((reads) => reads.preview(forged)),

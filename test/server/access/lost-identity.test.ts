@@ -37,7 +37,9 @@ async function setup(t: Test) {
   const audit = { checkpoint: () => null, witnessed: () => null }
   Object.defineProperty(node, 'audit', { value: audit })
   const api = await startApi({
-    ...{ node, listen: '127.0.0.1:0', tls: 'plaintext' },
+    node,
+    listen: '127.0.0.1:0',
+    tls: 'plaintext',
     limits: { stopGraceMs: 10, watchProgressMs: 20 },
   })
   cluster.first.clientAddress = api.address
@@ -47,12 +49,16 @@ async function setup(t: Test) {
   const { clusterId } = harness
 
   const readAs = (person: string, more: Partial<ReadAs> = {}): ReadAs => ({
-    ...{ clusterId, person, signer: signerOf(person) },
+    clusterId,
+    person,
+    signer: signerOf(person),
     ...more,
   })
   const clientOf = (reader?: ReadAs) => {
     const client = connect({
-      ...{ addresses: [api.address], plaintext: true, deadlineMs: 5000 },
+      addresses: [api.address],
+      plaintext: true,
+      deadlineMs: 5000,
       ...(reader && { readAs: reader }),
     })
     t.teardown(() => {
@@ -216,7 +222,9 @@ await t.test('a key that was just made is not used to read', async (t) => {
   const workingDirectory = await folderOf(t, await setup(t))
   const answers = ['a passphrase', 'a passphrase']
   const made = await run(['key', 'new', '--as', 'erin'], {
-    ...{ workingDirectory, plaintext: true, answers },
+    workingDirectory,
+    plaintext: true,
+    answers,
   })
   t.equal(made.exit, 0, made.stderr)
   t.equal(made.asked.length, 2, 'the passphrase and its repetition')

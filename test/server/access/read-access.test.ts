@@ -57,8 +57,19 @@ function readsOf(client: CountersignClient, changeIds: readonly string[], messag
 
 /** They write, or hold nothing of the configuration. */
 const others = [
-  ...['propose', 'proposeStream', 'decide', 'withdraw', 'activate', 'rollback', 'stage'],
-  ...['acknowledge', 'attachRisk', 'reportCheck', 'comment', 'report', 'getCheckpoint'],
+  'propose',
+  'proposeStream',
+  'decide',
+  'withdraw',
+  'activate',
+  'rollback',
+  'stage',
+  'acknowledge',
+  'attachRisk',
+  'reportCheck',
+  'comment',
+  'report',
+  'getCheckpoint',
 ]
 
 async function firstOf(client: CountersignClient, prefix: string): Promise<unknown> {
@@ -140,23 +151,30 @@ await t.test('property: no answer over gRPC holds what is closed to its reader',
     fc.asyncProperty(documents, fc.constantFrom(...askers), async (closed, person) => {
       const { cluster, node, changeIds } = await setup(closed)
       const api = await startApi({
-        ...{ node, listen: '127.0.0.1:0', tls: 'plaintext' },
+        node,
+        listen: '127.0.0.1:0',
+        tls: 'plaintext',
         limits: { stopGraceMs: 10, watchProgressMs: 20 },
       })
       cluster.first.clientAddress = api.address
       const { clusterId } = cluster.harness
       const client = connect({
-        ...{ addresses: [api.address], plaintext: true, deadlineMs: 5000 },
+        addresses: [api.address],
+        plaintext: true,
+        deadlineMs: 5000,
         ...(person !== null && { readAs: { clusterId, person, signer: signerOf(person) } }),
       })
       try {
         const open = paths.filter((path) => mayRead(closed, person, path))
         const preview = async () => {
           const ops = paths.map((path): { action: 'put'; path: string; value: Json } => ({
-            ...{ action: 'put', path, value: 1 },
+            action: 'put',
+            path,
+            value: 1,
           }))
           const own = connect({
-            ...{ addresses: [api.address], plaintext: true },
+            addresses: [api.address],
+            plaintext: true,
             readAs: { clusterId, person: 'alice', signer: signerOf('alice') },
           })
           const messages = await Promise.allSettled(
@@ -203,8 +221,14 @@ await t.test('property: nor does one over HTTP', async (t) => {
           ? undefined
           : `Bearer ${composeReadToken({ clusterId, person, signer: signerOf(person) })}`
       const urls = [
-        ...['/changes', '/incidents', '/config/', '/config/prod/', '/config/prod/secret/'],
-        ...['/config/prod/?tree', '/config/prod/secret/?tree', '/config/prod/web/?tree'],
+        '/changes',
+        '/incidents',
+        '/config/',
+        '/config/prod/',
+        '/config/prod/secret/',
+        '/config/prod/?tree',
+        '/config/prod/secret/?tree',
+        '/config/prod/web/?tree',
         ...paths.map((path) => `/config${path}`),
         ...changeIds.flatMap((id) => [`/receipts/${id}`, `/incidents/${id}`]),
       ]

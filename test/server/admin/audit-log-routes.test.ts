@@ -38,7 +38,10 @@ async function setup(
     latest: () => witnessed,
   }
   node.audit = new AuditView({
-    ...{ machine, auditLog, clock: systemClock, witnesses },
+    machine,
+    auditLog,
+    clock: systemClock,
+    witnesses,
     nodeAudit: {
       note: { of: (certified) => certified.note },
       checkpointWait: { wait: () => Promise.resolve() },
@@ -131,19 +134,39 @@ await t.test('detached parts by their digest', async (t) => {
 })
 
 const hostile = [
-  ...['', 'tile', 'tile/', 'tile/0', 'tile/0/', 'tile/0/0', 'tile/0/0000', 'tile/0/000/', 'head'],
-  ...['tile/00/000', 'tile/0/x000/000', 'tile/0/000.p/0', 'tile/0/000.p/256', 'tile/0/000.p/01'],
-  ...[
-    'tile/64/000',
-    'tile/-1/000',
-    'tile/0/%30%30%30',
-    'tile/0/000%00',
-    'tile//0/000',
-    '//etc/passwd',
-  ],
-  ...['../identity', '%2e%2e/identity', '..%2fidentity', 'tile/../../identity', 'pending/000'],
-  ...['tile/0/000?x=1', 'tile/0/x999/x999/x999/x999/x999/x999/999'],
-  ...['parts', 'parts/', 'parts/..', `parts/${'g'.repeat(64)}`, `parts/${'0'.repeat(65)}`],
+  '',
+  'tile',
+  'tile/',
+  'tile/0',
+  'tile/0/',
+  'tile/0/0',
+  'tile/0/0000',
+  'tile/0/000/',
+  'head',
+  'tile/00/000',
+  'tile/0/x000/000',
+  'tile/0/000.p/0',
+  'tile/0/000.p/256',
+  'tile/0/000.p/01',
+
+  'tile/64/000',
+  'tile/-1/000',
+  'tile/0/%30%30%30',
+  'tile/0/000%00',
+  'tile//0/000',
+  '//etc/passwd',
+  '../identity',
+  '%2e%2e/identity',
+  '..%2fidentity',
+  'tile/../../identity',
+  'pending/000',
+  'tile/0/000?x=1',
+  'tile/0/x999/x999/x999/x999/x999/x999/999',
+  'parts',
+  'parts/',
+  'parts/..',
+  `parts/${'g'.repeat(64)}`,
+  `parts/${'0'.repeat(65)}`,
 ]
 
 await t.test('what is no path of the log is not found, and nothing else happens', async (t) => {

@@ -45,8 +45,15 @@ async function served(
 }
 
 await run(
-  ...['init', '--example', '--dir', 'example', '--place', 'node-3=volume'],
-  ...['--node=node-1=127.0.0.1', '--node=node-2=192.0.2.2', '--node=node-3=127.0.0.3'],
+  'init',
+  '--example',
+  '--dir',
+  'example',
+  '--place',
+  'node-3=volume',
+  '--node=node-1=127.0.0.1',
+  '--node=node-2=192.0.2.2',
+  '--node=node-3=127.0.0.3',
 )
 const example = nodeIn('example')
 

@@ -67,8 +67,11 @@ await t.test('each person is asked for what only they can move on', async (t) =>
     ['manual', 'activation', 'closes'],
   ]
   t.strictSame(await own('bob'), [
-    ...[['fire', 'approval', 'expires'], short, planned],
-    ...[toActivate, ['rejected', 'approval', 'closes']],
+    ['fire', 'approval', 'expires'],
+    short,
+    planned,
+    toActivate,
+    ['rejected', 'approval', 'closes'],
   ])
   t.strictSame(await own('carol'), [short, toRatify, planned, toActivate])
   t.strictSame(
@@ -180,8 +183,13 @@ await t.test('a search goes on by its cursor, and a short id finds its change', 
   t.strictSame(titlesOf(await get(`/search?from=${monday + 1}&dated=two`)), ['Pool two'])
   t.strictSame(titlesOf(await get<ChangesView>('/changes?id=b634')), ['Short'])
   for (const url of [
-    ...[`/search?q=${'q'.repeat(searchLengthMax + 1)}`, '/search?cursor=x', '/search?order=best'],
-    ...['/search?state=gone', '/changes?id=b63', '/waiting?limit=0', '/rollbacks?change=b634'],
+    `/search?q=${'q'.repeat(searchLengthMax + 1)}`,
+    '/search?cursor=x',
+    '/search?order=best',
+    '/search?state=gone',
+    '/changes?id=b63',
+    '/waiting?limit=0',
+    '/rollbacks?change=b634',
   ]) {
     t.match(await get(url), { error: { code: 'INPUT_INVALID' } }, url.slice(0, 30))
   }

@@ -14,13 +14,24 @@ import { minute, second, type StateMachineHarness } from '../../support/state-ma
 import { FakeNode } from '../../support/fake-admin-node.js'
 
 const source: SourceFacts = {
-  ...{ id: 'prom', kind: 'prometheus', state: 'fresh', last: null, ageMs: null },
-  ...{ problem: null, units: null },
+  id: 'prom',
+  kind: 'prometheus',
+  state: 'fresh',
+  last: null,
+  ageMs: null,
+  problem: null,
+  units: null,
 }
 
 const errors: SignalFacts = {
-  ...{ name: 'errors', unit: '1/s', direction: 'up', critical: true, intervalMs: 5000 },
-  ...{ state: 'fresh', failing: false, sources: [source] },
+  name: 'errors',
+  unit: '1/s',
+  direction: 'up',
+  critical: true,
+  intervalMs: 5000,
+  state: 'fresh',
+  failing: false,
+  sources: [source],
 }
 
 function serverOf(t: Test, harness: StateMachineHarness, signals?: Partial<SignalsPort>) {
@@ -28,7 +39,9 @@ function serverOf(t: Test, harness: StateMachineHarness, signals?: Partial<Signa
   node.read = (_consistency, query) =>
     Promise.resolve({ value: query(harness.machine.reads), revision: 7 })
   const server = createStatusServer({
-    ...{ node, listen: '127.0.0.1:0', wallMs: () => harness.machine.logTime },
+    node,
+    listen: '127.0.0.1:0',
+    wallMs: () => harness.machine.logTime,
     ...(signals && { signals: { list: () => [errors], ...signals } as SignalsPort }),
   })
   t.teardown(() => server.close())
@@ -85,7 +98,8 @@ await t.test('the signals around it, with what else went live', async (t) => {
   })
   const around = (await server.inject(`/incidents/${changeId}/signals`)).json<IncidentSignals>()
   t.match(around, {
-    ...{ nodeId: 'node-1', to: harness.machine.logTime },
+    nodeId: 'node-1',
+    to: harness.machine.logTime,
     signals: [{ name: 'errors', isBlamed: true, sources: [{ values: [3, null], units: null }] }],
   })
   t.equal(around.signals.length, 1, 'a signal that the change is not watched by is another story')

@@ -107,8 +107,12 @@ await t.test('a proposal is taken, with large values and a reason', async (t) =>
   const alice = signerOf('alice')
   const paths = ['/prod/a', '/prod/b']
   const proposal = composePropose({
-    ...{ clusterId, person: 'alice', keyId: alice.keyId, notAfter: machine.logTime + 1000 },
-    ...{ title: 'Large', rationale: 'Why not.' },
+    clusterId,
+    person: 'alice',
+    keyId: alice.keyId,
+    notAfter: machine.logTime + 1000,
+    title: 'Large',
+    rationale: 'Why not.',
     ops: paths.map((path) => ({ action: 'put', path, value: 'x'.repeat(520_000) })),
     base: paths.map((path) => ({ path, modRevision: 0 })),
   })
@@ -279,7 +283,8 @@ await t.test('the beginning of an id finds its change, or names the candidates',
   t.match(await get('b634a'), { change: { changeId: one } })
   t.match(await get('b634'), {
     error: {
-      ...{ code: 'UNKNOWN_CHANGE', message: /^Several change ids begin with b634/ },
+      code: 'UNKNOWN_CHANGE',
+      message: /^Several change ids begin with b634/,
       details: { candidates: [other, one].map((id) => ({ changeId: id, title: id })) },
     },
   })

@@ -149,7 +149,8 @@ await t.test('counters that are kept elsewhere do not add up from scrape to scra
 
 await t.test('what this process refused and lost', async (t) => {
   const metrics = createMetrics(new FakeNode(), {
-    ...{ tickMs: 10, logLinesLost: () => 7 },
+    tickMs: 10,
+    logLinesLost: () => 7,
     callers: { refused: { messages: 2, reads: 3 } },
   })
   t.teardown(() => {

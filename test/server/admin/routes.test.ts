@@ -133,7 +133,11 @@ await t.test('status of a follower that has lost everybody', async (t) => {
 
 const found = { ruleId: 'a.b', severity: 'medium', path: '/p', message: 'SECRET', advice: 'SECRET' }
 const report = {
-  ...{ person: 'analyser', revision: 1, index: 1, at: 1, messageDigest: '' },
+  person: 'analyser',
+  revision: 1,
+  index: 1,
+  at: 1,
+  messageDigest: '',
   tier: 'medium',
   envelope: { type: '', body: new Uint8Array(), signature: new Uint8Array(), keyId: '' },
   detached: [
@@ -462,8 +466,13 @@ await t.test('closing lets go of the node', async (t) => {
 await t.test('incidents, newest first and page by page', async (t) => {
   const node = new FakeNode()
   node.incidents = [9, 5, 3].map((beganIndex) => ({
-    ...{ changeId: 'ab'.repeat(16), title: 'x', state: 'open', trigger: 'errors', beganIndex },
-    ...{ activatedAt: 1, detectedAt: 2 },
+    changeId: 'ab'.repeat(16),
+    title: 'x',
+    state: 'open',
+    trigger: 'errors',
+    beganIndex,
+    activatedAt: 1,
+    detectedAt: 2,
   }))
   const server = createStatusServer({ node, listen: '127.0.0.1:0' })
   t.teardown(() => server.close())

@@ -9,12 +9,22 @@ import { FakeNode } from '../../support/fake-admin-node.js'
 
 const missing = { state: 'missing', last: null, ageMs: null, problem: null, units: null } as const
 const facts: SignalFacts = {
-  ...{ name: 'errors', unit: '1/s', direction: 'up', critical: true, intervalMs: 5000 },
-  ...{ state: 'partial', failing: false },
+  name: 'errors',
+  unit: '1/s',
+  direction: 'up',
+  critical: true,
+  intervalMs: 5000,
+  state: 'partial',
+  failing: false,
   sources: [
     {
-      ...{ id: 'prom', kind: 'prometheus', state: 'fresh', problem: null },
-      ...{ last: { at: 1000, value: 0.5 }, ageMs: 2000, units: null },
+      id: 'prom',
+      kind: 'prometheus',
+      state: 'fresh',
+      problem: null,
+      last: { at: 1000, value: 0.5 },
+      ageMs: 2000,
+      units: null,
     },
     { id: 'probe', kind: 'push', ...missing },
   ],
@@ -39,15 +49,22 @@ function setup(t: Test): { readonly server: FastifyInstance; readonly taken: str
           },
   }
   const server = createStatusServer({
-    ...{ node: new FakeNode(), listen: '127.0.0.1:0' },
+    node: new FakeNode(),
+    listen: '127.0.0.1:0',
     signals: signals as SignalsPort,
     response: {
       facts: () => ({
-        ...{ mode: 'act', signed: 2, comparisons: [] },
+        mode: 'act',
+        signed: 2,
+        comparisons: [],
         bad: [
           {
-            ...{ signal: 'errors', since: 1, why: 'prom: too many', blamed: 'it stands out' },
-            ...{ changeId: 'c1', action: 'rollback' },
+            signal: 'errors',
+            since: 1,
+            why: 'prom: too many',
+            blamed: 'it stands out',
+            changeId: 'c1',
+            action: 'rollback',
           },
         ],
       }),

@@ -50,7 +50,10 @@ await t.test('other refusals stay as they are', (t) => {
 await t.test('a node with a wrong clock explains it by the one that it judges by', async (t) => {
   const cluster = new FakeCluster()
   const api = await startApi({
-    ...{ node: cluster.first, listen: '127.0.0.1:0', tls: 'plaintext', wallMs: () => now },
+    node: cluster.first,
+    listen: '127.0.0.1:0',
+    tls: 'plaintext',
+    wallMs: () => now,
     limits: { stopGraceMs: 100 },
   })
   const client = connect({ addresses: [api.address], plaintext: true, deadlineMs: 30_000 })
@@ -60,7 +63,10 @@ await t.test('a node with a wrong clock explains it by the one that it judges by
   })
   const signer = signerOf('bob')
   const composed = composePropose({
-    ...{ clusterId: cluster.harness.clusterId, person: 'bob', keyId: signer.keyId, title: 'Late' },
+    clusterId: cluster.harness.clusterId,
+    person: 'bob',
+    keyId: signer.keyId,
+    title: 'Late',
     ops: [{ action: 'put', path: '/prod/a', value: 1 }],
     base: [{ path: '/prod/a', modRevision: 0 }],
     notAfter: now - day,

@@ -34,7 +34,9 @@ const node = {
 }
 async function clientOf(t: Test): Promise<CountersignClient> {
   const api = await startApi({
-    ...{ node: node as unknown as NodePort, listen: '127.0.0.1:0', tls: 'plaintext' },
+    node: node as unknown as NodePort,
+    listen: '127.0.0.1:0',
+    tls: 'plaintext',
     limits: { stopGraceMs: 100 },
   })
   const client = connect({ addresses: [api.address], plaintext: true, deadlineMs: 30_000 })

@@ -17,7 +17,9 @@ async function setup(t: Test) {
   const lines: Line[] = []
   const note = (facts: object) => void lines.push(facts)
   const api = await startApi({
-    ...{ node: cluster.first, listen: '127.0.0.1:0', tls: 'plaintext' },
+    node: cluster.first,
+    listen: '127.0.0.1:0',
+    tls: 'plaintext',
     logger: { debug: note, info: note, warn: note, error: note },
   })
   t.teardown(() => api.stop())

@@ -14,33 +14,51 @@ import { signerOf } from '../../support/state-machine/harness.js'
 import { FakeCluster } from '../../support/fake-cluster.js'
 
 const facts: SignalFacts = {
-  ...{ name: 'errors', unit: '1/s', direction: 'up', critical: true, intervalMs: 5000 },
-  ...{ state: 'partial', failing: false },
+  name: 'errors',
+  unit: '1/s',
+  direction: 'up',
+  critical: true,
+  intervalMs: 5000,
+  state: 'partial',
+  failing: false,
   sources: [
     {
-      ...{ id: 'prom', kind: 'prometheus', state: 'fresh', problem: 'it was slow' },
-      ...{ last: { at: 3000, value: 0.5 }, ageMs: 2000, units: 12 },
+      id: 'prom',
+      kind: 'prometheus',
+      state: 'fresh',
+      problem: 'it was slow',
+      last: { at: 3000, value: 0.5 },
+      ageMs: 2000,
+      units: 12,
     },
     {
-      ...{ id: 'probe', kind: 'push', state: 'missing', last: null, ageMs: null, problem: null },
+      id: 'probe',
+      kind: 'push',
+      state: 'missing',
+      last: null,
+      ageMs: null,
+      problem: null,
       units: null,
     },
   ],
 }
 const past = [1000, 2000, 3000].map((at) => ({ at, value: at / 1000 - 2.5 }))
 const compared: UnitsComparisonView = {
-  ...{
-    changeId: 'c1',
-    source: 'prom',
-    stage: 0,
-    verdict: 'worse',
-    units: { with: 2, without: 10 },
-  },
-  ...{ rounds: 3, shift: -1.5, usual: 0.25, p: 0.001 },
+  changeId: 'c1',
+  source: 'prom',
+  stage: 0,
+  verdict: 'worse',
+  units: { with: 2, without: 10 },
+  rounds: 3,
+  shift: -1.5,
+  usual: 0.25,
+  p: 0.001,
 }
 const response: ResponsePort = {
   facts: () => ({
-    ...{ mode: 'act', bad: [], signed: 1 },
+    mode: 'act',
+    bad: [],
+    signed: 1,
     comparisons: [{ ...compared, signal: 'errors', worseSince: 1000 }],
   }),
 }
@@ -59,8 +77,11 @@ const node = new FakeCluster().first
 
 async function serve(t: Test) {
   const api = await startApi({
-    ...{ node, listen: '127.0.0.1:0', tls: 'plaintext' },
-    ...{ signals: signals as SignalsPort, response },
+    node,
+    listen: '127.0.0.1:0',
+    tls: 'plaintext',
+    signals: signals as SignalsPort,
+    response,
     limits: { stopGraceMs: 100 },
   })
   const client = connect({ addresses: [api.address], plaintext: true, deadlineMs: 30_000 })
@@ -79,12 +100,20 @@ await t.test('all signals with their latest sample, or one with its past', async
   const { state, critical, sources } = all.signals[0] ?? {}
   t.same({ state, critical }, { state: 'partial', critical: true })
   const probe = {
-    ...{ id: 'probe', kind: 'push', state: 'missing', problem: null, units: 0 },
+    id: 'probe',
+    kind: 'push',
+    state: 'missing',
+    problem: null,
+    units: 0,
     samples: [],
   }
   t.same(sources, [
     {
-      ...{ id: 'prom', kind: 'prometheus', state: 'fresh', problem: 'it was slow', units: 12 },
+      id: 'prom',
+      kind: 'prometheus',
+      state: 'fresh',
+      problem: 'it was slow',
+      units: 12,
       samples: past.slice(-1),
     },
     probe,

@@ -124,7 +124,9 @@ await t.test('a request for health that cannot be decoded fails alone', async (t
 await t.test('an edge tells of what it offers, and of nothing else', async (t) => {
   const { cluster } = await grpcHarness(t, { size: 1 })
   const api = await startConfigApi({
-    ...{ source: cluster.first, listen: '127.0.0.1:0', tls: 'plaintext' },
+    source: cluster.first,
+    listen: '127.0.0.1:0',
+    tls: 'plaintext',
   })
   t.teardown(() => api.stop())
   const { check, reflect } = tools(t, api.address)

@@ -16,7 +16,8 @@ const statusOf = (refused: Refusal) => toGrpcStatus(CountersignError.fromRefusal
 function headerBytes(sent: ReturnType<typeof toGrpcStatus>): number {
   const headers = {
     ...sent.metadata.toHttp2Headers(),
-    ...{ 'grpc-status': String(sent.code), 'grpc-message': encodeURI(sent.details) },
+    'grpc-status': String(sent.code),
+    'grpc-message': encodeURI(sent.details),
   }
   return Object.entries(headers).reduce(
     (sum, [name, value]) => sum + name.length + String(value).length + 32,

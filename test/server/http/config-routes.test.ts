@@ -31,7 +31,9 @@ async function setup(
     ajv: { customOptions: { removeAdditional: false } },
   })
   const routes = addConfigRoutes(server, {
-    ...{ source: cluster.first, callers, refuse },
+    source: cluster.first,
+    callers,
+    refuse,
     access: new Callers({ present: cluster.first.present }),
     limits: bounds,
   })
@@ -45,7 +47,11 @@ async function setup(
   t.teardown(() => server.close())
   const url = await server.listen({ host: '127.0.0.1', port: 0 })
   return {
-    ...{ cluster, server, routes, url, bounds },
+    cluster,
+    server,
+    routes,
+    url,
+    bounds,
     write(set: Readonly<Record<string, Json>>) {
       const { changeId } = cluster.harness.carry({ by: 'alice', set }, quorum)
       cluster.deliver()
@@ -261,7 +267,8 @@ await t.test('a reader that says its name is known by it', async (t) => {
     return request
   }
   t.match(await reads('consumer=checkout'), {
-    ...{ prefix: '/prod/x/', consumer: 'checkout' },
+    prefix: '/prod/x/',
+    consumer: 'checkout',
     reader: { unit: 'checkout' },
   })
   t.match(await reads('consumer=checkout&unit=checkout-7&label=region=eu&label=tier=a=b'), {
@@ -303,7 +310,9 @@ await t.test('a stream goes on where it broke off, also within a revision', asyn
   const notBefore = on.cluster.harness.now + 60_000
   for (const path of ['/prod/x/b', '/prod/x/c']) {
     const { changeId } = on.cluster.harness.propose({
-      ...{ by: 'alice', set: { [path]: 2 }, schedule: { notBefore } },
+      by: 'alice',
+      set: { [path]: 2 },
+      schedule: { notBefore },
     })
     for (const by of quorum) on.cluster.harness.approve(by, changeId)
   }

@@ -37,7 +37,9 @@ function intakeAt(place: 'node' | 'edge') {
     missed: (person: string) => void world.missed.push(person),
   }
   const intake = new ReportIntake({
-    ...{ present, clock: { wallMs: () => 1 }, steadyMs: () => world.nowMs },
+    present,
+    clock: { wallMs: () => 1 },
+    steadyMs: () => world.nowMs,
     relay: sink as unknown as ReportRelay,
     ...(place === 'node' && { node: sink }),
   })

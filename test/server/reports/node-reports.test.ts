@@ -32,7 +32,9 @@ Object.defineProperty(node, 'audit', { value: { checkpoint: () => null } })
 const { present } = node
 
 const unit = (name: string, fields: Partial<UnitReport> = {}): UnitReport => ({
-  ...{ unit: name, reads: ['/prod/'], revision },
+  unit: name,
+  reads: ['/prod/'],
+  revision,
   ...fields,
 })
 
@@ -47,7 +49,9 @@ function twoNodes() {
   const listeners = new Map<string, (from: string, passed: PassedReports) => void>()
   const start = (id: string, other: string): NodeReports =>
     new NodeReports({
-      ...{ present, clock, key: id === 'a' ? signerOf('alice') : null },
+      present,
+      clock,
+      key: id === 'a' ? signerOf('alice') : null,
       signalProblems: () => [],
       deliveries: () => harness.machine.reads.deliveries(),
       peers: {
@@ -76,11 +80,16 @@ function twoNodes() {
 
 async function clientOf(t: Test, units: NodeReports, person?: string) {
   const api = await startApi({
-    ...{ node, units, listen: '127.0.0.1:0', tls: 'plaintext' },
+    node,
+    units,
+    listen: '127.0.0.1:0',
+    tls: 'plaintext',
     limits: { stopGraceMs: 10 },
   })
   const client = connect({
-    ...{ addresses: [api.address], plaintext: true, deadlineMs: 120_000 },
+    addresses: [api.address],
+    plaintext: true,
+    deadlineMs: 120_000,
     ...(person !== undefined && { readAs: { clusterId, person, signer: signerOf(person) } }),
   })
   t.teardown(async () => {
@@ -169,7 +178,8 @@ await t.test('an edge batches many units, watches them, and repeats what was los
   const { a, clock, until, signed } = twoNodes()
   let isDown = true
   const relay = new ReportRelay({
-    ...{ clusterId: () => clusterId, clock },
+    clusterId: () => clusterId,
+    clock,
     signer: () => ({ person: 'carol', key: signerOf('carol') }),
     send: (envelope) => (isDown ? Promise.reject(new Error('down')) : a.intake.signed(envelope)),
   })

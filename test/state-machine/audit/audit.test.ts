@@ -218,7 +218,9 @@ function retold(harness: AuditHarness, leaves: readonly Uint8Array[]): Replayed 
     harness.leaves.flatMap((leaf) => leaf.parts).map((part) => [digest(part), part]),
   )
   const retell = new EntryReplay({
-    ...{ machine, verify: verifyStrict, made: machine.genesisLeaves() },
+    machine,
+    verify: verifyStrict,
+    made: machine.genesisLeaves(),
     part: (name) => parts.get(name),
   })
   for (const leaf of leaves) {
@@ -305,7 +307,10 @@ await t.test('without a detached part the telling says so, and calls nothing wro
   story(harness)
   const machine = createMachine(harness.genesis, harness.clusterId)
   const retell = new EntryReplay({
-    ...{ machine, verify: verifyStrict, made: machine.genesisLeaves(), part: () => undefined },
+    machine,
+    verify: verifyStrict,
+    made: machine.genesisLeaves(),
+    part: () => undefined,
   })
   const told = harness.leaves
     .map(({ bytes }) => retell.take(bytes))

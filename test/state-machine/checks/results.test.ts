@@ -122,9 +122,16 @@ await t.test('a result is refused unless it is well formed and asked for', (t) =
     [{ link: link(limits.checkLinkBytesMax + 1) }, 'BODY_INVALID'],
     [{ link: 'http://[::1]:8080/job/a%20b' }, 'OPEN'],
     ...[
-      ...['javascript:alert(1)', 'file:///etc/hosts', '//ci.example', 'https://', 'https:///a'],
-      ...['https://ci.example@other.example/', 'https://ci.example/a b', 'https://ci.example/\n'],
-      ...['https://ci.example/"><b>', 'https://ci.example\\other.example'],
+      'javascript:alert(1)',
+      'file:///etc/hosts',
+      '//ci.example',
+      'https://',
+      'https:///a',
+      'https://ci.example@other.example/',
+      'https://ci.example/a b',
+      'https://ci.example/\n',
+      'https://ci.example/"><b>',
+      'https://ci.example\\other.example',
     ].map((each) => [{ link: each }, 'BODY_INVALID'] as const),
   ]
   for (const [fields, wanted] of rows) {
@@ -251,7 +258,9 @@ await t.test('a write to what a check has read outdates its pass', (t) => {
     [[], '/free/web/b', 'passed'],
   ] as const
   const free = policy({
-    ...{ id: 'free', paths: ['/free/**'], propose: { groups: ['operators'] } },
+    id: 'free',
+    paths: ['/free/**'],
+    propose: { groups: ['operators'] },
     need: [{ count: 2, group: 'operators' }],
   })
   const harness = checkedHarness(nginx, { policies: [{ name: 'free', document: free }] })

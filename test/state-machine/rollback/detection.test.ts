@@ -192,7 +192,9 @@ await t.test('an auditor comes to the same, from the leaves alone', async (t) =>
   const other = bad(harness)
   for (const by of ['detector-1', 'detector-2']) harness.detect(by, other, { action: 'freeze' })
   const replay = new LogReplay({
-    ...{ genesis: harness.genesis, clusterId: harness.clusterId, verify: verifyStrict },
+    genesis: harness.genesis,
+    clusterId: harness.clusterId,
+    verify: verifyStrict,
     part: (digest) => evidence.get(digest),
   })
   for (const { bytes } of harness.leaves) t.equal(replay.take(bytes), null)

@@ -388,7 +388,9 @@ await t.test('an auditor comes to the same, from the leaves alone', async (t) =>
   harness.askRollback('bob', changeId)
   harness.askRollback('dave', changeId)
   const replay = new LogReplay({
-    ...{ genesis: harness.genesis, clusterId: harness.clusterId, verify: verifyStrict },
+    genesis: harness.genesis,
+    clusterId: harness.clusterId,
+    verify: verifyStrict,
     part: () => undefined,
   })
   for (const { bytes } of harness.leaves) t.equal(replay.take(bytes), null)

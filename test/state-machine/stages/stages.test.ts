@@ -111,7 +111,10 @@ await t.test('what holds the next stage is said, and ends', (t) => {
       by: 'alice',
       set: {
         '/sys/freezes/sale': {
-          ...{ paths: ['/prod/**'], from: 0, until: harness.now + 60 * minute, reason: 'Sale' },
+          paths: ['/prod/**'],
+          from: 0,
+          until: harness.now + 60 * minute,
+          reason: 'Sale',
         },
       },
     },

@@ -157,9 +157,14 @@ await t.test('the folder is laid out as C2SP tlog-tiles has it', async (t) => {
   t.same(names, [
     // A reader of the checkpoint at size 300 asks for 44 hashes. The partial tile of size 3 was removed when 000 became
     // full.
-    ...['tile/0/000', 'tile/0/001', 'tile/0/002.p/8'],
-    ...['tile/1/000.p/1', 'tile/1/000.p/2'],
-    ...['tile/entries/000', 'tile/entries/001', 'tile/entries/002.p/8'],
+    'tile/0/000',
+    'tile/0/001',
+    'tile/0/002.p/8',
+    'tile/1/000.p/1',
+    'tile/1/000.p/2',
+    'tile/entries/000',
+    'tile/entries/001',
+    'tile/entries/002.p/8',
   ])
   t.ok(names.every((name) => parsePath(name) !== null))
   const bundle = decodeBundle(files.contents.get('log/tile/entries/002.p/8')!, 8)

@@ -50,8 +50,13 @@ await t.test('a large snapshot is read through on opening only after damage was 
   const open = () =>
     openSnapshotStore({ files: systemFiles, directory, clusterId, checkedBytesMax: 1000 })
   const head = {
-    ...{ clusterId, index: logIndex(7), term: term(1), configurationIndex: logIndex(0) },
-    ...{ configuration: configurationOf(['1']), chain: clusterId, stateDigest: clusterId },
+    clusterId,
+    index: logIndex(7),
+    term: term(1),
+    configurationIndex: logIndex(0),
+    configuration: configurationOf(['1']),
+    chain: clusterId,
+    stateDigest: clusterId,
   }
   async function* records(): AsyncGenerator<readonly [string, Uint8Array]> {
     yield ['a', new Uint8Array(600_000)]

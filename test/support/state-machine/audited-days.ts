@@ -21,7 +21,10 @@ export function auditedDays() {
   const before = harness.activated({ '/prod/timeout_ms': 1000 }, { title: 'Before the period' })
   wait(day)
   const early = harness.propose({
-    ...{ by: 'alice', set: { '/prod/timeout_ms': 1500 }, title: 'Proposed before', ticket },
+    by: 'alice',
+    set: { '/prod/timeout_ms': 1500 },
+    title: 'Proposed before',
+    ticket,
   }).changeId
   harness.certify()
   wait(day)

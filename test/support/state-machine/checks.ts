@@ -86,9 +86,15 @@ export function checkCommand(
   { by = 'runner', signer = signerOf(by), text, link, body, report, ...input }: CheckFields = {},
 ): Extract<Command, { kind: 'submit' }> {
   const composed = composeCheck({
-    ...{ clusterId: harness.clusterId, person: by, keyId: signer.keyId },
-    ...{ notAfter: harness.machine.logTime + day, change: harness.change(changeId) },
-    ...{ name: 'nginx', outcome, basedOn: harness.index, ...input },
+    clusterId: harness.clusterId,
+    person: by,
+    keyId: signer.keyId,
+    notAfter: harness.machine.logTime + day,
+    change: harness.change(changeId),
+    name: 'nginx',
+    outcome,
+    basedOn: harness.index,
+    ...input,
   })
   const value = report ?? ((text ?? link) && { ...(text && { text }), ...(link && { link }) })
   if (value === undefined && body === undefined)

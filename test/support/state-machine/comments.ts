@@ -31,8 +31,13 @@ export function commentCommand(
   // The index is the salt, so that each comment is another message.
   const part = encodeDetached(text, harness.index.toString(16).padStart(32, '0'))
   const fields = {
-    ...{ v: 1, clusterId: harness.clusterId, person: by, keyId: signer.keyId },
-    ...{ notAfter: harness.machine.logTime + day, changeId, revision: change?.revision ?? 1 },
+    v: 1,
+    clusterId: harness.clusterId,
+    person: by,
+    keyId: signer.keyId,
+    notAfter: harness.machine.logTime + day,
+    changeId,
+    revision: change?.revision ?? 1,
     contentDigest: change?.contentDigest ?? '00'.repeat(32),
     seq: (change?.comments?.findLast(({ person }) => person === by)?.seq ?? 0) + 1,
     commentDigest: part.digest,

@@ -24,7 +24,10 @@ export function ended(harness: AuditHarness) {
 export function planned(harness: AuditHarness, reason = 'The building burned'): RecoverBody {
   const again = harness.machine.reads.get(epochPath) === undefined ? 1 : 2
   return planEpoch(ended(harness), {
-    ...{ nodes: nodesOf(again), reason, term: 7, at: harness.now },
+    nodes: nodesOf(again),
+    reason,
+    term: 7,
+    at: harness.now,
   })
 }
 

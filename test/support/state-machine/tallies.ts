@@ -57,10 +57,16 @@ export function tallyCommand(
   const signer = signerOf(by)
   const { contentDigest, rollout } = harness.change(changeId)
   const body = {
-    ...{ v: 1, clusterId: harness.clusterId, person: by, keyId: signer.keyId },
+    v: 1,
+    clusterId: harness.clusterId,
+    person: by,
+    keyId: signer.keyId,
     // The index makes each tally a new message.
     notAfter: harness.now + 3_600_000 + harness.index,
-    ...{ changeId, contentDigest, stage: rollout?.stage ?? 0, verdict: 'pass' },
+    changeId,
+    contentDigest,
+    stage: rollout?.stage ?? 0,
+    verdict: 'pass',
     counts: { reached: 2, applied: 2, failed: 0 },
     since: harness.now,
     ...fields,

@@ -54,7 +54,8 @@ export function forged(receipt: Receipt, forgery: Forgery): Receipt {
     return signedAgain(each, at === 0 ? approval(body) : body)
   })
   const counted = kept.map((each, at) => ({
-    ...{ person: personOf(each), keyId: each.keyId },
+    person: personOf(each),
+    keyId: each.keyId,
     messageDigest: digestOf(approvals[at] ?? each),
   }))
   const { takenBack } = receipt

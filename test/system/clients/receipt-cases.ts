@@ -143,14 +143,22 @@ async function honestReceipts() {
   ] as const
   const allOps = await harness.receipt(harness.activated(undefined, { ops, detached: [bytes] }))
   return {
-    ...{ plain, allOps, risky: await risky('high'), lowRisk: await risky('low') },
-    ...{ rolledBack: await rolledBack(false), planned: await rolledBack(true) },
+    plain,
+    allOps,
+    risky: await risky('high'),
+    lowRisk: await risky('low'),
+    rolledBack: await rolledBack(false),
+    planned: await rolledBack(true),
     undone: await undone(),
-    ...{ afterLeave: await afterLeave(), moved: await moved(), ...(await emergencies()) },
+    afterLeave: await afterLeave(),
+    moved: await moved(),
+    ...(await emergencies()),
     movedAtOnce: await movedAtOnce(),
     underRequiredStages: await underRequiredStages(),
     discussed: await discussed(),
-    ...{ ofAgent: await ofAgent(), withZeroId: await withZeroId(), checked: await checked() },
+    ofAgent: await ofAgent(),
+    withZeroId: await withZeroId(),
+    checked: await checked(),
   }
 }
 
@@ -257,7 +265,8 @@ async function risky(tier: Tier): Promise<Receipt> {
   const people = [exampleAgent, person('analyser', { kind: 'service' })]
   const harness = begun(
     {
-      ...{ humans, people: [...people, ...humans.map((name) => person(name))] },
+      humans,
+      people: [...people, ...humans.map((name) => person(name))],
       prod: { risk: { high: { need: byOperators(3) } } },
       genesis: { floor: { config: 2, sys: 3, lowRisk: ['/prod/**/flag-*'] } },
       governance: { need: byOperators(3) },
@@ -442,7 +451,9 @@ async function beyondTheClients(): Promise<readonly ReceiptCase[]> {
   return [
     caseOf('a drill', drilled, { clusterId, code }),
     caseOf('a drill without its restore', drilled, {
-      ...{ clusterId, receipt: canonicalText(disguised), code: 'PROOF_INVALID' },
+      clusterId,
+      receipt: canonicalText(disguised),
+      code: 'PROOF_INVALID',
     }),
     caseOf('a promise', ofBefore, promise),
     caseOf('a value from before a restore', ofBefore, stood),
@@ -515,22 +526,26 @@ const proposalFields: readonly JsonObject[] = [
       stood: '1d',
       proofDigest: hex32,
     },
-    ...{
-      dependsOn: [hex16],
-      schedule: { notBefore: 1 },
-      activate: 'manual',
-      open: '1h',
-      use: '1s',
-    },
-    ...{ sponsor: 'alice', provenance: { model: 'm', promptDigest: 'p', tool: 't' } },
+
+    dependsOn: [hex16],
+    schedule: { notBefore: 1 },
+    activate: 'manual',
+    open: '1h',
+    use: '1s',
+    sponsor: 'alice',
+    provenance: { model: 'm', promptDigest: 'p', tool: 't' },
     requestedBy: ['github:zoe', 'gitlab:z[bot]'],
     ticket: 'https://tracker.example:8443/browse/OPS-1?a=%20#b',
   },
   {
-    ...{ kind: 'rollback', target: { changeId: hex16, contentDigest: hex32 } },
-    ...{ revision: 2, previousDigest: hex32 },
+    kind: 'rollback',
+    target: { changeId: hex16, contentDigest: hex32 },
+    revision: 2,
+    previousDigest: hex32,
     rollback: {
-      ...{ plan: 'ops', triggers: ['a', 'b'], until: '5m' },
+      plan: 'ops',
+      triggers: ['a', 'b'],
+      until: '5m',
       ops: [
         { action: 'put', path: '/prod/a', detached: { digest: hex32, size: 1 }, schemaId: 's' },
         { action: 'put', path: '/prod/b', sealed: { ciphertext: 'AAAA', keyReference: 'k' } },
@@ -554,18 +569,29 @@ const requiredStages: readonly Stage[] = [
 /** Together they have every field of a rule. */
 const fullRules: readonly Rule[] = [
   {
-    ...{ id: 'all', kind: 'ordinary', paths: ['/prod/**/a*', '/b'], distinct: 'global' },
-    ...{ propose: { groups: ['operators'], agents: 'sponsored' }, need: byOperators(2) },
-    ...{ veto: byOperators(16), windows: [{ days: ['mon', 'tue'], from: '8h', to: '24h' }] },
+    id: 'all',
+    kind: 'ordinary',
+    paths: ['/prod/**/a*', '/b'],
+    distinct: 'global',
+    propose: { groups: ['operators'], agents: 'sponsored' },
+    need: byOperators(2),
+    veto: byOperators(16),
+    windows: [{ days: ['mon', 'tue'], from: '8h', to: '24h' }],
     risk: { medium: { need: byOperators(2) }, high: { need: byOperators(3) } },
-    ...{ open: '1d', use: '1h', weakeningDelay: '1h', bake: { for: '5m', watch: ['errors'] } },
+    open: '1d',
+    use: '1h',
+    weakeningDelay: '1h',
+    bake: { for: '5m', watch: ['errors'] },
     rollback: { plan: 'inverse', by: byOperators(1), freeze: '1h' },
     origins: [{ from: 'staging', stood: '1h', need: byOperators(1) }],
     checks: [{ name: 'nginx', by: ['runner', 'spare'] }],
-    ...{ ticket: ['https://tracker.example/browse/', 'https://t'], notify: ['shop', 'ops'] },
+    ticket: ['https://tracker.example/browse/', 'https://t'],
+    notify: ['shop', 'ops'],
   },
   {
-    ...{ id: 'staged', paths: ['/prod/**'], stages: requiredStages.slice(1) },
+    id: 'staged',
+    paths: ['/prod/**'],
+    stages: requiredStages.slice(1),
     windows: [{ days: ['mon'], from: '9h', to: '16h', zone: berlin }],
     risk: { high: { stages: requiredStages } },
     promote: { from: '/staging/', to: '/prod/', stood: '1h', except: ['/prod/*/url'] },
@@ -576,8 +602,14 @@ const fullRules: readonly Rule[] = [
     },
   },
   {
-    ...{ id: 'glass', kind: 'emergency', paths: ['/prod/**'], propose: { groups: ['operators'] } },
-    ...{ need: byOperators(1), ttl: '2h', rollback: { plan: 'none' }, ticket: 'required' },
+    id: 'glass',
+    kind: 'emergency',
+    paths: ['/prod/**'],
+    propose: { groups: ['operators'] },
+    need: byOperators(1),
+    ttl: '2h',
+    rollback: { plan: 'none' },
+    ticket: 'required',
     ratify: { need: byOperators(2), within: '24h', else: 'inverse' },
   },
 ]
@@ -728,7 +760,9 @@ function madeUpQuorums(receipt: Receipt): readonly Draft[] {
   )
   const situation = fc.record({
     rules: fc.array(rule, { minLength: 1, maxLength: 2 }),
-    ...{ approvers: people, a: people, b: people },
+    approvers: people,
+    a: people,
+    b: people,
     tier: fc.constantFrom('low', 'medium', 'high'),
     isReported: fc.constantFrom(true, true, true, false),
     path: fc.constantFrom('/prod/limit', '/prod/flag-a', '/prod/a/b/flag-', '/sys/freezes/a'),

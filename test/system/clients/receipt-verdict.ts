@@ -29,7 +29,14 @@ export function provenBy(receipt: string, clusterId: string): JsonObject | null 
   if (change === null) return null
   const { changeId, title, author, approvers, index, at, written, emergency, takenBack } = change
   return {
-    ...{ changeId, title, author, approvers, index, at, writes: writesOf(written), keysFrom },
+    changeId,
+    title,
+    author,
+    approvers,
+    index,
+    at,
+    writes: writesOf(written),
+    keysFrom,
     ratifiedBy: emergency?.ratifiedBy ?? [],
     rollback: takenBack ? { index: takenBack.index, writes: writesOf(takenBack.written) } : null,
     ...(change.undoneBy && {

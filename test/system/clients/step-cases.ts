@@ -82,7 +82,11 @@ export async function withOneMoreStep(): Promise<readonly NamedReceipt[]> {
         boundBy(one, fields.origin),
       )
       return named(JSON.stringify(given), {
-        ...{ by, approvers, kind, ...fields, ...(sponsor !== null && { sponsor }) },
+        by,
+        approvers,
+        kind,
+        ...fields,
+        ...(sponsor !== null && { sponsor }),
         ops: opsOf(Object.fromEntries(paths.map((path) => [path, null]))),
         named: { rulesDigest: rulesDigest(bound) },
       })
@@ -112,8 +116,12 @@ interface Situation {
 }
 
 const usual: Situation = {
-  ...{ by: 'alice', approvers: ['bob', 'carol', 'dave'], paths: ['/shop/a'] },
-  ...{ kind: 'config', sponsor: null, stood: null },
+  by: 'alice',
+  approvers: ['bob', 'carol', 'dave'],
+  paths: ['/shop/a'],
+  kind: 'config',
+  sponsor: null,
+  stood: null,
 }
 
 /** Each of these is valid, with no approval to spare. */
@@ -135,8 +143,15 @@ const variations: readonly Partial<Situation>[] = [
     approvers: names.split(' '),
   })),
   ...[
-    ...['/flags', '/prod/az', '/prod/a', '/prod/azy', '/shop/a/b', '/sys/groups/new'],
-    ...['/flags /prod/a', '/prod/a /shop/a', '/nowhere /shop/a'],
+    '/flags',
+    '/prod/az',
+    '/prod/a',
+    '/prod/azy',
+    '/shop/a/b',
+    '/sys/groups/new',
+    '/flags /prod/a',
+    '/prod/a /shop/a',
+    '/nowhere /shop/a',
   ].map((names) => ({ paths: names.split(' ') })),
   ...(['config', 'rollback', 'emergency'] as const).map((kind) => ({ kind })),
   ...[null, 'bob', 'dave', 'importer'].map((sponsor) => ({ sponsor })),

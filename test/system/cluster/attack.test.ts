@@ -14,7 +14,8 @@ const says = { code: 'BAD_SIGNATURE', says: 'no', evidence: 'line of a log' }
 
 /** None of these looks at the cluster. */
 const attack = (name: string, act: (setup: Parameters<Attack['run']>[0]) => unknown): Attack => ({
-  ...{ name, what: 'for the test' },
+  name,
+  what: 'for the test',
   run: async (setup) => {
     await act(setup)
   },

@@ -106,7 +106,8 @@ class Link {
     await new Promise<void>((resolve) => server.listen(0, host, resolve))
     const { port } = server.address() as net.AddressInfo
     const proxy = await FaultProxy.open({
-      ...{ host: proxyHost, target: { host, port } },
+      host: proxyHost,
+      target: { host, port },
       ...(clock && { clock }),
     })
     const link = new Link(proxy, accepted)

@@ -87,7 +87,8 @@ await t.test('nodes with their own keys approve a change and an artifact', async
       await send(`office/.countersign/enrolments/${id}.enrolment.json`, 'machine')
       await shell('machine', `countersign key ack --node ${id}.enrolment.json`)
       const node = spawn('countersign', ['node', '--config', `${id}/node.json`], {
-        ...{ cwd: path.join(root, 'machine'), env },
+        cwd: path.join(root, 'machine'),
+        env,
         stdio: ['ignore', 'ignore', 'inherit'],
       })
       const ended = once(node, 'close')

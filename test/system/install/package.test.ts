@@ -32,10 +32,16 @@ const folder = t.testdir({
   'package.json': '{ "type": "module", "private": true }',
   'tsconfig.json': JSON.stringify({
     compilerOptions: {
-      ...{ target: 'es2022', module: 'nodenext', types: ['node'], outDir: 'out' },
+      target: 'es2022',
+      module: 'nodenext',
+      types: ['node'],
+      outDir: 'out',
       // What strict users have, and our own declarations are checked too.
-      ...{ strict: true, exactOptionalPropertyTypes: true, noUncheckedIndexedAccess: true },
-      ...{ verbatimModuleSyntax: true, skipLibCheck: false },
+      strict: true,
+      exactOptionalPropertyTypes: true,
+      noUncheckedIndexedAccess: true,
+      verbatimModuleSyntax: true,
+      skipLibCheck: false,
     },
   }),
 })

@@ -59,7 +59,9 @@ for (const kind of ['Task', 'Other']) {
   await api.create('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
     metadata: { name: `${plural}.example.org` },
     spec: {
-      ...{ group: 'example.org', scope: 'Namespaced', names: { kind, plural } },
+      group: 'example.org',
+      scope: 'Namespaced',
+      names: { kind, plural },
       versions: [{ name: 'v1', served: true, storage: true, schema }],
     },
   })
@@ -68,7 +70,8 @@ await caughtUp(
   await stage.carry('Guard the shop', {
     ...approvalsOf([1]),
     '/admission/default': {
-      ...{ format: 1, namespaces: { shop: 'prod/shop' } },
+      format: 1,
+      namespaces: { shop: 'prod/shop' },
       warnOnly: ['trial'],
       exceptions: [{ namespaces: ['kube-system'], images: ['registry.k8s.io/*'], reason: 'DNS' }],
       kinds: [{ group: 'example.org', kind: 'Task', images: ['spec.steps[].image'] }],
@@ -146,8 +149,10 @@ await t.test('every built-in workload is checked, and the kinds of the policy', 
         spec: { schedule: '@daily', jobTemplate: { spec: job } },
       },
       'apis/example.org/v1 tasks': {
-        ...{ apiVersion: 'example.org/v1', kind: 'Task' },
-        ...{ metadata, spec: { steps: [{ image }] } },
+        apiVersion: 'example.org/v1',
+        kind: 'Task',
+        metadata,
+        spec: { steps: [{ image }] },
       },
     }
   }

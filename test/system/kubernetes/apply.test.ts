@@ -25,8 +25,13 @@ t.teardown(() => kubelet.stop())
 
 const agentIn = await releaseAgents(t.testdir())
 const kubectlFor = (namespace: string) => [
-  ...[findProgram('kubectl'), '--kubeconfig', api.kubeconfig],
-  ...['--cache-dir', `${api.directory}/cache`, '--namespace', namespace],
+  findProgram('kubectl'),
+  '--kubeconfig',
+  api.kubeconfig,
+  '--cache-dir',
+  `${api.directory}/cache`,
+  '--namespace',
+  namespace,
 ]
 
 function workload(kind: string, name: string, image: string) {
@@ -67,20 +72,25 @@ await t.test(
     const { once } = agentIn(t.testdir(), kubectlFor('shop'))
     const schema = { openAPIV3Schema: { type: 'object' } }
     const spec = {
-      ...{ group: 'example.org', scope: 'Namespaced', names: { kind: 'Task', plural: 'tasks' } },
+      group: 'example.org',
+      scope: 'Namespaced',
+      names: { kind: 'Task', plural: 'tasks' },
       versions: [{ name: 'v1', served: true, storage: true, schema }],
     }
     const web = workload('Deployment.apps', 'web', good)
     const first = await once(
       releaseOf(
-        ...[web, objectOf('Task.example.org', 'a'), objectOf('Secret', 'key')],
+        web,
+        objectOf('Task.example.org', 'a'),
+        objectOf('Secret', 'key'),
         objectOf(
           'CustomResourceDefinition.apiextensions.k8s.io',
           'tasks.example.org',
           {},
           { spec },
         ),
-        ...[objectOf('ConfigMap', 'old'), objectOf('Namespace', 'shop')],
+        objectOf('ConfigMap', 'old'),
+        objectOf('Namespace', 'shop'),
       ),
     )
     t.equal(first.exit, 0, first.stderr)

@@ -27,8 +27,13 @@ const fillings = {
 
 /** An admission plugin refuses or sets the first four. No pod is created with the others. */
 const unasked = new Set([
-  ...['priority', 'priorityClassName', 'preemptionPolicy', 'runtimeClassName'],
-  ...['ephemeralContainers', 'managedFields', 'ownerReferences'],
+  'priority',
+  'priorityClassName',
+  'preemptionPolicy',
+  'runtimeClassName',
+  'ephemeralContainers',
+  'managedFields',
+  'ownerReferences',
 ])
 
 function specWith(schemas: unknown, filling: Readonly<Record<string, unknown>>): unknown {

@@ -75,7 +75,12 @@ async function team(t: Test, namespace: string) {
   }
   const read = async (name: string) => (await api.request('GET', routeOf(name))).body
   return {
-    ...{ folder, kubectl, upgrade, run, routeOf, read },
+    folder,
+    kubectl,
+    upgrade,
+    run,
+    routeOf,
+    read,
     watching: [...kubectl, '--as', 'watcher'],
     install: async (objects: readonly JsonObject[], ...flags: string[]) => {
       const text = objects.map((one) => `---\n# An object\n${JSON.stringify(one)}\n`).join('')
@@ -365,7 +370,8 @@ await t.test('a stage waits for its engine, and a rollback reaches every engine'
     const offered = (text: string) =>
       api.until(`${text} for ${name}`, async () => (await written()).includes(`"${text}"`))
     return {
-      ...{ written, offered },
+      written,
+      offered,
       start: async () => {
         await writeFile(
           plan,

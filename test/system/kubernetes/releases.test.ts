@@ -10,8 +10,14 @@ import { approvalsOf, imageOf, releaseOf } from '../../daemons/admission/objects
 
 const api = await KubernetesApi.start({ serviceAccounts: true })
 api.runControllers([
-  ...['deployment', 'replicaset', 'replicationcontroller', 'statefulset', 'daemonset'],
-  ...['job', 'cronjob', 'serviceaccount'],
+  'deployment',
+  'replicaset',
+  'replicationcontroller',
+  'statefulset',
+  'daemonset',
+  'job',
+  'cronjob',
+  'serviceaccount',
 ])
 const kubelet = standInForKubelet(api)
 t.teardown(() => kubelet.stop().finally(() => api.stop()))
@@ -27,8 +33,14 @@ const path = releasePath('prod/shop')
 function templateOf(app: string, image = good, more: object = {}) {
   const fromField = { fieldRef: { fieldPath: 'metadata.name' } }
   const container = {
-    ...{ name: 'web', image, args: ['serve'], command: [], tty: false, workingDir: '' },
-    ...{ ports: [{ containerPort: 8080 }], resources: { limits: { cpu: 0.5 } } },
+    name: 'web',
+    image,
+    args: ['serve'],
+    command: [],
+    tty: false,
+    workingDir: '',
+    ports: [{ containerPort: 8080 }],
+    resources: { limits: { cpu: 0.5 } },
     env: [
       { name: 'EMPTY', value: '' },
       { name: 'POD', valueFrom: fromField },
@@ -147,7 +159,8 @@ await stage.carry('Release the shop', {
   ...approvalsOf([1]),
   [path]: releaseOf([web(good), ...others]),
   '/admission/default': {
-    ...{ format: 1, namespaces: { shop: 'prod/shop' } },
+    format: 1,
+    namespaces: { shop: 'prod/shop' },
     releases: { namespaces: ['shop'] },
   },
 })

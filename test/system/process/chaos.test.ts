@@ -48,9 +48,15 @@ await t.test('nodes are killed, and each check says what it saw', onlyThorough, 
   t.same(
     line.checks?.map(({ name }) => name),
     [
-      ...['one state', 'no node ended by itself', 'no false alarm'],
-      ...['nothing acknowledged is lost', 'linearizable'],
-      ...['watch 1', 'watch 2', 'log is bounded', 'memory is bounded'],
+      'one state',
+      'no node ended by itself',
+      'no false alarm',
+      'nothing acknowledged is lost',
+      'linearizable',
+      'watch 1',
+      'watch 2',
+      'log is bounded',
+      'memory is bounded',
       'writes go on',
     ],
   )

@@ -100,7 +100,10 @@ async function fillTheLeader(
   const propose = async (number: number): Promise<void> => {
     const target = `/prod/full/${number}`
     const proposal = composePropose({
-      ...{ clusterId, person: 'alice', keyId: alice.keyId, title: `Set ${target}` },
+      clusterId,
+      person: 'alice',
+      keyId: alice.keyId,
+      title: `Set ${target}`,
       ops: [{ action: 'put', path: target, value: 'x'.repeat(4000) }],
       base: [{ path: target, modRevision: 0 }],
     })

@@ -74,7 +74,10 @@ async function change(
     throw error
   })
   const proposal = composePropose({
-    ...{ clusterId, person: 'alice', keyId: alice.keyId, title: `Set ${target}` },
+    clusterId,
+    person: 'alice',
+    keyId: alice.keyId,
+    title: `Set ${target}`,
     ops: [{ action: 'put', path: target, value }],
     base: [{ path: target, modRevision: current?.value.modRevision ?? 0 }],
   })

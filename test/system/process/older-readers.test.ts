@@ -29,9 +29,19 @@ await t.test('people are warned of older readers, and an import suits them', asy
 
   const own = path.join(directory, 'nodes', 'node-2', 'certificate')
   const edge = await startServer<{ readonly grpc: string }>([
-    ...['edge', '--dir', directory, '--join', second, '--http', '127.0.0.1:0'],
-    ...['--grpc', second.replace(/\d+$/, '0')],
-    ...['--certificate', `${own}.pem`, '--certificate-key', `${own}.key.pem`],
+    'edge',
+    '--dir',
+    directory,
+    '--join',
+    second,
+    '--http',
+    '127.0.0.1:0',
+    '--grpc',
+    second.replace(/\d+$/, '0'),
+    '--certificate',
+    `${own}.pem`,
+    '--certificate-key',
+    `${own}.key.pem`,
   ])
   t.teardown(() => edge.kill('SIGKILL'))
   delete channelOptions['grpc.primary_user_agent']

@@ -20,7 +20,9 @@ async function machine(id: string) {
   const enrolment = path.join(stage.directory, 'enrolments', `${id}.enrolment.json`)
   const start = ['node', '--config', path.join(folder, 'node.json')]
   return {
-    ...{ folder, start, request: path.join(folder, `${id}.node-request.json`) },
+    folder,
+    start,
+    request: path.join(folder, `${id}.node-request.json`),
     acknowledge: () => runProgram(['key', 'ack', '--node', enrolment, '--place', folder]),
     /** Runs `use` once the node is ready. */
     async running(use: () => Promise<void>): Promise<void> {

@@ -61,7 +61,8 @@ const watched = (paths: readonly string[], bake: string): Json => ({
   format: 1,
   rules: [
     {
-      ...{ id: 'watched', paths },
+      id: 'watched',
+      paths,
       bake: { for: bake, watch: ['errors'] },
       rollback: {
         plan: 'inverse',
@@ -82,7 +83,11 @@ await carry({ '/sys/policies/prod': { format: 1, rules: unwatched } })
 await carry({ [timeout]: 2500, [colour]: 'blue' })
 await carry({
   '/sys/signals/errors': {
-    ...{ name: 'errors', unit: '1/s', direction: 'up', critical: 'yes', interval: '1s' },
+    name: 'errors',
+    unit: '1/s',
+    direction: 'up',
+    critical: 'yes',
+    interval: '1s',
     sources: [{ id: 'prom', kind: 'prometheus', query: 'sum(rate(errors[10s]))' }],
     threshold: { milli: 500, of: 2, samples: 3 },
   },

@@ -36,7 +36,9 @@ function start(t: Test, parameters: readonly string[], filesMax?: number): Start
   child.stdout.on('data', hear)
   child.stderr.on('data', hear)
   return {
-    ...{ child, ended, output: () => output },
+    child,
+    ended,
+    output: () => output,
     printed: async (text) => {
       while (!output.includes(text)) {
         if (child.exitCode !== null) throw new Error(`it ended before "${text}": ${output}`)
@@ -55,7 +57,9 @@ async function found(t: Test, nodes: number): Promise<string> {
 }
 
 const nodeOf = (directory: string): string[] => [
-  ...['node', '--config', path.join(directory, 'nodes', 'node-1', 'node.json')],
+  'node',
+  '--config',
+  path.join(directory, 'nodes', 'node-1', 'node.json'),
 ]
 
 await t.test('SIGHUP does not end a node, and a second one says who has its data', async (t) => {

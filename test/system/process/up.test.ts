@@ -76,7 +76,13 @@ await t.test('the nodes serve, Ctrl-C stops them, and starting again finds all d
   t.match(first.output(), /node-\d .*leader$/m, 'the leader is named')
 
   const { changeId } = await countersign(
-    ...['propose', '--as', 'alice', '--set', `${setting}=2500`, '--title', 'Raise it'],
+    'propose',
+    '--as',
+    'alice',
+    '--set',
+    `${setting}=2500`,
+    '--title',
+    'Raise it',
   )
   await countersign('approve', String(changeId), '--as', 'bob')
   const decided = await countersign('approve', String(changeId), '--as', 'carol')

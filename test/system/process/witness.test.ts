@@ -75,8 +75,15 @@ await t.test(
   async (t) => {
     const folder = path.join(t.testdir(), 'w')
     const made = await runProgram([
-      ...['witness', 'init', folder, '--name', 'witness.example/w', '--listen', '127.0.0.1:0'],
-      ...['--log', log.vkey],
+      'witness',
+      'init',
+      folder,
+      '--name',
+      'witness.example/w',
+      '--listen',
+      '127.0.0.1:0',
+      '--log',
+      log.vkey,
     ])
     t.equal(made.code, 0, made.stderr)
     const config = path.join(folder, 'witness.yaml')

@@ -58,7 +58,13 @@ await t.test('its messages are those that proto/clients/generate.sh makes', asyn
 await t.test('pip installs it', async (t) => {
   const offline = ['--no-index', '--no-deps', '--no-build-isolation']
   const { isOk, output } = await python([
-    ...['-m', 'pip', 'install', ...offline, '--target', installed, client],
+    '-m',
+    'pip',
+    'install',
+    ...offline,
+    '--target',
+    installed,
+    client,
   ])
   t.ok(isOk, 'pip succeeds', { output })
   const licence =

@@ -248,7 +248,11 @@ export class Runner {
       const other = this.#isWaiting(change) ? undefined : this.#ownResult(change)
       if (!replaces && other !== undefined && (outcome.passed || other.outcome === 'fail')) return
       const message = composeCheck({
-        ...{ ...author, notAfter: await client.notAfter(), change, contentDigest, basedOn },
+        ...author,
+        notAfter: await client.notAfter(),
+        change,
+        contentDigest,
+        basedOn,
         name: plan.check.name,
         outcome: outcome.passed ? 'pass' : 'fail',
         text: outcome.text,

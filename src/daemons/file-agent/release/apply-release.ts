@@ -76,7 +76,9 @@ export async function applyRelease(
   // The objects are noted first, so that a rollback removes them even after a crash.
   await keep(options, { isChanged, attempt, objects: union(before.objects, objects) })
   const rollout = new Rollout({
-    ...{ ...work, ...route, isRollback },
+    ...work,
+    ...route,
+    isRollback,
     repeatMs: plan.engine?.repeatMs,
     earlierRuns: (before.runs ?? []).filter((run) => run.digest !== digest).map(({ uid }) => uid),
     completed: (key, uid) => keepRun(options, attempt, { key, uid, digest }),

@@ -17,9 +17,16 @@ export interface Owner {
 }
 
 const installers: ReadonlySet<string> = new Set([
-  ...[fieldManager, 'helm', 'helm-controller', 'kustomize-controller'],
-  ...['argocd-controller', 'argocd-application-controller', 'before-first-apply'],
-  ...['kubectl', 'kubectl-client-side-apply', 'kubectl-create'],
+  fieldManager,
+  'helm',
+  'helm-controller',
+  'kustomize-controller',
+  'argocd-controller',
+  'argocd-application-controller',
+  'before-first-apply',
+  'kubectl',
+  'kubectl-client-side-apply',
+  'kubectl-create',
 ])
 
 export function entriesOf(live: LiveObject): readonly LiveObject[] {

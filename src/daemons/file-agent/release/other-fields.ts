@@ -15,15 +15,29 @@ const knownKinds =
   /^(Service|ServiceAccount|\w+\.(apps|batch|policy|rbac\.authorization\.k8s\.io)|(Ingress|NetworkPolicy)\.networking\.k8s\.io)$/
 
 const usualValues: Readonly<Record<string, readonly unknown[]>> = {
-  ...{ type: ['ClusterIP', 'RollingUpdate'], protocol: ['TCP'], sessionAffinity: ['None'] },
-  ...{ internalTrafficPolicy: ['Cluster'], externalTrafficPolicy: ['Cluster'] },
-  ...{ allocateLoadBalancerNodePorts: [true], timeoutSeconds: [10_800] },
-  ...{ maxSurge: ['25%'], maxUnavailable: ['25%', 1], progressDeadlineSeconds: [600] },
-  ...{ revisionHistoryLimit: [10], podManagementPolicy: ['OrderedReady'] },
-  ...{ whenDeleted: ['Retain'], whenScaled: ['Retain'], apiGroup: ['rbac.authorization.k8s.io'] },
-  ...{ completions: [1], parallelism: [1], completionMode: ['NonIndexed'] },
-  ...{ backoffLimit: [6, 2 ** 31 - 1], concurrencyPolicy: ['Allow'], status: ['True'] },
-  ...{ successfulJobsHistoryLimit: [3], failedJobsHistoryLimit: [1] },
+  type: ['ClusterIP', 'RollingUpdate'],
+  protocol: ['TCP'],
+  sessionAffinity: ['None'],
+  internalTrafficPolicy: ['Cluster'],
+  externalTrafficPolicy: ['Cluster'],
+  allocateLoadBalancerNodePorts: [true],
+  timeoutSeconds: [10_800],
+  maxSurge: ['25%'],
+  maxUnavailable: ['25%', 1],
+  progressDeadlineSeconds: [600],
+  revisionHistoryLimit: [10],
+  podManagementPolicy: ['OrderedReady'],
+  whenDeleted: ['Retain'],
+  whenScaled: ['Retain'],
+  apiGroup: ['rbac.authorization.k8s.io'],
+  completions: [1],
+  parallelism: [1],
+  completionMode: ['NonIndexed'],
+  backoffLimit: [6, 2 ** 31 - 1],
+  concurrencyPolicy: ['Allow'],
+  status: ['True'],
+  successfulJobsHistoryLimit: [3],
+  failedJobsHistoryLimit: [1],
 }
 
 const derived =

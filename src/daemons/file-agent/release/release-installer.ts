@@ -103,7 +103,12 @@ export class ReleaseInstaller implements Installer {
     const hasRelease = this.#begun !== ''
     if (hasRelease) report({ event: 'applying', revision })
     await applyRelease(configuration, {
-      ...{ plan, memory, signal, variables, isOnce, warn },
+      plan,
+      memory,
+      signal,
+      variables,
+      isOnce,
+      warn,
       held: (obstacle) => {
         signal.throwIfAborted()
         this.#hold(obstacle, revision)

@@ -39,8 +39,11 @@ export function takeOver(wanted: LiveObject, live: LiveObject): readonly LiveObj
       return { ...entry, fieldsV1: setOf(fieldsIn(fields).filter((field) => !mustGo(field))) }
     })
   const entryOf = (manager: string, fields: readonly Field[]): LiveObject => ({
-    ...{ manager, operation: 'Apply', apiVersion: live['apiVersion'] },
-    ...{ fieldsType: 'FieldsV1', fieldsV1: setOf(fields) },
+    manager,
+    operation: 'Apply',
+    apiVersion: live['apiVersion'],
+    fieldsType: 'FieldsV1',
+    fieldsV1: setOf(fields),
   })
   // Without an owner, the count would fall to 1. A count of 0 should, because no autoscaler leaves it.
   const keepsCount =

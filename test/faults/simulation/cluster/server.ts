@@ -139,7 +139,17 @@ export class Server {
     const name = this.isImpostor ? `${this.id} on a new disk` : this.id
     const hello = this.hello()
     startNode({
-      ...{ context, name, hello, known, process, clock, disk, damage, verify, random, failed },
+      context,
+      name,
+      hello,
+      known,
+      process,
+      clock,
+      disk,
+      damage,
+      verify,
+      random,
+      failed,
     }).then((running) => {
       instance.running = running
     }, failed)

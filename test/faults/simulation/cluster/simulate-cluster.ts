@@ -296,7 +296,8 @@ class ClusterSimulation {
     const lost = this.atlas.lost()
     const wanted = this.operator?.wanted ?? []
     const frozen = chooseFrozen(servers, this.oracles, random, {
-      ...{ lost, wanted },
+      lost,
+      wanted,
       leastAlive: options.leastAlive,
     })
     this.faults.heal(frozen)

@@ -117,7 +117,8 @@ export async function startNode(parts: NodeParts): Promise<Running> {
     known: parts.known,
     addresses: {},
     peers: withRarePaths(peers, chance, () => pause(parts, 500)),
-    ...{ clock, clockTrust: clock },
+    clock,
+    clockTrust: clock,
     defer: (callback) => {
       if (chance('loop: a turn takes long')) process.later(random.between(1, 60), callback)
       else process.defer(callback)
@@ -133,7 +134,9 @@ export async function startNode(parts: NodeParts): Promise<Running> {
     pace: {
       ...options,
       restTicks: 3 * options.heartbeatTicks,
-      ...{ refusalTicksMax, electionTicksFloor: 2, electionTicksCeiling: options.electionTicksMax },
+      refusalTicksMax,
+      electionTicksFloor: 2,
+      electionTicksCeiling: options.electionTicksMax,
     },
     limits: { commandsInFlightMax: options.tightLimits ? 4 : 1000, watchersMax: 100 },
     admitForged: false,

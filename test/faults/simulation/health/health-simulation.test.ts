@@ -7,7 +7,9 @@ for (const ailment of degradations) {
   await t.test(`${ailment.name}: another node leads soon, and goes on leading`, (t) => {
     for (const seed of [1, 2]) {
       const { leftAfterMs, moves, wronglyIsolated, lost } = simulateHealth({
-        ...{ seed, ailment, acts: true },
+        seed,
+        ailment,
+        acts: true,
         lastsMs: 60_000,
       })
       t.ok(leftAfterMs !== null && leftAfterMs < 30_000, `seed ${seed}`)

@@ -26,10 +26,17 @@ export class Isolations {
     this.#view = {
       autopilot: {
         document: { standby: [], after: '10m', by, safe: ['isolate'] },
-        ...{ changeId: '', contentDigest: '', since: 0 },
+        changeId: '',
+        contentDigest: '',
+        since: 0,
       },
-      ...{ isAutomationOn: true, logTime: 0, voters: [...all.keys()] },
-      ...{ isolated: [], standbys: [], episodes: [], experience: [] },
+      isAutomationOn: true,
+      logTime: 0,
+      voters: [...all.keys()],
+      isolated: [],
+      standbys: [],
+      episodes: [],
+      experience: [],
     }
     this.#look()
   }
@@ -38,7 +45,8 @@ export class Isolations {
     const nowMs = this.#schedule.nowMs
     const wanted = [...this.#all.values()].flatMap(({ watch }) =>
       reportsOnNodes(this.#view, {
-        ...{ health: watch.all(), nowMs },
+        health: watch.all(),
+        nowMs,
         isHeld: () => false,
         holdsLog: () => false,
       }).map(({ node }) => node),

@@ -74,9 +74,19 @@ class HealthSimulation {
     const random = new SeededRandom(options.seed ^ 0x11ea)
     this.random = random
     const simulated = optionsFromSeed(options.seed, {
-      ...{ nodes: voters.length, clients: 0, keys: 4, tightLimits: false, clockDrift: 0 },
-      ...{ delayMinMs: 0.2, delayMeanMs: 0.3, diskMeanMs: 3, membershipEveryMs: 0 },
-      ...{ dropChance: 0, duplicateChance: 0, reorderChance: 0, snapshotEveryEntries: 0 },
+      nodes: voters.length,
+      clients: 0,
+      keys: 4,
+      tightLimits: false,
+      clockDrift: 0,
+      delayMinMs: 0.2,
+      delayMeanMs: 0.3,
+      diskMeanMs: 3,
+      membershipEveryMs: 0,
+      dropChance: 0,
+      duplicateChance: 0,
+      reorderChance: 0,
+      snapshotEveryEntries: 0,
       attrition: false,
     })
     const digest = new EventDigest()
@@ -85,7 +95,10 @@ class HealthSimulation {
     this.clients = new Clients(simulated, schedule, random.fork(), history, this.nodes)
     const disks = new Map<NodeId, Disk>()
     const context: SimContext = {
-      ...{ options: simulated, schedule, digest, voters },
+      options: simulated,
+      schedule,
+      digest,
+      voters,
       network: this.network,
       oracles: new Oracles(disks, registerReader(history)),
       node: (id) => this.nodes.get(id),

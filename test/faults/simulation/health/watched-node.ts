@@ -18,8 +18,14 @@ import {
 
 /** The defaults of the configuration. */
 const pace = {
-  ...{ tickMs, heartbeatTicks, electionTicksMin, electionTicksMax, refusalTicksMax },
-  ...{ restTicks: 100, electionTicksFloor: 30, electionTicksCeiling: 1000 },
+  tickMs,
+  heartbeatTicks,
+  electionTicksMin,
+  electionTicksMax,
+  refusalTicksMax,
+  restTicks: 100,
+  electionTicksFloor: 30,
+  electionTicksCeiling: 1000,
 }
 const log = pino({ level: 'silent' })
 
@@ -67,11 +73,19 @@ export class WatchedNode {
     }
     const raft = { status: () => (this.lastStatus = node.status ?? this.lastStatus) }
     const clocks = new ClockWatch({
-      ...{ nodeId: node.id, clock, log },
+      nodeId: node.id,
+      clock,
+      log,
       voters: () => raft.status().voters,
     })
     this.watch = new HealthWatch({
-      ...{ nodeId: node.id, clock, clocks, log, disk, pace, raft },
+      nodeId: node.id,
+      clock,
+      clocks,
+      log,
+      disk,
+      pace,
+      raft,
       peers: {
         links: () => [...all.keys()].filter((id) => id !== node.id).map(linkTo),
         sendFrame: (to, frame) => {

@@ -170,8 +170,14 @@ export class SimCluster {
     const standsIn = standsInBy(harness.machine.reads, clock)
     const registry = new UnitRegistry({ startedAt: clock.wallMs(), standsIn })
     const responder = new UnitResponder({
-      ...{ nodeId, clusterId: harness.clusterId, key: signerOf(detectorOf(nodeId)), mode: 'act' },
-      ...{ machine: harness.machine, clock, agreementMs: minute, isSignalGood: () => true },
+      nodeId,
+      clusterId: harness.clusterId,
+      key: signerOf(detectorOf(nodeId)),
+      mode: 'act',
+      machine: harness.machine,
+      clock,
+      agreementMs: minute,
+      isSignalGood: () => true,
       isInTouch: () => !this.#isElecting(),
       units: {
         units: () => registry.units(),

@@ -84,7 +84,10 @@ export class Actor {
     return {
       word: 'propose',
       fields: {
-        ...{ changeId: this.hex16(), revision: 1, kind: kindOfPaths(paths), title: 'Tidy up' },
+        changeId: this.hex16(),
+        revision: 1,
+        kind: kindOfPaths(paths),
+        title: 'Tidy up',
         ops: paths.map((path) => ({ action: 'put', path, value: values[path] ?? null })),
         base: paths.map((path, at) => ({ path, modRevision: revisions?.[at] ?? 0 })),
         ...fields,
@@ -120,7 +123,12 @@ export class Actor {
     const { keyId } = realSigner(person)
     const notAfter = Math.floor(epochMs + schedule.nowMs + lifeMs + this.random.int(0, 1e6))
     const body = encodeCanonical({
-      ...{ v: 1, clusterId, person, keyId, notAfter, ...fields },
+      v: 1,
+      clusterId,
+      person,
+      keyId,
+      notAfter,
+      ...fields,
       ...Object.fromEntries(detached.map(([field, { digest }]) => [field, digest])),
     })
     const type = payloadType(word)
@@ -139,7 +147,9 @@ export class Actor {
     const step =
       typeof changeId === 'string' && history.hasChange(changeId)
         ? history.beginStep({
-            ...{ client: this.id, changeId, startMs: schedule.nowMs },
+            client: this.id,
+            changeId,
+            startMs: schedule.nowMs,
             messageDigest: messageDigest(message.envelope.type, message.envelope.body),
           })
         : null

@@ -57,8 +57,15 @@ export const attacksOnChanges: Readonly<Record<string, Attack>> = {
     send({
       word: 'detect',
       fields: {
-        ...{ changeId, contentDigest, trigger: 'errors', action: 'rollback', sources: ['own'] },
-        ...{ from: 1, to: 2, scorePpm: 1_000_000, leadPpm: 1_000_000 },
+        changeId,
+        contentDigest,
+        trigger: 'errors',
+        action: 'rollback',
+        sources: ['own'],
+        from: 1,
+        to: 2,
+        scorePpm: 1_000_000,
+        leadPpm: 1_000_000,
       },
       parts: { evidenceDigest: 'Trust me.' },
     }),

@@ -12,8 +12,13 @@ t.setTimeout(0)
 
 /** Without what only costs time here. The campaigns have it all. */
 const short = {
-  ...{ dishonest: true, nodes: 3, faultyMs: 6_000, realSignatures: false },
-  ...{ membershipEveryMs: 0, rarePaths: false, watchers: 0 },
+  dishonest: true,
+  nodes: 3,
+  faultyMs: 6_000,
+  realSignatures: false,
+  membershipEveryMs: 0,
+  rarePaths: false,
+  watchers: 0,
 }
 
 function failureOf(seed: number, change: Partial<ClusterOptions>): Promise<string> {
@@ -29,8 +34,15 @@ await t.test('they activate nothing, and the others remove them', async (t) => {
   }
   // Messages that were all malformed would prove nothing.
   const expected = [
-    ...['accepted propose', 'accepted approve', 'accepted reject', 'accepted revoke'],
-    ...['SELF_APPROVAL', 'AGENT_CANNOT_APPROVE', 'KEY_USE', 'QUOTA_EXCEEDED', 'BAD_SIGNATURE'],
+    'accepted propose',
+    'accepted approve',
+    'accepted reject',
+    'accepted revoke',
+    'SELF_APPROVAL',
+    'AGENT_CANNOT_APPROVE',
+    'KEY_USE',
+    'QUOTA_EXCEEDED',
+    'BAD_SIGNATURE',
   ]
   t.same(
     expected.filter((answer) => !answers.has(answer)),

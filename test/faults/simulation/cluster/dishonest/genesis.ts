@@ -30,12 +30,20 @@ const alone = { veto: one, bake: { for: '1h' }, rollback: { plan: 'inverse', by:
 const rules: readonly Rule[] = [
   { id: 'people', paths: ['/sys/groups/**', '/sys/keys/**', '/sys/people/**'], ...alone },
   {
-    ...{ id: 'lab', paths: ['/lab/**'], need: two, ...alone },
+    id: 'lab',
+    paths: ['/lab/**'],
+    need: two,
+    ...alone,
     propose: { ...propose, agents: 'sponsored' },
   },
   { id: 'low', paths: ['/low/**'], propose, need: one },
   {
-    ...{ id: 'urgent', kind: 'emergency', paths: ['/lab/**'], propose, need: one, ttl: '1h' },
+    id: 'urgent',
+    kind: 'emergency',
+    paths: ['/lab/**'],
+    propose,
+    need: one,
+    ttl: '1h',
     ratify: { need: two, within: '5s', else: 'inverse' },
   },
 ]
@@ -45,8 +53,13 @@ export function withDishonest(founding: GenesisPlan, sponsor: string): GenesisPl
   const people: readonly Person[] = [
     { id: member, kind: 'human', displayName: 'Mallory', status: 'active' },
     {
-      ...{ id: agent, kind: 'agent', displayName: 'A stolen agent', status: 'active', sponsor },
-      ...{ scope: ['/lab/**'], quota: { open: 8, perDay: 10_000 } },
+      id: agent,
+      kind: 'agent',
+      displayName: 'A stolen agent',
+      status: 'active',
+      sponsor,
+      scope: ['/lab/**'],
+      quota: { open: 8, perDay: 10_000 },
     },
   ]
   return {
