@@ -97,7 +97,6 @@ await t.test('rules: attributes first, then a share that only grows', async (t) 
     {
       path: '/prod/flags/split',
       modRevision: 2,
-      previousModRevision: 1,
       createRevision: 1,
       content: { kind: 'value', value: split(60) },
     },
