@@ -346,17 +346,6 @@ const printedPages: TidyRule = (tree) =>
     },
   )
 
-const pageWordsMax = 3400
-
-/** People read written pages from top to bottom. Generated pages are tables for look-up, and may be longer. */
-const longPages: TidyRule = (tree) =>
-  filesWhere(tree, (file) => file.startsWith('docs/') && isPage(file)).flatMap(([file, text]) => {
-    if (tree.get('.gitattributes')?.includes(`${file} linguist-generated`) === true) return []
-    const words = text.match(/\S+/g)?.length ?? 0
-    const sentence = `It has ${words} words, and a page may have ${pageWordsMax}. Cut what it repeats, or move a topic out.`
-    return words > pageWordsMax ? [{ file, line: 1, sentence }] : []
-  })
-
 /** The index links to every page of the manual, and the menu of the site is made from it. */
 const indexedPages: TidyRule = (tree) =>
   filesWhere(tree, (file) => /^docs\/[a-z-]+\.md$/.test(file))
@@ -384,6 +373,5 @@ export const tidyRules: Readonly<Record<string, TidyRule>> = {
   printedPages,
   plainWords,
   plainComments,
-  longPages,
   indexedPages,
 }

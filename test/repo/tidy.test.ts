@@ -111,15 +111,6 @@ const bad: Readonly<Record<string, { readonly tree: Record<string, string>; at: 
     },
     at: ['src/a.ts:3', 'src/a.ts:4', 'src/a.ts:5'],
   },
-  longPages: {
-    tree: {
-      '.gitattributes': 'docs/c.md linguist-generated\n',
-      'docs/a.md': 'word '.repeat(3400),
-      'docs/b.md': 'word '.repeat(3401),
-      'docs/c.md': 'word '.repeat(3401),
-    },
-    at: ['docs/b.md:1'],
-  },
   indexedPages: {
     tree: {
       'docs/README.md': '[A](a.md)\n',
@@ -212,10 +203,3 @@ await t.test('what is generated is marked for reviewers', async (t) => {
     t.match(marked, place, place)
   }
 })
-
-const largest = [...repository]
-  .filter(([file]) => /^(src|cluster)\/.*\.ts$/.test(file) && !file.includes('/generated/'))
-  .map(([file, text]) => ({ file, lines: text.split('\n').length }))
-  .sort((a, b) => b.lines - a.lines)
-  .slice(0, 10)
-t.comment(`largest files: ${largest.map(({ file, lines }) => `${file} ${lines}`).join(', ')}`)

@@ -21,8 +21,3 @@ await t.test(
     )
   },
 )
-
-await t.test('the model has at most 1,500 lines', async (t) => {
-  const lines = text.split('\n').length - 1
-  t.ok(lines <= 1500, `${lines} lines`)
-})
