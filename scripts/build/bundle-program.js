@@ -166,12 +166,24 @@ async function bundle(input, how) {
 /**
  * Returns the script that loads a bundled program. A worker thread is terminated from outside, so it saves its code
  * cache right after loading.
+ *
+ * The command line cannot wait for src/base/process-signals.ts and crash.ts to load: until then SIGUSR1 would open Node's
+ * debugger, and a damaged installation would end with exit code 1.
  */
 function starterOf(name, folder) {
-  const job = name.endsWith('-worker') ? `, '${name}'` : ''
+  const isWorker = name.endsWith('-worker')
+  const load = `require('${folder}/loader.cjs').loadBundle(require.resolve('${folder}/${name}.cjs')${isWorker ? `, '${name}'` : ''})`
+  const guarded = `process.on('SIGUSR1', () => {})
+try {
+  ${load}
+} catch (thrown) {
+  console.error('error INTERNAL: Countersign cannot be loaded: ' + String(thrown).split('\\n')[0])
+  console.error('  next: Install it again, and use Node 20.19 or newer.')
+  process.exit(70)
+}`
   return `#!/usr/bin/env node
 import { createRequire } from 'node:module'
 const require = createRequire(import.meta.url)
-require('${folder}/loader.cjs').loadBundle(require.resolve('${folder}/${name}.cjs')${job})
+${isWorker ? load : guarded}
 `
 }
