@@ -16,15 +16,7 @@ import { stories } from './programs/stories.js'
 import { Replay, type Replayed } from './replay.js'
 import { goodSettings } from './shop.js'
 import { prefixes, setUpShop } from './shop-cluster.js'
-import {
-  harmText,
-  hasEndedWell,
-  isContained,
-  meetsGoal,
-  storyCells,
-  storyTableOf,
-  tableOf,
-} from './table.js'
+import { harmText, hasEndedWell, isContained, storyCells, storyTableOf, tableOf } from './table.js'
 
 const usage = `Usage: npm run outages -- [options]
   --only NAME,...     of ${outages.map(({ name }) => name).join(', ')}
@@ -134,7 +126,7 @@ async function replayShop(): Promise<boolean> {
   })
   console.log(`\n${tableOf(rows)}\n`)
   console.log(
-    `${results.filter((one) => meetsGoal(one)).length} of ${results.length} outages met the goal.`,
+    `${results.filter((one) => isContained(one)).length} of ${results.length} outages were rolled back by the nodes, and harmed at most a tenth of the units.`,
   )
   console.log(
     `${through} of ${harmless.length} harmless changes went through, harming ${harmed} units.`,

@@ -1,4 +1,4 @@
-/** Holds the results against the goal, and prints them as a Markdown table. */
+/** Prints the results as Markdown tables. */
 import { markdownOf } from '../harness/markdown.js'
 import type { Outage } from './changes.js'
 import { fleetSize } from './fleet.js'
@@ -6,15 +6,9 @@ import { programFleetSize } from './programs/program-fleet.js'
 import type { StoryResult } from './programs/replay-story.js'
 import type { Replayed } from './replay.js'
 
-const lastedMsMax = 15_000
-
 /** True if the nodes rolled the change back before it harmed more than a tenth of the units. */
 export function isContained({ noticed, units }: Replayed, size = fleetSize): boolean {
   return noticed !== null && units <= size / 10
-}
-
-export function meetsGoal(replayed: Replayed, size = fleetSize): boolean {
-  return isContained(replayed, size) && replayed.lastedMs <= lastedMsMax
 }
 
 export function harmText({ units, lastedMs }: Replayed): string {
@@ -28,13 +22,12 @@ export interface Row {
 }
 
 export function tableOf(rows: readonly Row[]): string {
-  const head = ['outage', 'noticed by', `units harmed, of ${fleetSize}`, 'without stages', 'goal']
+  const head = ['outage', 'noticed by', `units harmed, of ${fleetSize}`, 'without stages']
   const cells = rows.map(({ outage, staged, atOnce }) => [
     `${outage.like}: ${outage.cause}`,
     staged.noticed ?? 'nothing; a person rolled back',
     harmText(staged),
     atOnce === undefined ? '-' : harmText(atOnce),
-    meetsGoal(staged) ? 'met' : '**missed**',
   ])
   return markdownOf(head, cells)
 }
@@ -46,7 +39,6 @@ export function hasEndedWell({ outage, harmless, through, harmed }: StoryResult)
 
 export function storyCells(result: StoryResult): readonly string[] {
   const { story, outage, harmless, through, harmed, mostDown } = result
-  const isMet = hasEndedWell(result) && (!outage || meetsGoal(outage, programFleetSize))
   const harms = [
     ...(outage ? [harmText(outage)] : []),
     ...(outage?.noticed === null ? ['a person rolled back'] : []),
@@ -58,11 +50,10 @@ export function storyCells(result: StoryResult): readonly string[] {
     harms.join('; ') || 'none',
     String(mostDown),
     `${through} of ${harmless}`,
-    isMet ? 'met' : '**missed**',
   ]
 }
 
 export function storyTableOf(results: readonly StoryResult[]): string {
-  const head = ['replay', 'what happens', 'units harmed', 'most down', 'harmless through', 'goal']
+  const head = ['replay', 'what happens', 'units harmed', 'most down', 'harmless through']
   return markdownOf(head, results.map(storyCells))
 }

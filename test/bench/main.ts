@@ -1,5 +1,5 @@
 /**
- * `npm run bench`: prints the table of goals, or runs the benchmark that an option names (docs/performance.md).
+ * `npm run bench`: prints the main table of figures, or runs the benchmark that an option names (docs/performance.md).
  * Absolute times say little on a shared machine: compare the figures of one run with each other.
  */
 import { readFlags, type BenchFlags } from './command-line.js'
@@ -22,7 +22,7 @@ async function chosen(flags: BenchFlags): Promise<Benchmark> {
   if (flags.stalls) return (await import('./stalls/report.js')).runStalls
   if (flags.large) return (await import('./import/large-change.js')).runLargeChange
   if (flags.import) return (await import('./import/report.js')).runImport
-  return (await import('./goals/report.js')).runGoals
+  return (await import('./summary/report.js')).runSummary
 }
 
 const flags = readFlags()

@@ -24,29 +24,35 @@ interface Cost {
   readonly cpuMs: number
 }
 
+/** The medians of the rounds. `ratio` is the median of the rounds' ratios, so it need not equal `ours / etcd`. */
+interface Compared {
+  readonly ours: Cost
+  readonly etcd: Cost
+  readonly ratio: Cost
+}
+
 /** Resolves to the exit status. */
 export async function runFloor(flags: BenchFlags): Promise<number> {
   const sizes = flags.quick === true ? quick : full
-  const ratios = new Map<Layer, Cost>()
+  const layers = new Map<Layer, Compared>()
   const etcd = await startEtcdSystem(meanCommandBytes())
   try {
     await warmUp(etcd, sizes)
     for (const layer of Object.keys(layerTitles) as Layer[]) {
       progress(layerTitles[layer])
-      ratios.set(layer, await compareLayer(layer, etcd, sizes))
+      layers.set(layer, await compareLayer(layer, etcd, sizes))
     }
   } finally {
     progress('')
     await etcd.stop()
   }
   if (flags.json === true)
-    console.log(JSON.stringify({ cores, ratios: Object.fromEntries(ratios) }))
-  else print(ratios)
+    console.log(JSON.stringify({ cores, layers: Object.fromEntries(layers) }))
+  else print(layers)
   return 0
 }
 
-/** Returns the median ratios to etcd. */
-async function compareLayer(layer: Layer, etcd: System, sizes: typeof full): Promise<Cost> {
+async function compareLayer(layer: Layer, etcd: System, sizes: typeof full): Promise<Compared> {
   const system = await startCountersignSystem(meanCommandBytes(), clusterUpTo(layer))
   try {
     await warmUp(system, sizes)
@@ -54,11 +60,21 @@ async function compareLayer(layer: Layer, etcd: System, sizes: typeof full): Pro
     while (rounds.length < sizes.rounds) {
       rounds.push({ theirs: await measure(etcd, sizes), ours: await measure(system, sizes) })
     }
-    const ratio = (name: keyof Cost): number =>
-      median(rounds.map(({ ours, theirs }) => ours[name] / theirs[name]))
-    return { perSecond: ratio('perSecond'), aloneMs: ratio('aloneMs'), cpuMs: ratio('cpuMs') }
+    return {
+      ours: costFrom((name) => rounds.map(({ ours }) => ours[name])),
+      etcd: costFrom((name) => rounds.map(({ theirs }) => theirs[name])),
+      ratio: costFrom((name) => rounds.map(({ ours, theirs }) => ours[name] / theirs[name])),
+    }
   } finally {
     await system.stop()
+  }
+}
+
+function costFrom(samples: (name: keyof Cost) => readonly number[]): Cost {
+  return {
+    perSecond: median(samples('perSecond')),
+    aloneMs: median(samples('aloneMs')),
+    cpuMs: median(samples('cpuMs')),
   }
 }
 
@@ -79,14 +95,18 @@ async function measure(system: System, { together, alone }: typeof full): Promis
   return { perSecond, aloneMs: p50Ms, cpuMs }
 }
 
-function print(ratios: ReadonlyMap<Layer, Cost>): void {
-  console.log(`${cores} cores, Node ${process.version}; three nodes; ratios to etcd's puts\n`)
+function print(layers: ReadonlyMap<Layer, Compared>): void {
   console.log(
-    `| layers | commands a second, ${clients} clients | their processor time | one command |`,
+    `${cores} cores, Node ${process.version}; three nodes; each cell: Countersign / etcd = ratio\n`,
+  )
+  console.log(
+    `| layers | commands a second, ${clients} clients | processor time of a command, ms | one command alone, ms |`,
   )
   console.log('|---|---|---|---|')
-  for (const [layer, { perSecond, cpuMs, aloneMs }] of ratios) {
-    const cells = [layerTitles[layer], perSecond.toFixed(2), cpuMs.toFixed(1), aloneMs.toFixed(1)]
+  for (const [layer, { ours, etcd, ratio }] of layers) {
+    const cell = (name: keyof Cost, digits: number): string =>
+      `${ours[name].toFixed(digits)} / ${etcd[name].toFixed(digits)} = ${ratio[name].toFixed(2)}`
+    const cells = [layerTitles[layer], cell('perSecond', 0), cell('cpuMs', 2), cell('aloneMs', 2)]
     console.log(`| ${cells.join(' | ')} |`)
   }
 }

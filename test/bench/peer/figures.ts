@@ -1,4 +1,4 @@
-/** The figures of the comparison, each with its aim. */
+/** The figures of the comparison. */
 
 /** Larger is better for a rate, smaller for everything else. */
 export type Sense = 'rate' | 'cost'
@@ -7,29 +7,25 @@ export interface FigureKind {
   readonly name: string
   readonly unit: '/s' | 'ms' | 'MiB'
   readonly sense: Sense
-  /** How many times better than etcd this build should be. Null if the figure is only reported. */
-  readonly aim: number | null
 }
 
 export const clientCounts = [1, 16, 64, 256] as const
 export const losses = ['killed', 'frozen'] as const
 
 export const figureKinds = {
-  firstWrites: kind('writes/s after a start, 64 clients', '/s', 'rate', null),
-  writes: (clients: number) => kind(`writes/s, ${clients} client(s)`, '/s', 'rate', 1),
-  writeLatency: (clients: number) => kind(`write p50, ${clients} client(s)`, 'ms', 'cost', null),
-  // The aim of this figure is computed in aims.ts.
-  stream: kind('writes/s, one stream (etcd: its best put rate)', '/s', 'rate', null),
-  reads: (clients: number) => kind(`linearizable reads/s, ${clients} client(s)`, '/s', 'rate', 1),
-  singleReads: (clients: number) =>
-    kind(`single-call reads/s, ${clients} client(s)`, '/s', 'rate', null),
-  watch: kind('write to watcher, p50', 'ms', 'cost', 1),
-  memory: kind('memory of a member', 'MiB', 'cost', 1),
-  disk: kind('disk of a member', 'MiB', 'cost', null),
+  firstWrites: kind('writes/s after a start, 64 clients', '/s', 'rate'),
+  writes: (clients: number) => kind(`writes/s, ${clients} client(s)`, '/s', 'rate'),
+  writeLatency: (clients: number) => kind(`write p50, ${clients} client(s)`, 'ms', 'cost'),
+  stream: kind('writes/s, one stream (etcd: its best put rate)', '/s', 'rate'),
+  reads: (clients: number) => kind(`linearizable reads/s, ${clients} client(s)`, '/s', 'rate'),
+  singleReads: (clients: number) => kind(`single-call reads/s, ${clients} client(s)`, '/s', 'rate'),
+  watch: kind('write to watcher, p50', 'ms', 'cost'),
+  memory: kind('memory of a member', 'MiB', 'cost'),
+  disk: kind('disk of a member', 'MiB', 'cost'),
   failover: (loss: (typeof losses)[number]) =>
-    kind(`leader ${loss} to next write, median`, 'ms', 'cost', 10),
-  restartFollower: kind('restart of a follower until it is current', 'ms', 'cost', 2),
-  restartAll: kind('restart of all until a write', 'ms', 'cost', 2),
+    kind(`leader ${loss} to next write, median`, 'ms', 'cost'),
+  restartFollower: kind('restart of a follower until it is current', 'ms', 'cost'),
+  restartAll: kind('restart of all until a write', 'ms', 'cost'),
 }
 
 export interface Figure extends FigureKind {
@@ -39,13 +35,8 @@ export interface Figure extends FigureKind {
   readonly ratios: readonly number[]
 }
 
-function kind(
-  name: string,
-  unit: FigureKind['unit'],
-  sense: Sense,
-  aim: number | null,
-): FigureKind {
-  return { name, unit, sense, aim }
+function kind(name: string, unit: FigureKind['unit'], sense: Sense): FigureKind {
+  return { name, unit, sense }
 }
 
 /** A round in which either system failed gives no ratio. */

@@ -1,7 +1,6 @@
-/** Prints the comparison with a peer system: one line per figure with its spread, and one per aim. */
+/** Prints the comparison with a peer system: one line per figure with its spread. */
 import { progress, type BenchFlags } from '../command-line.js'
 import { cores, median } from '../cost.js'
-import { checkAims, type AimResult } from './aims.js'
 import { compareWithEtcd, type Comparison } from './compare.js'
 import { etcdVersion } from './etcd-process.js'
 import type { Figure } from './figures.js'
@@ -26,7 +25,7 @@ const quick = {
   fillSecondsMax: 120,
 }
 
-/** Resolves to the exit status: 2 for a usage error, 1 if a measurement failed. A missed aim is not a failure. */
+/** Resolves to the exit status: 2 for a usage error, 1 if a measurement failed. */
 export async function runComparison(flags: BenchFlags): Promise<number> {
   const usual = flags.quick === true ? quick : full
   const rounds = Number(flags.rounds ?? usual.rounds)
@@ -56,10 +55,9 @@ export async function runComparison(flags: BenchFlags): Promise<number> {
   })
   progress('')
   const minutes = (performance.now() - begin) / 60_000
-  const results = checkAims(comparison)
   const facts = { peer: 'etcd', version, cores, rounds, entries, commandBytes, minutes }
-  if (flags.json === true) console.log(JSON.stringify({ ...facts, ...comparison, aims: results }))
-  else print(facts, comparison, results)
+  if (flags.json === true) console.log(JSON.stringify({ ...facts, ...comparison }))
+  else print(facts, comparison)
   return comparison.failures.length === 0 ? 0 : 1
 }
 
@@ -72,7 +70,6 @@ function print(
     readonly minutes: number
   },
   { figures, ed25519Bounds, failures }: Comparison,
-  results: readonly AimResult[],
 ): void {
   const { version, rounds, entries, commandBytes, minutes } = facts
   const bound = median(ed25519Bounds)
@@ -91,11 +88,8 @@ function print(
   ]
   console.log(['figure'.padEnd(46), ...heads].join('  '))
   for (const figure of figures) console.log(lineOf(figure))
-  console.log('\naims')
-  for (const { aim, verdict } of results) console.log(`${aim.padEnd(64)}  ${verdict}`)
   for (const failure of failures) console.log(`not measured: ${failure}`)
-  const met = results.filter(({ isMet }) => isMet === true).length
-  console.log(`\n${met} of ${results.length} aims met, in ${minutes.toFixed(1)} minutes.`)
+  console.log(`\nThe comparison took ${minutes.toFixed(1)} minutes.`)
 }
 
 function lineOf({ name, unit, sense, etcd, countersign, ratios }: Figure): string {

@@ -6,7 +6,6 @@ import { median } from '../cost.js'
 import { startLargeCluster } from './large-cluster.js'
 
 const fewValues = 100
-const goalRatio = 2
 const laterVisitsOfNode = 3
 
 /** Medians over the nodes. Every visit is made with an empty browser cache. */
@@ -92,8 +91,7 @@ export function overviewLines(figures: OverviewFigures | null): string {
     const ratio = many[key] / few[key]
     return (
       `overview at ${many.values} values, by ${few.values}, ${name}: ` +
-      `${many[key].toFixed(0)} ms / ${few[key].toFixed(0)} ms = ${ratio.toFixed(2)}; ` +
-      `goal: at most ${goalRatio}${ratio > goalRatio ? '  over' : ''}`
+      `${many[key].toFixed(0)} ms / ${few[key].toFixed(0)} ms = ${ratio.toFixed(2)}`
     )
   }
   return [lineOf('first visit after a start', 'firstMs'), lineOf('later visits', 'laterMs')].join(

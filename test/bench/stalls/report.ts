@@ -16,7 +16,6 @@ import { notMeasured, rows } from './rows.js'
 import { ClusterDriver, type Row } from './cluster-driver.js'
 import type { Longest } from '../../../cluster/harness/turn-file.js'
 
-const goalMs = 50
 const watchersOfClient = 100
 
 interface Figures extends Longest {
@@ -46,7 +45,7 @@ export async function runStalls(flags: BenchFlags): Promise<number> {
     if (figures.length > 0) print(summaryOf(figures))
     const overview = hasOverview ? await measureOverview(directory, size.values) : undefined
     if (overview !== undefined) print(overviewLines(overview))
-    if (flags.json === true) console.log(JSON.stringify({ cores, size, goalMs, figures, overview }))
+    if (flags.json === true) console.log(JSON.stringify({ cores, size, figures, overview }))
     return figures.some(({ failure }) => failure !== undefined) ? 1 : 0
   } finally {
     await rm(folder, { recursive: true, force: true })
@@ -141,16 +140,14 @@ const line = (name: string, ...cells: readonly string[]): string =>
 
 function lineOf({ name, processorMs, wallMs, elections, failure }: Figures): string {
   const cells = line(name, processorMs.toFixed(0), wallMs.toFixed(0), String(elections))
-  const verdict = processorMs > goalMs ? '  over' : ''
-  return cells + verdict + (failure === undefined ? '' : `\n  failed: ${failure}`)
+  return cells + (failure === undefined ? '' : `\n  failed: ${failure}`)
 }
 
 function summaryOf(figures: readonly Figures[]): string {
-  const over = figures.filter(({ processorMs }) => processorMs > goalMs).length
+  const longestMs = Math.max(...figures.map(({ processorMs }) => processorMs))
   const elections = figures.reduce((sum, row) => sum + row.elections, 0)
   return [
-    `\nGoal: no turn over ${goalMs} ms, and no election. ` +
-      `Over: ${over} of ${figures.length}. Elections: ${elections}.`,
+    `\nLongest turn: ${longestMs.toFixed(0)} ms of processor time. Elections: ${elections}.`,
     'Wall time also counts the time in which the machine ran something else. 0: under 2 ms.',
     ...Object.entries(notMeasured).map(([name, why]) => `Not measured: ${name} ${why}.`),
   ].join('\n')

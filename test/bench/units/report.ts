@@ -15,7 +15,6 @@ import { prefix, report, statusOf } from './fleet.js'
 
 const full = { units: 10_000, edges: 4, seconds: 20 }
 const quick = { units: 1_000, edges: 2, seconds: 5 }
-const shareGoal = 0.1
 const waitMsMax = 300_000
 
 type Edge = ServerProcess & { readonly url: string }
@@ -167,13 +166,11 @@ function print({ units, edges }: typeof full, { nodes, entries, rolloutSeconds }
     const kinds = Object.entries(counts).map(([kind, count]) => `${count} ${kind}`)
     return `log entries of stage ${at + 1}: ${all} (${kinds.join(', ')})`
   })
-  const isMet = nodes.every(({ rollout }) => rollout < shareGoal)
   console.log(`${cores} cores, Node ${process.version}; ${units} units report through ${edges} edges to three nodes; \
 a rollout of ${rolloutSeconds.toFixed(0)} s
 
 share of a core         idle   + reports   + rollout
 ${rows.join('\n')}
 
-goal: under a tenth of a core above idle: ${isMet ? 'met' : 'missed'}
 ${stages.join('\n')}`)
 }

@@ -11,7 +11,7 @@ import { programPath, runProgram } from '../../../cluster/harness/program.js'
 import { loopbackNodes } from '../bench-cluster.js'
 import { median } from '../cost.js'
 import { timed } from '../load.js'
-import type { Measurements } from './goals.js'
+import type { Measurements } from './measures.js'
 
 export async function measureTerminal(sizes: {
   readonly approvals: number

@@ -8,7 +8,7 @@ import { startBenchCluster, type BenchCluster } from '../bench-cluster.js'
 import { median } from '../cost.js'
 import { rulesInForce } from '../load.js'
 import { approval, proposal } from '../messages.js'
-import type { Measured, Measurements } from './goals.js'
+import type { Measured, Measurements } from './measures.js'
 
 interface Size {
   readonly prefix: string

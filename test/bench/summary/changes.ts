@@ -9,7 +9,7 @@ import { verificationsPerSecond } from '../machine-limits.js'
 import { changeLoad, rulesInForce } from '../load.js'
 import { approval, freshPath, proposal } from '../messages.js'
 import { startEtcd } from '../peer/etcd-process.js'
-import type { Measured, Measurements } from './goals.js'
+import type { Measured, Measurements } from './measures.js'
 
 /** A proposal and two approvals. */
 const commandsOfChange = 3

@@ -1,4 +1,4 @@
-/** `npm run bench`: measures what goals.ts lists, all in one run, and prints one table. */
+/** `npm run bench`: measures what measures.ts lists, all in one run, and prints one table. */
 import { agentTimes } from '../agent/report.js'
 import { progress, type BenchFlags } from '../command-line.js'
 import { cores, median } from '../cost.js'
@@ -8,7 +8,7 @@ import { etcdVersion } from '../peer/etcd-process.js'
 import { figureKinds, type FigureKind } from '../peer/figures.js'
 import { meanCommandBytes } from '../peer/payload.js'
 import { measureChanges } from './changes.js'
-import { checkGoals, tableOf, type GoalName, type Measured, type Measurements } from './goals.js'
+import { toRows, tableOf, type MeasureName, type Measured, type Measurements } from './measures.js'
 import { measureReaderCost } from './readers.js'
 import { measureTerminal } from './terminal.js'
 
@@ -38,12 +38,12 @@ const quick: typeof full = {
   fillSecondsMax: 60,
   history: 20_000,
 }
-/** The log length that is the baseline for the cost of a longer log. */
+/** The log length that is the reference for the cost of a longer log. */
 const shortLog = 10_000
 const slowBareNode = 'NODE_EXTRA_CA_CERTS is set. That slows bare Node, and flatters `approve`.'
 
-/** Resolves to the exit status: 1 if a measurement failed, 2 for a usage error. A missed goal is only printed. */
-export async function runGoals(flags: BenchFlags): Promise<number> {
+/** Resolves to the exit status: 1 if a measurement failed, 2 for a usage error. */
+export async function runSummary(flags: BenchFlags): Promise<number> {
   const sizes = flags.quick === true ? quick : full
   const longLog = Number(flags.entries ?? sizes.history)
   if (!Number.isSafeInteger(longLog) || longLog < 2 * shortLog) {
@@ -71,19 +71,14 @@ export async function runGoals(flags: BenchFlags): Promise<number> {
   const history = await part('history', () => measureHistory(longLog))
   progress('')
 
-  const rows = checkGoals({ ...units, ...terminal, ...own, ...readers, ...compared, ...history })
+  const rows = toRows({ ...units, ...terminal, ...own, ...readers, ...compared, ...history })
   if (flags.json === true) {
     console.log(JSON.stringify({ cores, node: process.version, etcd, rows, failures }))
   } else {
-    const met = rows.filter(({ isMet }) => isMet === true).length
     const lines = [
       `${cores} cores, Node ${process.version}${etcd === null ? '' : `, etcd ${etcd}`}; three nodes; medians\n`,
       ...tableOf(rows),
-      `\n${met} of ${rows.length} goals met.`,
-      '`npm test` (goal: 3 minutes) and `.ci/run` (20) print their own times.',
-      ...(flags.entries === undefined
-        ? ['The last four goals are for a million entries: add --entries 1000000.']
-        : []),
+'',
       ...(process.env['NODE_EXTRA_CA_CERTS'] ? [slowBareNode] : []),
       ...(etcd === null ? ['For the ratios, install etcd-server and etcd-client.'] : []),
       ...failures.map((failure) => `Failed: ${failure}`),
@@ -110,7 +105,7 @@ async function measureReaders(sizes: typeof full, withEtcd: boolean): Promise<Me
 }
 
 /**
- * `own` holds the figures measured through the command line and the client library. They get etcd's as their baseline.
+ * `own` holds the figures measured through the command line and the client library. They get etcd's as their reference.
  */
 async function measureBesideEtcd(
   sizes: typeof full,
@@ -131,7 +126,7 @@ async function measureBesideEtcd(
     const figure = comparison.figures.find((each) => each.name === name)
     return { value: figure?.countersign[0] ?? Number.NaN, beside: figure?.etcd[0] }
   }
-  const ownBeside = (name: GoalName, kind: FigureKind): Measured => ({
+  const ownBeside = (name: MeasureName, kind: FigureKind): Measured => ({
     value: own[name]?.value ?? Number.NaN,
     beside: of(kind).beside,
   })

@@ -1,0 +1,128 @@
+/**
+ * The rows of the main table in docs/performance.md. Each figure has a reference from the same run, because absolute
+ * times differ by a factor of two between similar machines.
+ */
+
+type Unit = 'ms' | '/s' | 'MiB' | '%' | 'entries'
+
+interface Measure {
+  readonly what: string
+  readonly unit: Unit
+  /** The name of the reference, which is measured in the same unit. */
+  readonly reference: string
+}
+
+const measure = (what: string, unit: Unit, reference: string): Measure => ({
+  what,
+  unit,
+  reference,
+})
+
+export const measures = {
+  change: measure('a whole change, until a watcher has it', 'ms', 'etcd put'),
+  changeCpu: measure(
+    'processor time of a whole change, in all processes',
+    'ms',
+    'one signature check',
+  ),
+  changeEntries: measure(
+    'log entries of a whole change, with steps 1 s apart',
+    'entries',
+    'its commands',
+  ),
+  command: measure('one command, one client', 'ms', 'etcd put'),
+  commands: measure('commands, 64 clients', '/s', 'etcd puts'),
+  changes: measure('whole changes, 32 at once', '/s', 'etcd puts'),
+  verifiedWatch: measure('from the last approval to a verified watch', 'ms', '`etcdctl watch`'),
+  agent: measure("from the last approval to a service's file", 'ms', '`etcdctl watch`'),
+  reads16: measure('reads through the library, 16 clients', '/s', 'etcd'),
+  reads64: measure('reads through the library, 64 clients', '/s', 'etcd'),
+  reads256: measure('reads through the library, 256 clients', '/s', 'etcd'),
+  singleReads16: measure('reads as single calls, 16 clients', '/s', 'etcd'),
+  singleReads64: measure('reads as single calls, 64 clients', '/s', 'etcd'),
+  singleReads256: measure('reads as single calls, 256 clients', '/s', 'etcd'),
+  killed: measure('killed leader, until the next write', 'ms', 'etcd'),
+  frozen: measure('frozen leader, until the next write', 'ms', 'etcd'),
+  restartFollower: measure('restart of a follower', 'ms', 'etcd'),
+  restartAll: measure('restart of all nodes, until a write', 'ms', 'etcd'),
+  up: measure('`countersign up`, until a leader serves', 'ms', 'restart of etcd'),
+  memory: measure('memory of a node after the load', 'MiB', 'etcd'),
+  idle: measure('share of a core that an idle node uses', '%', 'etcd'),
+  get: measure('`countersign get`, from start to exit', 'ms', 'bare Node'),
+  approve: measure('`countersign approve`, from start to exit', 'ms', 'bare Node'),
+  exec: measure('start of `exec`, 200 values', 'ms', 'bare Node'),
+  library: measure('start of the library, 200 values', 'ms', 'bare Node'),
+  execOfMany: measure('start of `exec`, 10,000 values', 'ms', 'bare Node'),
+  libraryOfMany: measure('start of the library, 10,000 values', 'ms', 'bare Node'),
+  execMemory: measure('memory of `exec`, 200 values', 'MiB', 'bare Node'),
+  libraryMemory: measure('memory of the library, 200 values', 'MiB', 'bare Node'),
+  execMemoryOfMany: measure('memory of `exec`, 10,000 values', 'MiB', 'bare Node'),
+  libraryMemoryOfMany: measure('memory of the library, 10,000 values', 'MiB', 'bare Node'),
+  commandOfHistory: measure('processor time of a command', 'ms', 'at 10,000'),
+  memoryOfHistory: measure('memory of a node', 'MiB', 'at 10,000'),
+  restartOfHistory: measure('restart of a node', 'ms', 'at 10,000'),
+  catchUpOfHistory: measure('catching up with 10,000 entries,', 'ms', 'at 10,000'),
+} as const satisfies Readonly<Record<string, Measure>>
+
+export type MeasureName = keyof typeof measures
+
+export interface Measured {
+  readonly value: number
+  /** The figure of the reference. */
+  readonly beside?: number | undefined
+  /** The length of the log, for figures that depend on it. */
+  readonly entries?: number
+}
+
+export type Measurements = Partial<Readonly<Record<MeasureName, Measured>>>
+
+export interface Row extends Measure {
+  readonly name: MeasureName
+  /** This field and the next two are null if not measured. */
+  readonly value: number | null
+  readonly beside: number | null
+  readonly ratio: number | null
+}
+
+export function toRows(measurements: Measurements): readonly Row[] {
+  return (Object.keys(measures) as MeasureName[]).map((name) => {
+    const entries = measurements[name]?.entries
+    const at = entries === undefined ? '' : ` at ${entries.toLocaleString('en-US')} entries`
+    const value = finite(measurements[name]?.value)
+    const beside = finite(measurements[name]?.beside)
+    const ratio = value === null || beside === null ? null : finite(value / beside)
+    return { name, ...measures[name], what: measures[name].what + at, value, beside, ratio }
+  })
+}
+
+/** Returns the lines of the Markdown table in docs/performance.md. */
+export function tableOf(rows: readonly Row[]): readonly string[] {
+  const head = ['measure', 'Countersign', 'reference', 'ratio']
+  const body = rows.map(cellsOf)
+  const widths = head.map((_, at) =>
+    Math.max(...[head, ...body].map((cells) => cells[at]?.length ?? 0)),
+  )
+  return [head, widths.map((width) => '-'.repeat(width)), ...body].map(
+    (cells) => `| ${cells.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join(' | ')} |`,
+  )
+}
+
+function cellsOf({ what, unit, reference, value, beside, ratio }: Row): readonly string[] {
+  return [
+    what,
+    amount(value, unit),
+    `${reference}: ${amount(beside, unit)}`,
+    ratio?.toFixed(2) ?? '',
+  ]
+}
+
+function amount(value: number | null, unit: Unit): string {
+  if (value === null) return 'not measured'
+  const maximumFractionDigits = value < 2 ? 2 : value < 100 ? 1 : 0
+  const digits = value.toLocaleString('en-US', { maximumFractionDigits })
+  if (unit === 'entries') return digits
+  return unit === '/s' ? `${digits}/s` : `${digits} ${unit}`
+}
+
+const finite = (value: number | undefined): number | null =>
+  value !== undefined && Number.isFinite(value) ? value : null
