@@ -9,7 +9,7 @@ const sections = {
   'Signed messages and documents':
     'Every node checks these for every entry. In a genesis file, the code is `GENESIS_INVALID`.',
   'Quotas of a cluster':
-    'The defaults that `countersign init` writes into `limits` of the genesis file.',
+    'These are the defaults that `countersign init` writes into `limits` of the genesis file.',
   JSON: 'Numbers above 2^53-1 also get `VALUE_NOT_CANONICAL`. Write them as strings.',
   'Keys and signatures': 'See [the formats](signing.md#signatures-and-keys).',
   'Proofs, notes and trust policies':
@@ -18,7 +18,8 @@ const sections = {
   'Peer port': 'These apply between the nodes.',
   Signals: 'See [Signals](signals.md).',
   Webhooks: 'See [notices.md](notices.md).',
-  'Status port': 'Plain HTTP.',
+  'Status port':
+    'A node serves its status, its metrics and the web page on this port, over plain HTTP.',
   'Configuration over HTTP':
     'On the status port of a node and on the port of an edge. See [HTTP](reading-configuration.md#http).',
   'Large answers': 'Values, lists and histories, on all ports of a node or an edge together.',
@@ -26,11 +27,11 @@ const sections = {
   'Known units': 'A unit counts once more for each 512 bytes of its name, labels and paths.',
   'Edge replicas': 'The other limits of its gRPC port are those of a node.',
   'Kubernetes admission':
-    'Its copy has the limits of an edge. See [Kubernetes admission](kubernetes-admission.md).',
+    'The webhook keeps a copy of the approvals, which has the limits of an edge. See [Kubernetes admission](kubernetes-admission.md).',
   Library: 'For `openConfig` of the [library](reading-configuration.md#library).',
   Exec: 'For [`countersign exec`](exec.md).',
   'Reporting units':
-    'For the library and the file agent, when they [report](reading-configuration.md#refuse-and-report) or go back.',
+    'For the library and the file agent, when they [report](reading-configuration.md#refuse-and-report) or return to earlier values.',
   'Applying releases': 'See [releases.md](releases.md#apply-it).',
   Deployments:
     'A value above these limits [approves nothing](deployments.md#how-an-approval-is-stored).',
@@ -64,8 +65,10 @@ export function limitsPage(sources) {
     '',
     '# Limits',
     '',
-    'These are the limits that you can meet. They are fixed, except the [quotas](#quotas-of-a-cluster). A node has more that',
-    'you can [configure](configuration.md). What happens beyond a limit stands in parentheses, often as an [error code](errors.md).',
+    'These are the limits that you can meet. They are fixed, except the [quotas](#quotas-of-a-cluster). A node has more limits that',
+    'you can [configure](configuration.md). [Errors](errors.md) explains the codes.',
+    '',
+    'The last column names the constant in the source code. For a quota, that name is also its key in the genesis file.',
     '',
     ...parts.flat(),
   ].join('\n')
@@ -158,19 +161,14 @@ function toAnchor(title) {
   return title.toLowerCase().replaceAll(',', '').replaceAll(' ', '-')
 }
 
-/** An error code that most limits of a section share is stated once, above them. */
 function formatSection(intro, limits) {
-  const outcomes = limits.map(({ outcome }) => outcome)
-  const isUsual = (outcome) =>
-    /^`\w+`$/.test(outcome) &&
-    outcomes.filter((other) => other === outcome).length > Math.max(4, limits.length / 2)
-  const usual = outcomes.find(isUsual)
-  const lines = limits.map(({ name, value, what, outcome }) => {
-    const line = `- ${what}: **${valueText(name, value)}**`
-    return outcome === usual ? line : `${line} (${outcome})`
-  })
-  const note = usual === undefined ? '' : `The error is ${usual} unless stated. `
-  return [note + intro, '', ...lines]
+  const rows = limits.map(({ name, value, what, outcome }) =>
+    [what, valueText(name, value), outcome, `\`${name}\``].map((cell) =>
+      cell.replaceAll('|', '\\|'),
+    ),
+  )
+  const head = ['| limit | value | when it is exceeded | name |', '|---|---|---|---|']
+  return [intro, '', ...head, ...rows.map((cells) => `| ${cells.join(' | ')} |`)]
 }
 
 function valueText(name, value) {
