@@ -1,6 +1,6 @@
 # The image of a node and of the command line. Build it from the root of the repository:
 #   docker build -f cluster/Dockerfile -t countersign --build-arg COUNTERSIGN_COMMIT=$(git rev-parse HEAD) .
-FROM node:20-bookworm-slim AS build
+FROM node:24-bookworm-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts --include=dev
@@ -13,7 +13,7 @@ ARG COUNTERSIGN_COMMIT
 # Source maps are only for developers.
 RUN node scripts/build/build.js && find dist -name '*.map' -delete
 
-FROM node:20-bookworm-slim
+FROM node:24-bookworm-slim
 ENV NODE_ENV=production
 WORKDIR /app
 COPY --from=build /app/package.json ./

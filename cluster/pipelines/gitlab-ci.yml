@@ -22,7 +22,7 @@ variables:
     value: ''
 
 .countersign:
-  image: node:22
+  image: node:24
   rules:
     - if: $IMAGE != ""
   before_script:

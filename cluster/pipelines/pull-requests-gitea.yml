@@ -37,7 +37,7 @@ jobs:
         run: git -c user.name=pipeline -c user.email=pipeline@localhost merge --no-commit --no-ff origin/main
       - uses: actions/setup-node@v4
         with:
-          node-version: 22
+          node-version: 24
       - name: Install Countersign
         env:
           INSTALL_FROM: ${{ vars.INSTALL_FROM }}

@@ -38,7 +38,7 @@ jobs:
           ref: ${{ (github.ref == 'refs/heads/main' || github.event.pull_request.state == 'closed') && 'main' || '' }}
       - uses: actions/setup-node@v4
         with:
-          node-version: 22
+          node-version: 24
       - name: Install Countersign
         env:
           INSTALL_FROM: ${{ vars.INSTALL_FROM }}

@@ -9,7 +9,7 @@
 #
 # Anybody who can push a branch can use the key and the token. The key can propose, and activate what people have approved.
 settings:
-  image: node:22
+  image: node:24
   timeout: 70m
   variables:
     GIT_DEPTH: '0'

@@ -12,12 +12,15 @@ export function version(): string {
   return 'unknown'
 }
 
+/** COUNTERSIGN_COMMIT can put any text into dist/commit, and other nodes refuse a greeting with a very long text. */
+const commitLengthMax = 100
+
 let ownCommit: string | undefined
 
 /** Reads dist/commit only once, so a running process keeps its answer when another build is installed. */
 export function commit(): string {
   ownCommit ??= (textAt('../commit') ?? textAt('../../commit'))?.trim() ?? 'unknown'
-  return ownCommit
+  return ownCommit.slice(0, commitLengthMax)
 }
 
 function textAt(place: string): string | undefined {

@@ -85,6 +85,9 @@ export const hello = message(
     peerAddress: shortText,
     /** The URL of its web page; absent from older builds. */
     pageUrl: optional(shortText),
+    /** The node's build, only for display. Absent before version 0.4. */
+    version: optional(shortText),
+    commit: optional(shortText),
     /** Absent from older builds, and in calls outside the Raft stream. */
     run: optional(run),
   },

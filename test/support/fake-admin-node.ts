@@ -1,4 +1,5 @@
 import { View } from '../../src/daemons/edge/view.js'
+import { commit } from '../../src/base/version.js'
 import { pathsShownMax, type ChangeOutline } from '../../src/queries/changes/change-view.js'
 import { CountersignError } from '../../src/base/errors.js'
 import type { ChangeState } from '../../src/approval/index.js'
@@ -135,6 +136,8 @@ export class FakeNode implements NodePort {
   setBack: readonly string[] = []
   /** The URL of each peer's page, by node. */
   pageUrls: Readonly<Record<string, string>> = {}
+  /** The builds that peers report. The others run the same build as this node. */
+  builds: Readonly<Record<string, { readonly version?: string; readonly commit?: string }>> = {}
   changes: FakeChange[] = []
   incidents: IncidentSummary[] = []
   auditFacts: AuditLogFacts | null = null
@@ -323,16 +326,16 @@ export class FakeNode implements NodePort {
 
   #helloOf(nodeId: string): NodeStatus['links'][number]['hello'] {
     const pageUrl = this.pageUrls[nodeId]
-    if (pageUrl === undefined) return null
     return {
       clusterId: this.clusterId,
       nodeId,
       incarnation: '2'.repeat(32),
-      pageUrl,
+      ...(pageUrl !== undefined && { pageUrl }),
+      ...(this.builds[nodeId] ?? { version: '0.1.0', commit: commit() }),
       protocolMin: 1,
       protocolMax: 3,
       featureLevelMax: 1,
-      clientAddress: '',
+      clientAddress: `${nodeId}.example:7200`,
       peerAddress: '',
     }
   }

@@ -43,6 +43,20 @@ await t.test('when the node is gone, data turn grey and lead on to another node'
   await page.locator('[data-connection="live"]').waitFor()
 })
 
+await t.test('the cluster view says when the nodes run different builds', async (t) => {
+  const same = await pageHarness(t, { view: '/nodes' })
+  await same.page.getByText('As node-1 sees it').waitFor()
+  t.equal(await same.page.getByText('different builds').count(), 0)
+
+  const node = new FakeNode()
+  node.builds = { 'node-2': { version: '0.5.0', commit: 'abc' }, 'node-3': {} }
+  const { page } = await pageHarness(t, { node, view: '/nodes' })
+  await page.getByText('The nodes run different builds.').waitFor()
+  t.equal(await page.getByText('node-2: 0.5.0, commit abc').count(), 1)
+  t.equal(await page.getByText('node-3: a version before 0.4').count(), 1)
+  t.strictSame(await faultsOf(page), [])
+})
+
 await t.test('a stream that never arrives is not taken for a slow one', async (t) => {
   const { page } = await pageHarness(t)
   await page.route('**/events', () => undefined)

@@ -305,6 +305,7 @@ await t.test('a status survives the wire', (t) => {
     clusterId: 'aa',
     clusterName: 'example',
     version: '1',
+    commit: 'abc',
     ready: true,
     role: 'leader' as const,
     term: 3,

@@ -3,7 +3,12 @@ import { failure } from '../../base/failures.js'
 import { maxOf, pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import type { AuditLogStatusView, StatusView } from '../../client/index.js'
-import { compareStates, judgeCluster } from '../../client/review/index.js'
+import {
+  compareStates,
+  differentBuildsLines,
+  groupByBuild,
+  judgeCluster,
+} from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import type { CountersignError } from '../../base/errors.js'
 import { table } from '../columns.js'
@@ -49,6 +54,12 @@ export function define(command: Command, open: OpenSession): void {
     if (warning !== null) output.warn(escapeLine(warning))
     const verdict = judgeCluster(answers.map(({ answer }) => answer ?? null))
     if (check) session.exitCode = checkExitCodes[verdict.state]
+    const builds = groupByBuild(
+      known
+        .filter(({ removed }) => !removed)
+        .map(({ nodeId: id, version, commit = null }) => ({ id, version, commit })),
+    )
+    const [buildsHeading, ...buildLines] = differentBuildsLines(builds)
     output.result(
       {
         verdict,
@@ -58,6 +69,7 @@ export function define(command: Command, open: OpenSession): void {
           ...(error !== undefined && { error: failureJson(error) }),
         })),
         agreement: compareStates(known),
+        builds,
         ...(badSignals.length > 0 && { badSignals }),
         ...(raise && { raise }),
       },
@@ -65,6 +77,8 @@ export function define(command: Command, open: OpenSession): void {
         ...verdictLines(verdict, output.style),
         '',
         ...humanLines(answers, names, output.style, environment.wallMs()),
+        ...(buildsHeading === undefined ? [] : ['', output.style.yellow(buildsHeading)]),
+        ...buildLines.map((line) => `  ${line}`),
         ...(raise ? levelGainLines(raise, known) : []),
       ],
     )

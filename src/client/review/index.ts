@@ -54,6 +54,7 @@ export {
   waitsForText,
   type Liveness,
 } from './adoption-texts.js'
+export { buildText, differentBuildsLines, groupByBuild } from './builds.js'
 export { compareStates, judgeCluster, type ClusterVerdict } from './cluster-verdict.js'
 export { isProgressKnown, roleWord, silentAfterMs } from './node-texts.js'
 export {

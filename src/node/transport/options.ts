@@ -11,6 +11,8 @@ export interface PeersOptions {
   readonly clientAddress: string
   /** The URL of this node's web page. The other nodes' pages link to it. */
   readonly pageUrl?: string | undefined
+  /** This node's build, which the other nodes' pages show. */
+  readonly build?: { readonly version: string; readonly commit: string }
   /** host:port to listen on. Port 0 picks a free one; see {@link GrpcPeers.listeningPort}. */
   readonly listen: string
   /** The other nodes at startup, with their incarnations from genesis or the log. */
@@ -39,7 +41,14 @@ export interface PeerIdentity {
 
 export type CallerIdentity = Pick<
   PeersOptions,
-  'clusterId' | 'nodeId' | 'incarnation' | 'featureLevelMax' | 'clientAddress' | 'pageUrl' | 'tls'
+  | 'clusterId'
+  | 'nodeId'
+  | 'incarnation'
+  | 'featureLevelMax'
+  | 'clientAddress'
+  | 'pageUrl'
+  | 'build'
+  | 'tls'
 >
 
 interface TransportLog {

@@ -36,6 +36,7 @@ export function ownHello(options: Omit<CallerIdentity, 'tls'>, peerAddress = '')
     clientAddress: options.clientAddress,
     peerAddress,
     ...(options.pageUrl !== undefined && { pageUrl: options.pageUrl }),
+    ...options.build,
   }
 }
 

@@ -94,6 +94,9 @@ export interface PeerView {
   readonly clientAddress: string | null
   /** The URL of the peer's web page, as it reported when it last connected. */
   readonly pageUrl: string | null
+  /** The peer's build, as it reported when it last connected. Null if it has not, or is older than version 0.4. */
+  readonly version: string | null
+  readonly commit: string | null
   readonly lastError: string | null
   /** The follower's progress. Null unless this node is the leader. */
   readonly replication: Replication | null
@@ -206,6 +209,8 @@ function peerView(
     connected: link.connected,
     clientAddress: link.hello?.clientAddress ?? null,
     pageUrl: link.hello?.pageUrl ?? null,
+    version: link.hello?.version ?? null,
+    commit: link.hello?.commit ?? null,
     lastError: link.lastError,
     replication:
       progress === undefined

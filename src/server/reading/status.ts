@@ -1,4 +1,5 @@
 /** The status that a node reports over gRPC, and by which it is judged. */
+import { commit } from '../../base/version.js'
 import { silentAfterMs } from '../../client/review/index.js'
 import type { NodeStatus, ResponsePort, SignalsPort } from '../../node/ports/index.js'
 import type { StatusView } from '../../wire/index.js'
@@ -24,6 +25,7 @@ export function reportStatus(status: NodeStatus, clock: ViewClock, watching: Wat
     clusterId: machine.clusterId,
     clusterName: machine.clusterName,
     version: status.version,
+    commit: commit(),
     ready: status.ready,
     role: raft.role,
     term: raft.term,

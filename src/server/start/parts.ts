@@ -1,6 +1,7 @@
 /** Everything that a node reads before it opens its stores: genesis, its identity, keys and certificates. */
 import type { Logger } from 'pino'
 import { featureLevelMax, type Genesis } from '../../approval/index.js'
+import { commit, version } from '../../base/version.js'
 import { pageUrlOf, type NodeConfig } from '../../node/config/index.js'
 import {
   configuredSources,
@@ -105,6 +106,7 @@ export function peersOf(parts: NodeParts): Peers {
     featureLevelMax,
     clientAddress: config.advertise.client,
     pageUrl: pageUrlOf(config),
+    build: { version: version(), commit: commit() },
     listen: config.listen.peer,
     peers: known.filter(({ id }) => id !== self.id),
     tls: certificates.identity,

@@ -1,5 +1,5 @@
 /** One node: all details of this node, or what this node knows about another one. */
-import { escapeLine } from '../../client/review/index.js'
+import { buildText, escapeLine } from '../../client/review/index.js'
 import { LogPanel } from '../nodes/log-panel.js'
 import { membersOf, type Member } from '../nodes/members.js'
 import { pageOf } from '../nodes/other-pages.js'
@@ -85,6 +85,7 @@ function Link({
         label={`Seen from ${status.node.id}`}
         rows={[
           ['Connection', connected ? 'connected' : 'not connected'],
+          connected ? ['Version', buildText(peer)] : null,
           ['Client address', clientAddress ?? 'unknown'],
           silentMs === null ? null : ['Last contact', `${duration(silentMs)} ago`],
           replication === null || !connected
@@ -106,10 +107,7 @@ function Own({ status }: { readonly status: StatusView }) {
         <Facts
           label="Process"
           rows={[
-            [
-              'Version',
-              `${node.version}, commit ${node.commit.replace(/(?<=^[0-9a-f]{12})[0-9a-f]+/, '')}`,
-            ],
+            ['Version', buildText(node)],
             ['Started', <Age ms={node.startedAtMs} />],
             ['Client address', node.clientAddress],
             own === undefined ? null : ['Certificate expires', <Age ms={own.endsAtMs} />],

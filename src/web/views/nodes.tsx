@@ -1,7 +1,8 @@
+import { differentBuildsLines, groupByBuild } from '../../client/review/index.js'
 import { ClusterPanel } from '../nodes/cluster-panel.js'
 import { LogPanel } from '../nodes/log-panel.js'
-import { PageHeader } from '../parts/layout.js'
-import { useLive } from '../store.js'
+import { Notice, PageHeader } from '../parts/layout.js'
+import { useLive, type StatusView } from '../store.js'
 
 export function Nodes() {
   const status = useLive(({ nodeState }) => nodeState?.status)
@@ -9,9 +10,24 @@ export function Nodes() {
     <>
       <PageHeader title="Cluster">{status && <span>As {status.node.id} sees it</span>}</PageHeader>
       <div class="stack">
+        {status && <DifferentBuilds status={status} />}
         <ClusterPanel />
         {status && <LogPanel status={status} />}
       </div>
     </>
+  )
+}
+
+/** A node that is not connected may have been upgraded meanwhile, so it is left out. */
+function DifferentBuilds({ status: { node, peers } }: { readonly status: StatusView }) {
+  const connected = peers.filter((peer) => peer.connected)
+  const lines = differentBuildsLines(groupByBuild([node, ...connected]))
+  if (lines.length === 0) return null
+  return (
+    <Notice tone="warn">
+      {lines.map((line) => (
+        <div key={line}>{line}</div>
+      ))}
+    </Notice>
   )
 }

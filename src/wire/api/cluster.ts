@@ -109,6 +109,7 @@ const status = answer(() => v1.StatusResponse, {
   clusterId: text,
   clusterName: text,
   version: text,
+  commit: optional(text),
   ready: flag,
   role: word('follower', 'preCandidate', 'candidate', 'leader'),
   term: uint64,

@@ -26,6 +26,8 @@ export interface StatusView {
   readonly clusterId: string
   readonly clusterName: string
   readonly version: string
+  /** The git commit of the node's build. Absent before version 0.4. */
+  readonly commit?: string
   readonly ready: boolean
   readonly role: 'follower' | 'preCandidate' | 'candidate' | 'leader'
   readonly term: number

@@ -15,6 +15,7 @@ const addresses = [1, 2, 3].map((number) => `127.0.41.${number}:7200`)
 let options: readonly string[] = []
 let joined: readonly string[] = []
 let featureLevel: number = featureLevelMax
+let builds: readonly Pick<StatusView, 'version' | 'commit'>[] = []
 
 /** A node without a role does not answer. */
 function statusWith(...roles: readonly StatusView['role'][]) {
@@ -26,6 +27,7 @@ function statusWith(...roles: readonly StatusView['role'][]) {
     const members = [nodeId, ...joined].map((id) => ({ nodeId: id, role: 'voter' }))
     return Promise.resolve({
       ...lone.machine.status(),
+      ...(builds[at] ?? { version: '0.4.0', commit: 'a'.repeat(40) }),
       nodeId,
       role,
       term: 2,
@@ -118,4 +120,33 @@ await t.test('only a cluster below the newest level is told what it would gain',
   const { stdout } = await statusWith('leader')
   t.match(stdout, /adds:\n +14 +comments and tickets\n +15 +security: /)
   t.match(stdout, `countersign propose --set /sys/cluster/featureLevel=${featureLevelMax} --title`)
+})
+
+await t.test('nodes with different builds are named, and the cluster stays healthy', async (t) => {
+  t.teardown(() => {
+    builds = []
+    options = []
+  })
+  const ask = () => statusWith('leader', 'follower', 'follower')
+  options = ['--check']
+  t.notMatch((await ask()).stdout, 'builds')
+
+  const commit = '0123456789abcdef'.repeat(2)
+  builds = [{ version: '0.4.0', commit: `${commit}-dirty` }]
+  t.match(await ask(), {
+    exit: 0,
+    stdout:
+      /different builds.*\n {2}node-1: 0\.4\.0, commit 0123456789ab-dirty\n {2}node-2, node-3: 0\.4\.0, commit a{12}\n/,
+  })
+
+  builds = [{ version: '0.4.0', commit }, { version: '0.2.0' }, { version: '0.4.0', commit }]
+  t.match((await ask()).stdout, '  node-2: 0.2.0, commit not reported\n')
+  options = ['--json']
+  const { result } = JSON.parse((await ask()).stdout) as {
+    readonly result: { readonly builds: unknown }
+  }
+  t.strictSame(result.builds, [
+    { version: '0.4.0', commit, nodes: ['node-1', 'node-3'] },
+    { version: '0.2.0', commit: null, nodes: ['node-2'] },
+  ])
 })

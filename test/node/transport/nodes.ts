@@ -77,6 +77,7 @@ export async function group(count: number): Promise<PeersOptions[]> {
       featureLevelMax: 3,
       clientAddress: `${place.id}.example:7200`,
       pageUrl: `https://ops.example/${place.id}/`,
+      build: { version: '1.2.3', commit: `of-${place.id}` },
       listen: place.address,
       peers: places.filter((other) => other !== place),
       tls: await tlsOf(authority, place.id),

@@ -85,6 +85,8 @@ await t.test('a drain is one frame; what it says and who says it arrive whole', 
     clientAddress: second.clientAddress,
     peerAddress: '',
     pageUrl: 'https://ops.example/node-2/',
+    version: '1.2.3',
+    commit: 'of-node-2',
   })
   const drain = [
     appendOf('node-1', 'node-2', 1, new Uint8Array([1, 2, 3])),
