@@ -40,7 +40,7 @@ jobs:
         env:
           INSTALL_FROM: ${{ vars.INSTALL_FROM }}
         run: |
-          npm install --global "$INSTALL_FROM"
+          npm install --global --allow-git=all "$INSTALL_FROM"
           countersign version
       - name: Wait for the approvals
         env:

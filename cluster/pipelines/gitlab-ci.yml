@@ -26,7 +26,7 @@ variables:
   rules:
     - if: $IMAGE != ""
   before_script:
-    - npm install --global 'git+URL#COMMIT'
+    - npm install --global --allow-git=all 'git+URL#COMMIT'
     - countersign version
 
 approval:

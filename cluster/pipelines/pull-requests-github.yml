@@ -42,7 +42,7 @@ jobs:
       - name: Install Countersign
         env:
           INSTALL_FROM: ${{ vars.INSTALL_FROM }}
-        run: npm install --global "$INSTALL_FROM"
+        run: npm install --global --allow-git=all "$INSTALL_FROM"
       - name: Import
         env:
           PIPELINE_KEY: ${{ secrets.PIPELINE_KEY }}

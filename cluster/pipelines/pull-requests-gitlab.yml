@@ -28,7 +28,7 @@ settings:
         git checkout --detach FETCH_HEAD
         CI_COMMIT_SHA=$(git rev-parse HEAD)
       fi
-    - npm install --global 'git+URL#COMMIT'
+    - npm install --global --allow-git=all 'git+URL#COMMIT'
   script:
     - key=$(mktemp)
     - trap 'rm -f "$key"' EXIT
