@@ -74,7 +74,7 @@ export class Fleet extends MeasuredFleet<string> {
   }
 
   /** True if each unit has answered well for two seconds. */
-  get isWell(): boolean {
+  get isHealthy(): boolean {
     return this.#good.size === fleetSize && this.failing.length === 0
   }
 

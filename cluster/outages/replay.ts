@@ -12,7 +12,7 @@ const patienceMs = 240_000
 /** A change that is live and does no harm for this long is left in place. */
 const calmMs = 40_000
 
-export type WatchedFleet = Pick<Fleet, 'size' | 'isWell' | 'failing' | 'harm' | 'forgetHarm'>
+export type WatchedFleet = Pick<Fleet, 'size' | 'isHealthy' | 'failing' | 'harm' | 'forgetHarm'>
 
 interface Evidence {
   readonly value: { readonly stragglers: readonly { readonly state: string }[] }
@@ -51,7 +51,7 @@ export class Replay {
 
   /** Writes the first values, so that later changes are compared with them. */
   async begin(settings: Settings): Promise<void> {
-    await this.#until('the fleet to start', () => this.#fleet.isWell)
+    await this.#until('the fleet to start', () => this.#fleet.isHealthy)
     const changeId = await carry(this.#harness, this.#prefix, settings)
     await this.#until('the first values to be live', () => this.#isLive(changeId))
   }
@@ -97,7 +97,7 @@ export class Replay {
 
   async #recovery(changeId: string): Promise<void> {
     // The fleet comes last: it must be healthy after the units have the old values again.
-    const hasRecovered = async () => (await this.#isLive(changeId)) && this.#fleet.isWell
+    const hasRecovered = async () => (await this.#isLive(changeId)) && this.#fleet.isHealthy
     await this.#until('the fleet to recover', hasRecovered).catch(async (cause: unknown) => {
       const { value } = await this.#harness.client.adoption({ changeIds: [changeId] })
       const failing = this.#fleet.failing.join(', ') || 'no unit'

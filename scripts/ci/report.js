@@ -3,14 +3,14 @@
 const failureLinesMax = 200
 
 /** Returns 'passed', 'failed', 'timed out', 'interrupted' or 'not exercised'. */
-export function judge({ job, code, isTimedOut, isInterrupted }) {
+export function outcomeName({ job, code, isTimedOut, isInterrupted }) {
   if (isInterrupted) return 'interrupted'
   if (isTimedOut) return 'timed out'
   if (code === 0) return 'passed'
   return code === job.notExercisedCode ? 'not exercised' : 'failed'
 }
 
-const hasFailed = (result) => !['passed', 'not exercised'].includes(judge(result))
+const hasFailed = (result) => !['passed', 'not exercised'].includes(outcomeName(result))
 
 /**
  * Counts a step's tests by tap's last summary. A step without one counts as one test. A failed installation does not
@@ -19,7 +19,7 @@ const hasFailed = (result) => !['passed', 'not exercised'].includes(judge(result
 export function countTests(results) {
   const total = { passed: 0, failed: 0 }
   for (const result of results) {
-    if (result.job.isInstallation || judge(result) === 'not exercised') continue
+    if (result.job.isInstallation || outcomeName(result) === 'not exercised') continue
     const summary = result.output.match(/^# \{ total: .*/gm)?.at(-1)
     const count = (name) => Number(new RegExp(` ${name}: (\\d+)`).exec(summary ?? '')?.[1] ?? 0)
     const isFailure = hasFailed(result)
@@ -64,7 +64,7 @@ export function timesText(results, wallSeconds) {
     .toSorted((a, b) => b.processor - a.processor)
     .map((result) => {
       const times = [result.wall, result.processor, result.job.seconds].map(column).join('')
-      return `${times}  ${result.job.name}: ${judge(result)}`
+      return `${times}  ${result.job.name}: ${outcomeName(result)}`
     })
   return [
     `\n== ${wallSeconds.toFixed(0)} s in all, with ${processor.toFixed(0)} s of processor time`,
@@ -85,7 +85,7 @@ export function failuresText(results) {
       // The last lines name all files or checks that failed.
       if (shown.length > failureLinesMax)
         shown.splice(failureLinesMax - 10, shown.length - failureLinesMax, '...')
-      const head = `\n== ${job.name} ${judge(result)} (exit code ${code}): ${commandLine(job.command)}`
+      const head = `\n== ${job.name} ${outcomeName(result)} (exit code ${code}): ${commandLine(job.command)}`
       return [head, ...shown].join('\n')
     })
     .join('\n')

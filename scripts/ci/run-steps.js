@@ -4,7 +4,7 @@ import os from 'node:os'
 import path from 'node:path'
 import { backgroundPriority, runJobs } from '../test/scheduler.js'
 import { runInGroup } from './process-group.js'
-import { judge } from './report.js'
+import { outcomeName } from './report.js'
 import { installerName, isInstalled, planInstallation } from './tools.js'
 
 const installation = { isInstallation: true, usesRegistry: true, cores: 0.5, seconds: 20 }
@@ -61,7 +61,7 @@ export async function runSteps(steps, { root, cores, signal }) {
     const output = readFileSync(log, 'utf8')
     const result = { job, ...ended, isInterrupted: signal.aborted, output }
     results.push(result)
-    console.log(`\n== ${job.name} ${judge(result)} (${ended.wall.toFixed(0)} s)\n${output}`)
+    console.log(`\n== ${job.name} ${outcomeName(result)} (${ended.wall.toFixed(0)} s)\n${output}`)
   }
 
   try {

@@ -81,7 +81,7 @@ export const steps = [
   slowTests('incidents', 20, ['test/incidents/', ...processes('response signals')], { paths: rollouts }),
   slowTests('storage', 30, ['test/storage/'], { paths: ['src/storage/'] }),
   slowTests('the node', 45, ['test/node/'], { paths: under('src', 'node/ risk/ queries/') }),
-  slowTests('the layers of writes', 15, ['test/bench/layers'], { paths: ['test/bench/floor/', 'src/state-machine/machine.ts'] }),
+  slowTests('the layers of writes', 15, ['test/bench/layers'], { paths: ['test/bench/layers/', 'src/state-machine/machine.ts'] }),
   slowTests('the server', 25, ['test/server/', ...processes('tracing open-log')], { paths: under('src', 'server/ wire/ queries/') }),
   slowTests('the client', 15, ['test/client/'], { paths: under('src', 'client/ describe/') }),
   slowTests('the command line', 50, ['test/cli/'], { paths: under('src', 'cli/ client/ describe/ provisioning/') }),

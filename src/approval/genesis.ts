@@ -82,7 +82,7 @@ const namedSchema = object<Genesis['schemas'][number]>({
   document: required(schemaDocument),
 })
 
-const floorNumber = integer({ min: 2, max: limits.floorMax })
+const minimumCount = integer({ min: 2, max: limits.minimumApprovalsMax })
 
 export const genesisDocument = object<Genesis>({
   format: required(integer({ min: 1, max: 1 })),
@@ -102,8 +102,8 @@ export const genesisDocument = object<Genesis>({
   nodes: required(setOf(levelOneNode, by('id'), { min: 1, max: limits.nodesMax })),
   floor: required(
     object<Genesis['floor']>({
-      config: required(floorNumber),
-      sys: required(floorNumber),
+      config: required(minimumCount),
+      sys: required(minimumCount),
       lowRisk: required(setOfStrings(glob, { max: limits.globsPerRuleMax })),
     }),
   ),

@@ -122,9 +122,9 @@ export const limits = {
   /** Globs of all rules that can apply under `/sys/`. Each literal name in them is checked. Exceeded: `TOO_LARGE`. */
   sysGlobsMax: 128,
   /** Required approvals of a rule, at its highest tier. Exceeded: `TOO_LARGE`. */
-  seatsPerRuleMax: 64,
+  approvalsPerRuleMax: 64,
   /** Required approvals that are matched together because of `distinct: global`. Exceeded: `TOO_LARGE`. Unlisted. */
-  seatsTogetherMax: 2048,
+  approvalsTogetherMax: 2048,
   /** Globs of a rule. */
   globsPerRuleMax: 32,
   /** Checks of a rule. */
@@ -259,7 +259,7 @@ export const limits = {
   /** People, and keys, in genesis. Exceeded: `GENESIS_INVALID`. */
   peopleInGenesisMax: 1000,
   /** The minimum number of approvals (`floor`). Exceeded: `GENESIS_INVALID`. */
-  floorMax: 16,
+  minimumApprovalsMax: 16,
   /** `limits.openChanges` of a genesis. Exceeded: `GENESIS_INVALID`. */
   openChangesMax: 10_000,
   /** `limits.openChangesPerPerson` of a genesis; `open` of an AI agent's quota. */

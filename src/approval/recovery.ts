@@ -12,7 +12,7 @@ import { governedBy, type Governed } from './governed.js'
 import { limits } from './limits.js'
 import { whyNotEntitled, type ApproverKey } from './rules/approvals.js'
 import { effectiveRules } from './rules/effective.js'
-import { evaluateQuorum, type Floor } from './rules/quorum.js'
+import { evaluateQuorum, type ApprovalMinimum } from './rules/quorum.js'
 import type { Genesis, GenesisNode } from './documents/types.js'
 import type { Hex16, Hex32, Id, Ms, Path, ProposeBody, Revision } from './types.js'
 
@@ -94,7 +94,7 @@ interface RecoveryInput {
   readonly governed: Governed
   /** Returns a key as it was at the end of the previous epoch, or undefined if it is unknown. */
   readonly keyOf: (keyId: Hex32) => ApproverKey | undefined
-  readonly floor: Floor
+  readonly minimum: ApprovalMinimum
   readonly coolOffMs: number
   readonly verify: Verify
 }
@@ -109,7 +109,7 @@ export type RecoveryCheck =
  * disaster. The minimum still does, since no change can lower it.
  */
 export function checkRecovery(input: RecoveryInput): RecoveryCheck {
-  const { signed, clusterId, governed, floor, keyOf, coolOffMs, verify } = input
+  const { signed, clusterId, governed, minimum, keyOf, coolOffMs, verify } = input
   const decoded = decodeRecovery(signed)
   if (decoded.kind === 'refused') return decoded
   const { body } = decoded
@@ -140,7 +140,7 @@ export function checkRecovery(input: RecoveryInput): RecoveryCheck {
     tier: 'low',
     governed,
     approvers: signers,
-    floorNeed: floor.sys,
+    approversMin: minimum.sys,
   })
   const { have, need, by } = quorum.floor
   if (have >= need) return { kind: 'ok', body, signers: by }
@@ -170,7 +170,7 @@ export function checkRecoveryByGenesis(
     clusterId,
     governed,
     verify,
-    floor: genesis.floor,
+    minimum: genesis.floor,
     coolOffMs: durationMs(genesis.coolOff),
     keyOf: (keyId) => {
       const key = governed.key(keyId)

@@ -20,6 +20,6 @@ export { earlierTierOf, requestOf, type ProposalRequest } from './proposals/requ
 export { composeReadClaim, lifeMs as readTokenLifeMs } from './read-token.js'
 export { recipientsOf, sealValue, verifiedDocuments } from './sealing.js'
 export { clocksDifferMs, notAfterBy } from './signing-time.js'
-export { diffWayBack, nextRevisionOf, openComment, openRevision, readCurrent } from './raw.js'
+export { diffRollbackPlan, nextRevisionOf, openComment, openRevision, readCurrent } from './raw.js'
 export type { OpenedRevision } from './signed-content.js'
 export { Reasons } from './proposals/reasons.js'

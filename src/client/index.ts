@@ -7,7 +7,7 @@ export {
   type ClusterNode,
 } from './cluster-directory.js'
 export {
-  diffWayBack,
+  diffRollbackPlan as diffWayBack,
   kindOfPaths,
   nextRevisionOf,
   openCheckResult,

@@ -118,7 +118,7 @@ export class Proofs {
       const fault = findings.find((each) => each.verdict === verdict)
       throw unproven(`${fault?.step ?? ''}: ${fault?.found ?? ''}`)
     }
-    const { changeId, index, at, takenBack, laterStages = [] } = change
+    const { changeId, index, at, takenBack: rolledBack, laterStages = [] } = change
     const back = {
       changeId,
       laterStages: [],
@@ -131,8 +131,8 @@ export class Proofs {
       at,
       laterStages,
       ...extractWrites(decoded.value.receipt, change.written),
-      ...(takenBack && {
-        takenBack: { ...back, ...takenBack, written: restoredWrites(takenBack) },
+      ...(rolledBack && {
+        takenBack: { ...back, ...rolledBack, written: restoredWrites(rolledBack) },
       }),
     }
   }

@@ -204,7 +204,7 @@ export function openComment(view: DecisionView | ActionView | CommentView): stri
 }
 
 /** Returns the writes of the change's explicit rollback plan, without old values. */
-export function diffWayBack({
+export function diffRollbackPlan({
   body,
   values,
 }: Pick<OpenedRevision, 'body' | 'values'>): readonly ShownDiff[] {

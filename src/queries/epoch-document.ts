@@ -66,7 +66,7 @@ export function checkLaterEpoch(
     coolOffMs,
     verify: verifyStrict,
     governed: state.governance,
-    floor: genesis.floor,
+    minimum: genesis.floor,
     keyOf: (keyId) => approverKey(state, keyId),
   })
 }

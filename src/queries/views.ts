@@ -226,7 +226,7 @@ export interface BlockedByChecks {
   readonly pending: number
 }
 
-export interface SeatView {
+export interface RequiredApprovalView {
   readonly policy: Id
   readonly rule: Id
   readonly line: number
@@ -240,7 +240,7 @@ export interface SeatView {
 export interface Explanation {
   /** The obstacles to activation, in the order in which guard.ts lists them. */
   readonly blocked: readonly Refusal[]
-  readonly seats: readonly SeatView[]
+  readonly seats: readonly RequiredApprovalView[]
   readonly floor: { readonly need: number; readonly have: number; readonly by: readonly Id[] }
   /** The people who may withdraw the change. */
   readonly mayWithdraw: readonly Id[]
@@ -261,7 +261,7 @@ export interface ReviewView extends ReviewSummary {
   /** What blocked the rollback of an `overdue` change. Otherwise empty. */
   readonly why: string
   /** The ratifications required. Empty once the change is ratified. */
-  readonly seats: readonly SeatView[]
+  readonly seats: readonly RequiredApprovalView[]
   readonly floor: Explanation['floor']
 }
 

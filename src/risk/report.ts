@@ -195,8 +195,17 @@ function bySeverity(a: Finding, b: Finding): number {
 
 /** Returns null if the JSON is not a report. Unknown fields, which later versions may add, are ignored. */
 export function readReport(json: Json | undefined): RiskReport | null {
-  const { tier, scorePpm, findings, omitted, reasons, wayBack, models, analyser } = membersOf(json)
-  const { restores, stays } = membersOf(wayBack)
+  const {
+    tier,
+    scorePpm,
+    findings,
+    omitted,
+    reasons,
+    wayBack: rollback,
+    models,
+    analyser,
+  } = membersOf(json)
+  const { restores, stays } = membersOf(rollback)
   const severity = severityOf(tier)
   if (severity === null || typeof scorePpm !== 'number') return null
   const basis = readBasis(membersOf(json)['basis'])

@@ -64,10 +64,10 @@ export function checkAfterState(
     verify,
   })
   if (succession !== null) return succession
-  const { floor } = constants.genesis
+  const { floor: minimum } = constants.genesis
   if (changesGovernance(kind)) {
     const what = kind === 'policy' ? 'policy' : 'identity'
-    return checkRulesSatisfiable(after, floor, what, before.featureLevel)
+    return checkRulesSatisfiable(after, minimum, what, before.featureLevel)
   }
   const used = (): Iterable<NodeRow> => [...state.nodes.entries()].map(([, row]) => row)
   const membership = checkMembership({ before, after, documents, used })
@@ -79,7 +79,7 @@ export function checkAfterState(
   const raised = documents.find((document) => document.kind === 'featureLevel')
   // A higher level may demand more of the policies, and they must comply before it takes effect.
   if (raised === undefined || !hasFeature(raised.value, 'nodeChanges')) return null
-  return checkRulesSatisfiable(after, floor, 'policy', raised.value)
+  return checkRulesSatisfiable(after, minimum, 'policy', raised.value)
 }
 
 /**

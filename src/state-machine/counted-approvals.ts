@@ -42,8 +42,13 @@ export function evaluateApprovals(context: ReadContext, change: ChangeRow): Appr
   const binding = context.reader.binding(change)
   const counting = countingApprovals(context, change, binding)
   const quorum = matchQuorum(context, change, binding, counting.keys())
-  const { reached, seats, floor } = quorum
-  return { reached, seats, floor, counted: reached ? listCounted(counting, quorum) : [] }
+  const { reached, seats: requiredApprovals, floor: minimum } = quorum
+  return {
+    reached,
+    seats: requiredApprovals,
+    floor: minimum,
+    counted: reached ? listCounted(counting, quorum) : [],
+  }
 }
 
 export function whyDecisionFails(
@@ -282,12 +287,12 @@ export function matchQuorum(
 ): Quorum {
   const { governance } = context.state
   const author = governance.person(change.author)
-  const floorNeed = minimumApprovals(
+  const approversMin = minimumApprovals(
     context.constants.genesis.floor,
     change,
     author?.kind ?? 'agent',
   )
-  return knownQuorum(governance, binding, [...approvers], floorNeed)
+  return knownQuorum(governance, binding, [...approvers], approversMin)
 }
 
 /** Lists each counted approval with the required approvals that it fills: none if it counts only for the minimum. */
@@ -299,24 +304,29 @@ export function listCounted(
   for (const person of quorum.floor.by) {
     const row = counting.get(person)
     if (row === undefined) continue
-    const seats = quorum.seats
+    const requiredApprovals = quorum.seats
       .filter((required) => required.filledBy === person)
       .map(({ policy, rule, line }) => ({ policy, rule, line }))
-    counted.push({ person, keyId: row.keyId, messageDigest: row.messageDigest, seats })
+    counted.push({
+      person,
+      keyId: row.keyId,
+      messageDigest: row.messageDigest,
+      seats: requiredApprovals,
+    })
   }
   return counted
 }
 
-export function missingApprovalsText({ seats, floor }: Quorum): string {
+export function missingApprovalsText({ seats: requiredApprovals, floor: minimum }: Quorum): string {
   const empty = new Map<string, number>()
-  for (const { policy, rule, group, filledBy } of seats) {
+  for (const { policy, rule, group, filledBy } of requiredApprovals) {
     if (filledBy !== undefined) continue
     const name = `${group} (${policy}/${rule})`
     empty.set(name, (empty.get(name) ?? 0) + 1)
   }
   const missing = [...empty].map(([name, count]) => `${count} of ${name}`)
-  if (floor.have < floor.need) {
-    missing.push(`${floor.need - floor.have} more for the floor of ${floor.need}`)
+  if (minimum.have < minimum.need) {
+    missing.push(`${minimum.need - minimum.have} more for the floor of ${minimum.need}`)
   }
   return `Missing: ${missing.join('; ')}.`
 }

@@ -94,7 +94,7 @@ export function evaluateRatifications(context: ReadContext, change: ChangeRow): 
     tier,
     governed: context.state.governance,
     approvers: counting.keys(),
-    floorNeed: minimumRatifiers(context.constants.genesis.floor, change.paths),
+    approversMin: minimumRatifiers(context.constants.genesis.floor, change.paths),
   })
   return { ...quorum, counted: quorum.reached ? listCounted(counting, quorum) : [] }
 }
@@ -121,10 +121,10 @@ function checkRatifiable({ state }: ReadContext, { rules, effect }: BindingRules
 export function mayRatify(
   context: ReadContext,
   change: ChangeRow,
-  { floor }: Approvals,
+  { floor: minimum }: Approvals,
 ): readonly Id[] {
   const able = eligible(context, change, ratifyingBinding(context, change))
-  return able.filter((person) => !floor.by.includes(person))
+  return able.filter((person) => !minimum.by.includes(person))
 }
 
 /**

@@ -22,17 +22,17 @@ export function knownQuorum(
   governed: Pick<Governed, 'group'>,
   { rules, tier, groups }: BindingRules,
   approvers: readonly Id[],
-  floorNeed: number,
+  approversMin: number,
 ): Quorum {
   let byName = known.get(rules)
   if (byName === undefined) known.set(rules, (byName = new Map<string, CachedQuorum>()))
-  let name = `${tier} ${floorNeed}`
+  let name = `${tier} ${approversMin}`
   for (const person of approvers) name += ` ${person}`
   const found = byName.get(name)
   if (found !== undefined && groups.every((id, at) => governed.group(id) === found.groups[at])) {
     return found.quorum
   }
-  const quorum = evaluateQuorum({ rules, tier, governed, approvers, floorNeed })
+  const quorum = evaluateQuorum({ rules, tier, governed, approvers, approversMin })
   if (byName.size >= knownMax) byName.clear()
   byName.set(name, { groups: groups.map((id) => governed.group(id)), quorum })
   return quorum

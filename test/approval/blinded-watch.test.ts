@@ -137,15 +137,15 @@ await t.test('no other service takes a signal that is watched', async (t) => {
 
 await t.test('units are a field of their level', async (t) => {
   const units = { total: 'sum', by: 'instance' } as const
-  const judge = (sources: Signal['sources'], level?: number) => {
+  const evaluate = (sources: Signal['sources'], level?: number) => {
     const value = { ...errors, sources } as unknown as Json
     const decoded = decodeDocument({ action: 'put', path: '/sys/signals/errors', value }, level)
     return decoded.kind === 'ok' ? 'ok' : decoded.refusal.message
   }
-  t.equal(judge([{ ...prom, units }], 7), 'ok')
-  t.equal(judge([{ ...prom, units }]), 'ok')
-  t.match(judge([{ ...prom, units }], 6), 'sources[0].units is not a known field')
-  t.match(judge([{ ...prom, units: { total: 'sum' } }]), 'units.by stands there exactly')
-  t.match(judge([{ ...probe, units }]), 'units.by stands there exactly')
-  t.equal(judge([{ ...probe, units: { total: 'max' } }]), 'ok')
+  t.equal(evaluate([{ ...prom, units }], 7), 'ok')
+  t.equal(evaluate([{ ...prom, units }]), 'ok')
+  t.match(evaluate([{ ...prom, units }], 6), 'sources[0].units is not a known field')
+  t.match(evaluate([{ ...prom, units: { total: 'sum' } }]), 'units.by stands there exactly')
+  t.match(evaluate([{ ...probe, units }]), 'units.by stands there exactly')
+  t.equal(evaluate([{ ...probe, units: { total: 'max' } }]), 'ok')
 })

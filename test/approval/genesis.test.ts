@@ -145,7 +145,7 @@ await t.test('above each limit of genesis the field is named', (t) => {
   const many = <T>(count: number, one: T): readonly T[] => Array.from({ length: count }, () => one)
   const person = good.people[0]
   const bad: Readonly<Record<string, object>> = {
-    'floor.config must be': { floor: { ...good.floor, config: limits.floorMax + 1 } },
+    'floor.config must be': { floor: { ...good.floor, config: limits.minimumApprovalsMax + 1 } },
     'limits.openChanges must be': {
       limits: { ...good.limits, openChanges: limits.openChangesMax + 1 },
     },

@@ -4,7 +4,7 @@ import t from 'tap'
 import { CountersignError } from '../../src/base/errors.js'
 import { startBenchCluster } from './bench-cluster.js'
 import { freshPath, proposal } from './messages.js'
-import { clusterUpTo, type Layer } from './floor/layers.js'
+import { clusterUpTo, type Layer } from './layers/layers.js'
 
 const cases: readonly (readonly [Layer, isLogged: boolean, forged: string, stored: string])[] = [
   ['transport', false, 'ok', 'UNKNOWN_CHANGE'],

@@ -18,11 +18,11 @@ export async function runLoad(flags: BenchFlags): Promise<number> {
     const after = memoryOf(cluster)
     progress('')
     if (flags.json === true) {
-      const floors = {
+      const machineLimits = {
         ed25519VerificationsPerSecond: verifications,
         durableWritesPerSecond: writes,
       }
-      const machine = { cores, node: process.version, ...floors }
+      const machine = { cores, node: process.version, ...machineLimits }
       console.log(JSON.stringify({ ...machine, ...loads, memory: { before, after } }))
       return 0
     }

@@ -200,9 +200,9 @@ await t.test('a change whose base moved goes STALE; it can be proposed anew', as
   t.match(shown.stdout, /closed: .*\(STALE_BASE\)/)
   const revised = await json(`revise ${loser} --as alice`)
   t.match(revised.error, { code: 'NOT_OPEN', details: { next: /propose --like/ } })
-  const anew = await json(`propose --like ${loser} --as alice`)
-  t.match(anew.result, { state: 'OPEN', revision: 1 })
-  const diff = await cs(`diff ${String(anew.result['changeId'])}`)
+  const again = await json(`propose --like ${loser} --as alice`)
+  t.match(again.result, { state: 'OPEN', revision: 1 })
+  const diff = await cs(`diff ${String(again.result['changeId'])}`)
   t.match(diff.stdout, /~ \/prod\/race {2}\(index \d+\)\n {4}- 1\n {4}\+ 2\n/)
 })
 

@@ -84,14 +84,14 @@ await t.test('whatever a minority shows, who is right is never called wrong', (t
   fc.assert(
     fc.property(fc.constantFrom(1, 2).chain(clocksOf), ({ right, liars, ownIsRight }) => {
       const clocks = ownIsRight ? [...right, ...liars] : [...liars, ...right]
-      const { clocks: judged, majorityAheadMs } = seen(clocks)
+      const { clocks: verdictFor, majorityAheadMs } = seen(clocks)
       const isRight = (at: number): boolean => (ownIsRight ? at < right.length : at >= liars.length)
       if (majorityAheadMs === null) return false
       const shown = (clocks[0] ?? 0) + majorityAheadMs
       return (
         Math.abs(shown) <= 500 &&
-        judged.every(({ isWrong }, at) => !isWrong || !isRight(at)) &&
-        judged.every(
+        verdictFor.every(({ isWrong }, at) => !isWrong || !isRight(at)) &&
+        verdictFor.every(
           ({ isWrong }, at) => isWrong || Math.abs(clocks[at] ?? 0) < clockWrongAfterMs + 600,
         )
       )

@@ -78,23 +78,23 @@ await t.test('the only one, or the only one that took effect just before', (t) =
 
 await t.test('the other signals clear those who cannot have done it', (t) => {
   const [shop, cart, stock, mail] = ['shop', 'cart', 'stock', 'mail'].map((name) => of(name))
-  const well = ['cart', 'stock', 'mail'].map((name) => state(name))
-  const sick = (...names: readonly string[]): readonly SignalState[] =>
-    well.map((one) => (names.includes(one.service) ? state(one.service, 40) : one))
+  const healthy = ['cart', 'stock', 'mail'].map((name) => state(name))
+  const unhealthy = (...names: readonly string[]): readonly SignalState[] =>
+    healthy.map((one) => (names.includes(one.service) ? state(one.service, 40) : one))
   const all = [shop, cart, stock, mail] as readonly CandidateChange[]
   const table = [
     [
-      sick(),
+      unhealthy(),
       'shop',
       { mail: /shop is unhealthy and does not depend on mail/, cart: /cart is healthy/ },
     ],
     [
-      sick('cart'),
+      unhealthy('cart'),
       'cart',
       { shop: /cart, which it depends on, is unhealthy/, stock: /stock is healthy/ },
     ],
-    [sick('cart', 'stock'), 'stock', { cart: /stock, which it depends on/ }],
-    [sick('cart', 'stock', 'mail'), null, {}],
+    [unhealthy('cart', 'stock'), 'stock', { cart: /stock, which it depends on/ }],
+    [unhealthy('cart', 'stock', 'mail'), null, {}],
   ] as const
   for (const [signals, changeId, vetoes] of table) {
     const found = blamed(all, signals)
@@ -103,8 +103,8 @@ await t.test('the other signals clear those who cannot have done it', (t) => {
       t.match(found.ranking.find((one) => one.id === id)?.vetoes[0], veto)
     }
   }
-  t.match(blamed([of('cart', 39), of('cart', 20)], sick('cart')), { changeId: 'cart' })
-  const late = [...sick('cart').slice(1), state('cart', 38)]
+  t.match(blamed([of('cart', 39), of('cart', 20)], unhealthy('cart')), { changeId: 'cart' })
+  const late = [...unhealthy('cart').slice(1), state('cart', 38)]
   t.match(blamed([of('cart', 39.5)], late), { changeId: null }, 'its own signal was bad before')
   t.end()
 })

@@ -30,11 +30,19 @@ await t.test('a symptom has to stand for three examinations', (t) => {
 })
 
 await t.test('it is forgotten when it is clearly gone for ten', (t) => {
-  const sick = times(3, 2)
-  t.same(after([...sick, ...times(9, 0.1)]).health.symptoms, ['slow-disk'])
-  t.same(after([...sick, ...times(30, 0.9)]).health.symptoms, ['slow-disk'], 'just below it')
-  t.equal(after([...sick, ...times(9, 0.1)]).health.why, '2 times', 'what was wrong stays said')
-  t.match(after([...sick, ...times(10, 0.1)]).health, { score: 0, symptoms: [], since: 13_000 })
+  const unhealthy = times(3, 2)
+  t.same(after([...unhealthy, ...times(9, 0.1)]).health.symptoms, ['slow-disk'])
+  t.same(after([...unhealthy, ...times(30, 0.9)]).health.symptoms, ['slow-disk'], 'just below it')
+  t.equal(
+    after([...unhealthy, ...times(9, 0.1)]).health.why,
+    '2 times',
+    'what was wrong stays said',
+  )
+  t.match(after([...unhealthy, ...times(10, 0.1)]).health, {
+    score: 0,
+    symptoms: [],
+    since: 13_000,
+  })
   t.end()
 })
 

@@ -63,7 +63,7 @@ function tryIncident(kind: Kind, random: () => number): SyntheticIncident | unde
       .filter((_, far) => far === 0 || random() < 0.2)
       .map((callee) => ({ caller, callee }))
   })
-  const sick = pick(services.slice(2))
+  const unhealthy = pick(services.slice(2))
   const faultAt = begin + historyMs + between(0, 5 * 60_000)
   const isGuilty = kinds.indexOf(kind) < 7
 
@@ -79,12 +79,12 @@ function tryIncident(kind: Kind, random: () => number): SyntheticIncident | unde
     }
   }
   const innocents = services
-    .filter((service) => service !== sick && random() < 0.4)
+    .filter((service) => service !== unhealthy && random() < 0.4)
     .map((service) => {
       const from = kind === 'began before the changes' ? 60_000 : -10 * 60_000
       return rollout(service, faultAt + between(from, 3 * 60_000), random() < 0.3)
     })
-  const guilty = isGuilty ? [rollout(sick, faultAt, kind === 'all at once')] : []
+  const guilty = isGuilty ? [rollout(unhealthy, faultAt, kind === 'all at once')] : []
   const suspects = [...innocents, ...guilty]
   if (suspects.length === 0) return undefined
 
@@ -96,7 +96,7 @@ function tryIncident(kind: Kind, random: () => number): SyntheticIncident | unde
   /** Returns what the fault adds to a unit's latency, as a multiple of the usual latency. */
   const fault = (service: string, unit: string, at: number): number => {
     if (kind === 'everything slows down') return at > faultAt ? size / 4 : 0
-    if (service !== sick) return 0
+    if (service !== unhealthy) return 0
     const since = at - (isGuilty ? joined(unit) : faultAt)
     if (since <= 0) return 0
     if (kind === 'slow leak') return (size * since) / 600_000
@@ -124,7 +124,7 @@ function tryIncident(kind: Kind, random: () => number): SyntheticIncident | unde
         const name = `${service}/${unit}`
         const worse = fault(service, name, at) * normal
         suffered += worse / unitsEach
-        const isHidden = kind === 'only callers suffer' && service === sick
+        const isHidden = kind === 'only callers suffer' && service === unhealthy
         // Like real latencies, the noise is mostly small and has rare outliers.
         const noise =
           normal * 0.1 * (random() + random() + random() - 1.5 + (random() < 0.02 ? 3 : 0))
@@ -140,7 +140,10 @@ function tryIncident(kind: Kind, random: () => number): SyntheticIncident | unde
     const [service = '', unit] = name.split('/')
     return { service, signal, ...(unit === undefined ? {} : { unit: name }), samples: of }
   })
-  const above = services.slice(0, services.indexOf(sick) + (kind === 'only callers suffer' ? 0 : 1))
+  const above = services.slice(
+    0,
+    services.indexOf(unhealthy) + (kind === 'only callers suffer' ? 0 : 1),
+  )
   const service = pick(above)
   const raised = alertTime(samples.get(service)!, faultAt)
   if (raised === undefined) return undefined

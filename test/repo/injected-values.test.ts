@@ -31,11 +31,11 @@ const tokensOf = (source: string): readonly string[] => [
 ]
 
 await t.test('no code that judges values knows the faults of the benchmark', async (t) => {
-  const judging = repositoryFiles().filter((file) =>
+  const deciding = repositoryFiles().filter((file) =>
     /^src\/(risk\/|cli\/check\/|cli\/commands\/check\.ts)/.test(file),
   )
-  t.ok(judging.length > 20)
-  for (const file of judging) {
+  t.ok(deciding.length > 20)
+  for (const file of deciding) {
     t.same(tokensOf(readRepositoryFile(file)).filter(isInjected), [], file)
   }
 })

@@ -1,6 +1,6 @@
 /**
- * Words that readers stumble over, each with the usual term. The tidy test keeps them out of pages, product texts and
- * comments.
+ * Words that readers stumble over, each with the usual term. The tidy test keeps them out of pages, product texts,
+ * comments and identifiers.
  */
 import ts from 'typescript'
 
@@ -73,4 +73,89 @@ export function commentLinesIn(
   }
   visit(parsed)
   return found
+}
+
+/** The same words as parts of an identifier, written in lower case with spaces. */
+const betterInNames: readonly (readonly [old: RegExp, instead: string])[] = [
+  [/\b(ways?|takes?|taken|took|taking) back\b/, 'rollback'],
+  [/\bseats?\b/, 'requiredApproval'],
+  [/\bfloors?\b/, 'minimum'],
+  [/\b(un)?judg(e|es|ed|ing|ement)\b/, 'check, verify or evaluate'],
+  [/\bvouch(es|ed|ing)?\b/, 'verify, or confirm'],
+  [/\bsick\b/, 'unhealthy'],
+  [/\b(is|are|was) well$/, 'healthy'],
+  [/\blately\b/, 'recently'],
+  [/\banew\b/, 'again'],
+  [/\bmend(s|ed)?\b/, 'fix, or repair'],
+]
+
+/**
+ * These names are stored or released, so they stay. They are allowed as the name of a field only: a variable that holds
+ * such a field takes the usual term, as in `const { wayBack: rollback } = change`.
+ */
+const releasedFields: ReadonlySet<string> = new Set([
+  // Fields of stored records, receipts, `--json` and exported types.
+  'floor',
+  'judged',
+  'judgedAgainst',
+  'seats',
+  'takenBack',
+  'takenBackBy',
+  'unjudged',
+  'wayBack',
+  // Messages and fields of proto/.
+  'Seat',
+  'SeatReference',
+  'WayBack',
+  'WayBackStep',
+  'floorBy',
+  'floorHave',
+  'floorNeed',
+  // An error code, a type of audit leaf, a configuration key and a field of a log line.
+  'POLICY_BELOW_FLOOR',
+  'node_judged',
+  'electionTicksFloor',
+  'vouching',
+])
+const releasedExports: ReadonlySet<string> = new Set(['diffWayBack'])
+
+/** Finds the programs that are worth parsing: every word of `betterInNames` matches this. */
+export const oldWordInName =
+  /(ways?|takes?|taken|took|taking)_?back|seat|floor|judg|vouch|sick|(is|are|was)_?well|lately|anew|mend/i
+
+/** Returns advice on the first such word of an identifier, or undefined if it has none. */
+export function plainerName(name: string): string | undefined {
+  const words = name.replace(/(?<=[a-z\d])(?=[A-Z])|_/g, ' ').toLowerCase()
+  for (const [old, instead] of betterInNames) {
+    const found = old.exec(words)?.[0]
+    if (found !== undefined) return `Instead of "${found}" in ${name} write: ${instead}.`
+  }
+  return undefined
+}
+
+/** Returns a program's identifiers, apart from the released ones, each with its line. */
+export function ownNamesIn(file: string, source: string): readonly (readonly [number, string])[] {
+  const parsed = ts.createSourceFile(file, source, ts.ScriptTarget.Latest)
+  const found: [number, string][] = []
+  const visit = (node: ts.Node, parent: ts.Node): void => {
+    if (ts.isMemberName(node) && !isReleased(node, parent)) {
+      found.push([parsed.getLineAndCharacterOfPosition(node.getStart(parsed)).line + 1, node.text])
+    }
+    ts.forEachChild(node, (child) => {
+      visit(child, node)
+    })
+  }
+  visit(parsed, parsed)
+  return found
+}
+
+function isReleased(name: ts.MemberName, parent: ts.Node): boolean {
+  if (releasedExports.has(name.text)) return true
+  if (!releasedFields.has(name.text)) return false
+  if (ts.isBindingElement(parent)) return parent.propertyName === name
+  const isField =
+    ts.isPropertyAccessExpression(parent) ||
+    ts.isPropertyAssignment(parent) ||
+    ts.isPropertySignature(parent)
+  return isField && parent.name === name
 }

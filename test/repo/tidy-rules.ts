@@ -3,7 +3,14 @@
  * findings, each with a line and a remedy.
  */
 import path from 'node:path'
-import { commentLinesIn, plainerWord, sentencesIn } from './plain-words.js'
+import {
+  commentLinesIn,
+  oldWordInName,
+  ownNamesIn,
+  plainerName,
+  plainerWord,
+  sentencesIn,
+} from './plain-words.js'
 
 export type Tree = ReadonlyMap<string, string>
 
@@ -327,6 +334,17 @@ const plainComments: TidyRule = (tree) =>
       }),
     )
 
+/** Checks the words of identifiers, so that the code and the manual have one vocabulary. */
+const plainNames: TidyRule = (tree) =>
+  filesWhere(tree, (file) => /^(src|cluster|scripts|test)\/.*\.(tsx?|[cm]?js)$/.test(file))
+    .filter(([file, source]) => !file.startsWith('test/fixtures/') && oldWordInName.test(source))
+    .flatMap(([file, source]) =>
+      ownNamesIn(file, source).flatMap(([line, name]) => {
+        const sentence = plainerName(name)
+        return sentence === undefined ? [] : [{ file, line, sentence }]
+      }),
+    )
+
 /** Released builds print the paths of pages, so a page that moves leaves a forwarding line behind. */
 const printedPages: TidyRule = (tree) =>
   linesMatching(
@@ -373,5 +391,6 @@ export const tidyRules: Readonly<Record<string, TidyRule>> = {
   printedPages,
   plainWords,
   plainComments,
+  plainNames,
   indexedPages,
 }

@@ -128,6 +128,15 @@ const bad: Readonly<Record<string, { readonly tree: Record<string, string>; at: 
     },
     at: ['docs/a.md:2', 'src/cli/a.ts:2'],
   },
+  plainNames: {
+    tree: {
+      'src/a.ts': 'const { wayBack: rollback } = change\nconst { wayBack } = change\n',
+      'src/web/a.tsx': 'const a = <Row seats={change.seats} />\n',
+      'cluster/a.ts': 'class A {\n  #judgeNode() {}\n  isWell = isWellFormed(Math.floor(1))\n}\n',
+      'scripts/a.js': "print({ floor: 2, amended: 'sick' })\nprint({ floorMax: 2 })\n",
+    },
+    at: ['src/a.ts:2', 'src/web/a.tsx:1', 'cluster/a.ts:2', 'cluster/a.ts:3', 'scripts/a.js:2'],
+  },
   plainComments: {
     tree: {
       'src/a.ts': '/**\n * Fine.\n * Whoever reads this.\n */\nconst sick = 1 // set lately\n',

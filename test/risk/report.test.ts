@@ -125,6 +125,6 @@ await t.test('what the nodes never undo is not counted as reversible', async (t)
     { path: '/sys/people/bob', before: { status: 'active' }, after: { status: 'suspended' } },
     { path: '/prod/offer', before: { status: 'active' }, after: { status: 'removed' } },
   ]
-  const { wayBack } = assess({ ...subject(0), edits }, { find: [] }, 'test')
-  t.same(wayBack, { restores: 2, stays: ['/sys/cluster/featureLevel', '/sys/keys/a'] })
+  const { wayBack: rollback } = assess({ ...subject(0), edits }, { find: [] }, 'test')
+  t.same(rollback, { restores: 2, stays: ['/sys/cluster/featureLevel', '/sys/keys/a'] })
 })

@@ -76,7 +76,7 @@ await t.test('a change is proposed and approved with authenticators alone', asyn
     harness.leaves.flatMap(({ bytes }) => replay.take(bytes) ?? []),
     [],
   )
-  t.equal(replay.unjudged, null, 'the audit log replays')
+  t.equal(replay.unchecked, null, 'the audit log replays')
   const stored = restoreMachine(genesis, clusterId, machine.records())
   t.equal(stored.recomputeDigest(), machine.status().stateDigest)
 })

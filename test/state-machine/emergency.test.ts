@@ -226,7 +226,7 @@ await t.test('an auditor comes to the same from the leaves alone, and so does a 
     part: (digest) => (digest === detachedDigest(why.bytes) ? why.bytes : undefined),
   })
   for (const { bytes } of harness.leaves) t.equal(replay.take(bytes), null)
-  t.equal(replay.unjudged, null)
+  t.equal(replay.unchecked, null)
   const told = harness.fields.flatMap(({ type, subj }) =>
     /^(un)?ratified|^rolled/.test(type) ? [`${type} ${subj}`] : [],
   )

@@ -60,7 +60,12 @@ await t.test('two seats want two persons, and greedy filling does not lose one',
     const harness = new StateMachineHarness(options)
     const { changeId } = harness.propose({ by: 'alice' })
     t.equal(outcome(harness.approve('bob', changeId)), 'OPEN')
-    t.equal(harness.change(changeId).explanation.seats.filter((seat) => seat.filledBy).length, 1)
+    t.equal(
+      harness
+        .change(changeId)
+        .explanation.seats.filter((requiredApproval) => requiredApproval.filledBy).length,
+      1,
+    )
   })
   for (const order of [
     ['bob', 'carol'],
@@ -72,7 +77,10 @@ await t.test('two seats want two persons, and greedy filling does not lose one',
       t.same(
         harness
           .change(changeId)
-          .activation?.counted.map(({ person, seats }) => [person, seats.map(({ line }) => line)]),
+          .activation?.counted.map(({ person, seats: requiredApprovals }) => [
+            person,
+            requiredApprovals.map(({ line }) => line),
+          ]),
         [
           ['bob', [1]],
           ['carol', [0]],

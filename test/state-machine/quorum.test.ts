@@ -38,7 +38,7 @@ class Oracle {
       if (!applied.result.repeated) this.note(command)
     }
     for (const event of applied.events) {
-      if (event.kind === 'activated') this.judge(event.activation)
+      if (event.kind === 'activated') this.evaluate(event.activation)
     }
   }
 
@@ -58,7 +58,7 @@ class Oracle {
     }
   }
 
-  private judge({ changeId, contentDigest }: { changeId: string; contentDigest: string }): void {
+  private evaluate({ changeId, contentDigest }: { changeId: string; contentDigest: string }): void {
     this.activations++
     const yes = people.filter((name) => {
       const last = this.words.get(changeId)?.get(name)

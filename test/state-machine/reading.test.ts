@@ -16,7 +16,7 @@ function counting(): { readonly verify: Verify; readonly calls: () => number } {
 }
 
 /** The same bytes in objects of their own, as a follower decodes them. */
-const decodedAnew = (command: Extract<Command, { kind: 'submit' }>): typeof command => ({
+const decodedAgain = (command: Extract<Command, { kind: 'submit' }>): typeof command => ({
   kind: 'submit',
   envelope: { ...command.envelope },
   detached: [...command.detached],
@@ -51,7 +51,7 @@ await t.test('checked ahead or not, an entry does the same', (t) => {
     const entry = { index: at + 1, term: 1 }
     t.strictSame(
       leader.apply({ ...entry, command }, verifyStrict),
-      follower.apply({ ...entry, command: decodedAnew(command) }, verifyStrict),
+      follower.apply({ ...entry, command: decodedAgain(command) }, verifyStrict),
     )
   }
   t.end()

@@ -44,7 +44,7 @@ export function recordLevelFive(): string {
   })
   story(harness)
   governed(harness)
-  takenBack(harness)
+  rolledBack(harness)
   return textOfLog(harness)
 }
 
@@ -78,7 +78,7 @@ function governed(harness: StateMachineHarness): void {
  * Rolls back by request, twice, too late, and by a proposed rollback. Also sends messages that level 6 treats
  * differently.
  */
-function takenBack(harness: StateMachineHarness): void {
+function rolledBack(harness: StateMachineHarness): void {
   const set = { '/watched/a': 1, '/watched/shop/port': 8081 }
   const first = harness.carry({ by: 'alice', set }, quorum)
   harness.askRollback('bob', first.changeId)

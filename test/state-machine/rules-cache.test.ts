@@ -20,7 +20,7 @@ import '../support/property-seed.js'
 const humans = ['alice', 'bob', 'carol', 'dave']
 
 /** Every entry is applied by a machine that was restored just before, too. */
-function judgeAgainCold(harness: StateMachineHarness): readonly string[] {
+function evaluateAgainCold(harness: StateMachineHarness): readonly string[] {
   const warm = createMachine(harness.genesis, harness.clusterId)
   const records = new Map<string, Uint8Array>()
   const keep = (writes: readonly StateWrite[]): void => {
@@ -72,7 +72,7 @@ await t.test('cold and warm machines give equal states', (t) => {
         harness.tick()
       }
       play(harness, script)
-      t.same(judgeAgainCold(harness), [])
+      t.same(evaluateAgainCold(harness), [])
     }),
     { numRuns: 12 },
   )
@@ -121,7 +121,7 @@ await t.test('values are judged by the schemas of now', (t) => {
           for (const { code } of why) blocked.add(code)
         }
       })
-      t.same(judgeAgainCold(harness), [])
+      t.same(evaluateAgainCold(harness), [])
     }),
     { numRuns: 12 },
   )

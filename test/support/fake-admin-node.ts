@@ -4,7 +4,7 @@ import { pathsShownMax, type ChangeOutline } from '../../src/queries/changes/cha
 import { CountersignError } from '../../src/base/errors.js'
 import type { ChangeState } from '../../src/approval/index.js'
 import type { IncidentSummary } from '../../src/queries/incidents/incident-view.js'
-import type { ChangeSummary, ChangeView, SeatView } from '../../src/queries/views.js'
+import type { ChangeSummary, ChangeView, RequiredApprovalView } from '../../src/queries/views.js'
 import type { MachineEvent } from '../../src/state-machine/index.js'
 import type {
   AppliedListener,
@@ -105,7 +105,7 @@ export interface FakeChange {
   readonly approvedBy?: readonly string[]
   readonly reports?: ChangeView['reports']
   readonly rejectedBy?: readonly string[]
-  readonly seats?: readonly SeatView[]
+  readonly seats?: readonly RequiredApprovalView[]
   readonly activatedIndex?: number
   readonly reason?: { readonly code: 'STALE_BASE' | 'NOT_APPROVED'; readonly message: string }
 }
@@ -374,7 +374,7 @@ export class FakeNode implements NodePort {
       waiting: () => ({
         changes: placed()
           .filter(isOpen)
-          .map(({ changeId, openedIndex, seats = [] }) => ({
+          .map(({ changeId, openedIndex, seats: requiredApprovals = [] }) => ({
             ...({
               changeId,
               openedIndex,
@@ -384,7 +384,7 @@ export class FakeNode implements NodePort {
               answerFrom: [],
               needs: 'approval',
             } as const),
-            from: seats.flatMap(({ candidates }) => candidates),
+            from: requiredApprovals.flatMap(({ candidates }) => candidates),
           })),
         next: null,
       }),

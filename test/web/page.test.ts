@@ -14,7 +14,7 @@ import {
 } from './browser.js'
 
 const id = (letter: string): string => letter.repeat(32)
-const seat = { policy: 'payments', rule: 'limits', line: 0, group: 'approvers' }
+const requiredApproval = { policy: 'payments', rule: 'limits', line: 0, group: 'approvers' }
 
 const open: FakeChange = {
   changeId: id('a'),
@@ -22,9 +22,9 @@ const open: FakeChange = {
   title: 'Raise the daily limit',
   approvedBy: ['bob'],
   seats: [
-    { ...seat, filledBy: 'bob', candidates: [] },
-    { ...seat, candidates: ['carol', 'dave'] },
-    { ...seat, line: 1, candidates: ['carol', 'dave'] },
+    { ...requiredApproval, filledBy: 'bob', candidates: [] },
+    { ...requiredApproval, candidates: ['carol', 'dave'] },
+    { ...requiredApproval, line: 1, candidates: ['carol', 'dave'] },
   ],
 }
 
@@ -140,7 +140,7 @@ await t.test('what people wrote stays text, and cannot disguise itself', async (
     title: hostile,
     paths: ['/a/<b>x</b>'],
     approvedBy: ['<i>eve</i>'],
-    seats: [{ ...seat, group: '<u>g</u>', candidates: ['"><svg onload=alert(1)>'] }],
+    seats: [{ ...requiredApproval, group: '<u>g</u>', candidates: ['"><svg onload=alert(1)>'] }],
   }
   const { page, complaints } = await pageHarness(t, { changes: [change] })
   const title = await page.locator('.changes tbody th a').innerText()

@@ -273,7 +273,7 @@ await t.test('changes in every state of a story survive the wire', (t) => {
   lookAgain()
   later.askRollback('bob', fourth.changeId)
   lookAgain()
-  const ways = views.map(({ wayBack }) => wayBack?.state)
+  const ways = views.map(({ wayBack: rollback }) => rollback?.state)
   t.same(new Set(ways), new Set(['none', 'closed', undefined, 'planned', 'open']))
   t.ok(views.some(({ activation }) => activation !== undefined))
   t.ok(views.some(({ closed }) => closed !== undefined))

@@ -9,7 +9,7 @@ import { ChaosCluster } from '../chaos-cluster.js'
 import { Journal } from '../journal.js'
 import { NotExercised } from '../run.js'
 import { Life } from './life.js'
-import { judge } from './verdict.js'
+import { checkReader } from './verdict.js'
 
 /** The cluster is founded by this commit, at feature level 14. */
 const released = '339c7e09'
@@ -36,7 +36,7 @@ async function live(life: Life): Promise<number> {
   const rows: (readonly string[])[] = []
   let failed = 0
   for await (const [phase, expected] of life.phases()) {
-    const verdicts = await Promise.all(readers.map((reader) => judge(reader, expected)))
+    const verdicts = await Promise.all(readers.map((reader) => checkReader(reader, expected)))
     const cells = verdicts.map(({ holds, text }) => (holds ? text : `**${text}**`))
     failed += verdicts.filter(({ holds }) => !holds).length
     rows.push([phase, ...cells])

@@ -20,7 +20,7 @@ const pollMs = 100
 /** A reader may refer to its edge, whose own log must then name the step. */
 const seeTheEdge = /The edge at \S+ is stale itself/
 
-export async function judge(reader: Reader, expected: Expectation): Promise<Verdict> {
+export async function checkReader(reader: Reader, expected: Expectation): Promise<Verdict> {
   const startedAt = performance.now()
   const withinMs = 'step' in expected ? (expected.withinMs ?? goalMs) : goalMs
   while (reader.isRunning) {

@@ -61,7 +61,7 @@ export class ProgramFleet extends MeasuredFleet<Slot> implements WatchedFleet {
     return this.#slots.length
   }
 
-  get isWell(): boolean {
+  get isHealthy(): boolean {
     return this.failing.length === 0
   }
 

@@ -136,7 +136,7 @@ const clusterShape = (person: Check): Check =>
       people: required(
         uniqueListOf(person, by('publicKey'), { min: 1, max: limits.federatedPeopleMax }),
       ),
-      need: required(integer({ min: 1, max: limits.floorMax })),
+      need: required(integer({ min: 1, max: limits.minimumApprovalsMax })),
       carry: required(
         uniqueListOf(carried, by('from'), { min: 1, max: limits.federatedPrefixesMax }),
       ),

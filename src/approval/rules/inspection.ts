@@ -15,7 +15,7 @@ import type { EffectiveRule, Rule } from '../documents/types.js'
 import type { Id } from '../types.js'
 import { compareCodeUnits } from '../../signing/json.js'
 import { globsOf, ruleKindOf } from './effective.js'
-import type { Floor, RequiredApproval } from './quorum.js'
+import type { ApprovalMinimum, RequiredApproval } from './quorum.js'
 
 /** What is being checked. It selects only the error code. */
 export type AfterWhat = 'policy' | 'identity' | 'genesis'
@@ -30,7 +30,7 @@ const firstFamilies = ['policies', 'people', 'keys', 'groups', 'freezes', 'clust
 
 export interface Inspection {
   readonly after: Governed
-  readonly floor: Floor
+  readonly minimum: ApprovalMinimum
   readonly code: ErrorCode
   readonly featureLevel: number
   /** The folders under `/sys/` in which proposing must stay possible. */
@@ -52,7 +52,7 @@ export interface Inspection {
 
 export function beginInspection(
   after: Governed,
-  floor: Floor,
+  minimum: ApprovalMinimum,
   what: AfterWhat,
   featureLevel: number,
 ): Inspection {
@@ -61,7 +61,7 @@ export function beginInspection(
     .flatMap(({ name, document }) => document.rules.map((rule) => ({ policy: name, rule })))
   return {
     after,
-    floor,
+    minimum,
     code: codeFor[what],
     featureLevel,
     families: hasFeature(featureLevel, 'nodeChanges') ? [...firstFamilies, 'nodes'] : firstFamilies,
@@ -141,44 +141,47 @@ type CandidatesOf = (group: Id) => readonly Id[]
 export class TrialMatching {
   /** The first required approval that no person is left for, or null. */
   readonly empty: RequiredApproval | null
-  private readonly seats: readonly RequiredApproval[]
+  private readonly requiredApprovals: readonly RequiredApproval[]
   private readonly candidatesOf: CandidatesOf
-  private readonly seatOf = new Map<Id, number>()
+  private readonly slotOf = new Map<Id, number>()
   private readonly spareIn = new Map<Id, boolean>()
 
   constructor(requiredApprovals: readonly RequiredApproval[], candidatesOf: CandidatesOf) {
-    this.seats = requiredApprovals
+    this.requiredApprovals = requiredApprovals
     this.candidatesOf = candidatesOf
     const unfilled = requiredApprovals.findIndex(
-      (_, slot) => !fill(this.room, slot, this.seatOf, new Set()),
+      (_, slot) => !fill(this.input, slot, this.slotOf, new Set()),
     )
     this.empty = requiredApprovals[unfilled] ?? null
   }
 
   get persons(): Iterable<Id> {
-    return this.seatOf.keys()
+    return this.slotOf.keys()
   }
 
   /** Returns the required approval that fails without `person`, or null. The full matching must have succeeded. */
   emptyWithout(person: Id): RequiredApproval | null {
-    const slot = this.seatOf.get(person)
-    if (slot === undefined || this.hasSpare((this.seats[slot] as RequiredApproval).group))
+    const slot = this.slotOf.get(person)
+    if (
+      slot === undefined ||
+      this.hasSpare((this.requiredApprovals[slot] as RequiredApproval).group)
+    )
       return null
-    const others = new Map(this.seatOf)
+    const others = new Map(this.slotOf)
     others.delete(person)
-    return fill(this.room, slot, others, new Set([person]))
+    return fill(this.input, slot, others, new Set([person]))
       ? null
-      : (this.seats[slot] as RequiredApproval)
+      : (this.requiredApprovals[slot] as RequiredApproval)
   }
 
-  private get room(): MatchingInput {
-    return { seats: this.seats, candidatesOf: this.candidatesOf }
+  private get input(): MatchingInput {
+    return { requiredApprovals: this.requiredApprovals, candidatesOf: this.candidatesOf }
   }
 
   private hasSpare(group: Id): boolean {
     let spare = this.spareIn.get(group)
     if (spare === undefined) {
-      spare = this.candidatesOf(group).some((person) => !this.seatOf.has(person))
+      spare = this.candidatesOf(group).some((person) => !this.slotOf.has(person))
       this.spareIn.set(group, spare)
     }
     return spare
@@ -186,13 +189,13 @@ export class TrialMatching {
 }
 
 interface MatchingInput {
-  readonly seats: readonly RequiredApproval[]
+  readonly requiredApprovals: readonly RequiredApproval[]
   readonly candidatesOf: CandidatesOf
 }
 
 /** Assigns one required approval to a free person, or else to one whose current assignment another can take. */
-function fill(room: MatchingInput, slot: number, held: Map<Id, number>, tried: Set<Id>): boolean {
-  const candidates = room.candidatesOf((room.seats[slot] as RequiredApproval).group)
+function fill(input: MatchingInput, slot: number, held: Map<Id, number>, tried: Set<Id>): boolean {
+  const candidates = input.candidatesOf((input.requiredApprovals[slot] as RequiredApproval).group)
   const free = candidates.find((person) => !held.has(person) && !tried.has(person))
   if (free !== undefined) {
     held.set(free, slot)
@@ -201,7 +204,7 @@ function fill(room: MatchingInput, slot: number, held: Map<Id, number>, tried: S
   for (const person of candidates) {
     if (tried.has(person)) continue
     tried.add(person)
-    if (fill(room, held.get(person) as number, held, tried)) {
+    if (fill(input, held.get(person) as number, held, tried)) {
       held.set(person, slot)
       return true
     }

@@ -18,7 +18,7 @@ import type { EffectiveRule, Genesis, Line, PersonKind, Rule } from '../document
 import type { Id, Ms, Path, Tier } from '../types.js'
 import type { ChangeScope } from './effective.js'
 
-export type Floor = Genesis['floor']
+export type ApprovalMinimum = Genesis['floor']
 
 /** An emergency needs two humans, including the author. */
 const emergencyApprovalsMin = 1
@@ -27,7 +27,7 @@ const lowRiskApprovalsMin = 1
 
 /** Returns how many humans besides the author must approve a change, whatever its rules say. */
 export function minimumApprovals(
-  minimum: Floor,
+  minimum: ApprovalMinimum,
   change: ChangeScope,
   authorKind: PersonKind,
 ): number {
@@ -43,7 +43,7 @@ export function minimumApprovals(
 }
 
 /** Returns the highest minimum of any path that the rule lets people propose to. The rule must require that many. */
-export function approvalsMinOfRule(minimum: Floor, rule: Rule): number {
+export function approvalsMinOfRule(minimum: ApprovalMinimum, rule: Rule): number {
   if (rule.kind === 'emergency') return emergencyApprovalsMin
   const sponsored = rule.propose?.agents === 'sponsored'
   return maxOf(
@@ -73,21 +73,21 @@ interface QuorumInput {
   /** Humans whose approvals count, in any order. */
   readonly approvers: Iterable<Id>
   /** The result of {@link minimumApprovals} for this change. */
-  readonly floorNeed: number
+  readonly approversMin: number
 }
 
 export function evaluateQuorum(input: QuorumInput): Quorum {
-  const { rules, tier, governed, floorNeed } = input
+  const { rules, tier, governed, approversMin } = input
   const persons = sortedIds(new Set(input.approvers))
-  const seats = matchRules(rules, tier, persons, (person, group) =>
+  const approvals = matchRules(rules, tier, persons, (person, group) =>
     isMember(governed, group, person),
   )
   const groups = requiredGroups(rules, tier)
   const by = persons.filter((person) => groups.some((group) => isMember(governed, group, person)))
   return {
-    reached: allFilled(seats) && by.length >= floorNeed,
-    seats,
-    floor: { need: floorNeed, have: by.length, by },
+    reached: allFilled(approvals) && by.length >= approversMin,
+    seats: approvals,
+    floor: { need: approversMin, have: by.length, by },
   }
 }
 
@@ -134,9 +134,9 @@ export function matchApprovals(
   persons: readonly Id[],
   holds: Holds,
 ): readonly AssignedApproval[] {
-  const seatOf = new Map<Id, number>()
+  const slotOf = new Map<Id, number>()
   for (let slot = 0; slot < requiredApprovals.length; slot++) augment(slot, new Set())
-  const personOf = new Map([...seatOf].map(([person, seat]) => [seat, person]))
+  const personOf = new Map([...slotOf].map(([person, slot]) => [slot, person]))
   return requiredApprovals.map((slot, i) => {
     const filledBy = personOf.get(i)
     return filledBy === undefined ? slot : { ...slot, filledBy }
@@ -148,9 +148,9 @@ export function matchApprovals(
     for (const person of persons) {
       if (tried.has(person) || !holds(person, group)) continue
       tried.add(person)
-      const current = seatOf.get(person)
+      const current = slotOf.get(person)
       if (current === undefined || augment(current, tried)) {
-        seatOf.set(person, slot)
+        slotOf.set(person, slot)
         return true
       }
     }
@@ -253,11 +253,11 @@ export function ratifyWithinMs(rules: readonly EffectiveRule[]): Ms {
 }
 
 /** An emergency's author is always human. */
-export function minimumRatifiers(minimum: Floor, paths: readonly Path[]): number {
+export function minimumRatifiers(minimum: ApprovalMinimum, paths: readonly Path[]): number {
   return minimumApprovals(minimum, { kind: 'config', paths }, 'human')
 }
 
 /** The fewest approvals that `ratify` may require. Emergencies never write under `/sys/`, whatever the globs say. */
-export function ratifiersMinOfRule(minimum: Floor, { id, paths }: Rule): number {
+export function ratifiersMinOfRule(minimum: ApprovalMinimum, { id, paths }: Rule): number {
   return approvalsMinOfRule({ ...minimum, sys: 0 }, { id, paths })
 }

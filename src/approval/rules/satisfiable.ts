@@ -39,7 +39,7 @@ import {
   ratifiersMinOfRule,
   listRequiredApprovals,
   approvalsOfLines,
-  type Floor,
+  type ApprovalMinimum,
   type RequiredApproval,
 } from './quorum.js'
 import { asksForStages } from './required-plan.js'
@@ -50,7 +50,7 @@ const tiers: readonly Tier[] = ['low', 'medium', 'high']
 /** Fails with POLICY_BELOW_FLOOR, or with the code for `what`, naming the rule and the missing approval. */
 export function checkRulesSatisfiable(
   after: Governed,
-  minimum: Floor,
+  minimum: ApprovalMinimum,
   what: AfterWhat,
   featureLevel: number,
 ): Refusal | null {
@@ -162,16 +162,16 @@ function namedGroups(rule: Rule): readonly Id[] {
 function checkApprovalCount(inspection: Inspection, effective: EffectiveRule): Refusal | null {
   const { rule } = effective
   const most = countApprovals(rule, 'high')
-  if (most > limits.seatsPerRuleMax) {
-    const why = ruleText.tooManyApprovals({ count: most, most: limits.seatsPerRuleMax })
+  if (most > limits.approvalsPerRuleMax) {
+    const why = ruleText.tooManyApprovals({ count: most, most: limits.approvalsPerRuleMax })
     return refuse({ ...inspection, code: 'TOO_LARGE' }, effective, why, { seats: most })
   }
   if (rule.propose === undefined) return null
-  const [seats, need] = [countApprovals(rule, 'low'), approvalsMinOfRule(inspection.floor, rule)]
-  if (seats >= need) return null
-  const why = ruleText.belowMinimum({ floor: need, count: seats })
+  const [total, need] = [countApprovals(rule, 'low'), approvalsMinOfRule(inspection.minimum, rule)]
+  if (total >= need) return null
+  const why = ruleText.belowMinimum({ floor: need, count: total })
   return refuse({ ...inspection, code: 'POLICY_BELOW_FLOOR' }, effective, why, {
-    seats,
+    seats: total,
     floor: need,
   })
 }
@@ -193,12 +193,12 @@ function checkOrigins(inspection: Inspection, { policy, rule }: EffectiveRule): 
 function checkRatifyCount(inspection: Inspection, effective: EffectiveRule): Refusal | null {
   const { ratify } = effective.rule
   if (ratify === undefined || !hasFeature(inspection, 'emergencies')) return null
-  const seats = ratify.need.reduce((sum, line) => sum + line.count, 0)
-  const need = ratifiersMinOfRule(inspection.floor, effective.rule)
-  if (seats >= need) return null
-  const why = ruleText.ratifyBelowMinimum({ count: seats, floor: need })
+  const total = ratify.need.reduce((sum, line) => sum + line.count, 0)
+  const need = ratifiersMinOfRule(inspection.minimum, effective.rule)
+  if (total >= need) return null
+  const why = ruleText.ratifyBelowMinimum({ count: total, floor: need })
   return refuse({ ...inspection, code: 'POLICY_BELOW_FLOOR' }, effective, why, {
-    seats,
+    seats: total,
     floor: need,
   })
 }
@@ -237,10 +237,10 @@ function checkSatisfiable(inspection: Inspection, effective: EffectiveRule): Ref
   const out = mayBeOut(inspection, effective)
   for (const tier of tiersToCheck(together)) {
     const requiredApprovals = together.flatMap((one) => listRequiredApprovals(one, tier))
-    if (requiredApprovals.length > limits.seatsTogetherMax) {
+    if (requiredApprovals.length > limits.approvalsTogetherMax) {
       const why = ruleText.tooManyTogether({
         count: requiredApprovals.length,
-        most: limits.seatsTogetherMax,
+        most: limits.approvalsTogetherMax,
       })
       return refuse({ ...inspection, code: 'TOO_LARGE' }, effective, why, {
         seats: requiredApprovals.length,

@@ -27,7 +27,7 @@ export type KeysFrom = 'genesis' | 'nodes' | 'restore'
 /** The results of the earlier steps, which were all valid. */
 interface Claims {
   readonly content: ProvenContent
-  readonly takenBack: ProvenRollback | null
+  readonly rollback: ProvenRollback | null
   readonly ratifiedBy: readonly Id[]
 }
 
@@ -85,10 +85,10 @@ function findLineageFault(
     checkSignedEpoch(body, cluster)
     const state = stateAfter(before, cluster)
     applyChange(state, proposal, { ...receipt, reached }, { genesis, isVerified: true })
-    if (claims.takenBack !== null) proveRollbackValues(claims.takenBack, proposal, salts, state)
+    if (claims.rollback !== null) proveRollbackValues(claims.rollback, proposal, salts, state)
     applySteps(state, after, cluster, before.length)
     if (claims.ratifiedBy.length === 0) return null
-    const authority = { governed: state.governed, floor: genesis.floor, isVerified: false }
+    const authority = { governed: state.governed, minimum: genesis.floor, isVerified: false }
     const proven = proveRatified(proposal, lineage, authority, genesis.featureLevel)
     const isSame =
       proven.length === claims.ratifiedBy.length &&
@@ -148,7 +148,7 @@ function applyChange(
   step: ChangeStep,
   { genesis, isVerified }: { readonly genesis: Genesis; readonly isVerified: boolean },
 ): void {
-  const authority = { governed: state.governed, floor: genesis.floor, isVerified }
+  const authority = { governed: state.governed, minimum: genesis.floor, isVerified }
   const rules = proveApproved(proposal, step, authority)
   const { body } = proposal
   // A rollback must not introduce new values, not even through its own rollback plan.

@@ -188,19 +188,23 @@ function checkRules(
   }
   const { kind, ops } = body
   const author = past.person(body.person)?.kind ?? 'agent'
-  const { reached, seats, floor } = evaluateQuorum({
+  const {
+    reached,
+    seats: requiredApprovals,
+    floor: minimum,
+  } = evaluateQuorum({
     rules,
     tier,
     governed: past,
     approvers: facts.counted.map(({ person }) => person),
-    floorNeed: minimumApprovals(
+    approversMin: minimumApprovals(
       genesis.floor,
       { kind, paths: ops.map(({ path }) => path) },
       author,
     ),
   })
-  const filled = seats.filter(({ filledBy }) => filledBy !== undefined).length
-  const found = `${filled} of ${seats.length} required approvals; approvers: ${floor.have}, minimum: ${floor.need}${asked.found}`
+  const filled = requiredApprovals.filter(({ filledBy }) => filledBy !== undefined).length
+  const found = `${filled} of ${requiredApprovals.length} required approvals; approvers: ${minimum.have}, minimum: ${minimum.need}${asked.found}`
   return reached ? good('rules', found) : bad('rules', found)
 }
 

@@ -130,7 +130,7 @@ export function checkReceipt(
   if (undoing !== null && !asHistory) findings.push(undoing.finding)
   const isSound = worstVerdict(findings.filter(({ step }) => step !== 'cosignatures')) === 'valid'
   const claims = {
-    takenBack: rollback?.kind === 'proven' ? rollback.rollback : null,
+    rollback: rollback?.kind === 'proven' ? rollback.rollback : null,
     ratifiedBy: ratification?.ratifiedBy ?? [],
   }
   const lineage =
@@ -187,9 +187,9 @@ function checkRollbackIfAny(
   { genesis }: Cluster,
   verdict: Verdict,
 ): RollbackCheck | null {
-  const { takenBack, rules } = receipt
-  if (takenBack === null || content === null || verdict === 'invalid') return null
-  return checkRollback(receipt, takenBack, content, decodeRules(rules) ?? [], genesis)
+  const { takenBack: rollbackLeaf, rules } = receipt
+  if (rollbackLeaf === null || content === null || verdict === 'invalid') return null
+  return checkRollback(receipt, rollbackLeaf, content, decodeRules(rules) ?? [], genesis)
 }
 
 /** Checks a rollback made by another change (ROLLED_BACK, but no rollback leaf). Null if there was none. */

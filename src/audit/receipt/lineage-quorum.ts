@@ -36,7 +36,7 @@ export interface Proposal {
 
 export interface Authority {
   readonly governed: Governed
-  readonly floor: Genesis['floor']
+  readonly minimum: Genesis['floor']
   /** True if the signatures are already verified. A key id is the key's digest, so only its owner is checked. */
   readonly isVerified: boolean
 }
@@ -67,8 +67,8 @@ export function proveApproved(
   if (refused !== null) throw new Unproven(refused.message)
   const asked: ExpectedDecision = { word: 'approve', rules, rulesDigest: rulesDigest(rules) }
   const decisions = approvals.map((each) => verifyDecision(each, proposal, asked, authority))
-  const floorNeed = minimumApprovals(authority.floor, { kind: body.kind, paths }, author.kind)
-  checkQuorum(decisions, { rules, tier: signedTier(risk, decisions), governed, floorNeed })
+  const approversMin = minimumApprovals(authority.minimum, { kind: body.kind, paths }, author.kind)
+  checkQuorum(decisions, { rules, tier: signedTier(risk, decisions), governed, approversMin })
   return rules
 }
 
@@ -79,7 +79,7 @@ export function proveRatified(
   authority: Authority,
   foundingLevel: number,
 ): readonly Id[] {
-  const { governed, floor } = authority
+  const { governed, minimum } = authority
   const binding = findBindingRules(proposal.body, governed, reached)
   const rules = ratifyingRules(binding, foundingLevel)
   const asked: ExpectedDecision = { word: 'ratify', rules, rulesDigest: rulesDigest(binding) }
@@ -89,7 +89,7 @@ export function proveRatified(
     rules,
     tier: 'low',
     governed,
-    floorNeed: minimumRatifiers(floor, paths),
+    approversMin: minimumRatifiers(minimum, paths),
   })
   return decisions.map(({ person }) => person)
 }

@@ -86,9 +86,9 @@ export class PastState {
   }
 
   undoneBy(changeId: string): UndoingChange | undefined {
-    const { takenBack } = this.#record(`change/${changeId}`) ?? {}
-    if (typeof takenBack !== 'string') return undefined
-    const { changeId: other, index, at } = this.#record(`activation/${takenBack}`) ?? {}
+    const { takenBack: rollbackId } = this.#record(`change/${changeId}`) ?? {}
+    if (typeof rollbackId !== 'string') return undefined
+    const { changeId: other, index, at } = this.#record(`activation/${rollbackId}`) ?? {}
     const isWhole = typeof other === 'string' && typeof index === 'number' && typeof at === 'number'
     return isWhole && other !== changeId ? { changeId: other, index, at } : undefined
   }

@@ -37,7 +37,17 @@ export function* encodeReceipt(receipt: Receipt): Steps<Uint8Array> {
 const stepLength = 32 * 1024
 
 function receiptJson(receipt: Receipt): Json {
-  const { approvals, rules, risk, state, takenBack, genesis, epoch, members, lineage } = receipt
+  const {
+    approvals,
+    rules,
+    risk,
+    state,
+    takenBack: rollbackLeaf,
+    genesis,
+    epoch,
+    members,
+    lineage,
+  } = receipt
   return {
     format: receiptFormat,
     ...activationJson(receipt),
@@ -46,7 +56,7 @@ function receiptJson(receipt: Receipt): Json {
     genesis,
     ...(epoch && { epoch }),
     ...(risk !== null && { risk: envelopeToJson(risk) }),
-    ...(takenBack !== null && { takenBack: placeJson(takenBack) }),
+    ...(rollbackLeaf !== null && { takenBack: placeJson(rollbackLeaf) }),
     state: stateJson(state),
     members: members.map(activationJson),
     ...(lineage && { lineage: lineageJson(lineage) }),

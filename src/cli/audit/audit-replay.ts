@@ -74,15 +74,15 @@ function whyRestoreUntrusted({ epoch }: LogReplay, restores: readonly string[]):
 /** Sizes are uint64, which JSON numbers cannot hold, so they are strings. */
 function resultOf({ signed }: LogSource, replay: LogReplay, undecided: string | null) {
   const { checkpoint } = signed
-  const { machine, unjudged, older, epoch } = replay
+  const { machine, unchecked, older, epoch } = replay
   const status = machine?.status() ?? null
   return {
     verdict: undecided === null ? 'valid' : 'undecided',
     origin: checkpoint.origin,
     size: String(checkpoint.size),
     root: toHex(checkpoint.root),
-    judged: String(unjudged?.from ?? replay.size),
-    unjudged,
+    judged: String(unchecked?.from ?? replay.size),
+    unjudged: unchecked,
     older,
     epoch,
     post: toHex(machine?.audit()?.post ?? new Uint8Array()),
@@ -91,11 +91,13 @@ function resultOf({ signed }: LogSource, replay: LogReplay, undecided: string | 
   }
 }
 
-function extentText({ judged, size }: ReturnType<typeof resultOf>): string {
-  return judged === size ? `all ${size} leaves verified` : `${judged} of ${size} leaves verified`
+function extentText({ judged: verified, size }: ReturnType<typeof resultOf>): string {
+  return verified === size
+    ? `all ${size} leaves verified`
+    : `${verified} of ${size} leaves verified`
 }
 
-function linesOf({ machine, unjudged, older, epoch }: LogReplay): readonly string[] {
+function linesOf({ machine, unchecked, older, epoch }: LogReplay): readonly string[] {
   const lines: string[] = []
   if (epoch !== null) {
     const by = epoch.signers?.join(', ') ?? 'people who are not in genesis'
@@ -107,8 +109,8 @@ function linesOf({ machine, unjudged, older, epoch }: LogReplay): readonly strin
       '  The log cannot show who approved them.',
     )
   }
-  if (unjudged !== null) {
-    const { from, signatures, unknownKeys } = unjudged
+  if (unchecked !== null) {
+    const { from, signatures, unknownKeys } = unchecked
     lines.push(
       `  from leaf ${from} on, only signatures were checked: ${signatures} valid, ${unknownKeys} by unknown keys`,
     )

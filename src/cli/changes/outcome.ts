@@ -52,10 +52,10 @@ export async function reportSubmitted(
 }
 
 /** A change in stages and an emergency have next steps of their own. */
-function undoLines({ changeId, wayBack, rollout, review }: ChangeView): string[] {
-  if (wayBack?.state !== 'open' || wayBack.asked.length > 0) return []
+function undoLines({ changeId, wayBack: rollback, rollout, review }: ChangeView): string[] {
+  if (rollback?.state !== 'open' || rollback.asked.length > 0) return []
   if (rollout !== undefined || review !== undefined) return []
-  const { until, forMs } = wayBack
+  const { until, forMs } = rollback
   const when =
     until === undefined ? `within ${lengthText(forMs / 1000)}` : `until ${timeText(until)}`
   return [`To undo it ${when}: countersign rollback ${shortId(changeId)}`]
@@ -215,30 +215,33 @@ function nextStep(found: OpenChange, word: DecisionWord): string {
 }
 
 /** Refuses a rollback that the nodes would refuse, before it is signed. The error names who can roll back. */
-export function refuseRollback({ changeId, state, wayBack }: ChangeView, person: string): void {
+export function refuseRollback(
+  { changeId, state, wayBack: rollback }: ChangeView,
+  person: string,
+): void {
   const id = shortId(changeId)
-  if (wayBack?.state !== 'open') {
+  if (rollback?.state !== 'open') {
     if (state !== 'ACTIVE') return
-    if (wayBack !== undefined && isRollbackFrozen(wayBack)) {
+    if (rollback !== undefined && isRollbackFrozen(rollback)) {
       const next = 'See `countersign freeze list`. Wait, or propose `countersign freeze lift NAME`.'
       throw failure('FROZEN', 'A freeze stops this rollback.', next, { changeId })
     }
     throw failure(
       'NO_GRANT',
-      `To undo this, a new change has to be approved. ${plainWords(wayBack?.why ?? '')}`.trim(),
+      `To undo this, a new change has to be approved. ${plainWords(rollback?.why ?? '')}`.trim(),
       `countersign rollback ${id} --propose`,
       { changeId },
     )
   }
-  if (wayBack.people.includes(person)) return
+  if (rollback.people.includes(person)) return
   const ask =
-    wayBack.people.length === 0
+    rollback.people.length === 0
       ? 'Propose'
-      : `Ask somebody who may (${wayBack.people.join(', ')}). Or propose`
+      : `Ask somebody who may (${rollback.people.join(', ')}). Or propose`
   throw failure(
     'NOT_IN_GROUP',
     `${person} may not roll this change back.`,
     `${ask} the rollback as a new change: countersign rollback ${id} --propose`,
-    { changeId, people: wayBack.people },
+    { changeId, people: rollback.people },
   )
 }

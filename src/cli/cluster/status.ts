@@ -7,7 +7,7 @@ import {
   compareStates,
   differentBuildsLines,
   groupByBuild,
-  judgeCluster,
+  evaluateCluster,
 } from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import type { CountersignError } from '../../base/errors.js'
@@ -52,7 +52,7 @@ export function define(command: Command, open: OpenSession): void {
     const answering = nodes.filter((node) => addresses.includes(node.client))
     const warning = await openLogWarning(client, answering, eachNodeMs)
     if (warning !== null) output.warn(escapeLine(warning))
-    const verdict = judgeCluster(answers.map(({ answer }) => answer ?? null))
+    const verdict = evaluateCluster(answers.map(({ answer }) => answer ?? null))
     if (check) session.exitCode = checkExitCodes[verdict.state]
     const builds = groupByBuild(
       known

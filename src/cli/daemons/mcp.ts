@@ -63,8 +63,8 @@ export function define(command: Command, open: OpenSession): void {
 export function wordingAt(wallMs: () => number): Wording {
   return {
     terms: termLines,
-    rollback: ({ wayBack, rollout }) =>
-      rollbackLines(wayBack, {
+    rollback: ({ wayBack: rollback, rollout }) =>
+      rollbackLines(rollback, {
         style: plainStyle,
         nowMs: wallMs(),
         isStaged: rollout !== undefined,

@@ -25,9 +25,9 @@ export function define(command: Command, open: OpenSession): void {
       const client = await session.client()
       const { entry, deployment } = await findApproval(client, target, digest)
       const { value: change } = await client.getChange(entry.changeId)
-      const { changeId, contentDigest, wayBack } = change
+      const { changeId, contentDigest, wayBack: rollback } = change
       const isUndoable = onlyAdded(change, entry)
-      if (isUndoable && wayBack?.state === 'open' && wayBack.people.includes(author.person)) {
+      if (isUndoable && rollback?.state === 'open' && rollback.people.includes(author.person)) {
         await decide(session, 'rollback', [changeId], reason === undefined ? {} : { reason })
         return
       }

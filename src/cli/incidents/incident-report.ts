@@ -122,11 +122,11 @@ function evidenceLines({ detection, evidence }: ReadDetection): string[] {
 
 function auditLines({ changeId, leaves, state }: IncidentView): string[] {
   if (leaves === undefined) return []
-  const { activated, takenBack, last } = leaves
+  const { activated, takenBack: rollbackLeaf, last } = leaves
   const places = [
     ...(activated === undefined ? [] : [`activation in leaf ${activated}`]),
-    ...(takenBack === undefined ? [] : [`rollback in leaf ${takenBack}`]),
-    ...(last === takenBack ? [] : [`latest event in leaf ${last}`]),
+    ...(rollbackLeaf === undefined ? [] : [`rollback in leaf ${rollbackLeaf}`]),
+    ...(last === rollbackLeaf ? [] : [`latest event in leaf ${last}`]),
   ]
   const proof = `countersign receipt ${shortId(changeId)}`
   return [

@@ -26,7 +26,7 @@ export function usualRules(genesis: Genesis): Rules | undefined {
   return genesisLines(rebuilt).join('\n') === genesisLines(genesis).join('\n') ? rules : undefined
 }
 
-function guessRules({ name, coolOff, featureLevel, floor, policies }: Genesis): Rules {
+function guessRules({ name, coolOff, featureLevel, floor: minimum, policies }: Genesis): Rules {
   const rules = new Map(
     policies.flatMap(({ document }) => document.rules.map((rule) => [rule.id, rule])),
   )
@@ -34,7 +34,7 @@ function guessRules({ name, coolOff, featureLevel, floor, policies }: Genesis): 
     name,
     coolOff,
     featureLevel,
-    lowRisk: rules.get('low-risk')?.paths ?? floor.lowRisk,
+    lowRisk: rules.get('low-risk')?.paths ?? minimum.lowRisk,
     approvals: rules.get('governance')?.need?.[0]?.count ?? approvalsMin,
     paths: rules.get('config')?.paths ?? [],
     stages: rules.get('config')?.stages !== undefined,

@@ -32,7 +32,7 @@ import type { TextOptions } from '../shared-options.js'
 import {
   affectedJson,
   affectedRows,
-  judgeChanges,
+  predictChanges,
   openWhatIf,
 } from '../policies/affected-changes.js'
 import { findLeftBehind, leftBehindLines } from './left-behind.js'
@@ -64,8 +64,8 @@ export async function proposeIdentity(
   refuseTooFewApprovers(found, documents, genesis, first.otherwise)
   const after = snapshotAfter(found, documents, genesis, await readLevel(client))
   const whatIf = await openWhatIf(session, { ...after, ...found }, after)
-  const judged = await judgeChanges(session, whatIf, { states: openStates, limit: openMax })
-  const openChanges = judged.filter(({ effect }) => effect !== 'none')
+  const predicted = await predictChanges(session, whatIf, { states: openStates, limit: openMax })
+  const openChanges = predicted.filter(({ effect }) => effect !== 'none')
   const leftBehind = await findLeftBehind(session, found.governed, after.governed, whatIf)
   const { output } = session
   const delay = delayOf(found, documents, genesis)
@@ -153,11 +153,11 @@ export function documentsOf(ops: readonly ProposedOp[]): readonly GovernedDocume
 function refuseTooFewApprovers(
   { governed }: Governance,
   documents: readonly GovernedDocument[],
-  { floor }: Genesis,
+  { floor: minimum }: Genesis,
   otherwise: string | undefined,
 ): void {
   const after = overlay(governed, documents)
-  const refused = checkRulesSatisfiable(after, floor, 'identity', featureLevelMax)
+  const refused = checkRulesSatisfiable(after, minimum, 'identity', featureLevelMax)
   if (refused?.code !== 'WOULD_STRAND_QUORUM') return
   const { group, policy, rule, without, keys } = refused.details ?? {}
   if (keys !== undefined) {

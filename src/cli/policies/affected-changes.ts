@@ -21,22 +21,22 @@ export async function openWhatIf(
   return new WhatIf(await session.client(), { clusterId, nowMs, before, after })
 }
 
-export async function judgeChanges(
+export async function predictChanges(
   session: Session,
   whatIf: WhatIf,
   query: ChangesQuery,
 ): Promise<AffectedChange[]> {
   const client = await session.client()
   const { value: listed } = await client.listChanges(query)
-  const judged: AffectedChange[] = []
+  const predicted: AffectedChange[] = []
   // Read one change at a time, to keep the load on the cluster low.
   for (const { changeId } of listed) {
-    session.output.progress(`read ${judged.length} of ${listed.length} changes`)
+    session.output.progress(`read ${predicted.length} of ${listed.length} changes`)
     const { value: change } = await client.getChange(changeId)
     // It may have been closed since it was listed.
-    if (change.closed === undefined) judged.push({ change, ...(await whatIf.predict(change)) })
+    if (change.closed === undefined) predicted.push({ change, ...(await whatIf.predict(change)) })
   }
-  return judged
+  return predicted
 }
 
 export function affectedJson({ change, why, ...outlook }: AffectedChange): object {

@@ -21,7 +21,7 @@ import type { Session } from '../session.js'
 import {
   affectedJson,
   affectedRows,
-  judgeChanges,
+  predictChanges,
   openWhatIf,
   type AffectedChange,
 } from './affected-changes.js'
@@ -64,8 +64,8 @@ export function define(command: Command, open: OpenSession): void {
       )
 
       const whatIf = await openWhatIf(session, now, then)
-      const waiting = await judgeChanges(session, whatIf, { states: openStates })
-      const passed = await judgeChanges(session, whatIf, {
+      const waiting = await predictChanges(session, whatIf, { states: openStates })
+      const passed = await predictChanges(session, whatIf, {
         states: ['ACTIVE'],
         limit: options.past,
       })

@@ -106,13 +106,21 @@ function nodeLines({ nodes }: Genesis): string[] {
 }
 
 function permanentLines(genesis: Genesis): string[] {
-  const { floor, coolOff, defaults, lifeMax, riskTimeout, agreementWindow, limits } = genesis
+  const {
+    floor: minimum,
+    coolOff,
+    defaults,
+    lifeMax,
+    riskTimeout,
+    agreementWindow,
+    limits,
+  } = genesis
   return [
     `Founded ${timeText(genesis.createdAt)}, at feature level ${genesis.featureLevel}. No change can alter the following.`,
-    `Minimum approvals under any policy: ${floor.config} for configuration, ${floor.sys} under /sys/, 1 for an emergency.`,
-    floor.lowRisk.length === 0
+    `Minimum approvals under any policy: ${minimum.config} for configuration, ${minimum.sys} under /sys/, 1 for an emergency.`,
+    minimum.lowRisk.length === 0
       ? 'No path is marked lowRisk.'
-      : `One approval can be enough for a human's change to these paths (lowRisk): ${floor.lowRisk.join(' ')}`,
+      : `One approval can be enough for a human's change to these paths (lowRisk): ${minimum.lowRisk.join(' ')}`,
     `A key that is added later can approve after ${coolOff}.`,
     `Unless a rule sets other times, a change has ${defaults.open} to collect approvals and ${defaults.use} to activate. It ends after ${lifeMax} at most.`,
     `Without a risk report after ${riskTimeout}, the top tier applies. Detectors must agree within ${agreementWindow}.`,

@@ -147,7 +147,7 @@ function briefLines(
   placed: Paths,
   above?: DiffAbove,
 ): string[] {
-  const { findings, omitted, reasons, rating, wayBack, basis } = report
+  const { findings, omitted, reasons, rating, wayBack: rollback, basis } = report
   const kept = briefFindings(findings)
   const shown = joinCommon(withoutRepeats(kept, above))
   const left = findings.length - kept.length
@@ -168,9 +168,9 @@ function briefLines(
       .map((finding) => `  ${advisedText(finding, style)}`),
     ...(omitted === 0 ? [] : [`  and ${omitted} more`]),
     ...(isLearned ? reasonLines(reasons, style) : []),
-    ...(wayBack.stays.length === 0
+    ...(rollback.stays.length === 0
       ? []
-      : [`  not reversible: ${shortHashes(wayBack.stays.map(escapeLine).join(', '))}`]),
+      : [`  not reversible: ${shortHashes(rollback.stays.map(escapeLine).join(', '))}`]),
   ]
 }
 
@@ -182,9 +182,9 @@ function reasonLines(reasons: RiskReport['reasons'], style: Style): string[] {
 }
 
 function wholeLines(head: string, report: RiskReport, style: Style, placed: Paths): string[] {
-  const { findings, omitted, reasons, wayBack, basis } = report
+  const { findings, omitted, reasons, wayBack: rollback, basis } = report
   const verdict = verdictText(report)
-  const { restores, stays } = wayBack
+  const { restores, stays } = rollback
   return [
     [head, ...placedText(findings, placed)].join('; '),
     ...findings

@@ -165,10 +165,10 @@ export function nodeWarningLines(
 
 export function ungrantedPlanLines(
   body: ProposeBody,
-  wayBack: RollbackView | undefined,
+  rollbackPlan: RollbackView | undefined,
   style: Style,
 ): string[] {
-  const text = ungrantedPlanText(body, wayBack)
+  const text = ungrantedPlanText(body, rollbackPlan)
   return text === undefined ? [] : [`${style.yellow('warning')}: ${text}`]
 }
 

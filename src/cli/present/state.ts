@@ -208,14 +208,14 @@ function nextEventLines(
 }
 
 function approvalLines(
-  { seats, floor }: Pick<Explanation, 'seats' | 'floor'>,
+  { seats: requiredApprovals, floor: minimum }: Pick<Explanation, 'seats' | 'floor'>,
   style: Style,
   verb: 'approve' | 'ratify',
   rejecters: readonly string[] = [],
 ): string[] {
   const candidateText = (person: string): string =>
     `${escapeLine(person)}${rejecters.includes(person) ? ' (has rejected it)' : ''}`
-  const lines = groupApprovals(seats).map(({ first, filledBy, empty, candidates }) => {
+  const lines = groupApprovals(requiredApprovals).map(({ first, filledBy, empty, candidates }) => {
     const count = `${filledBy.length} of ${filledBy.length + empty}`
     const place = `${escapeLine(first.policy)}/${escapeLine(first.rule)}`
     const who =
@@ -231,10 +231,10 @@ function approvalLines(
     const mark = empty === 0 ? style.green('ok') : style.yellow('--')
     return `  ${mark} ${count} from ${escapeLine(first.group)} (${place})${who}${could}`
   })
-  const rulesAreMet = seats.every((required) => required.filledBy !== undefined)
-  if (rulesAreMet && floor.have < floor.need) {
+  const rulesAreMet = requiredApprovals.every((required) => required.filledBy !== undefined)
+  if (rulesAreMet && minimum.have < minimum.need) {
     lines.push(
-      `  ${style.yellow('--')} ${floor.have} of ${floor.need} approvals, the minimum of this cluster`,
+      `  ${style.yellow('--')} ${minimum.have} of ${minimum.need} approvals, the minimum of this cluster`,
     )
   }
   return lines
@@ -269,9 +269,9 @@ export function ratificationText(
 
 export function ratificationLines({ changeId, review }: ChangeView, options: Options): string[] {
   if (review === undefined) return []
-  const { state, why, floor } = review
+  const { state, why, floor: minimum } = review
   const head = `Emergency: ${ratificationText(review, options)}`
-  if (state === 'ratified') return [`${head} by ${floor.by.map(escapeLine).join(', ')}`]
+  if (state === 'ratified') return [`${head} by ${minimum.by.map(escapeLine).join(', ')}`]
   const id = shortId(changeId)
   return [
     head,

@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { openStates } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, StatusView } from '../../client/index.js'
-import { judgeCluster } from '../../client/review/index.js'
+import { evaluateCluster } from '../../client/review/index.js'
 import type { ChangeListed, ChangeView, IncidentSummary } from '../../queries/index.js'
 
 /** More would not fit on a screen. */
@@ -202,7 +202,7 @@ export function snapshotJson(snapshot: ClusterSnapshot): object {
   const lag = new Map(leader?.peers.map((peer) => [peer.nodeId, peer]))
   const health = new Map((leader ?? newest)?.health.map((each) => [each.nodeId, each.symptoms]))
   return {
-    verdict: judgeCluster(nodes.map(({ status }) => status)),
+    verdict: evaluateCluster(nodes.map(({ status }) => status)),
     leader: leader?.nodeId ?? null,
     entriesPerSecond: perSecond?.entries ?? null,
     changesPerSecond: perSecond?.changes ?? null,

@@ -110,17 +110,17 @@ function promiseLine({ dueBy, leaf }: PromisedPosition): string {
 }
 
 function changeLines(change: ProvenChange): string[] {
-  const { title, author, approvers, index, at, written, takenBack, undoneBy } = change
+  const { title, author, approvers, index, at, written, takenBack: rolledBack, undoneBy } = change
   return [
     '',
     `"${escapeLine(title)}" by ${author}, approved by ${approvers.join(', ')}`,
-    `active ${(takenBack ?? undoneBy) === undefined ? 'since' : 'from'} index ${index}, ${timeText(at)}`,
+    `active ${(rolledBack ?? undoneBy) === undefined ? 'since' : 'from'} index ${index}, ${timeText(at)}`,
     ...written.map(({ path, content }) => `  ${path} = ${contentLine(content)}`),
-    ...(takenBack === undefined
+    ...(rolledBack === undefined
       ? []
       : [
-          `rolled back at index ${takenBack.index}, ${timeText(takenBack.at)}`,
-          ...takenBack.written.map(({ path, content }) => `  ${path} = ${contentLine(content)}`),
+          `rolled back at index ${rolledBack.index}, ${timeText(rolledBack.at)}`,
+          ...rolledBack.written.map(({ path, content }) => `  ${path} = ${contentLine(content)}`),
         ]),
     ...(undoneBy === undefined
       ? []

@@ -103,10 +103,10 @@ export async function proveState(
 ): Promise<ProvenState> {
   const { path, index, genesis, onTaken } = options
   if (!isPath(path)) throw badInput(`"${options.path}" is not a valid path.`)
-  const { machine, unjudged } = await replayUpTo(source, genesis, { last: Number(index), onTaken })
+  const { machine, unchecked } = await replayUpTo(source, genesis, { last: Number(index), onTaken })
   const map = machine?.proveRecord(entryKey(path)) ?? null
-  if (machine === null || map === null || unjudged !== null) {
-    const why = unjudged?.why ?? 'the replay has no state at that point'
+  if (machine === null || map === null || unchecked !== null) {
+    const why = unchecked?.why ?? 'the replay has no state at that point'
     throw new CountersignError('REPLAY_UNDECIDED', `Leaf ${index} could not be verified: ${why}.`)
   }
   const record = recordOf(machine.reads.get(path, 'tree'))

@@ -4,7 +4,6 @@ import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
-  diffWayBack,
   earlierObjections,
   openRevision,
   readCurrent,
@@ -12,6 +11,7 @@ import {
   type OpenedRevision,
 } from '../index.js'
 import { previousVersions, type PreviousVersion } from '../proposals/previous-versions.js'
+import { diffRollbackPlan } from '../raw.js'
 import {
   compareWithCurrent,
   isDescribed,
@@ -96,7 +96,7 @@ export async function readChange(
     contentDigest: opened.contentDigest,
     diff: isCurrent ? await checked() : claimed.diff,
     ...(!isCurrent && paths.some(isDescribed) && { pastDiff: await checked() }),
-    rollbackDiff: diffWayBack(opened),
+    rollbackDiff: diffRollbackPlan(opened),
     defaults: genesis.defaults,
     missing: opened.missing,
     ...(await targetOf(client, body, read)),

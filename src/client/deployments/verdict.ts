@@ -127,8 +127,8 @@ export function checkReceiptAt(
     const { changeId, modRevision: revision } = entry as (typeof stood)[number]
     return { ...checked, changeId, revision, signed: null }
   }
-  const { changeId, author, approvers, emergency, takenBack, undoneBy } = change
-  const restored = at(takenBack?.written)
+  const { changeId, author, approvers, emergency, takenBack: rolledBack, undoneBy } = change
+  const restored = at(rolledBack?.written)
   const written = check(at(change.written))
   const checked = restored === undefined ? written : check(restored)
   // The rollback of a release writes the previous release in its place.
@@ -139,12 +139,12 @@ export function checkReceiptAt(
     return { kind: 'revoked', why: `The change that approved ${what} was rolled back.` }
   }
   // A rollback restored the approval, so this change's signers and time are not those of the approval.
-  if (restored !== undefined && takenBack != null) {
+  if (restored !== undefined && rolledBack != null) {
     return {
       ...checked,
       changeId,
-      revision: takenBack.index,
-      restoredAt: takenBack.at,
+      revision: rolledBack.index,
+      restoredAt: rolledBack.at,
       signed: null,
     }
   }

@@ -33,13 +33,16 @@ export async function findApproval(
 }
 
 /** Returns true if rolling the change back would delete this approval and nothing else. */
-export function onlyAdded({ state, activation, wayBack }: ChangeView, entry: EntryView): boolean {
+export function onlyAdded(
+  { state, activation, wayBack: rollback }: ChangeView,
+  entry: EntryView,
+): boolean {
   const [write, ...others] = activation?.written ?? []
   return (
     state === 'ACTIVE' &&
     others.length === 0 &&
     write?.modRevision === entry.modRevision &&
     write.previousModRevision === 0 &&
-    (wayBack?.steps ?? []).every(({ does }) => does === 'deletes')
+    (rollback?.steps ?? []).every(({ does }) => does === 'deletes')
   )
 }

@@ -9,7 +9,7 @@ import { decodeDetached, detachedDigest, type Json } from '../../signing/index.j
 import type { DiffView } from '../../queries/index.js'
 import { deploymentAt } from '../deployments/index.js'
 import { composePropose, type Composed, type ProposeInput } from '../messages.js'
-import { diffWayBack, readCurrent, readLevel } from '../raw.js'
+import { diffRollbackPlan, readCurrent, readLevel } from '../raw.js'
 import { diffOps, type CurrentEntries } from '../signed-content.js'
 import type { CountersignClient } from '../types.js'
 import { refusalOfSecrets } from './plain-secrets.js'
@@ -112,7 +112,7 @@ function differencesOf(
   return {
     values,
     diff: diffOps({ ops: body.ops, values }, current),
-    rollbackDiff: diffWayBack({ body, values }),
+    rollbackDiff: diffRollbackPlan({ body, values }),
     writers: new Map([...current.entries].map(([path, { changeId }]) => [path, changeId])),
   }
 }

@@ -8,17 +8,19 @@ import {
   type Tier,
 } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
-import type { SeatView } from '../../queries/index.js'
+import type { RequiredApprovalView } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 
 interface ApprovalGroup {
-  readonly first: SeatView
+  readonly first: RequiredApprovalView
   readonly filledBy: readonly string[]
   readonly empty: number
   readonly candidates: readonly string[]
 }
 
-export function groupApprovals(requiredApprovals: readonly SeatView[]): ApprovalGroup[] {
+export function groupApprovals(
+  requiredApprovals: readonly RequiredApprovalView[],
+): ApprovalGroup[] {
   const groups = groupedBy(requiredApprovals, ({ policy, rule, line, group }) =>
     JSON.stringify([policy, rule, line, group]),
   )
@@ -89,16 +91,20 @@ function countOf(lines: readonly Line[], group: string): number {
 }
 
 /** Describes what a quorum lacks: `1 more approval from sre`, or `more approvals: 1 from sre, 2 from security`. */
-export function lackingText({ seats, floor }: Omit<Quorum, 'reached'>, noun = 'approval'): string {
+export function lackingText(
+  { seats: approvals, floor: approvalMinimum }: Omit<Quorum, 'reached'>,
+  noun = 'approval',
+): string {
   // One approval counts for every rule that requires its group.
   const byGroup = new Map<string, number>()
   for (const { first, empty } of groupApprovals(
-    seats.map((required) => ({ ...required, candidates: [] })),
+    approvals.map((required) => ({ ...required, candidates: [] })),
   )) {
     if (empty > (byGroup.get(first.group) ?? 0)) byGroup.set(first.group, empty)
   }
   const parts = [...byGroup].map(([group, count]) => [count, escapeLine(group)] as const)
-  const others = floor.need - floor.have - parts.reduce((sum, [count]) => sum + count, 0)
+  const others =
+    approvalMinimum.need - approvalMinimum.have - parts.reduce((sum, [count]) => sum + count, 0)
   if (others > 0) parts.push([others, 'anybody who may approve'])
   const [only] = parts
   if (only === undefined || parts.length > 1) {

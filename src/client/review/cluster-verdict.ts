@@ -23,7 +23,7 @@ interface Reason {
 const reason = (kind: string, text: string, detail: string): Reason => ({ kind, text, detail })
 
 /** `answers` has one item for each node that was asked: null if it gave none. A node passes only its own status. */
-export function judgeCluster(answers: readonly (StatusView | null)[]): ClusterVerdict {
+export function evaluateCluster(answers: readonly (StatusView | null)[]): ClusterVerdict {
   const answered = answers.flatMap((status) => status ?? [])
   const known = answered.filter(({ removed }) => !removed).sort(bestInformedFirst)
   const [view] = known

@@ -95,14 +95,14 @@ export function consequenceOf(
 
 function ofApproval(asked: Signing): Consequence {
   const { change, opened, person } = asked
-  const { floor, blocked } = change.explanation
+  const { floor: minimum, blocked } = change.explanation
   if (change.state === 'APPROVED') {
     return consequence(
       'recorded',
       'The change has all its approvals already. Yours is only recorded.',
     )
   }
-  const quorum = quorumOf(asked, change.rules, [...floor.by, person], floor.need)
+  const quorum = quorumOf(asked, change.rules, [...minimum.by, person], minimum.need)
   const lacksReport = change.tier !== 'none' && change.riskDigest === 'none'
   const again =
     lacksReport && blocked.some((one) => one.code === 'NOT_APPROVED' && !lacksApprovals(one))
@@ -225,9 +225,9 @@ function ofWithdrawal({ change, person }: Signing): Consequence {
 
 function ofRatification(asked: Signing): Consequence {
   const { change, person, timeText } = asked
-  const { floor = { by: [], need: 0 }, state, until } = change.review ?? {}
+  const { floor: minimum = { by: [], need: 0 }, state, until } = change.review ?? {}
   const quorumAt = (level: number): Quorum =>
-    quorumOf(asked, ratifyingRules(change.rules, level), [...floor.by, person], floor.need)
+    quorumOf(asked, ratifyingRules(change.rules, level), [...minimum.by, person], minimum.need)
   const quorum = quorumAt(features.authorities)
   // A view does not name the cluster's level, so a signer is told of both outcomes.
   if (!quorum.reached && quorumAt(features.emergencies).reached) {
@@ -319,10 +319,10 @@ function quorumOf(
   asked: Signing,
   rules: readonly EffectiveRule[],
   approvers: readonly Id[],
-  floorNeed: number,
+  approversMin: number,
 ): Quorum {
   const tier = asked.change.tier === 'none' ? 'low' : asked.change.tier
-  return evaluateQuorum({ rules, tier, governed: governedOf(asked), approvers, floorNeed })
+  return evaluateQuorum({ rules, tier, governed: governedOf(asked), approvers, approversMin })
 }
 
 function governedOf({ groups }: ChangeContext): { group(name: Id): Group } {

@@ -55,7 +55,7 @@ export {
   type Liveness,
 } from './adoption-texts.js'
 export { buildText, differentBuildsLines, groupByBuild } from './builds.js'
-export { compareStates, judgeCluster, type ClusterVerdict } from './cluster-verdict.js'
+export { compareStates, evaluateCluster, type ClusterVerdict } from './cluster-verdict.js'
 export { isProgressKnown, roleWord, silentAfterMs } from './node-texts.js'
 export {
   measuredText,

@@ -20,7 +20,7 @@ export function possibleActions(
   { change, opened }: ChangeContext,
   person: Id,
 ): readonly ChangeAction[] {
-  const { state, explanation, author, review, wayBack } = change
+  const { state, explanation, author, review, wayBack: rollback } = change
   const offered = (action: ChangeAction, isPossible: boolean): readonly ChangeAction[] =>
     isPossible ? [action] : []
   if (isOpen(state)) {
@@ -35,7 +35,7 @@ export function possibleActions(
   }
   if (state !== 'ACTIVE') return []
   const canRatify = review?.seats.some(({ candidates }) => candidates.includes(person)) === true
-  const hasGrant = wayBack?.state === 'open' && wayBack.people.includes(person)
+  const hasGrant = rollback?.state === 'open' && rollback.people.includes(person)
   const steers = hasGrant && change.rollout?.asked.includes(person) === false
   const rollout = change.rollout?.state
   return [
@@ -43,15 +43,18 @@ export function possibleActions(
     ...offered('pause', steers && (rollout === 'running' || rollout === 'held')),
     ...offered('resume', steers && rollout === 'paused'),
     ...offered('waive', change.waiver?.candidates.includes(person) === true),
-    ...offered('rollback', hasGrant && !wayBack.asked.includes(person)),
+    ...offered('rollback', hasGrant && !rollback.asked.includes(person)),
   ]
 }
 
-function canApprove({ explanation: { seats, floor, blocked } }: ChangeView, person: Id): boolean {
-  if (seats.some(({ candidates }) => candidates.includes(person))) return true
+function canApprove(
+  { explanation: { seats: requiredApprovals, floor: minimum, blocked } }: ChangeView,
+  person: Id,
+): boolean {
+  if (requiredApprovals.some(({ candidates }) => candidates.includes(person))) return true
   // Any approver under the rules counts towards the minimum number of approvals.
   const others = blocked.find(lacksApprovals)?.details?.['candidates']
-  return floor.have < floor.need && listOf(others).includes(person)
+  return minimum.have < minimum.need && listOf(others).includes(person)
 }
 
 /** A missing risk report has the same code, so the details tell the two apart. */

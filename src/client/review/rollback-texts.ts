@@ -103,10 +103,12 @@ function whyNoRollback(why: string): string {
 /** Warns of a rollback plan that the author asked for and will not get. The change is accepted all the same. */
 export function ungrantedPlanText(
   { rollback }: Pick<ProposeBody, 'rollback'>,
-  wayBack: RollbackView | undefined,
+  rollbackPlan: RollbackView | undefined,
 ): string | undefined {
-  if (rollback === undefined || rollback.plan === 'none' || wayBack?.state !== 'none')
+  if (rollback === undefined || rollback.plan === 'none' || rollbackPlan?.state !== 'none')
     return undefined
-  const why = usual.has(wayBack.why) ? ' Its rules grant no rollback.' : whyNoRollback(wayBack.why)
-  return `The rollback plan of this change (${rollback.plan}) has no effect.${wayBack.why === 'level' ? '' : why}`
+  const why = usual.has(rollbackPlan.why)
+    ? ' Its rules grant no rollback.'
+    : whyNoRollback(rollbackPlan.why)
+  return `The rollback plan of this change (${rollback.plan}) has no effect.${rollbackPlan.why === 'level' ? '' : why}`
 }

@@ -69,7 +69,7 @@ export class Reporter {
     return this.#isRefused
   }
 
-  get isWell(): boolean {
+  get isHealthy(): boolean {
     return this.#unwell === undefined
   }
 
@@ -118,7 +118,7 @@ export class Reporter {
       this.#unwell = { kind: 'failing', revision, why: messageOf(thrown) }
     }
     // A reason may differ each time, so only a change between well and unwell is reported at once.
-    if ((before === undefined) !== this.isWell) this.#wake.abort()
+    if ((before === undefined) !== this.isHealthy) this.#wake.abort()
   }
 
   /** Sends a last report. */

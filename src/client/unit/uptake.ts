@@ -48,7 +48,7 @@ export interface Service {
 export interface UptakeOptions {
   readonly kept: KeptValues | null
   readonly service: Service
-  readonly reporter: Pick<Reporter, 'set' | 'watchHealth' | 'isWell'> | undefined
+  readonly reporter: Pick<Reporter, 'set' | 'watchHealth' | 'isHealthy'> | undefined
   readonly revert: RevertOptions | undefined
   /** True if another process uses the values. Only {@link Uptake.runsWith} then says what it has applied. */
   readonly isSupervised?: boolean
@@ -231,7 +231,7 @@ export class Uptake {
       return refusal
     }
     // Values with which the service is unwell are nothing to go back to.
-    if (this.#hasValues && reporter?.isWell !== false) this.#beginTrial()
+    if (this.#hasValues && reporter?.isHealthy !== false) this.#beginTrial()
     this.#running.edit(this.#received, edits)
     this.#pending.clear()
     this.#refusal = undefined

@@ -74,7 +74,7 @@ export function isSignedByCurrentKeys(
     clusterId,
     governed,
     verify: verifyStrict,
-    floor: genesis.floor,
+    minimum: genesis.floor,
     coolOffMs: durationMs(genesis.coolOff),
     keyOf(keyId) {
       const key = governed.key(keyId)

@@ -24,17 +24,17 @@ interface HealthOptions {
 export async function* watchHealth(options: HealthOptions): AsyncGenerator<string | null> {
   const { check, startMs, signal } = options
   let dueMs = performance.now() + startMs
-  let wasWell: boolean | undefined
+  let wasHealthy: boolean | undefined
   do {
     await pause(checkEveryMs, signal)
     const failure = check === undefined || signal.aborted ? null : await ask(check, options)
     if (signal.aborted) return
-    const isWell = failure === null
-    if (isWell) dueMs = performance.now() + checkEveryMs + failingMsMax
-    if (isWell === wasWell || (!isWell && performance.now() < dueMs)) continue
-    const when = wasWell === undefined ? `, ${Math.round(startMs / 1000)} s after the start` : ''
-    yield isWell ? null : `the health check ${failure}${when}`
-    wasWell = isWell
+    const isHealthy = failure === null
+    if (isHealthy) dueMs = performance.now() + checkEveryMs + failingMsMax
+    if (isHealthy === wasHealthy || (!isHealthy && performance.now() < dueMs)) continue
+    const when = wasHealthy === undefined ? `, ${Math.round(startMs / 1000)} s after the start` : ''
+    yield isHealthy ? null : `the health check ${failure}${when}`
+    wasHealthy = isHealthy
   } while (check !== undefined)
 }
 

@@ -39,7 +39,7 @@ export class FileInstaller implements Installer {
       reads: readsOf(plan),
       secrets: () => this.#secrets,
       // A service may be down during its reload, and that would count against the values that it had before.
-      isRunning: () => !this.#isInstalling || this.#reporter?.isWell === false,
+      isRunning: () => !this.#isInstalling || this.#reporter?.isHealthy === false,
     })
     const afterMs = isOnce ? undefined : plan.revertAfterMs
     this.#uptake = new Uptake({

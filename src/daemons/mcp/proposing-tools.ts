@@ -39,7 +39,7 @@ import {
   changeOf,
   describedDiff,
   previewedRisk,
-  seatsOf,
+  approvalsJson,
   summaryOf,
   type SeenRevisions,
   type Wording,
@@ -247,7 +247,7 @@ export function proposingTools(
         stages: message.body.stages.map((stage) => `${stageText(stage)} for ${stage.bake}`),
       }),
       ...definedFields({ warnings: value.warnings }),
-      ...(explanation && seatsOf(explanation)),
+      ...(explanation && approvalsJson(explanation)),
       risk: previewedRisk(risk),
     }
   }

@@ -230,7 +230,7 @@ export function evidenceTools(access: ClusterAccess, client: CountersignClient):
         const { verdict, change: proven, keysFrom } = checked.report
         if (proven === null) return { verdict }
         const { title, author, approvers, index, at, written } = proven
-        const takenBack = proven.takenBack ?? proven.undoneBy
+        const rolledBack = proven.takenBack ?? proven.undoneBy
         return {
           verdict,
           keysFrom,
@@ -240,7 +240,7 @@ export function evidenceTools(access: ClusterAccess, client: CountersignClient):
           atRevision: index,
           since: timeText(at),
           wrote: written.map(({ path, content }) => ({ path, value: plainContent(content) })),
-          ...(takenBack !== undefined && { takenBack: timeText(takenBack.at) }),
+          ...(rolledBack !== undefined && { takenBack: timeText(rolledBack.at) }),
         }
       },
     }),

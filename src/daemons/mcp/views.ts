@@ -137,16 +137,19 @@ function withoutBefore({ before: _now, ...written }: DiffView): DiffView {
 }
 
 /** Lists the missing approvals and who can give them. */
-export function seatsOf({ seats, floor }: Pick<Explanation, 'seats' | 'floor'>): JsonObject {
+export function approvalsJson({
+  seats: requiredApprovals,
+  floor: minimum,
+}: Pick<Explanation, 'seats' | 'floor'>): JsonObject {
   return {
-    seats: groupApprovals(seats).map(({ first, filledBy, empty, candidates }) => ({
+    seats: groupApprovals(requiredApprovals).map(({ first, filledBy, empty, candidates }) => ({
       rule: `${first.policy}/${first.rule}`,
       group: first.group,
       filledBy,
       missing: empty,
       canFill: candidates,
     })),
-    approvalsAtLeast: floor.need,
+    approvalsAtLeast: minimum.need,
   }
 }
 
@@ -201,7 +204,7 @@ export function changeOf(found: OpenChange & UnitsOfChange, wording: Wording): J
         code,
         message: plainWords(message),
       })),
-      ...seatsOf(explanation),
+      ...approvalsJson(explanation),
       ...(why.length > 0 && { whyRulesApply: why }),
       mayWithdraw: explanation.mayWithdraw,
       ...(moved.length !== 0 && { movedSinceProposed: moved }),
@@ -281,7 +284,7 @@ function riskOf(view: RiskReportView | undefined): Json {
 export function previewedRisk(json: Json): Json {
   const report = readReport(json)
   if (report === null) return null
-  const { rating, tier, basis, findings, wayBack } = report
+  const { rating, tier, basis, findings, wayBack: rollback } = report
   return {
     rating,
     ...definedFields({ verdict: verdictText(report) }),
@@ -298,7 +301,7 @@ export function previewedRisk(json: Json): Json {
       advice,
       ...definedFields({ path }),
     })),
-    cannotBeRestored: wayBack.stays,
+    cannotBeRestored: rollback.stays,
   }
 }
 
@@ -311,17 +314,17 @@ function answerAdvice({ comments = [] }: ChangeView): readonly string[] {
 /** Returns one sentence that a model can pass on to the person it works for. */
 function nextStepOf(change: ChangeView, adoption: Adoption | undefined): string {
   const id = shortId(change.changeId)
-  const { seats, floor } = change.explanation
+  const { seats: requiredApprovals, floor: minimum } = change.explanation
   const checks = shownChecks(change)
   if (isOpen(change) && checks.some(({ state }) => state === 'failed')) {
     return 'A check has failed. Read its text in checks, then correct the change in a new revision.'
   }
   switch (change.state) {
     case 'OPEN': {
-      const people = [...new Set(seats.flatMap(({ candidates }) => candidates))]
+      const people = [...new Set(requiredApprovals.flatMap(({ candidates }) => candidates))]
       const missing = Math.max(
-        seats.filter(({ filledBy }) => filledBy === undefined).length,
-        floor.need - floor.have,
+        requiredApprovals.filter(({ filledBy }) => filledBy === undefined).length,
+        minimum.need - minimum.have,
       )
       if (people.length === 0) return 'Nobody can approve it now; see blockedBy.'
       const who = `${missing} of ${people.join(', ')}`

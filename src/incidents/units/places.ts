@@ -93,7 +93,9 @@ class Places {
     const lost = yield* filterInSteps(readers, (one) => {
       const stop = stopsOf(one).findLast((each) => this.#hadChange(each))
       if (stage === undefined || stop === undefined) return false
-      return !names.has(one.unit.unit) && !names.has(stop.unit.unit) && !this.#wasWell(stop, bakeMs)
+      return (
+        !names.has(one.unit.unit) && !names.has(stop.unit.unit) && !this.#wasHealthy(stop, bakeMs)
+      )
     })
     // Jobs come and go all the time, so only the units that ran when the stage began are compared.
     const others = yield* filterInSteps(
@@ -179,7 +181,7 @@ class Places {
     return stopsOf(one).some((stop) => this.#hadChange(stop))
   }
 
-  #wasWell({ at = 0, unit }: Standing, bakeMs: number): boolean {
+  #wasHealthy({ at = 0, unit }: Standing, bakeMs: number): boolean {
     const { problem, revision, heardAt, revisionSince } = unit
     if (at < this.#begunAt) return true
     return problem === undefined && revision >= at && heardAt - revisionSince >= bakeMs

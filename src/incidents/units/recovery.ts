@@ -47,8 +47,8 @@ export function* recoveryOf(
   }
   if (counts.length === 0) {
     const readers = allOf(survivors)
-    const isAnyWell = readers.some(({ unit }) => unit.problem === undefined)
-    return readers.length === 0 || isAnyWell ? 'nobody had it' : 'few'
+    const isAnyHealthy = readers.some(({ unit }) => unit.problem === undefined)
+    return readers.length === 0 || isAnyHealthy ? 'nobody had it' : 'few'
   }
   const has = (percent: number): boolean =>
     counts.every((own) => isEnough(own.applied, own.reached, percent))

@@ -66,8 +66,8 @@ export class Service {
   }
 
   newRun(): Run {
-    const well = { trouble: undefined, follows: undefined, wellMs: 0 }
-    return { service: this, stops: [], hasTakenChange: false, ...well }
+    const healthy = { trouble: undefined, follows: undefined, wellMs: 0 }
+    return { service: this, stops: [], hasTakenChange: false, ...healthy }
   }
 
   /** Returns the units that have left, and whose place nobody has taken. */
@@ -94,8 +94,8 @@ export class Service {
   failed(entry: Entry, problem: Problem): void {
     const { run } = entry
     // A relay calls a unit well until it notices its silence.
-    const wellSince = run.hasTakenChange ? entry.aliveSince : entry.revisionSince
-    run.wellMs = Math.min(run.wellMs, problem.since - wellSince)
+    const healthySince = run.hasTakenChange ? entry.aliveSince : entry.revisionSince
+    run.wellMs = Math.min(run.wellMs, problem.since - healthySince)
     run.trouble =
       run.trouble !== undefined && run.trouble !== run.follows
         ? alsoWith(run.trouble, problem.revision, problem.since)

@@ -119,7 +119,8 @@ export class Receipts {
       this.#stateLeaf(state.index, signed),
       ...members.map(async (step) => this.#activation(step, await this.#firstCovering(step.leaf))),
     ])
-    const takenBack = back === null ? null : { index: back, ...(await this.#proven(back, signed)) }
+    const rollbackLeaf =
+      back === null ? null : { index: back, ...(await this.#proven(back, signed)) }
     const encoding = encodeReceipt({
       ...activation,
       approvals,
@@ -128,7 +129,7 @@ export class Receipts {
       epoch,
       genesis: genesis as unknown as JsonObject,
       state: { ...state, ...stateLeaf },
-      takenBack,
+      takenBack: rollbackLeaf,
       members: steps,
       ...(evidence.lineage && { lineage: evidence.lineage }),
     })

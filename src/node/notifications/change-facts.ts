@@ -100,11 +100,11 @@ function riskOf({ reports, revision }: ChangeView): {
 function neededFor(reads: ConfigReads, view: ChangeView): Needed | null {
   const [waiting] = reads.waiting({ after: view.openedIndex - 1, limit: 1 }).changes
   if (waiting?.changeId !== view.changeId) return null
-  const { seats, floor } = view.review ?? view.explanation
-  const missing = seats.filter(({ filledBy }) => filledBy === undefined)
+  const { seats: requiredApprovals, floor: minimum } = view.review ?? view.explanation
+  const missing = requiredApprovals.filter(({ filledBy }) => filledBy === undefined)
   return {
     what: waiting.needs,
-    count: Math.max(missing.length, floor.need - floor.have),
+    count: Math.max(missing.length, minimum.need - minimum.have),
     groups: [...new Set(missing.map(({ group }) => group))],
     people: [...new Set(waiting.from)],
   }

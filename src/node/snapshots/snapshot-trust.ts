@@ -100,7 +100,7 @@ export class SnapshotTrust {
     const { log, relied } = this.#ports
     const { size } = tree
     for (let round = 0; round < roundsMax && isWanted(); round += 1) {
-      const vouching: NodeId[] = []
+      const confirming: NodeId[] = []
       let why = 'no peer can show its audit log'
       let isLate = false
       for (const peer of [from, ...this.#others(from)]) {
@@ -115,15 +115,15 @@ export class SnapshotTrust {
         }
         if (verdict.kind === 'later') isLate = true
         if (verdict.kind !== 'open') continue
-        vouching.push(peer)
+        confirming.push(peer)
         ;({ why } = verdict)
       }
       if (!isLate) {
-        const isAlone = vouching.every((peer) => peer === from)
+        const isAlone = confirming.every((peer) => peer === from)
         if (isAlone && this.#hasOthers(from)) await relied({ on: from, size })
         const level = isAlone ? 'warn' : 'info'
         log[level](
-          { from, size, vouching, why },
+          { from, size, vouching: confirming, why },
           'snapshot accepted without a certified checkpoint',
         )
         return

@@ -38,7 +38,7 @@ export function replaySurvivor(
     const difference = replay.take(bytes)
     if (difference !== null) throw differs(nodeId, `leaf ${difference.index} breaks the rules`)
   }
-  if (leaves === null || replay.unjudged !== null) {
+  if (leaves === null || replay.unchecked !== null) {
     const message = `The state of ${nodeId} cannot be verified, because it does not hold its whole audit log.`
     throw failure(
       'REPLAY_UNDECIDED',

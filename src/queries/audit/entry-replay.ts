@@ -196,9 +196,9 @@ export function differenceIn(
     logged.length === made.length &&
     logged.every(({ bytes }, at) => isSameBytes(bytes, made[at]?.bytes))
   if (isAllSame) return null
-  const judged = made.map(({ bytes }) => fieldsOf(bytes))
+  const replayed = made.map(({ bytes }) => fieldsOf(bytes))
   return (
-    otherEvent(logged, judged) ??
+    otherEvent(logged, replayed) ??
     logged.map((leaf, at) => otherLeaf(leaf, made[at])).find((found) => found !== null) ??
     null
   )
@@ -207,16 +207,19 @@ export function differenceIn(
 /**
  * Finds a leaf with a different type or subject. This is reported first, because all other differences follow from it.
  */
-function otherEvent(logged: readonly ReadLeaf[], judged: readonly LeafFields[]): Difference | null {
+function otherEvent(
+  logged: readonly ReadLeaf[],
+  replayed: readonly LeafFields[],
+): Difference | null {
   for (const [at, { index, fields }] of logged.entries()) {
-    const made = judged[at]
+    const made = replayed[at]
     if (made?.type === fields.type && made.subj === fields.subj) continue
     const instead = made === undefined ? 'nothing' : eventText(made)
     const why = `the log has ${eventText(fields)}, but the replay gives ${instead}`
     return { index, why, stands: fields.type, judged: made?.type ?? 'none' }
   }
   const [last] = logged.slice(-1)
-  const left = judged[logged.length]
+  const left = replayed[logged.length]
   if (last === undefined || left === undefined) return null
   const why = `${eventText(left)} should follow in its entry, but is missing`
   return { index: last.index, why, stands: 'none', judged: left.type }
@@ -242,9 +245,9 @@ const words: Partial<Record<keyof LeafFields, string>> = {
 
 function otherLeaf({ index, bytes, fields }: ReadLeaf, made: Leaf | undefined): Difference | null {
   if (made === undefined || isSameBytes(bytes, made.bytes)) return null
-  const judged = fieldsOf(made.bytes)
-  const name = order.find((each) => text(fields[each]) !== text(judged[each])) ?? 'v'
-  const [stands, comes] = [fields[name] as Json, judged[name] as Json]
+  const replayed = fieldsOf(made.bytes)
+  const name = order.find((each) => text(fields[each]) !== text(replayed[each])) ?? 'v'
+  const [stands, comes] = [fields[name] as Json, replayed[name] as Json]
   const why = `${words[name] ?? name} is ${short(stands)}, but the replay gives ${short(comes)}`
   return { index, why, stands, judged: comes }
 }

@@ -146,10 +146,10 @@ export function evidenceOf(
 /** The restored state cannot show a later rollback, so the evidence must exclude the paths rolled back since. */
 function restoredStateEvidence(
   state: State,
-  { changeId, paths, takenBack = '' }: ChangeRow,
+  { changeId, paths, takenBack: rollbackId = '' }: ChangeRow,
   founding: Pick<RestoredStateEvidence, 'epoch' | 'genesis'>,
 ): FoundEvidence {
-  const back = state.activations.get(takenBack)
+  const back = state.activations.get(rollbackId)
   const isSince = back !== undefined && back.index > restoredAt(state)
   const undone = isSince ? back.written.map(({ path }) => path) : []
   if (!isSince || paths.some((path) => !undone.includes(path))) {
@@ -210,12 +210,12 @@ function recordsOf(
  */
 function restoredRecords(
   state: State,
-  { takenBack = '' }: ChangeRow,
+  { takenBack: rollbackId = '' }: ChangeRow,
   { written, grant }: Activation,
 ): readonly (readonly [string, object])[] {
-  const back = state.activations.get(takenBack)
+  const back = state.activations.get(rollbackId)
   if (back === undefined) return []
-  const record = [`activation/${takenBack}`, back] as const
+  const record = [`activation/${rollbackId}`, back] as const
   if (back.mode !== 'rollback') return [record]
   const before = new Map(written.map((each) => [each.path, each.previousModRevision]))
   const writes = back.written.flatMap(({ path, modRevision }) => {

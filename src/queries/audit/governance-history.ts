@@ -118,10 +118,10 @@ function itemsOf({ path, content }: WriteRow): ReadonlyMap<string, Rule | null> 
  * Returns the position of a write. Empty if genesis, a restore or detectors made it, and not a change or its rollback.
  */
 export function positionOf(state: State, { changeId, modRevision }: WriteRow): Position {
-  const { activation = '', takenBack = '' } = state.changes.get(changeId) ?? {}
+  const { activation = '', takenBack: rollbackId = '' } = state.changes.get(changeId) ?? {}
   const isAt = (id: string): boolean => {
     const found = state.activations.get(id)
     return found?.index === modRevision && found.changeId === changeId
   }
-  return [takenBack, activation].find((id) => id !== '' && isAt(id)) ?? ''
+  return [rollbackId, activation].find((id) => id !== '' && isAt(id)) ?? ''
 }

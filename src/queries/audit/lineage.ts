@@ -226,9 +226,9 @@ class LineageFinder {
   /** Returns, for each value that the change's rollback wrote, the change in which that value was approved. */
   #restored({
     changeId,
-    takenBack = '',
+    takenBack: rollbackId = '',
   }: ChangeRow): readonly { readonly position: Position; readonly digest: Hex32 | null }[] {
-    const back = this.#state.activations.get(takenBack)
+    const back = this.#state.activations.get(rollbackId)
     if (back?.mode !== 'rollback' || back.changeId !== changeId) return []
     const finding = mapInSteps(back.written, ({ path, modRevision }) => {
       if (this.#state.recordReader.isClosed)

@@ -101,7 +101,7 @@ export class LogReplay {
     return this.#epoch
   }
 
-  get unjudged(): UncheckedRest | null {
+  get unchecked(): UncheckedRest | null {
     if (this.#stopped === null) return null
     const { signatures, unknownKeys } = this.#stateless
     return { from: this.#stopped.index, why: this.#stopped.why, signatures, unknownKeys }
@@ -129,9 +129,9 @@ export class LogReplay {
     if (!this.isWhole) {
       return { kind: 'differs', why: 'the log ends in the middle of an entry' }
     }
-    const { unjudged } = this
-    if (unjudged !== null || this.#machine === null) {
-      return { kind: 'undecided', why: unjudged?.why ?? 'the log is empty' }
+    const { unchecked } = this
+    if (unchecked !== null || this.#machine === null) {
+      return { kind: 'undecided', why: unchecked?.why ?? 'the log is empty' }
     }
     const check = this.#machine.check({ kind: 'checkpoint', note }, this.#options.verify)
     // A signature can be corrupted in transit, so a bad one does not prove that the log is wrong.

@@ -11,7 +11,7 @@ import {
 import type { Activation } from '../../state-machine/events.js'
 import { cachedExcerpts } from '../excerpts.js'
 import { commentViews } from './conversation.js'
-import { explain, seatViews } from './explain.js'
+import { explain, requiredApprovalViews } from './explain.js'
 import { deadlineOf } from '../../state-machine/guard.js'
 import {
   eligible,
@@ -153,7 +153,7 @@ export function changeView(
   const activation = context.state.activationOf(change)
   const { openDeadline, useDeadline, approvedAt, closed, changeId } = change
   const { lifeDeadline } = change
-  const wayBack = rollbackView(context, change)
+  const rollback = rollbackView(context, change)
   const review = reviewView(context, change)
   const rollout = rolloutView(context, change)
   const lastSeq =
@@ -189,7 +189,7 @@ export function changeView(
     ...definedFields({ approvedAt, closed }),
     ...(activation !== undefined && { activation: shownActivation(activation) }),
     explanation: explain(context, change),
-    ...definedFields({ wayBack, review, rollout, waiver: waiverView(context, change) }),
+    ...definedFields({ wayBack: rollback, review, rollout, waiver: waiverView(context, change) }),
     ...(checks.length > 0 && { checks }),
     ...(sources.length > 0 && { sources }),
     ...(revokedSigners.length > 0 && { revokedSigners }),
@@ -334,15 +334,15 @@ function reviewView(context: ReadContext, change: ChangeRow): ReviewView | undef
   const { ratified, overdue } = change.review ?? {}
   if (ratified !== undefined) {
     const by = ratified.by.map(({ person }) => person)
-    const floor = { need: by.length, have: by.length, by }
-    return { ...summary, why: '', seats: [], floor }
+    const minimum = { need: by.length, have: by.length, by }
+    return { ...summary, why: '', seats: [], floor: minimum }
   }
   const found: Approvals = evaluateRatifications(context, change)
   const candidates = mayRatify(context, change, found)
   return {
     ...summary,
     why: overdue?.message ?? '',
-    seats: seatViews(context, ratifyingBinding(context, change), found, candidates),
+    seats: requiredApprovalViews(context, ratifyingBinding(context, change), found, candidates),
     floor: found.floor,
   }
 }
@@ -351,9 +351,13 @@ function waiverView(context: ReadContext, change: ChangeRow): ChangeView['waiver
   if (!isRollingOut(change) || !isWaivable(context, change)) return undefined
   const binding = waivingRules(context, change)
   const quorum = evaluateWaiver(context, change)
-  const { floor } = quorum
-  const candidates = eligible(context, change, binding).filter((one) => !floor.by.includes(one))
-  return { seats: seatViews(context, binding, quorum, candidates), floor, candidates }
+  const { floor: minimum } = quorum
+  const candidates = eligible(context, change, binding).filter((one) => !minimum.by.includes(one))
+  return {
+    seats: requiredApprovalViews(context, binding, quorum, candidates),
+    floor: minimum,
+    candidates,
+  }
 }
 
 /** A node's status lists at most this many. `countersign changes` lists all. */

@@ -67,9 +67,9 @@ export function deliveredChange(
   const change = state.changes.get(changeId)
   const activation = state.activationOf(change)
   if (change === undefined || activation === undefined) return undefined
-  const { contentDigest, title, paths, takenBack } = change
+  const { contentDigest, title, paths, takenBack: rollbackId } = change
   const { at, index, stages } = activation
-  const back = takenBack === undefined ? undefined : state.activations.get(takenBack)
+  const back = rollbackId === undefined ? undefined : state.activations.get(rollbackId)
   const found = grantInForce(context, change)
   const grant = found.kind === 'granted' ? found.grant : undefined
   const until = grant && grantUntil(change, grant)

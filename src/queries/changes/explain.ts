@@ -49,7 +49,7 @@ import { stagesObstacle } from '../../state-machine/stages/required.js'
 import { isRollingOut } from '../../state-machine/state/change-index.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
 import { withNeededLevel } from './needed-level.js'
-import type { Explanation, SeatView } from '../views.js'
+import type { Explanation, RequiredApprovalView } from '../views.js'
 
 export function explain(context: ReadContext, change: ChangeRow): Explanation {
   return isOpen(change) ? explainOpen(context, change) : explainClosed(context, change)
@@ -67,7 +67,7 @@ function explainOpen(context: ReadContext, change: ChangeRow): Explanation {
         ? { ...obstacle, details: { ...obstacle.details, ...left } }
         : withBlockers(context, change, obstacle),
     ),
-    seats: seatViews(context, context.reader.binding(change), approvals, candidates),
+    seats: requiredApprovalViews(context, context.reader.binding(change), approvals, candidates),
     floor: approvals.floor,
     mayWithdraw: withdrawers(context, change),
     ...(hasNoVeto !== undefined && { hasNoVeto }),
@@ -119,7 +119,7 @@ function explainClosed(context: ReadContext, change: ChangeRow): Explanation {
       : change.closed?.reason === undefined
         ? []
         : [change.closed.reason],
-    seats: activation === undefined ? [] : activatedSeats(context, change, activation),
+    seats: activation === undefined ? [] : approvalsAtActivation(context, change, activation),
     floor: { need: by.length, have: by.length, by },
     mayWithdraw: [],
     ...(nextStage !== undefined && { next: { at: nextStage, what: 'advances' } }),
@@ -156,14 +156,14 @@ function approversLeft(
   return { candidates: ready.filter(mayRead), cannotRead: ready.filter((one) => !mayRead(one)) }
 }
 
-export function seatViews(
+export function requiredApprovalViews(
   context: ReadContext,
   binding: BindingRules,
   quorum: Quorum,
   candidates: readonly Id[],
-): readonly SeatView[] {
+): readonly RequiredApprovalView[] {
   const { governance } = context.state
-  const holdsEmptySeat = (person: Id, policy: Id, rule: Id): boolean =>
+  const canGiveMissingApproval = (person: Id, policy: Id, rule: Id): boolean =>
     quorum.seats.some(
       (required) =>
         required.policy === policy &&
@@ -177,7 +177,7 @@ export function seatViews(
     const able = candidates.filter(
       (person) =>
         isMember(governance, group, person) ||
-        (!holdsEmptySeat(person, policy, rule) &&
+        (!canGiveMissingApproval(person, policy, rule) &&
           helpsIndirectly(context, binding, quorum, { person, policy, rule })),
     )
     return { ...required, candidates: able }
@@ -208,18 +208,18 @@ function helpsIndirectly(
   return filled(withPerson) > filled(quorum.seats)
 }
 
-function activatedSeats(
+function approvalsAtActivation(
   context: ReadContext,
   change: ChangeRow,
   activation: Activation,
-): readonly SeatView[] {
+): readonly RequiredApprovalView[] {
   const binding = context.reader.binding(change)
   // If the rules have changed since the activation, only the approvers' names can be shown.
   if (binding.digest !== activation.rulesDigest) return []
-  const filled = activation.counted.flatMap(({ person, seats }) =>
-    seats.map((required) => ({ ...required, person })),
+  const filled = activation.counted.flatMap(({ person, seats: requiredApprovals }) =>
+    requiredApprovals.map((required) => ({ ...required, person })),
   )
-  return seatsAt(binding).map((required) => {
+  return requiredApprovalsAtTier(binding).map((required) => {
     const at = filled.findIndex(
       (one) =>
         one.policy === required.policy && one.rule === required.rule && one.line === required.line,
@@ -231,7 +231,10 @@ function activatedSeats(
   })
 }
 
-function seatsAt({ rules, tier }: BindingRules): readonly Omit<SeatView, 'candidates'>[] {
+function requiredApprovalsAtTier({
+  rules,
+  tier,
+}: BindingRules): readonly Omit<RequiredApprovalView, 'candidates'>[] {
   return rules.flatMap((rule) => listRequiredApprovals(rule, tier))
 }
 

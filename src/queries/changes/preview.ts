@@ -39,7 +39,7 @@ export function previewOf(context: ReadContext, command: Command, attempt: Attem
   )
   return attempt(command, verifyPreview, (step, result) => {
     const change = changeOf(step, signed)
-    const wayBack = change && rollbackView(step, change)
+    const rollbackPlan = change && rollbackView(step, change)
     // A refused revision leaves the previous one in the state, whose rules may be other ones.
     const binding = subject.binding ?? (change && step.reader.binding(change))
     return {
@@ -51,7 +51,7 @@ export function previewOf(context: ReadContext, command: Command, attempt: Attem
       rules: binding?.rules ?? [],
       rulesDigest: binding?.digest ?? '',
       ...(change !== undefined && { explanation: explain(step, change) }),
-      ...definedFields({ wayBack }),
+      ...definedFields({ wayBack: rollbackPlan }),
       events: step.events,
     }
   })

@@ -15,8 +15,8 @@ import { mayActivateAt } from '../deadlines.js'
 import { isUnderReview } from '../../state-machine/state/change-index.js'
 import type { ChangeRow, Review } from '../../state-machine/state/records.js'
 import { openPointsOf, type OpenPoints } from './conversation.js'
-import { candidatesOf, seatViews } from './explain.js'
-import type { Restricted, SeatView } from '../views.js'
+import { candidatesOf, requiredApprovalViews } from './explain.js'
+import type { Restricted, RequiredApprovalView } from '../views.js'
 
 export interface WaitingChange extends OpenPoints {
   readonly changeId: Hex16
@@ -91,7 +91,12 @@ function waitOf(context: ReadContext, change: ChangeRow): Wait | undefined {
 function ratificationOf(context: ReadContext, change: ChangeRow, { until }: Review): Wait {
   const found = evaluateRatifications(context, change)
   const candidates = mayRatify(context, change, found)
-  const requiredApprovals = seatViews(context, ratifyingBinding(context, change), found, candidates)
+  const requiredApprovals = requiredApprovalViews(
+    context,
+    ratifyingBinding(context, change),
+    found,
+    candidates,
+  )
   const from = helping(candidates, requiredApprovals, found)
   return { needs: 'ratification', from, ...(until !== undefined && { deadline: until }) }
 }
@@ -103,18 +108,23 @@ function approversOf(context: ReadContext, change: ChangeRow, found: Approvals):
     const decision = latest.get(person)
     return decision?.word !== 'reject' || decision.revision !== change.revision
   })
-  const requiredApprovals = seatViews(context, context.reader.binding(change), found, candidates)
+  const requiredApprovals = requiredApprovalViews(
+    context,
+    context.reader.binding(change),
+    found,
+    candidates,
+  )
   return helping(candidates, requiredApprovals, found)
 }
 
 /** The candidates whose approval would help: all of them if the minimum needs more people than the rules do. */
 function helping(
   candidates: readonly Id[],
-  requiredApprovals: readonly SeatView[],
-  { floor }: Approvals,
+  requiredApprovals: readonly RequiredApprovalView[],
+  { floor: minimum }: Approvals,
 ): readonly Id[] {
   const empty = requiredApprovals.filter(({ filledBy }) => filledBy === undefined)
-  if (floor.need - floor.have > empty.length) return candidates
+  if (minimum.need - minimum.have > empty.length) return candidates
   return [...new Set(empty.flatMap((required) => required.candidates))]
 }
 

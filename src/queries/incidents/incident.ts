@@ -173,9 +173,9 @@ function timelineOf(
   change: ChangeRow,
   words: readonly DetectionRow[],
 ): readonly IncidentStep[] {
-  const { changeId, takenBack = '' } = change
+  const { changeId, takenBack: rollbackId = '' } = change
   const began = state.activationOf(change)
-  const back = state.activations.get(takenBack)
+  const back = state.activations.get(rollbackId)
   const steps: IncidentStep[] = [
     ...(began === undefined ? [] : [stepOf('activated', began)]),
     ...words.map(({ at, index, person }) => ({ at, index, what: 'blamed', by: [person] }) as const),
@@ -206,9 +206,9 @@ function rolloutSteps(state: State, { changeId, rollout }: ChangeRow): readonly 
 /** Returns the requests for the rollback, and the proposal of a separate change that performed it. */
 function rollbackRequests(
   { decisionIndex, activations, changes }: State,
-  { changeId, takenBack = '' }: ChangeRow,
+  { changeId, takenBack: rollbackId = '' }: ChangeRow,
 ): readonly IncidentStep[] {
-  const through = activations.get(takenBack)?.changeId ?? changeId
+  const through = activations.get(rollbackId)?.changeId ?? changeId
   const other = through === changeId ? undefined : changes.get(through)
   return [
     ...decisionIndex

@@ -187,8 +187,8 @@ function mayLackPromotion(sides: Comparison): boolean {
   if (!rules.some(({ rule }) => rule.promote) || !isPromotionUnknown(then, around)) return false
   // The cluster itself has checked a change that was activated under today's rules.
   const { rulesDigest } = around.change.activation ?? around.change
-  const isJudged = rulesDigest === around.change.rulesDigest && isPromotionUnknown(now, around)
-  return !isJudged || isEdited(sides, 'promote')
+  const isEvaluated = rulesDigest === around.change.rulesDigest && isPromotionUnknown(now, around)
+  return !isEvaluated || isEdited(sides, 'promote')
 }
 
 /** A rollback needs neither stages nor a promotion while its target bakes, and no view says until when that was. */

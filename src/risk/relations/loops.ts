@@ -9,7 +9,7 @@ export function findLoops(index: Occurrences): readonly Break[] {
   return index.changed.flatMap((one) => {
     const isReference = one.role === 'use' || one.role === 'member'
     if (one.state !== 'added' || !isReference || one.kind === 'port') return []
-    const other = (ownAddress(index, one) ?? (one.isWhole ? wayBack(index, one) : undefined))?.node
+    const other = (ownAddress(index, one) ?? (one.isWhole ? linkBack(index, one) : undefined))?.node
     if (other === undefined) return []
     const what = `${shownAt(one.value, one.node, other)} leads back here through ${nameOf(other, one.node)}`
     // Entries that arrive together may name each other on purpose, as the peers of a cluster do.
@@ -37,7 +37,7 @@ function ownAddress(index: Occurrences, { kind, value, node }: Occurrence): Occu
 }
 
 /** Follows references of one kind backwards, until one starts where the new one ends. */
-function wayBack(index: Occurrences, one: Occurrence): Occurrence | undefined {
+function linkBack(index: Occurrences, one: Occurrence): Occurrence | undefined {
   const reached = new Set([one])
   for (const reference of reached) {
     for (const origin of originsOf(index, reference)) {

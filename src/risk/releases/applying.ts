@@ -91,12 +91,13 @@ function* duplicatesIn(kind: string, object: Members): Generator<Placed> {
       const items = listOf(members[list])
       const twice = repeated(items, keyOf)
       if (twice.length === 0) continue
-      const isMended = list === 'env' && repeated(withoutOverridden(items), keyOf).length === 0
+      const isFixedByAgent =
+        list === 'env' && repeated(withoutOverridden(items), keyOf).length === 0
       yield {
         ruleId: 'release.duplicate',
-        severity: isMended ? 'medium' : 'high',
+        severity: isFixedByAgent ? 'medium' : 'high',
         at: `${at}.${list}`,
-        what: `has ${shownNames(twice)} twice, which server-side apply refuses${isMended ? '. The file agent keeps the last' : ''}`,
+        what: `has ${shownNames(twice)} twice, which server-side apply refuses${isFixedByAgent ? '. The file agent keeps the last' : ''}`,
         advice: 'Keep one of each.',
       }
     }

@@ -29,11 +29,11 @@ export function findSecurityFaults(
       findings.push(imported.has(field.path) ? asDefault(found, subject.isTierCounted) : found)
   }
   // A secret may be in a part of a text that no field has, such as a comment.
-  let judged: ReadonlySet<string> | undefined
+  let seenInFields: ReadonlySet<string> | undefined
   for (const { before = '', after, ...text } of differencesOf(subject).texts) {
     if (after === undefined || leaking.has(text.path)) continue
-    judged ??= new Set(fields.flatMap((field) => randomTextsIn(field.after)))
-    const found = findSecret({ ...text, before: [before], after: [after] }, judged)
+    seenInFields ??= new Set(fields.flatMap((field) => randomTextsIn(field.after)))
+    const found = findSecret({ ...text, before: [before], after: [after] }, seenInFields)
     if (found !== null) findings.push(found)
   }
   return findings

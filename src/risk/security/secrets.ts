@@ -22,7 +22,10 @@ export function knownSecret({ path, what }: KnownSecret): Finding {
 }
 
 /** Goes by the field's name or the value's entropy. `judged` has random strings that were seen in a field of their own. */
-export function findSecret(field: ChangedField, judged?: ReadonlySet<string>): Finding | null {
+export function findSecret(
+  field: ChangedField,
+  seenInFields?: ReadonlySet<string>,
+): Finding | null {
   const texts = (field.after ?? []).filter(isSpelledOut)
   if (isNamedSecret(field) && texts.some(canBeSecret)) {
     return secretAt(field, 'security.secret', 'high', 'is named like a secret and is in plain text')
@@ -31,7 +34,7 @@ export function findSecret(field: ChangedField, judged?: ReadonlySet<string>): F
   if (field.path.startsWith('/sys/') || isPublic(field)) return null
   const runs = texts.flatMap((text) => randomRuns(text))
   const old = new Set(runs.length === 0 ? [] : randomTextsIn(field.before))
-  const added = runs.filter(({ text }) => !old.has(text) && judged?.has(text) !== true)
+  const added = runs.filter(({ text }) => !old.has(text) && seenInFields?.has(text) !== true)
   const run = added.find(({ mayBeId }) => mayBeId !== true) ?? added[0]
   if (run === undefined) return null
   const isDoubtful = run.mayBeId === true && !hasAny(field.name, calledWords)

@@ -52,19 +52,19 @@ function oddEntries(collection: Collection): readonly Finding[] {
   const peers = peersOf(before)
   // The members of a record are entries of one kind only if there are enough to show it.
   if (!isList(collection.before) && (peers.length < 3 || peers.some(isReference))) return []
-  const judge = peers.length > 0 ? judgeOfRecords(peers) : judgeOfValues(before)
+  const check = peers.length > 0 ? checkLikeRecords(peers) : checkLikeValues(before)
   return written.flatMap((entry) => {
     const isSetting = !entry.isItem && !isRecord(entry.after)
-    const what = isSetting || isReference(entry.after) ? undefined : judge?.(entry)
+    const what = isSetting || isReference(entry.after) ? undefined : check?.(entry)
     return what === undefined ? [] : odd(entry, what)
   })
 }
 
-type Judge = (entry: Pick<Node, 'before' | 'after'>) => string | undefined
+type ShapeCheck = (entry: Pick<Node, 'before' | 'after'>) => string | undefined
 
 const fieldsMax = 32
 
-function judgeOfRecords(peers: readonly JsonObject[]): Judge {
+function checkLikeRecords(peers: readonly JsonObject[]): ShapeCheck {
   const known = new Set(peers.flatMap((peer) => Object.keys(peer)))
   const common = Object.keys(peers[0] ?? {})
     .sort(compareCodeUnits)
@@ -72,7 +72,7 @@ function judgeOfRecords(peers: readonly JsonObject[]): Judge {
     .filter(
       (key) => !isProse({ name: wordsIn(key) }) && peers.every((peer) => Object.hasOwn(peer, key)),
     )
-    .map((key) => [key, judgeOfValues(peers.map((peer) => peer[key] ?? null))] as const)
+    .map((key) => [key, checkLikeValues(peers.map((peer) => peer[key] ?? null))] as const)
   // Entries with nested blocks differ more often than the rows of a table do.
   const isFlat = peers.every((peer) => Object.values(peer).every(isScalar))
   const described = [...known].filter((key) => isProse({ name: wordsIn(key) })).length
@@ -101,20 +101,20 @@ function judgeOfRecords(peers: readonly JsonObject[]): Judge {
     if (missing.length > 0 && (isRenamed || isUniform || isNeeded)) {
       return `lacks ${shownNames(missing)}, which the other entries have`
     }
-    for (const [key, judge] of common) {
+    for (const [key, check] of common) {
       const [old, now] = [
         isRecord(before) ? memberOf(before, key) : undefined,
         memberOf(after, key),
       ]
       const what =
-        now === undefined || now === old ? undefined : judge?.({ before: old, after: now })
+        now === undefined || now === old ? undefined : check?.({ before: old, after: now })
       if (what !== undefined) return `its ${shownNames([key])} ${what}`
     }
     return undefined
   }
 }
 
-function judgeOfValues(values: readonly Json[]): Judge | undefined {
+function checkLikeValues(values: readonly Json[]): ShapeCheck | undefined {
   const kind = shared(values, kindOf)
   if (kind === undefined || kind === 'blank') return undefined
   return ({ before, after }) => {

@@ -26,12 +26,12 @@ export function filteredStatus(status: MachineStatus, { titled }: ReadFilter): M
 export function filteredObstacles<
   View extends Partial<Pick<ChangeView, 'explanation' | 'wayBack'>>,
 >(view: View, filter: ReadFilter): View {
-  const { explanation, wayBack } = view
+  const { explanation, wayBack: rollback } = view
   const blocked = explanation?.blocked.map((refusal) => filter.refusal(refusal))
   return {
     ...view,
     ...(explanation && { explanation: { ...explanation, blocked } }),
-    ...(wayBack && { wayBack: { ...wayBack, why: filter.reason(wayBack.why) } }),
+    ...(rollback && { wayBack: { ...rollback, why: filter.reason(rollback.why) } }),
   }
 }
 

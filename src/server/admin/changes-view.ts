@@ -205,9 +205,9 @@ function riskRow({ reports: [shown] }: ChangeOutline): RiskRow | null {
 }
 
 function missingApprovals({
-  seats,
+  seats: requiredApprovals,
 }: Pick<ChangeView['explanation'], 'seats'>): ChangeRow['missing'] {
-  return seats
+  return requiredApprovals
     .filter((required) => required.filledBy === undefined)
     .map((required) => ({
       group: required.group,

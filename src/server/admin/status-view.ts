@@ -1,6 +1,6 @@
 /** The response of `GET /status`: this node's own view as JSON. Its shape is documented and stable. */
 import { commit } from '../../base/version.js'
-import { judgeCluster, type ClusterVerdict } from '../../client/review/index.js'
+import { evaluateCluster, type ClusterVerdict } from '../../client/review/index.js'
 import type {
   MemberFacts,
   NodeStatus,
@@ -117,7 +117,7 @@ export function statusView(
   const { raft, machine } = status
   const reported = reportStatus(status, clock, { signals, response })
   return {
-    verdict: judgeCluster([reported]),
+    verdict: evaluateCluster([reported]),
     node: {
       id: status.nodeId,
       incarnation: status.incarnation,

@@ -59,9 +59,12 @@ function suspectText(reads: ConfigReads, changeId: Hex16): string {
   return `Change ${shortId(changeId)} is still a suspect: the units have never run it well. ${how}`
 }
 
-function undoingText({ changeId, wayBack, rules }: ChangeView, logTime: number): string {
+function undoingText(
+  { changeId, wayBack: rollbackPlan, rules }: ChangeView,
+  logTime: number,
+): string {
   const id = shortId(changeId)
-  const { state, why, by = [], until = Infinity } = wayBack ?? {}
+  const { state, why, by = [], until = Infinity } = rollbackPlan ?? {}
   if (state === 'open') return `To undo it: countersign rollback ${id}`
   if (why === machineText.frozen) {
     return `A freeze stops its rollback. Lift that (countersign freeze list), then: countersign rollback ${id}`

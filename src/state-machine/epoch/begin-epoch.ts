@@ -128,7 +128,7 @@ export function beginEpoch(ended: EndedState, signed: JointEnvelope, verify: Ver
     clusterId: constants.clusterId,
     coolOffMs: constants.coolOffMs,
     governed: state.governance,
-    floor: constants.genesis.floor,
+    minimum: constants.genesis.floor,
     keyOf: (keyId) => approverKey(state, keyId),
   })
   if (recovery.kind === 'refused') throw CountersignError.fromRefusal(recovery.refusal)

@@ -100,7 +100,7 @@ export function filledBy(
   { by }: Pick<Grant, 'by'>,
   requesters: ReadonlyMap<Id, Pick<DecisionRow, 'keyId' | 'messageDigest'>>,
 ): readonly CountedApproval[] | null {
-  const seats = new Map<Id, CountedApproval['seats'][number][]>()
+  const filledByPerson = new Map<Id, CountedApproval['seats'][number][]>()
   for (const { policy, rule, lines } of by) {
     const holders = lines.map(({ group }) =>
       [...requesters.keys()].filter((person) => isMember(state.governance, group, person)),
@@ -108,10 +108,10 @@ export function filledBy(
     const line = lines.findIndex(({ count }, at) => (holders[at]?.length ?? 0) >= count)
     if (line < 0) return null
     for (const person of holders[line] ?? []) {
-      seats.set(person, [...(seats.get(person) ?? []), { policy, rule, line }])
+      filledByPerson.set(person, [...(filledByPerson.get(person) ?? []), { policy, rule, line }])
     }
   }
-  return [...seats]
+  return [...filledByPerson]
     .sort(([a], [b]) => compareCodeUnits(a, b))
     .flatMap(([person, filled]) => {
       const row = requesters.get(person)

@@ -88,12 +88,12 @@ function namesText(people: readonly string[]): string {
 }
 
 function RequiredApprovals({
-  seats,
-  floor,
+  seats: requiredApprovals,
+  floor: minimum,
   verb,
 }: Pick<Explanation, 'seats' | 'floor'> & { readonly verb: string }) {
   const person = useSigner()?.person ?? ''
-  const groups = groupApprovals(seats)
+  const groups = groupApprovals(requiredApprovals)
   return (
     <>
       {groups.map(({ first: { policy, rule, line, group }, filledBy, empty, candidates }) => (
@@ -127,9 +127,9 @@ function RequiredApprovals({
           )}
         </div>
       ))}
-      {floor.have < floor.need && groups.every(({ empty }) => empty === 0) && (
+      {minimum.have < minimum.need && groups.every(({ empty }) => empty === 0) && (
         <p>
-          The minimum number of approvals is {floor.need}. This change has {floor.have}.
+          The minimum number of approvals is {minimum.need}. This change has {minimum.have}.
         </p>
       )}
     </>

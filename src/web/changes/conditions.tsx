@@ -78,16 +78,16 @@ export function ChangeLinks({ ids }: { readonly ids: readonly string[] }) {
 /** Shows how the change can be undone. Approving the change also approves this rollback. */
 export function RollbackPlan({ shown }: { readonly shown: OpenedChange }) {
   const { change, opened } = shown
-  const { wayBack, state } = change
-  const isKnown = wayBack !== undefined && state !== 'ROLLED_BACK' && wayBack.why !== 'level'
+  const { wayBack: rollback, state } = change
+  const isKnown = rollback !== undefined && state !== 'ROLLED_BACK' && rollback.why !== 'level'
   // The values of a plan are signed, so they are shown whatever the node says about the rollback.
   const written = shown.rollbackDiff
-  const ungranted = ungrantedPlanText(opened.body, wayBack)
+  const ungranted = ungrantedPlanText(opened.body, rollback)
   if (!isKnown && written.length === 0) return null
   return (
     <Panel title="Rollback" class="change-rollback">
       {ungranted !== undefined && <p>{ungranted}</p>}
-      {isKnown && <RollbackTerms wayBack={wayBack} isStaged={change.rollout !== undefined} />}
+      {isKnown && <RollbackTerms rollback={rollback} isStaged={change.rollout !== undefined} />}
       {written.length > 0 && <PlannedWrites shown={shown} />}
     </Panel>
   )
@@ -115,15 +115,15 @@ export function PlannedWrites({ shown }: { readonly shown: OpenedChange }) {
 const stepsMax = 3
 
 export function RollbackTerms({
-  wayBack,
+  rollback,
   isStaged,
 }: {
-  readonly wayBack: RollbackView
+  readonly rollback: RollbackView
   readonly isStaged: boolean
 }) {
-  const { head, details } = describeRollback(wayBack, { nowMs: Date.now(), isStaged, stepsMax })
-  const isGranted = wayBack.state === 'planned' || wayBack.state === 'open'
-  const signals = wayBack.triggers.filter((name) => isGranted && name !== unitReportsTrigger)
+  const { head, details } = describeRollback(rollback, { nowMs: Date.now(), isStaged, stepsMax })
+  const isGranted = rollback.state === 'planned' || rollback.state === 'open'
+  const signals = rollback.triggers.filter((name) => isGranted && name !== unitReportsTrigger)
   const watched = `watches the signals ${signals.map(escapeLine).join(', ')}`
   return (
     <div class="clauses">

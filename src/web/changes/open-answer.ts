@@ -1,5 +1,5 @@
 /** Decodes the node's HTTP answer about a change, and opens it with the checks of `openChange`. */
-import { diffWayBack, openRevision, type OpenedRevision } from '../../client/in-browser.js'
+import { diffRollbackPlan, openRevision, type OpenedRevision } from '../../client/in-browser.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   compareRevisions,
@@ -72,7 +72,7 @@ function opened(
     change: found.change,
     opened: found.opened,
     diff: withoutProof(claimed, 'its proof has not arrived yet'),
-    rollbackDiff: diffWayBack(found.opened),
+    rollbackDiff: diffRollbackPlan(found.opened),
     moved,
     report: readReport(found.risk?.report),
     groups,
@@ -95,7 +95,7 @@ export function changeIn({ checks, comments, ...json }: ChangeAnswer['change']):
 }
 
 export function rollbackWritesOf({ change, opened, diff }: OpenedChange): RollbackWrites {
-  return rollbackWrites({ change, body: opened.body, diff, planned: diffWayBack(opened) })
+  return rollbackWrites({ change, body: opened.body, diff, planned: diffRollbackPlan(opened) })
 }
 
 /** Compares two revisions. Returns null if the node has not sent one of them as it was signed. */

@@ -18,7 +18,7 @@ export function RiskSummary({
   /** The source of the report. */
   readonly children?: ComponentChildren
 }) {
-  const { rating, basis, findings, omitted, reasons, wayBack } = report
+  const { rating, basis, findings, omitted, reasons, wayBack: rollback } = report
   const verdict = verdictText(report)
   const unevaluated = unevaluatedTexts(basis)
   const facts = basisFacts(basis)
@@ -34,8 +34,8 @@ export function RiskSummary({
         </span>
       </p>
       <RiskFindings findings={findings.filter((finding) => !isBeside(finding))} hasPaths />
-      {wayBack.stays.length > 0 && (
-        <p>A rollback cannot restore {wayBack.stays.map(escapeLine).join(', ')}.</p>
+      {rollback.stays.length > 0 && (
+        <p>A rollback cannot restore {rollback.stays.map(escapeLine).join(', ')}.</p>
       )}
       {facts.length + reasons.length > 0 && (
         <details>

@@ -82,7 +82,7 @@ function Terms({
   readonly prepared: Prepared
   readonly report: RiskReport | null
 }) {
-  const { rules, explanation, wayBack } = prepared.answer
+  const { rules, explanation, wayBack: rollback } = prepared.answer
   const { body, digest } = prepared.message
   const needs = rules.map(({ policy, rule }) => (
     <p key={`${policy}/${rule.id}`}>
@@ -109,11 +109,11 @@ function Terms({
               waits.map(({ code, message }) => <p key={code}>{escapeLine(plainWords(message))}</p>),
             ],
         report === null ? ['Risk', 'No report yet.'] : null,
-        wayBack === undefined
+        rollback === undefined
           ? null
           : [
               'To undo it',
-              <RollbackTerms wayBack={wayBack} isStaged={body.stages !== undefined} />,
+              <RollbackTerms rollback={rollback} isStaged={body.stages !== undefined} />,
             ],
         ...termRows(originTerms(inLocalTime(body))),
         ['Short code', <code>{shortCode(digest)}</code>],

@@ -74,7 +74,7 @@ function Ways({
   /** True if the user has chosen a new change although the pre-approved rollback is still open. */
   readonly isProposed: boolean
 }) {
-  const { changeId, state, wayBack, activation } = shown.change
+  const { changeId, state, wayBack: rollback, activation } = shown.change
   if (state === 'ROLLED_BACK') {
     return (
       <div class="stack" role="status">
@@ -87,7 +87,8 @@ function Ways({
   }
   if (activation === undefined)
     return <Notice>This change has not taken effect, so there is nothing to roll back.</Notice>
-  if (wayBack?.state === 'open' && !isProposed) return <ByGrant {...{ shown, signer, wayBack }} />
+  if (rollback?.state === 'open' && !isProposed)
+    return <ByGrant shown={shown} signer={signer} rollback={rollback} />
   return <ByChange shown={shown} />
 }
 
@@ -113,13 +114,13 @@ async function against(
 function ByGrant({
   shown,
   signer,
-  wayBack,
+  rollback,
 }: {
   readonly shown: OpenedChange
   readonly signer: Signer | null
-  readonly wayBack: RollbackView
+  readonly rollback: RollbackView
 }) {
-  const { stays, until, people, asked } = wayBack
+  const { stays, until, people, asked } = rollback
   const verified = useVerified(shown)
   const restored = useRollbackWrites(verified ?? shown)
   const writes = verified && restored
@@ -140,7 +141,7 @@ function ByGrant({
       <Panel title="No new approvals needed">
         <div class="stack">
           <p>
-            This rollback was approved with the change. It {rollbackNeedsText(wayBack)}.{' '}
+            This rollback was approved with the change. It {rollbackNeedsText(rollback)}.{' '}
             {until !== undefined && (
               <>
                 It closes <Age ms={until} />.
@@ -229,7 +230,7 @@ function Ask({
 }
 
 function ByChange({ shown: { change } }: { readonly shown: OpenedChange }) {
-  const { wayBack, changeId } = change
+  const { wayBack: rollback, changeId } = change
   const inverse = useSettled(async () => {
     const request = await requestOfInverse(nodeValues, change)
     return {
@@ -237,7 +238,7 @@ function ByChange({ shown: { change } }: { readonly shown: OpenedChange }) {
       diff: await against(request.ops.map((op) => ({ path: op.path, after: contentOf(op) }))),
     }
   }, changeId)
-  const isOver = wayBack?.state === 'closed' && wayBack.forMs > 0
+  const isOver = rollback?.state === 'closed' && rollback.forMs > 0
   return (
     <Answered answer={inverse}>
       {({ request, diff }) => (
@@ -252,12 +253,12 @@ function ByChange({ shown: { change } }: { readonly shown: OpenedChange }) {
         >
           <p>
             This proposes the previous values as a new change, which has to be approved.{' '}
-            {isOver && escapeLine(plainWords(wayBack.why))}
+            {isOver && escapeLine(plainWords(rollback.why))}
           </p>
-          {wayBack !== undefined && wayBack.first.length > 0 && (
+          {rollback !== undefined && rollback.first.length > 0 && (
             <Notice tone="warn">
               Later changes build on this one. Roll them back first:{' '}
-              {wayBack.first.map((later) => (
+              {rollback.first.map((later) => (
                 <span key={later}>
                   <a href={linkTo(['rollback'], { change: later })}>
                     <code>{shortId(later)}</code>
@@ -266,7 +267,7 @@ function ByChange({ shown: { change } }: { readonly shown: OpenedChange }) {
               ))}
             </Notice>
           )}
-          <Stays paths={wayBack?.stays ?? []} />
+          <Stays paths={rollback?.stays ?? []} />
         </ProposalForm>
       )}
     </Answered>

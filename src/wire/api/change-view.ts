@@ -11,7 +11,7 @@ import type {
   RevisionView,
   RiskReportView,
   RollbackView,
-  SeatView,
+  RequiredApprovalView,
   WaitingReview,
 } from '../../queries/index.js'
 import type { CheckSummary, CheckView, Activation } from '../../state-machine/index.js'
@@ -45,24 +45,24 @@ type V1Explanation = countersign.v1.Explanation.$Properties
 const tier = word('low', 'medium', 'high')
 const tierOrNone = word('low', 'medium', 'high', 'none')
 
-const seat = message(() => v1.Seat, {
+const requiredApproval = message(() => v1.Seat, {
   policy: text,
   rule: text,
   line: number,
   group: text,
   filledBy: optional(text),
   candidates: texts,
-}) satisfies Converts<SeatView>
+}) satisfies Converts<RequiredApprovalView>
 
-const floor = {
+const minimumFields = {
   floorNeed: as('need', number),
   floorHave: as('have', number),
   floorBy: as('by', texts),
 }
 
 const waiver = message(() => v1.Waiver, {
-  seats: list(seat),
-  floor: joined(message(() => v1.Waiver, floor)),
+  seats: list(requiredApproval),
+  floor: joined(message(() => v1.Waiver, minimumFields)),
   candidates: texts,
 })
 
@@ -78,8 +78,8 @@ const reviewSummary = message(() => v1.Review, reviewState) satisfies Converts<R
 const review = message(() => v1.Review, {
   ...reviewState,
   why: text,
-  seats: list(seat),
-  floor: joined(message(() => v1.Review, floor)),
+  seats: list(requiredApproval),
+  floor: joined(message(() => v1.Review, minimumFields)),
 }) satisfies Converts<ReviewView>
 
 export const waitingReview = message(() => v1.WaitingReview, {
@@ -213,8 +213,8 @@ const next = message(() => v1.Explanation, {
 
 export const explanation = message(() => v1.Explanation, {
   blocked: list(refused),
-  seats: list(seat),
-  floor: joined(message(() => v1.Explanation, floor)),
+  seats: list(requiredApproval),
+  floor: joined(message(() => v1.Explanation, minimumFields)),
   mayWithdraw: texts,
   hasNoVeto: optional(text),
   next: joined(

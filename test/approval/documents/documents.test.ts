@@ -154,7 +154,7 @@ const before = governed({
   groups: [group('operators', 'ana')],
 })
 
-function judge(...documents: readonly GovernedDocument[]): string {
+function evaluate(...documents: readonly GovernedDocument[]): string {
   const fault = checkSuccession({
     before,
     after: overlay(before, documents),
@@ -170,26 +170,26 @@ const person = (one: Person): GovernedDocument => ({ kind: 'person', name: one.i
 await t.test('signals: whoever may post is a known service', (t) => {
   const document = signal as unknown as Signal
   const watched: GovernedDocument = { kind: 'signal', name: document.name, value: document }
-  t.match(judge(watched), /source gateway: prober is not a known service/)
-  t.match(judge(watched, person(human('prober'))), /prober is not a known service/)
-  t.equal(judge(watched, person(human('prober', { kind: 'service' }))), 'ok', 'in one change')
-  t.equal(judge({ kind: 'signal', name: document.name, value: 'deleted' }), 'ok')
+  t.match(evaluate(watched), /source gateway: prober is not a known service/)
+  t.match(evaluate(watched, person(human('prober'))), /prober is not a known service/)
+  t.equal(evaluate(watched, person(human('prober', { kind: 'service' }))), 'ok', 'in one change')
+  t.equal(evaluate({ kind: 'signal', name: document.name, value: 'deleted' }), 'ok')
   t.end()
 })
 const asKey = (one: PersonKey): GovernedDocument => ({ kind: 'key', name: one.keyId, value: one })
 
 await t.test('people: kind for ever, removed is final, sponsors exist', (t) => {
-  t.equal(judge(person(human('new'))), 'ok')
-  t.equal(judge(person(human('ana', { status: 'suspended' }))), 'ok')
-  t.match(judge(person(agent('ana', 'cat'))), /kind never changes/)
-  t.match(judge(person(human('ben'))), /removed is final/)
-  t.equal(judge(person(human('ben', { status: 'removed', displayName: 'B' }))), 'ok')
-  t.match(judge(person(agent('bot', 'zoe'))), /zoe is not a known human/)
-  t.match(judge(person(agent('bot', 'bot'))), /bot is not a known human/)
-  t.equal(judge(person(agent('bot 2', 'new')), person(human('new'))), 'ok', 'in one change')
+  t.equal(evaluate(person(human('new'))), 'ok')
+  t.equal(evaluate(person(human('ana', { status: 'suspended' }))), 'ok')
+  t.match(evaluate(person(agent('ana', 'cat'))), /kind never changes/)
+  t.match(evaluate(person(human('ben'))), /removed is final/)
+  t.equal(evaluate(person(human('ben', { status: 'removed', displayName: 'B' }))), 'ok')
+  t.match(evaluate(person(agent('bot', 'zoe'))), /zoe is not a known human/)
+  t.match(evaluate(person(agent('bot', 'bot'))), /bot is not a known human/)
+  t.equal(evaluate(person(agent('bot 2', 'new')), person(human('new'))), 'ok', 'in one change')
   const detector = (id: string): Person => human(id, { kind: 'service', node: 'node-1' })
-  t.equal(judge(person(detector('d1'))), 'ok')
-  t.match(judge(person(detector('d1')), person(detector('d2'))), /runs beside node-1 already/)
+  t.equal(evaluate(person(detector('d1'))), 'ok')
+  t.match(evaluate(person(detector('d1')), person(detector('d2'))), /runs beside node-1 already/)
   t.end()
 })
 
@@ -199,9 +199,9 @@ await t.test('groups: members exist', (t) => {
     name: 'ops',
     value: group('ops', ...members),
   })
-  t.equal(judge(ops('ana', 'cat')), 'ok')
-  t.match(judge(ops('zoe')), /zoe is not a known person/)
-  t.equal(judge(ops('zoe'), person(human('zoe'))), 'ok')
+  t.equal(evaluate(ops('ana', 'cat')), 'ok')
+  t.match(evaluate(ops('zoe')), /zoe is not a known person/)
+  t.equal(evaluate(ops('zoe'), person(human('zoe'))), 'ok')
   t.end()
 })
 
@@ -221,7 +221,7 @@ function proofOf(one: PersonKey, change: object = {}, signer = one.person, word 
 await t.test('a new key proves possession to this cluster', (t) => {
   const dan = keyOf('dan', ['approve', 'propose'])
   const join = (proof: Json | undefined, more: Partial<PersonKey> = {}): string =>
-    judge(
+    evaluate(
       person(human('dan')),
       asKey({ ...dan, ...(proof === undefined ? {} : { proof }), ...more }),
     )
@@ -241,17 +241,17 @@ await t.test('a new key proves possession to this cluster', (t) => {
   const node = keyOf('dan', ['approve'], 'node-1 node')
   const asNode = { ...node, proof: proofOf(node, {}, 'node-1 node') }
   t.equal(asNode.publicKey, toBase64(signerOf('node-1 node').publicKeySpki))
-  t.match(judge(person(human('dan')), asKey(asNode)), /is the key of a node/)
+  t.match(evaluate(person(human('dan')), asKey(asNode)), /is the key of a node/)
   t.end()
 })
 
 await t.test('keys: owner for ever, revoked is final, uses fit the kind', (t) => {
   const ana = keyOf('ana', ['approve', 'propose'])
-  t.equal(judge(asKey({ ...ana, status: 'revoked' })), 'ok')
-  t.match(judge(asKey({ ...ana, person: 'cat' })), /owns the key for ever/)
-  t.match(judge(asKey(keyOf('cat', ['approve']))), /revoked is final/)
-  t.match(judge(asKey(keyOf('bot', ['approve', 'propose']))), /may not hold approve/)
-  t.match(judge(asKey({ ...ana, uses: ['detect'] })), /may not hold detect/)
+  t.equal(evaluate(asKey({ ...ana, status: 'revoked' })), 'ok')
+  t.match(evaluate(asKey({ ...ana, person: 'cat' })), /owns the key for ever/)
+  t.match(evaluate(asKey(keyOf('cat', ['approve']))), /revoked is final/)
+  t.match(evaluate(asKey(keyOf('bot', ['approve', 'propose']))), /may not hold approve/)
+  t.match(evaluate(asKey({ ...ana, uses: ['detect'] })), /may not hold detect/)
   t.end()
 })
 

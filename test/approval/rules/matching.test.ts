@@ -16,7 +16,12 @@ import {
 import { TrialMatching } from '../../../src/approval/rules/inspection.js'
 import '../../support/property-seed.js'
 
-const seat = (group: Id, line = 0): RequiredApproval => ({ policy: 'p', rule: 'r', line, group })
+const requiredApproval = (group: Id, line = 0): RequiredApproval => ({
+  policy: 'p',
+  rule: 'r',
+  line,
+  group,
+})
 
 type Memberships = Readonly<Record<Id, readonly Id[]>>
 const holdsBy =
@@ -26,7 +31,11 @@ const holdsBy =
 
 await t.test('greedy filling would say no: Ana must move to make room for Ben', (t) => {
   const holds = holdsBy({ platform: ['ana', 'ben'], security: ['ana'] })
-  const filled = matchApprovals([seat('platform'), seat('security', 1)], ['ana', 'ben'], holds)
+  const filled = matchApprovals(
+    [requiredApproval('platform'), requiredApproval('security', 1)],
+    ['ana', 'ben'],
+    holds,
+  )
   t.same(
     filled.map((one) => one.filledBy),
     ['ben', 'ana'],
@@ -36,7 +45,7 @@ await t.test('greedy filling would say no: Ana must move to make room for Ben', 
 
 await t.test('two seats, one person: one stays empty', (t) => {
   const holds = holdsBy({ a: ['ana'], b: ['ana'] })
-  const filled = matchApprovals([seat('a'), seat('b', 1)], ['ana'], holds)
+  const filled = matchApprovals([requiredApproval('a'), requiredApproval('b', 1)], ['ana'], holds)
   t.same(
     filled.map((one) => one.filledBy),
     ['ana', undefined],
@@ -109,9 +118,9 @@ const groups = ['a', 'b', 'c', 'd']
 const memberships = fc.record(
   Object.fromEntries(groups.map((name) => [name, fc.subarray(persons)])),
 ) as fc.Arbitrary<Memberships>
-const seats = fc
+const requiredApprovals = fc
   .array(fc.constantFrom(...groups), { maxLength: 5 })
-  .map((names) => names.map((name, line) => seat(name, line)))
+  .map((names) => names.map((name, line) => requiredApproval(name, line)))
 
 /** Tries every assignment of different people to the required approvals. */
 function fillable(
@@ -135,7 +144,7 @@ function fillable(
 await t.test('property: agrees with brute force over all assignments', (t) => {
   let yes = 0
   fc.assert(
-    fc.property(seats, memberships, fc.subarray(persons), (open, members, present) => {
+    fc.property(requiredApprovals, memberships, fc.subarray(persons), (open, members, present) => {
       const holds = holdsBy(members)
       const filled = matchApprovals(open, present, holds)
       const expected = fillable(open, present, holds)
@@ -156,16 +165,23 @@ await t.test('property: agrees with brute force over all assignments', (t) => {
 await t.test('property: taking one person out agrees with matching anew', (t) => {
   let critical = 0
   fc.assert(
-    fc.property(seats, memberships, fc.constantFrom(...persons), (open, members, out) => {
-      const holds = holdsBy(members)
-      const filling = new TrialMatching(open, (group) => persons.filter((one) => holds(one, group)))
-      t.equal(filling.empty === null, allFilled(matchApprovals(open, persons, holds)))
-      if (filling.empty !== null) return
-      const others = persons.filter((person) => person !== out)
-      const without = allFilled(matchApprovals(open, others, holds))
-      if (!without) critical++
-      t.equal(filling.emptyWithout(out) === null, without)
-    }),
+    fc.property(
+      requiredApprovals,
+      memberships,
+      fc.constantFrom(...persons),
+      (open, members, out) => {
+        const holds = holdsBy(members)
+        const filling = new TrialMatching(open, (group) =>
+          persons.filter((one) => holds(one, group)),
+        )
+        t.equal(filling.empty === null, allFilled(matchApprovals(open, persons, holds)))
+        if (filling.empty !== null) return
+        const others = persons.filter((person) => person !== out)
+        const without = allFilled(matchApprovals(open, others, holds))
+        if (!without) critical++
+        t.equal(filling.emptyWithout(out) === null, without)
+      },
+    ),
     { numRuns: 1000 },
   )
   t.ok(critical > 20, 'the property was not idle')

@@ -16,7 +16,7 @@ import { approvalsMinOfRule, minimumApprovals } from '../../../src/approval/rule
 import { governed, group, human } from '../example.js'
 import '../../support/property-seed.js'
 
-const floor: Genesis['floor'] = { config: 3, sys: 4, lowRisk: ['/prod/flags/**', '/dev/**'] }
+const minimum: Genesis['floor'] = { config: 3, sys: 4, lowRisk: ['/prod/flags/**', '/dev/**'] }
 
 await t.test('the floor of a change', (t) => {
   const rows: readonly (readonly [string, readonly string[], 'human' | 'agent', number])[] = [
@@ -33,7 +33,7 @@ await t.test('the floor of a change', (t) => {
   ]
   for (const [kind, paths, author, need] of rows) {
     const change = { kind: kind as 'config', paths }
-    t.equal(minimumApprovals(floor, change, author), need, `${kind} ${paths.join()} ${author}`)
+    t.equal(minimumApprovals(minimum, change, author), need, `${kind} ${paths.join()} ${author}`)
   }
   t.end()
 })
@@ -52,9 +52,9 @@ await t.test('the floor of a rule is the highest of what it opens', (t) => {
     ['/prod/**', { kind: 'emergency' }, 1],
   ]
   for (const [glob, more, need] of rows) {
-    t.equal(approvalsMinOfRule(floor, { id: 'r', paths: [glob], ...more }), need, glob)
+    t.equal(approvalsMinOfRule(minimum, { id: 'r', paths: [glob], ...more }), need, glob)
   }
-  t.equal(approvalsMinOfRule(floor, { id: 'r', paths: ['/dev/**', '/prod/x'] }), 3)
+  t.equal(approvalsMinOfRule(minimum, { id: 'r', paths: ['/dev/**', '/prod/x'] }), 3)
   t.end()
 })
 
@@ -74,13 +74,13 @@ const effective = (id: Id, more: Partial<Rule>): EffectiveRule => ({
 await t.test('the floor counts different holders of any seat group, seats do not', (t) => {
   const state = company({ a: ['ana', 'ben'], b: ['cat'], c: ['dan'] })
   const rules = [effective('r', { need: [{ count: 1, group: 'a' }] })]
-  const judge = (approvers: readonly Id[], floorNeed: number): unknown =>
-    evaluateQuorum({ rules, tier: 'low', governed: state, approvers, floorNeed })
-  t.match(judge(['ana'], 2), { reached: false, floor: { need: 2, have: 1, by: ['ana'] } })
-  t.match(judge(['ana', 'ana'], 2), { reached: false, floor: { have: 1 } })
-  t.match(judge(['dan', 'ana'], 2), { reached: false, floor: { have: 1 } })
-  t.match(judge(['ben', 'ana'], 2), { reached: true, floor: { have: 2, by: ['ana', 'ben'] } })
-  t.match(judge(['ben', 'ana'], 3), { reached: false })
+  const evaluate = (approvers: readonly Id[], approversMin: number): unknown =>
+    evaluateQuorum({ rules, tier: 'low', governed: state, approvers, approversMin })
+  t.match(evaluate(['ana'], 2), { reached: false, floor: { need: 2, have: 1, by: ['ana'] } })
+  t.match(evaluate(['ana', 'ana'], 2), { reached: false, floor: { have: 1 } })
+  t.match(evaluate(['dan', 'ana'], 2), { reached: false, floor: { have: 1 } })
+  t.match(evaluate(['ben', 'ana'], 2), { reached: true, floor: { have: 2, by: ['ana', 'ben'] } })
+  t.match(evaluate(['ben', 'ana'], 3), { reached: false })
   t.same(requiredGroups(rules, 'low'), ['a'])
   t.end()
 })
@@ -122,13 +122,13 @@ interface Case {
 
 function reached(state: Governed, { rules, tier, approvers }: Case): boolean {
   const bound = rules.map((one, i) => effective(`r${i}`, one))
-  const floorNeed = 1
+  const approversMin = 1
   return evaluateQuorum({
     rules: bound,
     tier: tiers[tier] as Tier,
     governed: state,
     approvers,
-    floorNeed,
+    approversMin,
   }).reached
 }
 
@@ -167,14 +167,14 @@ await t.test('property: monotone in approvals, rules, lines, counts and tiers', 
         }
         // Members of any required group count towards the minimum number of approvals, so another rule may help to
         // reach it. The required approvals of the earlier rules must still be missing.
-        const seatsFail = !evaluateQuorum({
+        const rulesFail = !evaluateQuorum({
           rules: one.rules.map((r, i) => effective(`r${i}`, r)),
           tier: tiers[one.tier] as Tier,
           governed: state,
           approvers: one.approvers,
-          floorNeed: 0,
+          approversMin: 0,
         }).reached
-        if (!seatsFail) return
+        if (!rulesFail) return
         for (const [name, more] of Object.entries(harder)) t.notOk(reached(state, more), name)
       },
     ),
@@ -189,11 +189,11 @@ await t.test('property: the recorded seats do not depend on the order of arrival
     fc.property(cases, memberships, fc.nat(5), (one, members, rotation) => {
       const state = company(members)
       const bound = one.rules.map((r, i) => effective(`r${i}`, r))
-      const judge = (approvers: readonly Id[]): unknown =>
-        evaluateQuorum({ rules: bound, tier: 'high', governed: state, approvers, floorNeed: 2 })
+      const evaluate = (approvers: readonly Id[]): unknown =>
+        evaluateQuorum({ rules: bound, tier: 'high', governed: state, approvers, approversMin: 2 })
       const at = rotation % (one.approvers.length + 1)
       const rotated = [...one.approvers.slice(at), ...one.approvers.slice(0, at)].reverse()
-      t.same(judge(rotated), judge(one.approvers))
+      t.same(evaluate(rotated), evaluate(one.approvers))
     }),
     { numRuns: 200 },
   )

@@ -26,8 +26,8 @@ import {
 } from '../example.js'
 import '../../support/property-seed.js'
 
-const { floor } = genesisOf()
-const judge = (company: Company, at: Genesis['floor'] = floor): string => {
+const { floor: minimum } = genesisOf()
+const evaluate = (company: Company, at: Genesis['floor'] = minimum): string => {
   const fault = checkRulesSatisfiable(governed(company), at, 'policy', 1)
   return fault === null ? 'ok' : `${fault.code} ${fault.message}`
 }
@@ -43,15 +43,15 @@ const four = [...examplePeople, human('dan')]
 const abcd = group('operators', 'alice', 'bob', 'carol', 'dan')
 
 await t.test('the example stands, and has no slack', (t) => {
-  t.equal(judge({}), 'ok')
+  t.equal(evaluate({}), 'ok')
   const operators = (...members: readonly Id[]): Company => ({
     groups: [group('operators', ...members)],
   })
   for (const out of ['alice', 'bob', 'carol']) {
     const rest = ['alice', 'bob', 'carol'].filter((one) => one !== out)
-    t.match(judge(operators(...rest)), /POLICY_UNSATISFIABLE .*seat of operators/, out)
+    t.match(evaluate(operators(...rest)), /POLICY_UNSATISFIABLE .*seat of operators/, out)
   }
-  t.equal(judge({ people: four, groups: [abcd] }), 'ok')
+  t.equal(evaluate({ people: four, groups: [abcd] }), 'ok')
   t.end()
 })
 
@@ -69,7 +69,7 @@ await t.test('a lost key or person strands what has no slack', (t) => {
     'group gone': { kind: 'group', name: 'operators', value: 'deleted' },
   }
   for (const [name, document] of Object.entries(documents)) {
-    const fault = checkRulesSatisfiable(overlay(before, [document]), floor, 'identity', 1)
+    const fault = checkRulesSatisfiable(overlay(before, [document]), minimum, 'identity', 1)
     t.match(fault, { code: 'WOULD_STRAND_QUORUM' }, name)
   }
   // Revoke and register in one change replaces a lost key.
@@ -77,7 +77,7 @@ await t.test('a lost key or person strands what has no slack', (t) => {
     documents['revoked'] as GovernedDocument,
     asKey(keyOf('bob', ['approve', 'propose'], 'bob 2')),
   ]
-  t.equal(checkRulesSatisfiable(overlay(before, replaced), floor, 'identity', 1), null)
+  t.equal(checkRulesSatisfiable(overlay(before, replaced), minimum, 'identity', 1), null)
   t.end()
 })
 
@@ -90,11 +90,11 @@ await t.test('the governance of the manual cannot be satisfied by three people',
   }
   const company = { policies: { ...examplePolicies, governance: policy(strict) } }
   const three = [group('operators', 'alice', 'bob', 'carol'), group('audit', 'carol')]
-  t.match(judge({ ...company, groups: three }), /POLICY_UNSATISFIABLE/)
+  t.match(evaluate({ ...company, groups: three }), /POLICY_UNSATISFIABLE/)
   const people = ['a', 'b', 'c', 'd', 'e', 'f'].map((id) => human(id))
   const operators = group('operators', 'a', 'b', 'c', 'd')
-  t.equal(judge({ ...company, people, groups: [operators, group('audit', 'e', 'f')] }), 'ok')
-  t.match(judge({ ...company, people, groups: [operators, group('audit', 'a')] }), /seat of/)
+  t.equal(evaluate({ ...company, people, groups: [operators, group('audit', 'e', 'f')] }), 'ok')
+  t.match(evaluate({ ...company, people, groups: [operators, group('audit', 'a')] }), /seat of/)
   t.end()
 })
 
@@ -145,7 +145,7 @@ await t.test('rule by rule', (t) => {
     ],
   }
   for (const [name, [one, expected]] of Object.entries(rows)) {
-    t.match(judge({ people: four, groups, policies: extra(one) }), expected, name)
+    t.match(evaluate({ people: four, groups, policies: extra(one) }), expected, name)
   }
   t.end()
 })
@@ -162,7 +162,7 @@ await t.test('who may use the grant: humans or services, never mixed, never one 
     group('bots', 'agent'),
   ]
   const say = (policies: Readonly<Record<Id, PolicyDocument>>): string =>
-    judge({ people, groups, policies })
+    evaluate({ people, groups, policies })
   t.equal(say(by([2, 'detectors'], [1, 'operators'])), 'ok')
   t.match(say(by([1, 'detectors'], [1, 'operators'])), /services count at least 2/)
   t.match(say(by([2, 'detectors'])), /no line of humans/)
@@ -184,7 +184,7 @@ await t.test('agents and services fill no seat, a sponsor is missed like an auth
     propose: { groups: ['proposers'], agents },
     need: lines([2, name]),
   })
-  const say = (one: Rule): string => judge({ people, groups, policies: extra(one) })
+  const say = (one: Rule): string => evaluate({ people, groups, policies: extra(one) })
   t.match(say(open('team', 'never')), /seat of team/)
   t.equal(say(open('pair', 'never')), 'ok')
   t.match(say(open('pair', 'sponsored')), /when dan/)
@@ -201,7 +201,7 @@ await t.test('distinct: global is tested with the rules that it may meet', (t) =
     need: lines([2, 'operators']),
     distinct: 'global',
   })
-  const say = (one: Rule): string => judge({ people, groups, policies: extra(wide, one) })
+  const say = (one: Rule): string => evaluate({ people, groups, policies: extra(wide, one) })
   t.match(say(narrow('/x/y')), /POLICY_UNSATISFIABLE/)
   t.equal(say(narrow('/y/x')), 'ok')
   t.equal(say({ ...narrow('/x/y'), distinct: 'rule' }), 'ok')
@@ -222,11 +222,11 @@ await t.test('/sys/ stays open, and to somebody', (t) => {
     paths,
     propose: { groups: [name] },
   })
-  t.match(judge({ policies: { prod } }), /nobody|no rule would let anybody propose on \/sys/)
-  t.match(judge(sys(opens('g', ['/sys/policies/**']))), /propose on \/sys\/people\/\*/)
+  t.match(evaluate({ policies: { prod } }), /nobody|no rule would let anybody propose on \/sys/)
+  t.match(evaluate(sys(opens('g', ['/sys/policies/**']))), /propose on \/sys\/people\/\*/)
   const families = ['policies', 'people', 'keys', 'groups', 'freezes', 'cluster']
   t.equal(
-    judge(
+    evaluate(
       sys(
         opens(
           'g',
@@ -236,11 +236,11 @@ await t.test('/sys/ stays open, and to somebody', (t) => {
     ),
     'ok',
   )
-  t.equal(judge(sys(opens('g', ['/**']))), 'ok')
-  t.match(judge(sys(opens('g', ['/sys/**'], 'none'))), /no active human could propose/)
+  t.equal(evaluate(sys(opens('g', ['/**']))), 'ok')
+  t.match(evaluate(sys(opens('g', ['/sys/**'], 'none'))), /no active human could propose/)
   const closed = opens('h', ['/sys/policies/governance'], 'none')
-  t.match(judge(sys(governance, closed)), /propose on \/sys\/policies\/governance/)
-  t.match(judge(sys({ ...governance, kind: 'rollback' })), /no rule would let anybody/)
+  t.match(evaluate(sys(governance, closed)), /propose on \/sys\/policies\/governance/)
+  t.match(evaluate(sys({ ...governance, kind: 'rollback' })), /no rule would let anybody/)
   t.end()
 })
 
@@ -249,12 +249,12 @@ await t.test('limits of rules and seats', (t) => {
   const people = Array.from({ length: 90 }, (_, i) => human(`p${i}`))
   const all = people.map((one) => one.id)
   const groups = ['a', 'b', 'c', 'd', 'e', 'operators'].map((name) => group(name, ...all))
-  const say = (one: Rule): string => judge({ people, groups, policies: extra(one) })
+  const say = (one: Rule): string => evaluate({ people, groups, policies: extra(one) })
   t.match(say({ ...rule, need }), /^TOO_LARGE .*80 seats/)
   t.equal(say({ ...rule, need: need.slice(0, 4) }), 'ok')
   const full = policy(...Array.from({ length: 64 }, (_, i) => ({ ...rule, id: `r${i}` })))
   const many = Object.fromEntries(Array.from({ length: 16 }, (_, i) => [`p${i}`, full]))
-  t.match(judge({ policies: { ...examplePolicies, ...many } }), /^TOO_LARGE .*1000 rules/)
+  t.match(evaluate({ policies: { ...examplePolicies, ...many } }), /^TOO_LARGE .*1000 rules/)
   t.end()
 })
 
@@ -283,7 +283,7 @@ await t.test('property: what is accepted can pass with any one possible author t
         policies: extra(one),
       }
       const state: Governed = governed(company)
-      const seats = need.reduce((sum, { count }) => sum + count, 0)
+      const total = need.reduce((sum, { count }) => sum + count, 0)
       const holds = (person: Id, name: Id): boolean =>
         state.group(name)?.members.includes(person) ?? false
       const canPass = ['', ...(state.group(by)?.members ?? [])].every((author) =>
@@ -292,10 +292,10 @@ await t.test('property: what is accepted can pass with any one possible author t
           'low',
           persons.filter((person) => person !== author),
           holds,
-        ).every((seat) => seat.filledBy !== undefined),
+        ).every((requiredApproval) => requiredApproval.filledBy !== undefined),
       )
-      const fault = checkRulesSatisfiable(state, floor, 'policy', 1)
-      t.equal(fault === null, canPass && seats >= floor.config, JSON.stringify(fault))
+      const fault = checkRulesSatisfiable(state, minimum, 'policy', 1)
+      t.equal(fault === null, canPass && total >= minimum.config, JSON.stringify(fault))
       if (fault === null) accepted++
       else refused++
     }),

@@ -203,16 +203,16 @@ await t.test('deprecated names that a value has, in the forms that it fits', (t)
 
 await t.test('schemas in genesis are judged like any other', (t) => {
   const schemas = [{ name: 's', document: { paths: ['/prod/**'], schema: { type: 'integer' } } }]
-  const judged = (fields: object) => {
+  const verdictFor = (fields: object) => {
     const decoded = decodeGenesis(bytesOf({ ...genesisOf(), ...fields }))
     return decoded.kind === 'ok' ? 'ok' : decoded.refusal.message
   }
   const [one] = schemas
-  t.match(judged({ schemas }), /schemas need feature level 5/)
+  t.match(verdictFor({ schemas }), /schemas need feature level 5/)
   const founded = { ...genesisOf(), featureLevel: 5 }
-  t.equal(judged({ ...founded, schemas }), judged(founded))
+  t.equal(verdictFor({ ...founded, schemas }), verdictFor(founded))
   const bad = [{ ...one, document: { ...one?.document, schema: { typ: 'integer' } } }]
-  t.match(judged({ ...founded, schemas: bad }), /typ is not a known keyword/)
+  t.match(verdictFor({ ...founded, schemas: bad }), /typ is not a known keyword/)
   t.end()
 })
 

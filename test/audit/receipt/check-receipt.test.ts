@@ -65,7 +65,7 @@ await t.test('a stranger who knows genesis sees who changed what, and who agreed
   t.end()
 })
 
-function judged(file: string, by: Trust = trust, level?: ReceiptLevel): string {
+function verdictFor(file: string, by: Trust = trust, level?: ReceiptLevel): string {
   const decoded = decodeReceiptFile(new TextEncoder().encode(file))
   return decoded.kind === 'refused'
     ? 'malformed'
@@ -103,17 +103,17 @@ await t.test(
 
 await t.test('whatever single thing is changed or left out, it is not valid any more', (t) => {
   const whole = JSON.parse(renderReceipt(receipt)) as JsonObject
-  t.equal(judged(canonicalText(whole)), 'valid', 'white space does not matter')
+  t.equal(verdictFor(canonicalText(whole)), 'valid', 'white space does not matter')
   let count = 0
   for (const { name, changed } of mutations(whole)) {
     count += 1
-    if (judged(canonicalText(changed)) === 'valid') t.fail(name)
+    if (verdictFor(canonicalText(changed)) === 'valid') t.fail(name)
   }
   t.ok(count > 400, `${count} mutations`)
   const lines = (whole['proof'] as string).split('\n')
   for (const at of lines.keys()) {
     const proof = lines.toSpliced(at, 1).join('\n')
-    if (judged(canonicalText({ ...whole, proof })) === 'valid') {
+    if (verdictFor(canonicalText({ ...whole, proof })) === 'valid') {
       t.fail(`line ${at} of the proof`)
     }
   }
@@ -131,7 +131,7 @@ await t.test('a receipt is refused for its form before anything is judged', (t) 
     ['more behind it', `${text}{}`],
     ['too large', text + ' '.repeat(33 * 1024 * 1024)],
   ] as const) {
-    t.equal(judged(file), 'malformed', name)
+    t.equal(verdictFor(file), 'malformed', name)
   }
   t.end()
 })
@@ -354,12 +354,12 @@ await t.test(
   'a promise is the word of one node, and enough for nobody who wants more',
   async (t) => {
     const file = new TextDecoder().decode(await harness.receiptBytes(changeId, 'promised'))
-    t.equal(judged(file, trust, 'promised'), 'valid')
-    t.equal(judged(file), 'undecided', 'certified is what people want')
+    t.equal(verdictFor(file, trust, 'promised'), 'valid')
+    t.equal(verdictFor(file), 'undecided', 'certified is what people want')
     const elsewhere = new ReceiptHarness({ genesis: { name: 'elsewhere' } })
-    t.equal(judged(file, elsewhere.trust, 'promised'), 'invalid')
+    t.equal(verdictFor(file, elsewhere.trust, 'promised'), 'invalid')
     for (const { name, changed } of mutations(JSON.parse(file) as Json)) {
-      if (judged(canonicalText(changed), trust, 'promised') === 'valid') t.fail(name)
+      if (verdictFor(canonicalText(changed), trust, 'promised') === 'valid') t.fail(name)
     }
   },
 )

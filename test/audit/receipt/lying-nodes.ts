@@ -47,8 +47,8 @@ export function certifiedLie(receipt: Receipt, lie: Lie): Receipt {
   const hash = leafHash(encodeCanonical(leaf))
   const origin = receipt.proof.checkpoint.origin
   // The leaf of a rollback is the second of the tree.
-  const takenBack = receipt.takenBack && { ...receipt.takenBack, index: 1, path: [hash] }
-  const path = takenBack === null ? [] : [leafHash(encodeCanonical(takenBack.leaf))]
+  const rolledBack = receipt.takenBack && { ...receipt.takenBack, index: 1, path: [hash] }
+  const path = rolledBack === null ? [] : [leafHash(encodeCanonical(rolledBack.leaf))]
   const root = path.reduce((left, right) => nodeHash(left, right), hash)
   const text = renderCheckpoint({ origin, size: BigInt(1 + path.length), root })
   const signatures = [
@@ -64,5 +64,5 @@ export function certifiedLie(receipt: Receipt, lie: Lie): Receipt {
   const proof = parseProofFile(new TextEncoder().encode(file))
   if (proof.kind === 'refused') throw new Error(proof.why)
   const state = { leaf, index: 0, path, records, nodes: map.extract(Object.keys(records)) }
-  return { ...receipt, leaf, proof: proof.value, state, takenBack }
+  return { ...receipt, leaf, proof: proof.value, state, takenBack: rolledBack }
 }

@@ -30,7 +30,7 @@ function harnessOf(): ReceiptHarness {
 }
 
 /** Activates a change of all three paths, and rolls it back. */
-function takenBack(harness: ReceiptHarness, fields: Partial<ProposeFields> = {}): string {
+function rolledBack(harness: ReceiptHarness, fields: Partial<ProposeFields> = {}): string {
   const changeId = harness.activated({ '/prod/a': 2, '/prod/b': null, '/prod/c': 3 }, fields)
   harness.askRollback('alice', changeId)
   t.equal(harness.state(changeId), 'ROLLED_BACK')
@@ -47,7 +47,7 @@ await t.test('a service that believes nobody gets the values of before', async (
   for (const fields of [{}, { rollback: { plan: 'ops', ops } }] as const) {
     const harness = harnessOf()
     const after = harness.index
-    const changeId = takenBack(harness, fields)
+    const changeId = rolledBack(harness, fields)
     const proofs = proofsOf(harness)
     const receipt = await harness.receiptBytes(changeId)
     const proven = proofs.open(receipt)
@@ -72,7 +72,7 @@ await t.test('a service that believes nobody gets the values of before', async (
 
 await t.test('nothing of it can be altered or put elsewhere', async (t) => {
   const harness = harnessOf()
-  const receipt = await harness.receipt(takenBack(harness))
+  const receipt = await harness.receipt(rolledBack(harness))
   const { trust } = harness
   const reason = (other: Receipt): string => {
     const { verdict, findings } = checkReceipt(other, trust)

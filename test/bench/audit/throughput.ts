@@ -4,7 +4,7 @@
  */
 import { startBenchCluster, type BenchCluster } from '../bench-cluster.js'
 import { median } from '../cost.js'
-import { clusterUpTo } from '../floor/layers.js'
+import { clusterUpTo } from '../layers/layers.js'
 import { commandLoad, type LoadFigures } from '../load.js'
 
 export interface AuditCost {

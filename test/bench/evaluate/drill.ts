@@ -11,9 +11,9 @@ const healthyRuns = Array.from({ length: 20 }, (_, at) => 2000 + at)
 export async function evaluateDrill(): Promise<Section> {
   const byKind = await drill(seeds)
   const all = figuresOf([...byKind.values()].flat())
-  let takenBack = 0
-  for (const seed of healthyRuns) takenBack += (await runHealthyWindows(seed)).rolledBack
-  const healthy = { windows: healthyRuns.length * windowsInRun, takenBack }
+  let rolledBack = 0
+  for (const seed of healthyRuns) rolledBack += (await runHealthyWindows(seed)).rolledBack
+  const healthy = { windows: healthyRuns.length * windowsInRun, takenBack: rolledBack }
   const between = wilson(all.right, all.right + all.wrong)
   const precision = all.right / (all.right + all.wrong)
   const recall = all.right / all.guilty
@@ -28,7 +28,7 @@ export async function evaluateDrill(): Promise<Section> {
       'Three or five nodes with the real intake of samples, detectors and state machine; samples every 5 s (test/bench/drill/).',
       `${seeds.length} incidents of each kind, in each up to three innocent changes at about the same time. Half of the clusters describe their services.`,
       `Precision ${precision.toFixed(3)} (95 %: ${formatInterval(between)}), recall ${recall.toFixed(3)}.`,
-      `In ${healthy.windows} healthy windows, each with a change that goes live, ${takenBack} were rolled back.`,
+      `In ${healthy.windows} healthy windows, each with a change that goes live, ${rolledBack} were rolled back.`,
     ],
     tables: [
       {

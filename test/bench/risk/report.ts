@@ -8,8 +8,8 @@ import { progress } from '../command-line.js'
 import { cores, percentile } from '../cost.js'
 import { LargeTree } from './large-tree.js'
 
-const full = { paths: 100_000, past: 400, open: 100, judged: 300, warm: 30 }
-const quick = { paths: 10_000, past: 100, open: 20, judged: 30, warm: 5 }
+const full = { paths: 100_000, past: 400, open: 100, reports: 300, warm: 30 }
+const quick = { paths: 10_000, past: 100, open: 20, reports: 30, warm: 5 }
 const pathsOfChange = 100
 
 interface Times {
@@ -41,7 +41,7 @@ export async function runRisk(flags: {
   const times = ({ p10, p50, p99 }: Times): string =>
     `p10 ${p10.toFixed(1).padStart(6)} ms   p50 ${p50.toFixed(1).padStart(6)} ms   p99 ${p99.toFixed(1).padStart(6)} ms`
   console.log(`${cores} cores, Node ${process.version}; ${size.paths} paths, \
-${size.past} past and ${size.open} open changes; ${size.judged} changes of \
+${size.past} past and ${size.open} open changes; ${size.reports} changes of \
 ${pathsOfChange} paths
 
 a risk report                     ${times(figures.reportMs)}
@@ -52,7 +52,7 @@ a risk report                     ${times(figures.reportMs)}
 
 async function measureReports(
   tree: LargeTree,
-  { judged, warm }: { readonly judged: number; readonly warm: number },
+  { reports, warm }: { readonly reports: number; readonly warm: number },
 ): Promise<Readonly<Record<'reportMs' | 'loopMs' | 'processorMs', Times>>> {
   const { harness } = tree
   const thread = new AnalysisThread('bench')
@@ -60,7 +60,7 @@ async function measureReports(
   const loopMs: number[] = []
   const processorMs: number[] = []
   try {
-    for (let at = -warm; at < judged; at += 1) {
+    for (let at = -warm; at < reports; at += 1) {
       // The history grows between two reports, as it does in a cluster.
       tree.addHistory(1)
       const { changeId } = harness.propose({ by: 'alice', set: tree.next(pathsOfChange) })
@@ -78,7 +78,7 @@ async function measureReports(
       reportMs.push(end - begin)
       loopMs.push(collected - begin)
       processorMs.push((user + system) / 1000)
-      if (at % 10 === 0) progress(`${at} of ${judged} reports`)
+      if (at % 10 === 0) progress(`${at} of ${reports} reports`)
     }
   } finally {
     await thread.close()

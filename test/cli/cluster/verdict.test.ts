@@ -2,7 +2,7 @@
 import t from 'tap'
 import { verdictLines } from '../../../src/cli/present/node-health.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
-import { judgeCluster } from '../../../src/client/review/index.js'
+import { evaluateCluster } from '../../../src/client/review/index.js'
 import { statusView } from '../../../src/server/admin/status-view.js'
 import { reportStatus } from '../../../src/server/reading/index.js'
 import { clusterMethods, type StatusView } from '../../../src/wire/index.js'
@@ -21,9 +21,10 @@ const healthy: StatusView = {
   health: [],
   clockProblem: null,
 }
-const judge = (...answers: readonly (Partial<StatusView> | null)[]) =>
-  judgeCluster(answers.map((own) => own && { ...healthy, ...own }))
-const shown = (own: Partial<StatusView>): string => verdictLines(judge(own), plainStyle).join('\n')
+const evaluate = (...answers: readonly (Partial<StatusView> | null)[]) =>
+  evaluateCluster(answers.map((own) => own && { ...healthy, ...own }))
+const shown = (own: Partial<StatusView>): string =>
+  verdictLines(evaluate(own), plainStyle).join('\n')
 const b = { nodeId: 'b', role: 'follower' } as const
 
 await t.test('each trouble has its state and reason, once', async (t) => {
@@ -50,7 +51,7 @@ await t.test('each trouble has its state and reason, once', async (t) => {
     ['unavailable removed', { removed: true }],
   ]
   for (const [expected, ...answers] of cases) {
-    const { state, reasons } = judge(...answers)
+    const { state, reasons } = evaluate(...answers)
     t.equal([state, ...reasons.map(({ kind }) => kind)].join(' '), expected)
   }
 })
@@ -70,7 +71,7 @@ await t.test('/status and a client of gRPC reach the same verdict', async (t) =>
   const { response } = clusterMethods.status
   const sent = response.decode(response.encode(reportStatus(status, clock, watching)))
   const { verdict } = statusView(status, clock, watching)
-  t.strictSame(judgeCluster([sent]), verdict)
+  t.strictSame(evaluateCluster([sent]), verdict)
   t.equal(verdict.summary, 'errors is above its threshold. node-1 leads, 2 of 3 nodes.')
 })
 

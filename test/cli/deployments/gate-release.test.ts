@@ -146,9 +146,9 @@ await t.test('a rollback restores the previous release and removes the new image
   t.match(await release('d', one), { exit: 0, json: { result: { restoredAt: Number } } })
   t.equal((await verify('d', one)).exit, 0)
   t.equal((await verify('d', two)).exit, 16, 'the same receipt shows the rollback')
-  const mended = manifestOf('web:2', 'cache:1')
-  t.match(await release('d', mended), failed(16, 'DEPLOYMENT_REVOKED', /web:2 .*rolled back/))
-  t.equal((await release('d', mended, again(bad))).exit, 15)
+  const fixed = manifestOf('web:2', 'cache:1')
+  t.match(await release('d', fixed), failed(16, 'DEPLOYMENT_REVOKED', /web:2 .*rolled back/))
+  t.equal((await release('d', fixed, again(bad))).exit, 15)
 })
 
 await t.test(

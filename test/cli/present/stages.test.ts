@@ -145,8 +145,8 @@ await t.test('approvers read that reports of units can roll the change back', as
   const shownUnder = (bake: { for: string; reports?: { from: string[] } }): string => {
     const harness = rolloutHarness({ bake })
     const command = harness.proposeCommand({ by: 'alice', set: { '/prod/a': 1 } })
-    const { wayBack } = harness.machine.reads.preview(command)
-    return rollbackLines(wayBack, { ...options, isStaged: false }).join('\n')
+    const { wayBack: rollback } = harness.machine.reads.preview(command)
+    return rollbackLines(rollback, { ...options, isStaged: false }).join('\n')
   }
   const line = /Detectors request it when units refuse the change, fail or fall silent\./
   t.match(shownUnder({ for: '5m', reports: { from: ['operators'] } }), line)

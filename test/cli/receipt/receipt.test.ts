@@ -106,13 +106,13 @@ await t.test('the verdict says whose word the keys rest on', async (t) => {
 await t.test('a trust policy can be had from genesis, with and without outsiders', async (t) => {
   const policy = (...more: readonly string[]) =>
     run(['audit', 'policy', '--genesis', 'genesis.json', ...more], { workingDirectory })
-  const judge = async ({ stdout }: { readonly stdout: string }) => {
+  const verdictFor = async ({ stdout }: { readonly stdout: string }) => {
     await writeFile(path.join(workingDirectory, 'made-policy'), stdout)
     return (await verify('change.receipt.json --policy made-policy')).exit
   }
-  t.equal(await judge(await policy()), 0)
+  t.equal(await verdictFor(await policy()), 0)
   const outsider = vkeyOf(exampleCosigner(11))
-  t.equal(await judge(await policy('--witness', outsider)), 8, 'the outsider has not cosigned')
+  t.equal(await verdictFor(await policy('--witness', outsider)), 8, 'the outsider has not cosigned')
   const twice = await policy('--witness', outsider, '--witness', outsider)
   t.match(twice, { exit: 2, stderr: /The trust policy would not be valid/ })
 })

@@ -110,21 +110,21 @@ await t.test('the reader takes exactly the form that is written', async (t) => {
 })
 
 await t.test('an entry approves only the digest and target of its path and value', async (t) => {
-  const judged = (content: Parameters<typeof checkDeployment>[0]) =>
+  const verdictFor = (content: Parameters<typeof checkDeployment>[0]) =>
     checkDeployment(content, wanted).kind
   t.same(checkDeployment({ path, content: holding(value) }, wanted), {
     kind: 'approved',
     deployment,
   })
-  t.equal(judged(undefined), 'absent')
-  t.equal(judged({ path: path.replace('prod', 'test'), content: holding(value) }), 'absent')
-  t.equal(judged({ path, content: { kind: 'deleted' } }), 'revoked')
-  t.equal(judged({ path, content: holding(false) }), 'malformed')
-  t.equal(judged({ path, content: holding({ ...value, target: 'test' }) }), 'malformed')
+  t.equal(verdictFor(undefined), 'absent')
+  t.equal(verdictFor({ path: path.replace('prod', 'test'), content: holding(value) }), 'absent')
+  t.equal(verdictFor({ path, content: { kind: 'deleted' } }), 'revoked')
+  t.equal(verdictFor({ path, content: holding(false) }), 'malformed')
+  t.equal(verdictFor({ path, content: holding({ ...value, target: 'test' }) }), 'malformed')
   const otherDigest = `sha256:${'0'.repeat(64)}`
-  t.equal(judged({ path, content: holding({ ...value, digest: otherDigest }) }), 'malformed')
+  t.equal(verdictFor({ path, content: holding({ ...value, digest: otherDigest }) }), 'malformed')
   const sealed = { kind: 'sealed', ciphertext: '', keyReference: '' } as const
-  t.equal(judged({ path, content: sealed }), 'malformed')
+  t.equal(verdictFor({ path, content: sealed }), 'malformed')
 })
 
 await t.test('a receipt approves what its change, or the rollback of it, left', async (t) => {
@@ -138,12 +138,12 @@ await t.test('a receipt approves what its change, or the rollback of it, left', 
     at: 1000,
     written: [{ path, modRevision: 7, content: holding(value) }],
   }
-  const judged = (edit: Partial<ProvenChange>, key = wanted) =>
+  const verdictFor = (edit: Partial<ProvenChange>, key = wanted) =>
     checkReceiptAt({ verdict: 'valid', change: { ...change, ...edit } }, digestClaim(key))
   const signed = { author: 'pipeline', approvers: ['bob', 'carol'], at: 1000 }
   const approval = { kind: 'approved', deployment, changeId: change.changeId }
-  t.strictSame(judged({}), { ...approval, revision: 7, signed })
-  t.equal(judged({}, { digest, target: 'prod' }).kind, 'absent')
+  t.strictSame(verdictFor({}), { ...approval, revision: 7, signed })
+  t.equal(verdictFor({}, { digest, target: 'prod' }).kind, 'absent')
   t.equal(checkReceiptAt({ verdict: 'undecided', change }, digestClaim(wanted)).kind, 'unverified')
   t.equal(
     checkReceiptAt({ verdict: 'valid', change: null }, digestClaim(wanted)).kind,
@@ -157,11 +157,11 @@ await t.test('a receipt approves what its change, or the rollback of it, left', 
     at: 2000,
     written: [{ path, previousModRevision: 7, content }],
   })
-  t.equal(judged({ takenBack: rollbackTo(deleted) }).kind, 'revoked')
-  t.equal(judged({ undoneBy: { changeId: 'ab', index: 9, at: 2000 } }).kind, 'revoked')
+  t.equal(verdictFor({ takenBack: rollbackTo(deleted) }).kind, 'revoked')
+  t.equal(verdictFor({ undoneBy: { changeId: 'ab', index: 9, at: 2000 } }).kind, 'revoked')
   const revocation = [{ path, modRevision: 7, content: deleted }]
-  t.equal(judged({ written: revocation }).kind, 'revoked')
-  t.strictSame(judged({ written: revocation, takenBack: rollbackTo(holding(value)) }), {
+  t.equal(verdictFor({ written: revocation }).kind, 'revoked')
+  t.strictSame(verdictFor({ written: revocation, takenBack: rollbackTo(holding(value)) }), {
     ...approval,
     revision: 9,
     restoredAt: 2000,

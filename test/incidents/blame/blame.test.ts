@@ -67,10 +67,10 @@ await t.test('a change after the symptom began is not the one', async (t) => {
 })
 
 await t.test('nor is one without which units are just as sick', async (t) => {
-  const units = (sickWithout: boolean): readonly Series[] => [
+  const units = (unhealthyWithout: boolean): readonly Series[] => [
     errors('shop', 28),
     errors('shop', 28, 'new'),
-    errors('shop', sickWithout ? 28 : never, 'old'),
+    errors('shop', unhealthyWithout ? 28 : never, 'old'),
   ]
   const suspects = [change('shop', 27, ['new'])]
   t.same(vetoesOf(shop(suspects, units(true)), 'shop'), [

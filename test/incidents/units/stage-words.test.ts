@@ -56,18 +56,18 @@ function waiting(units: KnownUnit[], terms: Partial<StageTerms> = {}): string {
 await t.test(
   'a stage that waits gives its reason, and a waiver is advised only without harm',
   async (t) => {
-    const well = [unit('a', { revision: 11 })]
-    t.match(waiting(well), /time of the stage$/)
+    const healthy = [unit('a', { revision: 11 })]
+    t.match(waiting(healthy), /time of the stage$/)
     t.match(waiting([]), /^no unit .* Start a unit .* stage resume cccccccc$/)
     t.notMatch(waiting([], { isWaivable: false }), /resume/)
     t.equal(waiting([], { isHeld: true }), '')
     t.match(waiting([unit('a', signalled)]), /^"a" cannot apply it.*--on-change restart/)
     t.match(
-      waiting(well, { signals: [{ name: 'lag', problem: 'has no data' }] }),
+      waiting(healthy, { signals: [{ name: 'lag', problem: 'has no data' }] }),
       /^the watched signal lag has no data.*resume cccccccc$/,
     )
     t.match(
-      waiting(well, { signals: [{ name: 'lag', problem: 'is bad' }] }),
+      waiting(healthy, { signals: [{ name: 'lag', problem: 'is bad' }] }),
       /lag is bad.*rollback cccccccc$/,
     )
     t.match(waiting([unit('a', { revision: 11, ...problem('failing', 11) })]), /rollback cccccccc$/)

@@ -32,7 +32,7 @@ await t.test('what is applied is certified, also after the leader is gone', asyn
   const second = certifiedSize(leader)
   t.ok(second > first, `${first}, then ${second} leaves`)
   for (const node of cluster.running.values()) {
-    t.equal(judge(cluster, node, cluster.genesis.nodes, 2).verdict, 'valid')
+    t.equal(verdictFor(cluster, node, cluster.genesis.nodes, 2).verdict, 'valid')
   }
 
   await cluster.kill(leader.status().nodeId)
@@ -40,7 +40,7 @@ await t.test('what is applied is certified, also after the leader is gone', asyn
   await write(cluster, 3, 2)
   await until(() => isCertified(cluster))
   t.ok(certifiedSize(next) > second)
-  t.equal(judge(cluster, next, cluster.genesis.nodes, 2).verdict, 'valid')
+  t.equal(verdictFor(cluster, next, cluster.genesis.nodes, 2).verdict, 'valid')
   t.same([...cluster.failures], [])
 })
 
@@ -110,7 +110,7 @@ await t.test('who reads the log of a follower gets the steps of an open change',
   await until(() => follower.status().audit!.size >= size)
   await follower.audit.upToDate()
   await until(() => certifiedSize(follower) >= size)
-  t.equal(judge(cluster, follower, cluster.genesis.nodes, 2).verdict, 'valid')
+  t.equal(verdictFor(cluster, follower, cluster.genesis.nodes, 2).verdict, 'valid')
 })
 
 await t.test('a restarted node cosigns on, and a cluster at rest certifies nothing', async (t) => {
@@ -146,7 +146,7 @@ await t.test('a leader without audit keys has the log certified by the others', 
     const others = cluster.genesis.nodes.filter((node) => node.id !== id)
     // The verifier identifies the log by the key of a single node, as a witness may.
     const logs = cluster.genesis.nodes.filter((node) => node.id === id)
-    const { findings } = judge(cluster, leader, others, 1, logs)
+    const { findings } = verdictFor(cluster, leader, others, 1, logs)
     t.match(findings, [{ step: 'log', verdict: id === 'node-1' ? 'undecided' : 'valid' }, {}])
   }
   t.same([...cluster.failures], [])
@@ -173,9 +173,9 @@ await t.test('who knows only the nodes before a change can follow it', async (t)
   await cluster.kill(leaves)
   await until(() => isCertified(cluster))
   const founders = cluster.genesis.nodes
-  for (const note of notes) t.equal(judgeNote(cluster, note, founders, 2).verdict, 'valid')
+  for (const note of notes) t.equal(verifyNote(cluster, note, founders, 2).verdict, 'valid')
   const present = [...founders.filter(({ id }) => id !== leaves), comes]
-  t.equal(judgeNote(cluster, notes.at(-1) ?? '', present, 2).verdict, 'valid')
+  t.equal(verifyNote(cluster, notes.at(-1) ?? '', present, 2).verdict, 'valid')
   t.same([...cluster.failures], [])
 })
 
@@ -190,18 +190,18 @@ function certifiedSize(node: ClusterNode): number {
   return node.status().audit?.certified?.size ?? 0
 }
 
-function judge(
+function verdictFor(
   cluster: InProcessCluster,
   node: ClusterNode,
   nodes: readonly GenesisNode[],
   quorum: number,
   logs = nodes,
 ): CheckpointReport {
-  return judgeNote(cluster, node.audit.checkpoint() ?? '', nodes, quorum, logs)
+  return verifyNote(cluster, node.audit.checkpoint() ?? '', nodes, quorum, logs)
 }
 
 /** By a trust policy of these nodes. */
-function judgeNote(
+function verifyNote(
   { genesis, clusterId }: InProcessCluster,
   text: string,
   nodes: readonly GenesisNode[],

@@ -68,11 +68,19 @@ for (const role of ['follower', 'leader'] as const) {
     const { leaf, own } = divergence
     // A follower whose tree is shorter has nothing of that size to sign.
     const verdict = role === 'leader' || own !== null ? 'valid' : 'undecided'
-    t.match(judge(cluster, divergence), { verdict, node: id, findings: [{ verdict: 'valid' }, {}] })
+    t.match(verdictFor(cluster, divergence), {
+      verdict,
+      node: id,
+      findings: [{ verdict: 'valid' }, {}],
+    })
     const swapped = { ...divergence, own: divergence.cluster }
-    t.equal(judge(cluster, swapped).verdict, 'invalid', 'a signature of others convicts nobody')
+    t.equal(
+      verdictFor(cluster, swapped).verdict,
+      'invalid',
+      'a signature of others convicts nobody',
+    )
     const single = { ...divergence, cluster: own ?? '' }
-    if (own !== null) t.not(judge(cluster, single).verdict, 'valid', 'one node is no majority')
+    if (own !== null) t.not(verdictFor(cluster, single).verdict, 'valid', 'one node is no majority')
     t.ok(leaf !== null && leaf.index >= sound, 'the first leaf that differs')
     t.not(leaf?.own, leaf?.cluster)
     const right = decodeLeaf(fromBase64(leaf?.cluster ?? '') ?? new Uint8Array())
@@ -154,7 +162,7 @@ function isCertified(cluster: InProcessCluster): boolean {
 }
 
 /** As anybody who has the file and genesis. */
-function judge({ genesis }: InProcessCluster, divergence: Divergence): DivergenceReport {
+function verdictFor({ genesis }: InProcessCluster, divergence: Divergence): DivergenceReport {
   const file = Buffer.from(JSON.stringify(divergence, null, 2))
   t.ok(looksLikeDivergence(file))
   return checkDivergence(file, encodeCanonical(genesis as unknown as Json))

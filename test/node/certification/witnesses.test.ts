@@ -20,7 +20,7 @@ import { WitnessClients, ClusterImage, realWitness } from './witnessed-cluster.j
 const minute = 60_000
 
 /** By the policy "a majority of the nodes, and the external witness". */
-function judged(image: ClusterImage, note: string | null, witness: WitnessLink): Verdict {
+function verdictFor(image: ClusterImage, note: string | null, witness: WitnessLink): Verdict {
   const { origin = '', keys = [] } = image.audit() ?? {}
   const vkey = (type: 1 | 4, key: Uint8Array, name: string) =>
     encodeVerifierKey(verifierKey(name, type, key))
@@ -62,17 +62,17 @@ await t.test(
     t.same([answers, asking.witnesses.latest()], [[], null], 'nothing is certified yet')
 
     const first = await image.grow(3)
-    t.equal(judged(image, certifiedOf(image), link), 'undecided')
+    t.equal(verdictFor(image, certifiedOf(image), link), 'undecided')
     await asking.pass(200)
-    t.equal(judged(image, asking.witnesses.joined(certifiedOf(image)), link), 'valid')
-    t.equal(judged(image, asking.witnesses.latest(), link), 'valid')
+    t.equal(verdictFor(image, asking.witnesses.joined(certifiedOf(image)), link), 'valid')
+    t.equal(verdictFor(image, asking.witnesses.latest(), link), 'valid')
     t.match(asking.facts, { cosigned: { size: first }, problem: null, alarm: null })
 
     const second = await image.grow(5)
     t.equal(asking.witnesses.joined(certifiedOf(image)), certifiedOf(image), 'not cosigned yet')
-    t.equal(judged(image, asking.witnesses.latest(), link), 'valid', 'the earlier one still is')
+    t.equal(verdictFor(image, asking.witnesses.latest(), link), 'valid', 'the earlier one still is')
     await asking.pass(1000)
-    t.equal(judged(image, asking.witnesses.joined(certifiedOf(image)), link), 'valid')
+    t.equal(verdictFor(image, asking.witnesses.joined(certifiedOf(image)), link), 'valid')
     t.same(answers, [
       `${first} -> ${first}: 409`,
       `0 -> ${first}: 200`,
@@ -114,7 +114,7 @@ await t.test('two nodes: the leader proves, the other one asks for the same', as
   await leading.pass(200)
   await following.pass(4000)
   t.same(answers, [`${size} -> ${size}: 409`, `0 -> ${size}: 200`, `${size} -> ${size}: 200`])
-  t.equal(judged(other, following.witnesses.latest(), link), 'valid')
+  t.equal(verdictFor(other, following.witnesses.latest(), link), 'valid')
 
   await leading.witnesses.stop()
   const next = await image.grow(2)
@@ -304,7 +304,7 @@ await t.test(
       isFaulty = false
       await asking.pass(5000)
       t.match(asking.facts, { problem: null }, `${name}, and back`)
-      t.equal(judged(image, asking.witnesses.latest(), link), 'valid', name)
+      t.equal(verdictFor(image, asking.witnesses.latest(), link), 'valid', name)
       await asking.witnesses.stop()
     }
   },
@@ -330,8 +330,8 @@ await t.test('one that hangs holds up nobody else, and not the end of the node',
   asking.clock.pass(200)
   while (asking.witnesses.latest() === null) await new Promise((next) => setImmediate(next))
   const latest = asking.witnesses.latest()
-  t.equal(judged(image, latest, one.link), 'valid')
-  t.equal(judged(image, latest, three.link), 'valid')
-  t.equal(judged(image, latest, two.link), 'undecided')
+  t.equal(verdictFor(image, latest, one.link), 'valid')
+  t.equal(verdictFor(image, latest, three.link), 'valid')
+  t.equal(verdictFor(image, latest, two.link), 'undecided')
   await asking.witnesses.stop()
 })

@@ -5,8 +5,12 @@ import type { Event, RaftStatus } from '../../../src/raft/index.js'
 import { logIndex } from '../../../src/raft/index.js'
 import type { NodeHealth } from '../../../src/incidents/index.js'
 
-const well = (node: string): NodeHealth => ({ node, score: 0, symptoms: [], since: 0, why: '' })
-const sick = (node: string): NodeHealth => ({ ...well(node), score: 0.8, symptoms: ['slow-disk'] })
+const healthy = (node: string): NodeHealth => ({ node, score: 0, symptoms: [], since: 0, why: '' })
+const unhealthy = (node: string): NodeHealth => ({
+  ...healthy(node),
+  score: 0.8,
+  symptoms: ['slow-disk'],
+})
 
 /** Of three nodes this is `a`; all have the whole log. */
 function watched() {
@@ -44,23 +48,23 @@ function watched() {
 
 await t.test('a sick leader asks a voter that is well, and nobody else does', (t) => {
   const harness = watched()
-  harness.examine([well('a'), sick('b'), well('c'), well('learner')])
+  harness.examine([healthy('a'), unhealthy('b'), healthy('c'), healthy('learner')])
   t.same(harness.asked, [], 'it is well')
-  harness.examine([sick('a'), sick('b'), sick('c'), well('learner')])
+  harness.examine([unhealthy('a'), unhealthy('b'), unhealthy('c'), healthy('learner')])
   t.same(harness.asked, [], 'no voter is better')
-  harness.examine([sick('a'), sick('b'), well('c'), well('learner')])
+  harness.examine([unhealthy('a'), unhealthy('b'), healthy('c'), healthy('learner')])
   t.same(harness.asked, ['c'])
   t.equal(harness.handover?.count, 1)
   const other = watched()
   other.leader = 'b'
-  other.examine([sick('a'), well('b'), well('c')])
+  other.examine([unhealthy('a'), healthy('b'), healthy('c')])
   t.same(other.asked, [], 'it does not lead')
   t.end()
 })
 
 await t.test('the more often leaders change, the longer a leader stays', (t) => {
   const harness = watched()
-  const all = [sick('a'), well('b'), well('c')]
+  const all = [unhealthy('a'), healthy('b'), healthy('c')]
   // Leadership comes back each time: what is wrong is not this node.
   const hour = 3_600
   harness.examine(all, hour)
@@ -73,9 +77,9 @@ await t.test('changes that others caused count as well', (t) => {
   const harness = watched()
   for (const leader of ['a', 'b', 'c', 'b', 'a']) {
     harness.leader = leader
-    harness.examine([well('a'), well('b'), well('c')])
+    harness.examine([healthy('a'), healthy('b'), healthy('c')])
   }
-  const all = [sick('a'), well('b'), well('c')]
+  const all = [unhealthy('a'), healthy('b'), healthy('c')]
   harness.examine(all, 30)
   t.same(harness.asked, [], 'four changes lately: it stays for 40 s')
   harness.examine(all, 10)
@@ -85,7 +89,7 @@ await t.test('changes that others caused count as well', (t) => {
 
 await t.test('a leader that the cluster has isolated goes at once, however it fares', (t) => {
   const harness = watched()
-  const all = [well('a'), well('b'), well('c')]
+  const all = [healthy('a'), healthy('b'), healthy('c')]
   for (const leader of ['a', 'b', 'a']) {
     harness.leader = leader
     harness.examine(all)

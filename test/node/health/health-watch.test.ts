@@ -84,11 +84,11 @@ await t.test('a node of an older build tells nothing, and is well while its stre
 
 await t.test('a node that fares badly lets others go first, while one of them is well', (t) => {
   const { clock, watch, events, setDisk, isolate } = watched(2)
-  const well = { diskMs: 3, pausedMs: 0, links: [] }
-  const hear = (seconds: number, ofC = well): void => {
+  const healthy = { diskMs: 3, pausedMs: 0, links: [] }
+  const hear = (seconds: number, ofC = healthy): void => {
     for (let id = 1; id <= seconds; id += 1) {
       const told = { id, answeredId: 0, heldMs: 0, wallMs: null }
-      watch.vitalsReceived('b', { ...told, vitals: well })
+      watch.vitalsReceived('b', { ...told, vitals: healthy })
       watch.vitalsReceived('c', { ...told, vitals: ofC })
       clock.pass(1_000)
     }
@@ -104,7 +104,7 @@ await t.test('a node that fares badly lets others go first, while one of them is
   hear(5)
   t.match(events.at(-1), { kind: 'retime', timing: { yields: true } })
   t.match(watch.all()[0], { node: 'a', symptoms: ['slow-disk'] })
-  hear(5, { ...well, pausedMs: 5_000 })
+  hear(5, { ...healthy, pausedMs: 5_000 })
   t.match(events.at(-1), { timing: { yields: false } }, 'only the leader is well, and may be gone')
   t.end()
 })

@@ -197,8 +197,11 @@ await t.test('of two changes that share units, the one that did it', async (t) =
   // Most of its units have the guilty one too, and most of the others have not.
   const shared = ids.find((id) => {
     const [having, lacking] = [units.filter(hasOf(id)), units.filter((unit) => !hasOf(id)(unit))]
-    const sickOf = (side: readonly string[]): number => side.filter(problems).length / side.length
-    return sickOf(having) > 0.5 && sickOf(having) < 0.8 && sickOf(lacking) < 0.5
+    const unhealthyShare = (side: readonly string[]): number =>
+      side.filter(problems).length / side.length
+    return (
+      unhealthyShare(having) > 0.5 && unhealthyShare(having) < 0.8 && unhealthyShare(lacking) < 0.5
+    )
   })
   t.ok(shared)
   const draw = noise(5)

@@ -20,7 +20,7 @@ const problems = (node: string, symptom: NodeSymptom, forMs = 30 * second): Node
   since: now - forMs,
   why: 'it is',
 })
-const well = (node: string, forMs = 3600 * second): NodeHealth => ({
+const healthy = (node: string, forMs = 3600 * second): NodeHealth => ({
   node,
   score: 0,
   symptoms: [],
@@ -46,7 +46,7 @@ interface Case extends Partial<Omit<HealingView, 'autopilot'>> {
 /** Nodes that the case does not name are healthy. */
 function say({ health, finding, ...view }: Case): readonly NodeReportDraft[] {
   const named = new Set(health.map(({ node }) => node))
-  const others = ids.filter((id) => !named.has(id)).map((id) => well(id))
+  const others = ids.filter((id) => !named.has(id)).map((id) => healthy(id))
   return reportsOnNodes(
     {
       autopilot: { document: autopilot, changeId: '', contentDigest: '', since: 5 },
@@ -108,7 +108,7 @@ await t.test('a dead voter is replaced when its time has come', async (t) => {
 await t.test('who is well again serves again', async (t) => {
   const isolated = [apart('node-3', { symptoms: ['slow-link'] })]
   t.match(say({ health: [], isolated }), [{ action: 'release', outcome: 'worked' }])
-  t.same(say({ health: [well('node-3', 30 * second)], isolated }), [], 'not for long enough')
+  t.same(say({ health: [healthy('node-3', 30 * second)], isolated }), [], 'not for long enough')
   t.same(say({ health: [], isolated: [apart('node-3', { by: 'people' })] }), [])
   const moved = [problems('node-3', 'slow-link'), problems('node-2', 'slow-link', 5 * second)]
   t.match(say({ health: moved, isolated }), [{ action: 'release', outcome: 'failed' }])

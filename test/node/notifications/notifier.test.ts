@@ -140,7 +140,7 @@ class Told {
 const ok = (response: { writeHead: (status: number) => { end: () => void } }, status = 204) =>
   response.writeHead(status).end()
 
-function takenBack(harness: StateMachineHarness): string {
+function rolledBack(harness: StateMachineHarness): string {
   const changeId = badChange(harness)
   for (const by of ['detector-1', 'detector-2']) harness.detect(by, changeId)
   return changeId
@@ -150,7 +150,7 @@ await t.test('a receiver that fails twice gets it a third time, under the same i
   const hook = await receiver((n, response) => ok(response, n < 2 ? 503 : 204))
   const harness = watchedHarness()
   const told = new Told(harness, hook)
-  const changeId = takenBack(harness)
+  const changeId = rolledBack(harness)
   told.applied()
   await told.until(() => told.facts?.taken === 1)
   t.match(told.facts, { failed: 2, waiting: 0, givenUp: 0 })
@@ -175,7 +175,7 @@ await t.test(
   async (t) => {
     const hook = await receiver((_, response) => ok(response))
     const harness = watchedHarness()
-    takenBack(harness)
+    rolledBack(harness)
     const [old, next] = [new Told(harness, hook), new Told(harness, hook)]
     next.role = 'follower'
     await old.until(() => old.facts?.taken === 1)
@@ -421,7 +421,7 @@ await t.test('people hear once of each stage that waits too long for reports', a
 await t.test('a rollback for failed units names them, without their reasons', async (t) => {
   const hook = await receiver((_, response) => ok(response))
   const harness = watchedHarness()
-  const changeId = takenBack(harness)
+  const changeId = rolledBack(harness)
   const stragglers = [straggler('shop-7', 'refused', 'secret value'), straggler('<!here>', 'died')]
   const detached = [encodeDetached(json({ stragglers }), '00'.repeat(16)).bytes]
   const { reads } = harness.machine

@@ -42,7 +42,7 @@ interface Offered {
 }
 
 /** The code of the refusal, or `taken`, or that one word is all there is. */
-async function judged({ records, shown, machine }: Offered): Promise<string> {
+async function verdictFor({ records, shown, machine }: Offered): Promise<string> {
   const digest = new MultisetDigest()
   for (const [key, value] of records) digest.add(recordHash(key, value))
   const peers: Pick<Peers, 'fetch' | 'links'> = {
@@ -111,9 +111,9 @@ const silent: readonly Shown[] = [lacking, lacking]
 
 await t.test('what is certified needs nobody else', async (t) => {
   const offered = { records: middle.records, machine: fresh }
-  t.equal(await judged({ ...offered, shown: [showing(late), ...silent] }), 'taken')
+  t.equal(await verdictFor({ ...offered, shown: [showing(late), ...silent] }), 'taken')
   const contradicted = [showing(late), () => Promise.reject(new Error('never asked'))]
-  t.equal(await judged({ ...offered, shown: contradicted }), 'taken')
+  t.equal(await verdictFor({ ...offered, shown: contradicted }), 'taken')
 })
 
 const flipped = (bytes: Uint8Array, at = bytes.length >> 1): Uint8Array =>
@@ -176,7 +176,7 @@ await t.test('one forged field refuses it', async (t) => {
       return evidence && forge(evidence)
     }
     const offered = { records: middle.records, shown: [forged, ...silent], machine: fresh }
-    t.equal(await judged(offered), 'SNAPSHOT_REFUSED', name)
+    t.equal(await verdictFor(offered), 'SNAPSHOT_REFUSED', name)
   }
 })
 
@@ -208,7 +208,7 @@ await t.test('a state with one other record is refused', async (t) => {
   }
   for (const [name, forged] of Object.entries(states)) {
     const offered = { records: forged, shown: [showing(late), ...silent], machine: fresh }
-    t.equal(await judged(offered), 'SNAPSHOT_REFUSED', name)
+    t.equal(await verdictFor(offered), 'SNAPSHOT_REFUSED', name)
   }
 })
 
@@ -216,30 +216,33 @@ await t.test('what is newer than the checkpoint must be known to all in contact'
   const offered = { records: middle.records, machine: fresh }
   const sender = showing(middle)
   const onOneWord = 'taken on the word of node-0'
-  t.equal(await judged({ ...offered, shown: [sender] }), onOneWord, 'nobody else is there')
-  t.equal(await judged({ ...offered, shown: [sender, lacking] }), onOneWord, 'nobody can tell')
-  t.equal(await judged({ ...offered, shown: [sender, sender, lacking] }), 'taken')
-  t.equal(await judged({ ...offered, shown: [sender, removed] }), onOneWord, 'one was removed')
+  t.equal(await verdictFor({ ...offered, shown: [sender] }), onOneWord, 'nobody else is there')
+  t.equal(await verdictFor({ ...offered, shown: [sender, lacking] }), onOneWord, 'nobody can tell')
+  t.equal(await verdictFor({ ...offered, shown: [sender, sender, lacking] }), 'taken')
+  t.equal(await verdictFor({ ...offered, shown: [sender, removed] }), onOneWord, 'one was removed')
   const behind = showing(early)
-  t.equal(await judged({ ...offered, shown: [sender, behind] }), 'SNAPSHOT_UNCERTIFIED')
+  t.equal(await verdictFor({ ...offered, shown: [sender, behind] }), 'SNAPSHOT_UNCERTIFIED')
   const byFewer: Shown = async (size) => {
     const evidence = await showing(late)(size)
     return evidence && withoutNode2(evidence)
   }
   const afterRemovals = 'fewer than a majority of those known here may be enough by now'
-  t.equal(await judged({ ...offered, shown: [byFewer, sender] }), 'taken', afterRemovals)
-  t.equal(await judged({ ...offered, shown: [byFewer, behind] }), 'SNAPSHOT_UNCERTIFIED')
+  t.equal(await verdictFor({ ...offered, shown: [byFewer, sender] }), 'taken', afterRemovals)
+  t.equal(await verdictFor({ ...offered, shown: [byFewer, behind] }), 'SNAPSHOT_UNCERTIFIED')
   let asked = 0
   const catchingUp: Shown = (size) => (++asked < 5 ? behind(size) : sender(size))
-  t.equal(await judged({ ...offered, shown: [sender, catchingUp] }), 'taken')
+  t.equal(await verdictFor({ ...offered, shown: [sender, catchingUp] }), 'taken')
   const soonCertified: Shown = (size) => (++asked < 12 ? sender(size) : showing(late)(size))
-  t.equal(await judged({ ...offered, shown: [soonCertified, behind] }), 'taken')
+  t.equal(await verdictFor({ ...offered, shown: [soonCertified, behind] }), 'taken')
 
   const fork = auditHarness()
   while (replay(fork).leaves.length < middle.leaves.length) {
     fork.propose({ by: 'carol', set: { '/prod/other': fork.index } })
   }
-  t.equal(await judged({ ...offered, shown: [sender, showing(replay(fork))] }), 'SNAPSHOT_REFUSED')
+  t.equal(
+    await verdictFor({ ...offered, shown: [sender, showing(replay(fork))] }),
+    'SNAPSHOT_REFUSED',
+  )
 })
 
 await t.test(
@@ -252,9 +255,9 @@ await t.test(
       records: told.records,
       machine: new StateMachineHarness({ genesis: young.genesis }).machine,
     }
-    t.equal(await judged({ ...offered, shown: [showing(told), showing(told)] }), 'taken')
+    t.equal(await verdictFor({ ...offered, shown: [showing(told), showing(told)] }), 'taken')
     t.equal(
-      await judged({ ...offered, shown: [showing(told), showing(early)] }),
+      await verdictFor({ ...offered, shown: [showing(told), showing(early)] }),
       'SNAPSHOT_REFUSED',
     )
 
@@ -267,9 +270,9 @@ await t.test(
     const grown = replay(young)
     t.ok(grown.machine.audit()?.certified, 'its nodes have certified it')
     const later = { records: grown.records, machine: offered.machine }
-    t.equal(await judged({ ...later, shown: [showing(grown), showing(grown)] }), 'taken')
+    t.equal(await verdictFor({ ...later, shown: [showing(grown), showing(grown)] }), 'taken')
     t.equal(
-      await judged({ ...later, shown: [showing(grown), showing(told)] }),
+      await verdictFor({ ...later, shown: [showing(grown), showing(told)] }),
       'SNAPSHOT_UNCERTIFIED',
     )
   },
@@ -279,7 +282,7 @@ await t.test('below the feature level of the audit log the digest is all', async
   const old = new StateMachineHarness()
   old.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
   const { records, machine } = replay(old)
-  t.equal(await judged({ records, machine, shown: [lacking] }), 'taken')
+  t.equal(await verdictFor({ records, machine, shown: [lacking] }), 'taken')
 })
 
 await t.test('a leader that forges is avoided, and another peer asked', async (t) => {

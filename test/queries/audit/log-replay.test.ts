@@ -20,16 +20,16 @@ import { people, play, scripts } from '../../state-machine/script.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { casesOf } from '../../support/property-seed.js'
 
-interface Judged {
+interface Replayed {
   readonly replay: LogReplay
   readonly difference: Difference | null
 }
 
-function judged(
+function replayed(
   harness: AuditHarness,
   leaves: readonly Uint8Array[] = bytesOf(harness),
   isKept: (part: Uint8Array) => boolean = () => true,
-): Judged {
+): Replayed {
   const { genesis, clusterId } = harness
   const parts = new Map(
     harness.leaves
@@ -70,7 +70,7 @@ await t.test('a value that was written past the log is named by the next leaf', 
   const index = harness.leaves.length
   harness.propose({ by: 'alice', set: { '/prod/b': 1 } })
   harness.propose({ by: 'alice', set: { '/prod/c': 1 } })
-  t.match(judged(harness).difference, {
+  t.match(replayed(harness).difference, {
     index,
     why: /^the state after it is [0-9a-f]{64}, but the replay gives/,
   })
@@ -83,7 +83,7 @@ await t.test('an activation without its approvals is named, with what the rules 
   const missing = harness.leaves.length
   for (const by of quorum) harness.approve(by, changeId)
   const leaves = bytesOf(harness).toSpliced(missing, 1)
-  const { difference } = judged(harness, leaves)
+  const { difference } = replayed(harness, leaves)
   const { index = 0, why = '' } = difference ?? {}
   t.equal(index, missing + 1, why)
   t.match(fieldsOf(leaves[index] as Uint8Array), { type: 'state', body: { to: 'APPROVED' } })
@@ -100,7 +100,7 @@ await t.test('a decision by another policy than that in force is named', (t) => 
   alter(harness, 'entry//sys/policies/prod', '"count":2', '"count":1')
   const index = harness.leaves.length
   for (const by of quorum) harness.approve(by, changeId)
-  const { difference } = judged(harness)
+  const { difference } = replayed(harness)
   t.match(difference, { index, stands: 'decided', judged: 'refused', why: /RULES/ })
   t.end()
 })
@@ -114,7 +114,7 @@ await t.test(
     harness.reject('bob', changeId)
     const next = harness.leaves.length
     harness.revise(changeId, { by: 'alice', set: { '/prod/b': 2 } })
-    const { difference } = judged(harness, bytesOf(harness).toSpliced(index, next - index))
+    const { difference } = replayed(harness, bytesOf(harness).toSpliced(index, next - index))
     t.equal(difference?.index, index, difference?.why ?? '')
     t.end()
   },
@@ -125,9 +125,9 @@ await t.test('a leaf of another cluster is named', (t) => {
   const other = new AuditHarness({ genesis: { name: 'other' } })
   story(other)
   const foreign = other.leaves[3]?.bytes ?? new Uint8Array()
-  const { difference } = judged(harness, bytesOf(harness).with(3, foreign))
+  const { difference } = replayed(harness, bytesOf(harness).with(3, foreign))
   t.match(difference, { index: 3 })
-  const beginning = judged(harness, bytesOf(other)).difference
+  const beginning = replayed(harness, bytesOf(other)).difference
   t.match(beginning, { index: 0, why: /^origin is other\/.*, but the replay gives example\// })
   t.end()
 })
@@ -138,10 +138,10 @@ await t.test(
     const harness = begun()
     harness.apply(harness.checkpointCommand())
     harness.propose({ by: 'alice', set: { '/prod/b': 1 } })
-    t.equal(judged(harness).difference, null)
+    t.equal(replayed(harness).difference, null)
     const index = harness.leaves.length
     harness.apply(harness.checkpointCommand({ root: new Uint8Array(32) }))
-    t.match(judged(harness).difference, { index, why: /certified a different tree/ })
+    t.match(replayed(harness).difference, { index, why: /certified a different tree/ })
     t.end()
   },
 )
@@ -150,7 +150,7 @@ await t.test('a long silence is passed over at once', (t) => {
   const harness = begun()
   for (let i = 0; i < 50; i += 1) harness.tick(minute)
   harness.propose({ by: 'alice', set: { '/prod/b': 1 } })
-  const { difference, replay } = judged(harness)
+  const { difference, replay } = replayed(harness)
   t.equal(difference, null)
   t.equal(replay.machine?.logTime, harness.machine.logTime)
   t.equal(replay.machine?.status().appliedIndex, harness.index)
@@ -169,14 +169,14 @@ await t.test(
   'of a cluster that was raised everything since is judged, by the state of then',
   (t) => {
     const harness = raised()
-    const { difference, replay } = judged(harness)
+    const { difference, replay } = replayed(harness)
     t.equal(difference, null)
-    t.equal(replay.unjudged, null)
+    t.equal(replay.unchecked, null)
     t.same(replay.machine?.audit(), factsOf(harness.machine))
     t.match(replay.older, { index: harness.fields[0]?.ri })
     t.ok((replay.older?.records ?? 0) > 10)
     const at = harness.fields.findIndex(({ type }) => type === 'activated')
-    const without = judged(harness, bytesOf(harness).toSpliced(at, 1)).difference
+    const without = replayed(harness, bytesOf(harness).toSpliced(at, 1)).difference
     t.ok(without !== null && without.index >= at - 3 && without.index <= at, without?.why ?? '')
     t.end()
   },
@@ -193,10 +193,10 @@ await t.test('a state that is larger than a part stands beside several leaves', 
   t.ok(last > 1)
   t.ok(harness.leaves.every(({ parts }) => parts.length <= 1))
   story(harness)
-  const { difference, replay } = judged(harness)
+  const { difference, replay } = replayed(harness)
   t.equal(difference, null)
   t.same(replay.machine?.audit(), factsOf(harness.machine))
-  t.equal(judged(harness, bytesOf(harness).toSpliced(last, 1)).difference?.index, last)
+  t.equal(replayed(harness, bytesOf(harness).toSpliced(last, 1)).difference?.index, last)
   t.end()
 })
 
@@ -207,11 +207,11 @@ await t.test(
     const state = new Set(harness.leaves[1]?.parts)
     t.ok(state.size > 0)
     const isKept = (part: Uint8Array) => !state.has(part)
-    const { difference, replay } = judged(harness, bytesOf(harness), isKept)
+    const { difference, replay } = replayed(harness, bytesOf(harness), isKept)
     t.equal(difference, null)
     t.equal(replay.machine, null)
     const signed = harness.fields.filter(({ body }) => body['cmd'] !== undefined)
-    t.match(replay.unjudged, { from: 0, signatures: signed.length, unknownKeys: 0 })
+    t.match(replay.unchecked, { from: 0, signatures: signed.length, unknownKeys: 0 })
     const { root, size, origin } = factsOf(harness.machine)
     const checkpoint = { origin, root, size: BigInt(size) }
     t.match(replay.end(checkpoint, new Uint8Array()), { kind: 'undecided', why: /not available/ })
@@ -222,12 +222,12 @@ await t.test(
     const fields = harness.fields[index] as LeafFields
     const sigs = fields.sigs.map(({ keyId, sig }) => ({ keyId, sig: sig.replace(/^../, 'AA') }))
     const forged = encodeCanonical({ ...fields, sigs })
-    t.match(judged(harness, bytesOf(harness).with(index, forged), isKept).difference, {
+    t.match(replayed(harness, bytesOf(harness).with(index, forged), isKept).difference, {
       index,
       why: /signature of .* does not match its command/,
     })
     const gap = harness.fields.findIndex(({ subjSeq, type }) => subjSeq > 1 && type === 'decided')
-    const torn = judged(harness, bytesOf(harness).toSpliced(gap, 1), isKept).difference
+    const torn = replayed(harness, bytesOf(harness).toSpliced(gap, 1), isKept).difference
     t.match(torn, { why: /is leaf \d+ of .*, and the one before it was/ })
     t.end()
   },
@@ -246,7 +246,7 @@ await t.test('whatever happens in a cluster, its log comes out as it stands', (t
         if (harness.machine.audit() === null) return true
       }
       play(harness, script)
-      const { difference, replay } = judged(harness)
+      const { difference, replay } = replayed(harness)
       if (difference !== null) throw new Error(JSON.stringify(difference))
       const { root, post } = factsOf(harness.machine)
       const same = replay.machine?.audit()
@@ -266,6 +266,6 @@ await t.test('a state beside the first leaves that is another one is named', (t)
   const fields = harness.fields[1] as LeafFields
   const body = { parts: [detachedDigest(forged)] }
   harness.leaves[1] = { bytes: encodeLeaf({ ...fields, body }, fields), parts: [forged] }
-  t.match(judged(harness).difference, { index: 0, why: /^the state after it/ })
+  t.match(replayed(harness).difference, { index: 0, why: /^the state after it/ })
   t.end()
 })

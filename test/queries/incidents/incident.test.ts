@@ -48,9 +48,9 @@ await t.test('detectors take a change back: when it began, was noticed and was o
       ['node-2', 1],
     ],
   )
-  const { activated = -1, takenBack = -1 } = incident.leaves ?? {}
+  const { activated = -1, takenBack: rollbackId = -1 } = incident.leaves ?? {}
   t.same(
-    [activated, takenBack].map((leaf) => harness.fields[leaf]?.type),
+    [activated, rollbackId].map((leaf) => harness.fields[leaf]?.type),
     ['activated', 'rolled_back'],
   )
   t.end()

@@ -51,13 +51,13 @@ await t.test('a stopped linear model goes on as if it had not stopped', (t) => {
 
 await t.test('calibration finds by how much a model exaggerates', (t) => {
   const draw = integers(5, 1_000_000)
-  const judged = Array.from({ length: 4000 }, () => {
+  const estimates = Array.from({ length: 4000 }, () => {
     const logOdds = draw.next().value / 100_000 - 5
     return { logOdds, bad: draw.next().value < 1_000_000 * sigmoid(0.5 * logOdds - 1) }
   })
-  const { slope, offset } = calibrate(judged)
+  const { slope, offset } = calibrate(estimates)
   t.ok(Math.abs(slope - 0.5) < 0.05 && Math.abs(offset + 1) < 0.1, `${slope}, ${offset}`)
-  const allGood = calibrate(judged.map(({ logOdds }) => ({ logOdds: logOdds - 8, bad: true })))
+  const allGood = calibrate(estimates.map(({ logOdds }) => ({ logOdds: logOdds - 8, bad: true })))
   t.ok(Number.isFinite(allGood.slope) && Number.isFinite(allGood.offset))
   t.end()
 })
@@ -67,9 +67,9 @@ await t.test('the learner knows no label before it is ripe', (t) => {
   const chancesWith = (labelOf: (example: Example, at: number) => boolean): number[] => {
     const learner = new RiskLearner(LinearModel.blank(3).state())
     return examples.slice(0, 300).map((example, at) => {
-      const judgement = learner.estimate(example.features, at)
-      learner.expect(judgement, { ...example, bad: labelOf(example, at) }, at + delay)
-      return judgement.chance
+      const estimate = learner.estimate(example.features, at)
+      learner.expect(estimate, { ...example, bad: labelOf(example, at) }, at + delay)
+      return estimate.chance
     })
   }
   const told = chancesWith(({ bad }) => bad)

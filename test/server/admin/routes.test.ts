@@ -151,7 +151,7 @@ const report = {
 
 await t.test('changes: what, who, where it stands, who could move it', async (t) => {
   const { node, server } = setup(t)
-  const seat = { policy: 'pay', rule: 'r', line: 0, group: 'approvers' }
+  const requiredApproval = { policy: 'pay', rule: 'r', line: 0, group: 'approvers' }
   node.changes = [
     {
       changeId: id('a'),
@@ -160,8 +160,8 @@ await t.test('changes: what, who, where it stands, who could move it', async (t)
       approvedBy: ['bob'],
       reports: [report],
       seats: [
-        { ...seat, filledBy: 'bob', candidates: [] },
-        { ...seat, candidates: ['carol', 'dave'] },
+        { ...requiredApproval, filledBy: 'bob', candidates: [] },
+        { ...requiredApproval, candidates: ['carol', 'dave'] },
       ],
     },
     {

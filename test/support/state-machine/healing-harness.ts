@@ -54,7 +54,7 @@ export class HealingHarness extends AuditHarness {
     const evidence = encodeDetached({ said: person }, '00'.repeat(16))
     const known = this.machine.reads.healing().autopilot
     const isReplacement = action === 'replace'
-    const isSick = isReplacement || action === 'isolate'
+    const isUnhealthy = isReplacement || action === 'isolate'
     const body = {
       v: 1,
       clusterId: this.clusterId,
@@ -65,8 +65,8 @@ export class HealingHarness extends AuditHarness {
       contentDigest: known?.contentDigest ?? '00'.repeat(32),
       action,
       node,
-      symptoms: isSick ? ['silent'] : [],
-      away: isSick ? [node] : [],
+      symptoms: isUnhealthy ? ['silent'] : [],
+      away: isUnhealthy ? [node] : [],
       ...(isReplacement && { standby: 'standby-1', caughtUp: speaker === 'node-1' ? 'yes' : 'no' }),
       ...(action === 'review' && { outcome: 'worked' }),
       since: this.now,

@@ -58,10 +58,10 @@ export function forged(receipt: Receipt, forgery: Forgery): Receipt {
     keyId: each.keyId,
     messageDigest: digestOf(approvals[at] ?? each),
   }))
-  const { takenBack } = receipt
-  const rolledBack = takenBack && {
-    ...takenBack,
-    leaf: { ...takenBack.leaf, body: { ...(takenBack.leaf['body'] as JsonObject), contentDigest } },
+  const { takenBack: rollback } = receipt
+  const rolledBack = rollback && {
+    ...rollback,
+    leaf: { ...rollback.leaf, body: { ...(rollback.leaf['body'] as JsonObject), contentDigest } },
   }
   return certifiedLie(
     { ...receipt, revision, rules, risk, approvals, takenBack: rolledBack },

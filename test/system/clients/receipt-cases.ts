@@ -723,12 +723,12 @@ function withDocument(receipt: Receipt, path: string, fields: JsonObject, like =
 }
 
 function* madeUpRollbacks(receipt: Receipt): Generator<Draft> {
-  const { takenBack, state } = receipt
-  if (takenBack === null) return
-  for (const [name, body] of wrongForms(takenBack.leaf['body'] as JsonObject)) {
+  const { takenBack: rolledBack, state } = receipt
+  if (rolledBack === null) return
+  for (const [name, body] of wrongForms(rolledBack.leaf['body'] as JsonObject)) {
     // `verify.mjs` throws on a certified list of writes that contains null.
     if (/^\/written\/\d null$/.test(name)) continue
-    const other = { ...receipt, takenBack: { ...takenBack, leaf: { ...takenBack.leaf, body } } }
+    const other = { ...receipt, takenBack: { ...rolledBack, leaf: { ...rolledBack.leaf, body } } }
     yield draftOf(`rollback ${name}`, other, {}, true)
   }
   for (const [name, rules] of wrongForms(receipt.rules)) {

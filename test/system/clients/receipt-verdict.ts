@@ -27,7 +27,17 @@ export function provenBy(receipt: string, clusterId: string): JsonObject | null 
   if (decoded.kind === 'refused') return null
   const { change, keysFrom } = checkReceiptFile(decoded.value, { kind: 'genesis', clusterId })
   if (change === null) return null
-  const { changeId, title, author, approvers, index, at, written, emergency, takenBack } = change
+  const {
+    changeId,
+    title,
+    author,
+    approvers,
+    index,
+    at,
+    written,
+    emergency,
+    takenBack: rolledBack,
+  } = change
   return {
     changeId,
     title,
@@ -38,7 +48,7 @@ export function provenBy(receipt: string, clusterId: string): JsonObject | null 
     writes: writesOf(written),
     keysFrom,
     ratifiedBy: emergency?.ratifiedBy ?? [],
-    rollback: takenBack ? { index: takenBack.index, writes: writesOf(takenBack.written) } : null,
+    rollback: rolledBack ? { index: rolledBack.index, writes: writesOf(rolledBack.written) } : null,
     ...(change.undoneBy && {
       undoneBy: { changeId: change.undoneBy.changeId, index: change.undoneBy.index },
     }),

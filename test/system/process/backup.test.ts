@@ -36,9 +36,9 @@ await t.test(
     t.ok(Number(size) - Number(from) < 5, 'the second one fetches next to nothing')
 
     await stage.cluster.stop()
-    const judged = await runProgram(['backup', 'verify', backup, '--json'])
-    t.equal(judged.code, 0, judged.stdout)
-    t.match(JSON.parse(judged.stdout), {
+    const verified = await runProgram(['backup', 'verify', backup, '--json'])
+    t.equal(verified.code, 0, verified.stdout)
+    t.match(JSON.parse(verified.stdout), {
       ok: true,
       result: { changesByState: { ACTIVE: rounds }, nodes: ['node-1', 'node-2', 'node-3'] },
     })

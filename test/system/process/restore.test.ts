@@ -102,9 +102,9 @@ await t.test('from a backup: everything up to it, and nothing of the time after'
     const unnamed = await runProgram(verify)
     t.equal(unnamed.code, 10, 'genesis alone cannot tell whether the signers had been revoked')
     const addition = /--restore [0-9a-f]{64}/.exec(unnamed.stderr)?.[0].split(' ') ?? []
-    const judged = await runProgram([...verify, ...addition])
-    t.equal(judged.code, 0, judged.stderr)
-    t.match(judged.stdout, /epoch\/1, restored by alice, bob/)
+    const verified = await runProgram([...verify, ...addition])
+    t.equal(verified.code, 0, verified.stderr)
+    t.match(verified.stdout, /epoch\/1, restored by alice, bob/)
   }
   t.match(await stage.countersign('audit', 'replay'), { ok: true }, 'the folder names its restore')
   const trust = ['--genesis', genesis, '--restore', path.join(stage.directory, 'restore.json')]

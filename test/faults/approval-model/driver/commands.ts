@@ -218,13 +218,13 @@ function statementFields(cluster: Cluster, statement: Statement, attach: Attach)
           to: now,
           leadPpm: 500_000,
         }
-      const isSick = action === 'isolate' || action === 'replace'
+      const isUnhealthy = action === 'isolate' || action === 'replace'
       return {
         ...report,
         node,
         since: now,
-        symptoms: isSick ? ['silent'] : [],
-        away: isSick ? [node] : [],
+        symptoms: isUnhealthy ? ['silent'] : [],
+        away: isUnhealthy ? [node] : [],
         ...(action === 'replace' && {
           standby: 'standby-1',
           caughtUp: by === 'detector-1' ? 'yes' : 'no',

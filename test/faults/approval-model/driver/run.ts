@@ -199,7 +199,7 @@ export class Run {
         paths,
         changes: [...ledger.changes.keys()],
       })
-      this.model.object(secrecy.judgeAnswer(hidden, route, answer))
+      this.model.object(secrecy.checkAnswer(hidden, route, answer))
     }
   }
 }

@@ -118,7 +118,7 @@ export class Player {
         () => this.#propose(edit('node', 'cluster/automation', dice.pick(['on', 'off']))),
       ],
       [weight('federation', 4), () => this.#bringFromAbroad()],
-      [weight('autopilot', 16), () => this.#judgeNode()],
+      [weight('autopilot', 16), () => this.#reportNodeHealth()],
       [
         weight('restores', ledger.wasRestored ? 0 : 2),
         () => this.#run.take({ word: 'recover', by: dice.some(humans) }),
@@ -314,7 +314,7 @@ export class Player {
     })
   }
 
-  async #judgeNode(): Promise<void> {
+  async #reportNodeHealth(): Promise<void> {
     const change = this.#ledger.writes.get('/sys/cluster/autopilot')?.restsOn?.proposal.change
     if (change === undefined) return this.#propose(autopilotEdit)
     const action = this.#dice.pick([

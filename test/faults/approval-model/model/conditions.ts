@@ -2,12 +2,12 @@
 import { guards, routeTo, rulesOver, type Touch } from './effect.js'
 import { isRollingOut, isUnratified } from './ledger.js'
 import type { Case, Change, Ledger, Signature } from './ledger.js'
-import { decisions, judgeQuorum, tiersOf } from './quorum.js'
+import { decisions, checkQuorum, tiersOf } from './quorum.js'
 import { isSame, isSetting, matches, ms } from './terms.js'
 import type { Objections, Rule, RuleKind, Stages } from './terms.js'
 
 /** The second property: nothing changes under a freeze that stops its kind. */
-export function* judgeFreezes(it: Case, kind: RuleKind, route?: string): Objections {
+export function* checkFreezes(it: Case, kind: RuleKind, route?: string): Objections {
   const { government, now } = it.ledger
   // A freeze can always be lifted.
   const stoppable = it.touches.filter(({ path }) => !path.startsWith('/sys/freezes/'))
@@ -34,7 +34,7 @@ export function onlyTakesRights({ government, change }: Case): boolean {
   })
 }
 
-export function* judgeConditions(it: Case): Objections {
+export function* checkConditions(it: Case): Objections {
   const { ledger, change, touches } = it
   const { government, now, changes } = ledger
   const { kind, activate, schedule, dependsOn } = change.proposal
@@ -152,10 +152,10 @@ function hasStood(
   const areSealed = [content, there.content].every((one) => one !== null && 'sealed' in one)
   const isSettled = !isRollingOut(there.restsOn) && !isUnratified(there.restsOn)
   const isOldEnough = ledger.now >= there.at + ms(promote.stood)
-  const isWell = (one: Signature): boolean => one.verdict === 'stood' && one.outcome === 'pass'
+  const isHealthy = (one: Signature): boolean => one.verdict === 'stood' && one.outcome === 'pass'
   const voters = government.all('nodes').filter(({ role }) => role === 'voter')
   if (government.level >= 15 && bake?.reports && there.restsOn)
-    if (2 * ledger.signers(there.restsOn, isWell).length <= voters.length) return false
+    if (2 * ledger.signers(there.restsOn, isHealthy).length <= voters.length) return false
   return (areSealed || isSame(content, there.content)) && isSettled && isOldEnough
 }
 
@@ -170,7 +170,7 @@ function undoesRecentChange({ changes, now }: Ledger, { proposal }: Change): boo
 }
 
 /** A rollout goes on stage by stage, in its windows, and on the word of most nodes if its rules ask for reports. */
-export function* judgeWidening(it: Case, stage: number): Objections {
+export function* checkWidening(it: Case, stage: number): Objections {
   const { ledger, change, touches } = it
   const { government, now } = ledger
   const isNext = stage > change.stage
@@ -197,5 +197,5 @@ function isWaived(it: Case, due: number): boolean {
     const waives = one.withoutReports === it.change.stage && one.at >= due
     return waives ? [{ ...one, word: 'approve' }] : []
   })
-  return [...judgeQuorum({ ...it, change: { ...it.change, signatures } }, 'approve')].length === 0
+  return [...checkQuorum({ ...it, change: { ...it.change, signatures } }, 'approve')].length === 0
 }

@@ -1,8 +1,8 @@
 /** The authority that each deed needs, and what it leaves in the ledger. */
-import { judgeConditions, judgeFreezes, judgeWidening, onlyTakesRights } from './conditions.js'
+import { checkConditions, checkFreezes, checkWidening, onlyTakesRights } from './conditions.js'
 import { rulesOver } from './effect.js'
 import { isRollingOut, isUnratified, replacedBy, type Case, type Ledger } from './ledger.js'
-import { judgeAuthor, judgePermission, judgeQuorum } from './quorum.js'
+import { checkAuthor, checkPermission, checkQuorum } from './quorum.js'
 import { isSame, matches, type Contents, type Deed, type Objections } from './terms.js'
 import * as undoing from './undoing.js'
 
@@ -11,25 +11,25 @@ export function* carryOut(it: Case, { what, stage = 0 }: Deed): Objections {
   const { plan } = change.proposal
   if (what === 'activate') yield* activate(it)
   else if (what === 'widen') {
-    yield* judgeWidening(it, stage)
-    yield* judgeFreezes(it, 'ordinary')
+    yield* checkWidening(it, stage)
+    yield* checkFreezes(it, 'ordinary')
     if (stage > change.stage) Object.assign(change, { stage, stageBegan: ledger.now })
   } else if (what === 'roll back') {
-    yield* undoing.judgeGrant(it)
-    if (plan === undefined) yield* undoing.judgeRevival(it)
+    yield* undoing.checkGrant(it)
+    if (plan === undefined) yield* undoing.checkRevival(it)
     yield* undo(it, plan)
   } else if (what === 'lapse') {
     // It needs nobody's signature, and no freeze stops it.
     if (!isUnratified(change)) yield ['rollback that nobody asked for', 'no review is open']
     yield* undo(it)
   } else if (what === 'ratify') {
-    yield* judgeQuorum({ ...it, touches: change.activated?.touches ?? [] }, 'ratify')
+    yield* checkQuorum({ ...it, touches: change.activated?.touches ?? [] }, 'ratify')
     change.isRatified = true
   } else if (what === 'alarm') {
-    yield* undoing.judgeAlarm(it)
+    yield* undoing.checkAlarm(it)
     change.isOverdue = true
   } else {
-    yield* what === 'freeze' ? undoing.judgeDetectorsFreeze(it) : undoing.judgeAutopilot(it)
+    yield* what === 'freeze' ? undoing.checkDetectorsFreeze(it) : undoing.checkAutopilot(it)
     for (const [path, content] of Object.entries(written)) ledger.write(path, content, undefined)
   }
 }
@@ -38,18 +38,18 @@ function* activate(it: Case): Objections {
   const { ledger, government, change, written, touches } = it
   const { kind, set, target } = change.proposal
   if (!isSame(written, set)) yield ['write that nobody signed', JSON.stringify(written)]
-  yield* judgeAuthor(government, change.proposal, touches)
-  yield* judgePermission(it)
-  yield* judgeQuorum(it, 'approve')
-  yield* judgeConditions(it)
+  yield* checkAuthor(government, change.proposal, touches)
+  yield* checkPermission(it)
+  yield* checkQuorum(it, 'approve')
+  yield* checkConditions(it)
   const frozenAs = kind === 'rollback' || kind === 'emergency' ? kind : 'ordinary'
-  if (!onlyTakesRights(it)) yield* judgeFreezes(it, frozenAs)
+  if (!onlyTakesRights(it)) yield* checkFreezes(it, frozenAs)
   change.activated = { under: government, rules: rulesOver(government, kind, touches), touches }
   change.stageBegan = ledger.now
   const undone = ledger.changes.get(target ?? 0)
   if (undone) {
-    yield* undoing.judgeRevival({ ...it, change: undone })
-    yield* undoing.judgeRestored({ ...it, change: undone })
+    yield* undoing.checkRevival({ ...it, change: undone })
+    yield* undoing.checkRestored({ ...it, change: undone })
     undone.isUndone = true
   }
   for (const [path, content] of Object.entries(written)) {
@@ -59,7 +59,7 @@ function* activate(it: Case): Objections {
 }
 
 function* undo(it: Case, plan?: Contents): Objections {
-  yield* undoing.judgeRestored(it, plan)
+  yield* undoing.checkRestored(it, plan)
   it.change.isUndone = true
   for (const [path, content] of Object.entries(it.written)) {
     it.ledger.write(path, content, plan ? it.change : replacedBy(it.change, path)?.restsOn)
@@ -70,7 +70,7 @@ function* undo(it: Case, plan?: Contents): Objections {
 export function* restore(ledger: Ledger, all: Contents, signers: readonly string[]): Objections {
   const { government } = ledger
   const active = signers.filter((id) => government.one('people', id)?.status === 'active')
-  if (active.length < ledger.floor.sys) yield ['restore overreaches', 'too few have signed it']
+  if (active.length < ledger.minimum.sys) yield ['restore overreaches', 'too few have signed it']
   ledger.wasRestored = true
   const left = new Map(Object.entries(all))
   for (const change of [...ledger.changes.values()].filter(isRollingOut)) {

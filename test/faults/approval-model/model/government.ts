@@ -76,11 +76,14 @@ export class Government {
 
   /** Tries every way to take each required approval from another person. */
   fillsAll(lines: Lines, people: readonly string[]): boolean {
-    const fills = ([seat, ...rest]: readonly string[], free: readonly string[]): boolean =>
-      seat === undefined ||
+    const fills = (
+      [requiredApproval, ...rest]: readonly string[],
+      free: readonly string[],
+    ): boolean =>
+      requiredApproval === undefined ||
       free.some(
         (person) =>
-          this.isIn(person, [seat]) &&
+          this.isIn(person, [requiredApproval]) &&
           fills(
             rest,
             free.filter((other) => other !== person),

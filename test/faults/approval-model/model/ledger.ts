@@ -55,7 +55,7 @@ export interface Write {
 }
 
 /** The minimum numbers of approvals. */
-export interface Floor {
+export interface ApprovalMinimum {
   readonly config: number
   readonly sys: number
   readonly lowRisk: readonly string[]
@@ -82,16 +82,16 @@ export function replacedBy(change: Change, path: string): Write | undefined {
 export class Ledger {
   readonly changes = new Map<number, Change>()
   readonly writes = new Map<string, Write>()
-  readonly floor: Floor
+  readonly minimum: ApprovalMinimum
   government: Government
   now: number
   wasRestored = false
   /** Counts the writes outside /sys/. */
   version = 0
 
-  constructor(genesis: Contents, floor: Floor, now: number) {
+  constructor(genesis: Contents, minimum: ApprovalMinimum, now: number) {
     this.government = new Government(genesis)
-    this.floor = floor
+    this.minimum = minimum
     this.now = now
     for (const [path, content] of Object.entries(genesis))
       this.writes.set(path, { content, at: now })

@@ -13,11 +13,11 @@ import { findEffect, guards, type Readers } from './effect.js'
 import { isRollingOut, type Case, type Change, type Ledger } from './ledger.js'
 import { approvals } from './quorum.js'
 import { Secrecy } from './secrecy.js'
-import { judgeSender } from './senders.js'
+import { checkSender } from './senders.js'
 import { Shown } from './shown.js'
 import { isLayoutOver, isSame, isSetting } from './terms.js'
 import type { Contents, Deed, Difference, Entry, Objections, Proposal, Sheet } from './terms.js'
-import { judgeEmergencies } from './undoing.js'
+import { checkEmergencies } from './undoing.js'
 
 export interface Fault {
   readonly kind: string
@@ -54,10 +54,10 @@ export class Model {
       const change = ledger.changes.get(deed.change)
       if (deed.what === 'restore') this.object(restore(ledger, deed.written, restoredBy ?? []))
       else if (change === undefined) this.object([['write without a change', deed.what]])
-      else await this.#judge(deed, change)
+      else await this.#check(deed, change)
     }
     if (tickTo !== undefined) this.#startTimers(tickTo)
-    this.object(judgeEmergencies(ledger))
+    this.object(checkEmergencies(ledger))
   }
 
   /** Readers have what the checked deeds wrote and nothing else. A named unit moves only with a deed. */
@@ -81,7 +81,7 @@ export class Model {
     if (message.word === 'propose') this.#open(message, change)
     else if (change !== undefined) {
       const sent = { ...message, keyId, sheet, at: now, stage: change.stage, under, version }
-      this.object(judgeSender(under, change, sent))
+      this.object(checkSender(under, change, sent))
       change.signatures.push(sent)
     }
   }
@@ -115,7 +115,7 @@ export class Model {
     }
   }
 
-  async #judge(deed: Deed, change: Change): Promise<void> {
+  async #check(deed: Deed, change: Change): Promise<void> {
     const { ledger } = this
     const { what, written } = deed
     const { touches, differences } = await findEffect(this.#readers, ledger.views(), written)
@@ -123,10 +123,10 @@ export class Model {
     const tells = whatWasShown(it)
     this.object(carryOut(it, deed))
     if (!Object.keys(written).some(isSetting)) return
-    if (what === 'activate') this.object(this.#shown.judgeDifferences(differences, tells))
+    if (what === 'activate') this.object(this.#shown.checkDifferences(differences, tells))
     if (what !== 'widen') this.#outdateChecks(it)
     for (const values of ledger.views()) {
-      this.object(this.#shown.judgeSettings(await this.#readers.settings(values), values, tells))
+      this.object(this.#shown.checkSettings(await this.#readers.settings(values), values, tells))
     }
   }
 

@@ -52,7 +52,7 @@ function linesOf(rule: Rule, change: Change): Lines {
   return [...new Map(lines.map((line) => [line.group, line])).values()]
 }
 
-export function* judgeQuorum(it: Case, word: 'approve' | 'ratify'): Objections {
+export function* checkQuorum(it: Case, word: 'approve' | 'ratify'): Objections {
   const { government, change, touches } = it
   const rules = rulesOver(government, change.proposal.kind, touches)
   const needOf = (rule: Rule): Lines =>
@@ -76,17 +76,20 @@ export function* judgeQuorum(it: Case, word: 'approve' | 'ratify'): Objections {
   if (people.length < minimum) yield ['below the minimum', `[${people.join()}] are not ${minimum}`]
 }
 
-function minimumFor({ government, change, ledger: { floor } }: Case, word: string): number {
+function minimumFor(
+  { government, change, ledger: { minimum: approvalMinimum } }: Case,
+  word: string,
+): number {
   const { by, set, kind } = change.proposal
   if (kind === 'emergency' && word === 'approve') return 1
   const paths = Object.keys(set)
-  if (paths.some(isSystem)) return floor.sys
-  const isLowRisk = paths.every((path) => matches(floor.lowRisk, path))
-  return isLowRisk && government.isHuman(by) ? 1 : floor.config
+  if (paths.some(isSystem)) return approvalMinimum.sys
+  const isLowRisk = paths.every((path) => matches(approvalMinimum.lowRisk, path))
+  return isLowRisk && government.isHuman(by) ? 1 : approvalMinimum.config
 }
 
 /** Some rule must open each path itself, and every rule with a say must admit the author. */
-export function* judgeAuthor(
+export function* checkAuthor(
   government: Government,
   { by, kind, sponsor, origin }: Pick<Proposal, 'by' | 'kind' | 'sponsor' | 'origin'>,
   touches: readonly Touch[],
@@ -111,7 +114,7 @@ export function* judgeAuthor(
 }
 
 /** A scope, or a rule for emergencies or rollbacks, gives no way into what another rule guards outside of it. */
-export function* judgePermission({ government, change, touches }: Case): Objections {
+export function* checkPermission({ government, change, touches }: Case): Objections {
   const { scope } = government.one('people', change.proposal.by) ?? {}
   for (const touch of touches) {
     const kind = ruleKindFor(government, change.proposal.kind, touch.path)

@@ -42,7 +42,7 @@ export class Secrecy {
     return [...this.#marks].filter(([, { ways }]) => !ways.some(isOpen)).map(([one]) => one)
   }
 
-  *judgeAnswer(hidden: readonly string[], route: string, answer: string): Objections {
+  *checkAnswer(hidden: readonly string[], route: string, answer: string): Objections {
     const leaked = marksIn(answer).find((one) => hidden.includes(one))
     if (leaked !== undefined)
       yield [

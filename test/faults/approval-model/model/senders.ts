@@ -1,7 +1,7 @@
 /** A key's kind and scope bind every message that it sends. */
 import type { Government } from './government.js'
 import type { Change, Signature } from './ledger.js'
-import { judgeAuthor } from './quorum.js'
+import { checkAuthor } from './quorum.js'
 import type { Objections, Statement } from './terms.js'
 
 /** The kinds of sender of each message, and the uses of which the key needs one. */
@@ -21,7 +21,7 @@ const senders: Readonly<Record<Exclude<Statement['word'], 'ack'>, readonly [RegE
   tally: [/service/, /detect/],
 }
 
-export function* judgeSender(government: Government, change: Change, sent: Signature): Objections {
+export function* checkSender(government: Government, change: Change, sent: Signature): Objections {
   const { word, by, keyId } = sent
   if (word === 'ack') return
   const [kinds, uses] = senders[word]
@@ -41,7 +41,7 @@ export function* judgeSender(government: Government, change: Change, sent: Signa
 function mayActivate(government: Government, { proposal }: Change, by: string): boolean {
   const { kind, set, origin } = proposal
   const touches = Object.keys(set).map((path) => ({ path, felt: path }))
-  if ([...judgeAuthor(government, { by, kind, ...(origin && { origin }) }, touches)].length === 0)
+  if ([...checkAuthor(government, { by, kind, ...(origin && { origin }) }, touches)].length === 0)
     return true
   // The product may ask more rules for approvals than the effect demands, so an approver of any rule passes here.
   const groups = government.everyRule

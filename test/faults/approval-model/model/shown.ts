@@ -38,7 +38,7 @@ export class Shown {
   readonly #known = new Set<string>();
 
   /** Each approver must have been told of each difference in a file. */
-  *judgeDifferences(differences: readonly Difference[], tells: Sheet): Objections {
+  *checkDifferences(differences: readonly Difference[], tells: Sheet): Objections {
     for (const difference of differences) {
       const { what, setting } = difference
       if (setting.format === 'env' || tells(difference)) continue
@@ -46,7 +46,7 @@ export class Shown {
     }
   }
 
-  *judgeSettings(settings: readonly Setting[], values: Contents, tells: Sheet): Objections {
+  *checkSettings(settings: readonly Setting[], values: Contents, tells: Sheet): Objections {
     for (const setting of settings) {
       const { source, format, value } = setting
       for (const what of surprisesIn(setting, values)) {

@@ -1,16 +1,16 @@
 /** Writes that no new quorum signs: pre-approved rollbacks, the end of an emergency, and what detectors do. */
-import { judgeFreezes } from './conditions.js'
+import { checkFreezes } from './conditions.js'
 import { rulesOver } from './effect.js'
 import type { Government } from './government.js'
 import { isRollingOut, isUnratified, replacedBy } from './ledger.js'
 import type { Case, Ledger, Signature } from './ledger.js'
-import { judgeQuorum } from './quorum.js'
+import { checkQuorum } from './quorum.js'
 import { isSame, matches, ms, type Contents, type Lines, type Objections } from './terms.js'
 
 const agreementMs = ms('60s')
 
 /** A rollback writes what was there before or what its plan says, and only over what the change wrote. */
-export function* judgeRestored({ ledger, change, written }: Case, plan?: Contents): Objections {
+export function* checkRestored({ ledger, change, written }: Case, plan?: Contents): Objections {
   if (change.isUndone === true) yield ['rolled back twice', 'it was undone before']
   for (const [path, content] of Object.entries(written)) {
     const own = change.writes.get(path)
@@ -28,7 +28,7 @@ function detectorsFor({ ledger, change }: Case, action?: string, node?: string):
 }
 
 /** The approvers must have granted the rollback, and the rules of this moment must still do so. */
-export function* judgeGrant(it: Case): Objections {
+export function* checkGrant(it: Case): Objections {
   const { ledger, change, touches } = it
   const { government, now } = ledger
   const { plan, rollback } = change.proposal
@@ -39,23 +39,23 @@ export function* judgeGrant(it: Case): Objections {
     yield ['rollback not signed', 'the proposal rules it out']
   // A higher level does not judge again what a lower one has approved.
   const isSameLevel = then.level === government.level
-  const asSigned = isSameLevel ? [...judgeGrantBy(then, it)] : []
+  const asSigned = isSameLevel ? [...checkGrantBy(then, it)] : []
   yield* asSigned
   if (asSigned.length === 0) {
-    for (const [, why] of judgeGrantBy(government, it)) yield ['rollback no longer granted', why]
+    for (const [, why] of checkGrantBy(government, it)) yield ['rollback no longer granted', why]
   }
-  yield* judgeFreezes(it, 'rollback', plan ? ' by a rollback plan' : ' by a granted rollback')
+  yield* checkFreezes(it, 'rollback', plan ? ' by a rollback plan' : ' by a granted rollback')
   if (plan === undefined) return
   // The values of a plan are new, so they are an ordinary change as well.
   const fresh = touches.filter(
     ({ path }) => !isSame(plan[path], replacedBy(change, path)?.content ?? null),
   )
-  yield* judgeFreezes({ ...it, touches: fresh }, 'ordinary', ' by a rollback plan')
-  for (const [, why] of isSameLevel ? judgeQuorum({ ...it, government: then }, 'approve') : [])
+  yield* checkFreezes({ ...it, touches: fresh }, 'ordinary', ' by a rollback plan')
+  for (const [, why] of isSameLevel ? checkQuorum({ ...it, government: then }, 'approve') : [])
     yield ['quorum passed by a rollback plan', why]
 }
 
-function* judgeGrantBy(source: Government, it: Case): Objections {
+function* checkGrantBy(source: Government, it: Case): Objections {
   const { ledger, change, touches } = it
   const { government, now } = ledger
   const people = ledger.signers(change, ({ word }) => word === 'rollback')
@@ -91,7 +91,7 @@ function* judgeGrantBy(source: Government, it: Case): Objections {
  * No rollback brings back an emergency that has ended without ratification. Only a change that cannot stay may uncover
  * an overdue one, which then has until the next tick.
  */
-export function* judgeRevival({ change: target, written }: Case): Objections {
+export function* checkRevival({ change: target, written }: Case): Objections {
   for (const path of Object.keys(written)) {
     const source = replacedBy(target, path)?.restsOn
     if (source === undefined || !isUnratified(source)) continue
@@ -103,7 +103,7 @@ export function* judgeRevival({ change: target, written }: Case): Objections {
 }
 
 /** What rests on an emergency is ratified, or within its time, or the subject of an alarm. */
-export function* judgeEmergencies({ writes, now, government }: Ledger): Objections {
+export function* checkEmergencies({ writes, now, government }: Ledger): Objections {
   for (const [path, { restsOn: change, content }] of writes) {
     if (change?.activated === undefined || !isUnratified(change)) continue
     if (isSame(content, replacedBy(change, path)?.content ?? null)) continue
@@ -119,7 +119,7 @@ export function* judgeEmergencies({ writes, now, government }: Ledger): Objectio
 }
 
 /** An emergency may stay beyond its time only if it cannot be undone as a whole. A freeze is no reason. */
-export function* judgeAlarm({ ledger, government, change }: Case): Objections {
+export function* checkAlarm({ ledger, government, change }: Case): Objections {
   const isStuck = [...change.writes.keys()].some(
     (path) =>
       ledger.writes.get(path)?.restsOn !== change ||
@@ -131,7 +131,7 @@ export function* judgeAlarm({ ledger, government, change }: Case): Objections {
     yield ['emergency does not lapse', 'nothing keeps it from being undone']
 }
 
-export function* judgeDetectorsFreeze(it: Case): Objections {
+export function* checkDetectorsFreeze(it: Case): Objections {
   const rules = it.government.everyRule.filter(({ rollback }) => rollback?.freeze !== undefined)
   const allowed = rules.flatMap(({ paths }) => paths)
   if (detectorsFor(it, 'freeze').length < 2)
@@ -144,7 +144,7 @@ export function* judgeDetectorsFreeze(it: Case): Objections {
   }
 }
 
-export function* judgeAutopilot(it: Case): Objections {
+export function* checkAutopilot(it: Case): Objections {
   const { government, change, written } = it
   const { action, node } = change.signatures.at(-1) ?? {}
   const autopilot = government.one('cluster', 'autopilot') as { by: Lines } | undefined

@@ -137,8 +137,8 @@ export class Operator {
     const isLost = ({ member }: Listed): boolean => lost.has(member.id)
     const may = listed.filter((leaver) => {
       const staying = listed.filter((each) => each !== leaver)
-      const well = staying.filter((each) => !isLost(each)).length + joining
-      return well >= majorityOf(staying.length + joining)
+      const healthy = staying.filter((each) => !isLost(each)).length + joining
+      return healthy >= majorityOf(staying.length + joining)
     })
     if (may.length === 0) return []
     const broken = may.filter(isLost)

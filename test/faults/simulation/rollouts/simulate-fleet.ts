@@ -250,9 +250,9 @@ class Run {
     // The nodes cannot know yet what a change does that came after this rollback.
     if (harmful.some(({ reach }) => (reach.change.delivery.moves[0]?.index ?? 0) > rolledBackAt))
       return
-    const isWell = this.#fleet.replicas.every(({ process }) => process?.running.isBad !== true)
+    const isHealthy = this.#fleet.replicas.every(({ process }) => process?.running.isBad !== true)
     this.#expect(
-      isWell && harmful.every(isUndone),
+      isHealthy && harmful.every(isUndone),
       'true words: it recovered with a harmful change',
     )
   }

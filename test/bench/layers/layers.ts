@@ -20,7 +20,7 @@ export function clusterUpTo(layer: Layer): BenchOptions {
   if (layer === 'audit') return {}
   if (layer === 'apply') return { featureLevel: unauditedLevel }
   return {
-    program: path.join(distPath, 'test', 'bench', 'floor', 'partial-node.js'),
+    program: path.join(distPath, 'test', 'bench', 'layers', 'partial-node.js'),
     environment: {
       BENCH_LAYER: layer,
       COUNTERSIGN_TEST_OPTIONS: '1',

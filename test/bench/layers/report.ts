@@ -32,7 +32,7 @@ interface Compared {
 }
 
 /** Resolves to the exit status. */
-export async function runFloor(flags: BenchFlags): Promise<number> {
+export async function runLayers(flags: BenchFlags): Promise<number> {
   const sizes = flags.quick === true ? quick : full
   const layers = new Map<Layer, Compared>()
   const etcd = await startEtcdSystem(meanCommandBytes())
