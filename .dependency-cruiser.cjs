@@ -173,7 +173,7 @@ const bundled = [
   '^src/(audit/receipt|client)/in-browser\\.ts$',
   '^src/signing/in-browser/',
   '^src/signing/ed25519-without-sodium\\.ts$',
-  '^src/signing/ed25519-library\\.d\\.cts$',
+  '^src/(signing/ed25519-library|cli/string-width)\\.d\\.cts$',
 ]
 
 /** What services import; package.json names them. */

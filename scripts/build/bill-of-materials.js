@@ -6,16 +6,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { packagesOf } from './bundled-packages.js'
-
-/** The libraries that are compiled into native packages. The key has the version, so that an update fails the build. */
-const compiledIn = {
-  'classic-level@3.0.0': [
-    { repository: 'google/leveldb', version: '1.20', licence: 'BSD-3-Clause' },
-    // This is the version that the package's headers declare.
-    { repository: 'google/snappy', version: '1.1.4', licence: 'BSD-3-Clause' },
-  ],
-  'sodium-native@5.1.0': [{ repository: 'jedisct1/libsodium', version: '1.0.21', licence: 'ISC' }],
-}
+import { compiledIn } from './compiled-in.js'
 
 const readJson = (...place) => JSON.parse(readFileSync(path.join(...place), 'utf8'))
 const sha256 = (bytes) => createHash('sha256').update(bytes).digest('hex')
@@ -24,13 +15,14 @@ const npmUrl = (name, version) => `pkg:npm/${name.replace('@', '%40')}@${version
 
 /**
  * Returns the list as JSON text. `parts` maps the name of each bundle to the source files in it. The native binaries
- * must already be in `dist`.
+ * must already be in `dist`. What `changes` says about a package becomes its pedigree.
  */
-export function billOfMaterials(root, dist, parts) {
+export function billOfMaterials(root, dist, parts, changes) {
   const own = readJson(root, 'package.json')
   const packages = bundledPackages(parts)
   const urlIn = (folder, name) => packages.get(installedFolder(folder, name))?.url
   const hashes = archiveHashes(root)
+  const shipped = new Set([...Object.values(parts).flat(), ...packages.keys()])
   const components = new Map()
   const needs = new Map()
   const add = (component, dependsOn = []) => {
@@ -43,13 +35,18 @@ export function billOfMaterials(root, dist, parts) {
   for (const [folder, { manifest, url }] of packages) {
     const { name, version, license, dependencies = {} } = manifest
     // A package may be installed in several folders.
-    const copies = [...packages.values()].filter((other) => other.url === url)
-    const bundledIn = copies.flatMap((copy) => copy.bundledIn)
-    const component = library({ url, name, version, licence: license, bundledIn })
+    const copies = [...packages].filter(([, other]) => other.url === url)
+    const bundledIn = copies.flatMap(([, copy]) => copy.bundledIn)
+    const notes = sorted(copies.flatMap(([copy]) => changes.notesOn(copy, shipped)))
     const content = hashes.get(url)
-    add({ ...component, ...(content && { hashes: [{ alg: 'SHA-512', content }] }) }, [
+    const component = {
+      ...library({ url, name, version, licence: license, bundledIn }),
+      ...(content && { hashes: [{ alg: 'SHA-512', content }] }),
+      ...(notes.length > 0 && { pedigree: { notes: notes.join('\n') } }),
+    }
+    add(component, [
       ...Object.keys(dependencies).map((needed) => urlIn(folder, needed)),
-      ...nativeParts(dist, manifest).map((part) => add(part)),
+      ...nativeParts(dist, folder, name).map((part) => add(part)),
     ])
   }
   for (const font of fontsOf(root)) add(font)
@@ -115,13 +112,13 @@ function archiveHashes(root) {
 }
 
 function library({ url, name, version, licence, bundledIn }) {
-  if (typeof licence !== 'string') throw new Error(`The package ${name} states no licence.`)
   return {
     type: 'library',
     'bom-ref': url,
     name,
     version,
-    licenses: licenses(licence),
+    // test/repo/bill-of-materials.test.ts fails for a package that states no licence.
+    ...(typeof licence === 'string' && { licenses: licenses(licence) }),
     purl: url,
     properties: sorted(bundledIn).map((value) => ({ name: 'countersign:bundled-in', value })),
   }
@@ -130,19 +127,15 @@ function library({ url, name, version, licence, bundledIn }) {
 const licenses = (spdx) => [spdx.includes(' ') ? { expression: spdx } : { license: { id: spdx } }]
 
 /** Returns the binaries of a package, and the libraries that are compiled into them. */
-function nativeParts(dist, { name, version }) {
+function nativeParts(dist, folder, name) {
   const place = `bundle/packages/${name}/prebuilds`
   if (!existsSync(path.join(dist, place))) return []
-  const libraries = compiledIn[`${name}@${version}`]
-  if (libraries === undefined) {
-    throw new Error(`Add the libraries in ${name}@${version} to bill-of-materials.js.`)
-  }
   const binaries = readdirSync(path.join(dist, place), { recursive: true })
     .filter((file) => file.endsWith('.node'))
     .map((file) => `${place}/${file.split(path.sep).join('/')}`)
   return [
-    ...libraries.map(({ repository, version, licence }) => {
-      const url = `pkg:github/${repository}@${version}`
+    ...compiledIn(folder, name).map(({ repository, version, licence }) => {
+      const url = `pkg:github/${repository}${version === undefined ? '' : `@${version}`}`
       const name = repository.split('/')[1]
       return library({ url, name, version, licence, bundledIn: ['program'] })
     }),

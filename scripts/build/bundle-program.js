@@ -6,12 +6,9 @@
 import { renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { rolldown } from 'rolldown'
-import { packageOf } from './bundled-packages.js'
-import { grpcClientParts } from './grpc-client-parts.js'
+import { isInPackage, packageOf } from './bundled-packages.js'
 import { libraries } from './libraries.js'
-import { libraryOutput, peer, writeLibraryEntries } from './library-entries.js'
-import { packageEdits } from './package-edits.js'
-import { widthsOnDemand } from './widths-on-demand.js'
+import { declareBuiltins, libraryOutput, peer, writeLibraryEntries } from './library-entries.js'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
 
@@ -37,69 +34,58 @@ const chunkGroups = [
   { name: 'presentation', test: /[\\/]src[\\/]cli[\\/]present[\\/]/ },
 ].map((group, i, all) => ({ ...group, priority: all.length - i }))
 
-/** The build fails if a plugin never finds the file that it rewrites in one of these packages. */
-const notYetRewritten = new Set(['sodium-native', 'string-width'])
-
-const isInPackage = (file) => file.includes('node_modules')
-
 /** Our only files with side effects on import. Any other file is dropped if nothing uses its exports. */
 const hasSideEffects = /[\\/]wire[\\/](protobuf|without-long)\.ts$/
 
 /**
  * Keeps paths relative to a source file working in the bundle. Our `import.meta.url` points to the file's unbundled
- * copy in dist/src/, and a package's `__dirname` points into dist/bundle/packages/.
+ * copy in dist/src/, and a package's `__dirname` and `__filename` point into dist/bundle/packages/.
  */
-const relocatePaths = {
+const relocatePaths = (changes) => ({
   name: 'relocate-paths',
   transform: {
-    filter: { code: /\b(import\.meta\.url|__dirname)\b/ },
+    filter: { code: /\b(import\.meta\.url|__dirname|__filename)\b/ },
     handler(code, file) {
-      if (!isInPackage(file)) {
-        const compiled = `../${slashed(path.relative(root, file)).replace(/\.ts$/, '.js')}`
-        const url = `new URL(${JSON.stringify(compiled)}, import.meta.url).href`
-        return { code: code.replaceAll('import.meta.url', url), map: null }
-      }
-      if (!code.includes('__dirname')) return undefined
-      const { folder, name } = packageOf(file)
-      const place = `/packages/${name}/${slashed(path.relative(folder, path.dirname(file)))}`
-      return {
-        code: `const __dirname = bundleFolder + ${JSON.stringify(place)};${code}`,
-        map: null,
-      }
+      if (isInPackage(file)) return relocateInPackage(code, file, changes)
+      const compiled = `../${slashed(path.relative(root, file)).replace(/\.ts$/, '.js')}`
+      const url = `new URL(${JSON.stringify(compiled)}, import.meta.url).href`
+      return { code: code.replaceAll('import.meta.url', url), map: null }
     },
   },
+})
+
+function relocateInPackage(code, file, changes) {
+  const { folder, name } = packageOf(file)
+  const inner = slashed(path.relative(folder, file))
+  const places = { __dirname: path.posix.dirname(inner), __filename: inner }
+  const uncommented = code.replace(/^\s*(\*|\/\/).*/gm, '')
+  // An ES module may declare these names itself, and a second declaration would fail the build.
+  const used = Object.keys(places).filter(
+    (word) => uncommented.includes(word) && !new RegExp(`(const|let|var)\\s+${word}\\b`).test(code),
+  )
+  if (used.length === 0) return undefined
+  const statements = used.map((word) => {
+    const place = path.posix.join('/packages', name, places[word])
+    return `const ${word} = bundleFolder + ${JSON.stringify(place)};`
+  })
+  const note = `In ${inner}, the build points ${used.join(' and ')} into dist/bundle/packages/${name}/.`
+  return changes.prepend(file, statements.join(''), note)
 }
 
-/** Replaces the loader of sodium-native, which pulls in a dozen packages for another runtime. */
-const sodiumLoader = {
-  name: 'sodium-loader',
-  load: {
-    filter: { id: /[\\/]sodium-native[\\/]binding\.js$/ },
-    handler() {
-      notYetRewritten.delete('sodium-native')
-      return "module.exports = require('node-gyp-build')(__dirname)"
-    },
-  },
-}
-
-/** Applies widths-on-demand.js to string-width. */
-const lazyWidths = {
-  name: 'widths-on-demand',
-  transform: {
-    filter: { id: /[\\/]string-width[\\/]index\.js$/ },
-    handler(code) {
-      notYetRewritten.delete('string-width')
-      return { code: widthsOnDemand(code), map: null }
-    },
-  },
+/** grpc-js needs this package only for its introspection services, and every command would have to load it. */
+function isLeftOut(name, importer, changes) {
+  if (name !== '@grpc/proto-loader' || packageOf(importer)?.name !== '@grpc/grpc-js') return false
+  const note = `Its import of ${name} is not bundled, so its channelz and ORCA services cannot be used.`
+  changes.declare(importer, note)
+  return true
 }
 
 function slashed(name) {
   return name.split(path.sep).join('/')
 }
 
-/** Writes the bundles, and returns the source files that they contain. */
-export async function bundleProgram(dist) {
+/** Writes the bundles, and returns the source files that they contain. `changes` is told what is done to packages. */
+export async function bundleProgram(dist, changes) {
   const dir = path.join(dist, 'bundle')
   // V8 takes compiled code only for scripts, so the bundles are CommonJS (src/cli/loader/).
   const script = {
@@ -110,20 +96,15 @@ export async function bundleProgram(dist) {
     chunkFileNames: '[name]-[hash].cjs',
   }
   const [ofPrograms, ofLoader, ofLibrary] = await Promise.all([
-    bundle(programs, {
+    bundle(programs, changes, {
       ...script,
       banner: "'use strict';const bundleFolder = __dirname;",
       codeSplitting: { groups: chunkGroups },
     }),
-    bundle({ loader: 'src/cli/loader/load-bundle.ts' }, { ...script, strict: true }),
-    bundle(libraries, { ...script, ...libraryOutput }),
+    bundle({ loader: 'src/cli/loader/load-bundle.ts' }, changes, { ...script, strict: true }),
+    bundle(libraries, changes, { ...script, ...libraryOutput }, [declareBuiltins(changes)]),
   ])
   writeLibraryEntries(dir, ofLibrary)
-  if (notYetRewritten.size > 0) {
-    throw new Error(
-      `bundle-program.js found no file to rewrite in ${[...notYetRewritten].join(', ')}.`,
-    )
-  }
   // `npm run chaos -- --without-sync` edits compiled files, and runs them through this entry point.
   const main = path.join(dist, 'src', 'cli', 'main')
   renameSync(`${main}.js`, `${main}.unbundled.js`)
@@ -134,21 +115,18 @@ export async function bundleProgram(dist) {
   return [...ofPrograms, ...ofLoader, ...ofLibrary].flatMap(({ moduleIds = [] }) => moduleIds)
 }
 
-async function bundle(input, how) {
+async function bundle(input, changes, how, plugins = []) {
   const made = await rolldown({
     cwd: root,
     input,
     platform: 'node',
-    external: (name, importer) =>
-      name === peer ||
-      // grpc-js needs this only for its own introspection services, which we do not offer.
-      (name === '@grpc/proto-loader' && importer?.includes('grpc-js') === true),
+    external: (name, importer = '') => name === peer || isLeftOut(name, importer, changes),
     treeshake: {
       moduleSideEffects: (file) => (isInPackage(file) ? undefined : hasSideEffects.test(file)),
     },
     // Silences a warning that one or two chunks could not be merged.
     checks: { ineffectiveChunkOptimization: false },
-    plugins: [grpcClientParts, sodiumLoader, lazyWidths, packageEdits, relocatePaths],
+    plugins: [...plugins, relocatePaths(changes), changes.guard],
   })
   const { output } = await made.write({
     ...how,

@@ -9,6 +9,7 @@ import { rolldown } from 'rolldown'
 import { billOfMaterials } from './bill-of-materials.js'
 import { bundleProgram } from './bundle-program.js'
 import { copyOpenedFiles, licencesOf } from './bundled-packages.js'
+import { PackageChanges } from './package-changes.js'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
 
@@ -35,6 +36,7 @@ const withEd25519From = (file) => ({
 })
 
 const dist = path.resolve(process.argv[2] ?? 'dist')
+const changes = new PackageChanges()
 const out = path.join(dist, 'src')
 const signing = path.join(root, 'src', 'signing')
 const common = {
@@ -91,14 +93,17 @@ for (const name of ['index.html', 'icon.svg']) {
   copyFileSync(path.join(root, page, name), path.join(web, name))
 }
 
-const programSources = await bundleProgram(dist)
-copyOpenedFiles(programSources, path.join(dist, 'bundle', 'packages'))
+const programSources = await bundleProgram(dist, changes)
+copyOpenedFiles(programSources, path.join(dist, 'bundle', 'packages'), changes)
 writeFileSync(
   path.join(dist, 'bundle', 'third-party-licences.txt'),
   licencesOf([...programSources, ...pageSources], [path.join(root, page, 'fonts', 'LICENSE')]),
 )
 const parts = { program: programSources, page: pageSources, verifier: filesOf(verifierBuild) }
-writeFileSync(path.join(dist, 'bundle', 'countersign.cdx.json'), billOfMaterials(root, dist, parts))
+writeFileSync(
+  path.join(dist, 'bundle', 'countersign.cdx.json'),
+  billOfMaterials(root, dist, parts, changes),
+)
 
 /**
  * Bundles the page so that main.js holds only what the first view needs. This uses rolldown, because esbuild splits by
@@ -114,6 +119,7 @@ async function bundleViews() {
     transform: { target: inBrowser.target, inject: { Buffer: [inBrowser.inject[0], 'Buffer'] } },
     treeshake: { moduleSideEffects: false },
     preserveEntrySignatures: false,
+    plugins: [changes.guard],
   })
   const { output } = await made.write({
     dir: web,

@@ -1,5 +1,5 @@
 /** Collects what bundled packages need besides their code: their licences, and the files that they open at run time. */
-import { cpSync, existsSync, readdirSync, readFileSync, renameSync } from 'node:fs'
+import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 
 /** The binaries of other platforms, such as phones, are left out. */
@@ -22,45 +22,42 @@ WHATSOEVER RESULTING FROM LOSS OF USE, DATA OR PROFITS, WHETHER IN AN
 ACTION OF CONTRACT, NEGLIGENCE OR OTHER TORTIOUS ACTION, ARISING OUT OF
 OR IN CONNECTION WITH THE USE OR PERFORMANCE OF THIS SOFTWARE.`
 
-/** Returns the folder and name of the package that a file under node_modules/ belongs to. */
+/** A name that begins with a null character is no file, but a module that the bundler has made. */
+export const isInPackage = (file) => file.includes('node_modules') && !file.startsWith('\0')
+
+/** Returns the folder and name of the package that a file belongs to, or undefined for a file of ours. */
 export function packageOf(file) {
+  if (!isInPackage(file)) return undefined
   const [, folder, name] = /^(.*[\\/]node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+))/.exec(file)
   return { folder, name: name.replace('\\', '/') }
 }
 
 /** Returns the names of the packages that these files belong to, by folder. */
 export function packagesOf(files) {
-  const packages = files.filter((file) => file.includes('node_modules')).map(packageOf)
+  const packages = files.filter(isInPackage).map(packageOf)
   return new Map(packages.map(({ folder, name }) => [folder, name]))
 }
 
 /** Copies the packages' .proto files and native binaries. They are opened at run time, so the bundler misses them. */
-export function copyOpenedFiles(files, out) {
+export function copyOpenedFiles(files, out, changes) {
   for (const [folder, name] of packagesOf(files)) {
-    for (const inner of ['proto', 'build/proto', 'prebuilds']) {
+    const copy = (inner, filter) => {
       const from = path.join(folder, inner)
-      if (!existsSync(from)) continue
-      const isWanted = (file) => {
-        const [platform] = path.relative(from, file).split(path.sep)
-        return platform === '' || (platforms.test(platform) && !file.endsWith('.bare'))
-      }
-      cpSync(from, path.join(out, name, inner), {
-        recursive: true,
-        ...(inner === 'prebuilds' && { filter: isWanted }),
-      })
+      if (existsSync(from)) cpSync(from, path.join(out, name, inner), { recursive: true, filter })
     }
-    if (name === 'sodium-native') markGlibcBinaries(path.join(out, name, 'prebuilds'))
-  }
-}
-
-/**
- * node-gyp-build takes a binary for any C library unless its name has a tag. With the tag, Alpine never tries a
- * binary for glibc, which might crash instead of failing with an error. LevelDB has no fallback, so its binaries are tried.
- */
-function markGlibcBinaries(folder) {
-  for (const file of readdirSync(folder, { recursive: true })) {
-    if (!/^linux-.*\.node$/.test(file)) continue
-    renameSync(path.join(folder, file), path.join(folder, file.replace(/node$/, 'glibc.node')))
+    copy('proto')
+    copy('build/proto')
+    const prebuilds = path.join(folder, 'prebuilds')
+    if (!existsSync(prebuilds)) continue
+    // The loader of a binary may read the package's name from this file.
+    copy('package.json')
+    copy('prebuilds', (file) => {
+      const [platform] = path.relative(prebuilds, file).split(path.sep)
+      const isWanted = platform === '' || (platforms.test(platform) && !file.endsWith('.bare'))
+      const note = 'Only its binaries for Node on Linux, macOS and Windows are included.'
+      if (!isWanted) changes.declare(folder, note)
+      return isWanted
+    })
   }
 }
 

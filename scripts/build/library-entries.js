@@ -5,6 +5,7 @@
 import { writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import path from 'node:path'
+import { isInPackage } from './bundled-packages.js'
 
 /** Users of the OpenFeature provider install this package themselves. */
 export const peer = '@openfeature/server-sdk'
@@ -26,6 +27,17 @@ function builtinsWithoutRequire(code) {
   )
   return { code: replaced, map: null }
 }
+
+/** A plugin that declares for which packages `builtinsWithoutRequire` changes the bundled code. */
+export const declareBuiltins = (changes) => ({
+  name: 'declare-builtins',
+  resolveId(name, importer = '') {
+    if (!isBuiltin(name) || !isInPackage(importer)) return
+    const note =
+      "In the library, it gets Node's modules from process.getBuiltinModule where that exists, instead of require."
+    changes.declare(importer, note)
+  },
+})
 
 export function writeLibraryEntries(dir, chunks) {
   const write = (name, text) => writeFileSync(path.join(dir, name), text)

@@ -13,7 +13,6 @@ import {
   writeFileSync,
 } from 'node:fs'
 import path from 'node:path'
-import { messagesOnDemand } from './messages-on-demand.js'
 
 const folder = path.join('src', 'wire', 'generated')
 const generator = path.join('node_modules', 'protobufjs-cli')
@@ -42,7 +41,7 @@ export function makeWire(root) {
   const sources = [
     ...names.map((name) => path.join(proto, name)),
     path.join(root, generator, 'package.json'),
-    ...['wire.js', 'messages-on-demand.js'].map((name) => path.join(import.meta.dirname, name)),
+    import.meta.filename,
   ]
   for (const file of sources) hash.update(readFileSync(file)).update('\0')
   const note = `// Made from proto/ by scripts/build/wire.js. ${hash.digest('hex')}\n`
@@ -55,7 +54,7 @@ export function makeWire(root) {
   execFileSync(process.execPath, [program, ...flags, '-p', '.', '-o', `${next}.js`, ...names], {
     cwd: proto,
   })
-  writeFileSync(`${next}.js`, note + messagesOnDemand(readFileSync(`${next}.js`, 'utf8')))
+  writeFileSync(`${next}.js`, note + readFileSync(`${next}.js`, 'utf8'))
   renameSync(`${next}.d.ts`, `${made}.d.ts`)
   // Renamed last, because the digest in its first line marks both files as current.
   renameSync(`${next}.js`, `${made}.js`)

@@ -1,6 +1,6 @@
 /** Text in columns. Separate from terminal-text.ts, which every command loads, because string-width loads slowly. */
-import stringWidth from 'string-width'
 import { maxOf } from '../base/lists.js'
+import stringWidth from './string-width.cjs'
 
 /**
  * Columns that line up. Cells are already escaped; colour codes in them take no room. Write the headings in capitals:

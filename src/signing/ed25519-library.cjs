@@ -13,6 +13,9 @@ function choose() {
   } catch (thrown) {
     const [loadFailure] = String(thrown?.message).split('\n')
     return { calls: require('./ed25519-without-sodium.js').default, loadFailure }
+  } finally {
+    // sodium-native sets this on its own `require`. In a bundle all modules share that, and LevelDB's loader would call it.
+    delete require.addon
   }
 }
 

@@ -1,11 +1,11 @@
 /** The CycloneDX list names exactly what the build has bundled. The source maps are the independent witness. */
 import { createHash } from 'node:crypto'
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { distPath } from '../../cluster/harness/program.js'
 import { version } from '../../src/base/version.js'
-import { repositoryRoot } from '../support/repository.js'
+import { readRepositoryFile, repositoryRoot } from '../support/repository.js'
 
 interface Component {
   readonly type: string
@@ -18,6 +18,7 @@ interface Component {
     readonly license?: { readonly id: string }
     readonly expression?: string
   }[]
+  readonly pedigree?: { readonly notes: string }
   readonly properties?: readonly { readonly value: string }[]
 }
 
@@ -81,6 +82,61 @@ await t.test('it lists every native binary with its hash, and what is no npm pac
       wanted,
     )
   }
+  t.end()
+})
+
+const notesOn = (name: string): string =>
+  components.flatMap((one) => (one.name === name ? (one.pedigree?.notes ?? []) : [])).join('\n')
+
+await t.test('the bundled files of packages are as published, or declared', (t) => {
+  const replaced: string[] = []
+  const undeclared: string[] = []
+  for (const map of [...filesIn('bundle', '.map'), ...filesIn('src/web', '.map')]) {
+    const { sources, sourcesContent } = JSON.parse(read(map)) as Readonly<
+      Record<'sources' | 'sourcesContent', readonly string[]>
+    >
+    for (const [at, source] of sources.entries()) {
+      const [, place, name = '', inner = ''] =
+        /((?:node_modules\/.*)?node_modules\/((?:@[^/]+\/)?[^/]+)\/(.*))/.exec(source) ?? []
+      // esbuild follows a package's own source maps, to sources that need not be published.
+      if (place === undefined || !existsSync(path.join(repositoryRoot, place))) continue
+      // For a JSON file, the map holds the module that the bundler has made of it.
+      if (place.endsWith('.json')) continue
+      const published = readRepositoryFile(place)
+      if (sourcesContent[at] !== published) replaced.push(place)
+      const isRelocated =
+        map.startsWith('bundle') && /^(?!\s*(\*|\/\/)).*__(dir|file)name/m.test(published)
+      if (isRelocated && !notesOn(name).includes(inner)) undeclared.push(place)
+    }
+  }
+  t.same({ replaced, undeclared }, { replaced: [], undeclared: [] })
+  t.match(notesOn('@grpc/grpc-js'), /@grpc\/proto-loader is not bundled/)
+  t.match(notesOn('@grpc/grpc-js'), 'process.getBuiltinModule')
+  t.match(notesOn('sodium-native'), 'Only its binaries for Node')
+  t.equal(notesOn('commander'), '')
+  t.end()
+})
+
+await t.test('the copied files of packages have their published names and bytes', (t) => {
+  const copies = ['.node', '.proto', '.json'].flatMap((end) => filesIn('bundle/packages', end))
+  const differing = copies.filter((file) => {
+    const published = path.join(repositoryRoot, file.replace('bundle/packages', 'node_modules'))
+    return !readFileSync(published).equals(readFileSync(path.join(distPath, file)))
+  })
+  t.ok(copies.length > 0)
+  t.same(differing, [])
+  t.end()
+})
+
+await t.test('the manual names every package that the build changes', (t) => {
+  const [, section = ''] = readRepositoryFile('docs/decisions/001-dependencies.md').split(
+    '## What the build changes',
+  )
+  const changed = components.filter(({ pedigree }) => pedigree).map(({ name }) => name)
+  t.same(
+    changed.filter((name) => !section.includes(`\`${name}\``)),
+    [],
+  )
   t.end()
 })
 

@@ -19,7 +19,10 @@ async function findLoaded(
     packages: 'external',
   })
   const imports = Object.values(metafile.inputs).flatMap((input) => input.imports)
-  const packages = imports.filter(({ external }) => external === true).map(({ path }) => path)
+  // `<runtime>` stands for esbuild's own helpers.
+  const packages = imports
+    .filter(({ external, path }) => external === true && path !== '<runtime>')
+    .map(({ path }) => path)
   return { files: Object.keys(metafile.inputs).sort(), packages: [...new Set(packages)].sort() }
 }
 

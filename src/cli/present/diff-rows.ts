@@ -1,5 +1,4 @@
 /** Renders the lines of a comparison, with its changed words marked. */
-import stringWidth from 'string-width'
 import {
   compareValues,
   isOfCheck,
@@ -9,6 +8,7 @@ import {
 } from '../../client/review/index.js'
 import type { Sentence } from '../../describe/index.js'
 import type { Finding } from '../../risk/index.js'
+import stringWidth from '../string-width.cjs'
 import type { Style } from '../terminal-text.js'
 import { checkNote } from './checks.js'
 

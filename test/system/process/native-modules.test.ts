@@ -26,6 +26,19 @@ process.dlopen = (module, file, ...rest) => {
 const folder = t.testdir({
   'sodium.cjs': refusing('sodium-native'),
   'level.cjs': refusing('classic-level'),
+  'alpine.cjs': `
+require('./tell.cjs')
+// LevelDB must still get the binary for this machine.
+process.env.LIBC = 'glibc'
+const fs = require('node:fs')
+const { existsSync } = fs
+fs.existsSync = (file) => file === '/etc/alpine-release' || existsSync(file)`,
+  'tell.cjs': `
+const open = process.dlopen
+process.dlopen = (module, file, ...rest) => {
+  open(module, file, ...rest)
+  console.error('opened', file)
+}`,
   'verdicts.mjs': `
 import { readFileSync } from 'node:fs'
 import * as signing from '${pathToFileURL(path.join(distPath, 'src/signing/verify.js')).href}'
@@ -37,7 +50,7 @@ const verdicts = JSON.parse(readFileSync(process.argv[2])).map((one) => ({
 }))
 console.log(JSON.stringify({ verdicts, cause: signing.whyVerifierIsSlow() }))`,
 })
-const without = (name: string): Record<string, string> => ({
+const preloading = (name: string): Record<string, string> => ({
   NODE_OPTIONS: `--require ${JSON.stringify(path.join(folder, `${name}.cjs`))}`,
 })
 const [host = ''] = loopbackHosts(1)
@@ -47,7 +60,7 @@ await t.test('without libsodium, every edge case has its published verdict', asy
   const cases = 'test/fixtures/ed25519.json'
   const { stdout } = await runProgram([path.join(repositoryRoot, cases)], {
     program: path.join(folder, 'verdicts.mjs'),
-    environment: without('sodium'),
+    environment: preloading('sodium'),
   })
   const { verdicts, cause } = JSON.parse(stdout) as Readonly<Record<string, unknown>>
   t.type(cause, 'string')
@@ -55,7 +68,7 @@ await t.test('without libsodium, every edge case has its published verdict', asy
 })
 
 await t.test('without libsodium, a node says so and takes a change', async (t) => {
-  const environment = without('sodium')
+  const environment = preloading('sodium')
   const run = (...words: string[]) => runProgram([...words, ...here], { environment })
   t.match(await run('init', '--example', `--node=node-1=${host}`), { code: 0 })
   const env = { ...process.env, ...withoutOwnClusters, ...environment }
@@ -72,7 +85,7 @@ await t.test('without libsodium, a node says so and takes a change', async (t) =
 })
 
 await t.test('without LevelDB, a node names the cause, and keys can still be made', async (t) => {
-  const environment = without('level')
+  const environment = preloading('level')
   const { code, stdout, stderr } = await runProgram(['node', ...here], { environment })
   t.not(code, 0)
   t.match(stdout + stderr, /LevelDB does not load on this machine.*GLIBC_2\.33/)
@@ -81,15 +94,27 @@ await t.test('without LevelDB, a node names the cause, and keys can still be mad
   t.match(await runProgram(key, { environment, cwd: folder }), { code: 0 })
 })
 
-await t.test('on musl, the loader picks a LevelDB for it, and no libsodium for glibc', (t) => {
-  const pickedIn = (name: string): string => {
-    const code =
-      "try { console.log(require('node-gyp-build').resolve(process.argv[1])) } catch { console.log('none') }"
-    const env = { LIBC: 'musl', npm_config_platform: 'linux', npm_config_arch: 'x64' }
-    const words = ['-e', code, path.join(distPath, 'bundle/packages', name)]
-    return execFileSync(process.execPath, words, { cwd: repositoryRoot, env, encoding: 'utf8' })
-  }
-  t.match(pickedIn('classic-level'), /classic-level\.musl\.node\n$/)
-  t.equal(pickedIn('sodium-native'), 'none\n')
+await t.test('on musl, the loader picks a LevelDB for it', (t) => {
+  const code = "console.log(require('node-gyp-build').resolve(process.argv[1]))"
+  const env = { LIBC: 'musl', npm_config_platform: 'linux', npm_config_arch: 'x64' }
+  const words = ['-e', code, path.join(distPath, 'bundle/packages/classic-level')]
+  t.match(
+    execFileSync(process.execPath, words, { cwd: repositoryRoot, env, encoding: 'utf8' }),
+    /classic-level\.musl\.node\n$/,
+  )
   t.end()
 })
+
+await t.test(
+  'the bundle loads libsodium, except on Alpine, for which it has no binary',
+  async (t) => {
+    const init = (machine: string) =>
+      runProgram(['init', '--example', '--dir', path.join(folder, `on-${machine}`)], {
+        environment: preloading(machine),
+      })
+    t.match(await init('tell'), { code: 0, stderr: /opened .*bundle\/packages\/sodium-native\// })
+    const onAlpine = await init('alpine')
+    t.equal(onAlpine.code, 0)
+    t.notMatch(onAlpine.stderr, 'sodium-native')
+  },
+)
