@@ -1,7 +1,7 @@
 /**
- * A new user's way, from the install line of the README to a receipt that is verified offline. npm makes a clone,
- * installs all that the build needs and builds: that takes a minute, and the npm registry. What is not committed is
- * not tested.
+ * A new user's way, from the install line of the README to a receipt that is verified offline, with npm 12 and Node 24.
+ * npm makes a clone, installs all that the build needs and builds: that takes a minute, and the npm registry. What is not
+ * committed is not tested.
  */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -13,13 +13,15 @@ import { promisify } from 'node:util'
 import t from 'tap'
 import { loopbackHosts } from '../../../cluster/harness/loopback.js'
 import { readRepositoryFile, repositoryRoot } from '../../support/repository.js'
+import { withNpm } from './real-npm.js'
 
 const root = t.testdir({ global: { lib: {} }, office: {}, machine: {}, auditor: {} })
 const prefix = path.join(root, 'global')
+const newest = await withNpm(12, path.join(root, 'npm'))
 const env = {
-  ...process.env,
+  ...newest,
   npm_config_prefix: prefix,
-  PATH: `${path.join(prefix, 'bin')}${path.delimiter}${process.env['PATH'] ?? ''}`,
+  PATH: `${path.join(prefix, 'bin')}${path.delimiter}${newest['PATH'] ?? ''}`,
 }
 
 /** Rejects unless the line exits with 0. `where`: the folder that stands for a computer. */
@@ -39,7 +41,7 @@ async function send(from: string, to: string): Promise<void> {
 }
 
 await t.test('the line of the README installs the command and the libraries', async (t) => {
-  const [, line = ''] = /\*\*Install\*\* with `([^`]+)`/.exec(readRepositoryFile('README.md')) ?? []
+  const [line = ''] = /npm install [^`\n]*git\+URL/.exec(readRepositoryFile('README.md')) ?? []
   t.match(readRepositoryFile('docs/operating.md'), `\n${line}\n`, 'the manual has the same line')
   await shell('office', line.replace('URL', pathToFileURL(repositoryRoot).href)).catch(
     (error: unknown) => {

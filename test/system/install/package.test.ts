@@ -15,6 +15,7 @@ import { build } from 'esbuild'
 import t from 'tap'
 import { readRepositoryFile, repositoryFiles, repositoryRoot } from '../../support/repository.js'
 import { mainJob } from './main-job.js'
+import { npmVersions, withNpm } from './real-npm.js'
 
 const run = promisify(execFile)
 
@@ -145,14 +146,27 @@ Promise.all([
   }
 })
 
-await t.test('the command does its job, also when it is installed for all folders', async (t) => {
+await t.test('the command does its job', async (t) => {
   t.equal(await mainJob(path.join(folder, 'node_modules/.bin/countersign'), t.testdir()), '2500\n')
-
-  const prefix = t.testdir()
-  await run('npm', [...install, '--global', '--prefix', prefix], { cwd: prefix })
-  const { stdout } = await run(path.join(prefix, 'bin/countersign'), ['version'], { cwd: prefix })
-  t.match(stdout, (JSON.parse(readRepositoryFile('package.json')) as { version: string }).version)
 })
+
+for (const major of npmVersions) {
+  await t.test(`npm ${major} installs the file for all folders, without a registry`, async (t) => {
+    const prefix = t.testdir()
+    const options = { cwd: prefix, env: await withNpm(major, path.join(prefix, 'npm')) }
+    const words = [
+      'install',
+      '--global',
+      '--offline',
+      '--prefix',
+      prefix,
+      path.join(folder, packed),
+    ]
+    await run('npm', words, options)
+    const { stdout } = await run(path.join(prefix, 'bin/countersign'), ['version'], options)
+    t.match(stdout, (JSON.parse(readRepositoryFile('package.json')) as { version: string }).version)
+  })
+}
 
 await t.test('whatever its files import is there, or named as a dependency', (t) => {
   const manifest = JSON.parse(readFileSync(path.join(installed, 'package.json'), 'utf8')) as {
