@@ -91,7 +91,7 @@ class Bundle {
   readonly #cache: CodeCache
   readonly #requireOther: (name: string) => unknown
   readonly #chunks = new Map<string, Chunk>()
-  /** It is older than every chunk and never runs, so V8 discards its code first. */
+  /** This script is older than every chunk and never runs, so V8 discards its code first. See `#hasLostCode`. */
   readonly #canary = new Script('1')
 
   constructor(file: string, use: string) {
@@ -135,7 +135,11 @@ class Bundle {
     }
   }
 
-  /** V8 discards code that has not run for a while. After a long run, that is all the code of the start. */
+  /**
+   * V8 discards code that has not run for a while. After a long run, that is all the code of the start. Saving the
+   * cache then would slow down other commands for good (docs/decisions/074-one-package.md). V8 has no call that says
+   * whether it has discarded code, so this compares the canary's compiled size with that of a fresh script.
+   */
   #hasLostCode(): boolean {
     return this.#canary.createCachedData().length < new Script('2').createCachedData().length
   }
