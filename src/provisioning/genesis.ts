@@ -11,6 +11,7 @@ import {
 } from '../approval/index.js'
 import { compareCodeUnits } from '../signing/index.js'
 import { parseTime } from '../base/time-text.js'
+import { missingDefaults } from './missing-defaults.js'
 
 /** The choices that people make for a new cluster. `init` adds the nodes, the time and the defaults. */
 export interface GenesisPlan extends Pick<Genesis, Chosen>, Partial<Pick<Genesis, WithDefault>> {
@@ -223,7 +224,7 @@ export function warningsOf(genesis: Genesis, example: boolean): string[] {
         `Add people soon: you need ${wanted} to survive a lost key`,
     )
   }
-  return warnings
+  return [...warnings, ...missingDefaults(genesis)]
 }
 
 /** Counts the humans who have an approving key and are in a group that a rule for /sys/** requires. */

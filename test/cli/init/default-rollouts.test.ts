@@ -47,6 +47,27 @@ async function found(t: Test, options: string) {
   return { ran, client, directory, activate, undo }
 }
 
+await t.test('init says which safe defaults a cluster lacks', async (t) => {
+  const lacking = async (t: Test, options: string): Promise<readonly string[]> => {
+    const { json } = await (await setup(t)).init(`${options} --json`)
+    return (json.result['warnings'] as string[]).filter((text) => text.includes('#safe-defaults'))
+  }
+  for (const options of [
+    '--example',
+    '--example --stages',
+    `${people} --path /**`,
+    `${people} --low-risk /staging/** --pipelines --emergencies --stages`,
+  ]) {
+    await t.test(options, async (t) => t.strictSame(await lacking(t, options), []))
+  }
+  await t.test('an older level', async (t) => {
+    t.match(await lacking(t, `${people} --feature-level 9`), [
+      /^under \/prod\/\*\*, a secret in plain text .* Raise the feature level to 13/,
+      /^under \/prod\/\*\*, one person cannot roll/,
+    ])
+  })
+})
+
 const noGrant = { error: { code: 'NO_GRANT' } }
 const group = '--set /sys/groups/oncall={"name":"oncall","purpose":"x","members":["bob"]}'
 

@@ -251,7 +251,7 @@ await t.test(
       const ran = await run([...words, '--dir', dir], { workingDirectory: folder })
       t.equal(ran.exit, 0, ran.stderr)
       t.notMatch(ran.stderr, /no policy covers/)
-      t.notMatch(ran.stderr, /warning/, 'four people survive a lost key')
+      t.notMatch(ran.stderr, /warning/, 'it has the safe defaults, and survives a lost key')
       t.match(await genesisIn(dir), { nodes: [{}, { address: '10.0.0.12:7100' }, {}] })
 
       const client = await loneMachine(dir)
