@@ -312,7 +312,7 @@ export function openClient(options: ConnectOptions): OpenedClient {
     },
 
     get addresses() {
-      return addressesNow()
+      return [...addressesNow()]
     },
 
     close() {

@@ -9,6 +9,7 @@ import {
   type ProposeBody,
   type SignedBody,
 } from '../approval/index.js'
+import { copyJson } from '../base/copy-json.js'
 import { definedFields } from '../base/defined-fields.js'
 import { CountersignError } from '../base/errors.js'
 import type { EntryView } from '../queries/index.js'
@@ -44,7 +45,8 @@ export function openContent(
 ): Omit<OpenedRevision, 'contentDigest'> {
   const signed = decodeOrThrow(revision)
   if (signed.word !== 'propose') throw mismatch('The revision is not a proposal.', {})
-  return { body: signed.body, ...collectNamedParts(signed.body, detached) }
+  // The decoder caches large bodies, and the caller may change this one.
+  return { body: copyJson(signed.body), ...collectNamedParts(signed.body, detached) }
 }
 
 /** An op whose value was not sent has no `after`, and its digest in `missing`. */

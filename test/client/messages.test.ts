@@ -19,6 +19,7 @@ import type { ChangeView } from '../../src/queries/views.js'
 import { encodeDetached, messageDigest, sha256Hex, verifyStrict } from '../../src/signing/index.js'
 import { decodePublicKey, toBase64, verifyEnvelope } from '../../src/signing/index.js'
 import { signerOf, StateMachineHarness } from '../support/state-machine/harness.js'
+import { manySettings } from '../support/state-machine/many-settings.js'
 import '../support/property-seed.js'
 
 const alice = signerOf('alice')
@@ -94,6 +95,18 @@ await t.test(
     t.end()
   },
 )
+
+await t.test('editing an opened revision does not change what is shown next', (t) => {
+  const harness = new StateMachineHarness()
+  harness.tick()
+  // Only a body of this size is cached.
+  const { changeId } = harness.propose({ by: 'alice', set: manySettings(1000, 1) })
+  const open = () => openRevision(harness.change(changeId), { clusterId: harness.clusterId })
+  const signed = JSON.stringify(open().body.ops[0])
+  Object.assign(open().body.ops[0]!, { value: 'edited' })
+  t.equal(JSON.stringify(open().body.ops[0]), signed)
+  t.end()
+})
 
 await t.test('a decision pins digests of raw data and the genesis head', (t) => {
   const { harness, change } = setup()

@@ -1,5 +1,6 @@
 /** The configuration as a service sees it. */
 import { isLayoutPath } from '../../approval/index.js'
+import { copyJson } from '../../base/copy-json.js'
 import { CountersignError } from '../../base/errors.js'
 import { jsonOf, treeAt, treeOf } from '../../formats/settings/tree.js'
 import { canonicalText, type Json } from '../../signing/index.js'
@@ -38,7 +39,10 @@ export interface ConfigEvents {
   readonly problem: CountersignError
 }
 
-/** Values to read. Names are relative to the service's prefix; a name that begins with `/` is a full path. */
+/**
+ * Values to read. Names are relative to the service's prefix; a name that begins with `/` is a full path. Each object
+ * or list that is returned is a copy, so changing it has no effect on the configuration.
+ */
 export interface ConfigValues {
   /** Throws UNKNOWN_PATH when nothing is set. */
   get(name: string): Json
@@ -118,22 +122,18 @@ export class HeldConfig implements Config, FreshnessEvents {
 
   get status(): ConfigStatus {
     const status = this.#source?.status() ?? { isFresh: false, ageMs: Date.now() }
-    return { revision: this.#values.revision, ...status }
+    return copyJson({ revision: this.#values.revision, ...status })
   }
 
   get(name: string): Json
   get<T>(name: string, fallback: T): Plain<T>
   get(name: string, ...fallback: readonly unknown[]): unknown {
     const path = this.pathOf(name)
-    const held = isLayoutPath(path) ? undefined : this.#values.get(path)
-    if (fallback.length === 0) {
-      if (held === undefined)
-        throw new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`)
-      return held.value
-    }
+    if (fallback.length === 0) return copyJson(this.#valueAt(path))
+    const held = this.#heldAt(path)
     const [usual] = fallback
     if (held === undefined) return usual
-    if (hasFormOf(held.value, usual)) return held.value
+    if (hasFormOf(held.value, usual)) return copyJson(held.value)
     if (!this.#reported.has(held)) {
       this.#reported.add(held)
       const message = `${path} is ${canonicalText(held.value).slice(0, 100)}, which does not have the type of the default. Using the default, ${JSON.stringify(usual)}.`
@@ -144,7 +144,7 @@ export class HeldConfig implements Config, FreshnessEvents {
 
   async secret(name: string): Promise<string> {
     const path = this.pathOf(name)
-    const sealed = sealedIn(this.get(name))
+    const sealed = sealedIn(this.#valueAt(path))
     if (sealed === null) {
       throw new CountersignError('CANNOT_OPEN', `The value at ${path} is not sealed.`)
     }
@@ -156,7 +156,7 @@ export class HeldConfig implements Config, FreshnessEvents {
   list(prefix = ''): ReadonlyMap<string, Json> {
     const all = this.pathOf(prefix)
     const found = [...this.#values].filter(([path]) => path.startsWith(all) && !isLayoutPath(path))
-    return new Map(found.map(([path, { value }]) => [path.slice(all.length), value]))
+    return new Map(found.map(([path, { value }]) => [path.slice(all.length), copyJson(value)]))
   }
 
   tree(name = ''): Json {
@@ -167,7 +167,7 @@ export class HeldConfig implements Config, FreshnessEvents {
     return jsonOf(value === undefined ? treeOf(`${path}/`, values) : value)
   }
 
-  /** All values by their full paths, with the layouts. */
+  /** All values by their full paths, with the layouts. They are no copies, so this is not part of {@link Config}. */
   stored(): readonly (readonly [path: string, value: Json])[] {
     return Array.from(this.#values, ([path, { value }]) => [path, value])
   }
@@ -235,6 +235,16 @@ export class HeldConfig implements Config, FreshnessEvents {
     void this.#notify('problem', error)
   }
 
+  #heldAt(path: string): VersionedValue | undefined {
+    return isLayoutPath(path) ? undefined : this.#values.get(path)
+  }
+
+  #valueAt(path: string): Json {
+    const held = this.#heldAt(path)
+    if (held !== undefined) return held.value
+    throw new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`)
+  }
+
   #logStale(): void {
     const error = this.#stale
     if (error === null || !this.#isOpen || this.#listeners.stale.size > 0) return
@@ -247,7 +257,9 @@ export class HeldConfig implements Config, FreshnessEvents {
     event: E,
     payload: ConfigEvents[E],
   ): readonly Promise<readonly unknown[]>[] {
-    return Array.from(this.#listeners[event], (listener) => callAlone(() => listener(payload)))
+    // A listener that edits its list of paths must not hide the change from the next one.
+    const own = (): ConfigEvents[E] => (payload instanceof Error ? payload : copyJson(payload))
+    return Array.from(this.#listeners[event], (listener) => callAlone(() => listener(own())))
   }
 }
 

@@ -122,6 +122,41 @@ await t.test(
   },
 )
 
+await t.test(
+  'a service may edit what it gets, and no other reader or cache sees that',
+  async (t) => {
+    const on = await setup(t)
+    const pool = '{"__proto__":{"size":2},"servers":[{"name":"db-2"},{"name":"db-1"}]}'
+    on.write('/prod/pool', JSON.parse(pool) as Json)
+    const spoil = (value: unknown): void => {
+      if (typeof value !== 'object' || value === null) return
+      for (const inner of Object.values(value)) spoil(inner)
+      if (Array.isArray(value)) value.length = 0
+      else Object.assign(value, { size: 'spoilt' })
+    }
+    const spoilAll = (values: ConfigValues): void => {
+      const lists = [...values.list().values()]
+      spoil([values.get('pool'), values.get('pool', {}), values.tree(), values.tree('pool'), lists])
+    }
+    const config = await on.open({ validate: spoilAll })
+    spoilAll(config)
+    config.watch('pool', {}, spoil)
+    t.equal(JSON.stringify(config.get('pool')), pool)
+
+    config.on('change', spoil)
+    const sizes: number[] = []
+    config.watch('size', 0, (size) => sizes.push(size))
+    const changed = next(config, 'change')
+    on.write('/prod/size', 3)
+    t.same((await changed).paths, ['/prod/size'], 'each listener has its own list of paths')
+    t.same(sizes, [0, 3])
+
+    await config.close()
+    const cached = await on.open({ cluster: { addresses: ['127.0.0.1:1'] }, startWithinMs: 50 })
+    t.equal(JSON.stringify(cached.get('pool')), pool)
+  },
+)
+
 await t.test('a layout orders the tree, and is no value and no change', async (t) => {
   const on = await setup(t)
   on.write('/prod/mail/host', 'mx')

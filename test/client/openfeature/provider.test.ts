@@ -55,6 +55,13 @@ await t.test('values of all types', async (t) => {
   t.same(await client.getObjectValue('hosts', ['c']), ['a', 'b'])
 })
 
+await t.test('a caller that edits an object changes no later evaluation', async (t) => {
+  Object.assign(await client.getObjectValue<{ dark: boolean }>('theme', { dark: false }), {
+    dark: 0,
+  })
+  t.strictSame(await client.getObjectValue('theme', {}), { dark: true })
+})
+
 await t.test('who expects an object gets neither null nor a list', async (t) => {
   const usual = { dark: false }
   for (const key of ['hosts', 'nothing', 'limit']) {
