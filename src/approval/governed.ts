@@ -4,6 +4,7 @@
  *
  * The documents are immutable, so derived data can be cached by object identity.
  */
+import { caches } from '../base/caches.js'
 import { compareCodeUnits } from '../signing/json.js'
 import type {
   Genesis,
@@ -125,7 +126,7 @@ export function findAccountOwners(
   return sortedIds(owners.map(({ id }) => id))
 }
 
-const memberSets = new WeakMap<Group, ReadonlySet<Id>>()
+const memberSet = caches.memoize((group: Group): ReadonlySet<Id> => new Set(group.members))
 
 /** Uses the current membership. An unknown group has no members. */
 export function isMember(governed: Pick<Governed, 'group'>, group: Id, person: Id): boolean {
@@ -134,10 +135,7 @@ export function isMember(governed: Pick<Governed, 'group'>, group: Id, person: I
 
 export function membersOf(governed: Pick<Governed, 'group'>, name: Id): ReadonlySet<Id> {
   const group = governed.group(name)
-  if (group === undefined) return noMembers
-  let members = memberSets.get(group)
-  if (members === undefined) memberSets.set(group, (members = new Set(group.members)))
-  return members
+  return group === undefined ? noMembers : memberSet(group)
 }
 
 const noMembers: ReadonlySet<Id> = new Set()

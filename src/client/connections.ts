@@ -14,8 +14,8 @@ import {
 } from '@grpc/grpc-js'
 import { featureLevelMax } from '../approval/index.js'
 import { isLoopback, splitAddress } from '../base/address.js'
+import { caches } from '../base/caches.js'
 import { CountersignError } from '../base/errors.js'
-import { Recent } from '../base/recent.js'
 import { encodeRefusal, readerHeader, readNotCounted, refusalTrailer } from '../wire/index.js'
 import { refusalIn } from './attempt.js'
 import { Caller } from './call-stream.js'
@@ -63,7 +63,7 @@ export class Connections {
   readonly #callers = new WeakMap<Client, Caller>()
   readonly #openedAtMs = new WeakMap<Client, number>()
   /** By host and CA. A node that is down is dialled again and again, and a TLS context is much of that cost. */
-  readonly #credentials = new Recent<string, ChannelCredentials>(16)
+  readonly #credentials = caches.recent<string, ChannelCredentials>(16)
   #isClosed = false
 
   /** Throws INPUT_INVALID unless the options have a CA or `plaintext`. */

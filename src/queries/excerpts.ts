@@ -3,7 +3,7 @@
  * each and are read again after every event, so they cache only that part.
  */
 import type { ReadContext } from '../state-machine/apply-context.js'
-import { Cache } from '../state-machine/state/cache.js'
+import { StoreCache } from '../state-machine/state/cache.js'
 import type { State } from '../state-machine/state/state.js'
 import type { Table } from '../state-machine/state/table.js'
 
@@ -24,10 +24,10 @@ interface Excerpting<Row extends object, Excerpt> {
 export function cachedExcerpts<Row extends object, Excerpt>(
   how: Excerpting<Row, Excerpt>,
 ): (context: ReadContext, id: string) => Excerpt | undefined {
-  const caches = new WeakMap<Table<Row>, Cache<string, { excerpt: Excerpt; bytes: number }>>()
+  const caches = new WeakMap<Table<Row>, StoreCache<string, { excerpt: Excerpt; bytes: number }>>()
   return (context, id) => {
     const table = how.table(context.state)
-    const cache = caches.get(table) ?? new Cache(cacheBytes)
+    const cache = caches.get(table) ?? new StoreCache(cacheBytes)
     if (!caches.has(table)) {
       caches.set(table, cache)
       table.listen((written) => cache.delete(written))

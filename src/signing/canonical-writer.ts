@@ -1,7 +1,9 @@
 /**
  * Writes canonical JSON directly as bytes. Every log entry produces several kilobytes of it, in state rows and audit
- * records with unsorted keys. Building a string first costs 50% more and creates garbage.
+ * records with unsorted keys. A writer that builds a string takes twice as long for a value of 1 MB, which holds a node
+ * up for nearly an election timeout.
  */
+import { caches } from '../base/caches.js'
 import { CountersignError } from '../base/errors.js'
 import { compareCodeUnits, isWellFormed, type Json, type JsonObject } from './json.js'
 
@@ -17,8 +19,9 @@ export function writeCanonical(value: Json, depthMax: number): Uint8Array {
 }
 
 /**
- * Returns the canonical text if `JSON.stringify` gives it, as for most parsed values, and otherwise null. That is fast
- * from its first call, and a reader verifies its receipts before V8 has optimised the functions below.
+ * Returns the canonical text if `JSON.stringify` gives it, as for most parsed values, and otherwise null. A reader
+ * verifies its receipts before V8 has optimised the functions below, and decodes them twice as fast this way. A property
+ * test demands that both ways give the same text.
  */
 export function stringifySorted(value: Json, depthMax: number): string | null {
   const text = isSorted(value, depthMax) ? JSON.stringify(value) : null
@@ -146,9 +149,8 @@ interface Order {
  * Caches sorted key lists by their first key. Our own objects repeat the same keys, and sorting them costs as much as
  * writing the values. The cache is bounded, because users choose keys too.
  */
-const knownOrders = new Map<string, Order[]>()
-let knownCount = 0
-const knownCountMax = 500
+const knownOrders = caches.bounded<string, readonly Order[]>(500, (orders) => orders.length)
+const ordersPerKeyMax = 64
 const knownNamesLengthMax = 256
 
 function inOrder(given: readonly string[]): readonly string[] {
@@ -162,17 +164,11 @@ function inOrder(given: readonly string[]): readonly string[] {
   // Check keys before any value, always in this order: the audit log may record which error came first.
   for (const name of given) checkWellFormed(name)
   const sorted = given.toSorted(compareCodeUnits)
-  if (given.join().length <= knownNamesLengthMax) remember(first, { given, sorted })
-  return sorted
-}
-
-function remember(first: string, order: Order): void {
-  if (knownCount === knownCountMax) {
-    knownOrders.clear()
-    knownCount = 0
+  if (given.join().length <= knownNamesLengthMax) {
+    // A user can choose many lists with the same first key, and each lookup goes through all of them.
+    knownOrders.set(first, [...known.slice(1 - ordersPerKeyMax), { given, sorted }])
   }
-  knownOrders.set(first, [...(knownOrders.get(first) ?? []), order])
-  knownCount += 1
+  return sorted
 }
 
 function isSameList(a: readonly string[], b: readonly string[]): boolean {

@@ -3,11 +3,11 @@
  * results: verify.ts first handles the cases on which libraries differ, and a test compares both.
  */
 import { createPublicKey, verify } from 'node:crypto'
+import { caches } from '../base/caches.js'
 import byPoints from './in-browser/sodium.js'
 
 /** Checking a point takes over a millisecond, and a node checks the same keys again for each report of a unit. */
-const soundPoints = new Set<string>()
-const soundPointsMax = 10_000
+const soundPoints = caches.bounded<string, true>(10_000)
 
 export default {
   crypto_sign_verify_detached(
@@ -23,10 +23,9 @@ export default {
   /** node:crypto has no equivalent of this check. */
   crypto_core_ed25519_is_valid_point(point: Uint8Array): boolean {
     const hex = Buffer.from(point).toString('hex')
-    if (soundPoints.has(hex)) return true
+    if (soundPoints.get(hex) === true) return true
     if (!byPoints.crypto_core_ed25519_is_valid_point(point)) return false
-    if (soundPoints.size >= soundPointsMax) soundPoints.clear()
-    soundPoints.add(hex)
+    soundPoints.set(hex, true)
     return true
   },
 }

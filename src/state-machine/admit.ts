@@ -8,6 +8,7 @@ import { laterSignature } from '../approval/bodies/features.js'
 import type { Person, PersonKey } from '../approval/documents/types.js'
 import { commandBytesMaxFor } from '../approval/bodies/sizes.js'
 import type { Hex32, Op } from '../approval/types.js'
+import { caches } from '../base/caches.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import { whyAssertionMisfits } from '../signing/assertion.js'
@@ -129,7 +130,7 @@ class ParsedMessage {
   /** Verifies the signature, and caches the result for the last key. */
   isSignedBy(publicKey: PublicKey, verify: Verify): boolean {
     const { lastCheck } = this
-    if (lastCheck !== null && lastCheck.publicKey === publicKey && lastCheck.verify === verify) {
+    if (caches.isOn && lastCheck?.publicKey === publicKey && lastCheck.verify === verify) {
       return lastCheck.isSigned
     }
     const isSigned = verify(publicKey, this.signedBytes, this.envelope.signature)
@@ -143,7 +144,7 @@ class ParsedMessage {
  * when it applies it, so the result is cached by command object. A follower needs it only at apply.
  */
 export class ParseCache {
-  private readonly kept = new WeakMap<
+  private readonly kept = caches.byObject<
     Submit,
     { readonly level: number; readonly read: ParseResult }
   >()

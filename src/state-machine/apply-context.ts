@@ -27,6 +27,7 @@ import type {
   Tier,
   Op,
 } from '../approval/types.js'
+import { caches } from '../base/caches.js'
 import type { Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { compareCodeUnits, type Json } from '../signing/json.js'
@@ -38,7 +39,6 @@ import type { MachineEvent } from './events.js'
 import { revisionRowId, writeRowId, type ChangeRow, type RevisionRow } from './state/records.js'
 import { checkValues, writesSchemas, checkNotDisguised } from './check-values.js'
 import type { State } from './state/state.js'
-import { Recent } from '../base/recent.js'
 import { atPath } from '../approval/forms/path-list.js'
 import { inOwnTurn } from './state/large-change.js'
 
@@ -128,12 +128,14 @@ interface CachedBinding {
 export class ChangeReader {
   private readonly state: State
   private readonly constants: ClusterConstants
-  private readonly kept = new Map<Hex16, CachedRevision>()
+  private readonly kept = caches.untilDeleted<Hex16, CachedRevision>()
   /** Large changes are too costly to read again for each question, even once they are active. */
-  private readonly large = new Recent<Hex32, CachedRevision>(8)
-  private readonly knownTerms = new Map<Hex32, { policiesVersion: number; terms: Terms }>()
+  private readonly large = caches.recent<Hex32, CachedRevision>(8)
+  private readonly knownTerms = caches.bounded<Hex32, { policiesVersion: number; terms: Terms }>(
+    knownTermsMax,
+  )
   /** Most changes fall under the same few rules, so they share a result. The key is {@link bindingKey}. */
-  private shared = { policiesVersion: -1, byName: new Map<string, CombinedRules>() }
+  private readonly shared = caches.bounded<string, CombinedRules>(sharedMax)
   private readonly versions = new Map<Path, number>()
 
   constructor(state: State, constants: ClusterConstants) {
@@ -193,7 +195,6 @@ export class ChangeReader {
     const known = this.knownTerms.get(change.contentDigest)
     if (known?.policiesVersion === policiesVersion) return known.terms
     const { terms } = this.binding(change)
-    if (this.knownTerms.size >= knownTermsMax) this.knownTerms.clear()
     this.knownTerms.set(change.contentDigest, { policiesVersion, terms })
     return terms
   }
@@ -273,13 +274,8 @@ export class ChangeReader {
     const hasOwnTerms = (body.origin ?? body.open ?? body.use ?? body.stages) !== undefined
     if (hasOwnTerms) return this.computeBinding(body, rules, reported)
     const { policiesVersion } = this.state.governance
-    if (this.shared.policiesVersion !== policiesVersion || this.shared.byName.size >= sharedMax) {
-      this.shared = { policiesVersion, byName: new Map() }
-    }
-    const name = bindingKey(body, rules, reported)
-    const binding = this.shared.byName.get(name) ?? this.computeBinding(body, rules, reported)
-    this.shared.byName.set(name, binding)
-    return binding
+    const name = bindingKey(policiesVersion, body, rules, reported)
+    return this.shared.of(name, () => this.computeBinding(body, rules, reported))
   }
 
   private computeBinding(
@@ -325,11 +321,12 @@ const knownTermsMax = 4096
 
 /** The cache key of the binding rules for a change without terms of its own. Ids contain no space or slash. */
 function bindingKey(
+  policiesVersion: number,
   { kind }: ProposeBody,
   rules: readonly EffectiveRule[],
   reported?: Tier,
 ): string {
-  let name = `${kind} ${reported ?? 'none'}`
+  let name = `${policiesVersion} ${kind} ${reported ?? 'none'}`
   for (const { policy, rule } of rules) name += ` ${policy}/${rule.id}`
   return name
 }

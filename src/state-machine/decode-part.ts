@@ -3,6 +3,7 @@
  * report and its activation.
  */
 import type { Hex32 } from '../approval/types.js'
+import { caches } from '../base/caches.js'
 import { spend } from '../base/pacing.js'
 import { decodeDetached, detachedDigest } from '../signing/envelope.js'
 
@@ -11,7 +12,7 @@ interface DecodedPart {
   readonly decoded: ReturnType<typeof decodeDetached>
 }
 
-const known = new WeakMap<Uint8Array, DecodedPart>()
+const known = caches.byObject<Uint8Array, DecodedPart>()
 /** Below this size, decoding again is cheaper than caching. */
 const knownBytesMin = 4096
 

@@ -8,8 +8,8 @@ import { isOpen } from '../approval/change-state.js'
 import type { GenesisNode } from '../approval/documents/types.js'
 import { later } from '../approval/forms/duration.js'
 import type { Ms, StampBody } from '../approval/types.js'
+import { caches } from '../base/caches.js'
 import { refusal, type Refusal } from '../base/errors.js'
-import { oncePerObject } from '../base/once-per-object.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import { verifyEnvelope, type Envelope } from '../signing/envelope.js'
 import { compareCodeUnits } from '../signing/json.js'
@@ -102,7 +102,7 @@ function checkStamp(
 }
 
 /** The leader verifies the same object twice: before it appends the Tick, and when it applies it. */
-const verified = new WeakMap<
+const verified = caches.byObject<
   Envelope,
   { readonly publicKey: Uint8Array; readonly verify: Verify }
 >()
@@ -129,7 +129,7 @@ function refuseStale(state: State, stamp: StampBody): Refused | null {
 }
 
 /** Caches decoded keys. Documents are immutable, and validating a curve point costs as much as a signature. */
-const decodeNodeKey = oncePerObject((node: GenesisNode) => decodePublicKey(node.nodeKey))
+const decodeNodeKey = caches.memoize((node: GenesisNode) => decodePublicKey(node.nodeKey))
 
 function stampingKey(node: GenesisNode, stamp: StampBody): Uint8Array | undefined {
   const decoded = decodeNodeKey(node)

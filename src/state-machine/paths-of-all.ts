@@ -1,9 +1,10 @@
 import type { Path } from '../approval/types.js'
+import { caches } from '../base/caches.js'
 import { decodeStoredRevision, type ReadContext } from './apply-context.js'
 import type { ChangeRow } from './state/records.js'
 
 /** A cache. Rows are immutable, and lists need each change's paths repeatedly. */
-const knownPaths = new WeakMap<ChangeRow, readonly Path[]>()
+const knownPaths = caches.byObject<ChangeRow, readonly Path[]>()
 
 /** Returns the paths of all revisions, including superseded ones. */
 export function pathsOfAll({ reader }: ReadContext, change: ChangeRow): readonly Path[] {

@@ -6,6 +6,7 @@ import type { Group } from '../approval/documents/types.js'
 import type { Governed } from '../approval/governed.js'
 import { evaluateQuorum, type Quorum } from '../approval/rules/quorum.js'
 import type { Id } from '../approval/types.js'
+import { caches, type Cache } from '../base/caches.js'
 import type { BindingRules } from './apply-context.js'
 
 interface CachedQuorum {
@@ -15,7 +16,7 @@ interface CachedQuorum {
 }
 
 /** Keyed by the list of rules, then by tier, minimum approvals and approvers. */
-const known = new WeakMap<BindingRules['rules'], Map<string, CachedQuorum>>()
+const known = caches.byObject<BindingRules['rules'], Cache<string, CachedQuorum>>()
 const knownMax = 32
 
 export function knownQuorum(
@@ -24,8 +25,7 @@ export function knownQuorum(
   approvers: readonly Id[],
   approversMin: number,
 ): Quorum {
-  let byName = known.get(rules)
-  if (byName === undefined) known.set(rules, (byName = new Map<string, CachedQuorum>()))
+  const byName = known.of(rules, () => caches.bounded(knownMax))
   let name = `${tier} ${approversMin}`
   for (const person of approvers) name += ` ${person}`
   const found = byName.get(name)
@@ -33,7 +33,6 @@ export function knownQuorum(
     return found.quorum
   }
   const quorum = evaluateQuorum({ rules, tier, governed, approvers, approversMin })
-  if (byName.size >= knownMax) byName.clear()
   byName.set(name, { groups: groups.map((id) => governed.group(id)), quorum })
   return quorum
 }

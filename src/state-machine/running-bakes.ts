@@ -4,6 +4,7 @@
  */
 import { isOpen } from '../approval/change-state.js'
 import type { Hex16, Ms, Path } from '../approval/types.js'
+import { caches } from '../base/caches.js'
 import { maxOf } from '../base/lists.js'
 import { isUnfinished } from './state/change-index.js'
 import { lastWriter } from './state/config-tree.js'
@@ -29,7 +30,7 @@ interface Bakes {
 /**
  * Keyed by the paths of an open change. Their last writers cannot change, because a write there makes the change STALE.
  */
-const known = new WeakMap<readonly Path[], Bakes>()
+const known = caches.byObject<readonly Path[], Bakes>()
 
 /** Returns the bakes in the order of the paths. */
 export function runningBakes(state: State, change: ChangeRow): readonly RunningBake[] {

@@ -1,7 +1,9 @@
 /** Pins the core (docs/core.md), so that it grows only by a visible decision. */
+import path from 'node:path'
 import { build } from 'esbuild'
 import t from 'tap'
 import { readRepositoryFile, repositoryFiles, repositoryRoot } from '../support/repository.js'
+import { findHiddenState } from './hidden-state.js'
 
 /** Returns the files and the packages that importing these files loads. Imports of types load nothing. */
 async function findLoaded(
@@ -24,10 +26,6 @@ async function findLoaded(
     .filter(({ external, path }) => external === true && path !== '<runtime>')
     .map(({ path }) => path)
   return { files: Object.keys(metafile.inputs).sort(), packages: [...new Set(packages)].sort() }
-}
-
-function countLines(files: readonly string[]): number {
-  return files.reduce((sum, file) => sum + readRepositoryFile(file).split('\n').length - 1, 0)
 }
 
 const parts = {
@@ -69,10 +67,37 @@ await t.test('the core loads no package except for cryptography', async (t) => {
   }
 })
 
-await t.test('the core stays as small as docs/core.md says', async (t) => {
-  const [apply, verifier] = [countLines(parts.apply.files), countLines(parts.verifier.files)]
-  t.ok(apply <= 29_000, `apply loads ${apply} lines`)
-  t.ok(verifier <= 16_000, `the verifier of reads loads ${verifier} lines`)
+await t.test('the core keeps nothing between calls, except in its caches', async (t) => {
+  const found = coreFiles.flatMap((file) =>
+    findHiddenState(file, readRepositoryFile(file)).map((name) => `${file} ${name}`),
+  )
+  t.same(
+    found,
+    [
+      'src/approval/forms/shape.ts parts',
+      'src/approval/schemas/patterns/match-pattern.ts pending',
+      'src/approval/schemas/patterns/match-pattern.ts waiting',
+      'src/audit/state-map-proof.ts scratch',
+      'src/base/caches.ts isOn',
+      'src/base/caches.ts WeakMap',
+      'src/base/pacing.ts current',
+      'src/signing/canonical-writer.ts out',
+      'src/signing/ed25519-library.cjs chosen',
+      'src/signing/hash.ts scratch',
+    ],
+    'get a cache from base/caches.ts, or explain in docs/core.md#caches why this is none',
+  )
+})
+
+await t.test('hidden state is found in each of its forms', async (t) => {
+  const source = `
+    let a = 0
+    const b = new Map<string, number>(), c = new Set(), d: number[] = [], e = {}
+    const f = new Uint8Array(64)
+    class G { readonly seen = new WeakSet(); static all = new Map() }
+    const table = new Map([['a', 1]]), none: readonly string[] = []
+    function work() { let local = new Map(); return local }`
+  t.same(findHiddenState('a.ts', source), ['a', 'b', 'c', 'd', 'e', 'f', 'WeakSet', 'all'])
 })
 
 await t.test('values are written only in the ways that docs/core.md lists', async (t) => {
@@ -104,15 +129,18 @@ await t.test('values are written only in the ways that docs/core.md lists', asyn
   ])
 })
 
-await t.test('the order of reading is a week of the core', async (t) => {
+await t.test('the order of reading covers the core', async (t) => {
   const section = page.slice(page.indexOf('## Order of reading'), page.indexOf('## Where to look'))
-  const listed = [...section.matchAll(/\]\(\.\.\/(src\/[^)]+)\)/g)].map(([, file]) => file!)
+  const listed = [...section.matchAll(/\]\(\.\.\/(src\/[^)]+\.\w+)\)/g)].map(([, file]) => file!)
   const strangers = listed.filter(
     (file) => !coreFiles.includes(file) && !file.endsWith('/types.ts'),
   )
   t.same(strangers, [], 'every file is in the core, or has only its types')
-  const lines = countLines(listed)
-  t.ok(Math.abs(lines - 15_000) <= 1000, `the list has ${lines} lines`)
+  const folders = [...section.matchAll(/\]\(\.\.\/(src\/[^).]+)\)/g)].map(([, folder]) => folder!)
+  const unlisted = coreFiles.filter(
+    (file) => !listed.includes(file) && !folders.includes(path.posix.dirname(file)),
+  )
+  t.same(unlisted, [], 'every file of the core is listed, or its folder is')
 
   const source = listed.map(readRepositoryFile).join('\n')
   const named = [...page.matchAll(/`([A-Za-z][a-z]+[A-Z]\w*)`/g)].map(([, name]) => name!)

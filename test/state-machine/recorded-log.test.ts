@@ -1,10 +1,6 @@
 import t from 'tap'
 import { features } from '../../src/approval/bodies/features.js'
 import { decodeGenesis } from '../../src/approval/index.js'
-import { createMachine, type Machine } from '../../src/queries/machine.js'
-import { fromBase64, verifyStrict } from '../../src/signing/index.js'
-import { decodeCommand } from '../../src/wire/index.js'
-import { readRepositoryFile } from '../support/repository.js'
 import { recordFederated } from './record-federated.js'
 import { recordFoundedAtFifteen } from './record-founded-at-15.js'
 import { recordLevelOne } from './record-level-1.js'
@@ -22,6 +18,7 @@ import { recordFiles, recordLevelThirteen } from './record-level-13.js'
 import { otherClientData } from '../signing/client-data-forms.js'
 import { recordLevelFourteen, recordZoned } from './record-level-14.js'
 import { recordLevelFifteen } from './record-level-15.js'
+import { bytesOf, linesOf, replayed, textOf } from './recorded-logs.js'
 
 const logs = {
   'level-1': recordLevelOne,
@@ -47,12 +44,6 @@ const logs = {
   'level-15': recordLevelFifteen,
   'refused-at-9': recordRefusedAtNine,
 } as const
-
-interface Line {
-  readonly genesis?: string
-  readonly entry?: string | null
-  readonly digest?: string
-}
 
 for (const [name, record] of Object.entries(logs)) {
   await t.test(`the log ${name} gives the same state under this build`, async (t) => {
@@ -119,33 +110,4 @@ function givesItsDigest(name: string): boolean {
   const lines = linesOf(name)
   if (decodeGenesis(bytesOf(lines[0]?.genesis)).kind === 'refused') return false
   return replayed(lines).status().stateDigest === lines.at(-1)?.digest
-}
-
-function linesOf(name: string): readonly Line[] {
-  return textOf(name)
-    .trimEnd()
-    .split('\n')
-    .map((line) => JSON.parse(line) as Line)
-}
-
-function textOf(name: string): string {
-  return readRepositoryFile(`test/fixtures/logs/${name}.ndjson`)
-}
-
-function replayed(lines: readonly Line[]): Machine {
-  const decoded = decodeGenesis(bytesOf(lines[0]?.genesis))
-  if (decoded.kind === 'refused') throw new Error(decoded.refusal.message)
-  const machine = createMachine(decoded.genesis, decoded.clusterId)
-  lines.slice(1, -1).forEach(({ entry }, i) => {
-    const index = i + 1
-    if (entry === null) machine.skip(index, 1)
-    else machine.apply({ index, term: 1, command: decodeCommand(bytesOf(entry)) }, verifyStrict)
-  })
-  return machine
-}
-
-function bytesOf(base64: string | null | undefined): Uint8Array {
-  const bytes = fromBase64(base64 ?? '')
-  if (bytes === null) throw new Error('the recorded log holds bytes that are not base64')
-  return bytes
 }

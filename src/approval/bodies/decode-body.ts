@@ -1,4 +1,5 @@
 /** Decodes signed bodies, and defines the shapes of all that have no file of their own. */
+import { caches } from '../../base/caches.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
@@ -42,7 +43,6 @@ import { checkKind } from '../documents/registry.js'
 import { head, largeProposeBody, proposeBody } from './propose.js'
 import { tallyBody, tallyWithoutRecord } from './tally.js'
 import { aside } from '../../base/pacing.js'
-import { Recent } from '../../base/recent.js'
 import { atOnce, type Steps } from '../../base/steps.js'
 import { sha256Hex } from '../../signing/hash.js'
 import { changeLimits, checkProposalSize, checkSize } from './sizes.js'
@@ -222,7 +222,7 @@ export function decodeBody(
 }
 
 /** A large proposal is decoded for its preview, its check, its risk report and each receipt. */
-const largeBodies = new Recent<string, DecodedBody>(8)
+const largeBodies = caches.recent<string, DecodedBody>(8)
 
 function* decodeInSteps(
   envelope: Pick<Envelope, 'type' | 'body' | 'keyId'>,

@@ -1,7 +1,7 @@
 /**
  * Paths of the configuration tree, and globs. They are ASCII and case-sensitive, which rules out look-alike letters.
  */
-import { oncePerObject } from '../../base/once-per-object.js'
+import { caches } from '../../base/caches.js'
 import { limits } from '../limits.js'
 import type { Glob, Path } from '../types.js'
 import { invalid, type Check } from './shape.js'
@@ -128,7 +128,7 @@ export function globMatchesSegments(pattern: ParsedGlob, names: readonly string[
 }
 
 /** The globs of a decoded document, parsed once for each list. */
-export const parsedGlobs = oncePerObject((globs: readonly Glob[]): readonly ParsedGlob[] =>
+export const parsedGlobs = caches.memoize((globs: readonly Glob[]): readonly ParsedGlob[] =>
   globs.map((text) => parseGlob(text) ?? []),
 )
 

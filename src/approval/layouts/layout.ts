@@ -3,7 +3,7 @@
  * file does not give a deep value. A place in the file is a JSON Pointer (RFC 6901) of true names, and "" is the top.
  * A place with `*` for each index stands for all items of its lists.
  */
-import { oncePerObject } from '../../base/once-per-object.js'
+import { caches } from '../../base/caches.js'
 import { isObject } from '../../base/unknown-json.js'
 import { compareCodeUnits, type Json } from '../../signing/json.js'
 
@@ -42,7 +42,7 @@ export const namesOfPlace = (place: string): readonly string[] =>
     .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'))
 
 /** The items of a list share one order, so its ranks are computed once. */
-const ranksIn = oncePerObject(
+const ranksIn = caches.memoize(
   (order: readonly string[]) => new Map(order.map((name, index) => [name, index])),
 )
 

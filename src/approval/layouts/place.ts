@@ -1,5 +1,5 @@
 /** Follows layouts down a tree, and says what they have for each place. Readers and reviews both ask here. */
-import { oncePerObject } from '../../base/once-per-object.js'
+import { caches } from '../../base/caches.js'
 import { layoutPathOf } from '../layout-path.js'
 import { emptyLayout, placeIn, type Layout } from './layout.js'
 import { nameOfSegment, segmentsOfName } from './names.js'
@@ -33,7 +33,7 @@ export const looksWhole = (value: number): boolean => /^-?\d+$/.test(String(valu
 export const boundMark = (place: string, value: string | number): string =>
   placeIn(place, `=${value}`)
 
-const boundPlaces = oncePerObject(
+const boundPlaces = caches.memoize(
   (marks: ReadonlySet<string>): ReadonlySet<string> =>
     new Set([...marks].filter((mark) => /\/=[^/]*$/.test(mark)).map(folderOfPath)),
 )
@@ -132,7 +132,7 @@ export function stepsTo(
 }
 
 /** Returns the names by their relative paths. Of two names with one path, the first counts. */
-const listedNames = oncePerObject(
+const listedNames = caches.memoize(
   (order: readonly string[]): ReadonlyMap<string, string> =>
     new Map(order.toReversed().map((name) => [segmentsOfName(name).join('/'), name])),
 )

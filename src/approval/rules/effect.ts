@@ -5,7 +5,7 @@
  * A demand, such as a rule or a freeze, applies if the effect *reaches* one of its globs. A permission, such as a scope
  * or a grant, must *cover* the effect. Below feature level 15, the effect is the paths and nothing else.
  */
-import { oncePerObject } from '../../base/once-per-object.js'
+import { caches } from '../../base/caches.js'
 import { hasFeature } from '../bodies/features.js'
 import { deploymentsPrefix } from '../deployment-path.js'
 import type { Rule, PolicyDocument } from '../documents/types.js'
@@ -31,7 +31,6 @@ import { holdsSealedJson } from '../sealed-json.js'
 import type { Glob, Path } from '../types.js'
 import { commonStart } from '../../base/text.js'
 import { aside } from '../../base/pacing.js'
-import { Recent } from '../../base/recent.js'
 import { mapInSteps } from '../../base/steps.js'
 import { sha256OfText } from '../../signing/hash.js'
 import { limits } from '../limits.js'
@@ -191,17 +190,17 @@ export class Effect {
 const isOrdinary = ({ kind = 'ordinary' }: Rule): boolean => kind === 'ordinary'
 
 /** Decoded documents are immutable, so what follows from them is computed once. */
-const prepareGlobs = oncePerObject((globs: readonly Glob[]): readonly PreparedGlob[] =>
+const prepareGlobs = caches.memoize((globs: readonly Glob[]): readonly PreparedGlob[] =>
   globs.map((glob) => ({ segments: parseGlob(glob) ?? [], flat: flattenGlob(glob) })),
 )
 
 /** Returns the paths and folders that the ordinary rules with `propose` spell out. */
-const openedPaths = oncePerObject((policy: PolicyDocument): ReadonlySet<Path> => {
+const openedPaths = caches.memoize((policy: PolicyDocument): ReadonlySet<Path> => {
   const rules = policy.rules.filter((rule) => isOrdinary(rule) && rule.propose !== undefined)
   return new Set(rules.flatMap(({ paths }) => paths.map((glob) => glob.replace(/\/\*\*$/, ''))))
 })
 
-const largeLists = new Recent<string, readonly Written[]>(8)
+const largeLists = caches.recent<string, readonly Written[]>(8)
 
 function describeWrites(paths: readonly Path[], needsSettings: boolean): readonly Written[] {
   if (paths.length <= limits.opsMax) return paths.map(needsSettings ? describeWrite : describePath)

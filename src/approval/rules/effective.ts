@@ -2,6 +2,7 @@
  * Finds the rules that apply to a change: all rules of the matching kind with a glob that its effect reaches. All
  * of them must pass, so a narrow rule can only add to a broad one.
  */
+import { caches } from '../../base/caches.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import { messageDigest, payloadType } from '../../signing/envelope.js'
 import { compareCodeUnits } from '../../signing/json.js'
@@ -111,8 +112,6 @@ export function globsOfAll(rules: readonly EffectiveRule[]): readonly ParsedGlob
   return rules.flatMap(({ rule }) => globsOf(rule))
 }
 
-const signedTexts = new WeakMap<Rule, string>()
-
 /**
  * Identifies the rules that an approver saw: the SHA-256 of the PAE (type `rules`) of the canonical array of `{policy,
  * rule}` without notes. Group membership is not included, because the current membership always applies.
@@ -128,15 +127,9 @@ export function rulesText(effective: readonly EffectiveRule[]): string {
   return `[${parts.join(',')}]`
 }
 
-function signedText(rule: Rule): string {
-  let text = signedTexts.get(rule)
-  if (text === undefined) {
-    const signed = Object.entries(rule).filter(([name]) => name !== 'note')
-    text = canonicalText(Object.fromEntries(signed))
-    signedTexts.set(rule, text)
-  }
-  return text
-}
+const signedText = caches.memoize((rule: Rule): string =>
+  canonicalText(Object.fromEntries(Object.entries(rule).filter(([name]) => name !== 'note'))),
+)
 
 /**
  * Returns the rule as it applies to a change with proof from another cluster. Only `need` is replaced. Other rules,
@@ -154,15 +147,10 @@ export function boundBy(
 }
 
 /** Derived rules are cached by origin, because other caches are keyed by a rule's identity. */
-const rulesByOrigin = new WeakMap<RuleOrigin, Rule>()
+const rulesByOrigin = caches.byObject<RuleOrigin, Rule>()
 
 export function ruleByOrigin(rule: Rule, origin: RuleOrigin): Rule {
-  let bound = rulesByOrigin.get(origin)
-  if (bound === undefined) {
-    bound = { ...rule, need: origin.need, origins: [origin] }
-    rulesByOrigin.set(origin, bound)
-  }
-  return bound
+  return rulesByOrigin.of(origin, () => ({ ...rule, need: origin.need, origins: [origin] }))
 }
 
 export function isFrozenBy(freeze: Freeze, change: ChangeScope, at: Ms): boolean {

@@ -3,6 +3,7 @@
  * minimum from genesis (`floor`). Callers pass only the people whose approvals count, so no authors, sponsors or
  * agents.
  */
+import { caches } from '../../base/caches.js'
 import { maxOf, minOf } from '../../base/lists.js'
 import { hasFeature } from '../bodies/features.js'
 import { durationMs } from '../forms/duration.js'
@@ -206,7 +207,7 @@ export function linesAt(rule: Rule, tier: Tier): readonly Line[] {
 }
 
 /** A cache. Decoded rules are immutable, and every evaluation needs their lines. */
-const linesByTier = new WeakMap<Rule, Partial<Record<Tier, readonly Line[]>>>()
+const linesByTier = caches.byObject<Rule, Partial<Record<Tier, readonly Line[]>>>()
 
 function mergeLines(rule: Rule, tier: Tier): readonly Line[] {
   const counts = new Map<Id, number>()

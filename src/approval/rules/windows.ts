@@ -1,4 +1,5 @@
 /** When the windows of a change's rules are open. */
+import { caches } from '../../base/caches.js'
 import type { EffectiveRule, Window } from '../documents/types.js'
 import { durationMs, later } from '../forms/duration.js'
 import { daysFromEpoch, offsetAt } from '../forms/zone.js'
@@ -66,7 +67,7 @@ function weeklyEnd(open: readonly Span[], at: Ms): Ms | null {
   return span === first ? null : later(at - inWeek, weekMs + first.to)
 }
 
-const latestPeriod = new WeakMap<readonly EffectiveRule[], Period>()
+const latestPeriod = caches.byObject<readonly EffectiveRule[], Period>()
 
 /**
  * The spans are the union of each rule's windows, intersected across rules. A rule without windows is always open.

@@ -2,6 +2,7 @@
  * Reads a schema from feature level 12 on: checks its keywords, and finds what each reference means. The time is linear
  * in the size of the schema. Nothing outside the document is ever read.
  */
+import { caches } from '../../base/caches.js'
 import { isObject } from '../../base/unknown-json.js'
 import type { Json, JsonObject } from '../../signing/json.js'
 import { limits } from '../limits.js'
@@ -59,14 +60,12 @@ interface Resource {
 /** A name that is given twice is an error only where a reference uses it. */
 type Named<T> = Map<string, T | 'ambiguous'>
 
-const outlines = new WeakMap<JsonObject, Outline>()
+const outlines = caches.byObject<JsonObject, Outline>()
 
 /** The caller bounds the nesting of `schema`. */
 export function outlineSchema(schema: Json): Outline {
   if (!isObject(schema)) return new Reader().read(schema)
-  const outline = outlines.get(schema) ?? new Reader().read(schema)
-  outlines.set(schema, outline)
-  return outline
+  return outlines.of(schema, () => new Reader().read(schema))
 }
 
 /** Returns the documents that a schema refers to and lacks, if they are in its own folder or under it. */

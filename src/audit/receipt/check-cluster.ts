@@ -8,7 +8,7 @@ import {
   type RecoverBody,
 } from '../../approval/recovery.js'
 import type { Hex32 } from '../../approval/types.js'
-import { Recent } from '../../base/recent.js'
+import { caches } from '../../base/caches.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import type { JsonObject } from '../../signing/json.js'
 import type { Parsed } from '../../signing/parsed.js'
@@ -53,7 +53,7 @@ interface ClusterCheck {
   readonly cluster: Cluster | null
 }
 
-const knownGenesis = new Recent<Hex32, ReturnType<typeof decodeGenesis>>(1)
+const knownGenesis = caches.recent<Hex32, ReturnType<typeof decodeGenesis>>(1)
 
 /** A reader decodes the genesis that it trusts, and then finds the same bytes in its first receipt. */
 export function decodeKnownGenesis(bytes: Uint8Array): ReturnType<typeof decodeGenesis> {

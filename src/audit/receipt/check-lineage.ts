@@ -8,7 +8,7 @@ import { featureLevelMax, hasFeature } from '../../approval/bodies/features.js'
 import type { Genesis } from '../../approval/documents/types.js'
 import { epochPath, isInDrill } from '../../approval/recovery.js'
 import type { Id, Op } from '../../approval/types.js'
-import { oncePerObject } from '../../base/once-per-object.js'
+import { caches, type Cache } from '../../base/caches.js'
 import { encodeCanonical } from '../../signing/canonical-json.js'
 import { detachedDigest, messageDigest } from '../../signing/envelope.js'
 import { sha256OfText } from '../../signing/hash.js'
@@ -103,23 +103,19 @@ function findLineageFault(
 class BrokenStep extends Unproven {}
 
 /** Caches the state after each lineage. Successive receipts repeat a few, one per set of approvers. */
-const knownStates = new WeakMap<Genesis, Map<string, LineageState>>()
+const knownStates = caches.byObject<Genesis, Cache<string, LineageState>>()
 const knownStatesMax = 64
-const digestOfSteps = oncePerObject((steps: readonly LineageStep[]) =>
+const digestOfSteps = caches.memoize((steps: readonly LineageStep[]) =>
   sha256OfText(JSON.stringify(steps.map(stepJson))),
 )
 
 function stateAfter(steps: readonly LineageStep[], cluster: Cluster): LineageState {
-  const known = knownStates.get(cluster.genesis) ?? new Map<string, LineageState>()
-  knownStates.set(cluster.genesis, known)
-  const name = digestOfSteps(steps)
-  let state = known.get(name)
-  if (state === undefined) {
-    state = LineageState.of(cluster.genesis)
-    applySteps(state, steps, cluster, 0)
-    if (known.size >= knownStatesMax) known.clear()
-    known.set(name, state)
-  }
+  const known = knownStates.of(cluster.genesis, () => caches.bounded(knownStatesMax))
+  const state = known.of(digestOfSteps(steps), () => {
+    const reached = LineageState.of(cluster.genesis)
+    applySteps(reached, steps, cluster, 0)
+    return reached
+  })
   return state.copy()
 }
 

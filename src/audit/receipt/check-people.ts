@@ -11,8 +11,7 @@ import { whyNotCounted } from '../../approval/rules/approvals.js'
 import { minimumApprovals, evaluateQuorum, requiredGroups } from '../../approval/rules/quorum.js'
 import { combineTerms } from '../../approval/rules/terms.js'
 import type { DecisionBody, Id, ProposeBody, Tier } from '../../approval/types.js'
-import { oncePerObject } from '../../base/once-per-object.js'
-import { Recent } from '../../base/recent.js'
+import { caches } from '../../base/caches.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import {
   messageDigest,
@@ -94,7 +93,7 @@ function checkSignature(envelope: Envelope, person: Id, past: PastState): Receip
 }
 
 /** Caches decoded keys by document, because decoding a key costs as much as verifying a signature. */
-const decodeKey = oncePerObject((key: PersonKey) => decodePersonKey(key))
+const decodeKey = caches.memoize((key: PersonKey) => decodePersonKey(key))
 
 export function isSignedWith(key: PersonKey, envelope: Envelope): boolean {
   const decoded = decodeKey(key)
@@ -149,7 +148,7 @@ function checkApprovalSignatures(
 }
 
 /** An approval is checked twice: by the records of the nodes, and by the lineage. */
-export const decodeDecision = oncePerObject((envelope: Envelope) =>
+export const decodeDecision = caches.memoize((envelope: Envelope) =>
   decodeBody(envelope, featureLevelMax),
 )
 
@@ -216,7 +215,7 @@ export function decodeRules(json: Json): readonly EffectiveRule[] | null {
 }
 
 /** Most receipts of a prefix have the same rules. These are copies, so they share nothing with a receipt. */
-const knownRules = new Recent<string, readonly EffectiveRule[] | null>(4)
+const knownRules = caches.recent<string, readonly EffectiveRule[] | null>(4)
 /** A node chooses the text, so it must not choose how much a reader keeps. */
 const knownRulesLengthMax = 16 * 1024
 

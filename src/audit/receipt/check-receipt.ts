@@ -7,8 +7,8 @@ import { nodesDigest } from '../../approval/documents/node.js'
 import { decodeDocument } from '../../approval/documents/registry.js'
 import type { GenesisNode } from '../../approval/documents/types.js'
 import type { Hex16, Id, Op, ProposeBody } from '../../approval/types.js'
+import { caches } from '../../base/caches.js'
 import { pushAll } from '../../base/lists.js'
-import { oncePerObject } from '../../base/once-per-object.js'
 import { shortId } from '../../base/short-id.js'
 import { fromHex } from '../../signing/base64.js'
 import {
@@ -266,7 +266,7 @@ function stateRootIn({ leaf: { post } }: StateExtract): Uint8Array | null {
 }
 
 /** The receipts of a set share their extract of the state. */
-const firstUnprovenRecord = oncePerObject((state: StateExtract) =>
+const firstUnprovenRecord = caches.memoize((state: StateExtract) =>
   new MapExtract(stateRootIn(state) ?? new Uint8Array(), state.nodes).firstUnproven(state.records),
 )
 

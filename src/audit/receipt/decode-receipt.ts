@@ -1,5 +1,5 @@
 /** Decodes receipt files strictly: exactly the expected fields, each in its canonical encoding. */
-import { oncePerObject } from '../../base/once-per-object.js'
+import { caches } from '../../base/caches.js'
 import { decodeUtf8 } from '../../signing/base64.js'
 import { parseCanonical } from '../../signing/canonical-json.js'
 import type { Envelope } from '../../signing/envelope.js'
@@ -88,8 +88,8 @@ function expectFile(json: Json): ReceiptFile {
   throw new MalformedField(`its format is not ${receiptFormat}`)
 }
 
-const sharedState = oncePerObject((json: JsonObject) => expectState(json))
-const sharedLineage = oncePerObject((json: JsonObject) => expectLineage(json))
+const sharedState = caches.memoize((json: JsonObject) => expectState(json))
+const sharedLineage = caches.memoize((json: JsonObject) => expectLineage(json))
 
 function expectRestoredState(json: Json): RestoredStateProof {
   const given = expectObject(json, 'the file')

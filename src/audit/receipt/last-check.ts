@@ -1,6 +1,8 @@
+import { caches } from '../../base/caches.js'
+
 /** Caches the last result per verifier object. The receipts of one watch repeat genesis and membership. */
 export class LastCheck<Reader extends object, Outcome> {
-  readonly #last = new WeakMap<Reader, { readonly text: string; readonly outcome: Outcome }>()
+  readonly #last = caches.byObject<Reader, { readonly text: string; readonly outcome: Outcome }>()
 
   /** `check` must depend only on `reader` and `text`. */
   of(reader: Reader, text: string, check: () => Outcome): Outcome {

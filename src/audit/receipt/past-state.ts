@@ -2,6 +2,7 @@
 import { decodeDocument, type GovernedDocument } from '../../approval/documents/registry.js'
 import type { Group, Person, PersonKey } from '../../approval/documents/types.js'
 import type { Id } from '../../approval/types.js'
+import { caches } from '../../base/caches.js'
 import { isObject } from '../../base/unknown-json.js'
 import type { Json, JsonObject } from '../../signing/json.js'
 
@@ -137,8 +138,7 @@ function decodeStageStarts(steps: Json | undefined): readonly StageBegun[] {
 }
 
 /** A cache. The same few people approve repeatedly, and checking a key costs as much as verifying a signature. */
-const decodedDocuments = new Map<string, GovernedDocument>()
-const decodedDocumentsMax = 256
+const decodedDocuments = caches.bounded<string, GovernedDocument>(256)
 const decodedTextLengthMax = 4096
 
 function cachedDocument(path: string, value: Json): GovernedDocument | undefined {
@@ -149,7 +149,6 @@ function cachedDocument(path: string, value: Json): GovernedDocument | undefined
   const [, copy] = JSON.parse(text) as [string, Json]
   const decoded = decodeDocument({ action: 'put', path, value: copy })
   if (decoded.kind === 'refused') return undefined
-  if (decodedDocuments.size >= decodedDocumentsMax) decodedDocuments.clear()
   if (text.length <= decodedTextLengthMax) decodedDocuments.set(text, decoded.document)
   return decoded.document
 }

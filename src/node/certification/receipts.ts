@@ -12,9 +12,9 @@ import {
   type IncludedLeaf,
   type ProvenActivation,
 } from '../../audit/receipt/index.js'
+import { caches } from '../../base/caches.js'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
-import { Recent } from '../../base/recent.js'
 import type { Turns } from '../../base/turns.js'
 import {
   decodeCanonical,
@@ -69,7 +69,9 @@ export function serveReceipts(parts: ServedReceiptParts): NodePort['receipt'] {
   /** The readers of a change ask together, and share the work. */
   const underWay = new Map<string, Promise<Uint8Array>>()
   /** Units that start one after another get the same bytes, until the state or a checkpoint changes. */
-  const latest = new Recent<string, { readonly files: Map<string, Uint8Array>; bytes: number }>(1)
+  const latest = caches.recent<string, { readonly files: Map<string, Uint8Array>; bytes: number }>(
+    1,
+  )
   const make: NodePort['receipt'] = async (changeId, { level, lineage }) => {
     const found = await turns.run(paced(() => machine.reads.evidence(changeId, lineage)))
     if (found.kind === 'refused') throw CountersignError.fromRefusal(found.refusal)

@@ -1,5 +1,5 @@
 import { isLayoutPath, type ProposeBody } from '../../approval/index.js'
-import { oncePerObject } from '../../base/once-per-object.js'
+import { caches } from '../../base/caches.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import type { JsonObject } from '../../signing/index.js'
 import { decodeParts } from '../../state-machine/apply-context.js'
@@ -12,7 +12,7 @@ import { shownByOps } from './state-filters.js'
  * Returns what a receipt shows: its change, the values that a rollback or a restore brought back, and the whole earlier
  * changes that wrote them. The bytes must be trusted. Thousands of watchers may get the same receipt.
  */
-export const shownByReceipt = oncePerObject(decodeShown)
+export const shownByReceipt = caches.memoize(decodeShown)
 
 /** The fields of a receipt, or of a proof of restored values, that can show a value. */
 interface Showing {

@@ -27,8 +27,8 @@ import {
   type Lineage,
   type LineageStep,
 } from '../../audit/receipt/index.js'
+import { caches } from '../../base/caches.js'
 import { invariant } from '../../base/invariant.js'
-import { oncePerObject } from '../../base/once-per-object.js'
 import { compareCodeUnits, decodeDetached, detachedDigest } from '../../signing/index.js'
 import { decodeStoredRevision } from '../../state-machine/apply-context.js'
 import type { Activation, CountedApproval } from '../../state-machine/events.js'
@@ -55,7 +55,7 @@ interface Link {
 /** The size of the cache that receipts share. One lineage has a few dozen links at most. */
 const linksKeptMax = 1024
 
-const finderFor = oncePerObject((state: State) => new LineageFinder(state))
+const finderFor = caches.memoize((state: State) => new LineageFinder(state))
 
 /** Returns the lineage of an activated change, or null if genesis is enough. */
 export function lineageOf(state: State, change: ChangeRow): Lineage | null {

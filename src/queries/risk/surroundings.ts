@@ -13,7 +13,7 @@ import {
   type PastChange,
 } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
-import { Cache } from '../../state-machine/state/cache.js'
+import { StoreCache } from '../../state-machine/state/cache.js'
 import { valueIn } from '../../state-machine/state/config-tree.js'
 import type { State } from '../../state-machine/state/state.js'
 import type { ReadFilter } from '../access/read-filter.js'
@@ -202,14 +202,14 @@ interface CachedValue {
 /**
  * Consecutive changes often have the same surroundings. The cache also avoids rereading a large value only to drop it.
  */
-const caches = new WeakMap<State, Cache<Path, CachedValue>>()
+const caches = new WeakMap<State, StoreCache<Path, CachedValue>>()
 const cacheBytes = 8 * 1024 * 1024
 
 class Values {
   readonly byPath = new Map<Path, Json>()
   readonly limits = new Set<InputLimit>()
   readonly #state: State
-  readonly #cache: Cache<Path, CachedValue>
+  readonly #cache: StoreCache<Path, CachedValue>
   readonly #seen = new Set<Path>()
   readonly #filter: ReadFilter
 
@@ -217,7 +217,7 @@ class Values {
   constructor(state: State, edits: readonly Edit[], filter: ReadFilter) {
     this.#state = state
     this.#filter = filter
-    this.#cache = caches.get(state) ?? new Cache(cacheBytes)
+    this.#cache = caches.get(state) ?? new StoreCache(cacheBytes)
     caches.set(state, this.#cache)
     for (const { path, before } of edits) {
       this.#seen.add(path)

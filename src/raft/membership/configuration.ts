@@ -1,5 +1,5 @@
+import { caches } from '../../base/caches.js'
 import { invariant } from '../../base/invariant.js'
-import { oncePerObject } from '../../base/once-per-object.js'
 import {
   logIndex,
   term,
@@ -40,12 +40,12 @@ export function isJoint(configuration: Configuration): boolean {
 }
 
 /** All voters, including the outgoing ones, without duplicates. Every message asks this of the same configuration. */
-export const votersOf = oncePerObject(({ voters, outgoing }: Configuration) =>
+export const votersOf = caches.memoize(({ voters, outgoing }: Configuration) =>
   union(voters, outgoing),
 )
 
 /** All nodes that receive the log. */
-export const membersOf = oncePerObject((configuration: Configuration) =>
+export const membersOf = caches.memoize((configuration: Configuration) =>
   union(votersOf(configuration), configuration.learners),
 )
 
@@ -58,7 +58,7 @@ export function votesIn(configuration: Configuration, id: NodeId): boolean {
  * Checks what every configuration in a log must satisfy: at least one voter, sorted lists without duplicates, no
  * learner that stays a voter, and no `target` while joint.
  */
-export const isValidConfiguration = oncePerObject(
+export const isValidConfiguration = caches.memoize(
   ({ voters, outgoing, learners, target }: Configuration) => {
     if (voters.length === 0 || ![voters, outgoing, learners, target ?? []].every(isSorted)) {
       return false

@@ -8,7 +8,7 @@ import {
   type Path,
   type Service,
 } from '../../approval/index.js'
-import { oncePerObject } from '../../base/once-per-object.js'
+import { caches } from '../../base/caches.js'
 import type { Json } from '../../signing/index.js'
 import type { ConfigurationView } from '../subject.js'
 
@@ -23,7 +23,7 @@ export interface Services {
 }
 
 /** Cached, because several analyses of one change need the index. */
-export const readServices = oncePerObject(indexServices)
+export const readServices = caches.memoize(indexServices)
 
 function indexServices(configuration: ConfigurationView): Services {
   const byName = new Map<string, Service>()
@@ -73,7 +73,7 @@ export function* amountPaths({ calls, capacity, milliRequestsPerSecond }: Servic
 }
 
 /** Caches validated documents, so that each is checked once however many changes are analysed. */
-const validated = oncePerObject((value: Json & object) =>
+const validated = caches.memoize((value: Json & object) =>
   checkService(value, 'service') === null ? (value as unknown as Service) : null,
 )
 

@@ -1,5 +1,5 @@
+import { caches } from '../../base/caches.js'
 import { groupedBy } from '../../base/grouped-by.js'
-import { oncePerObject } from '../../base/once-per-object.js'
 import { shortId } from '../../base/short-id.js'
 import { compareCodeUnits, type Json, type JsonObject } from '../../signing/index.js'
 import { differencesOf } from '../changes/compare.js'
@@ -50,7 +50,7 @@ function isRequoted({ path, inside, key, before, after, record }: ChangedLeaf): 
 }
 
 /** Each changed member of a record asks about the same others. */
-const typesIn = oncePerObject((record: JsonObject): ReadonlyMap<string, readonly Json[]> =>
+const typesIn = caches.memoize((record: JsonObject): ReadonlyMap<string, readonly Json[]> =>
   groupedBy(Object.values(record).filter(isScalar), (value) => typeof value),
 )
 

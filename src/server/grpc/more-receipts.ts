@@ -1,8 +1,7 @@
 /** Adds receipts to an answer, as far as that is quick. The caller asks again for those that are left out. */
 import { packReceipts, receiptSetMax, type NamedReceipt } from '../../audit/receipt/index.js'
+import { caches } from '../../base/caches.js'
 import { CountersignError } from '../../base/errors.js'
-import { oncePerObject } from '../../base/once-per-object.js'
-import { Recent } from '../../base/recent.js'
 import { turns } from '../../base/turns.js'
 import type { ConfigPort, ReceiptLevel } from '../../node/ports/index.js'
 import { sha256Hex } from '../../signing/index.js'
@@ -39,8 +38,8 @@ export async function receiptFiles(
 }
 
 /** The units of a service ask for the same set. It is found by its content, so only by a caller who may read all of it. */
-const packedSets = new Recent<string, Promise<Uint8Array>>(16)
-const digestOf = oncePerObject(sha256Hex)
+const packedSets = caches.recent<string, Promise<Uint8Array>>(16)
+const digestOf = caches.memoize(sha256Hex)
 
 /** Returns the field of the answer, which is absent if there is no receipt for it. */
 export async function receiptSet(

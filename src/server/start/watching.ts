@@ -1,5 +1,5 @@
-import { Recent } from '../../base/recent.js'
 import { durationMs } from '../../approval/index.js'
+import { caches } from '../../base/caches.js'
 import { turns } from '../../base/turns.js'
 import type { SignalProblem } from '../../incidents/index.js'
 import {
@@ -105,7 +105,7 @@ async function startUnits(
   stopOrder: StopOrder,
 ): Promise<NodeReports> {
   // Units that wait for their turn ask for them many times at one index.
-  const known = new Recent<number, ReturnType<Fleet['deliveries']>>(1)
+  const known = caches.recent<number, ReturnType<Fleet['deliveries']>>(1)
   const units = new NodeReports({
     present: node.present,
     clock: node.clock,

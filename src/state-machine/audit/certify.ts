@@ -8,6 +8,7 @@ import {
   parseCheckpoint,
   type ParsedCheckpoint,
 } from '../../audit/checkpoint/checkpoint.js'
+import { caches } from '../../base/caches.js'
 import { refusal } from '../../base/errors.js'
 import { fromHex, toHex } from '../../signing/base64.js'
 import {
@@ -102,7 +103,7 @@ interface Verifiers {
 }
 
 /** A cache of verifiers. Rows are immutable, and every checkpoint needs the same ones. */
-const verifiers = new WeakMap<LogKeyRow, Verifiers>()
+const verifiers = caches.byObject<LogKeyRow, Verifiers>()
 
 function cachedVerifiers(origin: string, row: LogKeyRow): Verifiers {
   const known = verifiers.get(row)

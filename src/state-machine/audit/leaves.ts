@@ -7,6 +7,7 @@ import { nodesDigest } from '../../approval/documents/node.js'
 import { fitPaths, fitsLeaf, encodeLeaf, type LeafDraft } from '../../audit/leaf.js'
 import { leafHash } from '../../audit/merkle/hash.js'
 import { appendLeaf, makeFrontier, computeRoot, type Frontier } from '../../audit/merkle/tree.js'
+import { caches } from '../../base/caches.js'
 import { invariant } from '../../base/invariant.js'
 import { fromHex, toBase64, toHex } from '../../signing/base64.js'
 import { detachedDigest, envelopeToJson } from '../../signing/envelope.js'
@@ -350,7 +351,7 @@ export function seal(
 }
 
 /** A cache of decoded frontiers. Rows are immutable, and the latest one is needed repeatedly. */
-const frontiers = new WeakMap<TreeRow, Frontier>()
+const frontiers = caches.byObject<TreeRow, Frontier>()
 
 export function decodeFrontier(tree: TreeRow): Frontier {
   const known = frontiers.get(tree)

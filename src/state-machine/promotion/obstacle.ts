@@ -12,6 +12,7 @@ import {
 import { findMembers } from '../../approval/rules/effect.js'
 import { mayRead } from '../../approval/read-rights.js'
 import type { Ms, Path, ProposeBody } from '../../approval/types.js'
+import { caches } from '../../base/caches.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { maxOf } from '../../base/lists.js'
@@ -101,7 +102,7 @@ export function promotedAt(
  * Keyed by the paths of an open change. Every Tick and every scan for deadlines asks for all waiting changes, which
  * must not read and compare their values each time.
  */
-const known = new WeakMap<
+const known = caches.byObject<
   readonly Path[],
   { readonly binding: BindingRules; readonly version: string; readonly all: readonly Compared[] }
 >()

@@ -4,6 +4,7 @@ import type { UnitRecord } from '../../approval/unit-record.js'
 import { later } from '../../approval/forms/duration.js'
 import { findSourceTerms, type SourceTerms } from '../../approval/rules/promotion.js'
 import type { Ms, Path, Revision } from '../../approval/types.js'
+import { caches } from '../../base/caches.js'
 import type { ReadContext } from '../apply-context.js'
 import { findUnratified } from '../rollback/rests-on.js'
 import { countingTallies, nodeMajority } from '../stages/tallies.js'
@@ -53,7 +54,7 @@ export function hasStood(
 }
 
 /** Keyed by the paths of a change, because matching them against all rules is too slow for every Tick. */
-const knownTerms = new WeakMap<
+const knownTerms = caches.byObject<
   readonly Path[],
   { readonly policiesVersion: number; readonly terms: SourceTerms | undefined }
 >()

@@ -2,6 +2,7 @@
  * Caches values of the state store: changed ones until the store has them, and recently read ones. The latter are kept
  * in two generations, so that a hit costs one lookup and no bookkeeping.
  */
+import { caches } from '../../base/caches.js'
 
 export interface Sized {
   /** The stored size. */
@@ -15,7 +16,7 @@ export interface Changed<Key, Value> {
   readonly saved: () => void
 }
 
-export class Cache<Key, Value extends Sized> {
+export class StoreCache<Key, Value extends Sized> {
   readonly #generationBytes: number
   #changed = new Map<Key, Value>()
   /** The batches that are being saved, newest first. */
@@ -30,6 +31,8 @@ export class Cache<Key, Value extends Sized> {
   }
 
   get(key: Key): Value | undefined {
+    // Without a store there is no limit, and this holds the only copy of each value.
+    if (!caches.isOn && this.#generationBytes !== Infinity) return this.unsaved(key)
     const value = this.unsaved(key) ?? this.#recent.get(key)
     if (value !== undefined) return value
     const older = this.#older.get(key)

@@ -2,20 +2,21 @@
  * Encodes the rows that hold a value. A large value appears in two rows, and is encoded once, before the transaction
  * ends.
  */
+import { caches } from '../../base/caches.js'
 import { spend } from '../../base/pacing.js'
 import { encodeCanonical } from '../../signing/canonical-json.js'
 import type { WrittenPath } from '../events.js'
 
 type Content = WrittenPath['content']
 
-const encoded = new WeakMap<object, Uint8Array>()
+const encoded = caches.byObject<object, Uint8Array>()
 const valueName = Buffer.from('"value":')
 
 /** Encodes a large value early, so that many can be spread over several turns of the event loop (base/pacing.ts). */
 export function encodeAhead(content: Content | undefined): void {
   if (content?.kind !== 'detached') return
   const { value, digest, size } = content
-  if (typeof value !== 'object' || value === null || encoded.has(value)) return
+  if (typeof value !== 'object' || value === null || encoded.get(value) !== undefined) return
   encoded.set(value, encodeCanonical(value))
   spend(`encoded ${digest}`, size)
 }

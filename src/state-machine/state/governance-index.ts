@@ -12,6 +12,7 @@ import type {
 } from '../../approval/documents/types.js'
 import type { Governed, NamedPolicy } from '../../approval/governed.js'
 import type { Hex32, Id, Path } from '../../approval/types.js'
+import { caches } from '../../base/caches.js'
 import { invariant } from '../../base/invariant.js'
 import type { Json } from '../../signing/json.js'
 import { decodePersonKey } from '../../signing/person-key.js'
@@ -50,7 +51,7 @@ export class GovernanceIndex implements Governed {
   private readonly policiesByName = this.documents('policy')
   private readonly nodesById = this.documents('node')
   private readonly keysByPerson = new Map<Id, Set<Hex32>>()
-  private readonly publicKeys = new Map<Hex32, PublicKey>()
+  private readonly publicKeys = caches.untilDeleted<Hex32, PublicKey>()
 
   constructor(entries: Table<EntryRow>, keyStates: Table<KeyRow>) {
     entries.listen((path, _before, after) => {

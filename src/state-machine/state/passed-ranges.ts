@@ -5,6 +5,7 @@
  */
 import type { Work } from '../../approval/schemas/work.js'
 import type { Path } from '../../approval/types.js'
+import { caches } from '../../base/caches.js'
 import type { Refusal } from '../../base/errors.js'
 import { spend, unpaced } from '../../base/pacing.js'
 import type { EntryRow } from './records.js'
@@ -62,7 +63,7 @@ export class PassedRanges {
     const key = `${name} ${start}`
     const all = this.#rangesOf(key, start)
     for (const [at, range] of all.entries()) {
-      if (range.steps !== undefined && range.steps <= work.left) {
+      if (caches.isOn && range.steps !== undefined && range.steps <= work.left) {
         work.left -= range.steps
         continue
       }

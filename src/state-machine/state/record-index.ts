@@ -7,7 +7,7 @@
  */
 import { atOnce, type Steps } from '../../base/steps.js'
 import { sha256Hex } from '../../signing/hash.js'
-import { Cache } from './cache.js'
+import { StoreCache } from './cache.js'
 import {
   checksumDigits,
   derivedKeys,
@@ -57,7 +57,7 @@ const last = '\uffff'
 
 export class RecordIndex {
   readonly #recordReader: RecordReader
-  readonly #cache: Cache<number, Page>
+  readonly #cache: StoreCache<number, Page>
   readonly #width: number
   #root: Page
   #checksum = ''
@@ -67,7 +67,7 @@ export class RecordIndex {
   /** `top` is null for an empty index. `width` is the keys per page. Any method may throw STORE_DAMAGED. */
   constructor(recordReader: RecordReader, top: RecordIndexTop | null = null, width = usualWidth) {
     this.#recordReader = recordReader
-    this.#cache = new Cache(recordReader.cacheBytes(cacheBytes))
+    this.#cache = new StoreCache(recordReader.cacheBytes(cacheBytes))
     this.#width = width
     if (top === null) {
       this.#root = this.#newPage([], [], null)

@@ -11,7 +11,7 @@ import { CountersignError } from '../../base/errors.js'
 import { keptResult, spend } from '../../base/pacing.js'
 import { encodeCanonical } from '../../signing/canonical-json.js'
 import type { Json } from '../../signing/json.js'
-import { Cache } from './cache.js'
+import { StoreCache } from './cache.js'
 import type { RecordIndex, IndexItem } from './record-index.js'
 import { toBigInt } from './digest.js'
 import { byId, type KeyLayout } from './key-layout.js'
@@ -81,7 +81,7 @@ export class Table<Row extends object> {
   private readonly isListedLate: boolean
   /** Rows that a large transaction has added (true) or deleted. If it is dropped, the record index is never touched. */
   private readonly unlisted = new Map<string, boolean>()
-  private readonly cache: Cache<string, CachedRow<Row>>
+  private readonly cache: StoreCache<string, CachedRow<Row>>
   private readonly encodeRow: TableOptions<Row>['encode']
   private readonly isResident: TableOptions<Row>['isResident']
   private readonly resident = new Map<string, CachedRow<Row>>()
@@ -100,7 +100,7 @@ export class Table<Row extends object> {
     this.isDeletedUnread = options.isDeletedUnread ?? false
     this.isReadSoon = options.isReadSoon ?? false
     this.isListedLate = options.isListedLate ?? false
-    this.cache = new Cache(this.recordReader.cacheBytes(options.cacheBytes ?? usualCacheBytes))
+    this.cache = new StoreCache(this.recordReader.cacheBytes(options.cacheBytes ?? usualCacheBytes))
   }
 
   /** With `isDeletedUnread`, a listener does not get the previous row. */

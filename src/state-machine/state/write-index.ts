@@ -1,5 +1,6 @@
 /** Ordered lookups in the record index: paths, the writes of each path, and activations. */
 import type { Path, Revision } from '../../approval/types.js'
+import { caches } from '../../base/caches.js'
 import type { Activation } from '../events.js'
 import { writeOfRowId, writeRowId, type EntryRow, type WriteRow } from './records.js'
 import type { Table } from './table.js'
@@ -11,7 +12,7 @@ export class WriteIndex {
   private readonly writes: Table<WriteRow>
   private readonly activations: Table<Activation>
   /** The last two revisions of paths, newest first. A rollback asks for them many times. */
-  private readonly latest = new Map<Path, readonly Revision[]>()
+  private readonly latest = caches.bounded<Path, readonly Revision[]>(latestKeptMax)
 
   constructor(entries: Table<EntryRow>, writes: Table<WriteRow>, activations: Table<Activation>) {
     this.entries = entries
@@ -63,13 +64,7 @@ export class WriteIndex {
   }
 
   private lastTwo(path: Path): readonly Revision[] {
-    let revisions = this.latest.get(path)
-    if (revisions === undefined) {
-      revisions = this.writes.lastIds(`${path}@`, 2).map(revisionIn)
-      if (this.latest.size >= latestKeptMax) this.latest.clear()
-      this.latest.set(path, revisions)
-    }
-    return revisions
+    return this.latest.of(path, () => this.writes.lastIds(`${path}@`, 2).map(revisionIn))
   }
 
   /** Returns the revision of the path's next write, or undefined if there is none. */

@@ -29,9 +29,9 @@ import {
   type Tile,
 } from '../../audit/index.js'
 import { isSameBytes } from '../../base/bytes.js'
+import { caches } from '../../base/caches.js'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
-import { Recent } from '../../base/recent.js'
 import { writeFailure } from '../failure.js'
 import { readWhole, type Files } from '../files.js'
 
@@ -246,7 +246,7 @@ const hashesMax = 8192
  */
 export class TileCache {
   readonly #hashes = new Map<string, Uint8Array>()
-  readonly #bundles = new Recent<bigint, { ranges: readonly EntryRange[] }>(bundlesMax)
+  readonly #bundles = caches.recent<bigint, { ranges: readonly EntryRange[] }>(bundlesMax)
 
   bundle(index: bigint): { ranges: readonly EntryRange[] } {
     return this.#bundles.of(index, () => ({ ranges: [] }))

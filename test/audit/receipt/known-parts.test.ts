@@ -2,7 +2,6 @@
 import t from 'tap'
 import { decodeKnownGenesis } from '../../../src/audit/receipt/check-cluster.js'
 import { decodeRules } from '../../../src/audit/receipt/check-people.js'
-import { oncePerObject } from '../../../src/base/once-per-object.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
 import { companyHarness } from './lineage-cases.js'
 
@@ -33,16 +32,4 @@ await t.test('only the same bytes give the known genesis', async (t) => {
   t.match(known, { clusterId })
   t.equal(decodeKnownGenesis(bytesOf(genesis.name)), known)
   t.match(decodeKnownGenesis(bytesOf('other')), { genesis: { name: 'other' } })
-})
-
-await t.test('a result is remembered for its object alone, unless it was an error', async (t) => {
-  let calls = 0
-  const once = oncePerObject((_input: object): undefined => {
-    calls += 1
-    if (calls === 1) throw new Error('not now')
-  })
-  const input = {}
-  t.throws(() => once(input))
-  for (const each of [input, input, {}]) once(each)
-  t.equal(calls, 3)
 })

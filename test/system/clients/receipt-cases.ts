@@ -73,8 +73,8 @@ export async function publishedCases(): Promise<readonly ReceiptCase[]> {
   )
 }
 
-/** Returns thousands of cases with TEST_ALL=1. Otherwise it returns all honest ones and every eighth generated one. */
-export async function receiptCases(): Promise<readonly ReceiptCase[]> {
+/** Returns thousands of cases if `isWhole`, as with TEST_ALL=1. Otherwise all honest ones and every eighth generated one. */
+export async function receiptCases(isWhole = isThorough): Promise<readonly ReceiptCase[]> {
   const honest = await honestReceipts()
   const { plain, risky, rolledBack, planned, moved } = honest
   const lineages = { ...(await honestLineages()), ...(await honestReached()) }
@@ -107,7 +107,7 @@ export async function receiptCases(): Promise<readonly ReceiptCase[]> {
     ...(await large()),
     ...(await ratifiedOnce()),
     ...(await beyondTheClients()),
-    ...drafts.filter((_, at) => isThorough || at % 8 === 0).map((make) => make()),
+    ...drafts.filter((_, at) => isWhole || at % 8 === 0).map((make) => make()),
   ]
 }
 

@@ -1,4 +1,5 @@
 /** The sets of characters that a pattern can name: `[a-z]`, `\d`, `\p{L}`, `[:alpha:]` and `.`. */
+import { caches } from '../../../base/caches.js'
 
 export interface CharacterSet {
   /** Sorted, and apart from each other. */
@@ -68,18 +69,18 @@ const shorthands = new Map([
   ],
 ])
 
-const builtShorthands = new Map<string, CharacterSet>()
+const shorthandSets = caches.lazy((): ReadonlyMap<string, CharacterSet> => {
+  const sets = new Map([['.', anyButLineBreak()]])
+  for (const [letter, ends] of shorthands) {
+    sets.set(letter, between(ends))
+    sets.set(letter.toUpperCase(), complementSet(between(ends)))
+  }
+  return sets
+})
 
 /** Returns the set of `.`, or of the letter after a backslash. A capital letter means the other characters. */
 export function shorthand(sign: string): CharacterSet | undefined {
-  if (builtShorthands.size === 0) {
-    builtShorthands.set('.', anyButLineBreak())
-    for (const [letter, ends] of shorthands) {
-      builtShorthands.set(letter, between(ends))
-      builtShorthands.set(letter.toUpperCase(), complementSet(between(ends)))
-    }
-  }
-  return builtShorthands.get(sign)
+  return shorthandSets().get(sign)
 }
 
 /** Schemas that are written for Helm use these, because Go has them. */

@@ -2,6 +2,7 @@
  * Searches a text for a pattern. All states of the automaton advance together, so each character is read once, and
  * once more for each lookaround. The work that is charged depends only on the pattern and the text, never on the cache.
  */
+import { caches } from '../../../base/caches.js'
 import type { Work } from '../work.js'
 import {
   compilePattern,
@@ -176,10 +177,12 @@ function codePointBefore(text: string, position: number): number {
   return pair > 0xffff ? pair : text.charCodeAt(position - 1)
 }
 
-const programs = new Map<string, Program>()
-let cachedSize = 0
 /** In states and characters of source. This is about 30 MB, and more than one entry can pay for. */
 const cachedSizeMax = 250_000
+const programs = caches.bounded<string, Program>(
+  cachedSizeMax,
+  ({ states }, source) => states.length + source.length,
+)
 
 function cachedProgram(source: string): Program | undefined {
   const known = programs.get(source)
@@ -187,11 +190,6 @@ function cachedProgram(source: string): Program | undefined {
   const parsed = parsePattern(source)
   if (parsed.kind === 'refused') return undefined
   const program = compilePattern(parsed.term)
-  if (cachedSize > cachedSizeMax) {
-    programs.clear()
-    cachedSize = 0
-  }
   programs.set(source, program)
-  cachedSize += program.states.length + source.length
   return program
 }

@@ -1,4 +1,5 @@
 /** Tests whether a character is in a set. Only matching needs this, so checking a schema does not load the table. */
+import { caches } from '../../../base/caches.js'
 import type { CharacterSet, Range } from './character-set.js'
 import { categoryOf } from './unicode-table.js'
 
@@ -29,12 +30,13 @@ export function buildAsciiBits({ ranges, categories, isNegated }: CharacterSet):
     for (let code = first; code <= last && code < 128; code++) add(code)
   }
   if (categories !== 0) {
-    asciiCategories ??= Array.from({ length: 128 }, (_, code) => categoryOf(code))
-    asciiCategories.forEach((category, code) => {
+    asciiCategories().forEach((category, code) => {
       if (((categories >>> category) & 1) === 1) add(code)
     })
   }
   return isNegated ? bits.map((word) => ~word) : bits
 }
 
-let asciiCategories: readonly number[] | undefined
+const asciiCategories = caches.lazy((): readonly number[] =>
+  Array.from({ length: 128 }, (_, code) => categoryOf(code)),
+)

@@ -2,6 +2,7 @@
  * The general category of each code point in Unicode 17.0. The table never changes: that of the runtime differs between
  * versions of Node, and a verdict must not.
  */
+import { caches } from '../../../base/caches.js'
 
 /** Each letter stands for a category, in the order of `categoryNames`. */
 const letters = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcd'
@@ -77,11 +78,11 @@ interface Table {
   readonly categories: readonly number[]
 }
 
-let table: Table | undefined
+const table = caches.lazy(decode)
 
 /** Returns the position of the code point's category in `categoryNames`. */
 export function categoryOf(codePoint: number): number {
-  const { starts, categories } = (table ??= decode())
+  const { starts, categories } = table()
   let low = 0
   let high = starts.length - 1
   while (low < high) {
