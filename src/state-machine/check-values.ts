@@ -62,7 +62,7 @@ export function checkSchemaAuthor(
 /** A change that writes a schema also triggers validation of the existing values. */
 export const writesSchemas = (ops: readonly Op[]): boolean => ops.some(({ path }) => isSchema(path))
 
-const noParts: Parts = new Map()
+const noParts: ReadonlyMap<never, never> = new Map<never, never>()
 
 export function checkWritten(
   { state }: { readonly state: State },

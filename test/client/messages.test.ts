@@ -20,6 +20,7 @@ import { encodeDetached, messageDigest, sha256Hex, verifyStrict } from '../../sr
 import { decodePublicKey, toBase64, verifyEnvelope } from '../../src/signing/index.js'
 import { signerOf, StateMachineHarness } from '../support/state-machine/harness.js'
 import { manySettings } from '../support/state-machine/many-settings.js'
+import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'
 import '../support/property-seed.js'
 
 const alice = signerOf('alice')
@@ -97,8 +98,8 @@ await t.test(
 )
 
 await t.test('editing an opened revision does not change what is shown next', (t) => {
-  const harness = new StateMachineHarness()
-  harness.tick()
+  const harness = new ReceiptHarness({}, 15)
+  harness.tick(60_000)
   // Only a body of this size is cached.
   const { changeId } = harness.propose({ by: 'alice', set: manySettings(1000, 1) })
   const open = () => openRevision(harness.change(changeId), { clusterId: harness.clusterId })

@@ -353,7 +353,15 @@ floor: {config: 2, sys: 2, lowRisk: []}
 
   const good = await init('good')
   t.equal(good.exit, 0, good.stdout)
-  t.same(good.json.result['warnings'], [], 'four operators and a day of cool-off need no warning')
+  const warnings = good.json.result['warnings'] as string[]
+  t.same(
+    warnings.map((text) => text.split('. ')[0]),
+    [
+      'under /prod/**, a secret in plain text is accepted, and stays in the log for ever',
+      'under /prod/**, one person cannot roll a bad change back',
+    ],
+    'the bare rule needs a warning, and four operators and a day of cool-off do not',
+  )
   t.match(await genesisOf(path.join(folder, 'good')), {
     coolOff: '24h',
     lifeMax: '30d',
