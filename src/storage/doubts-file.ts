@@ -48,6 +48,11 @@ export class DoubtsFile {
     if (this.#count < uncheckedStartsMax) this.#set(this.#count + 1)
   }
 
+  /** Makes the next start check the tables. */
+  tablesSuspected(): void {
+    if (this.#count < uncheckedStartsMax) this.#set(uncheckedStartsMax)
+  }
+
   /** Resets the count, after the tables were checked or at a clean shutdown. */
   tablesCleared(): void {
     if (this.#count !== damageFound) this.#set(0)

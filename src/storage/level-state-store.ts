@@ -58,6 +58,7 @@ import {
   type StateWrite,
   type VerifiableState,
 } from './state-store.js'
+import { isCorruption } from './system-errors.js'
 
 /** A state store or snapshot up to this size is checked at startup, a larger one later in the background. */
 export const checkedAtStartBytes = 4 * 1024 * 1024
@@ -175,7 +176,7 @@ class LevelStateStore implements StateStore, VerifiableState {
   /** The bytes of records that can still be written before the store counts as large. */
   #smallBytesLeft: number
   #doubts: DoubtsFile
-  #failure: Error | null = null
+  #failure: CountersignError | null = null
   /** Undefined until it has been read. Null if nothing was applied. */
   #appliedIndex: number | null | undefined
   readonly #views = new Set<View>()
@@ -211,7 +212,7 @@ class LevelStateStore implements StateStore, VerifiableState {
       const bytes = (await this.#db.get(stateKeys.applied)) as Buffer | undefined
       return bytes === undefined ? null : decodeApplied(bytes)
     } catch (thrown) {
-      throw openFailure(this.#file, thrown)
+      throw this.#readFailure(thrown)
     }
   }
 
@@ -222,7 +223,7 @@ class LevelStateStore implements StateStore, VerifiableState {
         yield [recordKeyText(key), value]
       }
     } catch (thrown) {
-      throw openFailure(this.#file, thrown)
+      throw this.#readFailure(thrown)
     }
   }
 
@@ -232,7 +233,7 @@ class LevelStateStore implements StateStore, VerifiableState {
     try {
       yield* readChanged(this.#db, after, rewritten)
     } catch (thrown) {
-      throw openFailure(this.#file, thrown)
+      throw this.#readFailure(thrown)
     } finally {
       this.#rewritten.delete(rewritten)
     }
@@ -277,7 +278,7 @@ class LevelStateStore implements StateStore, VerifiableState {
       }
       return leadsTo(settled, steps, applied.index)
     } catch (thrown) {
-      throw openFailure(this.#file, thrown)
+      throw this.#readFailure(thrown)
     }
   }
 
@@ -296,7 +297,7 @@ class LevelStateStore implements StateStore, VerifiableState {
         { type: 'put', key: endOfStepsKey, value: Buffer.alloc(0) },
       ])
     } catch (thrown) {
-      throw writeFailure(this.#file, thrown)
+      throw this.#writeFailure(thrown)
     }
     if (!this.#isDistrusted) this.#doubts.recordsCleared()
   }
@@ -318,6 +319,24 @@ class LevelStateStore implements StateStore, VerifiableState {
     this.#isDistrusted = true
     this.#doubts.recordsDamaged()
     this.#onDistrusted(error)
+  }
+
+  /** Damage is noted for the next start, which would otherwise leave large tables unchecked and fail in the same way. */
+  #noted(failure: CountersignError): CountersignError {
+    if (failure.code === 'STORE_DAMAGED' && this.#db.status === 'open') this.distrust(failure)
+    return failure
+  }
+
+  #readFailure(thrown: unknown): CountersignError {
+    return this.#noted(openFailure(this.#file, thrown))
+  }
+
+  /** After a compaction has met a damaged table, LevelDB refuses every write with that error. */
+  #writeFailure(thrown: unknown): CountersignError {
+    const failure = (isCorruption(thrown) ? openFailure : writeFailure)(this.#file, thrown)
+    // After damage, unlike after a failed write, the store can still be cleared and filled again.
+    if (failure.code !== 'STORE_DAMAGED') this.#failure = failure
+    return this.#noted(failure)
   }
 
   onDistrusted(listener: (error: CountersignError) => void): void {
@@ -368,11 +387,7 @@ class LevelStateStore implements StateStore, VerifiableState {
       ])
       await frame?.listed()
     } catch (thrown) {
-      const failure = writeFailure(this.#file, thrown)
-      // After damage, unlike after a failed write, the store can still be cleared and filled again.
-      if (failure.code === 'STORE_DAMAGED') this.distrust(failure)
-      else this.#failure = failure
-      throw failure
+      throw this.#writeFailure(thrown)
     }
   }
 
@@ -434,7 +449,9 @@ class LevelStateStore implements StateStore, VerifiableState {
     if (this.#db.status !== 'open') return
     await this.#db.close()
     if (this.#copies.at(-1)?.pages !== this.#pages) await this.#pages.close()
-    this.#doubts.tablesCleared()
+    // LevelDB reports some damage, such as a truncated table, as an I/O error.
+    if (this.#failure?.code === 'STORE_FAILED') this.#doubts.tablesSuspected()
+    else this.#doubts.tablesCleared()
     await this.#doubts.close()
   }
 }

@@ -67,6 +67,11 @@ export function isDiskFull(thrown: unknown): boolean {
   return isCausedBy(thrown, { names: ['ENOSPC', 'EDQUOT'], text })
 }
 
+/** True if LevelDB itself has found damage in one of its files. */
+export function isCorruption(thrown: unknown): boolean {
+  return codesOf(thrown).includes('LEVEL_CORRUPTION')
+}
+
 /** LevelDB reports every failure to lock as "locked", even on a file system without locks. */
 export function isHeldByAnother(thrown: unknown): boolean {
   const held = /temporarily unavailable|Permission denied|already held by process/

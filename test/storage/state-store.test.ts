@@ -156,6 +156,73 @@ await t.test(
   },
 )
 
+/** A closed store with a block of records that LevelDB cannot decompress. Opening the store does not read it. */
+async function withUnreadableBlock(file: string): Promise<void> {
+  const store = await openLevelStateStore(file)
+  await store.write([], pointAt(1))
+  const records = Array.from({ length: 20 }, (_, at) => ({
+    key: `a${at}`,
+    value: Buffer.alloc(8192),
+  }))
+  await store.write(records, pointAt(2))
+  await store.settle(1)
+  await store.write([], pointAt(3))
+  await store.close()
+  const [table = ''] = (await readdir(file)).filter((name) => name.endsWith('.ldb'))
+  const bytes = await readFile(join(file, table))
+  const middle = Math.floor(bytes.length / 2)
+  await writeFile(join(file, table), bytes.fill(0xff, middle, middle + 16))
+}
+
+async function readToEnd(items: AsyncIterable<unknown>): Promise<void> {
+  for await (const _item of items);
+}
+
+const findersOfDamage: Record<string, (store: StateStore) => Promise<unknown>> = {
+  'a whole snapshot': (store) => readToEnd(store.readAll()),
+  'an increment': (store) => readToEnd(store.readChanged(1)),
+  'the compaction after a snapshot': (store) => store.settle(3),
+  'a write after a failed compaction': async (store) => {
+    await store.settle(3).catch(() => undefined)
+    await store.write([], pointAt(4))
+  },
+}
+
+for (const [finder, find] of Object.entries(findersOfDamage)) {
+  await t.test(`a damaged table that ${finder} finds is discarded at the next start`, async (t) => {
+    const file = join(t.testdir(), 'state')
+    await withUnreadableBlock(file)
+    const store = await openLevelStateStore(file, undefined, { checkedBytesMax: 0 })
+    await t.rejects(find(store), { code: 'STORE_DAMAGED' })
+    await store.close()
+    const again = await openLevelStateStore(file, undefined, { checkedBytesMax: 0 })
+    t.match(again.thrownAway, /\.ldb: the table/)
+    await again.close()
+  })
+}
+
+await t.test(
+  'after a write has failed with an I/O error, the next start checks the tables',
+  async (t) => {
+    const file = join(t.testdir(), 'state')
+    await withUnreadableBlock(file)
+    const failing: Disk = {
+      files: systemDisk.files,
+      openLevel: async (...where) => {
+        const db = await systemDisk.openLevel(...where)
+        db.compactRange = () => Promise.reject(new Error('IO error: 000005.ldb: Invalid argument'))
+        return db
+      },
+    }
+    const store = await openLevelStateStore(file, failing, { checkedBytesMax: 0 })
+    await t.rejects(store.settle(3), { code: 'STORE_FAILED' })
+    await store.close()
+    const again = await openLevelStateStore(file, undefined, { checkedBytesMax: 0 })
+    t.match(again.thrownAway, /\.ldb: the table/)
+    await again.close()
+  },
+)
+
 await t.test(
   'a process that keeps dying before its scrub checks the tables at a start',
   async (t) => {
