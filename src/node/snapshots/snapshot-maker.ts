@@ -95,11 +95,8 @@ export class SnapshotMaker {
   async stored(batch: StoredBatch): Promise<void> {
     this.#entries += batch.entries
     this.#bytes += batch.bytes
-    const { snapshotEntries, snapshotBytes, stateStore, rare } = this.#ports
-    const isDue =
-      this.#isWholeDue ||
-      ((this.#entries >= snapshotEntries || this.#bytes >= snapshotBytes) && this.#isWorthIt()) ||
-      rare?.('snapshot-maker: a snapshot is due early') === true
+    const { stateStore, rare } = this.#ports
+    const isDue = this.#isDue() || rare?.('snapshot-maker: a snapshot is due early') === true
     if (!(isDue || this.#isNeeded()) || this.#run !== null || this.#stopped) return
     const applied = await stateStore.readApplied()
     if (applied === null || (!isDue && applied.index < this.#neededIndex)) return
@@ -112,6 +109,12 @@ export class SnapshotMaker {
     this.#bytes = 0
     this.#isWholeDue = false
     this.#run = this.#save({ applied, batch }, content)
+  }
+
+  #isDue(): boolean {
+    const { snapshotEntries, snapshotBytes } = this.#ports
+    const isOverThreshold = this.#entries >= snapshotEntries || this.#bytes >= snapshotBytes
+    return this.#isWholeDue || (isOverThreshold && this.#isWorthIt())
   }
 
   /** Returns the snapshot on which the next one builds, or null if that has to be whole. */
@@ -199,14 +202,17 @@ export class SnapshotMaker {
     } catch (thrown) {
       if (thrown instanceof Interrupted) return
       // A whole snapshot needs neither the earlier files nor the list of changes, and finds damage in the records.
-      if (base !== null && CountersignError.from(thrown).code === 'STORE_DAMAGED')
-        this.#isWholeDue = true
-      else failed(thrown)
+      if (base === null || CountersignError.from(thrown).code !== 'STORE_DAMAGED') {
+        failed(thrown)
+        return
+      }
+      this.#isWholeDue = true
     } finally {
       await view.rest.return?.()
       this.#run = null
     }
-    if (this.#isWholeDue && !this.#interrupted) this.#ports.repeatStored()
+    // A node that catches up can pass the threshold again during one save, and no further entry may follow.
+    if (this.#isDue() && !this.#interrupted) this.#ports.repeatStored()
   }
 
   async *#checkedChanges(

@@ -157,6 +157,45 @@ await t.test('what was applied in earlier lives of the process counts', async (t
   await maker.stop()
 })
 
+await t.test('a snapshot that falls due during another needs no further entry', async (t) => {
+  const saved: number[] = []
+  const repeats: Promise<void>[] = []
+  const configuration = { configuration: configurationOf(['1']), index: logIndex(0) }
+  const batchOf = (entries: number) => ({ entries, bytes: entries, leaves: 0, configuration })
+  let finishFirst = (): void => undefined
+  const firstMayEnd = new Promise<void>((resolve) => (finishFirst = resolve))
+  const { maker, logStore, stateStore } = await setup({
+    snapshotEntries: 3,
+    saved: ({ index }) => saved.push(index),
+    olderRemoved: () => firstMayEnd,
+    repeatStored: () => void repeats.push(maker.stored(batchOf(0))),
+  })
+  const payload = new Uint8Array([1])
+  const digest = new MultisetDigest()
+  digest.add(recordHash('row/a', payload))
+  for (let index = logIndex(1); index <= 10; index = logIndex(index + 1)) {
+    await logStore.write({
+      install: null,
+      purgeTo: null,
+      hardState: { term: term(1), votedFor: null, commit: index },
+      truncateAfter: null,
+      entries: [{ index, term: term(1), kind: 'command', payload }],
+    })
+    await stateStore.write([{ key: 'row/a', value: payload }], {
+      index,
+      term: 1,
+      digest: digest.hex(),
+    })
+    await maker.stored(batchOf(1))
+  }
+  finishFirst()
+  while (maker.isRunning || repeats.length > 0) {
+    await (repeats.shift() ?? new Promise((resolve) => setImmediate(resolve)))
+  }
+  t.same(saved, [3, 10])
+  await maker.stop()
+})
+
 await t.test('no leaf is lost with the log that is cut for a snapshot', async (t) => {
   const disk = new MemoryAuditLogDisk()
   const auditLog = disk.open()
