@@ -1,14 +1,16 @@
 /** Checks that the Raft log and the memory of each node stay bounded. */
+import { setTimeout as delay } from 'node:timers/promises'
 import { raftSettings, type ChaosCluster } from './chaos-cluster.js'
 import type { Check } from './check.js'
-import { residentMiB, type NodeView } from './node-views.js'
+import { residentMiB, viewOf } from './node-views.js'
 
 /**
- * A snapshot is due after `snapshotEntries`, and compaction keeps `keptEntries`. As many entries again may arrive while
- * the snapshot is written, and again before the next one is.
+ * A node saves a snapshot once it has applied `snapshotEntries` since the last, and then keeps `keptEntries` before it.
+ * The bound holds only at rest: a node that catches up applies any number of entries while one snapshot is written.
  */
 const { snapshotEntries, keptEntries } = raftSettings
-const heldEntriesMax = 3 * snapshotEntries + keptEntries
+const heldEntriesMax = snapshotEntries - 1 + keptEntries
+const pollMs = 100
 
 /** Room for caches, state and uncollected garbage. A leak of one kilobyte per operation exceeds it. */
 const growthMaxMiB = 200
@@ -23,16 +25,33 @@ export async function memoryOf(chaos: ChaosCluster): Promise<ReadonlyMap<string,
   return known
 }
 
-export function logBound(views: readonly NodeView[]): Check {
-  const held = Math.max(
-    ...views.map(({ lastIndex, firstIndex }) => lastIndex - (firstIndex ?? 1) + 1),
-  )
-  const last = Math.max(...views.map(({ lastIndex }) => lastIndex))
-  return {
-    name: 'log is bounded',
-    holds: held <= heldEntriesMax,
-    fact: `at most ${held} of ${last} entries held, ${heldEntriesMax} allowed`,
+/** Call this after the load has stopped. It waits up to `withinMs` for the snapshots that are due. */
+export async function logBound(
+  nodes: readonly { readonly id: string; readonly status: string }[],
+  withinMs: number,
+): Promise<Check> {
+  const name = 'log is bounded'
+  const startedMs = performance.now()
+  const facts: string[] = []
+  for (const { id, status } of nodes) {
+    let held = await entriesHeld(id, status)
+    while (held === undefined || held > heldEntriesMax) {
+      if (performance.now() - startedMs > withinMs) {
+        const found = held === undefined ? 'does not answer' : `holds ${held} entries`
+        const fact = `${id} ${found} after ${withinMs} ms, ${heldEntriesMax} allowed`
+        return { name, holds: false, fact }
+      }
+      await delay(pollMs)
+      held = await entriesHeld(id, status)
+    }
+    facts.push(String(held))
   }
+  return { name, holds: true, fact: `${facts.join(', ')} entries held, ${heldEntriesMax} allowed` }
+}
+
+async function entriesHeld(id: string, status: string): Promise<number | undefined> {
+  const view = await viewOf(id, status)
+  return view && view.lastIndex - (view.firstIndex ?? 1) + 1
 }
 
 export async function memoryBound(

@@ -144,6 +144,11 @@ export class ChaosCluster {
     this.#allowedExits.set(id, exitCode)
   }
 
+  /** Undoes `allowExit`. */
+  forbidExit(id: string): void {
+    this.#allowedExits.delete(id)
+  }
+
   async start(...ids: readonly string[]): Promise<void> {
     for (const id of ids) await this.#start(id)
   }

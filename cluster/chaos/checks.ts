@@ -36,6 +36,7 @@ export interface Evidence {
 /** The margin lets restarted nodes replay their logs. */
 const convergeWithinMs = 30 * electionTimeoutMs + 30_000
 const watchWithinMs = 15_000
+const compactedWithinMs = 60_000
 
 export async function checkPhase(evidence: Evidence): Promise<PhaseChecks> {
   const { chaos, recorder, watchers, endedBefore } = evidence
@@ -74,7 +75,7 @@ export async function checkPhase(evidence: Evidence): Promise<PhaseChecks> {
     lostCheck(recorder, histories),
     linearizableCheck(verdict),
     ...(await Promise.all(watchers.map((each, n) => watchCheck(each, n + 1, histories, views)))),
-    logBound(views),
+    await logBound(chaos.cluster.file.nodes, compactedWithinMs),
     await memoryBound(chaos, evidence.memoryBefore),
   ]
   return { checks, history, verdict }

@@ -1,11 +1,10 @@
 /** Flips one bit in each kind of file that a node can repair. */
-import { open, readdir, stat } from 'node:fs/promises'
+import { open, readdir, readFile, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
-import type { NodeProcess } from '../../../src/provisioning/launcher/index.js'
 import { nodeFolder } from '../chaos-cluster.js'
 import { pause, type Nemesis } from '../nemesis.js'
 import type { SeededRandom } from '../seeded-random.js'
+import { startOnDamage } from './damage-response.js'
 
 interface Victim {
   readonly what: string
@@ -14,6 +13,13 @@ interface Victim {
   /** Returns the byte range in which a flipped bit must be detected. */
   readonly range: (size: number) => { readonly from: number; readonly to: number }
 }
+
+interface SizedFile {
+  readonly file: string
+  readonly size: number
+}
+
+const tableName = /\.ldb$/
 
 /** The first record of a file, or the first block of a table. Both are covered by a checksum. */
 const head = (size: number) => ({ from: 0, to: Math.min(size, 24) })
@@ -30,9 +36,9 @@ const whole = (size: number) => ({ from: 0, to: size })
  */
 const victims: readonly Victim[] = [
   { what: 'log file', folder: 'raft', name: /\.log$/, range: tail },
-  { what: 'table', folder: 'raft', name: /\.ldb$/, range: head },
+  { what: 'table', folder: 'raft', name: tableName, range: head },
   { what: 'snapshot', folder: 'snapshots', name: /\.(snapshot|increment)$/, range: whole },
-  { what: 'state table', folder: 'state', name: /\.ldb$/, range: head },
+  { what: 'state table', folder: 'state', name: tableName, range: head },
   { what: 'MANIFEST', folder: 'raft', name: /^MANIFEST-/, range: head },
   { what: 'CURRENT', folder: 'raft', name: /^CURRENT$/, range: head },
   { what: 'CURRENT of the state', folder: 'state', name: /^CURRENT$/, range: head },
@@ -45,8 +51,10 @@ const expectedLog = {
   state: ['state store discarded, rebuilding'],
 } as const
 
-const loggedWithinMs = 30_000
-const pollMs = 50
+/** The manual promises that a start checks a snapshot, and the tables of the state, up to this size. */
+const checkedAtStartBytes = 4 * 1024 * 1024
+/** Larger files are checked from 30 s after the start. */
+const respondsWithinMs = 120_000
 
 export const byteFlip: Nemesis = {
   name: 'byte-flip',
@@ -58,22 +66,56 @@ export const byteFlip: Nemesis = {
     await chaos.stop(id)
     const data = path.join(nodeFolder(chaos.directory, id), 'data')
     const { victim, file, size } = await choose(data, number, random)
-    const logLengthBefore = node.log().length
     const at = await flipBit(file, victim.range(size), random)
     const where = `${path.relative(data, file)} at ${at} of ${size}`
     chaos.journal.note('fault', `${victim.what}: one bit flipped in ${where}`, [id])
     await pause(random.between(200, 1000), signal)
-    await chaos.start(id)
-    await node.ready(60_000)
-    await expectLogged(
+    const damagedBytes = await readFile(file)
+    const response = await startOnDamage({
       node,
-      logLengthBefore,
-      expectedLog[victim.folder],
-      `${victim.what}, ${where}`,
-    )
-    chaos.journal.note('heal', `${victim.what}: found damaged and repaired`, [id])
+      start: async () => {
+        await chaos.start(id)
+        // `startOnDamage` checks every exit until it returns.
+        chaos.allowExit(id)
+      },
+      damage: `${victim.what}, ${where}`,
+      repairTexts: expectedLog[victim.folder],
+      isCheckedAtStart: await isCheckedAtStart(victim, file),
+      // A rebuilt store uses the same names again, so the content is compared.
+      isFileThere: async () =>
+        (await readFile(file).catch(() => null))?.equals(damagedBytes) === true,
+      withinMs: respondsWithinMs,
+    })
+    chaos.forbidExit(id)
+    if (response === 'replaced unread' && victim.folder === 'state') {
+      // A compaction may have copied the damage. A later read would stop the node while another one is damaged.
+      await chaos.stop(id)
+      await rm(path.dirname(file), { recursive: true })
+      await chaos.start(id)
+      await node.ready(respondsWithinMs)
+    }
+    chaos.journal.note('heal', `${victim.what}: ${response}`, [id])
     await pause(random.between(500, 1500), signal)
   },
+}
+
+async function isCheckedAtStart({ folder, name }: Victim, file: string): Promise<boolean> {
+  if (folder === 'snapshots') return (await stat(file)).size <= checkedAtStartBytes
+  if (folder === 'raft' || name !== tableName) return true
+  const tables = await filesIn(path.dirname(file), tableName)
+  return tables.reduce((sum, { size }) => sum + size, 0) <= checkedAtStartBytes
+}
+
+/** Returns the files of this kind that are not empty. */
+async function filesIn(folder: string, kind: RegExp): Promise<SizedFile[]> {
+  const found: SizedFile[] = []
+  for (const name of await readdir(folder)) {
+    if (!kind.test(name)) continue
+    const file = path.join(folder, name)
+    const { size } = await stat(file)
+    if (size > 0) found.push({ file, size })
+  }
+  return found
 }
 
 /** Takes the kinds of file in turn, and skips a kind that the node has not written yet. */
@@ -81,18 +123,11 @@ async function choose(
   data: string,
   turn: number,
   random: SeededRandom,
-): Promise<{ readonly victim: Victim; readonly file: string; readonly size: number }> {
+): Promise<SizedFile & { readonly victim: Victim }> {
   for (let step = 0; step < victims.length; step += 1) {
     const victim = victims[(turn + step) % victims.length]
     if (victim === undefined) break
-    const folder = path.join(data, victim.folder)
-    const found: { readonly file: string; readonly size: number }[] = []
-    for (const name of await readdir(folder)) {
-      if (!victim.name.test(name)) continue
-      const file = path.join(folder, name)
-      const { size } = await stat(file)
-      if (size > 0) found.push({ file, size })
-    }
+    const found = await filesIn(path.join(data, victim.folder), victim.name)
     // LevelDB numbers its files in ascending order, so the last log file is the current one.
     found.sort((a, b) => (a.file < b.file ? -1 : 1))
     const chosen = victim.range === tail ? found.at(-1) : found.length > 0 && random.pick(found)
@@ -118,29 +153,5 @@ async function flipBit(
     return at
   } finally {
     await handle.close()
-  }
-}
-
-/** Waits until the node has logged all these texts in order, and throws if it does not. */
-async function expectLogged(
-  node: NodeProcess,
-  logLengthBefore: number,
-  texts: readonly string[],
-  damage: string,
-): Promise<void> {
-  const deadline = performance.now() + loggedWithinMs
-  let from = logLengthBefore
-  for (const text of texts) {
-    for (;;) {
-      const at = node.log().indexOf(text, from)
-      if (at >= 0) {
-        from = at + text.length
-        break
-      }
-      if (performance.now() > deadline) {
-        throw new Error(`${node.id} never said ${JSON.stringify(text)} about this: ${damage}`)
-      }
-      await delay(pollMs)
-    }
   }
 }
