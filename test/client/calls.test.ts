@@ -1,84 +1,76 @@
 /** How much of a call's time one attempt gets. */
 import type { Client } from '@grpc/grpc-js'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { CountersignError } from '../../src/base/errors.js'
-import { Caller } from '../../src/client/call-stream.js'
-import { callUntilAnswered, type Attempts, type CallPlan } from '../../src/client/calls.js'
+import type { Outcome } from '../../src/client/attempt.js'
+import type { Caller } from '../../src/client/call-stream.js'
+import { callUntilAnswered, type CallPlan } from '../../src/client/calls.js'
+import { Connections } from '../../src/client/connections.js'
+import { LeaderProbe, LeaderSearch } from '../../src/client/leader.js'
 import type { Method } from '../../src/wire/index.js'
 
-const method = {
+const nothing = { encode: () => new Uint8Array(), decode: () => null }
+const method: Method<null, null> = {
   path: '/a/B',
-  request: { encode: () => new Uint8Array() },
-  response: { decode: () => null },
-} as unknown as Method<null, null>
+  requestStream: false,
+  responseStream: false,
+  request: nothing,
+  response: nothing,
+}
+const answered: Outcome = { kind: 'answered', bytes: new Uint8Array() }
+const [one, other] = ['127.0.0.1:1', '127.0.0.1:2']
 
-/** Of the first attempt, in milliseconds. */
-async function attemptMs(target: CallPlan['target']): Promise<number> {
-  let givenMs = 0
-  const client = {
-    makeUnaryRequest(...all: unknown[]) {
-      const { deadline } = all[5] as { readonly deadline: number }
-      givenMs = deadline - Date.now()
-      const answer = all[6] as (error: null, bytes: Buffer) => void
-      setImmediate(answer, null, Buffer.alloc(0))
-      return { cancel: () => undefined }
-    },
-  } as unknown as Client
-  const attempts = {
-    connections: { to: () => client, callerOn: () => new Caller(client) },
-    search: {
-      addresses: ['a:1', 'b:1'],
-      answered: () => undefined,
-      forAny: () => 'a:1',
-      answeredAsLeader: () => undefined,
-      forLeader: () => 'a:1',
-      isGiven: () => true,
-    },
-    backoffMs: { first: 1, most: 1 },
-    leaderProbe: { whileSilent: () => () => undefined },
-  } as unknown as Attempts
+/** Returns the milliseconds that each attempt was given. `outcomeOf` replaces the network, so nothing is dialled. */
+async function attemptsOf(
+  t: Test,
+  addresses: readonly string[],
+  plan: Pick<CallPlan, 'target' | 'deadlineMs'>,
+  outcomeOf: (givenMs: number) => Outcome = () => answered,
+): Promise<readonly number[]> {
+  const givenMs: number[] = []
+  class ScriptedConnections extends Connections {
+    override callerOn(client: Client): Caller {
+      const caller = super.callerOn(client)
+      caller.attempt = (_path, _bytes, { deadlineMs }) => {
+        givenMs.push(deadlineMs)
+        return Promise.resolve(outcomeOf(deadlineMs))
+      }
+      return caller
+    }
+  }
+  const connections = new ScriptedConnections({ plaintext: true })
+  t.teardown(() => connections.close())
+  const search = new LeaderSearch(() => addresses)
   const { signal } = new AbortController()
-  const plan = { isWrite: false, deadlineMs: 3_600_000, signal, traceparent: '' }
-  await callUntilAnswered(attempts, method, null, { ...plan, target })
+  const leaderProbe = new LeaderProbe({ connections, search, closed: signal })
+  const attempts = { connections, search, leaderProbe, backoffMs: { min: 1, max: 1 } }
+  const whole = { ...plan, isWrite: false, signal, traceparent: '' }
+  await callUntilAnswered(attempts, method, null, whole)
   return givenMs
 }
 
 await t.test(
   'another node is asked in time; where there is none, the whole time is waited',
   async (t) => {
-    t.ok((await attemptMs('leader')) <= 5_000)
-    t.ok((await attemptMs('any')) <= 5_000)
-    t.ok((await attemptMs({ address: 'a:1' })) > 3_000_000)
+    t.capture(performance, 'now', () => 0)
+    const deadlineMs = 3_600_000
+    const given = (target: CallPlan['target']) =>
+      attemptsOf(t, [one, other], { target, deadlineMs })
+    t.same(await given('leader'), [5_000])
+    t.same(await given('any'), [5_000])
+    t.same(await given({ address: one }), [deadlineMs])
   },
 )
 
 await t.test('the only address gets more time after an attempt ran out of it', async (t) => {
   let nowMs = 0
   t.capture(performance, 'now', () => nowMs)
-  const givenMs: number[] = []
-  const attempt = (_path: string, _bytes: Uint8Array, { deadlineMs }: { deadlineMs: number }) => {
-    givenMs.push(deadlineMs)
-    nowMs += Math.min(deadlineMs, 5_000)
+  const answersAfterFiveSeconds = (givenMs: number): Outcome => {
+    nowMs += Math.min(givenMs, 5_000)
+    if (givenMs >= 5_000) return answered
     const error = new CountersignError('UNREACHABLE', 'No answer.')
-    return deadlineMs < 5_000
-      ? { kind: 'failed', error: { kind: 'lost', error, wasSent: true } }
-      : { kind: 'answered', bytes: new Uint8Array() }
+    return { kind: 'failed', error: { kind: 'lost', error, wasSent: true } }
   }
-  const nothing = () => undefined
-  const attempts = {
-    connections: { to: nothing, drop: nothing, callerOn: () => ({ attempt }) },
-    search: {
-      addresses: ['a:1'],
-      isOneAddress: true,
-      forAny: () => 'a:1',
-      isGiven: () => true,
-      answered: nothing,
-      failed: nothing,
-    },
-    backoffMs: { min: 1, max: 1 },
-  } as unknown as Attempts
-  const { signal } = new AbortController()
-  const plan = { isWrite: false, deadlineMs: 9_000, signal, traceparent: '' }
-  await callUntilAnswered(attempts, method, null, { ...plan, target: 'any' })
-  t.same(givenMs, [3_000, 6_000])
+  const plan = { target: 'any', deadlineMs: 9_000 } as const
+  t.same(await attemptsOf(t, [one], plan, answersAfterFiveSeconds), [3_000, 6_000])
 })
