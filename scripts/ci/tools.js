@@ -7,7 +7,7 @@ import path from 'node:path'
  * into a folder that is removed when the run ends. `variable` tells the tests where that is.
  */
 export const tools = {
-  prometheus: { probe: 'command -v promtool', debian: 'prometheus' },
+  prometheus: { probe: 'hash prometheus promtool', debian: 'prometheus' },
   strace: { probe: 'command -v strace', debian: 'strace' },
   systemd: { probe: 'command -v systemd-analyze', debian: 'systemd' },
   ssh: { probe: 'command -v ssh-agent', debian: 'openssh-client' },

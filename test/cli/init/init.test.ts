@@ -430,7 +430,12 @@ await t.test('refusals before anything is written', async (t) => {
   t.match(await refused('--example', '--place', 'z=/x'), { message: /no node z/ })
   t.match(await refused('--example', '--base-port', '99'), { message: /1024/ })
   t.same(await readdir(folder), [])
-  if (process.getuid?.() === 0) return
+})
+
+const skipAsRoot = { skip: process.getuid?.() === 0 && 'root may write to any folder' }
+
+await t.test('init fails in a folder that cannot be written', skipAsRoot, async (t) => {
+  const folder = t.testdir()
   await chmod(folder, 0o500)
   const ran = await run(['init', '--example', '--dir', 'x'], { workingDirectory: folder })
   t.not(ran.exit, 0)

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import net, { type AddressInfo } from 'node:net'
@@ -209,8 +209,11 @@ await t.test('where nobody can tell when it was scraped, each answer counts', as
   }
 })
 
-/** Null where none is installed. */
-async function runPrometheus(t: Test, targets: readonly string[]): Promise<string | null> {
+const isInstalled = spawnSync('prometheus', ['--version']).status === 0
+const skip = !isInstalled && 'needs Prometheus (apt-get install prometheus)'
+
+/** Returns its URL. */
+async function runPrometheus(t: Test, targets: readonly string[]): Promise<string> {
   const port = await unusedPort()
   const listen = `127.0.0.1:${port}`
   const scraped = [listen, ...targets].map((target) => `"${target}"`).join(', ')
@@ -229,14 +232,6 @@ async function runPrometheus(t: Test, targets: readonly string[]): Promise<strin
     ],
     { stdio: 'ignore' },
   )
-  const isAbsent = await once(child, 'spawn').then(
-    () => false,
-    () => true,
-  )
-  if (isAbsent) {
-    t.comment('prometheus is not here: on Debian, apt-get install prometheus')
-    return null
-  }
   const ended = once(child, 'exit')
   t.teardown(async () => {
     child.kill('SIGKILL')
@@ -245,30 +240,33 @@ async function runPrometheus(t: Test, targets: readonly string[]): Promise<strin
   return `http://${listen}`
 }
 
-await t.test('a real Prometheus, where one is installed', async (t) => {
-  const url = await runPrometheus(t, [])
-  if (url === null) return
-  const link = prometheusAt(url, null)
-  const ask = async (query: string): Promise<number | string> =>
-    say(await link.ask(query, never, { scrapes: new ScrapeWatch() }))
-  const until = async (query: string, expected: number): Promise<void> => {
-    while ((await ask(query).catch(() => null)) !== expected) await delay(50)
-  }
-  await until('vector(7)', 7)
-  await until('up{job="self"}', 1)
-  t.equal(await ask('1 + 1'), 2)
-  t.match(await ask('nothing_of_this_name'), /returns no data/)
-  t.match(await ask('{job="self"}'), /series, not one/)
-  t.match(await ask('up[1m]'), /not return a single value/)
-  t.match(await ask('sum('), /parse error/)
-  t.match(await ask('vector(0) / 0'), /value is NaN/)
-  const byInstance = { by: 'instance', scrapes: new ScrapeWatch() }
-  t.match(await link.ask('sum by (instance) (up)', never, byInstance), {
-    round: { units: [{ reader: { unit: new URL(url).host }, value: 1 }] },
-  })
-})
+await t.test(
+  'a real Prometheus answers queries, and its refusals are explained',
+  { skip },
+  async (t) => {
+    const url = await runPrometheus(t, [])
+    const link = prometheusAt(url, null)
+    const ask = async (query: string): Promise<number | string> =>
+      say(await link.ask(query, never, { scrapes: new ScrapeWatch() }))
+    const until = async (query: string, expected: number): Promise<void> => {
+      while ((await ask(query).catch(() => null)) !== expected) await delay(50)
+    }
+    await until('vector(7)', 7)
+    await until('up{job="self"}', 1)
+    t.equal(await ask('1 + 1'), 2)
+    t.match(await ask('nothing_of_this_name'), /returns no data/)
+    t.match(await ask('{job="self"}'), /series, not one/)
+    t.match(await ask('up[1m]'), /not return a single value/)
+    t.match(await ask('sum('), /parse error/)
+    t.match(await ask('vector(0) / 0'), /value is NaN/)
+    const byInstance = { by: 'instance', scrapes: new ScrapeWatch() }
+    t.match(await link.ask('sum by (instance) (up)', never, byInstance), {
+      round: { units: [{ reader: { unit: new URL(url).host }, value: 1 }] },
+    })
+  },
+)
 
-await t.test('a real Prometheus gives at most one sample for each scrape', async (t) => {
+await t.test('a real Prometheus gives at most one sample for each scrape', { skip }, async (t) => {
   let scrapes = 0
   const shop = createServer((_request, response) => {
     scrapes += 1
@@ -279,7 +277,6 @@ await t.test('a real Prometheus gives at most one sample for each scrape', async
   await once(shop, 'listening')
   t.teardown(() => shop.close())
   const url = await runPrometheus(t, [`127.0.0.1:${(shop.address() as AddressInfo).port}`])
-  if (url === null) return
   const link = prometheusAt(url, null)
   const watch = new ScrapeWatch()
   const values: number[] = []
