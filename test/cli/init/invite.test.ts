@@ -30,6 +30,7 @@ import {
 import { encodeCanonical, shortCode, type Json } from '../../../src/signing/index.js'
 import { generateSigner } from '../../../src/signing/key-file.js'
 import { startAgent, withoutOpenSsh } from '../../signing/ssh/ssh-agent.js'
+import { fitsOneScreen } from '../../support/screen.js'
 import { run, type Ran, type TerminalOptions } from '../terminal.js'
 
 interface Started {
@@ -136,7 +137,7 @@ await t.test('at a terminal, the founder removes a thief who took a name first',
   const { clusterId } = await readClusterDirectory(folderOf('alice'))
   for (const one of [bob, carol]) {
     const { stdout, stderr } = await one.ended
-    t.ok(`${stdout}${stderr}`.trimEnd().split('\n').length <= 20, stdout)
+    t.ok(fitsOneScreen(`${stdout}${stderr}`.trimEnd().split('\n')), stdout)
     t.match(stdout, new RegExp(`people +alice, bob, carol\n.*\n.*${shortCode(clusterId)}`))
   }
   t.ok(existsSync(path.join(folderOf('bob'), 'people/bob.key.pem')))

@@ -8,6 +8,7 @@ import { genesisLines } from '../../../src/cli/present/genesis-sheet.js'
 import { readClusterDirectory } from '../../../src/client/index.js'
 import { genesisKey, makeKeyRequest, noCluster } from '../../../src/provisioning/index.js'
 import { generateSigner } from '../../../src/signing/key-file.js'
+import { fitsOneScreen } from '../../support/screen.js'
 import { run } from '../terminal.js'
 
 const workingDirectory = t.testdir()
@@ -31,10 +32,11 @@ const usual = await founded(
   '--stages --pipelines --emergencies --low-risk /staging/** --low-risk /dev/**',
 )
 
-await t.test('what init makes fits beside the nine other lines of join', async (t) => {
+await t.test('what init makes is summed up on one screen', async (t) => {
   for (const genesis of [usual, await founded('wide', '--path /** --approvals 3')]) {
     const lines = briefGenesisLines(genesis)
-    t.ok(lines.length <= 11, lines.join('\n'))
+    t.match(lines[0], /^Rules /)
+    t.ok(fitsOneScreen(lines), lines.join('\n'))
   }
 })
 

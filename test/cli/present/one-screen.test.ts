@@ -1,10 +1,11 @@
-/** How much the commands of a first week print, in a cluster with stages, and what they never leave out. */
+/** In a cluster with stages, the everyday commands print at most one screen, and each fact once. */
 import path from 'node:path'
 import t from 'tap'
 import { previewLines } from '../../../src/cli/present/risk.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { encodeDetached, payloadType, signBody } from '../../../src/signing/index.js'
 import { readKeyFile } from '../../../src/signing/key-file.js'
+import { fitsOneScreen } from '../../support/screen.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run } from '../terminal.js'
 
@@ -88,23 +89,24 @@ await t.test('one value with a reason, stages, a finding and a warning', async (
   const last = await printed('carol', `approve ${id}`)
   for (const lines of [proposed, first, last]) {
     const text = lines.join('\n')
-    // An old value is the twelfth line.
-    t.equal(lines.length, 11, text)
-    for (const part of ['Slow', '10 % of the units for 5m', 'Check the unit.', ...warnings])
-      t.match(text, part)
+    t.ok(fitsOneScreen(lines), text)
+    for (const fact of ['Slow', '10 % of the units for 5m', 'Check the unit.', ...warnings])
+      t.equal(lines.filter((line) => line.includes(fact)).length, 1, fact)
+    t.match(text, /\+ \/prod\/a\n +\+ 1$/m, 'the path and its new value')
   }
   t.match(last[0], 'approved by bob')
   for (const command of ['show', 'rollback']) {
     const lines = await printed('bob', `${command} ${id}`)
-    t.ok(lines.length <= (command === 'show' ? 16 : 12), lines.join('\n'))
+    t.ok(fitsOneScreen(lines), lines.join('\n'))
   }
 })
 
-await t.test('an import prints its settings and at most ten more lines', async (t) => {
+await t.test('an import prints each setting once, and sums up the notes about them', async (t) => {
   const lines = await printed('alice', 'import shop.env --below /prod/shop/')
   const others = lines.filter((line) => !/^ *\+ /.test(line))
   t.match(others[0], /is kept as a string.*--verbose adds 33 more/)
-  t.ok(others.length <= 10, others.join('\n'))
+  t.same(lines.join('\n').match(/(?<=\+ )NAME_.*/g), settings)
+  t.ok(fitsOneScreen(others), others.join('\n'))
 })
 
 await t.test('a finding and a comment stand once, at their line of a file', async (t) => {
