@@ -2,8 +2,8 @@
  * The steps of `.ci/run`. Each is an npm script that a developer can also run.
  *
  * - `npm`: its arguments, divided by spaces.
- * - `seconds`, `cores`, `isBackground`: its processor time, and how it is scheduled (../test/scheduler.js). The end of a
- *   run shows the measured time beside this one.
+ * - `seconds`: its class in `cost`.
+ * - `cores`, `isBackground`: how it is scheduled (../test/scheduler.js).
  * - `tools`: what must be installed first (tools.js).
  * - `always`, or else `paths`: it runs if the name of a touched file begins with one of them. With neither, it runs
  *   only in `--all`.
@@ -12,6 +12,12 @@
 
 /** The processor time that two cores have in 20 minutes, less the installation and some idle time. */
 export const budgetSeconds = 1800
+
+/**
+ * The classes of processor time, in seconds. They decide only the order of the steps, how many fit into the budget, and
+ * when one counts as hung. The end of a run shows the measured times: move a step if another class is nearer.
+ */
+const cost = { tiny: 10, short: 25, medium: 60, long: 150, longest: 400 }
 
 const under = (folder, names) => names.split(' ').map((name) => `${folder}/${name}`)
 
@@ -42,7 +48,7 @@ const processes = (names) => under('test/system/process', names)
 /** Exit code 2 means that this machine cannot inject the fault. That is neither a pass nor a failure. */
 function nemesis(name, more) {
   const npm = `run chaos -- --seconds 10 --nemesis ${name}`
-  return { name: `chaos ${name}`, npm, seconds: 25, cores: 1, notExercisedCode: 2, ...more }
+  return { name: `chaos ${name}`, npm, seconds: cost.short, cores: 1, notExercisedCode: 2, ...more }
 }
 
 const nemeses = (names) => under('cluster/chaos/nemeses', names)
@@ -56,74 +62,74 @@ function simulation(level, seeds, twice, more) {
 // prettier-ignore
 export const steps = [
   // The linter is one long process. In the background it would get little time, and end long after all others.
-  { name: 'check', npm: 'run check', seconds: 450, ...wholeMachine, always: true },
-  { name: 'docs', npm: 'run docs', seconds: 20, ...background,
+  { name: 'check', npm: 'run check', seconds: cost.longest, ...wholeMachine, always: true },
+  { name: 'docs', npm: 'run docs', seconds: cost.short, ...background,
     paths: ['docs/', 'README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'scripts/docs/', 'src/client/'] },
-  { name: 'alerts', npm: 'run check:alerts', seconds: 5, ...background, tools: ['prometheus'],
+  { name: 'alerts', npm: 'run check:alerts', seconds: cost.tiny, ...background, tools: ['prometheus'],
     paths: ['cluster/monitoring/'] },
 
   // The quick tests include the recorded logs.
-  { name: 'quick tests', npm: 'test', seconds: 300, ...wholeMachine, tools: ['ssh', 'prometheus', 'tofu'],
+  { name: 'quick tests', npm: 'test', seconds: cost.longest, ...wholeMachine, tools: ['ssh', 'prometheus', 'tofu'],
     always: true, partOf: 'all tests' },
-  { name: 'all tests', npm: 'run test:all', seconds: 1230, ...wholeMachine,
+  { name: 'all tests', npm: 'run test:all', seconds: 3 * cost.longest, ...wholeMachine,
     tools: ['ssh', 'prometheus', 'tofu', 'yaml', 'java', 'strace', 'systemd'] },
-  slowTests('rules and proofs', 25, under('test', 'signing/ audit/'), { ...background,
+  slowTests('rules and proofs', cost.short, under('test', 'signing/ audit/'), { ...background,
     paths: under('src', 'signing/ audit/') }),
-  slowTests('the state machine', 55, under('test', 'state-machine/ queries/'), { ...background,
+  slowTests('the state machine', cost.medium, under('test', 'state-machine/ queries/'), { ...background,
     paths: [...rules, ...under('src', 'queries/ describe/ risk/')] }),
-  slowTests('the approval model', 20, ['test/faults/approval-model/'], { ...background,
+  slowTests('the approval model', cost.short, ['test/faults/approval-model/'], { ...background,
     paths: [...rules, ...under('src', 'queries/ describe/ formats/ client/ cli/present/ server/access/ daemons/exec/ node/notifications/')] }),
-  slowTests('Raft and the simulator', 55, under('test', 'raft/ faults/simulation/'), { ...background,
+  slowTests('Raft and the simulator', cost.medium, under('test', 'raft/ faults/simulation/'), { ...background,
     paths: [...raft, 'src/state-machine/', ...rollouts] }),
-  slowTests('the formal model', 15, ['test/faults/formal/'], { paths: ['src/raft/'] }),
-  slowTests('parsers', 15, under('test', 'formats/ faults/fuzz/'), { tools: ['yaml', 'java'],
+  slowTests('the formal model', cost.tiny, ['test/faults/formal/'], { paths: ['src/raft/'] }),
+  slowTests('parsers', cost.tiny, under('test', 'formats/ faults/fuzz/'), { tools: ['yaml', 'java'],
     paths: under('src', 'formats/ wire/ signing/') }),
-  slowTests('incidents', 20, ['test/incidents/', ...processes('response signals')], { paths: rollouts }),
-  slowTests('storage', 30, ['test/storage/'], { paths: ['src/storage/'] }),
-  slowTests('the node', 45, ['test/node/'], { paths: under('src', 'node/ risk/ queries/') }),
-  slowTests('the layers of writes', 15, ['test/bench/layers'], { paths: ['test/bench/layers/', 'src/state-machine/machine.ts'] }),
-  slowTests('the server', 25, ['test/server/', ...processes('tracing open-log')], { paths: under('src', 'server/ wire/ queries/') }),
-  slowTests('the client', 15, ['test/client/'], { paths: under('src', 'client/ describe/') }),
-  slowTests('the command line', 50, ['test/cli/'], { paths: under('src', 'cli/ client/ describe/ provisioning/') }),
-  slowTests('daemons', 100, ['test/daemons/', ...processes('edge exec witness deployments older-readers')], {
+  slowTests('incidents', cost.short, ['test/incidents/', ...processes('response signals')], { paths: rollouts }),
+  slowTests('storage', cost.short, ['test/storage/'], { paths: ['src/storage/'] }),
+  slowTests('the node', cost.medium, ['test/node/'], { paths: under('src', 'node/ risk/ queries/') }),
+  slowTests('the layers of writes', cost.tiny, ['test/bench/layers'], { paths: ['test/bench/layers/', 'src/state-machine/machine.ts'] }),
+  slowTests('the server', cost.short, ['test/server/', ...processes('tracing open-log')], { paths: under('src', 'server/ wire/ queries/') }),
+  slowTests('the client', cost.tiny, ['test/client/'], { paths: under('src', 'client/ describe/') }),
+  slowTests('the command line', cost.medium, ['test/cli/'], { paths: under('src', 'cli/ client/ describe/ provisioning/') }),
+  slowTests('daemons', cost.medium, ['test/daemons/', ...processes('edge exec witness deployments older-readers')], {
     paths: [...gate, ...under('src', 'daemons/ cli/daemons/ client/config/ client/follow/')] }),
-  slowTests('the first week', 70, processes('first-week'), { paths: ['docs/first-week.md', 'src/cli/join/'] }),
-  slowTests('founding', 155, processes('founding invitations certificates identity own-node-keys federation'), {
+  slowTests('the first week', cost.medium, processes('first-week'), { paths: ['docs/first-week.md', 'src/cli/join/'] }),
+  slowTests('founding', cost.long, processes('founding invitations certificates identity own-node-keys federation'), {
     paths: under('src', 'provisioning/ server/invitations/ cli/init/ cli/join/ cli/certificates/ cli/federation/') }),
-  slowTests('backups', 70, processes('backup restore pruned-log downgrade snapshot-increments'), {
+  slowTests('backups', cost.medium, processes('backup restore pruned-log downgrade snapshot-increments'), {
     paths: under('src', 'cli/backup/ provisioning/restore/ state-machine/epoch/ node/snapshots/ storage/') }),
-  slowTests('failing nodes', 50, processes('clock disk-full kill-loop power-cut'), { paths: node }),
-  slowTests('deployment files', 15, processes('compose manifests systemd native-modules'), {
+  slowTests('failing nodes', cost.medium, processes('clock disk-full kill-loop power-cut'), { paths: node }),
+  slowTests('deployment files', cost.tiny, processes('compose manifests systemd native-modules'), {
     tools: ['strace', 'systemd'],
     paths: ['docker-compose.yml', 'scripts/build/', ...under('cluster', 'Dockerfile kubernetes/ systemd/')] }),
-  slowTests('chaos and attacks', 25, ['test/system/cluster/', ...processes('attack chaos')], {
+  slowTests('chaos and attacks', cost.short, ['test/system/cluster/', ...processes('attack chaos')], {
     paths: under('cluster', 'chaos/ attack/ harness/') }),
 
-  // A run reports only half of this, because nobody waits for the browser's own processes.
-  { name: 'page', npm: 'run test:page', seconds: 410, ...wholeMachine, tools: ['chromium', 'nginx'], always: true },
-  { name: 'Python client', npm: 'run test:python', seconds: 45, cores: 0.5, tools: ['python', 'protoc', 'ssh'],
+  // A run reports only half of this step's time, because nobody waits for the browser's own processes.
+  { name: 'page', npm: 'run test:page', seconds: cost.longest, ...wholeMachine, tools: ['chromium', 'nginx'], always: true },
+  { name: 'Python client', npm: 'run test:python', seconds: cost.medium, cores: 0.5, tools: ['python', 'protoc', 'ssh'],
     always: true },
-  { name: 'Go client', npm: 'run test:go', seconds: 35, cores: 1, tools: ['go', 'protoc'], always: true },
-  { name: 'Kubernetes', npm: 'run test:kubernetes', seconds: 115, cores: 0.5, tools: ['kubernetes'],
+  { name: 'Go client', npm: 'run test:go', seconds: cost.short, cores: 1, tools: ['go', 'protoc'], always: true },
+  { name: 'Kubernetes', npm: 'run test:kubernetes', seconds: cost.long, cores: 0.5, tools: ['kubernetes'],
     paths: ['src/daemons/admission/', 'src/daemons/file-agent/', 'src/client/deployments/', 'cluster/kubernetes/',
       'cluster/harness/kubernetes-api.ts', 'cluster/harness/admission-webhook.ts', 'test/system/kubernetes/',
       'src/daemons/comparison/'] },
-  { name: 'Gitea', npm: 'run test:gitea', seconds: 20, cores: 1, tools: ['gitea'],
+  { name: 'Gitea', npm: 'run test:gitea', seconds: cost.short, cores: 1, tools: ['gitea'],
     paths: ['src/client/forge/', 'src/client/import/', 'src/cli/settings/pull-request', 'cluster/pipelines/',
       'cluster/harness/gitea.ts', 'test/system/gitea/'] },
-  { name: 'package', npm: 'run test:install', seconds: 160, cores: 1, usesRegistry: true,
+  { name: 'package', npm: 'run test:install', seconds: cost.long, cores: 1, usesRegistry: true,
     paths: ['package.json', 'package-lock.json', 'scripts/build/', 'scripts/run.js', 'test/system/install/'] },
 
-  { name: 'demo', npm: 'run demo', seconds: 20, ...stableLeader, always: true },
-  { name: 'incident demo', npm: 'run incident-demo', seconds: 20, cores: 1, tools: ['prometheus'],
+  { name: 'demo', npm: 'run demo', seconds: cost.short, ...stableLeader, always: true },
+  { name: 'incident demo', npm: 'run incident-demo', seconds: cost.short, cores: 1, tools: ['prometheus'],
     paths: [...rollouts, 'cluster/demos/incident/'] },
-  { name: 'deploy demo', npm: 'run deploy-demo', seconds: 30, ...stableLeader,
+  { name: 'deploy demo', npm: 'run deploy-demo', seconds: cost.short, ...stableLeader,
     tools: ['kubernetes', 'ssh', 'prometheus'],
     paths: [...gate, 'src/daemons/file-agent/', 'cluster/demos/deploy/'] },
-  { name: 'outages', seconds: 140, ...stableLeader,
+  { name: 'outages', seconds: cost.long, ...stableLeader,
     npm: 'run outages -- --only blank-field,health-check,removed-minimum,crash-loop --harmless 2 --staged-only --heartbeat-ms 6000',
     paths: [...rollouts, 'src/state-machine/stages/', 'src/client/unit/', 'src/daemons/exec/', 'cluster/outages/'] },
-  { name: 'attacks', npm: 'run attack', seconds: 110, ...stableLeader,
+  { name: 'attacks', npm: 'run attack', seconds: cost.long, ...stableLeader,
     paths: [...rules, 'src/client/proofs.ts', 'src/daemons/witness/', 'cluster/attack/'] },
 
   // test/system/process/chaos.test.ts makes the same run, and also checks its report.
@@ -137,34 +143,34 @@ export const steps = [
   nemesis('disk-full', { paths: ['src/storage/', ...nemeses('disks.ts small-disk.ts')] }),
   nemesis('log-disk-full', { paths: ['src/server/log-output.ts', ...nemeses('outputs.ts small-disk.ts')] }),
   nemesis('clock-jump', { paths: ['src/state-machine/log-time.ts', ...nemeses('clocks.ts')] }),
-  nemesis('membership', { seconds: 70,
+  nemesis('membership', { seconds: cost.medium,
     paths: ['src/raft/membership/', 'src/node/membership/', ...nemeses('membership.ts')] }),
   nemesis('expired-certificate', { paths: ['src/node/transport/', ...nemeses('certificates.ts')] }),
-  nemesis('heavy-readers', { seconds: 130, ...wholeMachine, paths: ['src/base/turns.ts', ...nemeses('readers.ts')] }),
-  nemesis('mixed-version', { seconds: 95, ...stableLeader,
+  nemesis('heavy-readers', { seconds: cost.long, ...wholeMachine, paths: ['src/base/turns.ts', ...nemeses('readers.ts')] }),
+  nemesis('mixed-version', { seconds: cost.medium, ...stableLeader,
     paths: ['src/wire/', 'src/approval/bodies/features.ts', 'cluster/chaos/builds.ts', ...nemeses('versions.ts')] }),
-  { name: 'chaos life', npm: 'run chaos:life', seconds: 260, ...wholeMachine, tools: ['python', 'go'], notExercisedCode: 2 },
+  { name: 'chaos life', npm: 'run chaos:life', seconds: cost.longest, ...wholeMachine, tools: ['python', 'go'], notExercisedCode: 2 },
 
   // Most seeds simulate only the Raft core, which is faster.
-  simulation('core', 95, 15, { seconds: 30, always: true, partOf: '570 core seeds' }),
-  simulation('cluster', 5, 1, { seconds: 35, always: true, partOf: '30 cluster seeds' }),
-  simulation('core', 570, 90, { seconds: 185 }),
-  simulation('cluster', 30, 5, { seconds: 190 }),
+  simulation('core', 95, 15, { seconds: cost.short, always: true, partOf: '570 core seeds' }),
+  simulation('cluster', 5, 1, { seconds: cost.short, always: true, partOf: '30 cluster seeds' }),
+  simulation('core', 570, 90, { seconds: cost.long }),
+  simulation('cluster', 30, 5, { seconds: cost.long }),
 
   // The quick tests run every scenario, so this step tests only the program.
-  { name: 'one scenario', npm: 'run scenario -- 18', seconds: 2, ...background, paths: ['test/faults/scenarios/'] },
-  { name: 'more approval histories', npm: 'run model -- --from 101 --histories 100', seconds: 15, ...background,
+  { name: 'one scenario', npm: 'run scenario -- 18', seconds: cost.tiny, ...background, paths: ['test/faults/scenarios/'] },
+  { name: 'more approval histories', npm: 'run model -- --from 101 --histories 100', seconds: cost.tiny, ...background,
     paths: ['test/faults/approval-model/main.ts'] },
-  { name: 'state search', seconds: 15, ...background,
+  { name: 'state search', seconds: cost.tiny, ...background,
     npm: 'run search -- --exhaust --beginning rest,figure-3.7,vote-on-its-way --terms 1 --entries 1 --crashes 1 --messages 1',
     paths: ['src/raft/', 'test/faults/formal/'] },
-  { name: 'crash points', npm: 'run crash-points', seconds: 70, ...background,
+  { name: 'crash points', npm: 'run crash-points', seconds: cost.medium, ...background,
     paths: ['src/storage/', 'test/storage/crash-'] },
-  { name: 'corruption sweep', npm: 'run corruption-sweep', seconds: 8, ...background,
+  { name: 'corruption sweep', npm: 'run corruption-sweep', seconds: cost.tiny, ...background,
     paths: ['src/storage/', 'test/storage/corruption'] },
   // These two give their own processes time limits, so they cannot wait in the background.
-  { name: 'formal model', npm: 'run formal -- --traces 200 --steps 40', seconds: 70, cores: 1,
+  { name: 'formal model', npm: 'run formal -- --traces 200 --steps 40', seconds: cost.medium, cores: 1,
     paths: ['src/raft/', 'test/faults/formal/'] },
-  { name: 'mutants', npm: 'run mutants -- --ten --seeds 0 --jobs 1', seconds: 35, cores: 1,
+  { name: 'mutants', npm: 'run mutants -- --ten --seeds 0 --jobs 1', seconds: cost.short, cores: 1,
     paths: [...raft, 'test/faults/mutants/', 'test/faults/scenarios/'] },
 ]
