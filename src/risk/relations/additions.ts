@@ -4,13 +4,14 @@ import {
   isLabel,
   isMatched,
   isRefused,
-  nameOfColumn,
+  nameOfField,
   outranks,
   partnersMax,
   selects,
 } from './links.js'
-import { defines, type Occurrence, type Occurrences } from './occurrences.js'
-import { besideOf } from './places.js'
+import type { Occurrences } from './occurrences.js'
+import { defines, type Occurrence } from './read-occurrences.js'
+import { siblingsOf } from './places.js'
 import { covers } from './terms.js'
 
 const { likely, sure } = weights
@@ -24,11 +25,11 @@ export function findUnmatchedAdditions(index: Occurrences): readonly Break[] {
   ]
 }
 
-/** Every old term of a column was defined, listed or contained in another column, and a new one is not. */
+/** Every old term of a field was defined, listed or contained in one other field, and a new one is not. */
 function unmatched(index: Occurrences, one: Occurrence): readonly Break[] {
   if (defines(one) || one.kind === 'port' || !one.isWhole || index.counterpartOf(one)) return []
   const earlier = index
-    .inColumn(one)
+    .inSameField(one)
     .filter(
       ({ state, isWhole, isVariable }) =>
         state !== 'added' && isWhole && isVariable === one.isVariable,
@@ -36,21 +37,27 @@ function unmatched(index: Occurrences, one: Occurrence): readonly Break[] {
     .slice(0, partnersMax)
   const [first] = earlier
   if (first === undefined || isRefused(one) || one.value.includes('*')) return []
-  const homesOf = (each: Occurrence): readonly Occurrence[] =>
+  const providersOf = (each: Occurrence): readonly Occurrence[] =>
     index
       .relatedTo(each)
       .filter(
-        (home) =>
-          home.state === 'kept' &&
-          home.column !== one.column &&
-          covers(home, each) &&
-          (home.value !== each.value || outranks(index, home, each)),
+        (provider) =>
+          provider.state === 'kept' &&
+          provider.fieldPath !== one.fieldPath &&
+          covers(provider, each) &&
+          (provider.value !== each.value || outranks(index, provider, each)),
       )
-  const homes = earlier.map(homesOf)
-  const home = homes[0]
+  const providers = earlier.map(providersOf)
+  const provider = providers[0]
     ?.slice(0, partnersMax)
-    .find(({ column }) => homes.every((some) => some.some((each) => each.column === column)))
-  if (home === undefined || home.node.parent === first.node.parent || isMatched(index, one, home))
+    .find(({ fieldPath }) =>
+      providers.every((some) => some.some((each) => each.fieldPath === fieldPath)),
+    )
+  if (
+    provider === undefined ||
+    provider.node.parent === first.node.parent ||
+    isMatched(index, one, provider)
+  )
     return []
   const isPattern =
     one.kind === 'host' ||
@@ -59,9 +66,9 @@ function unmatched(index: Occurrences, one: Occurrence): readonly Break[] {
     {
       ruleId: 'reference.dangling',
       node: one.node,
-      other: home.node,
+      other: provider.node,
       weight: isPattern ? sure : likely,
-      what: `${shownAt(one.value, one.node)} is not in ${nameOfColumn(home, one)}, as the earlier values are`,
+      what: `${shownAt(one.value, one.node)} is not in ${nameOfField(provider, one)}, as the earlier values are`,
       advice: 'Check the spelling, or add it there in the same change.',
     },
   ]
@@ -74,10 +81,10 @@ function unlabelled(index: Occurrences, one: Occurrence): Break | undefined {
   const labelsOf = (term: Occurrence): readonly Occurrence[] =>
     index
       .relatedTo(term)
-      .filter((each) => each.role !== 'key' && isLabel(each) && each.node.key === term.node.key)
-  const [met] = besideOf(index.tree, node)
+      .filter((each) => each.usage !== 'key' && isLabel(each) && each.node.key === term.node.key)
+  const [met] = siblingsOf(index.tree, node)
     .flatMap((condition) => index.at(condition))
-    .flatMap((term) => (term.state === 'kept' && term.role !== 'key' ? labelsOf(term) : []))
+    .flatMap((term) => (term.state === 'kept' && term.usage !== 'key' ? labelsOf(term) : []))
   const other = met?.node.parent
   if (other === undefined || labelsOf(one).length > 0) return undefined
   const what = `${shownAt(one.value, node)} is not in ${nameOf(other, node)}, which it selected`

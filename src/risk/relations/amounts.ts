@@ -90,10 +90,11 @@ function kindsOf({ after, node }: Amount): readonly string[] {
   return dimensions.length > 0 ? dimensions : topicsOf(node.key).map((word) => `${word} count`)
 }
 
-/** A program may use more than is reserved for it, so a reservation bounds nothing. */
+/** A program may use more than is reserved for it, so `requests memory` or `mem reservation` bounds nothing. */
 export const isReservation = (name: string): boolean =>
   /(requests?|reservations?) (memory|cpu)$|mem(ory)? (requests?|guarantee|reservation)$/.test(name)
 
+/** Matches the `30` of `sleep 30`, and the `5m` of `rate(errors[5m])`. */
 const durationInText = /(?<=\bsleep )\d+\b|(?<=\[)\d+[smhd](?=\])/
 
 /** Zero and negative numbers are left out, because they are codes such as "no limit". */

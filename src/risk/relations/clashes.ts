@@ -1,19 +1,20 @@
 /** Finds terms that were apart, and that a change makes equal or overlap. */
 import { isDenial, isDestructive, vocabulary } from '../structure/meanings.js'
 import { nameOf, shownAt, weights, type Break } from './breaks.js'
-import type { Occurrence, Occurrences } from './occurrences.js'
-import { areInTwins, forkOf, sharedWords, textOf, wordsAt } from './places.js'
+import type { Occurrences } from './occurrences.js'
+import type { Occurrence } from './read-occurrences.js'
+import { areInSimilarEntries, divergingAncestors, sharedWords, textOf, wordsAt } from './places.js'
 import { covers } from './terms.js'
 
 const othersMax = 16
 
 export function findClashes(index: Occurrences): readonly Break[] {
   return index.changed.flatMap((one) => {
-    if (one.state !== 'added' || one.role === 'key') return []
+    if (one.state !== 'added' || one.usage === 'key') return []
     const old = index.counterpartOf(one)
     const others = index
       .relatedTo(one)
-      .filter(({ state, role }) => state === 'kept' && role !== 'key')
+      .filter(({ state, usage }) => state === 'kept' && usage !== 'key')
     return others.slice(0, othersMax).flatMap((other) => {
       if (old !== undefined && (covers(old, other) || covers(other, old))) return []
       const ruleId = ruleOf(index, one, other)
@@ -42,27 +43,27 @@ function ruleOf(index: Occurrences, one: Occurrence, other: Occurrence): string 
   if (!one.isWhole || !other.isWhole) return undefined
   const [refuses, isRefused] = [one, other].map(({ node }) => isDenial(wordsAt(node, 1)))
   if (refuses === true) {
-    const blocks = one.role === 'member' && isRefused === false && covers(one, other)
+    const blocks = one.usage === 'listItem' && isRefused === false && covers(one, other)
     return blocks && one.node.parent?.before !== undefined ? 'reference.same-target' : undefined
   }
   if (one.kind === 'network' && one.value.includes('/')) {
     return wereDisjoint(index, one, other) ? 'network.overlap' : undefined
   }
-  return (one.value === other.value || one.kind === 'file') && haveTwoRoles(index, one, other)
+  return (one.value === other.value || one.kind === 'file') && mustDiffer(index, one, other)
     ? 'reference.same-target'
     : undefined
 }
 
-/** A folder that moves over another one hides, serves or cleans up its files. One that moves into its namesake is read twice. */
+/** A folder that moves over another one hides, serves or cleans up its files. A backup that moves into its source is read twice. */
 function takesOver({ tree }: Occurrences, one: Occurrence, other: Occurrence): boolean {
   const [own, its] = [wordsAt(one.node, 3), wordsAt(other.node, 3)]
   if (one.node.before === undefined) return false
   if (isDestructive(own)) return covers(one, other) && !isDestructive(its)
   if (one.value === other.value || !one.isWhole || !other.isWhole || isAccessList(own)) return false
-  if (areInTwins(tree, one.node, other.node)) return false
+  if (areInSimilarEntries(tree, one.node, other.node)) return false
   return (
     covers(one, other) ||
-    (isSecond(wordsAt(one.node, 2)) &&
+    (isSecondary(wordsAt(one.node, 2)) &&
       sharedWords(one.node, other.node, 1) > 0 &&
       !its.includes('mount'))
   )
@@ -89,11 +90,11 @@ function wereDisjoint(index: Occurrences, one: Occurrence, other: Occurrence): b
       )
   )
     return false
-  if (one.column === other.column || one.node.parent === other.node.parent) return true
-  // If the others of its column repeat networks from elsewhere, it is a column of references.
-  const earlier = index.inColumn(one).filter(isOld).slice(0, othersMax)
+  if (one.fieldPath === other.fieldPath || one.node.parent === other.node.parent) return true
+  // If the other items repeat networks from elsewhere in this field, the field holds references.
+  const earlier = index.inSameField(one).filter(isOld).slice(0, othersMax)
   const refers = (each: Occurrence): boolean =>
-    index.relatedTo(each).some((home) => isOld(home) && home.value === each.value)
+    index.relatedTo(each).some((provider) => isOld(provider) && provider.value === each.value)
   return earlier.length > 0 && !(one.value === other.value && earlier.some(refers))
 }
 
@@ -105,31 +106,38 @@ const connects = vocabulary(
 function isTaken({ tree }: Occurrences, one: Occurrence, other: Occurrence): boolean {
   const ends = [one, other]
   const keys = one.node.parent === other.node.parent ? 2 : 3
+  // A port with a host (`db:5432`, but not `0.0.0.0:80`) or a key such as `probe` is called, and not listened on.
   if (ends.some(({ node, host = '' }) => /[a-z1-9]/.test(host) || connects(wordsAt(node, keys))))
     return false
-  const [fork] = forkOf(one.node, other.node)
-  if (fork.isItem) return fork.key === 'containers'
+  const [branch] = divergingAncestors(one.node, other.node)
+  if (branch.isItem) return branch.key === 'containers'
   const isMapping = ends.some(({ node }) => /^(container|host)/i.test(node.key))
-  const isNear = ends.every(({ node }) => node.depth - fork.depth < 2)
+  const isNear = ends.every(({ node }) => node.depth - branch.depth < 2)
   return (
-    isNear && !isMapping && one.node.before !== undefined && !areInTwins(tree, one.node, other.node)
+    isNear &&
+    !isMapping &&
+    one.node.before !== undefined &&
+    !areInSimilarEntries(tree, one.node, other.node)
   )
 }
 
-const isSecond = vocabulary(`
+const isSecondary = vocabulary(`
   standby secondary fallback backup failover replica mirror dr deadletter dlq destination dest dst target to new
   output sink upstream archive origin forwarder liveness`)
 
 /** The standby becomes the primary, or the destination becomes the source. */
-function haveTwoRoles(index: Occurrences, one: Occurrence, other: Occurrence): boolean {
+function mustDiffer(index: Occurrences, one: Occurrence, other: Occurrence): boolean {
   const old = index.counterpartOf(one)
-  if (old === undefined || one.role !== 'use' || other.role !== 'use') return false
+  if (old === undefined || one.usage !== 'reference' || other.usage !== 'reference') return false
   const isBeside = one.node.parent === other.node.parent
   if (
     (!isBeside && one.node.key !== other.node.key) ||
     /(type|class|size|mode|level|policy)$/i.test(one.node.key)
   )
     return false
-  const [own, its] = forkOf(one.node, other.node).map((node) => isSecond(wordsAt(node, 1)))
+  const [own, its] = divergingAncestors(one.node, other.node).map((node) =>
+    isSecondary(wordsAt(node, 1)),
+  )
+  // Two URLs with a path, such as `postgres://db/shop`, are not meant to be equal side by side.
   return own !== its || (one.kind === 'url' && /\w\/\w/.test(textOf(one.node.after)) && isBeside)
 }

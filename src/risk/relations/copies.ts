@@ -1,4 +1,4 @@
-/** Compares a setting with its namesakes elsewhere: an edit reaches one of several copies, or repeats what was unique. */
+/** Compares a setting with equal values elsewhere: an edit reaches one of several copies, or repeats what was unique. */
 import { groupedBy } from '../../base/grouped-by.js'
 import { isScalar, type Node } from '../changes/differences.js'
 import { isChanged } from '../changes/tree.js'
@@ -7,11 +7,11 @@ import { wordsOf } from '../values/names.js'
 import { nameOf, shownAt, weights, type Break } from './breaks.js'
 import type { Occurrences } from './occurrences.js'
 import {
-  areInTwins,
-  arePeers,
-  besideOf,
-  columnOf,
-  forkOf,
+  areInSimilarEntries,
+  areSameSetting,
+  siblingsOf,
+  fieldPathOf,
+  divergingAncestors,
   isInSameService,
   sharedWords,
   textOf,
@@ -47,17 +47,22 @@ export function findBrokenCopies(index: Occurrences): readonly Break[] {
     const [old, now] = [spellingOf(node.before), spellingOf(node.after)]
     const had = (text: string): readonly Node[] => {
       const nodes = byOld.get(text) ?? []
-      // A longer text may hold credentials.
+      // A longer text, or one such as `bob@db` or `key=1`, may hold credentials.
       const isFree = nodes.length > copiesMax || !/^[^\s@?=]{1,100}$/.test(text)
       return isFree ? [] : nodes.filter((other) => isInSameService(node, other))
     }
     if (old === now || now === '') return []
-    const [copies, [twin, ...more]] = [had(old), had(now).filter(({ key }) => key === node.key)]
+    const [copies, [duplicate, ...more]] = [
+      had(old),
+      had(now).filter(({ key }) => key === node.key),
+    ]
     return [
       ...copies.flatMap((other) =>
         isChanged(other) ? [] : leftBehind(index, node, other, copies),
       ),
-      ...(twin && more.length === 0 && !isChanged(twin) ? repeated(index, node, twin) : []),
+      ...(duplicate && more.length === 0 && !isChanged(duplicate)
+        ? repeated(index, node, duplicate)
+        : []),
     ]
   })
 }
@@ -85,22 +90,23 @@ const isOfLog = (node: Node): boolean => /\blog(s|ging)?\b/.test(wordsAt(node, 2
 function weightOf(index: Occurrences, node: Node, other: Node, copies: readonly Node[]): number {
   const { tree } = index
   const [old, now] = [spellingOf(node.before), spellingOf(node.after)]
-  const column = columnOf(other)
+  const fieldPath = fieldPathOf(other)
   const isOffered = other.isItem
-    ? besideOf(tree, other).some(({ after }) => spellingOf(after) === now)
-    : column !== columnOf(node) &&
+    ? siblingsOf(tree, other).some(({ after }) => spellingOf(after) === now)
+    : fieldPath !== fieldPathOf(node) &&
       index.values.some(
         (each) =>
           each.key === other.key &&
           each !== node &&
           spellingOf(each.after) === now &&
-          columnOf(each) === column,
+          fieldPathOf(each) === fieldPath,
       )
   if (isOffered || isOwn.test(node.key) || node.parent === other.parent) return weights.none
   if (isOfLog(node) !== isOfLog(other) && /format$/i.test(node.key)) return weights.possible
+  // A rare value is a name such as `orders-db`, or a number such as `1337` that is long and not round.
   const isRare =
     typeof node.before === 'string' ? isDistinctive(node.before) : /\d{3}[1-9]/.test(old)
-  if (arePeers(tree, node, other) || areInTwins(tree, node, other)) {
+  if (areSameSetting(tree, node, other) || areInSimilarEntries(tree, node, other)) {
     // One entry of a kind may go its own way. If all but one are edited alike, that one was overlooked.
     const edited = copies.filter(({ after }) => spellingOf(after) === now).length
     if (edited > 1 && edited === copies.length - 1) return isRare ? weights.sure : weights.likely
@@ -123,6 +129,7 @@ function weightOf(index: Occurrences, node: Node, other: Node, copies: readonly 
   return /^\d/.test(old) ? weights.none : weights.possible + Number(other.isItem)
 }
 
+/** These last words of a key, as in `node_id` or `dataDir`, say that the value tells entries apart. */
 const identifies =
   /^(u?id|gid|name|ip|address|mac|vlan|priority|number|index|slot|path|prefix|group|key|dir|file|lock|db|database|bucket|port|host|zone|rack)$/
 
@@ -130,13 +137,13 @@ const identifies =
 function repeated({ tree, values }: Occurrences, node: Node, other: Node): readonly Break[] {
   // A further member has to share a zone once each zone has one.
   const isFurther = node.before === undefined && /(zone|rack)$/i.test(node.key)
-  if (isFurther || !arePeers(tree, node, other)) return []
-  const [own, its] = forkOf(node, other)
+  if (isFurther || !areSameSetting(tree, node, other)) return []
+  const [own, its] = divergingAncestors(node, other)
   const earlier = values
     .filter(
       (each) => each.key === node.key && each.depth === node.depth && each.before !== undefined,
     )
-    .filter((each) => each === node || forkOf(node, each)[0] === own)
+    .filter((each) => each === node || divergingAncestors(node, each)[0] === own)
     .map(({ before }) => before)
   if (new Set(earlier).size < earlier.length) return []
   const text = isScalar(node.after) ? String(node.after) : ''

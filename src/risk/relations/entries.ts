@@ -1,10 +1,11 @@
-/** Finds a reference whose entry exists, but is not what it was: switched off, of another sort, or nearly matching. */
+/** Finds a reference whose entry exists, but is not what it was: switched off, of another type, or nearly matching. */
 import { isRecord, type Node } from '../changes/differences.js'
 import type { Tree } from '../changes/tree.js'
 import { readSwitch } from '../values/read-value.js'
 import { nameOf, shownAt, weights, type Break } from './breaks.js'
-import { defines, type Occurrence, type Occurrences } from './occurrences.js'
-import { arePeers, besideOf, forkOf, textOf } from './places.js'
+import type { Occurrences } from './occurrences.js'
+import { defines, type Occurrence } from './read-occurrences.js'
+import { areSameSetting, siblingsOf, divergingAncestors, textOf } from './places.js'
 import { isDistinctive } from './terms.js'
 
 /** These bound the work for one report. */
@@ -16,11 +17,12 @@ export function findBrokenUses(index: Occurrences, changed: readonly Node[]): re
   const added = changed.filter(isNewEntry).slice(0, changedMax)
   return [
     ...switches.flatMap((node) => stillUsed(index, node) ?? []),
-    ...index.changed.flatMap((one) => otherSort(index, one) ?? []),
+    ...index.changed.flatMap((one) => otherType(index, one) ?? []),
     ...added.flatMap((entry) => nearMatch(index, entry) ?? []),
   ]
 }
 
+/** Returns true if `enabled`, `active` or `create` turns false, or `disabled` turns true. */
 function isSwitchedOff({ key, before, after }: Node): boolean {
   if (!/^(enabled?|active|create|disabled)$/i.test(key)) return false
   const [was, is] = [before, after].map((side) =>
@@ -33,13 +35,13 @@ function isSwitchedOff({ key, before, after }: Node): boolean {
 function stillUsed(index: Occurrences, node: Node): Break | undefined {
   const entry = node.parent ?? node
   const [name] = entry.isItem
-    ? besideOf(index.tree, node)
+    ? siblingsOf(index.tree, node)
         .flatMap((field) => index.at(field))
         .filter(({ value }) => value === entry.identity)
     : index.at(entry)
   if (name === undefined) return undefined
   const other = index.relatedTo(name).find((each) => {
-    const [own, its] = forkOf(entry, each.node)
+    const [own, its] = divergingAncestors(entry, each.node)
     // A prerequisite may be written as `name: true`.
     const isUse = !defines(each) || (each.node.after === true && isDistinctive(each.value))
     return each.state === 'kept' && isUse && each.isWhole && own !== its
@@ -56,10 +58,10 @@ const fieldsOf = (tree: Tree, entry: Node): readonly Node[] =>
     .slice(0, entriesMax * 4)
     .filter((field) => tree.isValue(field))
 
-const sortKey = /^(type|role|kind|mode|protocol|engine|state|status)$/i
+const typeKey = /^(type|role|kind|mode|protocol|engine|state|status)$/i
 
 /** A reference turns from one entry of a table to another that plays a different part, as from a writer to a reader. */
-function otherSort(index: Occurrences, now: Occurrence): Break | undefined {
+function otherType(index: Occurrences, now: Occurrence): Break | undefined {
   const { tree } = index
   const old = now.state === 'added' && !defines(now) ? index.counterpartOf(now) : undefined
   if (old === undefined) return undefined
@@ -67,14 +69,14 @@ function otherSort(index: Occurrences, now: Occurrence): Break | undefined {
     index
       .relatedTo(one)
       .filter(({ state, value, isWhole }) => state === 'kept' && isWhole && value === one.value)
-      .filter(({ node }) => !arePeers(tree, node, now.node))
+      .filter(({ node }) => !areSameSetting(tree, node, now.node))
       .slice(0, entriesMax)
-      .flatMap(({ node, role }) =>
-        fieldsOf(tree, role === 'key' ? node : (node.parent ?? node)).filter(
+      .flatMap(({ node, usage }) =>
+        fieldsOf(tree, usage === 'key' ? node : (node.parent ?? node)).filter(
           (field) => field !== node,
         ),
       )
-      .filter(({ key }) => sortKey.test(key)),
+      .filter(({ key }) => typeKey.test(key)),
   )
   for (const other of to) {
     const earlier = from.filter(
@@ -106,7 +108,7 @@ function nearMatch(index: Occurrences, entry: Node): Break | undefined {
   const fields = fieldsOf(tree, entry)
   if (fields.length < 3) return undefined
   const partners = fields
-    .flatMap((field) => index.at(field).filter(({ role, isWhole }) => isWhole && role !== 'key'))
+    .flatMap((field) => index.at(field).filter(({ usage, isWhole }) => isWhole && usage !== 'key'))
     .flatMap((term) => index.relatedTo(term).slice(0, entriesMax))
     .flatMap(({ node: { parent } }) => (parent?.isItem && parent.key !== entry.key ? parent : []))
   const differences = [...new Set(partners)].slice(0, entriesMax).map((partner) => {

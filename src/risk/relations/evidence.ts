@@ -7,7 +7,7 @@ import { didHarm } from '../values/accepted-values.js'
 import type { Break } from './breaks.js'
 import { textOf } from './places.js'
 
-export interface Witnesses extends Compared {
+export interface EvidenceSource extends Compared {
   readonly history?: readonly PastChange[]
 }
 
@@ -19,11 +19,11 @@ const versionsMax = 12
 const longMin = 5
 
 /** Returns a function that gives what to add to the weight of a break. It is negative if the relation is often broken. */
-export function evidenceOf(witnesses: Witnesses): (found: Break) => number {
+export function evidenceOf(source: EvidenceSource): (found: Break) => number {
   // All versions share one tree, and so one budget.
   const tree = new Tree([])
   let environments: readonly string[] | undefined
-  const { configuration } = witnesses
+  const { configuration } = source
   return ({ node, other, holds }) => {
     if (holds === undefined || configuration === undefined) return 0
     environments ??= [
@@ -37,7 +37,7 @@ export function evidenceOf(witnesses: Witnesses): (found: Break) => number {
         )
         return [own, its]
       })
-    const [past = [], elsewhere = []] = [earlierVersions(witnesses, node, other), siblings].map(
+    const [past = [], elsewhere = []] = [earlierVersions(source, node, other), siblings].map(
       (versions) =>
         versions
           .map(([own, its]) => [textAt(tree, node, own), textAt(tree, other, its)] as const)
@@ -57,7 +57,7 @@ const environmentOf = (path: string): string => path.slice(0, path.indexOf('/', 
 
 /** Undoes the history of two paths, newest first. */
 function earlierVersions(
-  { history = [], configuration }: Witnesses,
+  { history = [], configuration }: EvidenceSource,
   one: Node,
   other: Node,
 ): readonly Version[] {

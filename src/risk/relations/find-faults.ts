@@ -11,8 +11,8 @@ import { weights, type Break } from './breaks.js'
 import { findClashes } from './clashes.js'
 import { findBrokenCopies } from './copies.js'
 import { findBrokenUses } from './entries.js'
-import { evidenceOf, type Witnesses } from './evidence.js'
-import { joinOf } from './joins.js'
+import { evidenceOf, type EvidenceSource } from './evidence.js'
+import { weighPairing } from './pairing.js'
 import { findBrokenLinks } from './links.js'
 import { findLoops } from './loops.js'
 import { findBrokenMemberships } from './memberships.js'
@@ -22,13 +22,13 @@ import { findBrokenSequences } from './sequences.js'
 
 /** These bound the work for one report. */
 const changedMax = 10_000
-const joinedMax = 8
+const pairedMax = 8
 const weighedMax = 50
 
 const byWeight = (a: Break, b: Break): number => b.weight - a.weight
 
 /** A place gets one finding, for the surest of its relations. */
-export function findBrokenRelations(subject: Witnesses): readonly Finding[] {
+export function findBrokenRelations(subject: EvidenceSource): readonly Finding[] {
   const evidence = evidenceOf(subject)
   const weighed = breaksOf(subject)
     .map((found, at) =>
@@ -51,7 +51,7 @@ export function findBrokenRelations(subject: Witnesses): readonly Finding[] {
 const known = new WeakMap<Tree, readonly Break[]>()
 
 /** Also returns the breaks that are too doubtful to report. The surest comes first. */
-export function breaksOf(subject: Witnesses): readonly Break[] {
+export function breaksOf(subject: EvidenceSource): readonly Break[] {
   const { tree, nodes } = differencesOf(subject)
   const earlier = known.get(tree)
   if (earlier !== undefined) return earlier
@@ -71,8 +71,8 @@ export function breaksOf(subject: Witnesses): readonly Break[] {
     .filter(({ weight }) => weight > weights.none)
     .sort(byWeight)
     .map((each, at) =>
-      at < joinedMax && /mismatch|relation/.test(each.ruleId)
-        ? { ...each, weight: each.weight + joinOf(terms, each) }
+      at < pairedMax && /mismatch|relation/.test(each.ruleId)
+        ? { ...each, weight: each.weight + weighPairing(terms, each) }
         : each,
     )
     .sort(byWeight)

@@ -13,10 +13,11 @@ export interface KnownOrder {
 const below = (less: number, more: number): boolean => less < more
 const unit =
   '( (ms|millis|s|secs?|seconds|minutes|hours|days|[kmg]i?b|bytes|percent|pct|count|size))?'
-/** Matches the end of a name, which may have a unit. */
+/** Matches the end of a name, which may have a unit: `ending('ttl | lease')` matches `session ttl seconds`. */
 const ending = (alternatives: string): RegExp =>
   new RegExp(`(?:^| )(?:${alternatives.trim().replace(/\s*\|\s*/g, '|')})${unit}$`)
 
+/** Matches the size of a group, such as `replicas` or `cluster size`, and not `min replicas`. */
 const members = ending(
   '(?<!(min|max|sync|insync|healthy|ready) )(replicas?|members|nodes|voters|brokers|servers|peers|instances) | cluster size | replication factor | desired( \\w+)?',
 )
@@ -50,6 +51,7 @@ export const knownOrders: readonly KnownOrder[] = [
     effect: 'it runs out before it is renewed',
   },
   {
+    // For example `probe timeout` and `probe interval`, or a plain `timeout` and `period seconds`.
     less: /(health\w*|probe|scrape|check|^)( \w+)? ?timeout( (ms|s|seconds))?$/,
     more: /(health\w*|probe|scrape|check|^) ?(interval|period)( (ms|s|seconds))?$/,
     effect: 'the next run starts before this one has ended',

@@ -5,12 +5,13 @@ import { isDenial, isSelector, vocabulary } from '../structure/meanings.js'
 import { isMisspelling } from '../structure/removed-settings.js'
 import { wordsOf } from '../values/names.js'
 import { nameOf, shownAt, weights, type Break } from './breaks.js'
-import { defines, type Occurrence, type Occurrences } from './occurrences.js'
+import type { Occurrences } from './occurrences.js'
+import { defines, type Occurrence } from './read-occurrences.js'
 import {
-  areInTwins,
-  arePeers,
-  besideOf,
-  forkOf,
+  areInSimilarEntries,
+  areSameSetting,
+  siblingsOf,
+  divergingAncestors,
   isInSameService,
   keysOf,
   textOf,
@@ -28,6 +29,7 @@ export function findBrokenLinks(index: Occurrences): readonly Break[] {
 
 const remains = ({ state }: Occurrence): boolean => state !== 'removed'
 export const selects = ({ node }: Occurrence): boolean => isSelector(wordsAt(node, 3))
+/** Returns true under `labels` or `podLabels`, unless that is part of a selector. */
 export const isLabel = (one: Occurrence): boolean =>
   /labels$/i.test(one.node.parent?.key ?? '') && !selects(one)
 export const isRefused = ({ node }: Occurrence): boolean => isDenial(wordsAt(node, 1))
@@ -44,18 +46,18 @@ const areSteps = (one: Occurrence, other: Occurrence): boolean =>
   one.node.parent === other.node.parent
 
 function areAlternatives({ tree }: Occurrences, one: Occurrence, other: Occurrence): boolean {
-  return one.column === other.column || arePeers(tree, one.node, other.node)
+  return one.fieldPath === other.fieldPath || areSameSetting(tree, one.node, other.node)
 }
 
-/** Returns true if, after the change, the column of `home` has a term that fits `one`. */
-export function isMatched(index: Occurrences, one: Occurrence, home: Occurrence): boolean {
+/** Returns true if, after the change, the field of `provider` has a term that fits `one`. */
+export function isMatched(index: Occurrences, one: Occurrence, provider: Occurrence): boolean {
   return index.relatedTo(one).some((other) => {
-    const isHome =
-      other.column === home.column ||
-      (other.node.key === home.node.key &&
-        other.role === home.role &&
-        (other.state === 'added' || areAlternatives(index, other, home)))
-    return remains(other) && isHome && covers(other, one)
+    const isProvider =
+      other.fieldPath === provider.fieldPath ||
+      (other.node.key === provider.node.key &&
+        other.usage === provider.usage &&
+        (other.state === 'added' || areAlternatives(index, other, provider)))
+    return remains(other) && isProvider && covers(other, one)
   })
 }
 
@@ -70,11 +72,11 @@ function leftBehind(index: Occurrences, old: Occurrence): readonly Break[] {
     .relatedTo(old)
     .filter((other) => (other.state === 'kept' || movesToo(other)) && !isRefused(other))
   return partners.slice(0, partnersMax).flatMap((other) => {
-    const [fork, otherFork] = forkOf(old.node, other.node)
+    const [branch, otherBranch] = divergingAncestors(old.node, other.node)
     // Variants of a text, such as its translations, are filled in from the same variables.
     const isBound = areVariables(old, other) || areSteps(old, other)
     const isFree = !isBound && areAlternatives(index, old, other)
-    if (fork === otherFork || isFree) return []
+    if (branch === otherBranch || isFree) return []
     const provides = old.value === other.value ? outranks(index, old, other) : covers(old, other)
     const link = { old, now, other, provides }
     if (survives(index, link) && !isHalfRenamed(index, link)) return []
@@ -85,14 +87,15 @@ function leftBehind(index: Occurrences, old: Occurrence): readonly Break[] {
       node: old.node,
       other: other.node,
       weight: weightOf(index, link),
-      ...(other.role === 'use' && old.role === 'use' && { holds: linkTest(old, other) }),
+      ...(other.usage === 'reference' &&
+        old.usage === 'reference' && { holds: linkTest(old, other) }),
     }
   })
 }
 
 /** The change replaces a name in several kinds of places, and leaves a single use of it. */
 function isHalfRenamed(index: Occurrences, { old, now, other }: Link): boolean {
-  if (now === undefined || other.role !== 'use' || !isDistinctive(old.value)) return false
+  if (now === undefined || other.usage !== 'reference' || !isDistinctive(old.value)) return false
   const same = index.relatedTo(old).filter(({ value }) => value === old.value)
   const isRenamed = (each: Occurrence): boolean =>
     !remains(each) &&
@@ -110,8 +113,8 @@ function survives(index: Occurrences, { old, now, other, provides }: Link): bool
   if (now !== undefined && covers(now, other)) return true
   if (!provides) return now === undefined || isMatched(index, now, other)
   const standsIn = (each: Occurrence): boolean =>
-    old.role === 'key'
-      ? each.role === 'key'
+    old.usage === 'key'
+      ? each.usage === 'key'
       : isLabel(old) && isLabel(each) && each.node.depth > old.node.depth
   return (
     isMatched(index, other, old) ||
@@ -134,26 +137,28 @@ function wordingOf({ old, now, other, provides }: Link): Pick<Break, 'ruleId' | 
       what: `${step}${provides ? ', which leaves out' : ' is outside'} ${its} of ${end}`,
     }
   }
-  if (old.role === 'use' && other.role === 'use') return { ruleId: 'reference.mismatch', what }
+  if (old.usage === 'reference' && other.usage === 'reference')
+    return { ruleId: 'reference.mismatch', what }
   return {
     ruleId,
-    what: provides ? what : `${step} is not in ${nameOfColumn(other, old)}, unlike before`,
+    what: provides ? what : `${step} is not in ${nameOfField(other, old)}, unlike before`,
   }
 }
 
-export function nameOfColumn({ node, role }: Occurrence, from: Occurrence): string {
-  return nameOf(role === 'key' ? (node.parent ?? node) : node, from.node).replace(
+/** Names the field without list positions: `routes.host`, not `routes[2].host`. */
+export function nameOfField({ node, usage }: Occurrence, from: Occurrence): string {
+  return nameOf(usage === 'key' ? (node.parent ?? node) : node, from.node).replace(
     / \[\d+\]$|\[\d+\]/g,
     '',
   )
 }
 
-/** A definition ranks above a member of a list, and that above a use. */
+/** A definition ranks above an item of a list, and that above a reference. */
 function rankOf(one: Occurrence): number {
-  if (one.kind === 'port') return Number(one.role === 'member')
+  if (one.kind === 'port') return Number(one.usage === 'listItem')
   // A volume and its mount both have a `name`. The definition is the one further out.
-  if (one.role === 'identity') return 2 + 1 / one.node.depth
-  return one.role === 'key' ? 3 : Number(one.role === 'member' || isLabel(one))
+  if (one.usage === 'entryName') return 2 + 1 / one.node.depth
+  return one.usage === 'key' ? 3 : Number(one.usage === 'listItem' || isLabel(one))
 }
 
 /** Returns true if `one` provides the value that `other` uses. */
@@ -169,10 +174,10 @@ export function outranks(index: Occurrences, one: Occurrence, other: Occurrence)
     isDistinctive(one.value)
   )
     return true
-  if (one.role === 'identity' && rankOf(one) === rankOf(other)) {
+  if (one.usage === 'entryName' && rankOf(one) === rankOf(other)) {
     // A list of volumes defines the names that a list of mounts uses, because it had all of them.
     const [own = [], its = []] = [one, other].map((each) =>
-      index.inColumn(each).filter(({ state }) => state !== 'added'),
+      index.inSameField(each).filter(({ state }) => state !== 'added'),
     )
     return own.length > 1 && its.every(({ value }) => own.some((each) => each.value === value))
   }
@@ -180,7 +185,7 @@ export function outranks(index: Occurrences, one: Occurrence, other: Occurrence)
     return rankOf(one) > rankOf(other)
   // A list provides for another if it had all of its members, or if the change gives them their first common one.
   const [own = [], its = []] = [one, other].map(({ node }) =>
-    besideOf(index.tree, node).flatMap(({ before }) => textOf(before) || []),
+    siblingsOf(index.tree, node).flatMap(({ before }) => textOf(before) || []),
   )
   const common = its.filter((member) => own.includes(member)).length
   return common === its.length || (common === 0 && own.length > 0)
@@ -207,29 +212,32 @@ function weightOf(index: Occurrences, link: Link): number {
   const { old, now, other, provides } = link
   const { tree } = index
   if (old.kind === 'port') return weightOfPorts(tree, old, other)
-  const [home, user] = provides ? [old, other] : [other, old]
-  if (user.role === 'key') return none
+  const [provider, user] = provides ? [old, other] : [other, old]
+  if (user.usage === 'key') return none
   if (areSteps(old, other) || isHalfRenamed(index, link)) return sure
   if (now?.isVariable && areVariables(old, other) && index.relatedTo(now).length === 0) return sure
   // Entries of one kind refer to each other only by their names.
-  if (!defines(home) && areInTwins(tree, old.node, other.node)) return possible
+  if (!defines(provider) && areInSimilarEntries(tree, old.node, other.node)) return possible
   // The two sides of a mount are free to differ.
   const isMapping =
     old.value === other.value &&
     old.node.parent === other.node.parent &&
     old.node.parent?.isItem === true
   if (old.kind === 'file' && (isMapping || old.node.key === other.node.key)) return possible
-  if (old.value !== other.value) return old.kind === 'file' && !home.isWhole ? likely : sure
+  if (old.value !== other.value) return old.kind === 'file' && !provider.isWhole ? likely : sure
   if (now !== undefined && isMisspelling(old.value, now.value)) return sure
   if (old.kind === 'name') return weightOfNames(index, link)
   if (old.kind === 'file' || (old.kind === 'network' && old.value.includes('/'))) return sure
-  if (home.role !== 'use') return sure
+  if (provider.usage !== 'reference') return sure
   // The reference turns from one part of a record to another, as from `primary` to `replicas`.
   if (
     now &&
     index
       .relatedTo(now)
-      .some(({ node }) => forkOf(other.node, node)[0] === other.node && node.path !== old.node.path)
+      .some(
+        ({ node }) =>
+          divergingAncestors(other.node, node)[0] === other.node && node.path !== old.node.path,
+      )
   )
     return sure
   // One of two clients may well move to another server. A server that moves leaves its clients behind.
@@ -243,39 +251,39 @@ function isShared({ node }: Occurrence, other: Occurrence): boolean {
 }
 
 function weightOfNames(index: Occurrences, { old, now, other, provides }: Link): number {
-  const [home, user] = provides ? [old, other] : [other, old]
+  const [provider, user] = provides ? [old, other] : [other, old]
   const isRare = isDistinctive(old.value)
-  const isDropped = old.role === 'member' && now === undefined
-  if (isLabel(home) && selects(user) && old.node.key === other.node.key) return sure
+  const isDropped = old.usage === 'listItem' && now === undefined
+  if (isLabel(provider) && selects(user) && old.node.key === other.node.key) return sure
   if (!old.isWhole || !other.isWhole) {
     const weight = weightInText(index, old, other)
     if (weight !== undefined) return weight
   }
-  if (isLabel(user) || isLabel(home) || (selects(home) && !isDropped)) return possible
+  if (isLabel(user) || isLabel(provider) || (selects(provider) && !isDropped)) return possible
   // An object, its container and its Service often share a name without referring to each other.
-  if (user.role === 'identity' && ![home, user].every(({ node }) => node.parent?.isItem))
+  if (user.usage === 'entryName' && ![provider, user].every(({ node }) => node.parent?.isItem))
     return possible
-  if (selects(user) && home.node.parent?.key === 'metadata') return possible
+  if (selects(user) && provider.node.parent?.key === 'metadata') return possible
   if (user.node.parent?.key === user.value) return possible
-  if (home.role === 'use') {
+  if (provider.usage === 'reference') {
     if (!isRare) return possible
     // Another service may note the team or region of this one without depending on it.
     const isNoted = other.isWhole && !isInSameService(old.node, other.node)
-    if (isNoted && !isChanged(forkOf(other.node, old.node)[0])) return likely
+    if (isNoted && !isChanged(divergingAncestors(other.node, old.node)[0])) return likely
     return old.isWhole && (!other.isWhole || isShared(old, other)) ? sure : likely
   }
-  if (home.node.parent === user.node.parent && home.role === 'identity') return possible
-  if (provides) return user.isWhole || isRare || home.role === 'identity' ? sure : likely
+  if (provider.node.parent === user.node.parent && provider.usage === 'entryName') return possible
+  if (provides) return user.isWhole || isRare || provider.usage === 'entryName' ? sure : likely
   if (!user.isWhole || (now && index.isDefined(now))) return possible
   // A plain word may equal a key or a lone name by chance, as in `type: s3` beside `s3: {...}`.
   const isTable =
-    home.role === 'key'
-      ? home.node.inside !== '' &&
-        home.node.parent !== user.node.parent &&
-        !isScalar(home.node.after) &&
-        home.node.parent?.isItem === false
-      : home.role === 'member' || home.node.parent?.isItem === true
-  return isRare || isTable || user.role === 'identity' ? sure : likely
+    provider.usage === 'key'
+      ? provider.node.inside !== '' &&
+        provider.node.parent !== user.node.parent &&
+        !isScalar(provider.node.after) &&
+        provider.node.parent?.isItem === false
+      : provider.usage === 'listItem' || provider.node.parent?.isItem === true
+  return isRare || isTable || user.usage === 'entryName' ? sure : likely
 }
 
 /** A word of a text is tied to a setting if nothing else has it. Returns undefined if that does not decide. */
@@ -285,11 +293,11 @@ function weightInText(index: Occurrences, old: Occurrence, other: Occurrence): n
   if (!old.isWhole) {
     const now = index.counterpartOf(old)
     const leadsNowhere =
-      now !== undefined && other.role !== 'key' && index.relatedTo(now).length === 0
+      now !== undefined && other.usage !== 'key' && index.relatedTo(now).length === 0
     return (isRare || leadsNowhere) && rest.length === 1 && other.isWhole ? sure : possible
   }
-  const isLast = !rest.some(({ isWhole, role }) => isWhole && role !== 'key')
-  if (isLast && (old.role !== 'key' || old.node.key.includes(' '))) return sure
+  const isLast = !rest.some(({ isWhole, usage }) => isWhole && usage !== 'key')
+  if (isLast && (old.usage !== 'key' || old.node.key.includes(' '))) return sure
   return isRare ? undefined : possible
 }
 
@@ -298,9 +306,10 @@ const followsPort = vocabulary(
 )
 const usualPorts = /^(80|443|3000|3306|5432|6379|8000|8080|8443|9090)$/
 
+/** Returns the host of a port: `db` for `db:5432`, or for `db_port` beside `db_host: db`. */
 function hostOf(tree: Tree, { host, node }: Occurrence): string | undefined {
   const stem = wordsOf(node.key).slice(0, -1).join()
-  const field = besideOf(tree, node).find(
+  const field = siblingsOf(tree, node).find(
     ({ key }) => /(host|hostname|address)$/i.test(key) && wordsOf(key).slice(0, -1).join() === stem,
   )
   const name = host ?? textOf(field?.before)
@@ -312,7 +321,7 @@ function weightOfPorts(tree: Tree, one: Occurrence, other: Occurrence): number {
   const [host, otherHost] = [hostOf(tree, one), hostOf(tree, other)]
   // A mapping's outer port is free to differ from its target.
   const [isOuter, isOtherOuter] = [one, other].map(({ node }) =>
-    besideOf(tree, node).some(({ key }) => /^(target|container).?port$/i.test(key)),
+    siblingsOf(tree, node).some(({ key }) => /^(target|container).?port$/i.test(key)),
   )
   if (host !== undefined && !textOf(one.node.after).includes(one.host ?? '')) return none
   if (host !== undefined && otherHost !== undefined) return host === otherHost ? likely : none
@@ -328,7 +337,7 @@ function weightOfPorts(tree: Tree, one: Occurrence, other: Occurrence): number {
   if (isOuter === true || isOtherOuter === true) return calls === isCalled ? none : sure
   if (
     keysOf(one.node, 3).join() === keysOf(other.node, 3).join() ||
-    areInTwins(tree, one.node, other.node)
+    areInSimilarEntries(tree, one.node, other.node)
   )
     return possible
   const isFollowed = [one, other].some(

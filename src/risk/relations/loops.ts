@@ -1,13 +1,14 @@
 /** Finds a new reference that closes a circle of dependencies, fallbacks or redirects. */
 import { nameOf, shownAt, weights, type Break } from './breaks.js'
-import type { Occurrence, Occurrences } from './occurrences.js'
-import { besideOf, forkOf } from './places.js'
+import type { Occurrences } from './occurrences.js'
+import type { Occurrence } from './read-occurrences.js'
+import { siblingsOf, divergingAncestors } from './places.js'
 
 const reachedMax = 16
 
 export function findLoops(index: Occurrences): readonly Break[] {
   return index.changed.flatMap((one) => {
-    const isReference = one.role === 'use' || one.role === 'member'
+    const isReference = one.usage === 'reference' || one.usage === 'listItem'
     if (one.state !== 'added' || !isReference || one.kind === 'port') return []
     const other = (ownAddress(index, one) ?? (one.isWhole ? linkBack(index, one) : undefined))?.node
     if (other === undefined) return []
@@ -27,13 +28,14 @@ export function findLoops(index: Occurrences): readonly Break[] {
 
 /** A block for one path has the URL of that very path, on the host that the enclosing block is named for. */
 function ownAddress(index: Occurrences, { kind, value, node }: Occurrence): Occurrence | undefined {
+  // `https://example.com/login` gives `/login`, as in the block `location /login`.
   const path = value.replace(/^\w+:\/\/[^/]*/, '') || '/'
   const block = node.parent
   if (kind !== 'url' || block?.key.split(' ').at(-1) !== path) return undefined
   return index
     .at(node)
     .flatMap((term) => (term.kind === 'host' ? index.relatedTo(term) : []))
-    .find((host) => host.isWhole && forkOf(host.node, block)[0] === host.node)
+    .find((host) => host.isWhole && divergingAncestors(host.node, block)[0] === host.node)
 }
 
 /** Follows references of one kind backwards, until one starts where the new one ends. */
@@ -45,7 +47,7 @@ function linkBack(index: Occurrences, one: Occurrence): Occurrence | undefined {
       for (const next of index.relatedTo(origin)) {
         const isAlike = next.node.key === one.node.key || next.node.parent === one.node.parent
         const leadsHere =
-          next.role === one.role && next.value === origin.value && next.state !== 'removed'
+          next.usage === one.usage && next.value === origin.value && next.state !== 'removed'
         if (isAlike && leadsHere && reached.size < reachedMax) reached.add(next)
       }
     }
@@ -59,10 +61,12 @@ function originsOf(index: Occurrences, { node, kind, value }: Occurrence): reado
   const keys = [field, field.parent ?? field].flatMap((each) => index.at(each))
   const beside =
     field.parent?.isItem === true
-      ? besideOf(index.tree, field).flatMap((each) => index.at(each))
+      ? siblingsOf(index.tree, field).flatMap((each) => index.at(each))
       : []
   return [
-    ...keys.filter(({ role }) => role === 'key'),
-    ...beside.filter(({ role }) => role === 'identity' || (role === 'use' && kind === 'file')),
+    ...keys.filter(({ usage }) => usage === 'key'),
+    ...beside.filter(
+      ({ usage }) => usage === 'entryName' || (usage === 'reference' && kind === 'file'),
+    ),
   ].filter((origin) => origin.kind === kind && origin.value !== value && origin.state !== 'removed')
 }

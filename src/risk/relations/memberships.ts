@@ -6,9 +6,9 @@ import { isDenial, isDestructive, wordsIn } from '../structure/meanings.js'
 import { nameOf, shownAt, weights, type Break } from './breaks.js'
 import type { Occurrences } from './occurrences.js'
 import {
-  areInTwins,
-  besideOf,
-  columnOf,
+  areInSimilarEntries,
+  siblingsOf,
+  fieldPathOf,
   isInSameService,
   sharedWords,
   textOf,
@@ -18,36 +18,39 @@ import { readSet, type ValueSet } from './sets.js'
 
 type Side = 'before' | 'after'
 
-interface Holder extends Sides<ValueSet> {
+/** A value that stands for many, such as `api-*` or `8000-8080` (sets.ts). */
+interface SetValue extends Sides<ValueSet> {
   readonly node: Node
 }
 
 /** These bound the work for one report. */
-const holdersMax = 40
+const setValuesMax = 40
 const valuesMax = 400
 
 export function findBrokenMemberships(index: Occurrences): readonly Break[] {
   const budget = newPatternBudget()
-  const holders: Holder[] = []
+  const setValues: SetValue[] = []
   for (const node of index.values) {
     const [old, now] = [writtenAt(index, node, 'before'), writtenAt(index, node, 'after')]
     const before = readSet(old, budget)
     const after = old === now ? before : readSet(now, budget)
-    if ((before ?? after) && holders.push({ node, before, after }) === holdersMax) break
+    if ((before ?? after) && setValues.push({ node, before, after }) === setValuesMax) break
   }
   const values = index.values.slice(0, valuesMax)
-  const found = holders.flatMap((holder) => [
-    ...holders.flatMap((other) => overlap(holder, other) ?? []),
-    ...(holder.before === holder.after ? values.filter(isChanged) : values)
+  const found = setValues.flatMap((setValue) => [
+    ...setValues.flatMap((other) => overlap(setValue, other) ?? []),
+    ...(setValue.before === setValue.after ? values.filter(isChanged) : values)
       .filter((node) => node.before !== undefined && node.after !== undefined)
-      .filter((node) => isInSameService(node, holder.node) && !/^(from|to).?port$/i.test(node.key))
-      .flatMap((node) => crossing(index, holders, holder, node) ?? []),
+      .filter(
+        (node) => isInSameService(node, setValue.node) && !/^(from|to).?port$/i.test(node.key),
+      )
+      .flatMap((node) => crossing(index, setValues, setValue, node) ?? []),
   ])
   // A match that ran out of steps proves nothing.
   return budget.steps < 0 ? found.map((each) => ({ ...each, weight: weights.possible })) : found
 }
 
-/** A range may be written as two settings, and one of versions as its lower end alone. */
+/** A range may be two settings (`fromPort` and `toPort`, `start` and `end`), or a lower end alone (`minVersion`). */
 function writtenAt({ tree }: Occurrences, node: Node, side: Side): string {
   const text = textOf(node[side])
   if (/min.*version/i.test(node.key) && /^v?\d/.test(text)) return `>=${text}`
@@ -56,11 +59,11 @@ function writtenAt({ tree }: Occurrences, node: Node, side: Side): string {
     .toLowerCase()
     .replace(/^from/, 'to')
     .replace(/start$/, 'end')
-  const last = besideOf(tree, node).find(({ key }) => key.toLowerCase() === name)
+  const last = siblingsOf(tree, node).find(({ key }) => key.toLowerCase() === name)
   return last === undefined ? text : `${text}-${textOf(last[side])}`
 }
 
-/** Returns a node's terms, and its value if that is one word without credentials. */
+/** Returns a node's terms, and its value if that is one word without credentials, such as `eu/orders.v2`. */
 function partsOf(index: Occurrences, node: Node, side: Side): readonly string[] {
   const terms = index
     .at(node)
@@ -69,7 +72,7 @@ function partsOf(index: Occurrences, node: Node, side: Side): readonly string[] 
   return [
     ...new Set(
       terms
-        .filter(({ role }) => role !== 'key')
+        .filter(({ usage }) => usage !== 'key')
         .map(({ value }) => value)
         .concat(whole),
     ),
@@ -78,7 +81,7 @@ function partsOf(index: Occurrences, node: Node, side: Side): readonly string[] 
 
 /** Returns true if what falls under the node is dropped or deleted. */
 function refuses({ tree }: Occurrences, node: Node): boolean {
-  const fields = besideOf(tree, node.isItem ? (node.parent ?? node) : node)
+  const fields = siblingsOf(tree, node.isItem ? (node.parent ?? node) : node)
   const action = fields.find(({ key }) => /^(action|effect)$/i.test(key))
   const words = [...wordsAt(node, 2), ...wordsIn(textOf(action?.after ?? action?.before))]
   return isDenial(words) || isDestructive(words)
@@ -86,40 +89,40 @@ function refuses({ tree }: Occurrences, node: Node): boolean {
 
 function crossing(
   index: Occurrences,
-  all: readonly Holder[],
-  holder: Holder,
+  all: readonly SetValue[],
+  setValue: SetValue,
   node: Node,
 ): Break | undefined {
-  const column = columnOf(holder.node)
-  const kind = (holder.before ?? holder.after)?.kind
+  const fieldPath = fieldPathOf(setValue.node)
+  const kind = (setValue.before ?? setValue.after)?.kind
   if (
-    columnOf(node) === column ||
-    (kind !== 'pattern' && kind !== 'version' && node.parent === holder.node.parent)
+    fieldPathOf(node) === fieldPath ||
+    (kind !== 'pattern' && kind !== 'version' && node.parent === setValue.node.parent)
   )
     return undefined
   // The range of one platform says nothing about the version of another.
-  if (kind === 'version' && areInTwins(index.tree, node, holder.node)) return undefined
+  if (kind === 'version' && areInSimilarEntries(index.tree, node, setValue.node)) return undefined
   const [old, now] = [partsOf(index, node, 'before'), partsOf(index, node, 'after')]
   const [was, is] = [
-    old.find((part) => holder.before?.has(part)),
-    now.find((part) => holder.after?.has(part)),
+    old.find((part) => setValue.before?.has(part)),
+    now.find((part) => setValue.after?.has(part)),
   ]
   if ((was === undefined) === (is === undefined)) return undefined
-  const isRefusal = refuses(index, holder.node)
+  const isRefusal = refuses(index, setValue.node)
   if (is === undefined ? isRefusal : !isRefusal && kind !== 'address') return undefined
   // Another entry of the same list may hold the value instead, or have held it all along.
   const [side, parts] = is === undefined ? (['after', now] as const) : (['before', old] as const)
   const isHeld =
     all.some(
-      (each) => columnOf(each.node) === column && parts.some((part) => each[side]?.has(part)),
+      (each) => fieldPathOf(each.node) === fieldPath && parts.some((part) => each[side]?.has(part)),
     ) ||
     index.values
       .slice(0, valuesMax)
-      .some((each) => parts.includes(textOf(each[side])) && columnOf(each) === column)
+      .some((each) => parts.includes(textOf(each[side])) && fieldPathOf(each) === fieldPath)
   if (isHeld) return undefined
-  const [own, other] = isChanged(node) ? [node, holder.node] : [holder.node, node]
+  const [own, other] = isChanged(node) ? [node, setValue.node] : [setValue.node, node]
   const value = shownAt(was ?? is ?? '', node)
-  const set = shownAt(writtenAt(index, holder.node, 'after'), holder.node)
+  const set = shownAt(writtenAt(index, setValue.node, 'after'), setValue.node)
   // Any number lies in some range.
   const isTyped =
     (kind !== 'number' && kind !== 'version') ||
@@ -144,7 +147,7 @@ function meet(one: ValueSet | undefined, other: ValueSet | undefined): boolean |
   return Math.max(one.ends[0], other.ends[0]) < Math.min(one.ends[1], other.ends[1])
 }
 
-function overlap({ node, before, after }: Holder, other: Holder): Break | undefined {
+function overlap({ node, before, after }: SetValue, other: SetValue): Break | undefined {
   if (before === after || other.before === undefined || !isInSameService(node, other.node))
     return undefined
   if (meet(after, other.after) !== true || meet(before, other.before) === true) return undefined

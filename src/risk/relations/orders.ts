@@ -5,7 +5,7 @@ import { inSameUnit, type Quantity } from '../quantities/read-quantity.js'
 import { isReservation, quantityAt, type Amount, type Amounts } from './amounts.js'
 import { nameOf, weights, type Break } from './breaks.js'
 import { areBounds, knownOrders, isUpperBound } from './known-orders.js'
-import { areInTwins, forkOf, sharedWords } from './places.js'
+import { areInSimilarEntries, divergingAncestors, sharedWords } from './places.js'
 import { findExceededTotals } from './totals.js'
 
 /** These bound the work for one report. */
@@ -51,7 +51,7 @@ function breaks(test: Test, one: Amount, other: Amount): boolean {
   if (fits(test, one.after, other.after) !== false) return false
   return (
     fits(test, one.before, other.before) ??
-    one.node.depth - forkOf(one.node, other.node)[0].depth < 2
+    one.node.depth - divergingAncestors(one.node, other.node)[0].depth < 2
   )
 }
 
@@ -122,7 +122,7 @@ function passed(index: Amounts, one: Amount): readonly Break[] {
         (breaks(test, one, other) || closesGap(one, other)),
     )
     .slice(0, passedMax)
-    .filter((other) => isOrdered(other) && !areInTwins(index.tree, node, other.node))
+    .filter((other) => isOrdered(other) && !areInSimilarEntries(index.tree, node, other.node))
     .map((other) => ({
       ...broken(
         one,
@@ -137,7 +137,7 @@ function passed(index: Amounts, one: Amount): readonly Break[] {
     }))
 }
 
-/** An amount that was kept just short of its namesake was leaving room, as the packets of a tunnel do for its header. */
+/** An amount that was kept just short of a similarly named one was leaving room, as the packets of a tunnel do for its header. */
 function closesGap(one: Amount, other: Amount): boolean {
   const isClose: Test = (own, its) => own !== its && Math.abs(own - its) <= its / 10
   const isSameTimeout = one.node.key === other.node.key && /^timeout/i.test(one.node.key)
@@ -152,7 +152,7 @@ function closesGap(one: Amount, other: Amount): boolean {
 const isOrdered = ({ names: [name] }: Amount): boolean =>
   !isReservation(name) && !/(port|id|version|user|group)s?$/.test(name)
 
-/** Two amounts are more likely meant to fit if they were close, share a word or have few rivals, or if the greater is a bound. */
+/** Two amounts are more likely meant to fit if they were close, share a word or are among few amounts, or if the greater is a bound. */
 function weightOf(less: Amount, more: Amount, all: number): number {
   const [a = 0, b = 0, dimension] =
     (less.before && more.before && inSameUnit(less.before, more.before)) ?? []

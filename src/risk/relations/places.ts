@@ -1,4 +1,4 @@
-/** How two places in the tree lie to each other. */
+/** Describes where a node is in the tree, and how two nodes are placed relative to each other. */
 import type { Json } from '../../signing/index.js'
 import type { Node } from '../changes/differences.js'
 import { serviceDepth, type Tree } from '../changes/tree.js'
@@ -20,12 +20,15 @@ export function keysOf(node: Node, count: number): readonly string[] {
 export const wordsAt = (node: Node, count: number): readonly string[] =>
   keysOf(node, count).flatMap((key) => wordsOf(key))
 
-/** The same field of all items of a list is one column. */
-export const columnOf = ({ path, inside }: Node): string =>
+/** Returns the place without list positions: `routes[0].host` and `routes[1].host` both give `PATH routes.host`. */
+export const fieldPathOf = ({ path, inside }: Node): string =>
   `${path} ${inside.replace(/\[\d+\]/g, '')}`
 
-/** Returns the nodes at which the ways to two places part. They are the same if one place holds the other. */
-export function forkOf(one: Node, other: Node): readonly [Node, Node] {
+/**
+ * Returns the two children of the nearest common ancestor that lead to the nodes: `db` and `cache` for `db.pool.size` and
+ * `cache.ttl`. If one node contains the other, it returns the outer one twice.
+ */
+export function divergingAncestors(one: Node, other: Node): readonly [Node, Node] {
   let [a, b] = [one, other]
   while (a.parent !== b.parent) {
     if (a.depth > b.depth) a = a.parent ?? a
@@ -35,14 +38,17 @@ export function forkOf(one: Node, other: Node): readonly [Node, Node] {
 }
 
 export function isInSameService(one: Node, other: Node): boolean {
-  const [fork] = forkOf(one, other)
-  return fork.depth > serviceDepth || (fork.depth === serviceDepth && fork.paths === undefined)
+  const [branch] = divergingAncestors(one, other)
+  return (
+    branch.depth > serviceDepth || (branch.depth === serviceDepth && branch.paths === undefined)
+  )
 }
 
-/** Units and bounds do not say what a setting is about. */
+/** Units, bounds and words of one or two letters do not say what a setting is about. */
 const filler =
   /^(.{1,2}|max|min|maximum|minimum|limit|default|enabled?|use|name|milli|second|minute|hour|day|byte|per|for|spec|config)$/
 
+/** Returns the words that say what a key is about: `maxIdleConnections` gives `idle` and `connection`. */
 export const topicsOf = memoized((key) =>
   wordsOf(key)
     .slice(-3)
@@ -58,18 +64,19 @@ export function sharedWords(one: Node, other: Node, count: number): number {
 
 const fieldsMax = 32
 
-/** Returns true if two places are in different entries of one kind, such as two containers or two tenants. */
-export function areInTwins(tree: Tree, one: Node, other: Node): boolean {
-  const [a, b] = forkOf(one, other)
+/** Returns true if two places are in different entries of the same shape, such as two containers or two tenants. */
+export function areInSimilarEntries(tree: Tree, one: Node, other: Node): boolean {
+  const [a, b] = divergingAncestors(one, other)
   const known = alike.get(a) ?? new Map<Node, boolean>()
-  const areTwins = known.get(b) ?? (a !== b && areAlike(tree, a, b))
-  alike.set(a, known.set(b, areTwins))
-  return areTwins
+  const areSimilar = known.get(b) ?? (a !== b && areAlike(tree, a, b))
+  alike.set(a, known.set(b, areSimilar))
+  return areSimilar
 }
 
 /** Every setting of an entry asks about the same other entries. */
 const alike = new WeakMap<Node, Map<Node, boolean>>()
 
+/** Items of one list are alike unless their `kind` differs. Other records must share two thirds of their keys. */
 function areAlike(tree: Tree, a: Node, b: Node): boolean {
   const [mine = [], theirs = []] = [a, b].map((node) => tree.childrenOf(node).slice(0, fieldsMax))
   const [kind, otherKind] = [mine, theirs].map((fields) => fields.find(({ key }) => key === 'kind'))
@@ -79,19 +86,19 @@ function areAlike(tree: Tree, a: Node, b: Node): boolean {
   return shared > 1 && shared * 3 >= Math.max(mine.length, theirs.length) * 2
 }
 
-/** Returns true for one setting in two entries of one kind. Each entry is free to have its own value. */
-export function arePeers(tree: Tree, one: Node, other: Node): boolean {
+/** Returns true for one setting in two similar entries, such as `eu.pool` and `us.pool`. Each may have its own value. */
+export function areSameSetting(tree: Tree, one: Node, other: Node): boolean {
   if (one.key !== other.key || one.depth !== other.depth) return false
-  const [fork, otherFork] = forkOf(one, other)
+  const [branch, otherBranch] = divergingAncestors(one, other)
   let [a, b] = [one, other]
-  for (; a !== fork && b !== otherFork; a = a.parent ?? fork, b = b.parent ?? otherFork) {
+  for (; a !== branch && b !== otherBranch; a = a.parent ?? branch, b = b.parent ?? otherBranch) {
     if (a.key !== b.key) return false
   }
-  return one.depth - fork.depth > 2 || areInTwins(tree, one, other)
+  return one.depth - branch.depth > 2 || areInSimilarEntries(tree, one, other)
 }
 
 /** Returns the other members of a node's record. Of a large record, only the first. */
-export function besideOf(tree: Tree, node: Node): readonly Node[] {
+export function siblingsOf(tree: Tree, node: Node): readonly Node[] {
   const members = node.parent === undefined ? [] : tree.childrenOf(node.parent)
   return members.slice(0, fieldsMax).filter((member) => member !== node)
 }

@@ -3,7 +3,7 @@ import type { Node } from '../changes/differences.js'
 import { isChanged } from '../changes/tree.js'
 import { nameOf, weights, type Break } from './breaks.js'
 import type { Occurrences } from './occurrences.js'
-import { besideOf, isInSameService, textOf } from './places.js'
+import { siblingsOf, isInSameService, textOf } from './places.js'
 
 /** These bound the work for one report. */
 const comparedMax = 40
@@ -11,7 +11,7 @@ const lengthMax = 2000
 /** A job that moves further, or past midnight, has not merely overtaken its neighbour. */
 const nearMinutes = 6 * 60
 
-/** Returns the minute of the day at which a line of cron runs, if it runs once every day. */
+/** Returns the minute of the day at which a line of cron runs, if it runs once every day, as `30 2 * * *` does. */
 function minuteOf(text: string): number {
   const [, minute, hour] = /^(\d\d?)\s+(\d\d?)(?:\s+\*){3}(?:\s|$)/.exec(text) ?? []
   return Number(hour) * 60 + Number(minute)
@@ -48,8 +48,9 @@ export function findBrokenSequences(index: Occurrences): readonly Break[] {
 
 /** Jobs that work in one folder or bucket are likely to be steps of one task. A folder of programs does not count. */
 function foldersOf({ tree }: Occurrences, job: Node): readonly string[] {
-  const fields = job.isItem ? [] : besideOf(tree, job).filter((each) => tree.isValue(each))
+  const fields = job.isItem ? [] : siblingsOf(tree, job).filter((each) => tree.isValue(each))
   const text = [job, ...fields].map(({ after }) => textOf(after).slice(0, lengthMax)).join(' ')
+  // This takes `/data/export` from `/data/export/today.csv`, and the filter drops `/usr/bin` and `/opt/scripts`.
   const folders = text.slice(0, lengthMax).match(/(?<![\w.])\/[\w.-]+\/[\w.-]+/g) ?? []
   return folders.filter((folder) => !/^\/(usr|dev)\/|\/(s?bin|scripts)\b/.test(folder))
 }

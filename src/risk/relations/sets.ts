@@ -14,15 +14,19 @@ export interface ValueSet {
 const lengthMax = 200
 
 export function readSet(text: string, budget: Budget): ValueSet | undefined {
+  // Every set has a wildcard or an operator (`api-*`, `a|b`, `>=1.2`), or is a range (`8000-8080`, `1..5`).
   if (text.length > lengthMax || !/[*#|^~<>]|\d ?(-|\.\.)/.test(text)) return undefined
+  // A range of versions starts like `^1.2`, `>= 1.2` or `~> 1.2`.
   if (!/^([~^]|[<>]=?|~>) ?v?\d+\.\d/.test(text))
     return readRange(text) ?? readPattern(text, budget)
+  // This rewrites `>=1.2, <2` and Ruby's `~> 1.2` for semver. A version `1.2` is tested as `1.2.0`.
   const range = text.replace(',', ' ').replace(/^~> ?(?=\d+\.\d+$)/, '^')
   const has = (version: string): boolean =>
     /^v?\d+\.\d/.test(version) && satisfies(version.replace(/^v?\d+\.\d+$/, '$&.0'), range)
   return { kind: 'version', has }
 }
 
+/** Reads one end of a range: `8080`, `03:30`, `sun:03:30` or `10.0.0.1`. */
 function pointOf(text: string): readonly [ValueSet['kind'], number] | undefined {
   if (/^\d+$/.test(text)) return ['number', Number(text)]
   const [, hour, minute] = /^(?:[a-z]{3}:)?(\d\d):(\d\d)$/i.exec(text) ?? []
@@ -44,7 +48,9 @@ function readRange(text: string): ValueSet | undefined {
 function readPattern(text: string, budget: Budget): ValueSet | undefined {
   // A pattern without a word matches values by chance.
   if (/\s/.test(text) || !/[a-z]{2}/i.test(text)) return undefined
+  // These are regular expressions: `^api`, `a\.com`, `get|put`, `[a-z]+`, `api-.*` and `.*-api`.
   const isRegex = /^\^|\\[.dw]|[\w)]\|[\w(]|[\])_/-]\.?\+|[\])_/-]\.\*|^\.\*/.test(text)
+  // These are globs: `api-*`, and the topics `orders.#` and `orders.>`.
   if (!isRegex && !/\*|[./][#>]$/.test(text)) return undefined
   const pattern = parsePattern(isRegex ? text.replace(/^\^.*[^$]$/, '$&.*') : fromGlob(text))
   return pattern && { kind: 'pattern', has: (value) => matches(pattern, value, budget) }

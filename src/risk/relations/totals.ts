@@ -6,12 +6,12 @@ import { inSameUnit } from '../quantities/read-quantity.js'
 import type { Amount } from './amounts.js'
 import { nameOf, weights, type Break } from './breaks.js'
 import { instances } from './known-orders.js'
-import { areInTwins, forkOf } from './places.js'
+import { areInSimilarEntries, divergingAncestors } from './places.js'
 
 /** This bounds the work for one service. */
 const pairsMax = 400
 
-/** Only what is used up adds up. */
+/** Only what is used up adds up: `pool size` and `max connections`, `heap` and `memory limit`, `cpu`, rates and sizes. */
 function resourceOf({ names: [, name], after }: Amount): string | undefined {
   if (/(pool( max)?( size)?|conn(ection)?s?( limit)?)$/.test(name)) return 'connections'
   // A limit on the size of messages holds for each one, so it is no total.
@@ -35,16 +35,17 @@ export function findExceededTotals(tree: Tree, amounts: readonly Amount[]): read
       (each) =>
         each !== total &&
         (isShared || !isOfContainer(each)) &&
-        !areInTwins(tree, each.node, total.node),
+        !areInSimilarEntries(tree, each.node, total.node),
     )
     const factors = counts.filter(
       ({ names }) => isShared || !/replica|instance|desired/.test(names[0]),
     )
-    const columns = groupedBy(parts, ({ names }) => names[0])
-    return [...columns.values()].flatMap((column) => exceeded(total, column, factors) ?? [])
+    const groups = groupedBy(parts, ({ names }) => names[0])
+    return [...groups.values()].flatMap((group) => exceeded(total, group, factors) ?? [])
   })
 }
 
+/** Returns true for `resources limits memory` or `mem limit`, and not for the quota `hard limits cpu`. */
 const isOfContainer = ({ names }: Amount): boolean =>
   /resources|guarantee|(mem|memory|cpu) limit$|^limits |(?<!(hard|quota) )(limits|requests) (cpu|memory)$/.test(
     names[2],
@@ -61,7 +62,8 @@ function exceeded(
   parts: readonly Amount[],
   counts: readonly Amount[],
 ): Break | undefined {
-  const nearness = (one: Amount, other: Amount): number => forkOf(one.node, other.node)[0].depth
+  const nearness = (one: Amount, other: Amount): number =>
+    divergingAncestors(one.node, other.node)[0].depth
   // A count multiplies the parts that are nearest to it, unless each instance has the total to itself.
   const factors = parts.map((part) =>
     counts.filter((count) =>
