@@ -8,6 +8,7 @@ const pureFolders = [
   'approval',
   'audit',
   'state-machine',
+  'kubernetes',
   'describe',
   'risk',
   'incidents',

@@ -24,7 +24,7 @@ const under = (folder, names) => names.split(' ').map((name) => `${folder}/${nam
 const rules = under('src', 'signing/ approval/ audit/ state-machine/')
 const raft = ['src/raft/', 'src/node/engine/']
 const node = under('src', 'raft/ storage/ wire/ node/ server/')
-const gate = under('src', 'cli/deployments/ client/deployments/ client/gate/')
+const gate = under('src', 'cli/deployments/ client/deployments/ client/gate/ kubernetes/')
 const rollouts = under('src', 'incidents/ node/incidents/ node/signals/ node/units/')
 
 /** After a change here, `--all` is due. */
@@ -92,7 +92,7 @@ export const steps = [
   slowTests('the client', cost.tiny, ['test/client/'], { paths: under('src', 'client/ describe/') }),
   slowTests('the command line', cost.medium, ['test/cli/'], { paths: under('src', 'cli/ client/ describe/ provisioning/') }),
   slowTests('daemons', cost.medium, ['test/daemons/', ...processes('edge exec witness deployments older-readers')], {
-    paths: [...gate, ...under('src', 'daemons/ cli/daemons/ client/config/ client/follow/')] }),
+    paths: [...gate, ...under('src', 'daemons/ cli/daemons/ cli/kubernetes/ client/config/ client/follow/')] }),
   slowTests('the first week', cost.medium, processes('first-week'), { paths: ['docs/first-week.md', 'src/cli/join/'] }),
   slowTests('founding', cost.long, processes('founding invitations certificates identity own-node-keys federation'), {
     paths: under('src', 'provisioning/ server/invitations/ cli/init/ cli/join/ cli/certificates/ cli/federation/') }),
@@ -111,9 +111,9 @@ export const steps = [
     always: true },
   { name: 'Go client', npm: 'run test:go', seconds: cost.short, cores: 1, tools: ['go', 'protoc'], always: true },
   { name: 'Kubernetes', npm: 'run test:kubernetes', seconds: cost.long, cores: 0.5, tools: ['kubernetes'],
-    paths: ['src/daemons/admission/', 'src/daemons/file-agent/', 'src/client/deployments/', 'cluster/kubernetes/',
+    paths: ['src/daemons/kubernetes/', 'src/daemons/file-agent/', 'src/client/deployments/', 'cluster/kubernetes/',
       'cluster/harness/kubernetes-api.ts', 'cluster/harness/admission-webhook.ts', 'test/system/kubernetes/',
-      'src/daemons/comparison/'] },
+      'src/kubernetes/', 'src/cli/kubernetes/'] },
   { name: 'Gitea', npm: 'run test:gitea', seconds: cost.short, cores: 1, tools: ['gitea'],
     paths: ['src/client/forge/', 'src/client/import/', 'src/cli/settings/pull-request', 'cluster/pipelines/',
       'cluster/harness/gitea.ts', 'test/system/gitea/'] },
@@ -125,7 +125,7 @@ export const steps = [
     paths: [...rollouts, 'cluster/demos/incident/'] },
   { name: 'deploy demo', npm: 'run deploy-demo', seconds: cost.short, ...stableLeader,
     tools: ['kubernetes', 'ssh', 'prometheus'],
-    paths: [...gate, 'src/daemons/file-agent/', 'cluster/demos/deploy/'] },
+    paths: [...gate, 'src/daemons/file-agent/', 'src/daemons/kubernetes/apply/', 'cluster/demos/deploy/'] },
   { name: 'outages', seconds: cost.long, ...stableLeader,
     npm: 'run outages -- --only blank-field,health-check,removed-minimum,crash-loop --harmless 2 --staged-only --heartbeat-ms 6000',
     paths: [...rollouts, 'src/state-machine/stages/', 'src/client/unit/', 'src/daemons/exec/', 'cluster/outages/'] },

@@ -184,17 +184,6 @@ export {
   type RecoverBody,
 } from './recovery.js'
 export { auditFromPath, noiseAcknowledgedPath } from './documents/cluster-settings.js'
-export {
-  expandedObject,
-  objectKeyOf,
-  objectNameOf,
-  readRelease,
-  releasePath,
-  releaseTargetAt,
-  storedObject,
-  type ObjectName,
-  type Release,
-} from './release.js'
 export { isPlanSummary, planActions, type PlanAction, type PlanSummary } from './plan-summary.js'
 export {
   isRestrictedBy,

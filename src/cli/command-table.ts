@@ -695,7 +695,7 @@ const deploying: CommandRows = {
       'admission --certificate tls.pem --certificate-key tls.key.pem',
       'admission --name prod-eu --listen 0.0.0.0:8443 --certificate tls.pem --certificate-key tls.key.pem --data copy',
     ],
-    load: () => import('./daemons/admission.js'),
+    load: () => import('./kubernetes/admission.js'),
     commands: {
       check: {
         summary: 'check an admission policy, and list what it would deny',
@@ -705,13 +705,13 @@ const deploying: CommandRows = {
           'admission check --running - --active prod-eu',
         ],
         isVerdict: true,
-        load: () => import('./daemons/admission-check.js'),
+        load: () => import('./kubernetes/admission-check.js'),
       },
       schema: {
         summary: 'print the schema with which nodes refuse a malformed admission policy',
         examples: ['admission schema'],
         printsData: true,
-        load: () => import('./daemons/admission-schema.js'),
+        load: () => import('./kubernetes/admission-schema.js'),
       },
     },
   },

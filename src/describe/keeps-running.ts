@@ -1,6 +1,6 @@
 /** Ending an approval stops no process. This says so wherever a rollback or a revocation of a deployment is shown. */
 import { isDeploymentPath } from '../approval/deployment-path.js'
-import { releaseTargetAt } from '../approval/release.js'
+import { releaseTargetAt } from '../kubernetes/index.js'
 import type { Path } from '../approval/types.js'
 
 /** Returns undefined for other paths, and for a release whose agents report: their reports say what runs. */

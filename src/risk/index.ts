@@ -46,4 +46,4 @@ export {
   withoutPlainSecrets,
   type PlainWrite,
 } from './security/plain-secrets.js'
-export { findApplyFaults } from './releases/find-faults.js'
+export { findApplyFaults } from './kubernetes/find-faults.js'

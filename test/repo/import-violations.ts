@@ -19,6 +19,7 @@ const layers = [
   'approval',
   'audit',
   'state-machine',
+  'kubernetes',
   'describe',
   'risk',
   'incidents',
@@ -37,6 +38,7 @@ const layers = [
 
 /** A value import of a folder whose types are allowed. */
 const typeRules: Readonly<Record<string, string>> = {
+  kubernetes: 'state-machine',
   describe: 'state-machine',
   risk: 'state-machine',
   incidents: 'state-machine',
@@ -57,6 +59,7 @@ const packageRules: Readonly<Record<string, string>> = {
   risk: 'pino',
   incidents: 'ajv',
   'state-machine': 'ajv',
+  kubernetes: 'yaml',
   describe: 'yaml',
   queries: 'ajv',
   wire: '@grpc/grpc-js',
@@ -81,6 +84,7 @@ const builtinRules: Readonly<Record<string, string>> = {
   risk: 'node:os',
   incidents: 'node:timers',
   'state-machine': 'node:crypto',
+  kubernetes: 'node:child_process',
   describe: 'node:fs',
   queries: 'node:timers',
   wire: 'node:fs',
@@ -153,7 +157,7 @@ const rulesForAll: readonly Violation[] = [
   },
   {
     rule: 'inner-door',
-    file: 'src/daemons/admission/deep.ts',
+    file: 'src/daemons/witness/deep.ts',
     content: value('../edge/replica.js'),
   },
   {

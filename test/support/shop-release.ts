@@ -1,5 +1,5 @@
 /** A small release, and edits of it. */
-import { objectKeyOf, objectNameOf, releasePath } from '../../src/approval/index.js'
+import { objectKeyOf, objectNameOf, releasePath } from '../../src/kubernetes/index.js'
 import { deploymentPath, deploymentValue } from '../../src/client/deployments/index.js'
 import { sha256OfText, type Json, type JsonObject } from '../../src/signing/index.js'
 

@@ -9,6 +9,7 @@ import {
   type AgentEvent,
   type Plan,
 } from '../../daemons/file-agent/index.js'
+import { ReleaseInstaller } from '../../daemons/kubernetes/apply/index.js'
 import type { OpenSession } from '../command-module.js'
 import type { JoinedService } from '../joined-services.js'
 import { failureJson, type Output } from '../output.js'
@@ -71,6 +72,7 @@ async function install(session: Session, plan: Plan, options: Options): Promise<
   // Without --unit, the whole service counts as one rollout unit.
   const { reader = { unit: plan.service } } = readerOf({ unit: plan.service, ...options })
   const { readAs } = await session.readAs()
+  const { release } = plan
   const isOnce = options.once === true
   if (!isOnce) environment.outliveOutput()
   const aside = await environment.connect(upstreams.place)
@@ -84,6 +86,8 @@ async function install(session: Session, plan: Plan, options: Options): Promise<
       reader,
       isOnce,
       warn,
+      createInstaller:
+        release && ((shared, end) => new ReleaseInstaller({ ...shared, release, end })),
       // A key that may ask its owner cannot sign a heartbeat every few seconds.
       key: readAs?.signer.mayAskOwner === true ? undefined : readAs,
       variables: environment.variables,

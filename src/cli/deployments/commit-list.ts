@@ -1,5 +1,5 @@
 /** Lists the commits of a release for its approvers. The signed field `deploy` has room for a range, not for a list. */
-import { readRelease, releaseTargetAt } from '../../approval/index.js'
+import { readRelease, releaseTargetAt } from '../../kubernetes/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { releasesOf, shortCommit, type DeploymentSource } from '../../client/deployments/index.js'
 import type { Proposal } from '../../client/gate/index.js'

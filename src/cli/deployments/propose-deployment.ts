@@ -1,5 +1,5 @@
 /** Shows the gate's proposal, and has the person or agent who runs it sign. */
-import { releaseTargetAt } from '../../approval/index.js'
+import { releaseTargetAt } from '../../kubernetes/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { withAdvice } from '../../base/failures.js'
 import { verifiedSheet } from '../../client/changes/index.js'

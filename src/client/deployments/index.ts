@@ -27,14 +27,7 @@ export {
   type Entry,
   type NotApproved,
 } from './verdict.js'
-export {
-  checkRelease,
-  imageFieldsOf,
-  imagesOfObject,
-  imagesOfRelease,
-  releaseDigest,
-} from './releases.js'
-export { fullImage, fullPattern, isImagePattern, matchesImage } from './image-pattern.js'
+export { checkRelease, imagesOfRelease, releaseDigest } from './releases.js'
 export { deploymentLimits } from './limits.js'
 export { approvedBy, recordOf, type RecordedDeployment } from './record.js'
 export { releaseRows, releasesOf, shortCommit, type TargetReleases } from './release-record.js'

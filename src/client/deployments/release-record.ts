@@ -1,12 +1,6 @@
 /** The audit record of a target's releases: the current one, and the one before it. */
-import {
-  readRelease,
-  releaseTargetAt,
-  type Hex16,
-  type Id,
-  type Ms,
-  type Revision,
-} from '../../approval/index.js'
+import type { Hex16, Id, Ms, Revision } from '../../approval/index.js'
+import { readRelease, releaseTargetAt } from '../../kubernetes/index.js'
 import type { HistoryView } from '../../queries/index.js'
 import type { DeploymentSource } from './document.js'
 import type { Digest } from './names.js'

@@ -1,34 +1,13 @@
 /** What a release runs, and whether a value or a receipt approves it. */
-import { objectNameOf, readRelease, releasePath, type Release } from '../../approval/index.js'
-import { encodeCanonical, sha256Hex, type JsonObject } from '../../signing/index.js'
+import { imagesOfObject, readRelease, releasePath, type Release } from '../../kubernetes/index.js'
+import { encodeCanonical, sha256Hex } from '../../signing/index.js'
 import type { Deployment } from './document.js'
-import {
-  builtInKinds,
-  imagesIn,
-  kindName,
-  type ImageFields,
-  type ImageUse,
-} from '../../base/pod-images.js'
 import { readReference, shortDigest, type DeploymentKey, type Digest } from './names.js'
 import type { Entry, EntryVerdict } from './verdict.js'
 
 /** Identifies a release by its objects. The source is left out, because two commits can render the same manifest. */
 export function releaseDigest({ objects }: Pick<Release, 'objects'>): Digest {
   return `sha256:${sha256Hex(encodeCanonical(objects))}`
-}
-
-/** Custom workloads, such as Argo's Rollout and Knative's Service, keep their pod template where a Deployment does. */
-const customFields: ImageFields = { podSpecs: ['spec.template.spec'], images: [], optional: true }
-
-export function imageFieldsOf(object: JsonObject): ImageFields {
-  const name = objectNameOf(object)
-  return (name && builtInKinds.get(kindName(name))) ?? customFields
-}
-
-export function imagesOfObject(object: JsonObject): readonly ImageUse[] {
-  const fields = imageFieldsOf(object)
-  // In a custom kind, a field of another type means something else.
-  return imagesIn(object, fields).filter(({ image }) => image !== null || fields !== customFields)
 }
 
 /** Returns one approval for each digest that the release runs, under the first of its names. */

@@ -1,23 +1,20 @@
 /** Turns the text of a manifest into the objects of a release. */
-import { storedObject, type Release } from '../../approval/index.js'
-import { isDeployed } from '../../base/chart-hooks.js'
-import { messageOf } from '../../base/errors.js'
-import { badInput } from '../../base/failures.js'
-import { withImages } from '../../base/pod-images.js'
 import {
   holdsSecretData,
-  readManifest,
-  withoutSecretData,
-  type ManifestObject,
-} from '../../formats/index.js'
-import { encodeCanonical, valueDepthMax, type JsonObject } from '../../signing/index.js'
-import {
-  deploymentLimits,
   imageFieldsOf,
   imagesOfObject,
-  imagesOfRelease,
-  readReference,
-} from '../deployments/index.js'
+  isDeployed,
+  storedObject,
+  withImages,
+  withoutSecretData,
+  type ManifestObject,
+  type Release,
+} from '../../kubernetes/index.js'
+import { messageOf } from '../../base/errors.js'
+import { badInput } from '../../base/failures.js'
+import { readManifest } from '../../formats/index.js'
+import { encodeCanonical, valueDepthMax, type JsonObject } from '../../signing/index.js'
+import { deploymentLimits, imagesOfRelease, readReference } from '../deployments/index.js'
 import { pinned, type Pins } from './pins.js'
 
 export interface Manifest {

@@ -1,10 +1,5 @@
-import {
-  openStates,
-  releaseTargetAt,
-  type Hex16,
-  type Path,
-  type Revision,
-} from '../../approval/index.js'
+import { openStates, type Hex16, type Path, type Revision } from '../../approval/index.js'
+import { releaseTargetAt } from '../../kubernetes/index.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import {
   approvedBy,

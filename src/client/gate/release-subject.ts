@@ -1,12 +1,6 @@
 /** A release as what the gate asks for: the value, and an approval of each image that has none yet. */
-import {
-  isOpen,
-  releasePath,
-  type Hex16,
-  type Hex32,
-  type Release,
-  type Revision,
-} from '../../approval/index.js'
+import { isOpen, type Hex16, type Hex32, type Revision } from '../../approval/index.js'
+import { releasePath, type Release } from '../../kubernetes/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
   checkDeployment,

@@ -1,5 +1,5 @@
 /** A rollback restores a release, and not the approval of an image that was revoked alone. Its signer must know that. */
-import { readRelease, releaseTargetAt } from '../../approval/index.js'
+import { readRelease, releaseTargetAt } from '../../kubernetes/index.js'
 import { ignoreFailure } from '../../base/failures.js'
 import {
   checkDeployment,

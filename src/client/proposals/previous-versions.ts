@@ -1,11 +1,6 @@
 /** Finds what the approval of a single digest follows on its target. It is a node's word, and is shown as that. */
-import {
-  deploymentsPrefix,
-  isOpen,
-  releaseTargetAt,
-  type Path,
-  type ProposeBody,
-} from '../../approval/index.js'
+import { deploymentsPrefix, isOpen, type Path, type ProposeBody } from '../../approval/index.js'
+import { releaseTargetAt } from '../../kubernetes/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { timeText } from '../../base/time-text.js'
 import type { ChangeView } from '../../queries/index.js'

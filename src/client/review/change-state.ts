@@ -1,10 +1,5 @@
-import {
-  isOpen,
-  isSystemPath,
-  releaseTargetAt,
-  type ChangeKind,
-  type ChangeState,
-} from '../../approval/index.js'
+import { isOpen, isSystemPath, type ChangeKind, type ChangeState } from '../../approval/index.js'
+import { releaseTargetAt } from '../../kubernetes/index.js'
 import type { Explanation } from '../../queries/index.js'
 import { ageMark, phrase, type Phrase } from './phrase.js'
 

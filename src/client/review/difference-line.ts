@@ -2,13 +2,18 @@
  * Says in one line what a change does, for lists and notices. The line is cut short, so nobody signs by it: the review
  * shows every value in full.
  */
-import { isSystemPath, readRelease, releaseTargetAt, type Path } from '../../approval/index.js'
+import { isSystemPath, type Path } from '../../approval/index.js'
+import {
+  compareFields,
+  readRelease,
+  releaseTargetAt,
+  type FieldDifference,
+} from '../../kubernetes/index.js'
 import { timeText } from '../../base/time-text.js'
 import { isObject } from '../../base/unknown-json.js'
 import { truncate } from '../../base/wording.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import { deploymentAt, imagesOfRelease, readDeploymentValue } from '../deployments/index.js'
-import { compareFields, type FieldDifference } from './compare-fields.js'
 import { valueIn, type WrittenContent } from './content.js'
 import { escapeJson, escapeLine } from './escape.js'
 import { reviewLimits } from './limits.js'

@@ -1,9 +1,13 @@
 /** Shows what differs between the objects of two releases. Every text is safe to print. */
-import { expandedObject, type Release } from '../../approval/index.js'
+import {
+  compareFields,
+  expandedObject,
+  type FieldDifference,
+  type Release,
+} from '../../kubernetes/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { canonicalText, compareCodeUnits, type Json, type JsonObject } from '../../signing/index.js'
 import { compareValues, wholeContent, type ContentDifference } from './compare-contents.js'
-import { compareFields, type FieldDifference } from './compare-fields.js'
 import { escapeJson, escapeLine } from './escape.js'
 import { reviewLimits } from './limits.js'
 

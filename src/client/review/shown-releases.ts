@@ -1,5 +1,5 @@
 /** Prepares the releases of a change, and the approvals of their images, alike for the terminal, the page and MCP. */
-import { readRelease, releaseTargetAt, type Release } from '../../approval/index.js'
+import { readRelease, releaseTargetAt, type Release } from '../../kubernetes/index.js'
 import { counted } from '../../base/wording.js'
 import { canonicalText } from '../../signing/index.js'
 import { approvedBy, deploymentValue, imagesOfRelease } from '../deployments/index.js'

@@ -16,12 +16,13 @@ import { prefixWithLayout, rememberedPrefix } from './layouts-above.js'
 import { Memory, type Configuration } from './memory.js'
 import { putBack } from './put-in-place.js'
 import type { Plan } from './read-plan.js'
-import { ReleaseInstaller } from './release/release-installer.js'
 
 interface AgentOptions extends InstallerOptions {
   /** It must verify what it reads. */
   readonly client: CountersignClient
   readonly upstreams: Upstreams
+  /** Without it, the agent writes the plan's files. The installer can stop the agent with `end`. */
+  readonly createInstaller?: ((options: InstallerOptions, end: () => void) => Installer) | undefined
 }
 
 /** Also restores the files of an interrupted update. If that fails, it is retried before the next write. */
@@ -54,11 +55,8 @@ export async function runAgent(options: AgentOptions): Promise<void> {
   const end = (): void => {
     stop.abort()
   }
-  const { release, service: consumer } = plan
-  const installer: Installer =
-    release === undefined
-      ? new FileInstaller(options)
-      : new ReleaseInstaller({ ...options, release, end })
+  const { service: consumer } = plan
+  const installer = options.createInstaller?.(options, end) ?? new FileInstaller(options)
   if (isOnce) {
     if (outage) warn(`${staleError(outage, configuration.revision).message} (${outage.code})`)
     await installer.start(configuration, isReached).finally(() => installer.stop())

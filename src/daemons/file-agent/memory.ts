@@ -8,7 +8,7 @@
  */
 import { mkdir, readFile, rename } from 'node:fs/promises'
 import path from 'node:path'
-import type { Occasion } from '../../base/chart-hooks.js'
+import type { Occasion } from '../../kubernetes/index.js'
 import { systemCodeOf } from '../../base/errors.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import { isObject } from '../../base/unknown-json.js'

@@ -2,7 +2,8 @@
  * Pods take a while to start, so a release is often not the change "just before" its harm. The release before it would
  * then be a second suspect for its whole bake time, although it cannot be rolled back, and neither would be blamed.
  */
-import { isDeploymentPath, releaseTargetAt } from '../../approval/index.js'
+import { isDeploymentPath } from '../../approval/index.js'
+import { releaseTargetAt } from '../../kubernetes/index.js'
 import type { LiveChange } from '../../queries/index.js'
 
 type Suspect = Pick<LiveChange, 'paths' | 'rollout'>

@@ -1,6 +1,6 @@
 /** The first writes of a change, each with the value that it replaces. A line about the change is made from them. */
-import { releaseTargetAt } from '../../approval/index.js'
 import type { Hex32, Op, Path, Revision } from '../../approval/index.js'
+import { releaseTargetAt } from '../../kubernetes/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import type { Activation, EntryContent } from '../../state-machine/events.js'

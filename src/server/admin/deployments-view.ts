@@ -1,11 +1,6 @@
 /** The page's equivalent of `countersign deployments`. */
-import {
-  digestSegmentStart,
-  isDeploymentPath,
-  limits,
-  releaseTargetAt,
-  type Path,
-} from '../../approval/index.js'
+import { digestSegmentStart, isDeploymentPath, limits, type Path } from '../../approval/index.js'
+import { releaseTargetAt } from '../../kubernetes/index.js'
 import { pushAll } from '../../base/lists.js'
 import type { Steps } from '../../base/steps.js'
 import {

@@ -7,7 +7,13 @@ import https from 'node:https'
 import { registerWebhook, runWebhook } from '../../../cluster/harness/admission-webhook.js'
 import { KubernetesApi } from '../../../cluster/harness/kubernetes-api.js'
 import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
-import { approvalsOf, imageOf, pod, post, reviewBody } from '../../daemons/admission/objects.js'
+import {
+  approvalsOf,
+  imageOf,
+  pod,
+  post,
+  reviewBody,
+} from '../../daemons/kubernetes/admission/objects.js'
 import { progress, type BenchFlags } from '../command-line.js'
 import { cores, cpuSeconds, percentile, residentMiB } from '../cost.js'
 

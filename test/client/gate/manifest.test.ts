@@ -1,6 +1,6 @@
 /** From the text of a manifest to the value of a release. */
 import t from 'tap'
-import { expandedObject, readRelease } from '../../../src/approval/index.js'
+import { expandedObject, readRelease } from '../../../src/kubernetes/index.js'
 import { parseManifest } from '../../../src/client/gate/manifest.js'
 import { pinned, readPins } from '../../../src/client/gate/pins.js'
 import {

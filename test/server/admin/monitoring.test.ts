@@ -1,7 +1,7 @@
 /** The alert rules and the dashboard in cluster/monitoring/ ask for metrics that nodes and edges really have. */
 import t from 'tap'
 import { parse } from 'yaml'
-import { createAdmissionMetrics } from '../../../src/daemons/admission/status.js'
+import { createAdmissionMetrics } from '../../../src/daemons/kubernetes/admission/status.js'
 import { createEdgeMetrics } from '../../../src/daemons/edge/http-server.js'
 import { metricCatalogue, type MetricRow } from '../../../src/server/admin/metric-catalogue.js'
 import { readRepositoryFile } from '../../support/repository.js'

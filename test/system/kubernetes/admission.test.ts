@@ -17,7 +17,13 @@ import { KubernetesApi, type ApiAnswer } from '../../../cluster/harness/kubernet
 import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
 import { listOf } from '../../../src/base/unknown-json.js'
 import { run } from '../../cli/terminal.js'
-import { approvalsOf, imageOf, pathOf, pod, podSpec } from '../../daemons/admission/objects.js'
+import {
+  approvalsOf,
+  imageOf,
+  pathOf,
+  pod,
+  podSpec,
+} from '../../daemons/kubernetes/admission/objects.js'
 
 const api = await KubernetesApi.start()
 t.teardown(() => api.stop())

@@ -4,16 +4,20 @@ import t from 'tap'
 import { findProgram, KubernetesApi } from '../../../cluster/harness/kubernetes-api.js'
 import { standInForKubelet } from '../../../cluster/harness/stand-in-kubelet.js'
 import type { WatchEvent } from '../../../src/client/index.js'
-import { workloadDifference } from '../../../src/daemons/comparison/compare-objects.js'
-import { defaults, quantities, unsetIfZero } from '../../../src/daemons/comparison/pod-defaults.js'
-import { imageOf } from '../../daemons/admission/objects.js'
+import { workloadDifference } from '../../../src/kubernetes/comparison/compare-objects.js'
+import {
+  defaults,
+  quantities,
+  unsetIfZero,
+} from '../../../src/kubernetes/comparison/pod-defaults.js'
+import { imageOf } from '../../daemons/kubernetes/admission/objects.js'
 import {
   batchOf,
   listing,
   objectOf,
   releaseAgents,
   releaseOf,
-} from '../../daemons/file-agent/release-agent.js'
+} from '../../daemons/kubernetes/apply/release-agent.js'
 import { fieldsIn, sourceOf, tryEveryField } from './derive-pod-defaults.js'
 
 const api = await KubernetesApi.start()
@@ -49,7 +53,7 @@ await t.test(
     const trials = await tryEveryField(api)
     const fields = fieldsIn(trials)
     if (process.env['RECORD_POD_DEFAULTS'] === '1') {
-      await writeFile('src/daemons/comparison/pod-defaults.ts', sourceOf(fields))
+      await writeFile('src/kubernetes/comparison/pod-defaults.ts', sourceOf(fields))
     }
     t.ok(fields.length > 400, `${fields.length} fields`)
     const known = fields.map(({ rule }) => ({

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import type { KubernetesApi } from '../../../cluster/harness/kubernetes-api.js'
 import { isObject } from '../../../src/base/unknown-json.js'
-import { at } from '../../../src/daemons/file-agent/release/objects.js'
+import { at } from '../../../src/daemons/kubernetes/apply/objects.js'
 
 interface Schema {
   readonly $ref?: string

@@ -11,12 +11,12 @@ import t, { type Test } from 'tap'
 import { findProgram, KubernetesApi } from '../../../cluster/harness/kubernetes-api.js'
 import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
 import { standInForKubelet } from '../../../cluster/harness/stand-in-kubelet.js'
-import { releasePath } from '../../../src/approval/index.js'
+import { releasePath } from '../../../src/kubernetes/index.js'
 import type { WatchEvent } from '../../../src/client/index.js'
-import { at } from '../../../src/daemons/file-agent/release/objects.js'
+import { at } from '../../../src/daemons/kubernetes/apply/objects.js'
 import type { JsonObject } from '../../../src/signing/index.js'
 import { run as runCli } from '../../cli/terminal.js'
-import { imageOf } from '../../daemons/admission/objects.js'
+import { imageOf } from '../../daemons/kubernetes/admission/objects.js'
 import {
   batchOf,
   listing,
@@ -24,7 +24,7 @@ import {
   releaseAgents,
   releaseOf,
   target,
-} from '../../daemons/file-agent/release-agent.js'
+} from '../../daemons/kubernetes/apply/release-agent.js'
 
 const api = await KubernetesApi.start()
 api.runControllers()

@@ -4,9 +4,9 @@ import { startWebhook } from '../../../cluster/harness/admission-webhook.js'
 import { KubernetesApi } from '../../../cluster/harness/kubernetes-api.js'
 import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
 import { standInForKubelet } from '../../../cluster/harness/stand-in-kubelet.js'
-import { releasePath } from '../../../src/approval/index.js'
+import { releasePath } from '../../../src/kubernetes/index.js'
 import { listOf, membersOf, textOf } from '../../../src/base/unknown-json.js'
-import { approvalsOf, imageOf, releaseOf } from '../../daemons/admission/objects.js'
+import { approvalsOf, imageOf, releaseOf } from '../../daemons/kubernetes/admission/objects.js'
 
 const api = await KubernetesApi.start({ serviceAccounts: true })
 api.runControllers([

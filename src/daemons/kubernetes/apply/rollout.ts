@@ -1,0 +1,181 @@
+/** One release on its way into a Kubernetes cluster. It has rolled out when it is read back from there. */
+import { isHook } from '../../../kubernetes/index.js'
+import { textOf } from '../../../base/unknown-json.js'
+import type { JsonObject } from '../../../signing/index.js'
+import type { Kubectl, LiveObject } from './kubectl.js'
+import { findLeftovers, mustBeKept, type Search } from './leftovers.js'
+import { liveDifference } from './live-difference.js'
+import { at, isHookRun, keyOf, liveOf, referenceTo } from './objects.js'
+import { failureOf, hasCompleted, lackOf } from './rollout-state.js'
+import { isStuck, podsToExamine } from './stuck-pods.js'
+
+export interface Obstacle {
+  /** `refused` until Kubernetes has accepted every object. */
+  readonly kind: 'refused' | 'failing'
+  readonly why: string
+  /** True if waiting is not likely to help. */
+  readonly isCertain?: boolean
+}
+
+/** Resolves to null when the objects are on their way. `goesOn` says that some may have arrived despite a failure. */
+export type Delivery = () => Promise<{ readonly why: string; readonly goesOn: boolean } | null>
+
+export interface RolloutOptions extends Search {
+  readonly kubectl: Kubectl
+  readonly deliver: Delivery
+  /** The objects that must be read back. */
+  readonly awaited: readonly JsonObject[]
+  /** True if an engine applies and deletes. */
+  readonly onlyWatches: boolean
+  /** True if this release ran here before the last one. */
+  readonly isRollback: boolean
+  readonly repeatMs: number | undefined
+  /** The uids of the Jobs and Pods that have completed for other releases. */
+  readonly earlierRuns: readonly string[]
+  readonly completed: (key: string, uid: string) => Promise<void>
+  readonly deleted: (key: string) => void
+}
+
+export class Rollout {
+  readonly #options: RolloutOptions
+  /** A Job leaves this set when it is seen to have completed. Only then may it be gone. */
+  readonly #awaited: Set<JsonObject>
+  readonly #firstSeen = new Map<string, LiveObject>()
+  /** The workloads that Kubernetes has given up on. The reason outlasts a Job that is cleaned up. */
+  readonly #failures = new Map<string, Obstacle>()
+  /** Each pod is deleted once at most, in case its successor is no better. */
+  readonly #deletedPods = new Set<string>()
+  #isDelivered = false
+  #deliveredAt = -Infinity
+
+  constructor(options: RolloutOptions) {
+    this.#options = options
+    this.#awaited = new Set(options.awaited)
+  }
+
+  /** Does what can be done now. Returns null when all is done, and otherwise must be called again. */
+  async advance(): Promise<Obstacle | null> {
+    const { onlyWatches } = this.#options
+    await this.repeatDelivery()
+    const failure = this.#isDelivered ? null : await this.#deliver()
+    const refusal = failure && ({ kind: 'refused', why: failure.why } as const)
+    if (failure?.goesOn === false) return refusal
+    const lack = await this.#examine()
+    // Helm fails with its hook, and each further attempt would run a failed migration again.
+    this.#isDelivered = failure === null || (onlyWatches && lack?.isCertain === true)
+    // Old pods may need the old objects, so those go last.
+    return this.#isDelivered ? (lack ?? this.#removeLeftovers()) : refusal
+  }
+
+  /** Undoes what others have written to the engine's source. An outage of the source must not roll a release back. */
+  async repeatDelivery(): Promise<void> {
+    const { repeatMs, warn } = this.#options
+    if (repeatMs === undefined || !this.#isDelivered) return
+    if (performance.now() < this.#deliveredAt + repeatMs) return
+    const failure = await this.#deliver()
+    if (failure !== null) warn(`Edits to your engine's source are not undone: ${failure.why}`)
+  }
+
+  /** Skips the delivery if the objects are in place. */
+  async resume(): Promise<void> {
+    this.#isDelivered = (await this.findDrift()) === null
+  }
+
+  /** Finds an object that no longer equals the release. Resolves to a text if Kubernetes cannot be read. */
+  async findDrift(): Promise<Obstacle | string | null> {
+    const { kubectl, current, warn } = this.#options
+    const { found, failure } = await kubectl.get([...this.#awaited].map(referenceTo))
+    if (failure !== null) return failure
+    for (const wanted of this.#awaited) {
+      const difference = liveDifference(wanted, liveOf(wanted, current, found), warn)
+      if (difference !== null) return { kind: 'failing', why: `${keyOf(wanted)} ${difference}` }
+    }
+    return null
+  }
+
+  async #deliver(): ReturnType<Delivery> {
+    const failure = await this.#options.deliver()
+    this.#deliveredAt = performance.now()
+    return failure
+  }
+
+  async #examine(): Promise<Obstacle | null> {
+    const { kubectl, current } = this.#options
+    const { found, failure } = await kubectl.get([...this.#awaited].map(referenceTo))
+    if (failure !== null) return { kind: 'failing', why: failure }
+    const obstacles: Obstacle[] = []
+    for (const wanted of this.#awaited) {
+      const obstacle = await this.#examineOne(wanted, liveOf(wanted, current, found))
+      if (obstacle !== null) obstacles.push(obstacle)
+    }
+    return obstacles.find(({ isCertain }) => isCertain) ?? obstacles[0] ?? null
+  }
+
+  async #examineOne(wanted: JsonObject, live: LiveObject | undefined): Promise<Obstacle | null> {
+    const { onlyWatches, earlierRuns, completed, warn } = this.#options
+    const key = keyOf(wanted)
+    const difference = liveDifference(wanted, live, warn)
+    if (live === undefined || difference !== null) {
+      // An engine takes its time.
+      const why = [key, difference].join(' ')
+      return this.#failures.get(key) ?? { kind: 'failing', why, isCertain: !onlyWatches }
+    }
+    this.#failures.delete(key)
+    const uid = textOf(at(live, 'metadata', 'uid'))
+    // An engine that knows no hooks, such as Flux, only puts the new annotations on the old run.
+    if (isHookRun(wanted) && earlierRuns.includes(uid)) {
+      return {
+        kind: 'failing',
+        why: `${key} has not run again. Delete it, so that your engine starts it`,
+      }
+    }
+    if (hasCompleted(live)) {
+      this.#awaited.delete(wanted)
+      await completed(key, uid)
+    }
+    const lack = lackOf(live, wanted)
+    if (lack === null) return null
+    const first = this.#firstSeen.get(key) ?? live
+    this.#firstSeen.set(key, first)
+    const givenUp = failureOf(live, first)
+    const stuck = await this.#deleteStuckPods(live)
+    const why = [`${key} ${lack}`, givenUp, stuck].filter(Boolean).join('. ')
+    const obstacle = { kind: 'failing', why, isCertain: givenUp !== null } as const
+    if (obstacle.isCertain) this.#failures.set(key, obstacle)
+    return obstacle
+  }
+
+  async #deleteStuckPods(set: LiveObject): Promise<string | null> {
+    const { kubectl, isRollback } = this.#options
+    const { found, failure } = await kubectl.get(podsToExamine(set))
+    const stuck = found.filter(
+      (pod) => isStuck(pod, set, isRollback) && !this.#deletedPods.has(keyOf(pod)),
+    )
+    const why = failure ?? (await this.#delete(stuck))
+    if (why === null) for (const pod of stuck) this.#deletedPods.add(keyOf(pod))
+    return why
+  }
+
+  async #removeLeftovers(): Promise<Obstacle | null> {
+    const { kubectl, onlyWatches, warn } = this.#options
+    const leftovers = await findLeftovers(kubectl, this.#options)
+    if (typeof leftovers === 'string') return { kind: 'failing', why: leftovers }
+    for (const key of leftovers.filter(mustBeKept).map(keyOf)) {
+      warn(`${key} is not in the release, but may hold data. Delete it when you are sure.`)
+    }
+    // No engine deletes an old hook.
+    const stays = (live: LiveObject): boolean => mustBeKept(live) || (onlyWatches && isHook(live))
+    const why = await this.#delete(leftovers.filter((live) => !stays(live)))
+    return why === null ? null : { kind: 'failing', why }
+  }
+
+  async #delete(objects: readonly LiveObject[]): Promise<string | null> {
+    const { kubectl, onlyWatches, deleted } = this.#options
+    if (onlyWatches && objects.length > 0) {
+      return `${objects.map(keyOf).join(', ')} of an earlier release must be deleted, by your engine or by hand`
+    }
+    const failure = await kubectl.delete(objects.map(referenceTo))
+    if (failure === null) for (const object of objects) deleted(keyOf(object))
+    return failure
+  }
+}
