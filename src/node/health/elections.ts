@@ -178,10 +178,10 @@ export function fittingTiming(
 function doubtTicksOf(
   { usualGapMs, answerMs }: { readonly usualGapMs: number; readonly answerMs: number },
   timeoutTicks: number,
-  { tickMs, heartbeatTicks, electionTicksFloor }: TimingBounds,
+  { tickMs, heartbeatTicks, electionTicksFloor: ticksMin }: TimingBounds,
 ): number {
   const lateMs = usualGapMs - heartbeatTicks * tickMs
   const target = Math.max(timesGap * lateMs, timesAnswer * answerMs) / tickMs
-  const ticks = Math.max(electionTicksFloor, Math.ceil(target / stepTicks) * stepTicks)
+  const ticks = Math.max(ticksMin, Math.ceil(target / stepTicks) * stepTicks)
   return ticks < timeoutTicks ? ticks : 0
 }

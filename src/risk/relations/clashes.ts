@@ -54,7 +54,10 @@ function ruleOf(index: Occurrences, one: Occurrence, other: Occurrence): string 
     : undefined
 }
 
-/** A folder that moves over another one hides, serves or cleans up its files. A backup that moves into its source is read twice. */
+/**
+ * A folder that moves over another one hides, serves or cleans up its files. A backup that moves into its
+ * source is read twice.
+ */
 function takesOver({ tree }: Occurrences, one: Occurrence, other: Occurrence): boolean {
   const [own, its] = [wordsAt(one.node, 3), wordsAt(other.node, 3)]
   if (one.node.before === undefined) return false

@@ -53,7 +53,10 @@ export class Occurrences {
     return found
   }
 
-  /** Returns the occurrences elsewhere that equal this one, contain it or lie in it, as `10.0.0.5` lies in `10.0.0.0/8`. */
+  /**
+   * Returns the occurrences elsewhere that equal this one, contain it or lie in it, as `10.0.0.5` lies in
+   * `10.0.0.0/8`.
+   */
   relatedTo(one: Occurrence): readonly Occurrence[] {
     const related =
       this.#related.get(one) ??

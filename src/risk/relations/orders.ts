@@ -137,7 +137,10 @@ function passed(index: Amounts, one: Amount): readonly Break[] {
     }))
 }
 
-/** An amount that was kept just short of a similarly named one was leaving room, as the packets of a tunnel do for its header. */
+/**
+ * An amount that was kept just short of a similarly named one was leaving room, as the packets of a tunnel do
+ * for its header.
+ */
 function closesGap(one: Amount, other: Amount): boolean {
   const isClose: Test = (own, its) => own !== its && Math.abs(own - its) <= its / 10
   const isSameTimeout = one.node.key === other.node.key && /^timeout/i.test(one.node.key)
@@ -152,7 +155,10 @@ function closesGap(one: Amount, other: Amount): boolean {
 const isOrdered = ({ names: [name] }: Amount): boolean =>
   !isReservation(name) && !/(port|id|version|user|group)s?$/.test(name)
 
-/** Two amounts are more likely meant to fit if they were close, share a word or are among few amounts, or if the greater is a bound. */
+/**
+ * Two amounts are more likely meant to fit if they were close, share a word or are among few amounts, or if
+ * the greater is a bound.
+ */
 function weightOf(less: Amount, more: Amount, all: number): number {
   const [a = 0, b = 0, dimension] =
     (less.before && more.before && inSameUnit(less.before, more.before)) ?? []

@@ -1,4 +1,7 @@
-/** Checks whether the two ends of a break belong together: the reader of a topic is bound to the writer of that topic, and to no other. */
+/**
+ * Checks whether the two ends of a break belong together: the reader of a topic is bound to the writer of that
+ * topic, and to no other.
+ */
 import type { Node } from '../changes/differences.js'
 import { weights, type Break } from './breaks.js'
 import type { Occurrences } from './occurrences.js'

@@ -56,7 +56,10 @@ function inKey(node: Node): readonly Occurrence[] {
     .map((term) => ({ node, usage: 'key', fieldPath: `${fieldPathOf(parent)}.*`, state, ...term }))
 }
 
-/** Matches `image`, `imageName`, `repository` and `app_version`. An image is named like its service, and does not refer to it. */
+/**
+ * Matches `image`, `imageName`, `repository` and `app_version`. An image is named like its service, and does
+ * not refer to it.
+ */
 const imageKey = /(image|repo|repository|tag|version)(.?name)?$/i
 
 function inValue(node: Node): readonly Occurrence[] {

@@ -1,4 +1,7 @@
-/** Reads a value that stands for many: a glob, a regular expression, or a range of numbers, times, addresses or versions. */
+/**
+ * Reads a value that stands for many: a glob, a regular expression, or a range of numbers, times, addresses or
+ * versions.
+ */
 import satisfies from 'semver/functions/satisfies.js'
 import { matches, type Budget } from '../quantities/automaton.js'
 import { parsePattern } from '../quantities/patterns.js'
@@ -48,7 +51,7 @@ function readRange(text: string): ValueSet | undefined {
 function readPattern(text: string, budget: Budget): ValueSet | undefined {
   // A pattern without a word matches values by chance.
   if (/\s/.test(text) || !/[a-z]{2}/i.test(text)) return undefined
-  // These are regular expressions: `^api`, `a\.com`, `get|put`, `[a-z]+`, `api-.*` and `.*-api`.
+  // These are regular expressions: `^api`, `node\d*`, `get|put`, `api-.*` and `.*-api`.
   const isRegex = /^\^|\\[.dw]|[\w)]\|[\w(]|[\])_/-]\.?\+|[\])_/-]\.\*|^\.\*/.test(text)
   // These are globs: `api-*`, and the topics `orders.#` and `orders.>`.
   if (!isRegex && !/\*|[./][#>]$/.test(text)) return undefined

@@ -64,7 +64,7 @@ function termsOfWord(word: string, isWhole: boolean): readonly Term[] {
   }
   // The prefix of objects in a bucket is a folder too: `logs/2024/` or `logs/*`.
   if (isWhole && /^[\w-][\w/-]*\/\*?$/.test(word)) return termsOfWord(`/${word}`, true)
-  // Files: `/var/log`, `./conf:/etc/app`, or a volume such as `data:/var/lib`.
+  // Files: `/var/log`, `/srv/conf:/etc/app`, or a volume such as `data:/var/lib`.
   if (/^(\.?\/|[\w-]+:\/)[\w.]/.test(word)) {
     return word
       .split(':')
@@ -101,7 +101,10 @@ function termsOfWord(word: string, isWhole: boolean): readonly Term[] {
   return [...terms, ...namesOf(labels, !host.includes('.'))]
 }
 
-/** A name starts with a letter (`orders`), or is a dated label (`2024-q1`) or a long number that is not round (`48213`). */
+/**
+ * A name starts with a letter (`orders`), or is a dated label (`2024-q1`) or a long number that is not round
+ * (`48213`).
+ */
 function namesOf(words: readonly string[], isWhole: boolean): readonly Term[] {
   return words
     .filter((word) => /^([A-Za-z].|\d{4}-\w+$|\d{4,}[1-9]$)/.test(word) && !common.test(word))
