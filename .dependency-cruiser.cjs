@@ -9,8 +9,20 @@
  */
 const layers = {
   base: {
-    npm: ['fastest-levenshtein'],
-    node: ['crypto', 'diagnostics_channel', 'fs', 'path', 'perf_hooks', 'timers', 'tls', 'v8'],
+    npm: ['fastest-levenshtein', 'undici'],
+    node: [
+      'crypto',
+      'diagnostics_channel',
+      'fs',
+      'inspector',
+      'net',
+      'os',
+      'path',
+      'perf_hooks',
+      'timers',
+      'tls',
+      'v8',
+    ],
   },
   raft: { pure: true },
   signing: {

@@ -22,6 +22,7 @@ import { withTimeout } from '../../base/with-timeout.js'
 import { detachedDigest, malformed, noteBytesMax, type Parsed } from '../../signing/index.js'
 import { documentBytesMax } from '../../formats/index.js'
 import { usage } from '../../base/failures.js'
+import { fetchExternal } from '../../base/proxy-fetch.js'
 import {
   answerTimeoutMs,
   attemptsMax,
@@ -165,7 +166,9 @@ export class LogClient {
     headers: Readonly<Record<string, string>>,
     signal: AbortSignal,
   ): Promise<Answer> {
-    const response = await fetch(where, { signal, headers })
+    // Nodes serve their log over plain HTTP, and nodes are always reached directly.
+    const get = where.startsWith('https:') ? fetchExternal : fetch
+    const response = await get(where, { signal, headers })
     if (response.status === 404 || response.status === 410) {
       const start = (await errorIn(response)).details?.entriesFrom
       return { kind: 'missing', entriesFrom: Number.isSafeInteger(start) ? Number(start) : 0 }

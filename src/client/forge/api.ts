@@ -5,6 +5,7 @@ import { causeMessageOf, CountersignError } from '../../base/errors.js'
 import { pushAll } from '../../base/lists.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
+import { fetchExternal } from '../../base/proxy-fetch.js'
 import { escapeLine } from '../review/index.js'
 import { forgeLimits } from './limits.js'
 import { askedPauseMs } from './rate-limit.js'
@@ -108,7 +109,7 @@ export class ForgeApi {
     let response: Response
     let text: string
     try {
-      response = await fetch(url + route, {
+      response = await fetchExternal(url + route, {
         method,
         headers: {
           authorization: `Bearer ${token}`,

@@ -2,6 +2,7 @@
 import { CountersignError } from '../../base/errors.js'
 import { readBounded } from '../../base/read-bounded.js'
 import { withTimeout } from '../../base/with-timeout.js'
+import { fetchExternal, type OutgoingRequest } from '../../base/proxy-fetch.js'
 import {
   decodeVerifierKey,
   noteKeyTypes,
@@ -33,12 +34,13 @@ export interface WitnessLink {
 }
 
 export function httpWitness(key: VerifierKey, url: string): WitnessLink {
-  const ask = (
-    path: string,
-    request: RequestInit & { signal: AbortSignal },
-  ): Promise<WitnessAnswer> =>
+  const ask = (path: string, request: OutgoingRequest): Promise<WitnessAnswer> =>
     withTimeout(answerTimeoutMs, request.signal, async (signal) => {
-      const response = await fetch(`${url}/${path}`, { ...request, signal, redirect: 'error' })
+      const response = await fetchExternal(`${url}/${path}`, {
+        ...request,
+        signal,
+        redirect: 'error',
+      })
       const body = await readBounded(response.body, answerBytesMax)
       if (body === null) throw new Error('the answer is too long')
       return { status: response.status, body: body.toString() }

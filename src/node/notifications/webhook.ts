@@ -2,6 +2,8 @@
 import { createHmac } from 'node:crypto'
 import http from 'node:http'
 import https from 'node:https'
+import { fetchThrough, type OutgoingRequest } from '../../base/proxy-fetch.js'
+import { chooseProxy } from '../../base/proxy.js'
 
 export interface Post {
   readonly id: string
@@ -47,32 +49,45 @@ export function webhookAt(name: string, url: string, key: Uint8Array | null): We
     async send(notice, sentMs, signal) {
       const own = key === null ? { 'webhook-id': notice.id } : signedHeaders(notice, sentMs, key)
       const headers = { 'content-type': 'application/json', 'user-agent': 'node', ...own }
-      const response = await post(url, { headers, signal }, notice.body)
-      const { statusCode: status = 0 } = response
-      // Only the head counts, and a receiver could send a body without end.
-      if (response.complete) response.resume()
-      else response.destroy()
-      if (status >= 200 && status < 300) return
-      throw new DeliveryRefused(status, response.headers['retry-after'] ?? null, sentMs)
+      const { status, retryAfter } = await post(url, { headers, signal, body: notice.body })
+      if (status < 200 || status >= 300) throw new DeliveryRefused(status, retryAfter, sentMs)
     },
   }
 }
 
-/**
- * Follows no redirects, because the operator has not configured their target. `fetch` would compile its parser at the
- * first use, and stall a leader for tens of milliseconds.
- */
-function post(
+/** Only the head of an answer counts, and a receiver could send a body without end. */
+interface AnswerHead {
+  readonly status: number
+  readonly retryAfter: string | null
+}
+
+/** Follows no redirects, because the operator has not configured their target. */
+async function post(url: string, request: OutgoingRequest): Promise<AnswerHead> {
+  const proxy = chooseProxy(new URL(url), process.env)
+  if (proxy === undefined) return postDirectly(url, request)
+  const response = await fetchThrough(proxy, url, {
+    ...request,
+    method: 'POST',
+    redirect: 'manual',
+  })
+  await response.body?.cancel().catch(() => undefined)
+  return { status: response.status, retryAfter: response.headers.get('retry-after') }
+}
+
+/** `fetch` would compile its parser at the first use, and stall a leader for tens of milliseconds. */
+async function postDirectly(
   url: string,
-  options: http.RequestOptions,
-  body: string,
-): Promise<http.IncomingMessage> {
+  { body, ...options }: OutgoingRequest,
+): Promise<AnswerHead> {
   const { request } = url.startsWith('https:') ? https : http
-  return new Promise((resolve, reject) => {
+  const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
     request(url, { ...options, method: 'POST' }, resolve)
       .on('error', reject)
       .end(body)
   })
+  if (response.complete) response.resume()
+  else response.destroy()
+  return { status: response.statusCode ?? 0, retryAfter: response.headers['retry-after'] ?? null }
 }
 
 /** Signs the time of the attempt, so that a receiver can refuse a later replay. */

@@ -4,6 +4,7 @@ import { maxOf } from '../../base/lists.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import { readBounded } from '../../base/read-bounded.js'
 import { listOf, textOf } from '../../base/unknown-json.js'
+import { fetchExternal } from '../../base/proxy-fetch.js'
 import type { Sample } from '../../incidents/index.js'
 import type { Clock, Random } from '../ports/index.js'
 import {
@@ -43,7 +44,7 @@ export function prometheusAt(url: string, authorization: string | null): Prometh
     signal: AbortSignal,
   ): Promise<{ readonly status: number; readonly text: string | null }> => {
     const address = `${url}/api/v1/query?${new URLSearchParams(parameters).toString()}`
-    const response = await fetch(address, { headers, signal, redirect: 'error' })
+    const response = await fetchExternal(address, { headers, signal, redirect: 'error' })
     const body = await readBounded(response.body, bytesMax)
     return { status: response.status, text: body?.toString() ?? null }
   }
