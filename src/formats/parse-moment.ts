@@ -283,8 +283,15 @@ const dateText = ({ year, month, day }: Day): string =>
 const timeOfDay = ({ hour, minute }: TimeOfDay): string => `${twoDigits(hour)}:${twoDigits(minute)}`
 const isoText = (ms: number): string => new Date(ms).toISOString().replace(/:00\.000Z$/, 'Z')
 
+/** Stands for a zone whose offset Node knows and whose name it does not, as with `TZ=JST-9` or `TZ=:/etc/localtime`. */
+const unnamedZone = 'local time'
+
 function localZone(): string {
-  return new Intl.DateTimeFormat().resolvedOptions().timeZone
+  const name = new Intl.DateTimeFormat().resolvedOptions().timeZone as string | undefined
+  // This is the name for an empty TZ, which means UTC.
+  if (name === 'Etc/Unknown') return 'UTC'
+  // For `TZ=GMT+3`, which is behind UTC, the name is `+03:00`.
+  return name === undefined || name.includes(':') || !isZone(name) ? unnamedZone : name
 }
 
 function isZone(name: string): boolean {
@@ -345,7 +352,7 @@ function wallClockAt(ms: number, zone: string): WallClock {
   const format =
     formats.get(zone) ??
     new Intl.DateTimeFormat('en-u-ca-gregory-nu-latn', {
-      timeZone: zone,
+      ...(zone !== unnamedZone && { timeZone: zone }),
       hourCycle: 'h23',
       year: 'numeric',
       month: 'numeric',

@@ -373,7 +373,22 @@ function resolvePath(folder: string, field: string, text: string): string {
 }
 
 function fromHome(text: string): string {
-  return text === '~' || text.startsWith('~/') ? path.join(homedir(), text.slice(1)) : text
+  return text === '~' || text.startsWith('~/') ? path.join(homeFolder(), text.slice(1)) : text
+}
+
+/** With an empty HOME, `~/etc` would become `/etc`. */
+function homeFolder(): string {
+  let home = ''
+  try {
+    home = homedir()
+  } catch {
+    // HOME is not set, and the system does not know this user, as in some containers.
+  }
+  if (path.isAbsolute(home)) return home
+  throw badInput(
+    'The plan uses ~, and this user has no home folder.',
+    'Write the full path, or set HOME to an absolute path.',
+  )
 }
 
 /** Requires a quoted mode, because YAML reads 0o640 as the number 416, which also looks like a mode. */
