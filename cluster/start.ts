@@ -1,5 +1,11 @@
 /** `npm start`: runs three nodes on this machine. The first run creates the example cluster, with a change that waits. */
 import path from 'node:path'
+import { crashWhenStalled, exitOnCrash } from '../src/base/crash.js'
+import { errorTable } from '../src/base/error-table.js'
+import { CountersignError } from '../src/base/errors.js'
+import { fileFailure, toExitCode } from '../src/base/failures.js'
+import { guardProcess, runUnattended } from '../src/base/process-signals.js'
+import { StandardStreams } from '../src/cli/standard-streams.js'
 import {
   readClusterFile,
   runCluster,
@@ -8,6 +14,7 @@ import {
 import { proposeFirstChange } from './first-change.js'
 import { runProgram } from './harness/program.js'
 
+const streams = new StandardStreams()
 const program = path.resolve(import.meta.dirname, '../src/cli/main.js')
 
 /** The hint defines an alias, because `npx countersign` takes seconds to find the same program. */
@@ -37,15 +44,16 @@ function invitationTo({ nodes: [first] }: ClusterFile): readonly string[] {
 
 async function start(): Promise<number> {
   const print = (line: string) => {
-    console.log(line)
+    streams.stdout.write(`${line}\n`)
   }
-  const directory = process.env['COUNTERSIGN_DIR'] ?? '.countersign'
+  const { COUNTERSIGN_DIR: named = '' } = process.env
+  const directory = named === '' ? '.countersign' : named
   if ((await readClusterFile(path.resolve(directory))) === undefined) {
     print(`Creating an example cluster in ${directory} ...`)
     const made = await runProgram(['init', '--example', '--dir', directory])
     if (made.code !== 0) {
-      console.error(made.stderr)
-      return made.code ?? 1
+      streams.stderr.write(made.stderr)
+      return made.code ?? errorTable.INTERNAL.exit
     }
     print(made.stdout.trimEnd())
   }
@@ -57,12 +65,22 @@ async function start(): Promise<number> {
       print(`The example change was not proposed. The next start tries again.\n${String(error)}`)
     }
   }
-  return runCluster({ directory, next: lines, print, serving })
+  const code = await runCluster({ directory, next: lines, print, serving })
+  return code === 0 ? 0 : errorTable.NODES_ENDED.exit
 }
 
-try {
-  process.exitCode = await start()
-} catch (error) {
-  console.error(error instanceof Error ? error.message : error)
-  process.exitCode = 1
+function report({ code, message }: CountersignError): void {
+  streams.stderr.write(`error ${code}: ${message}\n`)
 }
+
+guardProcess()
+runUnattended()
+exitOnCrash(report)
+crashWhenStalled()
+const exitCode = await start().catch((thrown: unknown) => {
+  const error = fileFailure(thrown) ?? CountersignError.from(thrown)
+  report(error)
+  return toExitCode(error)
+})
+await streams.flush()
+process.exit(exitCode)

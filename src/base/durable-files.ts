@@ -83,6 +83,10 @@ export async function writeFileSynced(
   try {
     await handle.writeFile(content)
     await handle.sync()
+  } catch (thrown) {
+    // The next attempt would refuse to overwrite what a full disk has left.
+    await rm(file, { force: true })
+    throw thrown
   } finally {
     await handle.close()
   }

@@ -40,6 +40,7 @@ export const exitCodes = {
   18: 'the change or rollback that was waited for has not reached all units',
   19: 'a release was superseded by a later one, or rolled back',
   70: 'internal error',
+  74: 'the output cannot be written',
   130: 'cancelled',
 } as const
 
@@ -545,6 +546,10 @@ const rows = {
     { runbook: 'the-ssh-agent-does-not-sign' },
   ),
   INPUT_INVALID: wrongInput('The input is not valid. Correct it and try again.'),
+  OUTPUT_FAILED: conflict(
+    'The output cannot be written. Free space on the disk, or send the output elsewhere. The command may have taken effect: check that before you run it again.',
+    { exit: 74 },
+  ),
   USAGE: wrongInput('The command line is not valid. See `countersign help`.'),
   DRIFTED: conflict(
     'The files differ from the active configuration. Propose their values with `countersign import` (with --prune to delete paths), or correct the files.',

@@ -43,6 +43,37 @@ export function readFailure(file: string, error: unknown): CountersignError {
   })
 }
 
+/** The system's codes for a place that takes no data, although its name is right. */
+const noRoomCodes: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EFBIG', 'EROFS', 'EPIPE'])
+const wrongPathCodes = /^E(ACCES|PERM|NOENT|NOTDIR|ISDIR|EXIST|LOOP|NAMETOOLONG)$/
+
+/** For a file that the user has asked for. A full or read-only disk is OUTPUT_FAILED, and a wrong path INPUT_INVALID. */
+export function outputFailure(
+  file: string,
+  error: unknown,
+  next = 'Check the path and the permissions.',
+): CountersignError {
+  const message = `${file} cannot be written: ${messageOf(error)}`
+  return noRoomCodes.has(systemCodeOf(error) ?? '')
+    ? new CountersignError('OUTPUT_FAILED', message, { cause: error })
+    : badInput(message, next)
+}
+
+/** Explains an error of the file system that no caller has expected. Returns undefined for any other error. */
+export function fileFailure(thrown: unknown): CountersignError | undefined {
+  const code = systemCodeOf(thrown) ?? ''
+  const file = thrown instanceof Error && 'path' in thrown ? String(thrown.path) : undefined
+  if (noRoomCodes.has(code)) return outputFailure(file ?? 'A file', thrown)
+  // A missing part of the program is an internal error, and no fault of the input.
+  if (file === undefined || !wrongPathCodes.test(code) || ownFile.test(file)) return undefined
+  return badInput(
+    `${file} cannot be used: ${messageOf(thrown)}`,
+    'Check the path and the permissions.',
+  )
+}
+
+const ownFile = /[\\/]dist[\\/](bundle|src)[\\/]/
+
 /** For `.catch()`: an error with this code, ours or the system's, becomes undefined. Any other is thrown again. */
 export function ignoring(code: ErrorCode | 'ENOENT'): (thrown: unknown) => undefined {
   return (thrown) => {

@@ -1,20 +1,28 @@
 /** The command line's access to its process, as an interface that tests can replace. */
 import { hostname } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
+import { systemCodeOf } from '../base/errors.js'
+import { badInput, readFailure, toExitCode } from '../base/failures.js'
+import { onStopSignal, runUnattended } from '../base/process-signals.js'
 import { version } from '../base/version.js'
 import type { ConnectOptions, CountersignClient } from '../client/index.js'
 import type { Tracing } from '../node/ports/index.js'
 import { fitLines } from './layout/fit-lines.js'
+import { createLog } from './output.js'
+import { StandardStreams, type TextSink } from './standard-streams.js'
 import type { Screen, ScreenEvents } from './top/screen.js'
 
-export interface TextSink {
-  write(text: string): void
-  readonly isTerminal: boolean
-  /** Width of the terminal in columns; 80 when unknown. */
-  readonly columns: number
-  /** Bytes written but not yet consumed by a slow reader. */
-  readonly waitingBytes?: number
-}
+export type { TextSink }
+
+/**
+ * How a command differs from an ordinary one, which SIGHUP stops, and which runs to its end and then fails if it has
+ * lost output (docs/processes.md).
+ *
+ * - `stream` exists for its output, so it ends as soon as stdout takes no more.
+ * - `job` waits unattended, so SIGHUP stops it only in a terminal.
+ * - `daemon` is a job whose output is a log: losing lines is no failure.
+ */
+export type Role = 'stream' | 'job' | 'daemon'
 
 export interface CliEnvironment {
   readonly variables: Readonly<Record<string, string | undefined>>
@@ -29,42 +37,57 @@ export interface CliEnvironment {
   openScreen(events: ScreenEvents): Promise<Screen>
   wallMs(): number
   connect(options: ConnectOptions): Promise<CountersignClient>
-  /** Calls back on SIGINT, SIGTERM or SIGHUP. Returns a function that removes the listeners. */
+  /** Calls back on a signal that asks the command to stop. Returns a function that removes the listeners. */
   onInterrupt(callback: () => void): () => void
-  /**
-   * Marks the command as long-running. A full or closed output then drops lines instead of ending the process, and
-   * SIGHUP stops it only in a terminal.
-   */
-  outliveOutput(): void
+  runAs(role: Role): void
 }
 
 interface ProcessEnvironment extends CliEnvironment {
-  /** Flushes pending output, and the trace if its collector answers quickly. */
-  finish(): Promise<void>
+  /** Flushes pending output and the trace, and ends the process. Lost output turns a success into OUTPUT_FAILED. */
+  exit(code: number): Promise<never>
 }
 
-/** How long a long-running command waits at exit for a slow reader of its output. */
+/** How long a daemon waits at exit for a slow reader of its output. */
 const lastLinesMs = 1000
 
 export function processEnvironment(): ProcessEnvironment {
-  let isServer = false
-  ignoreClosedPipe(() => isServer)
+  let role: Role | undefined
+  let exiting: Promise<never> | undefined
+  const streams = new StandardStreams(() => {
+    if (role === 'stream') void environment.exit(0)
+  })
   const traces = new Traces(process.env)
-  return {
+
+  async function exit(code: number): Promise<never> {
+    await traces.finish()
+    await (role === 'daemon'
+      ? Promise.race([streams.flush(), delay(lastLinesMs)])
+      : streams.flush())
+    const loss = role === 'daemon' ? undefined : streams.loss
+    if (loss !== undefined) {
+      createLog(environment).failure(loss)
+      await streams.flush()
+    }
+    // Exit explicitly, because a connection to a hung node would keep the process alive.
+    process.exit(code === 0 && loss !== undefined ? toExitCode(loss) : code)
+  }
+
+  const environment: ProcessEnvironment = {
     variables: process.env,
-    workingDirectory: process.cwd(),
-    stdout: sinkOf(process.stdout),
-    stderr: sinkOf(process.stderr),
+    // A getter, so that help and the version need no working directory.
+    get workingDirectory() {
+      return currentFolder()
+    },
+    stdout: streams.stdout,
+    stderr: streams.stderr,
     // A getter, because Node creates the stream on first access and most commands never read it.
     get stdinIsTerminal() {
       return process.stdin.isTTY
     },
-    get stdin() {
-      return process.stdin
-    },
+    stdin: { [Symbol.asyncIterator]: readStdin },
     async ask(question, options) {
       const { askOnTerminal } = await import('./ask.js')
-      const { isTerminal, columns } = sinkOf(process.stderr)
+      const { isTerminal, columns } = streams.stderr
       // A few columns stay free for the answer.
       const lines = isTerminal ? fitLines([question.trimEnd()], columns - 4) : [question.trimEnd()]
       return askOnTerminal(`${lines.join('\n')} `, options?.hidden ?? false)
@@ -79,60 +102,33 @@ export function processEnvironment(): ProcessEnvironment {
       const tracing = await traces.begin()
       return connect({ ...options, ...(tracing && { tracing }) })
     },
-    async finish() {
-      await traces.finish()
-      const written = Promise.all([process.stdout, process.stderr].map(emptied))
-      await (isServer ? Promise.race([written, delay(lastLinesMs)]) : written)
+    exit: (code) => (exiting ??= exit(code)),
+    onInterrupt: onStopSignal,
+    runAs(chosen) {
+      role = chosen
+      if (role !== 'stream') runUnattended()
     },
-    onInterrupt(callback) {
-      const hungUp = (): void => {
-        if (!isServer || process.stdout.isTTY) callback()
-      }
-      const listeners = { SIGINT: callback, SIGTERM: callback, SIGHUP: hungUp }
-      for (const [signal, listener] of Object.entries(listeners)) process.on(signal, listener)
-      return () => {
-        for (const [signal, listener] of Object.entries(listeners)) process.off(signal, listener)
-      }
-    },
-    outliveOutput() {
-      isServer = true
-    },
+  }
+  return environment
+}
+
+async function* readStdin(): AsyncGenerator<Uint8Array> {
+  try {
+    yield* process.stdin
+  } catch (thrown) {
+    throw readFailure('The standard input', thrown)
   }
 }
 
-function sinkOf(stream: NodeJS.WriteStream): TextSink {
-  return {
-    write: (text) => {
-      stream.write(text)
-    },
-    isTerminal: stream.isTTY,
-    get waitingBytes() {
-      return stream.writableLength
-    },
-    // A getter, because the window can be resized. A terminal without a size reports 0.
-    get columns() {
-      return stream.isTTY && stream.columns > 0 ? stream.columns : 80
-    },
+function currentFolder(): string {
+  try {
+    return process.cwd()
+  } catch (thrown) {
+    throw badInput(
+      `The current folder was deleted, or cannot be read (${systemCodeOf(thrown) ?? 'unknown cause'}).`,
+      'Change to a folder that exists, and run the command again.',
+    )
   }
-}
-
-/** A pipe that is closed early, as in `countersign list | head`, is not a failure. */
-function ignoreClosedPipe(isServer: () => boolean): void {
-  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (isServer()) return
-    if (error.code !== 'EPIPE') throw error
-    process.exit(0)
-  })
-  // There is nowhere left to report an error on stderr.
-  process.stderr.on('error', () => undefined)
-}
-
-function emptied(stream: NodeJS.WriteStream): Promise<void> {
-  return new Promise((resolve) => {
-    stream.write('', () => {
-      resolve()
-    })
-  })
 }
 
 /** Traces the command's RPCs if the standard OpenTelemetry variables name a collector. */
@@ -141,14 +137,17 @@ class Traces {
   #tracing: Promise<Tracing> | undefined
 
   constructor(variables: Readonly<Record<string, string | undefined>>) {
-    const { OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: own, OTEL_EXPORTER_OTLP_ENDPOINT: base } = variables
-    this.#url = own ?? (base && `${base.replace(/\/$/, '')}/v1/traces`)
+    const { OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: own = '', OTEL_EXPORTER_OTLP_ENDPOINT: base = '' } =
+      variables
+    const url = own === '' && base !== '' ? `${base.replace(/\/$/, '')}/v1/traces` : own
+    // The variables may be meant for another program, so an unusable one only turns tracing off.
+    this.#url = /^https?:/i.test(url) && URL.canParse(url) ? url : undefined
   }
 
   /** Returns undefined, without loading the tracing code, if no collector is configured. */
   begin(): Promise<Tracing> | undefined {
     const url = this.#url
-    if (url === undefined || url === '') return undefined
+    if (url === undefined) return undefined
     this.#tracing ??= import('../node/tracing/index.js').then(({ startTracing }) =>
       startTracing({
         url,

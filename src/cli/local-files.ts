@@ -1,7 +1,8 @@
 /** Reads the cluster folder and the key files in it. */
 import { existsSync, readdirSync } from 'node:fs'
-import { access, readFile, stat, writeFile } from 'node:fs/promises'
+import { access, readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
+import { writeFileSynced } from '../base/durable-files.js'
 import { systemCodeOf } from '../base/errors.js'
 import { decodeText, decodeLeniently } from '../base/text.js'
 import type { Signer } from '../signing/index.js'
@@ -12,7 +13,7 @@ import {
   type Passphrase,
 } from '../signing/key-file.js'
 import { readClusterDirectory, type ClusterDirectory } from '../client/index.js'
-import { badInput, cancelled, failure, readFailure } from '../base/failures.js'
+import { badInput, cancelled, failure, outputFailure, readFailure } from '../base/failures.js'
 import { readBytes, readTextFile } from '../formats/index.js'
 import type { CliEnvironment } from './environment.js'
 import { escapeLine, shellWord, shortPath } from './terminal-text.js'
@@ -141,7 +142,9 @@ export async function writeNewFile(
   next: string,
   mode = 0o666,
 ): Promise<void> {
-  await writeFile(file, text, { mode, flag: 'wx' }).catch((thrown: unknown) => {
-    throw systemCodeOf(thrown) === 'EEXIST' ? badInput(`${file} already exists.`, next) : thrown
+  await writeFileSynced(file, text, mode).catch((thrown: unknown) => {
+    throw systemCodeOf(thrown) === 'EEXIST'
+      ? badInput(`${file} already exists.`, next)
+      : outputFailure(file, thrown)
   })
 }

@@ -1,12 +1,14 @@
-import { errorTable } from '../base/error-table.js'
+import { crashWhenStalled, exitOnCrash } from '../base/crash.js'
+import { guardProcess } from '../base/process-signals.js'
 import { processEnvironment } from './environment.js'
-import { runCommandLine } from './program.js'
+import { reportCrash, runCommandLine } from './program.js'
 
+const argv = process.argv.slice(2)
+guardProcess()
 const environment = processEnvironment()
-// No top-level `await`, because the bundle is CommonJS. Preset a failure, in case the command's promise never settles.
-process.exitCode = errorTable.INTERNAL.exit
-void runCommandLine(process.argv.slice(2), environment).then(async (exitCode) => {
-  await environment.finish()
-  // Exit explicitly, because a connection to a hung node would keep the process alive.
-  process.exit(exitCode)
+exitOnCrash((error) => {
+  reportCrash(argv, environment, error)
 })
+crashWhenStalled()
+// No top-level `await`, because the bundle is CommonJS.
+void runCommandLine(argv, environment).then((exitCode) => environment.exit(exitCode))

@@ -107,7 +107,7 @@ function fitted(sink: TextSink, given: Lines): readonly string[] {
 }
 
 function writeLines(sink: TextSink, lines: readonly string[]): void {
-  for (const line of lines) sink.write(`${line}\n`)
+  if (lines.length > 0) sink.write(`${lines.join('\n')}\n`)
 }
 
 interface FailureJson {

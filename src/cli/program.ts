@@ -3,11 +3,12 @@
  * suggestions. This file configures Commander not to print errors or exit on its own.
  */
 import { Command, CommanderError } from 'commander'
+import { internalError } from '../base/crash.js'
 import { errorTable } from '../base/error-table.js'
 import { CountersignError } from '../base/errors.js'
 import { commandGroups, type CommandRow, type CommandRows } from './command-table.js'
 import { defineCommand, defineLater } from './command-module.js'
-import { toExitCode, usage } from '../base/failures.js'
+import { fileFailure, toExitCode, usage } from '../base/failures.js'
 import { guessedWords } from './guessed-words.js'
 import { commonOptionsOf, firstScreen, helpTopics, rareOptionsRemark } from './help.js'
 import { topicSummaries } from './help-topics.js'
@@ -40,8 +41,7 @@ export async function runCommandLine(
   argv: readonly string[],
   environment: CliEnvironment,
 ): Promise<number> {
-  // Scan for --json directly, because parsing may fail before the options are known.
-  const json = argv.slice(0, dashesIn(argv)).includes('--json')
+  const json = wantsJson(argv)
   const running: Running = { command: wordsOf(argv), canReadLocally: false }
   const sessions: Session[] = []
   const at = commandIn(argv)
@@ -70,6 +70,20 @@ export async function runCommandLine(
   } finally {
     for (const session of sessions) session.close()
   }
+}
+
+/** Prints an error that no command has caught. */
+export function reportCrash(
+  argv: readonly string[],
+  environment: CliEnvironment,
+  error: CountersignError,
+): void {
+  createOutput(environment, { json: wantsJson(argv), command: () => wordsOf(argv) }).failure(error)
+}
+
+/** Scans for --json directly, because parsing may fail before the options are known. */
+function wantsJson(argv: readonly string[]): boolean {
+  return argv.slice(0, dashesIn(argv)).includes('--json')
 }
 
 function createProgram(
@@ -175,7 +189,8 @@ function rowsNeededFor([first = '']: readonly string[]): CommandRows {
 function asFailure(thrown: unknown, command: string): CountersignError {
   const seeHelp = `See \`${command === 'countersign' ? command : `countersign ${command}`} --help\`.`
   if (!(thrown instanceof CommanderError)) {
-    const error = CountersignError.from(thrown)
+    const error =
+      thrown instanceof CountersignError ? thrown : (fileFailure(thrown) ?? internalError(thrown))
     const isComplete = error.code !== 'USAGE' || 'next' in error.details
     return isComplete ? error : usage(error.message, seeHelp)
   }

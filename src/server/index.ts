@@ -27,16 +27,15 @@ export async function runNode(configFile: string, { isBrief = false } = {}): Pro
 
 async function run(configFile: string, isBrief: boolean): Promise<void> {
   const config = await loadNodeConfig({ file: configFile, environment: process.env })
-  const inTerminal = process.stdout.isTTY
-  const { log, output } = createLogger(config, isBrief && inTerminal)
-  const stopSignal = stopRequested({ inTerminal })
+  const { log, output } = createLogger(config, isBrief && process.stdout.isTTY)
+  const stopSignal = stopRequested()
   const reloads = new Map<string, () => Promise<void>>()
-  if (!inTerminal) reloadOnHangUp(log, reloads)
+  reloadOnHangUp(log, reloads)
   const stop = new AbortController()
   const end = (thrown: unknown): void => {
     process.exit(reportFailure(log, thrown))
   }
-  process.once('uncaughtException', end)
+  process.on('uncaughtException', end)
   // A start with a large state can take so long that its code is no longer worth caching.
   workDone('loading of a node')
   const starting = composeNode({

@@ -1,37 +1,27 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Logger } from 'pino'
 import { CountersignError } from '../base/errors.js'
+import { asksToStop, onStopSignal } from '../base/process-signals.js'
 
-/** The process events that stop a node, each with the reason to log. */
-const reasons = {
-  SIGTERM: 'SIGTERM',
-  SIGINT: 'SIGINT',
-  // `countersign up` holds an IPC channel to each node. It closes however the parent exits, so none is orphaned.
-  disconnect: 'its parent process has exited',
-} as const
-
-/**
- * Resolves with the reason once the node should stop. Repeating the signal ends the process immediately. If
- * `inTerminal` is set, SIGHUP means that the terminal was closed and also stops the node.
- */
-export function stopRequested({ inTerminal }: { readonly inTerminal: boolean }): Promise<string> {
+/** Resolves with the reason once the node should stop. A further signal then ends the process immediately. */
+export function stopRequested(): Promise<string> {
   return new Promise((resolve) => {
-    const all = { ...reasons, ...(inTerminal && { SIGHUP: 'its terminal was closed' }) }
-    for (const [event, why] of Object.entries(all)) {
-      process.once(event, () => {
-        resolve(why)
-      })
-    }
+    const stopListening = onStopSignal((signal) => {
+      // A closed terminal sends SIGHUP twice: once by itself, and once through the shell.
+      if (signal !== 'SIGHUP') stopListening()
+      resolve(signal === 'SIGHUP' ? 'its terminal was closed' : signal)
+    })
+    // `countersign up` holds an IPC channel to each node. It closes however the parent exits, so none is orphaned.
+    process.once('disconnect', () => {
+      resolve('its parent process has exited')
+    })
   })
 }
 
 /** The settings that can be reloaded at run time, by name. A failed reload keeps the old setting. */
 type Reloads = ReadonlyMap<string, () => Promise<void>>
 
-/**
- * Reloads settings on SIGHUP, for a node that does not run in a terminal. There the signal comes from a service manager
- * or from log rotation, and must not stop the node.
- */
+/** Reloads settings on a SIGHUP that does not stop the node. */
 export function reloadOnHangUp(log: Logger, reloads: Reloads): void {
   const reload = async (): Promise<void> => {
     const reloaded: string[] = []
@@ -47,7 +37,7 @@ export function reloadOnHangUp(log: Logger, reloads: Reloads): void {
     log.info({ reloaded }, 'SIGHUP: still running; settings that were not reloaded need a restart')
   }
   process.on('SIGHUP', () => {
-    void reload()
+    if (!asksToStop('SIGHUP')) void reload()
   })
 }
 

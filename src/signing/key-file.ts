@@ -11,7 +11,7 @@ import {
   type KeyObject,
 } from 'node:crypto'
 import { constants } from 'node:fs'
-import { open, type FileHandle } from 'node:fs/promises'
+import { open, rm, type FileHandle } from 'node:fs/promises'
 import { CountersignError, systemCodeOf } from '../base/errors.js'
 import { decodeLeniently } from '../base/text.js'
 import type { Signer } from './envelope.js'
@@ -70,6 +70,7 @@ export async function writeKeyFile(
     await file.writeFile(pem)
     await file.sync()
   } catch (cause) {
+    if (file !== undefined) await rm(path, { force: true })
     const exists = systemCodeOf(cause) === 'EEXIST'
     throw keyFile(path, exists ? 'it already exists' : 'it cannot be written', cause)
   } finally {

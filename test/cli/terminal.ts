@@ -102,7 +102,7 @@ export async function run(argv: readonly string[], options: TerminalOptions): Pr
       options.interrupt?.addEventListener('abort', listener)
       return () => options.interrupt?.removeEventListener('abort', listener)
     },
-    outliveOutput: () => undefined,
+    runAs: () => undefined,
   }
   const exit = await runCommandLine(argv, environment)
   return {

@@ -75,6 +75,7 @@ async function write(session: Session, place: string | undefined, options: Optio
   const { format, out } = options
   if (out === undefined && output.json)
     throw usage('With --json the export must go to a file.', 'Add --out <file>.')
+  if (out === undefined) environment.runAs('stream')
   const first = indexIn(options.from ?? '0')
   const log = place ?? (await newestLogUrl(session))
   const source = await openLogSource(log, resolve, logTokenOf(session))

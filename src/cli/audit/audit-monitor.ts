@@ -69,7 +69,7 @@ async function monitor(
   options: Options,
 ): Promise<void> {
   const { output, environment } = session
-  if (options.once !== true) environment.outliveOutput()
+  if (options.once !== true) environment.runAs('daemon')
   const policy = await resolveTrustPolicy(session, options.policy, { isOnline: true })
   const url = named ?? (await newestLogUrl(session))
   const mirror = await LogMirror.open(resolveMirror(session, options.mirror))

@@ -18,7 +18,7 @@ import {
 } from '../../client/audit-log/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
-import { badInput, usage } from '../../base/failures.js'
+import { badInput, outputFailure, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 
 interface Options {
@@ -202,6 +202,6 @@ async function write(file: string, text: string): Promise<void> {
   try {
     await writeFile(file, text)
   } catch (thrown) {
-    throw badInput(`${file} cannot be written: ${thrown instanceof Error ? thrown.message : ''}.`)
+    throw outputFailure(file, thrown)
   }
 }

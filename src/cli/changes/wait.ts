@@ -60,8 +60,7 @@ export async function thenWait(
     if (output.json) held = value
     else output.result(value, lines)
   }
-  // Otherwise a closed pipe ends the program with 0, which here means "live".
-  session.environment.outliveOutput()
+  session.environment.runAs('job')
   const awaited = await command({ ...session, output: { ...output, result } })
   const adoptions = await waitFor(session, awaited, wait)
   if (output.json) output.result({ ...held, adoptions }, () => [])
@@ -79,7 +78,7 @@ export async function waitFor(
   }
   const client = await session.client()
   const { stop, done } = session.abortOnInterrupt()
-  session.environment.outliveOutput()
+  session.environment.runAs('job')
   const context = { session, client, signal: stop.signal, endMs: performance.now() + waitMs }
   const adoptions: Adoption[] = []
   try {

@@ -32,8 +32,7 @@ export function define(command: Command, open: OpenSession): void {
           'On each machine, run `countersign node` in the folder of its node.',
         )
       }
-      // Keep running if the terminal closes, so that the nodes are still stopped cleanly.
-      environment.outliveOutput()
+      environment.runAs('daemon')
       const { runCluster } = await import('../../provisioning/launcher/index.js')
       const code = await runCluster({
         directory,

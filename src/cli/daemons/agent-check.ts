@@ -60,7 +60,7 @@ export async function runChecks(session: Session, plan: Plan, options: Options):
       output.result({ event: 'idle' }, () => [`no change waits for ${escapeLine(check.name)}`])
       return
     }
-    environment.outliveOutput()
+    environment.runAs('daemon')
     output.note(`Running the check ${escapeLine(check.name)} as ${author.person}.`)
     await runner.follow()
   } finally {

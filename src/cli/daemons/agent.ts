@@ -74,7 +74,7 @@ async function install(session: Session, plan: Plan, options: Options): Promise<
   const { readAs } = await session.readAs()
   const { release } = plan
   const isOnce = options.once === true
-  if (!isOnce) environment.outliveOutput()
+  if (!isOnce) environment.runAs('daemon')
   const aside = await environment.connect(upstreams.place)
   try {
     await runAgent({

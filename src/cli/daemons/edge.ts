@@ -39,7 +39,7 @@ More: docs/edge.md`
 
 async function runEdge(session: Session, options: Options): Promise<void> {
   const { output, environment } = session
-  environment.outliveOutput()
+  environment.runAs('daemon')
   const { stop, done } = session.abortOnInterrupt()
   // Imported lazily, because the server code is large.
   const { startEdge } = await import('../../daemons/edge/index.js')

@@ -80,16 +80,13 @@ export function define(command: Command, open: OpenSession): void {
       const given = rest.length === program.length ? first : undefined
       const joined = await actAsService(session, { prefix: given, name: options.service })
       const prefix = given ?? joined?.prefix ?? (await refuseWithoutPrefix(session))
-      const file =
-        options.identity ??
-        environment.variables['COUNTERSIGN_IDENTITY'] ??
-        joined?.identityFile ??
-        ''
+      const { COUNTERSIGN_IDENTITY: named = '' } = environment.variables
+      const file = options.identity ?? (named === '' ? (joined?.identityFile ?? '') : named)
       const usual = joined && {
         service: joined.id,
         unit: options.unit ?? (await claimUnitName(session, joined)),
       }
-      environment.outliveOutput()
+      environment.runAs('daemon')
       const ending = await runProgram({
         prefix,
         command: program,

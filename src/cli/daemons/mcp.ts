@@ -35,6 +35,7 @@ export function define(command: Command, open: OpenSession): void {
     .action(async ({ model, readOnly }: Options) => {
       const session = open()
       const { environment, output } = session
+      environment.runAs('stream')
       const client = await session.client()
       const agent = readOnly === true ? null : await agentOf(session, client, model)
       output.note(

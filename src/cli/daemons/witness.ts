@@ -67,7 +67,7 @@ async function runWitness(session: Session, configFile: string): Promise<void> {
         printAnswer(session, submission, answer)
       },
     })
-    environment.outliveOutput()
+    environment.runAs('daemon')
     const { stop, done } = session.abortOnInterrupt()
     const server = createWitnessServer({
       service,

@@ -3,7 +3,7 @@ import path from 'node:path'
 import type { Command } from 'commander'
 import type { ProvenLevel, Trust } from '../../audit/receipt/index.js'
 import { withoutCredentials } from '../../base/address.js'
-import { messageOf, type CountersignError } from '../../base/errors.js'
+import type { CountersignError } from '../../base/errors.js'
 import {
   deploymentValue,
   readDeploymentValue,
@@ -33,7 +33,7 @@ import {
   type Artifact,
 } from './artifact.js'
 import { ciRunOf, type CiRun } from './ci-run.js'
-import { badInput, usage } from '../../base/failures.js'
+import { badInput, outputFailure, usage } from '../../base/failures.js'
 import { createLog, type Output } from '../output.js'
 import type { Session } from '../session.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
@@ -104,8 +104,7 @@ export function define(command: Command, open: OpenSession): void {
     .action(async (text: string, options: Options) => {
       const session = open()
       const { environment, output } = session
-      // Otherwise a closed pipe ends the program with 0, which here means "deploy".
-      environment.outliveOutput()
+      environment.runAs('job')
       readTarget(options.for)
       refuseWithoutManifest(options)
       const manifest = options.manifest && (await loadManifest(session, text, options))
@@ -332,8 +331,5 @@ async function refuseUnwritable(
 }
 
 function unwritable(file: string, option: FileOption, thrown: unknown): CountersignError {
-  return badInput(
-    `${file} cannot be written: ${messageOf(thrown)}`,
-    `Name another file with --${option}.`,
-  )
+  return outputFailure(file, thrown, `Name another file with --${option}.`)
 }

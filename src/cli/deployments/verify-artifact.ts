@@ -44,8 +44,6 @@ export function define(command: Command, open: OpenSession): void {
     .action(async (text: string, options: Options) => {
       const session = open()
       const { environment, output } = session
-      // Otherwise a closed pipe ends the program with 0, which here means "deploy".
-      environment.outliveOutput()
       const { receipt: name, level, maxAge } = options
       const maxAgeMs = maxAge === undefined ? Infinity : parseTime(maxAge)
       const claim = await claimOf(session, text, options)

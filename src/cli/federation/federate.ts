@@ -42,7 +42,7 @@ export function define(command: Command, open: OpenSession): void {
           session.output.note(carriedLines(route.name, await readFollowed(route)))
       }
       await session.confirm(`Propose every verified change from these clusters as ${person}?`)
-      if (once !== true) session.environment.outliveOutput()
+      if (once !== true) session.environment.runAs('daemon')
       const { stop, done } = session.abortOnInterrupt()
       const importers = routes.map((route) => importerOf(session, route, { person, signer }))
       try {

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
 import { shortId } from '../../base/short-id.js'
 import { openEvidence } from '../../client/index.js'
-import { ignoreFailure, readFailure } from '../../base/failures.js'
+import { ignoreFailure, outputFailure } from '../../base/failures.js'
 import { readEvidence } from '../../incidents/index.js'
 import { recoveryWaitOption, waitFor, type WaitOptions } from '../changes/wait.js'
 import type { OpenSession } from '../command-module.js'
@@ -54,7 +54,7 @@ export function define(command: Command, open: OpenSession): void {
       if (html !== undefined) {
         const file = resolve(html)
         await writeFile(file, incidentPage(incident, detections)).catch((thrown: unknown) => {
-          throw readFailure(file, thrown)
+          throw outputFailure(file, thrown)
         })
       }
       const evidence = shown.map(({ json }) => json ?? null)

@@ -57,7 +57,7 @@ async function serve(session: Session, options: Options): Promise<void> {
     throw usage('The webhook needs --certificate and --certificate-key.', makeCertificate)
   }
   const { reader: unit } = readerOf(options)
-  environment.outliveOutput()
+  environment.runAs('daemon')
   const { stop, done } = session.abortOnInterrupt()
   const tls = await followCertificate(session, certificate, certificateKey)
   try {

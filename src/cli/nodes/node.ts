@@ -20,6 +20,7 @@ export function define(command: Command, open: OpenSession): void {
     )
     .action(async (options: { readonly config?: string }) => {
       const session = open()
+      session.environment.runAs('daemon')
       const config =
         options.config === undefined ? await ownNode(session) : session.resolve(options.config)
       // Imported lazily, so that other commands do not load the server.

@@ -2,7 +2,7 @@ import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
 import type { ReceiptLevel } from '../../audit/receipt/index.js'
 import { shortId } from '../../base/short-id.js'
-import { readFailure } from '../../base/failures.js'
+import { outputFailure } from '../../base/failures.js'
 import { checkNamedFile, trustInFolder } from '../../client/audit-log/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
@@ -50,7 +50,7 @@ export function define(command: Command, open: OpenSession): void {
       if (out !== undefined) {
         const file = session.resolve(out)
         await writeFile(file, bytes).catch((thrown: unknown) => {
-          throw readFailure(file, thrown)
+          throw outputFailure(file, thrown)
         })
       }
       const receipt = new TextDecoder().decode(bytes)

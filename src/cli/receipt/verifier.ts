@@ -4,8 +4,10 @@
  */
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
+import { exitOnCrash } from '../../base/crash.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
+import { guardProcess } from '../../base/process-signals.js'
 import { jsonBytes, textBytes } from '../../base/text.js'
 import type { ReceiptLevel, Trust } from '../../audit/receipt/index.js'
 import { escapeLines } from '../../client/review/index.js'
@@ -15,6 +17,7 @@ import {
   trustInPolicy,
   withRestores,
 } from '../../client/audit-log/index.js'
+import { StandardStreams } from '../standard-streams.js'
 
 const help = `Usage: node verify.mjs RECEIPT (--genesis genesis.json | --policy FILE)
                        [--level promised|certified|witnessed] [--json]
@@ -30,7 +33,11 @@ Exit codes:
    3  the file is not a receipt
    8  not witnessed yet
    9  invalid
-  10  cannot tell: something is missing`
+  10  cannot tell: something is missing
+  70  internal error
+  74  the output cannot be written`
+
+const streams = new StandardStreams()
 
 function main(): number {
   const { values, positionals } = parsed()
@@ -50,11 +57,9 @@ function main(): number {
     withRestores(trust, values.restore),
     level,
   )
-  if (json) console.log(JSON.stringify(result))
-  else console.log([failure === null ? 'valid' : 'NOT VERIFIED', ...lines].join('\n'))
-  if (failure === null) return 0
-  console.error(`${failure.code}: ${escapeLines(failure.message)}`)
-  return errorTable[failure.code].exit
+  const verdict = [failure === null ? 'valid' : 'NOT VERIFIED', ...lines].join('\n')
+  streams.stdout.write(`${json ? JSON.stringify(result) : verdict}\n`)
+  return failure === null ? 0 : report(failure)
 }
 
 function parsed() {
@@ -97,10 +102,22 @@ function read(file: string): Uint8Array {
   }
 }
 
-try {
-  process.exitCode = main()
-} catch (thrown) {
-  const { code, message } = CountersignError.from(thrown)
-  console.error(code === 'USAGE' ? message : `${code}: ${escapeLines(message)}`)
-  process.exitCode = errorTable[code].exit
+/** Prints the failure, and returns its exit code. */
+function report({ code, message }: Pick<CountersignError, 'code' | 'message'>): number {
+  streams.stderr.write(code === 'USAGE' ? `${message}\n` : `${code}: ${escapeLines(message)}\n`)
+  return errorTable[code].exit
 }
+
+function run(): number {
+  try {
+    return main()
+  } catch (thrown) {
+    return report(CountersignError.from(thrown))
+  }
+}
+
+guardProcess()
+exitOnCrash(report)
+const exitCode = run()
+await streams.flush()
+process.exitCode = exitCode === 0 && streams.loss !== undefined ? report(streams.loss) : exitCode

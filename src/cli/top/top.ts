@@ -25,6 +25,7 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const { output, environment } = session
       const everyMs = parseTime(every)
+      environment.runAs('stream')
       const { stop, done } = session.abortOnInterrupt()
       const running = { everyMs, signal: stop.signal }
       try {

@@ -40,6 +40,7 @@ export function define(command: Command, open: OpenSession): void {
       // Without --unit, the whole service counts as one rollout unit.
       const reader = readerOf({ ...(consumer !== undefined && { unit: consumer }), ...options })
       let isBroken = false
+      session.environment.runAs('stream')
       const { stop, done } = session.abortOnInterrupt()
       try {
         let afterRevision = options.after === undefined ? undefined : parseRevision(options.after)

@@ -5,8 +5,8 @@ import path from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { worstVerdict, type Finding } from '../../audit/index.js'
 import type { Trust } from '../../audit/receipt/index.js'
-import { CountersignError, messageOf } from '../../base/errors.js'
-import { badInput, readFailure } from '../../base/failures.js'
+import { CountersignError } from '../../base/errors.js'
+import { badInput, outputFailure, readFailure } from '../../base/failures.js'
 import { streamLines } from '../../base/text.js'
 import { timeText } from '../../base/time-text.js'
 import { commit, version } from '../../base/version.js'
@@ -54,7 +54,7 @@ async function makeEmptyFolder(folder: string): Promise<void> {
   const names = await mkdir(folder, { recursive: true })
     .then(() => readdir(folder))
     .catch((thrown: unknown) => {
-      throw badInput(`${folder} cannot be written: ${messageOf(thrown)}.`)
+      throw outputFailure(folder, thrown)
     })
   const taken = Object.values(evidenceFiles).find((name) => names.includes(name))
   if (taken !== undefined) throw badInput(`${folder} already has ${taken}.`, 'Name a new folder.')

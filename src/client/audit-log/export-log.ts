@@ -21,7 +21,7 @@ import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import { streamLines } from '../../base/text.js'
 import { toHex } from '../../signing/index.js'
-import { badInput, readFailure } from '../../base/failures.js'
+import { badInput, outputFailure, readFailure } from '../../base/failures.js'
 import { plainReason } from '../review/index.js'
 import { exportedLineBytesMax } from './limits.js'
 import type { LogSource } from './log-source.js'
@@ -100,7 +100,7 @@ export class ExportFile {
   /** Opens or creates the file. A new file starts at leaf `first`. Throws INPUT_INVALID. */
   static async open(file: string, format: ExportFormat, first: bigint): Promise<ExportFile> {
     const handle = await open(file, 'a+').catch((thrown: unknown) => {
-      throw badInput(`${file} cannot be written: ${thrown instanceof Error ? thrown.message : ''}.`)
+      throw outputFailure(file, thrown)
     })
     const { size } = await handle.stat()
     if (size === 0) return new ExportFile(handle, first)
@@ -127,7 +127,8 @@ export class ExportFile {
   }
 
   async close(): Promise<void> {
-    await this.#handle.sync()
+    // A pipe or a device, such as /dev/stdout, cannot be synced.
+    if ((await this.#handle.stat()).isFile()) await this.#handle.sync()
     await this.#handle.close()
   }
 }

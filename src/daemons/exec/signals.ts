@@ -1,26 +1,22 @@
 /** Listens for the signals that are meant for the program. */
 import { constants } from 'node:os'
+import {
+  forwardedSignals,
+  onSignals,
+  stopSignals,
+  terminalSignals,
+} from '../../base/process-signals.js'
 import { hasProc, isWriteOnly, readProc, readStat, targetOf } from './processes.js'
 
-/** A terminal sends these to its whole foreground process group, so the program has them already. */
-const ofTerminal: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT', 'SIGWINCH']
-const passedOn: readonly NodeJS.Signals[] = [
-  ...ofTerminal,
-  ...(['SIGTERM', 'SIGHUP', 'SIGUSR1', 'SIGUSR2', 'SIGALRM'] as const),
-]
+export const asksToEnd = (signal: NodeJS.Signals): boolean => stopSignals.includes(signal)
 
-export const asksToEnd = (signal: NodeJS.Signals): boolean =>
-  signal === 'SIGTERM' || signal === 'SIGINT' || signal === 'SIGQUIT'
-
-/** Returns a function that removes the listeners. */
-export function onSignals(heard: (signal: NodeJS.Signals, isShared: boolean) => void): () => void {
-  const listener = (signal: NodeJS.Signals): void => {
-    heard(signal, ofTerminal.includes(signal) && isInForeground())
-  }
-  for (const signal of passedOn) process.on(signal, listener)
-  return () => {
-    for (const signal of passedOn) process.off(signal, listener)
-  }
+/** `isShared` says that the program has the signal already. Returns a function that removes the listeners. */
+export function onProgramSignals(
+  heard: (signal: NodeJS.Signals, isShared: boolean) => void,
+): () => void {
+  return onSignals(forwardedSignals, (signal) => {
+    heard(signal, terminalSignals.includes(signal) && isInForeground())
+  })
 }
 
 /** Node does not say who sent a signal. In the foreground of a terminal, it is taken to be the terminal. */

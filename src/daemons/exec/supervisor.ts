@@ -3,13 +3,14 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { UnitProblem } from '../../approval/index.js'
 import { pause } from '../../base/backoff.js'
 import { messageOf } from '../../base/errors.js'
+import { asksToStop } from '../../base/process-signals.js'
 import type { Unit } from '../../client/config/open-config.js'
 import { isUnset } from '../../client/unit/index.js'
 import { isSameEnvironment, type Environment, type Environments } from './environments.js'
 import { expectsMoreValues, selectionWaitMsMax } from './first-start.js'
 import { watchHealth } from './health.js'
 import { Program, type Ending, type Launch } from './program.js'
-import { asksToEnd, onSignals } from './signals.js'
+import { asksToEnd, onProgramSignals } from './signals.js'
 import { awaitTurn } from './turns.js'
 
 /** Default time for the first program to become healthy. Exceeded: the unit is `failing`. See docs/limits.md#exec. */
@@ -79,7 +80,7 @@ export class Supervisor {
   }
 
   async run(): Promise<Ending> {
-    const stopListening = onSignals((signal, isShared) => {
+    const stopListening = onProgramSignals((signal, isShared) => {
       this.#hear(signal, isShared)
     })
     this.#unit.onValues(() => {
@@ -117,7 +118,8 @@ export class Supervisor {
     if (this.#options.ignored.includes(signal)) return
     this.#sent.add(signal)
     const isWaiting = this.#run === undefined && this.#former === undefined
-    if (!asksToEnd(signal) && !(signal === 'SIGHUP' && isWaiting)) return
+    // Once there is a program, that program decides what SIGHUP means.
+    if (!(isWaiting ? asksToStop(signal) : asksToEnd(signal))) return
     this.#endedBy ??= signal
     this.#ending.abort()
     this.#run?.over.abort()

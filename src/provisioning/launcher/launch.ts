@@ -11,6 +11,7 @@ import { connect } from '../../client/index.js'
 import { loadNodeConfig } from '../../node/config/index.js'
 import { splitAddress } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
+import { onSignals, stopSignals } from '../../base/process-signals.js'
 import { lockHolder } from '../../storage/lock-holder.js'
 import { readClusterFile, type ClusterFile, type ClusterNode } from './cluster-file.js'
 import { NodeProcess } from './node-process.js'
@@ -205,20 +206,18 @@ export interface RunOptions extends LaunchOptions {
 }
 
 /**
- * Runs the cluster in the foreground until SIGINT, SIGTERM or SIGHUP, or until its last node has exited. If a single
+ * Runs the cluster in the foreground until a stop signal or SIGHUP, or until its last node has exited. If a single
  * node exits, that is reported and the others keep running. Returns the exit code.
  */
 export async function runCluster(options: RunOptions): Promise<number> {
   const { print } = options
   const controller = new AbortController()
   const stopAsked = new Promise<'asked'>((resolve) => {
-    // The handlers stay registered, so that a second Ctrl-C does not interrupt the nodes' clean shutdown.
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-      process.on(signal, () => {
-        controller.abort(signal)
-        resolve('asked')
-      })
-    }
+    // The listeners stay registered, so that a second Ctrl-C does not interrupt the nodes' clean shutdown.
+    onSignals([...stopSignals, 'SIGHUP'], (signal) => {
+      controller.abort(signal)
+      resolve('asked')
+    })
   })
   print('Starting the nodes ...')
   const cluster = await launch({ ...options, signal: controller.signal })

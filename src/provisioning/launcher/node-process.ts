@@ -6,6 +6,7 @@ import { json } from 'node:stream/consumers'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { CountersignError } from '../../base/errors.js'
+import { exitUnlessHandled, stopSignals } from '../../base/process-signals.js'
 
 /** The command line of this build. Tests that run the sources use the one in dist/. */
 const programPath = fileURLToPath(
@@ -49,12 +50,8 @@ const running = new Set<ChildProcess>()
 process.once('exit', () => {
   for (const child of running) child.kill('SIGKILL')
 })
-// An unhandled signal would skip the `exit` event. If another listener exists, it is responsible for the shutdown.
-for (const [signal, number] of Object.entries({ SIGINT: 2, SIGTERM: 15, SIGHUP: 1 })) {
-  process.on(signal, () => {
-    if (process.listenerCount(signal) === 1) process.exit(128 + number)
-  })
-}
+// An unhandled signal would skip the `exit` event.
+for (const signal of [...stopSignals, 'SIGHUP' as const]) exitUnlessHandled(signal)
 
 /** Waits before the next poll. `starting` ends the wait early, even if it was aborted during the previous poll. */
 function pause(starting: AbortSignal | undefined): Promise<void> {
