@@ -76,7 +76,7 @@ const packageRules: Readonly<Record<string, string>> = {
 
 /** Folders whose row names built-ins one by one, or none. */
 const builtinRules: Readonly<Record<string, string>> = {
-  base: 'node:net',
+  base: 'node:child_process',
   raft: 'node:crypto',
   signing: 'node:http',
   approval: 'node:fs',
