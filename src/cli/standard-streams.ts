@@ -17,7 +17,6 @@ export class StandardStreams {
   readonly stdout = this.#sinkOf('stdout')
   readonly stderr = this.#sinkOf('stderr')
   readonly #onStdoutFailed: () => void
-  #hasWritten = false
   #loss: CountersignError | undefined
 
   /** `onStdoutFailed` is called for each failed write, also if the reader has merely had enough. */
@@ -41,8 +40,7 @@ export class StandardStreams {
     const kind = fstatSync(stream.fd)
     const isFile = !stream.isTTY && (kind.isFile() || kind.isCharacterDevice())
     const written = (error?: unknown): void => {
-      if (error === undefined || error === null) this.#hasWritten = true
-      else this.#failed(name, error)
+      if (error !== undefined && error !== null) this.#failed(name, error)
     }
     // Each write reports its own error. Without a listener, the same error would also crash the process.
     stream.on('error', () => undefined)
@@ -64,9 +62,8 @@ export class StandardStreams {
   }
 
   #failed(name: StreamName, error: unknown): void {
-    // A reader that leaves after the first lines, as in `countersign list | head`, has what it wanted.
-    const hasHadEnough = this.#hasWritten && readerLeft.has(systemCodeOf(error) ?? '')
-    if (!hasHadEnough) {
+    // A reader that leaves, as in `countersign list | head`, wants no more. Its own exit code says if it has failed.
+    if (!readerLeft.has(systemCodeOf(error) ?? '')) {
       const message = `The output to ${name} cannot be written: ${messageOf(error)}`
       this.#loss ??= new CountersignError('OUTPUT_FAILED', message, { cause: error })
     }

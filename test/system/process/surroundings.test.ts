@@ -75,11 +75,13 @@ await t.test('a failure keeps its own exit code, and a wrong path is wrong input
   t.match(await finish(t, 'edge certificate a.example --out=none/a'), { exit: 2, output: 'none/a' })
 })
 
-await t.test('a closed pipe is a loss, unless its reader has had the start', async (t) => {
-  const unread = startProgram(t, ['get', '/prod/shop/text'], { cwd, shell: 'read go; exec "$@"' })
-  unread.child.stdout.destroy()
-  unread.child.stdin.write('\n')
-  t.equal(await unread.ended, 74)
+await t.test('a closed pipe is no failure, and hides none', async (t) => {
+  for (const [path, exit] of Object.entries({ '/prod/shop/text': 0, '/prod/none': 6 })) {
+    const unread = startProgram(t, ['get', path, '--json'], { cwd, shell: 'read go; exec "$@"' })
+    unread.child.stdout.destroy()
+    unread.child.stdin.write('\n')
+    t.equal(await unread.ended, exit, path)
+  }
 
   const head = startProgram(t, ['watch', '/prod/', '--json'], { cwd })
   await head.printed('"started"')
