@@ -37,7 +37,10 @@ export function guardLost(
 export function openFailure(file: string, thrown: unknown, remedy?: string): CountersignError {
   if (thrown instanceof CountersignError) return thrown
   if (codesOf(thrown).includes('LEVEL_LOCKED')) return lockFailure(file, thrown)
-  if (isDiskFull(thrown) || systemAdvice(thrown) !== null) return writeFailure(file, thrown)
+  // On a read-only disk, Node's recursive mkdir reports ENOENT, which elsewhere means a lost file.
+  const isMkdir = thrown instanceof Error && 'syscall' in thrown && thrown.syscall === 'mkdir'
+  if (isMkdir || isDiskFull(thrown) || systemAdvice(thrown) !== null)
+    return writeFailure(file, thrown)
   const problem = `cannot be opened or read (${textOf(thrown)})`
   const error = damaged(file, 'the store', problem, { cause: textOf(thrown) })
   if (remedy === undefined) return error

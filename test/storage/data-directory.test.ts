@@ -168,6 +168,8 @@ await t.test('what the system does not let us open is not called damaged', (t) =
     leveldb('Too many open files'),
   ]
   for (const thrown of refusals) t.equal(openFailure('data/raft', thrown).code, 'STORE_FAILED')
+  const noFolder = Object.assign(new Error('ENOENT'), { code: 'ENOENT', syscall: 'mkdir' })
+  t.equal(openFailure('data/raft', noFolder).code, 'STORE_FAILED')
   t.equal(openFailure('data/raft', leveldb('No such file or directory')).code, 'STORE_DAMAGED')
   t.end()
 })
