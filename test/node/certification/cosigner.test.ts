@@ -50,7 +50,8 @@ class Fixture {
   }
 }
 
-const settled = () => new Promise((resolve) => setTimeout(resolve, 5))
+/** The disk is in memory, so all its work is done within one turn of the event loop. */
+const settled = () => new Promise(setImmediate)
 
 await t.test('it signs the root that it has made, as soon as it has made it', async (t) => {
   const fixture = new Fixture()
