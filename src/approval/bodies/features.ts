@@ -17,7 +17,7 @@ export const featureLevelPath = '/sys/cluster/featureLevel'
 /** A write to this path resets log time (the cluster's agreed clock) to the earlier time that it holds. */
 export const clockPath = '/sys/cluster/clock'
 
-export const featureLevelMax = 15
+export const featureLevelMax = 16
 
 /** The level that introduces each feature. A released level never changes. */
 export const features = {
@@ -97,6 +97,8 @@ export const features = {
   unbrokenFederation: 15,
   /** One change gives a service a scope, a key that only reports, and its recipient. Its first values need no stages. */
   scopedServices: 15,
+  /** All that a change shows has the same readers, and no restriction or scope splits a change that readers need. */
+  sameReaders: 16,
 } as const
 
 export type Feature = keyof typeof features
