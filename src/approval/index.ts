@@ -191,6 +191,12 @@ export {
   restrictionsAgainst,
   type Restriction,
 } from './read-rights.js'
+export {
+  ownsPlace,
+  serviceRecordOf,
+  serviceRecordsOf,
+  type ServiceRecord,
+} from './service-record.js'
 export { isFolderGlob, isWithin, reportersGroup, serviceScopeOf } from './service-scope.js'
 export { isLayoutPath, layoutPathOf } from './layout-path.js'
 export {

@@ -174,7 +174,7 @@ export interface MachineReads {
   deliveries(): readonly DeliveredChange[]
   possibleSources(): ReadonlyMap<Hex16, Revision>
   recordedSource(changeId: Hex16): RecordedSource | undefined
-  /** Returns the documents under `/sys/services/` that are old enough for blame to rely on. */
+  /** Returns the documents about services that are old enough for blame to rely on. */
   settledServices(): readonly (readonly [Path, Json])[]
   /** Counts how often people agreed with the detectors' blame, over the latest changes. */
   blameRecord(): BlameRecord

@@ -13,7 +13,7 @@ import { escapeLine, shellWord } from '../terminal-text.js'
 import { parseMoment } from '../../formats/index.js'
 import { parseTime, timeText } from '../../base/time-text.js'
 import { blame } from '../../incidents/index.js'
-import { readServices } from '../../risk/index.js'
+import { configurationOf, readServices } from '../../risk/index.js'
 
 interface Options {
   readonly at?: string
@@ -49,17 +49,15 @@ export function define(command: Command, open: OpenSession): void {
       const client = await connect()
       output.progress('reading the latest changes ...')
       const local = options.local === true
-      const [changes, documents] = await Promise.all([
+      const [changes, people, described] = await Promise.all([
         recentChanges(client, { from, to }, local),
+        client.list('/sys/people/', { local }),
         client.list('/sys/services/', { local }),
       ])
-      const services = readServices({
-        valueAt: () => undefined,
-        under: () =>
-          documents.value.flatMap(({ path, content }) =>
-            content.kind === 'value' ? [[path, content.value] as const] : [],
-          ),
-      })
+      const documents = [...people.value, ...described.value].flatMap(({ path, content }) =>
+        content.kind === 'value' ? [[path, content.value] as const] : [],
+      )
+      const services = readServices(configurationOf(new Map(documents)))
       const { culprit, lead, ranking } = blame({
         alert: { at: to, service, signal, direction },
         suspects: changes.map((change) => ({

@@ -1,4 +1,4 @@
-import { isWithin, serviceScopeOf, type Service, type Person } from '../../approval/index.js'
+import { ownsPlace, serviceRecordOf, type Service, type Person } from '../../approval/index.js'
 import { documentsForSealing, type ClusterAccess } from '../../client/changes/index.js'
 import {
   readCurrent,
@@ -32,7 +32,7 @@ export async function findOwners(
 }
 
 const isOwner = (person: Person, place: string): boolean =>
-  person.status === 'active' && isWithin(serviceScopeOf(person), place)
+  ownsPlace(serviceRecordOf(person), place)
 
 /** Returns the verified recipients of the named services, or else of those that own the place. */
 export async function findSealTargets(

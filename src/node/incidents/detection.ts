@@ -11,7 +11,7 @@ import {
   type SignalState,
   type CandidateChange,
 } from '../../incidents/index.js'
-import { readServices } from '../../risk/index.js'
+import { configurationOf, readServices } from '../../risk/index.js'
 import {
   compareCodeUnits,
   encodeDetached,
@@ -110,10 +110,7 @@ export class BlameContexts {
   readonly #reached = new Map<string, ReadonlyMap<string, number>>()
 
   constructor(reads: Pick<MachineReads, 'settledServices'>, { changes, problems }: BlameInput) {
-    const services = readServices({
-      valueAt: () => undefined,
-      under: () => reads.settledServices(),
-    })
+    const services = readServices(configurationOf(new Map(reads.settledServices())))
     const all = [...services.byName.values()]
     this.#calls = all.flatMap(({ name, calls }) =>
       calls.map(({ service }) => ({ caller: name, callee: service })),

@@ -14,6 +14,7 @@ import type { Json } from '../../signing/index.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import { checkSameEpoch } from '../../state-machine/epoch/earlier-changes.js'
 import { grantInForce, grantUntil } from '../../state-machine/rollback/grant.js'
+import { scopePathsOf } from '../services.js'
 import type { SelectionView, StageMove } from '../views.js'
 import { isRollingOut } from '../../state-machine/state/change-index.js'
 import { lastWriter } from '../../state-machine/state/config-tree.js'
@@ -126,13 +127,14 @@ function recordedTime(
 const servicesPrefix = '/sys/services/'
 
 /**
- * Returns the service descriptions that blame may rely on, by path in code-unit order. An attacker could make a bad
+ * Returns the scopes and descriptions of services that blame may rely on, by path. An attacker could make a bad
  * change look innocent by describing a service that does not exist, which does not count as weakening. So a description
  * is used only once it is as old as the weakening delay. Until then the previous one counts, if there is one.
  */
 export function settledServices(context: ReadContext): readonly (readonly [Path, Json])[] {
   const found: (readonly [Path, Json])[] = []
-  for (const path of context.state.writeIndex.paths(servicesPrefix)) {
+  const { state } = context
+  for (const path of [...scopePathsOf(state), ...state.writeIndex.paths(servicesPrefix)]) {
     const content = settledWrite(context, path)?.content
     if (content?.kind === 'value') found.push([path, content.value])
   }

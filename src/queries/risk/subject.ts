@@ -12,7 +12,6 @@ import {
   unitReportsTrigger,
   isWithin,
   readSealedFor,
-  serviceScopeOf,
   type Hex16,
   type Id,
   type Op,
@@ -43,6 +42,7 @@ import type { ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
 import type { ReadFilter } from '../access/read-filter.js'
 import { filterForReadersOf, shownByOps } from '../access/state-filters.js'
+import { findService } from '../services.js'
 import { overlappingBaking, Footprint, overlappingOpen } from './other-changes.js'
 import { aroundLayouts } from './around-layouts.js'
 import { hasOlderChanges, pastChanges } from './past-changes.js'
@@ -105,7 +105,7 @@ function sealsFirstValues(
   const isForOwner = sealed.every(
     ({ path, sealed: { keyReference } }) =>
       readSealedFor(keyReference)?.every(({ service }) =>
-        isWithin(serviceScopeOf(state.governance.person(service)), path),
+        isWithin(findService(state, service)?.prefixes, path),
       ) === true,
   )
   return (

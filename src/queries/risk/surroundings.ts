@@ -17,6 +17,7 @@ import { StoreCache } from '../../state-machine/state/cache.js'
 import { valueIn } from '../../state-machine/state/config-tree.js'
 import type { State } from '../../state-machine/state/state.js'
 import type { ReadFilter } from '../access/read-filter.js'
+import { scopePathsOf } from '../services.js'
 
 const servicesPrefix = '/sys/services/'
 const schemasPrefix = '/sys/schemas/'
@@ -59,6 +60,8 @@ export function* surroundingsOf(
     first(valuesMax, writeIndex.paths(prefix), cut('documents'))
   const services = [...documentsIn(servicesPrefix)]
   yield* values.take(services, weightMax, cut('documents'))
+  const scopes = first(valuesMax, scopePathsOf(state), cut('documents'))
+  yield* values.take(scopes, weightMax, cut('documents'))
   yield* values.take(documentsIn(schemasPrefix), weightMax, cut('documents'))
   yield* values.take(first(relatedMax, yield* amountsOfServices(values, services, edits)))
   yield* values.take(first(relatedMax, companionsOf(new Set(paths), history)))

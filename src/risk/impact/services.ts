@@ -1,11 +1,13 @@
-/** An index of the service documents under `/sys/services/`: which services read a path, and which call each other. */
+/** An index of the services: which read a path, and which call each other. */
 import {
   globMatches,
   parseGlob,
   service as checkService,
+  serviceRecordsOf,
   type Amount,
   type ParsedGlob,
   type Path,
+  type Person,
   type Service,
 } from '../../approval/index.js'
 import { caches } from '../../base/caches.js'
@@ -15,6 +17,7 @@ import type { ConfigurationView } from '../subject.js'
 export const servicesPrefix = '/sys/services/'
 
 export interface Services {
+  /** Their `reads` are those of their records, so a scope overrules the document. */
   readonly byName: ReadonlyMap<string, Service>
   readersOf(path: string): readonly Service[]
   /** Returns true if a service declares that a change of this value cannot be undone. */
@@ -26,11 +29,7 @@ export interface Services {
 export const readServices = caches.memoize(indexServices)
 
 function indexServices(configuration: ConfigurationView): Services {
-  const byName = new Map<string, Service>()
-  for (const [, value] of configuration.under(servicesPrefix)) {
-    const service = serviceOf(value)
-    if (service !== null) byName.set(service.name, service)
-  }
+  const byName = describedServices(configuration)
   const reads = new GlobIndex()
   const oneWay = new GlobIndex()
   const callers = new Map<string, string[]>()
@@ -49,6 +48,23 @@ function indexServices(configuration: ConfigurationView): Services {
     isOneWay: (path) => oneWay.matching(path).length > 0,
     callersOf: (name) => callers.get(name) ?? [],
   }
+}
+
+function describedServices(configuration: ConfigurationView): ReadonlyMap<string, Service> {
+  const documents = new Map<string, Service>()
+  for (const [, value] of configuration.under(servicesPrefix)) {
+    const service = serviceOf(value)
+    if (service !== null) documents.set(service.name, service)
+  }
+  const people = [...configuration.under('/sys/people/')].map(
+    ([, value]) => value as unknown as Person,
+  )
+  return new Map(
+    serviceRecordsOf(people, documents.values()).map(({ name, reads }) => [
+      name,
+      { calls: [], ...documents.get(name), name, reads },
+    ]),
+  )
 }
 
 /** Resolves an amount, which is a number or the path of one. Returns undefined if the path holds no valid number. */
