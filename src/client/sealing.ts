@@ -166,7 +166,23 @@ export async function openSealedJson(
   sealed: SealedContent,
   identities: string,
 ): Promise<Json> {
-  const text = textOf(path, await openSealed(path, sealed, identities))
+  const content = await openSealedContent(path, sealed, identities)
+  if (!(content instanceof Uint8Array)) return content
+  throw badInput(
+    `The secret at ${path} is not UTF-8 text.`,
+    'Encode it as base64 and seal it again.',
+  )
+}
+
+/** Like {@link openSealedJson}, but returns the bytes of a binary secret. */
+export async function openSealedContent(
+  path: Path,
+  sealed: SealedContent,
+  identities: string,
+): Promise<Json | Uint8Array> {
+  const bytes = await openSealed(path, sealed, identities)
+  const text = textOf(bytes)
+  if (text === null) return bytes
   if (!isSealedJson(sealed.ciphertext)) return text
   try {
     return JSON.parse(text) as Json
@@ -176,15 +192,21 @@ export async function openSealedJson(
   }
 }
 
-function textOf(path: Path, secret: Uint8Array): string {
+function textOf(secret: Uint8Array): string | null {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(secret)
   } catch {
-    throw badInput(
-      `The secret at ${path} is not UTF-8 text.`,
-      'Encode it as base64 and seal it again.',
-    )
+    return null
   }
+}
+
+/** Returns the public keys of the valid lines in an identity file. */
+export async function recipientsIn(identities: string): Promise<readonly string[]> {
+  const age = await import('age-encryption')
+  const found = await Promise.allSettled(
+    readIdentities(identities).map((key) => age.identityToRecipient(key)),
+  )
+  return found.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))
 }
 
 /** Comments begin with `#`, as in the files of `age-keygen`. */

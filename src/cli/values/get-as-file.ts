@@ -3,16 +3,10 @@ import { isLayoutPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput, withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { openSealedJson, type CountersignClient } from '../../client/index.js'
-import {
-  configMapNameOf,
-  layoutPathsOver,
-  treeAt,
-  treeOf,
-  writeSettings,
-  type SettingsFormat,
-} from '../../formats/index.js'
-import type { Json } from '../../signing/index.js'
+import { valueOf, type CountersignClient } from '../../client/index.js'
+import { SecretOpener } from '../../client/secret-opener.js'
+import { layoutPathsOver, type SettingsFormat } from '../../formats/index.js'
+import { deliver, type FileReading } from '../../formats/settings/deliver.js'
 import type { EntryView } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { pendingRolloutText, stageNumberText } from '../present/rollout.js'
@@ -68,11 +62,13 @@ export async function printAsFile(
           entries.filter((entry) => `${entry.path}/`.startsWith(folderAt(path))),
           identities,
         )
-      : await openedValues(entries, identities)
-          .then((values) => writeTree(path, values, format, options))
-          .catch((thrown: unknown) => {
-            throw isOneValue ? thrown : withWayOut(thrown, path)
-          })
+      : await writeFile(
+          { from: isOneValue ? path : folderAt(path), as: format, name: options.name },
+          entries,
+          identities,
+        ).catch((thrown: unknown) => {
+          throw isOneValue ? thrown : withWayOut(thrown, path)
+        })
   if (output.json) output.result({ path, format, text, revision, restricted }, () => [])
   else if (environment.stdout.isTerminal && format !== 'paths') {
     environment.stdout.write(`${text.replace(/\n$/, '').split('\n').map(escapeLine).join('\n')}\n`)
@@ -106,14 +102,24 @@ async function nextWithoutValues(
     : `Its first values are being rolled out (${stageNumberText(rollout)}): countersign show ${shortId(rollout.changeId)}`
 }
 
-function writeTree(
-  path: string,
-  values: ReadonlyMap<string, Json>,
-  format: SettingsFormat,
-  { name }: FileOptions,
-): string {
-  const tree = values.has(path) ? (treeAt(path, values) ?? null) : treeOf(folderAt(path), values)
-  return writeSettings(tree, format, { name: name ?? configMapNameOf(path) })
+async function writeFile(
+  reading: FileReading,
+  entries: readonly EntryView[],
+  identity: string | undefined,
+): Promise<string> {
+  const next =
+    'To print it with its secret, add --identity <file>. `countersign list` shows the values without secrets.'
+  const { values, secrets } = await new SecretOpener({
+    identity,
+    whyClosed: (path) =>
+      identity === undefined ? badInput(`The value at ${path} is sealed.`, next) : null,
+  }).open(entries.map(({ path, content }) => [path, valueOf(content) ?? null]))
+  const content = deliver(reading, values, secrets)
+  if (typeof content === 'string') return content
+  throw badInput(
+    `The secret at ${reading.from} is not UTF-8 text.`,
+    'Let the file agent write it to a file, or encode it as base64 and seal it again.',
+  )
 }
 
 /** A path without the "/" at its end also names a folder, as it does for `list`. */
@@ -175,23 +181,3 @@ const areSame = (before: readonly EntryView[], now: readonly EntryView[]): boole
     const entry = now[at]
     return entry?.path === path && entry.modRevision === modRevision
   })
-
-async function openedValues(
-  entries: readonly EntryView[],
-  identities: string | undefined,
-): Promise<ReadonlyMap<string, Json>> {
-  const values = new Map<string, Json>()
-  for (const { path, content } of entries) {
-    if (content.kind !== 'sealed') values.set(path, content.value)
-    else if (!isLayoutPath(path)) {
-      if (identities === undefined) {
-        throw badInput(
-          `The value at ${path} is sealed.`,
-          'To print it with its secret, add --identity <file>. `countersign list` shows the values without secrets.',
-        )
-      }
-      values.set(path, await openSealedJson(path, content, identities))
-    }
-  }
-  return values
-}

@@ -1,6 +1,6 @@
 /** What the library and the file agent share: taking or refusing new values, going back, and reporting both. */
 export { revertAfterMsMin, timerMsMax } from './limits.js'
-export { OpenedSecrets, textsIn, withoutSecrets } from './reasons.js'
+export { OpenedSecrets, withoutSecrets } from './reasons.js'
 export { Reporter } from './reporter.js'
 export { withinTime } from './time.js'
 export { Uptake, keptValuesIn, type KeptValues, type Service } from './uptake.js'

@@ -1,5 +1,4 @@
 /** Keeps the secrets that a unit has opened out of the reasons that it reports. */
-import type { Json } from '../../signing/index.js'
 import { openSealed, type SealedContent } from '../index.js'
 
 /** A parser's error often quotes only a part of its input, so parts of this length are hidden too. */
@@ -25,13 +24,6 @@ export function withoutSecrets(whole: string, secrets: readonly string[]): strin
     else if (isHidden[at - 1] !== 1) shown += '(secret)'
   }
   return shown
-}
-
-/** Returns the texts and numbers in an opened value. Any of them may be the secret. */
-export function textsIn(value: Json): readonly string[] {
-  if (typeof value === 'string' || typeof value === 'number') return [String(value)]
-  if (typeof value !== 'object' || value === null) return []
-  return Object.values(value as Readonly<Record<string, Json>>).flatMap(textsIn)
 }
 
 function spellingsOf(secret: string): readonly string[] {

@@ -1,20 +1,12 @@
 /** Makes a program's environment from values. No error quotes a value, because other people read the reasons. */
 import { badInput } from '../../base/failures.js'
-import { sealedSetting } from '../../client/held-sealed.js'
-import { openSealedJson } from '../../client/index.js'
+import { SecretOpener } from '../../client/secret-opener.js'
 import { isUnset } from '../../client/unit/index.js'
-import { treeOf, variablesOf } from '../../formats/index.js'
+import { deliver, type Environment } from '../../formats/settings/deliver.js'
 import type { Json } from '../../signing/index.js'
-import { canRunCode } from './code-names.js'
 
-/** One variable, with its name. Linux takes no more. Exceeded: the values are refused. See docs/limits.md#exec. */
-export const variableBytesMax = 128 * 1024
-/** All variables and arguments. macOS takes this much, and Linux usually twice as much. Exceeded: the same. */
-const environmentBytesMax = 1024 * 1024
-
-export type Environment = ReadonlyMap<string, string>
+export type { Environment }
 type Values = readonly (readonly [path: string, value: Json])[]
-type Sealed = NonNullable<ReturnType<typeof sealedSetting>>
 
 export interface EnvironmentOptions {
   readonly prefix: string
@@ -24,22 +16,27 @@ export interface EnvironmentOptions {
   readonly allowed: readonly string[]
   /** The text of the identity file. */
   readonly identity: string | undefined
+  /** The name of the service, if it has one. */
+  readonly service?: string | undefined
   /** What an error suggests if there is no identity. */
   readonly identityOption?: string
 }
 
-/** The system counts a zero byte and a pointer for each text. */
-const bytesPerText = 9
-
 export class Environments {
   readonly #options: EnvironmentOptions
-  /** The latest secret of each path, so that a change decrypts only what it has changed. */
-  readonly #opened = new Map<string, { readonly ciphertext: string; readonly secret: Json }>()
+  readonly #opener: SecretOpener
   /** The same values are asked for when they are checked, when they are used, and at each change of health. */
   #latest: { readonly values: Values; readonly environment: Environment } | undefined
 
   constructor(options: EnvironmentOptions) {
+    const { identity, service, identityOption = '--identity <file>' } = options
     this.#options = options
+    this.#opener = new SecretOpener({
+      identity,
+      service,
+      whyClosed: (path) =>
+        identity === undefined ? badInput(`${path} is sealed. Add ${identityOption}.`) : null,
+    })
   }
 
   /** Throws INPUT_INVALID or CANNOT_OPEN if the program cannot or must not get these values. */
@@ -51,56 +48,18 @@ export class Environments {
   }
 
   async #make(values: Values): Promise<Environment> {
-    const { prefix, inherited, command } = this.#options
+    const { prefix, allowed, command } = this.#options
     if (isUnset(values)) {
       throw badInput(`Nothing that this reader may read is set under ${prefix}.`)
     }
-    const opened: Values[number][] = []
-    for (const [path, value] of values) {
-      const sealed = sealedSetting(path, value)
-      opened.push([path, sealed === null ? value : await this.#open(path, sealed)])
-    }
-    const environment = new Map<string, string>()
-    for (const [name, text] of Object.entries(inherited)) {
+    const inherited = new Map<string, string>()
+    for (const [name, text] of Object.entries(this.#options.inherited)) {
       // The program gets its secrets, and has no need to find the key to all others.
-      if (text !== undefined && name !== 'COUNTERSIGN_IDENTITY') environment.set(name, text)
+      if (text !== undefined && name !== 'COUNTERSIGN_IDENTITY') inherited.set(name, text)
     }
-    for (const [name, text] of variablesOf(treeOf(prefix, opened))) {
-      this.#check(name, text)
-      environment.set(name, text)
-    }
-    const texts = [...command, ...Array.from(environment, ([name, text]) => `${name}=${text}`)]
-    const bytes = texts.reduce((sum, text) => sum + Buffer.byteLength(text) + bytesPerText, 0)
-    if (bytes > environmentBytesMax) {
-      throw badInput(
-        `The environment and the arguments have ${bytes} bytes, and the limit is ${environmentBytesMax}. Read a narrower prefix.`,
-      )
-    }
-    return environment
-  }
-
-  #check(name: string, text: string): void {
-    if (canRunCode(name) && !this.#options.allowed.includes(name)) {
-      throw badInput(
-        `The variable ${name} can make a program run other code. Rename the setting, or add --allow ${name}.`,
-      )
-    }
-    if (Buffer.byteLength(`${name}=${text}\0`) > variableBytesMax) {
-      throw badInput(
-        `${name} is longer than the ${variableBytesMax} bytes of a variable. Let the file agent write it to a file.`,
-      )
-    }
-  }
-
-  async #open(path: string, sealed: Sealed): Promise<Json> {
-    const { ciphertext } = sealed
-    const { identity, identityOption = '--identity <file>' } = this.#options
-    if (identity === undefined) throw badInput(`${path} is sealed. Add ${identityOption}.`)
-    const known = this.#opened.get(path)
-    if (known?.ciphertext === ciphertext) return known.secret
-    const secret = await openSealedJson(path, sealed, identity)
-    this.#opened.set(path, { ciphertext, secret })
-    return secret
+    const opened = await this.#opener.open(values)
+    const reading = { from: prefix, as: 'environment', allowed, inherited, command } as const
+    return deliver(reading, opened.values, opened.secrets)
   }
 }
 

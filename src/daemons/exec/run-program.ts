@@ -29,7 +29,7 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
   }
   const ignored = findIgnoredSignals(options.inherited).filter((signal) => signal !== onChange)
   for (const signal of ignored) process.on(signal, () => undefined)
-  const environments = new Environments(options)
+  const environments = new Environments({ ...options, service: reading.service })
   const isDelivered = onChange === 'restart' || onChange === 'SIGKILL' || asksToEnd(onChange)
   workDone('loading of exec')
   const restoreV8Settings = applyV8Settings('reader')

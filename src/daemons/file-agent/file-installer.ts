@@ -4,18 +4,18 @@ import { CountersignError } from '../../base/errors.js'
 import type { SettledEvent } from '../../client/follow/index.js'
 import {
   reachOf,
-  textsIn,
   Uptake,
   type Reporter,
   type Service,
   type ValuesView,
 } from '../../client/unit/index.js'
+import { textsIn } from '../../formats/settings/deliver.js'
 import { runCommand } from '../run-command.js'
 import { createReporter, type Installer, type InstallerOptions } from './installer.js'
 import type { Configuration } from './memory.js'
 import { putInPlace } from './put-in-place.js'
 import type { Plan, Reload } from './read-plan.js'
-import { openValues } from './render-files.js'
+import { openValues, type OpenedValues } from './render-files.js'
 
 /** After a failed install the previous files stay, and the install is retried with backoff. */
 export class FileInstaller implements Installer {
@@ -171,7 +171,7 @@ export class FileInstaller implements Installer {
     this.#isInstalling = true
     try {
       const opened = await openValues(plan, configuration)
-      this.#secrets = secretsIn(opened, configuration)
+      this.#secrets = secretsIn(opened)
       const files = await putInPlace({ plan, memory, run }, opened, this.#newWarner())
       await memory.keep().catch((thrown: unknown) => {
         warn(CountersignError.from(thrown))
@@ -193,10 +193,9 @@ function configurationOf(view: ValuesView): Configuration {
   return { revision: view.revision, values }
 }
 
-function secretsIn(opened: Configuration, sealed: Configuration): readonly string[] {
-  if (opened === sealed) return []
-  return [...opened.values].flatMap(([path, value]) =>
-    value === sealed.values.get(path) ? [] : textsIn(value),
+function secretsIn({ values, secrets }: OpenedValues): readonly string[] {
+  return [...secrets].flatMap(([path, { kind }]) =>
+    kind === 'opened' ? textsIn(values.get(path) ?? null) : [],
   )
 }
 

@@ -2,44 +2,41 @@
 import { isAtOrBelow, readSealedFor } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
-import { sealedSetting } from '../../client/held-sealed.js'
-import { openSealedJson, type SealedContent } from '../../client/index.js'
-import { textsIn } from '../../client/unit/index.js'
+import type { SealedContent } from '../../client/index.js'
+import { SecretOpener, type OpenedValues } from '../../client/secret-opener.js'
 import type { Configuration } from './memory.js'
 import type { Plan, PlannedFile } from './read-plan.js'
-import type { Values } from './template-scope.js'
+
+export type { OpenedValues }
 
 export interface RenderedFile extends PlannedFile {
   readonly text: string
+  /** The content of a file that is one binary secret. Its `text` is empty. */
+  readonly bytes?: Uint8Array
   /** True if the file reads a value that was opened. */
   readonly hasSecret: boolean
 }
 
-export interface OpenedValues {
-  readonly values: Values
-  /** The paths whose values were sealed. */
-  readonly opened?: readonly string[]
-}
-
 /**
  * Decrypts the sealed values that the templates read and that are sealed for this service. The result is only for
- * rendering: the memory file keeps them sealed. Throws CANNOT_OPEN.
+ * rendering: the memory file keeps them sealed.
  */
-export async function openValues(
+export function openValues(
   { identities, service, files }: Pick<Plan, 'identities' | 'service' | 'files'>,
   configuration: Configuration,
-): Promise<Configuration & OpenedValues> {
-  if (identities === undefined) return configuration
+): Promise<OpenedValues> {
   const reads = files.flatMap(({ template }) => template.reads)
-  const values = new Map(configuration.values)
-  for (const [path, value] of configuration.values) {
-    const isRead = reads.some((from) => isAtOrBelow(path, from))
-    const sealed = isRead ? sealedSetting(path, value) : null
-    if (sealed === null || !isFor(sealed, service)) continue
-    values.set(path, await openSealedJson(path, sealed, identities))
-  }
-  const opened = [...values.keys()].filter((at) => values.get(at) !== configuration.values.get(at))
-  return { ...configuration, values, opened }
+  const whyClosed = (path: string, sealed: SealedContent): CountersignError | null =>
+    identities !== undefined && isFor(sealed, service)
+      ? null
+      : badInput(
+          `${path} is sealed (${sealed.keyReference}).`,
+          'Add the identity file of the service to the plan: identity: <file>. The value must be sealed for that service.',
+        )
+  return new SecretOpener({ identity: identities, service, whyClosed }).open(
+    configuration.values,
+    (path) => reads.some((from) => isAtOrBelow(path, from)),
+  )
 }
 
 function isFor({ keyReference }: SealedContent, name: string): boolean {
@@ -48,34 +45,23 @@ function isFor({ keyReference }: SealedContent, name: string): boolean {
 
 export function renderFiles(
   { files }: Pick<Plan, 'files'>,
-  { values, opened = [] }: OpenedValues,
+  { values, secrets }: OpenedValues,
   warn?: (text: string) => void,
 ): readonly RenderedFile[] {
   return files.map((file) => {
-    const { render, reads, hasIni } = file.template
-    const secrets = opened.filter((path) => reads.some((from) => isAtOrBelow(path, from)))
-    const rendered = { ...file, text: render(values, warn), hasSecret: secrets.length > 0 }
-    if (hasIni) for (const path of secrets) refuseHiddenLines(rendered, path, values)
-    return rendered
+    const { render, reads } = file.template
+    const own = [...secrets].filter(([path]) => reads.some((from) => isAtOrBelow(path, from)))
+    const hasSecret = own.some(([, { kind }]) => kind !== 'closed')
+    const content = render(values, warn, new Map(own))
+    return typeof content === 'string'
+      ? { ...file, text: content, hasSecret }
+      : { ...file, text: '', bytes: content, hasSecret }
   })
 }
 
-/** Only some readers take an indented line as part of a value. Others would get a setting that no approver has seen. */
-function refuseHiddenLines({ to, text }: RenderedFile, path: string, values: Values): void {
-  // MySQL takes a name alone as a switch. The end of base64 is no assignment.
-  const setting = to.endsWith('.cnf') ? /./ : /^[[!]|^(?!(?:[A-Za-z\d+/=]{4})+$).*=|=[^=]/
-  const lines = textsIn(values.get(path) ?? null).flatMap((one) => one.split('\n').slice(1))
-  if (values.get(path) === text) return
-  if (!lines.some((line) => setting.test(line) && text.includes(`\n    ${line}`))) return
-  throw badInput(
-    `The secret at ${path} has a further line that a reader of INI may take for a setting.`,
-    'Seal it as one line, or write it to a file of its own.',
-  )
-}
-
 /** Many services accept an empty file, and lose their configuration. */
-export function isEmptyByMistake({ text, allowEmpty }: RenderedFile): boolean {
-  return allowEmpty !== true && text.trim() === ''
+export function isEmptyByMistake({ text, bytes, allowEmpty }: RenderedFile): boolean {
+  return allowEmpty !== true && bytes === undefined && text.trim() === ''
 }
 
 export function emptyRefusal(name: string): CountersignError {

@@ -9,6 +9,7 @@ import {
   treeOf,
   type RawValue,
 } from '../../formats/index.js'
+import type { Secrets } from '../../formats/settings/deliver.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
 
 export type Values = ReadonlyMap<string, Json>
@@ -32,10 +33,13 @@ export interface Found {
 
 export interface Item extends Found {
   readonly name: string
+  /** The path of the value that the item is, or is a part of. */
+  readonly path: string
 }
 
 export interface Scope {
   readonly values: Values
+  readonly secrets: Secrets
   readonly warn: (text: string) => void
   /** Cached results by path or prefix, because a loop looks up the same one many times. */
   readonly cache: Map<string, Found | undefined>
@@ -52,13 +56,20 @@ export function lookUp(scope: Scope, { from, keys }: Reference): Found | undefin
   return found
 }
 
+/** Returns the path or prefix whose value a reference shows. */
+export function pathOf({ item }: Scope, { from, keys: [key = ''] }: Reference): string {
+  if (!from.startsWith('/')) return item?.path ?? '/'
+  return from.endsWith('/') ? from + key : from
+}
+
 /** Returns the items of a list or object, or the values under a prefix by their true names. */
-export function itemsOf(found: Found, from: Reference): readonly Item[] {
+export function itemsOf(scope: Scope, found: Found, from: Reference): readonly Item[] {
   const { value, tree } = found
   const names = tree && isRawMap(tree) ? [...tree.keys()] : Object.keys(value ?? {})
   return names.map((key) => ({
     value: null,
     ...memberOf(found, key),
+    path: pathOf(scope, from) + (isPrefix(from) ? key : ''),
     name: isPrefix(from) ? key.split('/').map(nameOfSegment).join('/') : key,
   }))
 }

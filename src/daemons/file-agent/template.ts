@@ -6,7 +6,14 @@ import { isPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { sealedIn } from '../../client/held-sealed.js'
 import type { FindingPlace } from '../../client/review/index.js'
-import { Plain, quotedFor, quotedTreeFor, treeOf, writeSettings } from '../../formats/index.js'
+import { Plain, quotedFor, quotedTreeFor } from '../../formats/index.js'
+import {
+  deliver,
+  refuseHiddenLines,
+  requireText,
+  Undeliverable,
+  type Secrets,
+} from '../../formats/settings/deliver.js'
 import type { Json } from '../../signing/index.js'
 import { badInput, failure } from '../../base/failures.js'
 import { isMisread, openQuote, syntaxOf } from './template-misreading.js'
@@ -14,6 +21,7 @@ import {
   isPrefix,
   itemsOf,
   lookUp,
+  pathOf,
   type Found,
   type Reference,
   type Scope,
@@ -21,7 +29,7 @@ import {
 } from './template-scope.js'
 import { split, type Tag } from './template-tags.js'
 
-export interface Template {
+export interface Template<Content = string | Uint8Array> {
   /** The paths and prefixes (ending in "/") that the template reads. */
   readonly reads: readonly string[]
   /**
@@ -30,13 +38,11 @@ export interface Template {
   readonly mayMean: readonly string[]
   /** Those of `reads` whose output depends on a layout, which may lie in a prefix above them. */
   readonly laidOut: readonly string[]
-  /** True if it may write values in the form of INI. */
-  readonly hasIni: boolean
   /**
    * Throws UNKNOWN_PATH for a path that is not set, and INPUT_INVALID for a value of the wrong type. A warning never
    * quotes a value, which may be secret.
    */
-  readonly render: (values: Values, warn?: (text: string) => void) => string
+  readonly render: (values: Values, warn?: (text: string) => void, secrets?: Secrets) => Content
   /** Returns what each rendered line shows. Only a file without a template knows that. */
   readonly locateLines?: (values: Values) => readonly FindingPlace[]
 }
@@ -47,7 +53,7 @@ type Form = 'line' | 'text' | 'json'
 type Escape = 'tree' | 'env' | 'shell' | 'yaml' | 'toml' | 'properties' | 'ini'
 
 /** `name` identifies the template in messages. `to` is the file that it is for. */
-export function parseTemplate(text: string, name: string, to = ''): Template {
+export function parseTemplate(text: string, name: string, to = ''): Template<string> {
   const syntax = syntaxOf(to)
   const parts = split(text, fault)
   const reads = new Set<string>()
@@ -57,13 +63,21 @@ export function parseTemplate(text: string, name: string, to = ''): Template {
   let loops = 0
   let depth = 0
   const whole = sequence(null)
+  const hasIni = parts.some((part) => typeof part === 'object' && /^ini\s/.test(part.words))
   return {
     reads: [...reads],
     mayMean: [...mayMean],
     laidOut: [...laidOut],
-    hasIni: parts.some((part) => typeof part === 'object' && /^ini\s/.test(part.words)),
-    render: (values, warn = () => undefined) =>
-      whole({ values, warn, cache: new Map(), iterations: { count: 0 } }),
+    render(values, warn = () => undefined, secrets = new Map()) {
+      // `json` may pass on a value that is sealed for others, but not one that failed to open.
+      for (const [path, secret] of secrets) {
+        if (secret.kind !== 'closed' || secret.why.code === 'CANNOT_OPEN') requireText(path, secret)
+      }
+      const text = whole({ values, secrets, warn, cache: new Map(), iterations: { count: 0 } })
+      if (hasIni)
+        for (const path of secrets.keys()) refuseHiddenLines({ file: to, text }, path, values)
+      return text
+    },
   }
 
   /** Parses up to the `end` or `else` of the block that `opened` began, or to the end of the text. */
@@ -101,11 +115,11 @@ export function parseTemplate(text: string, name: string, to = ''): Template {
     const from = referenceOf(tag, reference)
     const instead = otherwise === undefined ? undefined : jsonOf(tag, otherwise)
     if (form !== 'line' && form !== 'text' && form !== 'json') {
-      return escaped(tag, form as Escape, from, otherwise)
+      return blaming(from, escaped(tag, form as Escape, from, otherwise))
     }
     // Print the default as typed, so that version 1.10 does not become 1.1 and a long number keeps all its digits.
     const isAsTyped = form === 'json' || typeof instead === 'number'
-    return (scope) => {
+    return blaming(from, (scope) => {
       const found = lookUp(scope, from)?.value
       if (found === undefined && form === 'json') refuseWrongSlash(tag, from, scope)
       const value = found ?? instead
@@ -131,7 +145,7 @@ export function parseTemplate(text: string, name: string, to = ''): Template {
         )
       }
       return shown
-    }
+    })
   }
 
   function escaped(tag: Tag, form: Escape, from: Reference, otherwise: string | undefined): Node {
@@ -146,21 +160,24 @@ export function parseTemplate(text: string, name: string, to = ''): Template {
       if (shown === undefined) throw missing(tag, from)
       if (shown === instead && typeof instead.value === 'number') return otherwise ?? ''
       const isWhole = shown === found && isPrefix(from)
-      const parts = isWhole ? itemsOf(shown, from) : [shown]
+      const parts = isWhole
+        ? itemsOf(scope, shown, from)
+        : [{ ...shown, path: pathOf(scope, from) }]
       const sealed = parts.find(({ value }) => sealedIn(value) !== null)
-      if (sealed !== undefined) throw wrongType(tag, sealed.value)
+      if (sealed !== undefined) throw blamed(wrongType(tag, sealed.value), sealed.path, scope)
       if (isQuoted && openQuote(tag.around.before) !== undefined) {
         warn(scope, tag, `{{ ${form} ... }} writes its own quotes`, 'Remove those around it.')
       }
       try {
-        return isWhole ? prefixIn(form, from.from, scope.values) : valueIn(form, shown)
+        return isWhole ? prefixIn(form, from.from, scope) : valueIn(form, shown)
       } catch (thrown) {
         if (!(thrown instanceof CountersignError)) throw thrown
-        throw fault(
+        const error = fault(
           tag,
           thrown.message.replace(/\.$/, ''),
           thrown.details['next'] as string | undefined,
         )
+        throw thrown instanceof Undeliverable ? new Undeliverable(error, thrown.blame) : error
       }
     }
   }
@@ -192,7 +209,7 @@ export function parseTemplate(text: string, name: string, to = ''): Template {
       return found
     }
     if (word === 'if') {
-      return (scope) => {
+      return blaming(from, (scope) => {
         const found = valueOf(scope)
         const isOff = looksOff(found?.value ?? null)
         if (!isSet(found) || (isSwitch && isOff)) return otherwise?.(scope) ?? ''
@@ -205,9 +222,9 @@ export function parseTemplate(text: string, name: string, to = ''): Template {
           )
         }
         return body(scope)
-      }
+      })
     }
-    return (scope) => {
+    return blaming(from, (scope) => {
       const found = valueOf(scope)
       const value = found?.value ?? []
       if (typeof value !== 'object')
@@ -221,7 +238,7 @@ export function parseTemplate(text: string, name: string, to = ''): Template {
           'Check the path. If that is expected, add {{ else }} before {{ end }}.',
         )
       }
-      const items = found === undefined ? [] : itemsOf(found, from)
+      const items = found === undefined ? [] : itemsOf(scope, found, from)
       if (items.length === 0) return otherwise?.(scope) ?? ''
       if (new Set(items.map((item) => item.name)).size < items.length) {
         throw fault(
@@ -236,7 +253,7 @@ export function parseTemplate(text: string, name: string, to = ''): Template {
         throw fault(tag, many, 'Nest fewer {{ each }} in each other.')
       }
       return items.map((item) => body({ ...scope, item })).join('')
-    }
+    })
   }
 
   function referenceOf(tag: Tag, text: string): Reference {
@@ -321,6 +338,24 @@ const iterationsMax = 5_000_000
 const knownTags =
   'A tag begins with a path, or with text, json, tree, env, shell, yaml, toml, properties, ini, each, if, else or end. For two literal braces, write {{ "{{" }}.'
 
+/** Blames the value of the innermost tag for its failure, so that the agent can hold back just that value's change. */
+function blaming(from: Reference, node: Node): Node {
+  return (scope) => {
+    try {
+      return node(scope)
+    } catch (thrown) {
+      if (thrown instanceof Undeliverable || !(thrown instanceof CountersignError)) throw thrown
+      throw blamed(thrown, pathOf(scope, from), scope)
+    }
+  }
+}
+
+function blamed(error: CountersignError, path: string, { secrets }: Scope): Undeliverable {
+  const secret = secrets.get(path)
+  const mayLackIdentity = secret?.kind === 'closed' && secret.mayLackIdentity
+  return new Undeliverable(error, { paths: [path], mayLackIdentity })
+}
+
 function losesNesting(from: Reference, value: Json | undefined): boolean {
   return isPrefix(from) && Object.keys(value ?? {}).some((name) => name.includes('/'))
 }
@@ -345,9 +380,9 @@ function valueIn(form: Escape, { value, tree }: Found): string {
 }
 
 /** Returns a whole file without its last line break, which the tag's own line has. */
-function prefixIn(form: Escape, prefix: string, values: Values): string {
+function prefixIn(form: Escape, prefix: string, { values, secrets }: Scope): string {
   const format = form === 'tree' ? 'json' : form === 'shell' ? 'env' : form
-  return writeSettings(treeOf(prefix, values), format).replace(/\n$/, '')
+  return String(deliver({ from: prefix, as: format }, values, secrets)).replace(/\n$/, '')
 }
 
 /**

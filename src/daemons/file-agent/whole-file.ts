@@ -1,18 +1,17 @@
 /** A file without a template: the values under a prefix, or one value, in a format. */
-import { isAtOrBelow, pathOfName } from '../../approval/index.js'
-import { badInput, failure } from '../../base/failures.js'
-import { sealedSetting } from '../../client/held-sealed.js'
+import { isLayoutPath, pathOfName } from '../../approval/index.js'
+import { failure } from '../../base/failures.js'
+import { sealedIn } from '../../client/held-sealed.js'
 import type { FindingPlace } from '../../client/review/index.js'
 import {
-  configMapNameOf,
   formatOf,
   lineWriters,
   treeAt,
   treeOf,
   writeSettings,
-  type RawValue,
   type SettingsFormat,
 } from '../../formats/index.js'
+import { deliver, Undeliverable } from '../../formats/settings/deliver.js'
 import type { Values } from './template-scope.js'
 import type { Template } from './template.js'
 
@@ -28,23 +27,29 @@ export interface WholeFile {
 export function wholeFile(file: WholeFile): Template {
   const { from } = file
   const mayMean = from.endsWith('/') ? [] : [`${from}/`]
-  const hasIni = (file.format ?? formatOf(file.to)) === 'ini'
-  const render: Template['render'] = (values) => {
-    const { tree, format } = collect(file, values)
-    return writeSettings(tree, format, { name: configMapNameOf(from) })
+  const render: Template['render'] = (values, _warn, secrets) => {
+    refuseUnset(file, values)
+    const isBinary = secrets?.get(from)?.kind === 'binary'
+    const as = isBinary ? (file.format ?? 'text') : formatFor(file, values)
+    return deliver({ from, as, file: file.to }, values, secrets)
   }
   return {
     reads: [from],
     mayMean,
     laidOut: [from],
-    hasIni,
     render,
     locateLines: (values) => locateLines(file, values),
   }
 }
 
 function locateLines(file: WholeFile, values: Values): readonly FindingPlace[] {
-  const { tree, format } = collect(file, values)
+  const format = formatFor(file, values)
+  const tree = file.from.endsWith('/') ? treeOf(file.from, values) : treeAt(file.from, values)
+  // The lines of a secret are not known here, so no line after it can be placed.
+  const hasSecret = [...values].some(
+    ([path, value]) => isRead(file, path) && sealedIn(value) !== null,
+  )
+  if (tree === undefined || hasSecret) return []
   if (format === 'configmap' || format === 'docker-env') return []
   if (format === 'text') {
     return writeSettings(tree, format)
@@ -66,34 +71,23 @@ function locateLines(file: WholeFile, values: Values): readonly FindingPlace[] {
   })
 }
 
-function collect(
-  { from, to, format: given, allowEmpty }: WholeFile,
-  values: Values,
-): { readonly tree: RawValue; readonly format: SettingsFormat } {
-  refuseSealed(from, values)
-  const isPrefix = from.endsWith('/')
-  const tree = isPrefix ? treeOf(from, values) : treeAt(from, values)
-  const isUnset = tree === undefined || (isPrefix && tree instanceof Map && tree.size === 0)
-  if (isUnset && !allowEmpty) {
-    const next =
-      'Check the path: a prefix ends in /, and a value does not. For an empty file, add allowEmpty: true to its entry in the plan.'
-    throw failure('UNKNOWN_PATH', `Nothing is set at ${from}, so the file would be empty.`, next)
-  }
+const isRead = ({ from }: WholeFile, path: string): boolean =>
+  from.endsWith('/') ? path.startsWith(from) && !isLayoutPath(path) : path === from
+
+function formatFor({ from, to, format }: WholeFile, values: Values): SettingsFormat {
   const isText = typeof values.get(from) === 'string'
-  const format = given ?? (isText ? undefined : formatOf(to)) ?? 'text'
-  const nothing = format === 'text' ? '' : new Map<string, never>()
-  return { tree: tree === undefined ? nothing : tree, format }
+  return format ?? (isText ? undefined : formatOf(to)) ?? 'text'
 }
 
-/** A service would take the ciphertext for its setting. */
-function refuseSealed(from: string, values: Values): void {
-  for (const [path, value] of values) {
-    const isRead = from.endsWith('/') ? isAtOrBelow(path, from) : path === from
-    const sealed = isRead ? sealedSetting(path, value) : null
-    if (sealed === null) continue
-    throw badInput(
-      `${path} is sealed (${sealed.keyReference}).`,
-      'Add the identity file of the service to the plan: identity: <file>. The value must be sealed for that service.',
-    )
-  }
+function refuseUnset(file: WholeFile, values: Values): void {
+  const { from, allowEmpty } = file
+  if (allowEmpty || [...values.keys()].some((path) => isRead(file, path))) return
+  const next =
+    'Check the path: a prefix ends in /, and a value does not. For an empty file, add allowEmpty: true to its entry in the plan.'
+  const why = failure(
+    'UNKNOWN_PATH',
+    `Nothing is set at ${from}, so the file would be empty.`,
+    next,
+  )
+  throw new Undeliverable(why, { paths: [from] })
 }

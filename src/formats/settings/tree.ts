@@ -22,6 +22,7 @@ import { badInput } from '../../base/failures.js'
 import type { Json } from '../../signing/index.js'
 import { isRawMap, Plain, type RawMap, type RawValue } from './raw-value.js'
 import { setMember, type Spelling } from './spelling.js'
+import { Undeliverable } from './undeliverable.js'
 
 export { layoutPathsOver }
 
@@ -109,10 +110,11 @@ function folderOf(folder: Branch, place: LayoutPlace, layouts: Layouts, leafOf: 
     const name = nameOfSegment(segment)
     const other = named.get(name)
     if (other !== undefined) {
-      throw badInput(
+      const error = badInput(
         `${other.path} and ${branch.path} both have the name ${name}.`,
         'Rename or delete one of the two.',
       )
+      throw new Undeliverable(error, { paths: [other.path, branch.path] })
     }
     named.set(name, branch)
   }
@@ -148,10 +150,11 @@ function contentOf(
   if (branch.value === undefined) return folderOf(branch, place, layouts, leafOf)
   const [child] = branch.children.values()
   if (child === undefined) return leafOf(branch.value, place)
-  throw badInput(
+  const error = badInput(
     `${branch.path} is both a value and a folder, with ${child.path} in it. A tree cannot have both.`,
     'Delete one of the two, or read a prefix that has only one.',
   )
+  throw new Undeliverable(error, { paths: [branch.path] })
 }
 
 export function laidOut(value: Json, place: LayoutPlace): RawValue {

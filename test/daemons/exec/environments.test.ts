@@ -1,9 +1,9 @@
 import t from 'tap'
 import { holdSealed } from '../../../src/client/held-sealed.js'
 import { generateIdentity, sealJson, sealValue } from '../../../src/client/index.js'
-import { canRunCode } from '../../../src/daemons/exec/code-names.js'
+import { canRunCode } from '../../../src/formats/settings/code-names.js'
 import { Environments, type EnvironmentOptions } from '../../../src/daemons/exec/environments.js'
-import { variableBytesMax } from '../../../src/daemons/exec/environments.js'
+import { variableBytesMax } from '../../../src/formats/settings/deliver.js'
 import type { Json } from '../../../src/signing/index.js'
 
 const usual = { prefix: '/p/', command: ['x'], inherited: {}, allowed: [], identity: undefined }

@@ -5,7 +5,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { holdSealed, sealedIn } from '../../../src/client/held-sealed.js'
 import { Memory } from '../../../src/daemons/file-agent/memory.js'
 import { readPlan } from '../../../src/daemons/file-agent/read-plan.js'
-import { renderFiles } from '../../../src/daemons/file-agent/render-files.js'
+import { openValues, renderFiles } from '../../../src/daemons/file-agent/render-files.js'
 import type { Json } from '../../../src/signing/index.js'
 
 const values = new Map<string, Json>([
@@ -24,7 +24,8 @@ function renderer(t: Test): (entry: string) => Promise<string | undefined> {
   const file = path.join(t.testdir(), 'plan.yaml')
   return async (entry) => {
     await writeFile(file, `service: app\nfiles: [{${entry}}]`)
-    return renderFiles(await readPlan(file), { values })[0]?.text
+    const plan = await readPlan(file)
+    return renderFiles(plan, await openValues(plan, { revision: 1, values }))[0]?.text
   }
 }
 
@@ -86,7 +87,8 @@ await t.test('a secret adds no setting to an INI file', async (t) => {
   const file = path.join(t.testdir({ tag: 'key = {{ ini /db/key }}' }), 'plan.yaml')
   const render = async (entry: string, secret: Json, opened = ['/db/key']) => {
     await writeFile(file, `service: db\nfiles: [{${entry}}]`)
-    return renderFiles(await readPlan(file), { values: new Map([['/db/key', secret]]), opened })[0]
+    const secrets = new Map(opened.map((at) => [at, { kind: 'opened' } as const]))
+    return renderFiles(await readPlan(file), { values: new Map([['/db/key', secret]]), secrets })[0]
       ?.text
   }
   const refusal = { message: /^The secret at \/db\/key has a further line/ }

@@ -1,5 +1,5 @@
 /** Names the places in a tree, for errors and for the formats that have no nesting. */
-import type { CountersignError } from '../../../base/errors.js'
+import { CountersignError } from '../../../base/errors.js'
 import { badInput } from '../../../base/failures.js'
 import { isRawMap, type RawMap, type RawValue } from '../raw-value.js'
 
@@ -37,13 +37,24 @@ export function placeText(place: Place, separator = '/'): string {
     .join('')
 }
 
+/** Says that a format cannot hold what is at these places of a tree. */
+export class Unwritable extends CountersignError {
+  readonly places: readonly Place[]
+
+  constructor({ code, message, details }: CountersignError, places: readonly Place[]) {
+    super(code, message, { details })
+    this.places = places
+  }
+}
+
 /** The message never has the value, because it may be a secret. */
 export function cannotHold(format: string, place: Place, why: string): CountersignError {
   const subject = place.length === 0 ? 'The value' : `"${placeText(place)}"`
-  return badInput(
+  const error = badInput(
     `${subject} cannot be written as ${format}: ${why}.`,
     'Change it, or use the format json or yaml.',
   )
+  return new Unwritable(error, [place])
 }
 
 export function namesOf(format: string, tree: RawValue): RawMap {
@@ -78,10 +89,11 @@ export function leavesOf(tree: RawValue, how: Flattening): ReadonlyMap<string, L
       const name = how.nameOf(place)
       const other = leaves.get(name)
       if (other !== undefined) {
-        throw badInput(
+        const error = badInput(
           `"${placeText(other.place)}" and "${placeText(place)}" both have the name ${name} in ${how.format}.`,
           'Rename or delete one of the two.',
         )
+        throw new Unwritable(error, [other.place, place])
       }
       leaves.set(name, { place, value })
     }

@@ -5,6 +5,7 @@ import {
   cannotHold,
   leavesOf,
   placeText,
+  Unwritable,
   type Leaf,
   type Place,
   type PlacedLine,
@@ -13,7 +14,17 @@ import { textOf } from './write-json.js'
 
 /** Returns the names and texts of the variables for a tree. `db/pool-size` is `db_pool_size`, and a list is JSON. */
 export function variablesOf(tree: RawValue): Map<string, string> {
-  return new Map([...leavesOf(tree, asVariables)].map(([name, leaf]) => [name, variableText(leaf)]))
+  return new Map(placedVariablesOf(tree).map(({ name, text }) => [name, text]))
+}
+
+export function placedVariablesOf(
+  tree: RawValue,
+): readonly { readonly name: string; readonly text: string; readonly place: Place }[] {
+  return Array.from(leavesOf(tree, asVariables), ([name, leaf]) => ({
+    name,
+    text: variableText(leaf),
+    place: leaf.place,
+  }))
 }
 
 export function envLines(tree: RawValue): readonly PlacedLine[] {
@@ -33,10 +44,11 @@ export function writeDockerEnv(tree: RawValue): string {
     const line = `${name}=${text}\n`
     const hasBreak = /[\r\n]/.test(text)
     if (!hasBreak && new TextEncoder().encode(line).length <= dockerLineBytes) return line
-    throw badInput(
+    const error = badInput(
       `"${placeText(leaf.place)}" cannot be written as docker-env: ${hasBreak ? 'it has a line break' : 'its line is longer than 64 KiB'}.`,
       `Pass it through the environment: countersign exec ... -- docker run --env ${name} ...`,
     )
+    throw new Unwritable(error, [leaf.place])
   })
   return lines.join('')
 }

@@ -1,0 +1,178 @@
+/**
+ * Turns values into what a reader gets (docs/delivery.md). `exec`, the file agent, `get --format` and the review all ask
+ * this one function, so a review knows before anybody signs what a service will refuse. It does no I/O.
+ */
+import { isLayoutPath, pathOfName } from '../../approval/index.js'
+import { badInput } from '../../base/failures.js'
+import type { Json } from '../../signing/index.js'
+import { canRunCode } from './code-names.js'
+import type { SettingsFormat } from './formats.js'
+import type { RawValue } from './raw-value.js'
+import { refuseHiddenLines, refuseHiddenNames, requireText, type Secrets } from './secret-guards.js'
+import { layoutPathsOver, treeAt, treeOf } from './tree.js'
+import { Undeliverable } from './undeliverable.js'
+import { Unwritable, type Place } from './write/places.js'
+import { configMapNameOf } from './write/write-configmap.js'
+import { placedVariablesOf } from './write/write-env.js'
+import { writeSettings } from './write/write-settings.js'
+
+export {
+  refuseHiddenLines,
+  requireText,
+  textsIn,
+  type Secret,
+  type Secrets,
+} from './secret-guards.js'
+export { Undeliverable }
+
+/** One variable, with its name. Linux takes no more. Exceeded: the change is held back. See docs/limits.md#exec. */
+export const variableBytesMax = 128 * 1024
+/** All variables and arguments. macOS takes this much, and Linux usually twice as much. Exceeded: the same. */
+const environmentBytesMax = 1024 * 1024
+
+export type Environment = ReadonlyMap<string, string>
+
+/** Values by their paths, with the layouts above them. An opened secret stands in the place of its sealed value. */
+type Values = ReadonlyMap<string, Json>
+
+export interface EnvironmentReading {
+  /** A prefix that ends in "/". */
+  readonly from: string
+  readonly as: 'environment'
+  /** The names that a setting may have although they can run code. */
+  readonly allowed?: readonly string[]
+  /** The variables that the program has unless a setting replaces them. */
+  readonly inherited?: Environment
+  readonly command?: readonly string[]
+}
+
+export interface FileReading {
+  /** A path, or a prefix that ends in "/". */
+  readonly from: string
+  readonly as: SettingsFormat
+  /** The name of the file, which tells the dialects of INI apart. */
+  readonly file?: string
+  /** The name of a ConfigMap. */
+  readonly name?: string | undefined
+}
+
+export type Reading = EnvironmentReading | FileReading
+
+/** Throws {@link Undeliverable}. Only a binary secret that is a whole file gives bytes. No values give an empty result. */
+export function deliver(reading: EnvironmentReading, values: Values, secrets?: Secrets): Environment
+export function deliver(
+  reading: FileReading,
+  values: Values,
+  secrets?: Secrets,
+): string | Uint8Array
+export function deliver(
+  reading: Reading,
+  values: Values,
+  secrets: Secrets = new Map(),
+): Environment | string | Uint8Array {
+  const result = attempt(reading, values, secrets)
+  if (result instanceof Undeliverable) throw withFullBlame(result, reading, values, secrets)
+  return result
+}
+
+/** Returns what {@link deliver} would throw, or null. */
+export function findUndeliverable(
+  reading: Reading,
+  values: Values,
+  secrets: Secrets = new Map(),
+): Undeliverable | null {
+  const result = attempt(reading, values, secrets)
+  return result instanceof Undeliverable ? withFullBlame(result, reading, values, secrets) : null
+}
+
+function attempt(
+  reading: Reading,
+  values: Values,
+  secrets: Secrets,
+): Environment | string | Uint8Array | Undeliverable {
+  const { from } = reading
+  const whole = secrets.get(from)
+  if (whole?.kind === 'binary' && reading.as === 'text') return whole.bytes
+  const own = [...secrets].filter(
+    ([path]) => values.has(path) && (from.endsWith('/') ? path.startsWith(from) : path === from),
+  )
+  try {
+    for (const [path, secret] of own) requireText(path, secret)
+    if (reading.as === 'environment') return environmentOf(reading, values)
+    return fileOf(
+      reading,
+      values,
+      own.map(([path]) => path),
+    )
+  } catch (thrown) {
+    if (thrown instanceof Undeliverable) return thrown
+    if (!(thrown instanceof Unwritable)) throw thrown
+    const paths = thrown.places.map((place) => pathAt(from, place, values))
+    return new Undeliverable(thrown, { paths })
+  }
+}
+
+/** A layout decides names and types, so it shares the blame unless the fault is the same without it. */
+function withFullBlame(
+  fault: Undeliverable,
+  reading: Reading,
+  values: Values,
+  secrets: Secrets,
+): Undeliverable {
+  const { paths } = fault.blame
+  const layouts = paths.flatMap((path) => layoutPathsOver(path)).filter((path) => values.has(path))
+  const bare =
+    layouts.length === 0
+      ? fault
+      : attempt(reading, new Map([...values].filter(([path]) => !isLayoutPath(path))), secrets)
+  const isSame = bare instanceof Undeliverable && bare.message === fault.message
+  return new Undeliverable(fault, {
+    ...fault.blame,
+    paths: isSame ? paths : [...new Set([...paths, ...layouts])],
+    whole: reading.from.endsWith('/') ? reading.from : undefined,
+  })
+}
+
+/** Returns the path of the value that holds this place of the tree, or else of its folder. */
+function pathAt(from: string, place: Place, values: Values): string {
+  let path = from
+  for (const step of place) if (!values.has(path)) path = pathOfName(path, String(step))
+  return path
+}
+
+function fileOf(reading: FileReading, values: Values, opened: readonly string[]): string {
+  const { from, as, file = '', name = configMapNameOf(from) } = reading
+  const treeIn = (some: Values): RawValue => {
+    const tree = from.endsWith('/') ? treeOf(from, some) : treeAt(from, some)
+    if (tree !== undefined) return tree
+    return as === 'text' ? '' : new Map()
+  }
+  const text = writeSettings(treeIn(values), as, { name })
+  if (as === 'ini') for (const path of opened) refuseHiddenLines({ file, text }, path, values)
+  if (as === 'env' || as === 'docker-env') refuseHiddenNames(opened, values, treeIn)
+  return text
+}
+
+/** The system counts a zero byte and a pointer for each text. */
+const bytesPerText = 9
+
+function environmentOf(reading: EnvironmentReading, values: Values): Environment {
+  const { from, allowed = [], inherited = [], command = [] } = reading
+  const environment = new Map(inherited)
+  for (const { name, text, place } of placedVariablesOf(treeOf(from, values))) {
+    if (canRunCode(name) && !allowed.includes(name)) {
+      const message = `The variable ${name} can make a program run other code. Rename the setting, or add --allow ${name}.`
+      throw new Unwritable(badInput(message), [place])
+    }
+    if (Buffer.byteLength(`${name}=${text}\0`) > variableBytesMax) {
+      const message = `${name} is longer than the ${variableBytesMax} bytes of a variable. Let the file agent write it to a file.`
+      throw new Unwritable(badInput(message), [place])
+    }
+    environment.set(name, text)
+  }
+  const texts = [...command, ...Array.from(environment, ([name, text]) => `${name}=${text}`)]
+  const bytes = texts.reduce((sum, text) => sum + Buffer.byteLength(text) + bytesPerText, 0)
+  if (bytes <= environmentBytesMax) return environment
+  const message = `The environment and the arguments have ${bytes} bytes, and the limit is ${environmentBytesMax}. Read a narrower prefix.`
+  throw new Undeliverable(badInput(message), { paths: [from] })
+}
