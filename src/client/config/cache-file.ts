@@ -1,7 +1,9 @@
 /** The file from which a service starts when no node answers. */
+import { randomBytes } from 'node:crypto'
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { CountersignError, messageOf, systemCodeOf } from '../../base/errors.js'
+import { tryParseJson } from '../../base/parse-json.js'
 import { sha256Hex } from '../../signing/index.js'
 import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../held-sealed.js'
 import { keptValuesIn, type KeptValues } from '../unit/index.js'
@@ -14,10 +16,18 @@ export interface CachedValues extends KeptValues {
   readonly confirmedAt: number
 }
 
+/** The facts by which a file is told from that of another cluster, service or unit. */
+export interface CacheOwner {
+  readonly service: readonly string[]
+  readonly unit: readonly string[]
+}
+
 interface Stored extends CachedValues {
   readonly format: number
-  /** A hash of the cluster, prefix and reader that the cache belongs to. */
+  /** A hash of the cluster, prefix and unit that may go on from these values. */
   readonly of: string
+  /** A hash of the cluster, prefix and service. Release 0.3 did not write it. */
+  readonly service?: string
   readonly signed?: SignedNotes
 }
 
@@ -28,11 +38,13 @@ interface Stored extends CachedValues {
 export class CacheFile {
   readonly #file: string
   readonly #of: string
+  readonly #service: string
   #last: Promise<void> = Promise.resolve()
 
-  constructor(folder: string, prefix: string, belongsTo: readonly string[]) {
+  constructor(folder: string, prefix: string, owner: CacheOwner) {
     this.#file = path.join(folder, `config-${hashOf(prefix).slice(0, 12)}.json`)
-    this.#of = hashOf(JSON.stringify([prefix, ...belongsTo]))
+    this.#of = hashOf(JSON.stringify([prefix, ...owner.unit]))
+    this.#service = hashOf(JSON.stringify([prefix, ...owner.service]))
   }
 
   /** Returns null if the file is missing, damaged or belongs to another configuration. Throws CACHE_FAILED. */
@@ -44,10 +56,10 @@ export class CacheFile {
     const end = text.indexOf('\n')
     const content = text.slice(end + 1)
     if (end < 0 || hashOf(content) !== text.slice(0, end)) return null
-    const { signed, ...stored } = JSON.parse(content) as Stored
-    if (stored.format !== 1 || stored.of !== this.#of) return null
-    restoreSignedNotes(keptValuesIn(stored), signed)
-    return stored
+    const { format, of, service, signed, ...values } = (tryParseJson(content) ?? {}) as Stored
+    if (format !== 1 || (of !== this.#of && service !== this.#service)) return null
+    restoreSignedNotes(keptValuesIn(values), signed)
+    return { ...values, needsListing: of !== this.#of }
   }
 
   /** Resolves when the file is durable. Keeps a newer revision written by another process. Throws CACHE_FAILED. */
@@ -58,10 +70,15 @@ export class CacheFile {
   }
 
   async #write(kept: CachedValues): Promise<void> {
-    if (newestIn(await this.read()) > newestIn(kept)) return
+    // A file that cannot be read is of no use, and is replaced.
+    const found = await this.read().catch(() => null)
+    // The newer values of a unit that has gone may have been rolled back before they reached this one.
+    const isCurrent = found?.needsListing === false || (found?.confirmedAt ?? 0) >= kept.confirmedAt
+    if (isCurrent && newestIn(found) > newestIn(kept)) return
     const stored: Stored = {
       format: 1,
-      of: this.#of,
+      of: kept.needsListing === true ? '' : this.#of,
+      service: this.#service,
       ...kept,
       signed: signedNotesOf(keptValuesIn(kept)),
     }
@@ -70,7 +87,8 @@ export class CacheFile {
       const message = `The configuration is too large for the cache ${this.#file}. The limit is ${cacheCharactersMax} characters.`
       throw new CountersignError('CACHE_FAILED', message)
     }
-    const draft = `${this.#file}.${process.pid}`
+    // Containers that share the folder have the same process ids.
+    const draft = `${this.#file}.${randomBytes(6).toString('hex')}`
     try {
       await mkdir(path.dirname(this.#file), { recursive: true })
       const handle = await open(draft, 'w', 0o600)

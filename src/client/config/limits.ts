@@ -7,7 +7,11 @@ export const cacheCharactersMax = 64 * 1024 * 1024
 export const usualStartMs = 5_000
 /** Time for one call of `validate`. Exceeded: the values are refused. */
 export const validateMsMax = 10_000
+/** Time after a change in which a failure puts the earlier values back into the cache. Exceeded: the cache stays. */
+export const probationMs = 60_000
 
 // Users do not meet the rest.
 /** How often an unchanged cache is rewritten. This bounds the error of the values' age after a restart. */
 export const keepConfirmedEveryMs = 60_000
+/** The pauses between the attempts of a service that has started from the cache of another unit. */
+export const listAgainMs = { minMs: 500, maxMs: 4_000 }

@@ -2,10 +2,9 @@
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { isDrillName, isLayoutPath, type Reader, type UnitProblem } from '../../approval/index.js'
-import { pause } from '../../base/backoff.js'
+import { Backoff, pause } from '../../base/backoff.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
-import { pushAll } from '../../base/lists.js'
 import { workDone } from '../../base/work-done.js'
 import type { Adoption } from '../../incidents/index.js'
 import type { EntryView } from '../../queries/index.js'
@@ -19,6 +18,7 @@ import {
   type TrustOptions,
 } from '../index.js'
 import {
+  faultOf,
   isUnset,
   OpenedSecrets,
   reachOf,
@@ -31,7 +31,8 @@ import {
 } from '../unit/index.js'
 import { CacheFile, type CachedValues } from './cache-file.js'
 import { HeldConfig, warn, type Config, type ConfigValues, type Source } from './config.js'
-import { keepConfirmedEveryMs, usualStartMs, validateMsMax } from './limits.js'
+import { LastGood } from './last-good.js'
+import { listAgainMs, usualStartMs, validateMsMax } from './limits.js'
 import { Receiver } from './receiver.js'
 import {
   checkUnitOptions,
@@ -114,6 +115,8 @@ export interface Unit {
   onValues(listener: () => void): void
   /** Reports what the process runs with. Until then, the unit is waiting. */
   report(revision: number, failure: UnitProblem | undefined): void
+  /** Returns a function that caches the present values. Call it when the process is well with them, also after `close`. */
+  cacheLater(): () => Promise<void>
   /** How far the other units are with the changes that they lack, and with these or the latest. Empty if no node says. */
   adoptions(signal: AbortSignal, changeIds?: readonly string[]): Promise<readonly Adoption[]>
   /** The latest writes under its prefix, also those that no stage has brought to it. Empty unless a node says that one is staged. */
@@ -148,11 +151,17 @@ export async function openUnit(options: UnitOptions, supervised?: Supervised): P
     throw new CountersignError('INPUT_INVALID', message)
   }
   const key = await reportKeyOf(options, trust)
-  const belongsTo = [hashOf(trust?.genesis), hashOf(trust?.policy), JSON.stringify(reader ?? '')]
+  const cluster = [hashOf(trust?.genesis), hashOf(trust?.policy)]
   // A cache written during a restore drill must not be used in production.
-  pushAll(belongsTo, (trust?.restores ?? []).filter(isDrillName))
-  const cache = cacheDir === undefined ? null : new CacheFile(cacheDir, prefix, belongsTo)
-  const kept = (await cache?.read()) ?? null
+  const drills = (trust?.restores ?? []).filter(isDrillName)
+  const owner = {
+    unit: [...cluster, JSON.stringify(reader ?? ''), ...drills],
+    service: [...cluster, service ?? key?.person ?? JSON.stringify(reader ?? ''), ...drills],
+  }
+  const cache = cacheDir === undefined ? null : new CacheFile(cacheDir, prefix, owner)
+  const found =
+    (await cache?.read().catch((thrown: unknown) => CountersignError.from(thrown))) ?? null
+  const kept = found instanceof CountersignError ? null : found
   const dial = (notCounted: NonNullable<ReadAs['notCounted']>): OpenedClient =>
     openClient({
       ...upstreams.place,
@@ -165,11 +174,13 @@ export async function openUnit(options: UnitOptions, supervised?: Supervised): P
   const aside = openClient(upstreams.place)
   const parts = { options, supervised, prefix, reader, key, cache, kept, dial, aside }
   const source = new ConfigSource({ ...parts, upstreams, trust })
+  if (found instanceof CountersignError) source.config.problem(found)
   try {
     await source.start()
     workDone('start of a unit')
     return source
   } catch (thrown) {
+    if (found instanceof CountersignError) warn(found.message)
     await source.abandon()
     throw thrown
   }
@@ -216,18 +227,21 @@ class ConfigSource implements Source, Unit {
   readonly #uptake: Uptake
   readonly #receiver: Receiver
   readonly #follower: Follower
+  readonly #lastGood: LastGood | undefined
   readonly #stop = new AbortController()
   /** Aborts when the follower first knows whether the values are fresh. */
   readonly #answered = new AbortController()
   #following: Promise<void> = Promise.resolve()
   #isKeyRefused = false
+  #hasListenerFailed = false
   #isWaiting = false
-  #cachedAt = 0
+  /** False while the values come from a cache from which no watch can go on. */
+  #isListed: boolean
   #onValues = (): void => undefined
   #closed: Promise<void> | undefined
 
   constructor(parts: Parts) {
-    const { options, prefix, kept } = parts
+    const { options, prefix, kept, trust, reader } = parts
     const { revertAfterMs } = options
     this.#parts = parts
     const { client, plain, warm } = parts.dial((why) => {
@@ -238,13 +252,22 @@ class ConfigSource implements Source, Unit {
     this.#plain = plain
     this.#warm = warm
     this.#secrets = new OpenedSecrets(options.identity ?? '')
-    this.#received = new Values(kept?.revision, kept?.values)
+    this.#isListed = kept?.needsListing === false
+    this.#received = this.#isListed ? new Values(kept?.revision, kept?.values) : new Values()
     this.#reporter = this.#newReporter()
     this.#uptake = new Uptake({
       kept,
       service: this.#service(),
       reporter: this.#reporter,
       isSupervised: parts.supervised !== undefined,
+      holdBack: trust && {
+        client,
+        trust,
+        reader,
+        signal: this.#stop.signal,
+        isRead: (path) => path.startsWith(prefix),
+        findFault: (values) => faultOf(() => this.#askService(values)),
+      },
       revert:
         revertAfterMs === undefined
           ? undefined
@@ -263,24 +286,23 @@ class ConfigSource implements Source, Unit {
       },
     })
     this.#follower = this.#newFollower()
+    this.#lastGood = this.#newLastGood()
   }
 
   async start(): Promise<void> {
-    const { options, prefix, kept, upstreams, trust } = this.#parts
+    const { options, upstreams, trust } = this.#parts
     const { startWithinMs = usualStartMs } = options
     const uptake = this.#uptake
     upstreams.start({ client: this.#client, trust })
-    if (kept === null) {
+    if (!this.#isListed) {
       // The handshakes take several round trips, which can pass while the values are read.
       this.#warm('watch')
       if (this.#reporter !== undefined) this.#parts.aside.warm('call')
-      const listed = await this.#client.list(prefix, { deadlineMs: startWithinMs })
-      const { revision, paths } = this.#received.replace({ ...listed, entries: listed.value })
-      uptake.receive(revision, this.#received.editsOf(paths), { isListed: true })
+      await this.#list()
     }
     // A start that fails before it has read anything must not count against the latest change.
     this.#reporter?.start()
-    this.#following = this.#follower.run(this.#stop.signal)
+    this.#following = this.#follow()
     await pause(startWithinMs, this.#answered.signal)
     if (!this.#answered.signal.aborted) this.#follower.markStale()
     const { isFresh } = this.#follower.freshness
@@ -298,6 +320,35 @@ class ConfigSource implements Source, Unit {
     this.#isWaiting = false
   }
 
+  /** Replaces all values by the cluster's. With a cache, a failure only makes the unit stale. */
+  async #list(): Promise<void> {
+    const { options, prefix, kept } = this.#parts
+    const { startWithinMs: deadlineMs = usualStartMs } = options
+    const { signal } = this.#stop
+    try {
+      const listed = await this.#client.list(prefix, { deadlineMs, signal })
+      const { revision, paths } = this.#received.replace({ ...listed, entries: listed.value })
+      const cached = (kept?.values ?? []).map(([path]) => path)
+      this.#uptake.receive(revision, this.#received.editsOf([...paths, ...cached]), {
+        isListed: true,
+      })
+      this.#isListed = true
+    } catch (thrown) {
+      if (kept === null) throw thrown
+      if (!signal.aborted) this.#follower.markStale(CountersignError.from(thrown))
+    }
+  }
+
+  async #follow(): Promise<void> {
+    const { signal } = this.#stop
+    const backoff = new Backoff({ ...listAgainMs, random: Math.random })
+    while (!this.#isListed && !signal.aborted) {
+      await pause(backoff.nextMs(), signal)
+      await this.#list()
+    }
+    await this.#follower.run(signal)
+  }
+
   get rolledBackAt(): number {
     return this.#receiver.latest.rolledBackAt
   }
@@ -308,6 +359,14 @@ class ConfigSource implements Source, Unit {
 
   report(revision: number, failure: UnitProblem | undefined): void {
     this.#uptake.runsWith(revision, failure)
+    if (failure !== undefined) void this.#lastGood?.unwell(revision)
+  }
+
+  cacheLater(): () => Promise<void> {
+    const values = this.#lastGood && this.#isListed ? this.#uptake.kept() : null
+    return async () => {
+      if (values !== null) await this.#lastGood?.well(values)
+    }
   }
 
   async latestEntries(signal: AbortSignal): Promise<readonly EntryView[]> {
@@ -358,7 +417,8 @@ class ConfigSource implements Source, Unit {
 
   async #close(hasLeft: boolean): Promise<void> {
     await this.#stopFollowing()
-    await Promise.all([this.#keep(), this.#reporter?.stop({ hasLeft })])
+    const kept = this.#isWell() ? this.#keep() : this.#lastGood?.write()
+    await Promise.all([kept, this.#reporter?.stop({ hasLeft })])
     this.#client.close()
     this.#parts.aside.client.close()
   }
@@ -376,12 +436,11 @@ class ConfigSource implements Source, Unit {
       client: this.#client,
       upstreams,
       watch: { prefix, ...definedFields({ reader, consumer: options.service }) },
-      revision: () => this.#received.revision,
+      revision: () => (this.#isListed ? this.#received : this.#uptake.running).revision,
       confirmedAt: kept?.confirmedAt,
       take: async (event) => {
         await this.#receiver.take(event)
-        const unkeptMs = this.#follower.confirmedAt - this.#cachedAt
-        if (event.kind === 'progress' && unkeptMs >= keepConfirmedEveryMs) void this.#keep()
+        if (event.kind === 'progress') void this.#lastGood?.confirmed()
       },
       listener: {
         stale: (error) => {
@@ -408,6 +467,9 @@ class ConfigSource implements Source, Unit {
       reader: { ...reader, ...(labels.length > 0 && { labels }) },
       everyMs: report === true ? undefined : report.everyMs,
       health: health && { ask: health },
+      healthChanged: () => {
+        this.#noteHealth()
+      },
       hide: (why) => this.#secrets.hiddenIn(why),
       refused: (error) => {
         if (!this.#isKeyRefused) this.config.problem(error)
@@ -427,13 +489,16 @@ class ConfigSource implements Source, Unit {
       use: async (change, isStart) => {
         const paths = change.paths.filter((path) => !isLayoutPath(path))
         const done = isStart || paths.length === 0 ? [] : this.config.change({ ...change, paths })
+        this.#hasListenerFailed = false
         this.#onValues()
         // The code that awaits `openConfig` runs in this turn. Values that crash it must not get into the cache.
         await nextTurn()
-        // `close` writes the cache itself, and nothing may be written once it has resolved.
-        if (this.#closed === undefined) void this.#keep()
+        this.#noteHealth()
         const failures = await done
-        if (failures.length > 0) throw new Error(`a listener failed: ${messageOf(failures[0])}`)
+        if (failures.length === 0) return
+        this.#hasListenerFailed ||= change.revision === this.#uptake.running.revision
+        this.#noteHealth()
+        throw new Error(`a listener failed: ${messageOf(failures[0])}`)
       },
       keep: () => this.#keep(),
       waiting: warn,
@@ -451,13 +516,17 @@ class ConfigSource implements Source, Unit {
     return isUnset(running) || this.rolledBackAt > running.revision
   }
 
-  async #validate(values: ValuesView): Promise<void> {
+  async #askService(values: ValuesView): Promise<void> {
     const { options, prefix } = this.#parts
     const { validate } = options
     if (validate === undefined || (isUnset(values) && this.#mayBeUnset())) return
     const candidate = new HeldConfig(prefix, values, this.#secrets)
+    await withinTime(() => validate(candidate), validateMsMax, '`validate`')
+  }
+
+  async #validate(values: ValuesView): Promise<void> {
     try {
-      await withinTime(() => validate(candidate), validateMsMax, '`validate`')
+      await this.#askService(values)
     } catch (cause) {
       const why = await this.#secrets.hiddenIn(messageOf(cause))
       const message = `The service has refused the values of index ${values.revision}: ${why}`
@@ -466,15 +535,45 @@ class ConfigSource implements Source, Unit {
     }
   }
 
-  async #keep(): Promise<void> {
-    const { cache, kept: before } = this.#parts
-    const kept = cache && this.#uptake.kept()
-    if (!cache || !kept) return
-    const { confirmedAt } = this.#follower
-    this.#cachedAt = confirmedAt
-    const received = Math.max(this.#received.revision, before?.received ?? 0)
-    await cache.write({ ...kept, received, confirmedAt }).catch((thrown: unknown) => {
-      this.config.problem(CountersignError.from(thrown))
+  #newLastGood(): LastGood | undefined {
+    const { cache, kept } = this.#parts
+    if (cache === null) return undefined
+    return new LastGood({
+      cache,
+      kept,
+      rolledBackAt: () => this.rolledBackAt,
+      progress: () => ({
+        received: Math.max(
+          this.#received.revision,
+          kept?.needsListing === false ? (kept.received ?? 0) : 0,
+        ),
+        confirmedAt: this.#follower.confirmedAt,
+      }),
+      problem: (error) => {
+        this.config.problem(error)
+      },
     })
+  }
+
+  /** A supervisor says itself when its process is well. Any values are better than an empty cache. */
+  #isWell(): boolean {
+    if (this.#lastGood?.isEmpty === true) return true
+    return (
+      this.#parts.supervised === undefined &&
+      this.#reporter?.isHealthy !== false &&
+      !this.#hasListenerFailed
+    )
+  }
+
+  #noteHealth(): void {
+    // `close` writes the cache itself, and nothing may be written once it has resolved.
+    if (this.#closed !== undefined) return
+    if (this.#isWell()) void this.#keep()
+    else if (this.#parts.supervised === undefined)
+      void this.#lastGood?.unwell(this.#uptake.running.revision)
+  }
+
+  #keep(): Promise<void> {
+    return this.cacheLater()()
   }
 }

@@ -3,7 +3,10 @@ export { revertAfterMsMin, timerMsMax } from './limits.js'
 export { OpenedSecrets, withoutSecrets } from './reasons.js'
 export { Reporter } from './reporter.js'
 export { withinTime } from './time.js'
-export { Uptake, keptValuesIn, type KeptValues, type Service } from './uptake.js'
+export { keptValuesIn, type KeptValues, type Service } from './service.js'
+export { Uptake } from './uptake.js'
+export type { PastSource } from './past-writes.js'
+export { faultOf } from './hold-back.js'
 export {
   isUnset,
   Values,

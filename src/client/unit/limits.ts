@@ -5,6 +5,8 @@
 export const heartbeatMsMin = 1_000
 /** Changes that are left out in turn to find the refused one. Exceeded: the oldest is blamed. */
 export const suspectsMax = 8
+/** Changes that a unit holds back at one time. Exceeded: it keeps its values, and takes no further change. */
+export const heldChangesMax = 200
 /** Least `revertAfterMs`. Exceeded: `INPUT_INVALID`. */
 export const revertAfterMsMin = 100
 /** Largest `revertAfterMs`. It is the longest delay of a timer. Exceeded: `INPUT_INVALID`. Unlisted. */
@@ -14,6 +16,8 @@ export const timerMsMax = 2 ** 31 - 1
 export const usualReportEveryMs = 2_000
 /** How long a start waits for its first report, once it has its values. */
 export const announceMsMax = 250
+/** Time for one call that asks for an earlier value. */
+export const lookUpMsMax = 5_000
 export const leaveMsMax = 1_000
 /** When a change is tried once more, if going back from it has restored the connection and it is still active. */
 export const retryRevertedMs = 300_000

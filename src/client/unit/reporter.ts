@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto'
 import {
   reasonOf,
   waitingLabel,
+  withHeldBack,
   withLabel,
   type Reader,
   type ReportBody,
@@ -29,6 +30,8 @@ export interface ReporterOptions {
   readonly everyMs: number | undefined
   /** `ask` throws or rejects if the service is unwell. It has as long as a heartbeat, or `withinMs`. */
   readonly health: { readonly ask: () => unknown; readonly withinMs?: number } | undefined
+  /** Called when the service turns unhealthy, and when it recovers. */
+  readonly healthChanged?: () => void
   /** Removes secrets from a reason. */
   readonly hide: (why: string) => Promise<string>
   /** Called when reports begin to be refused, and not when they only get no answer. */
@@ -48,6 +51,7 @@ export class Reporter {
   #wake = new AbortController()
   #revision = 0
   #isWaiting = false
+  #heldBack: readonly number[] = []
   #problem: UnitProblem | undefined
   /** When it last took newer values. If it goes back from them, the harm began then. */
   #appliedAt: number | undefined
@@ -86,8 +90,14 @@ export class Reporter {
     await waiting.catch(() => undefined)
   }
 
-  /** Sets the revision that the unit runs with, and why it lacks a later one. */
-  set(revision: number, problem: UnitProblem | undefined, isWaiting = false): void {
+  /** Sets the revision that the unit runs with, why it lacks a later one, and the deliveries that it has left out. */
+  set(
+    revision: number,
+    problem: UnitProblem | undefined,
+    isWaiting = false,
+    heldBack: readonly number[] = [],
+  ): void {
+    this.#heldBack = heldBack
     this.#isWaiting = isWaiting
     if (revision === this.#revision && isSameProblem(problem, this.#problem)) return
     if (revision > this.#revision && problem?.kind !== 'reverted')
@@ -118,7 +128,9 @@ export class Reporter {
       this.#unwell = { kind: 'failing', revision, why: messageOf(thrown) }
     }
     // A reason may differ each time, so only a change between well and unwell is reported at once.
-    if ((before === undefined) !== this.isHealthy) this.#wake.abort()
+    if ((before === undefined) === this.isHealthy) return
+    this.#wake.abort()
+    this.#options.healthChanged?.()
   }
 
   /** Sends a last report. */
@@ -178,7 +190,11 @@ export class Reporter {
   async #unit(hasLeft: boolean): Promise<UnitReport> {
     const { reader, reads, isOnce = false } = this.#options
     const revision = this.#revision
-    const problem = this.#dated(this.#problem) ?? this.#unwell
+    const heldBack = this.#heldBack
+    const own = this.#dated(this.#problem)
+    // A change that is held back may stay so for long, and must not hide the harm of a later one.
+    const isHeldBack = own?.kind === 'refused' && heldBack.includes(own.revision)
+    const problem = isHeldBack ? (this.#unwell ?? own) : (own ?? this.#unwell)
     const report: UnitReport = {
       unit: reader.unit,
       reads,
@@ -188,7 +204,7 @@ export class Reporter {
       ...(problem && { problem: { ...problem, why: await this.#shown(problem.why ?? '') } }),
       ...(hasLeft && { presence: 'left' }),
     }
-    return this.#isWaiting ? withLabel(report, waitingLabel, 'yes') : report
+    return this.#isWaiting ? withLabel(report, waitingLabel, 'yes') : withHeldBack(report, heldBack)
   }
 
   #dated(problem: UnitProblem | undefined): UnitProblem | undefined {

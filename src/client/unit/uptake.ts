@@ -1,55 +1,31 @@
 /**
  * Decides which values a unit runs with. It holds the last good values and what the cluster has changed since. The unit
- * takes all of that or nothing, so it never runs with a combination that the cluster did not have.
+ * takes all of that or nothing, apart from the changes that it holds back because they cannot be delivered.
  */
 import type { UnitProblem } from '../../approval/index.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
+import { deliveryOf, newlyHeld, revisionWithout } from './held-changes.js'
+import { holdBack, nothingHeld, type HeldBack, type HoldBackOptions } from './hold-back.js'
 import { suspectsMax } from './limits.js'
 import type { Reporter } from './reporter.js'
 import {
   isSame,
   isUnset,
   Values,
-  type ConfigChange,
   type Edits,
   type ValuesView,
   type VersionedValue,
 } from './values.js'
-import { Reverter, type KeptTrials, type RevertOptions } from './reverter.js'
-
-/** What a unit keeps on its disk for the next start. */
-export interface KeptValues extends KeptTrials {
-  readonly revision: number
-  readonly values: readonly (readonly [string, VersionedValue])[]
-}
-
-/** Lists all values that are kept, with those that a trial would go back to. */
-export function keptValuesIn({
-  values,
-  trials = [],
-}: KeptValues): readonly VersionedValue['value'][] {
-  return [...values, ...trials.flatMap(({ undo }) => undo)].map(([, held]) => held?.value ?? null)
-}
-
-export interface Service {
-  /** True if `accept` only checks, so that it may be asked about values that the service will not get. */
-  readonly isRepeatable: boolean
-  /** Rejects to refuse the values, with the reason in `details.why`. `isNew` is false if the service has these. */
-  accept(candidate: ValuesView, isNew: boolean): Promise<void>
-  /** Called when the values have changed. Resolves when the service uses them. Later changes do not wait for that. */
-  use(change: ConfigChange, isStart: boolean): Promise<void>
-  /** Writes {@link Uptake.kept} to the disk. It does not reject. */
-  keep(): Promise<void>
-  problem(error: CountersignError): void
-  /** Says why a reporting unit cannot start yet. */
-  waiting?(text: string): void
-}
+import { Reverter, type RevertOptions } from './reverter.js'
+import type { KeptValues, Service } from './service.js'
 
 export interface UptakeOptions {
   readonly kept: KeptValues | null
   readonly service: Service
   readonly reporter: Pick<Reporter, 'set' | 'watchHealth' | 'isHealthy'> | undefined
   readonly revert: RevertOptions | undefined
+  /** Without it, a value that cannot be delivered keeps all later changes from the unit. */
+  readonly holdBack?: HoldBackOptions | undefined
   /** True if another process uses the values. Only {@link Uptake.runsWith} then says what it has applied. */
   readonly isSupervised?: boolean
 }
@@ -66,6 +42,12 @@ interface Pending {
   readonly revision: number
   /** The value to go back to in place of the running one, which the cluster has or may have rolled back. */
   readonly fallback: VersionedValue | null | undefined
+}
+
+interface Offer {
+  readonly candidate: ValuesView
+  readonly edits: Edits
+  readonly refusal: CountersignError | null
 }
 
 interface Source {
@@ -89,6 +71,9 @@ export class Uptake {
   #state: 'new' | 'started' | 'stopped' = 'new'
   #hasValues: boolean
   #refusal: Problem | undefined
+  /** What the running values leave out, and what the latest candidate did. */
+  #held = nothingHeld
+  #tried = nothingHeld
   /** The revision that the service is known to use, and its failure to do so. */
   #used: { readonly revision: number; readonly failure?: UnitProblem | undefined }
   #uses = 0
@@ -119,6 +104,21 @@ export class Uptake {
 
   /** Why the unit does not run with the cluster's values. */
   get problem(): Problem | undefined {
+    return this.#obstacle ?? this.#heldProblem
+  }
+
+  /** The latest candidate has every write up to this revision. Infinity unless it leaves out a change. */
+  get completeUpTo(): number {
+    return (this.#tried.changes[0]?.write.revision ?? Infinity) - 1
+  }
+
+  get #heldProblem(): Problem | undefined {
+    const latest = this.#held.changes.at(-1)
+    return latest && { kind: 'refused', revision: deliveryOf(latest), why: latest.fault.message }
+  }
+
+  /** Why the unit takes no further changes. */
+  get #obstacle(): Problem | undefined {
     const revision = this.#reverter?.suspect
     return revision === undefined ? this.#refusal : { kind: 'reverted', revision, why: revertedWhy }
   }
@@ -131,7 +131,12 @@ export class Uptake {
   /** Returns null if the service has never accepted any values. */
   kept(): KeptValues | null {
     if (!this.#hasValues) return null
-    return { revision: this.#running.revision, values: [...this.#running], ...this.#reverter?.kept }
+    return {
+      revision: this.#running.revision,
+      values: [...this.#running],
+      ...(this.#held !== nothingHeld && { needsListing: true }),
+      ...this.#reverter?.kept,
+    }
   }
 
   /** Notes what the cluster has sent. */
@@ -140,7 +145,9 @@ export class Uptake {
       const final = isListed ? this.#replacedUnseen(revision, edits) : rolledBack
       this.#reverter?.exclude(final)
       for (const [path, held] of edits) {
-        const deliveredAt = isListed && held ? held.revision : revision
+        // A service that cannot try the changes of a listing one by one takes them as one delivery.
+        const deliveredAt =
+          isListed && held && this.#options.service.isRepeatable ? held.revision : revision
         const fallback = final.has(path) ? held : this.#pending.get(path)?.fallback
         if (isSame(held, this.#running.get(path))) this.#pending.delete(path)
         else this.#pending.set(path, { held, revision: deliveredAt, fallback })
@@ -220,20 +227,33 @@ export class Uptake {
   }
 
   async #takePending(): Promise<CountersignError | null> {
-    const { reporter } = this.#options
+    const { reporter, service } = this.#options
     this.#isDue = false
-    const edits = this.#edits()
-    const isNew = edits.size > 0 || this.#state === 'new' || !this.#hasValues
-    const candidate = this.#running.with(this.#received, edits)
-    const refusal = await this.#refusalOf(candidate, isNew)
+    const newest = this.#running.with(this.#received, this.#edits())
+    let offer = await this.#offer(nothingHeld)
+    const held = offer.refusal === null ? nothingHeld : await this.#holdBack(newest)
+    if (held !== nothingHeld) offer = await this.#offer(held)
+    const { candidate, edits, refusal } = offer
     if (refusal !== null) {
       await this.#refuse(candidate, refusal)
       return refusal
     }
     // Values with which the service is unwell are nothing to go back to.
-    if (this.#hasValues && reporter?.isHealthy !== false) this.#beginTrial()
-    this.#running.edit(this.#received, edits)
+    if (this.#hasValues && reporter?.isHealthy !== false) this.#beginTrial(held)
+    const stillPending = [...held.edits].flatMap(([path, earlier]) => {
+      const latest = newest.get(path) ?? null
+      const pending = this.#pending.get(path) ?? {
+        held: latest,
+        revision: this.#received,
+        fallback: undefined,
+      }
+      return isSame(earlier, latest) ? [] : [[path, pending] as const]
+    })
+    this.#running.edit(candidate.revision, edits)
     this.#pending.clear()
+    for (const [path, pending] of stillPending) this.#pending.set(path, pending)
+    for (const error of newlyHeld(this.#held, held)) service.problem(error)
+    this.#held = held
     this.#refusal = undefined
     this.#hasValues = true
     // A program that takes long to start no longer waits.
@@ -241,6 +261,27 @@ export class Uptake {
     this.#use([...edits.keys()])
     reporter?.watchHealth()
     return null
+  }
+
+  /** Asks the service about the newest values, without those that are held back. */
+  async #offer(held: HeldBack): Promise<Offer> {
+    const edits = new Map([...this.#edits(), ...held.edits])
+    for (const [path, earlier] of held.edits)
+      if (isSame(earlier, this.#running.get(path))) edits.delete(path)
+    const isNew = edits.size > 0 || this.#state === 'new' || !this.#hasValues
+    const candidate = this.#running.with(revisionWithout(held, this.#received), edits)
+    this.#tried = held
+    return { candidate, edits, refusal: await this.#refusalOf(candidate, isNew) }
+  }
+
+  async #holdBack(newest: ValuesView): Promise<HeldBack> {
+    const options = this.#options.holdBack
+    if (options === undefined) return nothingHeld
+    return holdBack(options, newest, this.#hasValues ? this.#running : undefined).catch(() => {
+      // No node has told the earlier values, so the next message of the watch starts another attempt.
+      this.#isDue = true
+      return nothingHeld
+    })
   }
 
   async #refuse(candidate: ValuesView, refusal: CountersignError): Promise<void> {
@@ -263,13 +304,13 @@ export class Uptake {
     service.problem(refusal)
   }
 
-  #beginTrial(): void {
+  #beginTrial(heldBack: HeldBack): void {
     if (this.#reverter === undefined) return
     const undo: [string, VersionedValue | null][] = []
     let latest = 0
     for (const [path, { held, revision, fallback }] of this.#pending) {
       const earlier = fallback === undefined ? (this.#running.get(path) ?? null) : fallback
-      if (isSame(earlier, held)) continue
+      if (isSame(earlier, held) || heldBack.edits.has(path)) continue
       undo.push([path, earlier])
       latest = Math.max(latest, revision)
     }
@@ -286,7 +327,8 @@ export class Uptake {
 
   /** The revisions of the pending changes, oldest first. */
   #deliveries(): readonly number[] {
-    const revisions = new Set(Array.from(this.#pending.values(), ({ revision }) => revision))
+    const offered = [...this.#pending].filter(([path]) => !this.#tried.edits.has(path))
+    const revisions = new Set(offered.map(([, { revision }]) => revision))
     return [...revisions].sort((a, b) => a - b)
   }
 
@@ -298,7 +340,10 @@ export class Uptake {
     const isTried = this.#options.service.isRepeatable && deliveries.length > 1
     for (const suspect of isTried ? deliveries.slice(-suspectsMax).reverse() : []) {
       const others = this.#edits((revision) => revision !== suspect)
-      const candidate = this.#running.with(this.#received, others)
+      const candidate = this.#running.with(
+        this.#received,
+        new Map([...others, ...this.#tried.edits]),
+      )
       if ((await this.#refusalOf(candidate, true)) === null) return suspect
     }
     // The blamed change was replaced by the latest one, which is no better.
@@ -355,6 +400,10 @@ export class Uptake {
   #report(): void {
     const { revision, failure } = this.#used
     const isWaiting = revision === 0 && isUnset(this.#running)
-    this.#options.reporter?.set(revision, this.problem ?? failure, isWaiting)
+    // With revision 0, the nodes would take a refusal for a unit that cannot start.
+    const heldProblem = revision === 0 ? undefined : this.#heldProblem
+    const heldBack = revision === 0 ? [] : this.#held.changes.map(deliveryOf)
+    const problem = this.#obstacle ?? failure ?? heldProblem
+    this.#options.reporter?.set(revision, problem, isWaiting, heldBack)
   }
 }

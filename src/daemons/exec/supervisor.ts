@@ -43,6 +43,8 @@ interface Run {
   readonly over: AbortController
   /** The latest revision that gives its environment. */
   revision: number
+  /** Puts the values of that revision into the cache. */
+  cache: () => Promise<void>
   state: 'starting' | 'well' | 'unwell'
   /** The latest environment of which a signal has told it. */
   told: Environment
@@ -96,6 +98,8 @@ export class Supervisor {
           const isShort = run.state === 'starting' && isOrdinaryEnd(run, run.ending)
           if (!isShort) await delay(lingerMs)
           hasLeft = this.#reportEnding(run, run.ending)
+          // A command that has done its work was well, however soon it has ended.
+          if (this.#endedBy === undefined && isOrdinaryEnd(run, run.ending)) await run.cache()
           return run.ending
         }
         if (this.#endedBy === undefined) await this.#takeValues()
@@ -133,11 +137,12 @@ export class Supervisor {
     if (isFirstStart && !isUnset(this.#unit.config.stored())) await this.#awaitSelections()
     const { revision } = this.#unit.config.status
     const values = this.#unit.config.stored()
-    if (isUnset(values)) return this.#awaitValues()
+    const cache = this.#unit.cacheLater()
+    if (isUnset(values)) return this.#awaitValues(cache)
     const environment = await this.#environments.of(values)
     const run = this.#run
     if (this.#endedBy !== undefined || run?.ending !== undefined) return
-    if (run === undefined) return this.#start(revision, environment)
+    if (run === undefined) return this.#start({ revision, environment, cache })
     const changed = `The change at index ${revision} changes the environment.`
     if (onChange !== 'restart' && !isSameEnvironment(environment, run.told)) {
       note(`${changed} Sending ${onChange}. The program keeps its values until it starts again.`)
@@ -149,7 +154,9 @@ export class Supervisor {
       run.turn?.abort()
       run.turn = undefined
       if (run.state === 'starting') return
+      if (run.state === 'well' && run.revision !== revision) void cache()
       run.revision = revision
+      run.cache = cache
       this.#unit.report(revision, this.#problem)
     } else if (onChange === 'restart' && this.#mayRestart(run, revision)) {
       note(`${changed} Restarting the program.`)
@@ -176,12 +183,13 @@ export class Supervisor {
     }
   }
 
-  async #awaitValues(): Promise<void> {
+  async #awaitValues(cache: Run['cache']): Promise<void> {
     const { prefix, note } = this.#options
     if (this.#run !== undefined) note('Its first values were rolled back. Stopping the program.')
     await this.#stop()
     this.#former = undefined
     this.#report(0, null)
+    await cache()
     note(
       `Waiting for the first values under ${prefix}. None is set, no stage has reached this unit, or it may not read them.`,
     )
@@ -211,13 +219,18 @@ export class Supervisor {
     this.#wake()
   }
 
-  async #start(revision: number, environment: Environment): Promise<void> {
+  async #start({
+    revision,
+    environment,
+    cache,
+  }: Pick<Run, 'revision' | 'environment' | 'cache'>): Promise<void> {
     this.#sent.clear()
     const program = await Program.start(this.#options, environment)
     const run: Run = {
       program,
       environment,
       revision,
+      cache,
       told: environment,
       over: new AbortController(),
       beganMs: performance.now(),
@@ -245,6 +258,7 @@ export class Supervisor {
       if (failure !== null) note(`The program is unhealthy: ${failure}.`)
       else if (this.#problem !== undefined) note('The program is healthy again.')
       run.state = failure === null ? 'well' : 'unwell'
+      if (failure === null) void run.cache()
       this.#report(run.revision, failure)
       this.#wake()
     }

@@ -1,21 +1,29 @@
 /** Gives each configuration to the service of a file agent, retries after a failure, and reports the outcome. */
-import { limits } from '../../approval/index.js'
+import { isAtOrBelow, limits } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { SettledEvent } from '../../client/follow/index.js'
 import {
+  faultOf,
   reachOf,
+  type PastSource,
   Uptake,
   type Reporter,
   type Service,
   type ValuesView,
 } from '../../client/unit/index.js'
-import { textsIn } from '../../formats/settings/deliver.js'
+import { textsIn, Undeliverable } from '../../formats/settings/deliver.js'
 import { runCommand } from '../run-command.js'
 import { createReporter, type Installer, type InstallerOptions } from './installer.js'
 import type { Configuration } from './memory.js'
 import { putInPlace } from './put-in-place.js'
 import type { Plan, Reload } from './read-plan.js'
-import { openValues, type OpenedValues } from './render-files.js'
+import {
+  emptyRefusal,
+  isEmptyByMistake,
+  openValues,
+  renderFiles,
+  type OpenedValues,
+} from './render-files.js'
 
 /** After a failed install the previous files stay, and the install is retried with backoff. */
 export class FileInstaller implements Installer {
@@ -32,7 +40,8 @@ export class FileInstaller implements Installer {
   #pauseMs = 0
   #retryAtMs = Infinity
 
-  constructor(options: InstallerOptions) {
+  /** `past` has the earlier values under the prefix that the agent follows. */
+  constructor(options: InstallerOptions, past?: PastSource & { readonly prefix: string }) {
     const { plan, memory, aside, isOnce } = options
     this.#options = options
     this.#reporter = createReporter(options, {
@@ -46,6 +55,11 @@ export class FileInstaller implements Installer {
       kept: this.#isUnit() ? memory.accepted : null,
       service: this.#service(),
       reporter: this.#reporter,
+      holdBack: past && {
+        ...past,
+        isRead: (path) => isAtOrBelow(path, past.prefix),
+        findFault: (values) => faultOf(() => this.#tryRendering(configurationOf(values))),
+      },
       revert: afterMs === undefined ? undefined : { afterMs, reach: reachOf(aside) },
     })
   }
@@ -71,7 +85,10 @@ export class FileInstaller implements Installer {
   async stop(): Promise<void> {
     await this.#uptake.stop()
     await this.#kept
-    const hasLeft = !this.#options.isOnce || this.#uptake.problem === undefined
+    const { problem, running } = this.#uptake
+    // A single run that has passed a held-back change must leave, or its silence would count against a later one.
+    const hasLeft =
+      !this.#options.isOnce || problem === undefined || problem.revision < running.revision
     await this.#reporter?.stop({ hasLeft })
   }
 
@@ -80,7 +97,7 @@ export class FileInstaller implements Installer {
   }
 
   #receive(configuration: Configuration, event?: SettledEvent): void {
-    const { revision, values } = configuration
+    const { revision, values, revisions } = configuration
     const batch = event?.kind === 'batch' ? event : undefined
     const paths = batch?.written.map(({ path }) => path) ?? [
       ...Array.from(this.#uptake.running, ([path]) => path),
@@ -89,7 +106,10 @@ export class FileInstaller implements Installer {
     ]
     const edits = Array.from(paths, (path) => {
       const value = values.get(path)
-      return [path, value === undefined ? null : { value, revision }] as const
+      return [
+        path,
+        value === undefined ? null : { value, revision: revisions?.get(path) ?? revision },
+      ] as const
     })
     this.#uptake.receive(revision, new Map(edits), batch ?? { isListed: true })
     this.#last = configuration
@@ -130,9 +150,26 @@ export class FileInstaller implements Installer {
         if (!isOnce) warn(text)
       },
       problem: (error) => {
+        if (error.cause instanceof Undeliverable) {
+          // Programs that read these events know the fault by its own code.
+          const { message, details, cause } = error
+          const held = new CountersignError(cause.code, message, { details })
+          if (isOnce) warn(held)
+          else report({ event: 'kept', error: held })
+          return
+        }
         if (isOnce || error.code === 'INTERNAL') return
         report({ event: error.code === 'VALUES_REVERTED' ? 'reverted' : 'kept', error })
       },
+    }
+  }
+
+  /** Throws what an install of these values would, before it writes anything. */
+  async #tryRendering(configuration: Configuration): Promise<void> {
+    const { plan, memory } = this.#options
+    for (const file of renderFiles(plan, await openValues(plan, configuration))) {
+      if (isEmptyByMistake(file) && (memory.taken(file.to)?.toString().trim() ?? '') !== '')
+        throw new Undeliverable(emptyRefusal(file.to), { paths: file.template.reads })
     }
   }
 
@@ -167,7 +204,12 @@ export class FileInstaller implements Installer {
       done()
       warn(`Stopping when ${plan.service} has its files. Interrupt again to stop now.`)
     })
-    memory.learn(configuration)
+    // After a start without the cluster, the watch must bring a change that is held back once more.
+    memory.learn({
+      ...configuration,
+      revision: Math.min(configuration.revision, this.#uptake.completeUpTo),
+    })
+    this.#failure = null
     this.#isInstalling = true
     try {
       const opened = await openValues(plan, configuration)

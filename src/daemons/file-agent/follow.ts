@@ -8,7 +8,6 @@ import {
   type Upstreams,
 } from '../../client/follow/index.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
-import type { Json } from '../../signing/index.js'
 import type { EntryView } from '../../queries/index.js'
 import { FileInstaller } from './file-installer.js'
 import type { Installer, InstallerOptions } from './installer.js'
@@ -56,7 +55,10 @@ export async function runAgent(options: AgentOptions): Promise<void> {
     stop.abort()
   }
   const { service: consumer } = plan
-  const installer = options.createInstaller?.(options, end) ?? new FileInstaller(options)
+  const { trust } = upstreams
+  const installer =
+    options.createInstaller?.(options, end) ??
+    new FileInstaller(options, trust && { client, trust, reader, signal, prefix })
   if (isOnce) {
     if (outage) warn(`${staleError(outage, configuration.revision).message} (${outage.code})`)
     await installer.start(configuration, isReached).finally(() => installer.stop())
@@ -116,7 +118,7 @@ async function readConfiguration({ plan, memory, client, reader }: AgentOptions)
   try {
     const prefix = await prefixWithLayout(plan, (path) => client.get(path, { reader }))
     const { value, revision } = await client.list(prefix, { reader })
-    return { prefix, configuration: { revision, values: valuesOf(value) } }
+    return { prefix, configuration: listed(revision, value) }
   } catch (thrown) {
     const outage = CountersignError.from(thrown)
     const { code } = outage
@@ -129,18 +131,23 @@ async function readConfiguration({ plan, memory, client, reader }: AgentOptions)
 }
 
 function applyEvent(before: Configuration, event: SettledEvent): Configuration {
-  if (event.kind === 'snapshot')
-    return { revision: event.revision, values: valuesOf(event.entries) }
+  if (event.kind === 'snapshot') return listed(event.revision, event.entries)
   if (event.kind !== 'batch') return before
   const values = new Map(before.values)
-  for (const { path, content } of event.written) {
+  const revisions = new Map(before.revisions)
+  for (const { path, content, modRevision } of event.written) {
+    revisions.set(path, modRevision)
     const value = valueOf(content)
     if (value === undefined) values.delete(path)
     else values.set(path, value)
   }
-  return { revision: event.revision, values }
+  return { revision: event.revision, values, revisions }
 }
 
-function valuesOf(entries: readonly EntryView[]): Map<string, Json> {
-  return new Map(entries.map(({ path, content }) => [path, valueOf(content) ?? null]))
+function listed(revision: number, entries: readonly EntryView[]): Configuration {
+  return {
+    revision,
+    values: new Map(entries.map(({ path, content }) => [path, valueOf(content) ?? null])),
+    revisions: new Map(entries.map(({ path, modRevision }) => [path, modRevision])),
+  }
 }

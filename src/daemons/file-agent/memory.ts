@@ -21,6 +21,8 @@ import { placeFile, writeFailure } from './place-file.js'
 export interface Configuration {
   readonly revision: number
   readonly values: ReadonlyMap<string, Json>
+  /** The revision that wrote each value. The memory file does not keep it. */
+  readonly revisions?: ReadonlyMap<string, number>
 }
 
 export interface FormerFile {

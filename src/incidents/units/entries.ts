@@ -4,6 +4,7 @@
  */
 import type { Id, Ms, UnitReport } from '../../approval/index.js'
 import { maxOf } from '../../base/lists.js'
+import { isHeldBack } from './held-back.js'
 import type { KnownUnit, Problem, Trouble } from './types.js'
 
 /** One signing process. `…Tick` is a time on the registry's listening clock, which stops while its process does. */
@@ -121,7 +122,7 @@ export function problemOf(entry: Entry): KnownUnit['problem'] {
   if (state === 'silent' && relay === null) {
     return { kind: 'silent', revision: report.revision, since: heardAt + everyMs }
   }
-  return problem ?? death?.problem
+  return isHeldBack(report, problem) ? (death?.problem ?? problem) : (problem ?? death?.problem)
 }
 
 export function knownOf(entry: Entry): KnownUnit {

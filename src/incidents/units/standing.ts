@@ -2,6 +2,7 @@
 import type { Revision } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import { withFields } from '../../base/with-fields.js'
+import { asSeenFrom } from './held-back.js'
 import type { Reach } from './reach.js'
 import type { KnownUnit, Straggler, Problem } from './types.js'
 
@@ -31,9 +32,10 @@ export function standingsOf(reach: Reach, units: readonly KnownUnit[]): Steps<St
   })
 }
 
-function standingOf(reach: Reach, unit: KnownUnit): Standing {
+function standingOf(reach: Reach, known: KnownUnit): Standing {
+  const at = reach.deliveredAt(known)
+  const unit = asSeenFrom(at, known)
   const { presence } = unit
-  const at = reach.deliveredAt(unit)
   if (presence === 'unreporting' || presence === 'left') return { unit, at, state: presence }
   if (at === undefined) return { unit, at, state: 'unreached' }
   if (hasRestartedAfter(unit, reach.change.rolledBackAt)) return { unit, at, state: 'applied' }

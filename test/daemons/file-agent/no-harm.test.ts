@@ -28,7 +28,8 @@ async function agentOf(t: Test, files: string) {
       const warnings: string[] = []
       const values = new Map(Object.entries(given))
       const options = { plan, memory, run: () => Promise.resolve(failure) }
-      await putInPlace(options, { values, opened }, (text) => warnings.push(text))
+      const secrets = new Map(opened.map((path) => [path, { kind: 'opened' } as const]))
+      await putInPlace(options, { values, secrets }, (text) => warnings.push(text))
       return warnings.join('\n')
     },
   }

@@ -1,0 +1,26 @@
+/** A unit that holds a change back refuses that one change, and is an ordinary unit for all others (docs/delivery.md). */
+import { heldBackIn, type Revision, type UnitReport } from '../../approval/index.js'
+import type { KnownUnit, Problem } from './types.js'
+
+/** Reports whether the problem is only that a change is held back. */
+export function isHeldBack(
+  unit: Pick<UnitReport, 'labels'>,
+  problem: Problem | undefined,
+): boolean {
+  return problem?.kind === 'refused' && heldBackIn(unit)?.includes(problem.revision) === true
+}
+
+/** Returns the unit as it stands with the change that was delivered to it at this revision. */
+export function asSeenFrom(at: Revision | undefined, unit: KnownUnit): KnownUnit {
+  const held = heldBackIn(unit)
+  if (held === undefined || unit.problem === undefined || unit.problem.kind === 'silent')
+    return unit
+  const { problem, trouble: _trouble, ...healthy } = unit
+  if (at === undefined || !held.includes(at)) return isHeldBack(unit, problem) ? healthy : unit
+  const isOwn = problem.kind === 'refused' && problem.revision === at
+  return {
+    ...healthy,
+    revision: Math.min(unit.revision, at - 1),
+    problem: isOwn ? problem : { kind: 'refused', revision: at, since: problem.since },
+  }
+}
