@@ -5,7 +5,7 @@ import { errorTable } from '../src/base/error-table.js'
 import { CountersignError } from '../src/base/errors.js'
 import { fileFailure, toExitCode } from '../src/base/failures.js'
 import { guardProcess, runUnattended } from '../src/base/process-signals.js'
-import { StandardStreams } from '../src/cli/standard-streams.js'
+import { StandardStreams } from '../src/base/standard-streams.js'
 import {
   readClusterFile,
   runCluster,

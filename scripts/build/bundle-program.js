@@ -25,7 +25,7 @@ const programs = {
  * them.
  */
 const chunkGroups = [
-  { name: 'command-line', test: /[\\/]src[\\/]cli[\\/](program|environment)\.ts$/ },
+  { name: 'command-line', test: /[\\/]src[\\/]cli[\\/](program|process-environment)\.ts$/ },
   { name: 'connection', test: /[\\/]src[\\/]client[\\/](client|cluster-directory)\.ts$/ },
   { name: 'session', test: /[\\/]src[\\/]cli[\\/](local-files|node-news|people[\\/]own-key)\.ts$/ },
   { name: 'values', test: /[\\/]src[\\/]cli[\\/]values[\\/]get\.ts$/ },

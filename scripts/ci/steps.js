@@ -99,6 +99,8 @@ export const steps = [
   slowTests('backups', cost.medium, processes('backup restore pruned-log downgrade snapshot-increments'), {
     paths: under('src', 'cli/backup/ provisioning/restore/ state-machine/epoch/ node/snapshots/ storage/') }),
   slowTests('failing nodes', cost.medium, processes('clock disk-full kill-loop power-cut'), { paths: node }),
+  slowTests('signals and surroundings', cost.short, processes('signal-table surroundings'), {
+    paths: under('src', 'base/process-signals.ts base/standard-streams.ts cli/process-environment.ts cli/loader/') }),
   slowTests('deployment files', cost.tiny, processes('compose manifests systemd native-modules'), {
     tools: ['strace', 'systemd'],
     paths: ['docker-compose.yml', 'scripts/build/', ...under('cluster', 'Dockerfile kubernetes/ systemd/')] }),

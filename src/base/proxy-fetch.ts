@@ -38,7 +38,8 @@ export async function fetchThrough(
     })
   agents.set(key, dispatcher)
   try {
-    return await undici.fetch(url, { ...request, dispatcher })
+    // Node's own fetch is undici too. Only their declarations of streams differ.
+    return (await undici.fetch(url, { ...request, dispatcher })) as unknown as Response
   } catch (thrown) {
     request.signal.throwIfAborted()
     // No `cause`: callers would show its message in the place of this one.

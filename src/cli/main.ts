@@ -1,6 +1,6 @@
 import { crashWhenStalled, exitOnCrash } from '../base/crash.js'
 import { guardProcess } from '../base/process-signals.js'
-import { processEnvironment } from './environment.js'
+import { processEnvironment } from './process-environment.js'
 import { reportCrash, runCommandLine } from './program.js'
 
 const argv = process.argv.slice(2)

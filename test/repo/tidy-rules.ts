@@ -187,7 +187,17 @@ const shownCommands: TidyRule = (tree) => {
       .scripts ?? {},
   )
   const commands = commandNames(tree)
-  const own = new Set(['init', 'ci', 'install', 'link', 'pack', 'help', 'audit', 'version'])
+  const own = new Set([
+    'init',
+    'ci',
+    'install',
+    'uninstall',
+    'link',
+    'pack',
+    'help',
+    'audit',
+    'version',
+  ])
   return linesMatching(tree, isPage, (line) => {
     for (const [, script = ''] of line.matchAll(/\bnpm run ([a-z][a-z:-]*)/g)) {
       if (!scripts.includes(script)) return `package.json has no script "${script}".`

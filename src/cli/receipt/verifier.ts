@@ -17,7 +17,7 @@ import {
   trustInPolicy,
   withRestores,
 } from '../../client/audit-log/index.js'
-import { StandardStreams } from '../standard-streams.js'
+import { StandardStreams } from '../../base/standard-streams.js'
 
 const help = `Usage: node verify.mjs RECEIPT (--genesis genesis.json | --policy FILE)
                        [--level promised|certified|witnessed] [--json]

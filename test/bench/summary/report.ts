@@ -78,7 +78,7 @@ export async function runSummary(flags: BenchFlags): Promise<number> {
     const lines = [
       `${cores} cores, Node ${process.version}${etcd === null ? '' : `, etcd ${etcd}`}; three nodes; medians\n`,
       ...tableOf(rows),
-'',
+      '',
       ...(process.env['NODE_EXTRA_CA_CERTS'] ? [slowBareNode] : []),
       ...(etcd === null ? ['For the ratios, install etcd-server and etcd-client.'] : []),
       ...failures.map((failure) => `Failed: ${failure}`),

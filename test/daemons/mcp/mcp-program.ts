@@ -4,7 +4,7 @@
  */
 import path from 'node:path'
 import { runCommandLine } from '../../../src/cli/program.js'
-import { processEnvironment } from '../../../src/cli/environment.js'
+import { processEnvironment } from '../../../src/cli/process-environment.js'
 import { loneMachine } from '../../cli/lone-machine.js'
 
 const [directory = '', ...options] = process.argv.slice(2)

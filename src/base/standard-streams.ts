@@ -1,6 +1,6 @@
 /** Writes to stdout and stderr, and notices output that is lost (docs/processes.md#output-that-cannot-be-written). */
 import { fstatSync, writeFileSync } from 'node:fs'
-import { CountersignError, messageOf, systemCodeOf } from '../base/errors.js'
+import { CountersignError, messageOf, systemCodeOf } from './errors.js'
 
 export interface TextSink {
   write(text: string): void
