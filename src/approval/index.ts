@@ -221,3 +221,4 @@ export {
 export { nameOfSegment, pathOfName, segmentsOfName } from './layouts/names.js'
 export { votersOf } from './documents/node.js'
 export { flattenPath } from './forms/flat-name.js'
+export { pathsAlong, pathsNamedBy, Readership } from './readership.js'

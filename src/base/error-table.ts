@@ -260,6 +260,12 @@ const rows = {
   NOT_PROMOTED: conflict(
     'The rules require that the value has stood under another prefix first. Set it there, and wait for that time.',
   ),
+  READERS_DIFFER: conflict(
+    'All paths of a change, and those that its layouts name, must have the same readers. Propose a new change for each set of readers, as `import` does.',
+  ),
+  SPLITS_CHANGE: conflict(
+    'The restriction or scope would leave somebody with only a part of an earlier change. Write its values again with `propose --rewrite`, and then try again.',
+  ),
   OVERLAPS_BAKE: conflict(
     'An earlier change to the same path is still in its bake time. Wait until that is over.',
   ),

@@ -22,6 +22,7 @@ import { stagesObstacle } from './stages/required.js'
 import { isRollingOut } from './state/change-index.js'
 import { namePaths } from '../approval/forms/path-list.js'
 import { inOwnTurn, loadValues } from './state/large-change.js'
+import { checkReaders } from './readers/same-readers.js'
 
 /** Returns an obstacle, or null if the change can be activated at this index. */
 export function firstObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
@@ -164,6 +165,7 @@ function afterStateObstacle(context: ReadContext, change: ChangeRow): Refusal | 
   return (
     checkAfterState(context, body) ??
     context.reader.valueFault(change) ??
+    checkReaders(context, body, change.contentDigest, () => context.reader.parts(change)) ??
     checkStaged(context, body, context.reader.binding(change))
   )
 }

@@ -32,6 +32,7 @@ import { checkOpenBytes, largeBytesOf } from './open-bytes.js'
 import { checkPromotion } from './promotion/obstacle.js'
 import { checkRequiredStages } from './stages/required.js'
 import { inOwnTurn } from './state/large-change.js'
+import { checkReaders } from './readers/same-readers.js'
 
 /** Runs checks 9 to 15, then the effect. A refused proposal writes nothing here. */
 export function propose(
@@ -63,6 +64,7 @@ export function propose(
       checkValues(context, body.ops, () => admitted.parts),
     ) ??
     checkPlan(context, body, admitted.parts) ??
+    checkReaders(context, body, admitted.messageDigest, () => admitted.parts) ??
     ticketRefusal(binding.rules, body) ??
     checkRequiredStages(context, body, binding, 'low') ??
     inOwnTurn(context.state, 'stages', body.ops, () => checkStaged(context, body, binding)) ??

@@ -18,6 +18,7 @@ import { recordFiles, recordLevelThirteen } from './record-level-13.js'
 import { otherClientData } from '../signing/client-data-forms.js'
 import { recordLevelFourteen, recordZoned } from './record-level-14.js'
 import { recordLevelFifteen } from './record-level-15.js'
+import { recordLevelSixteen } from './record-level-16.js'
 import { bytesOf, linesOf, replayed, textOf } from './recorded-logs.js'
 
 const logs = {
@@ -42,6 +43,7 @@ const logs = {
   'zoned-at-14': recordZoned,
   'founded-at-15': recordFoundedAtFifteen,
   'level-15': recordLevelFifteen,
+  'level-16': recordLevelSixteen,
   'refused-at-9': recordRefusedAtNine,
 } as const
 

@@ -6,6 +6,8 @@
 import {
   deliveredAt,
   restoreId,
+  featureLevelPath,
+  features,
   restrictionsAgainst,
   type Delivery,
   type Group,
@@ -78,9 +80,11 @@ export class View {
   readonly #byChange = new Map<string, KeptBatch[]>()
   /** The paths that the receipts of restored changes reveal. */
   #revealedPaths: ReadonlyMap<string, readonly Path[]> = new Map()
+  readonly #foundingLevel: number = features.effects
 
   constructor(genesisValues: Iterable<readonly [Path, Json]>) {
     for (const [path, value] of genesisValues) {
+      if (path === featureLevelPath) this.#foundingLevel = Number(value)
       this.#paths.add(path)
       this.#entries.set(path, {
         path,
@@ -220,6 +224,8 @@ export class View {
         [this.get(path, 'tree'), this.get(path)]
           .flatMap((entry) => entry?.content ?? [])
           .map((content) => (content.kind === 'sealed' ? undefined : content.value)),
+      writesOf: (path) => this.#writesOf(path),
+      levelAt: (revision) => this.#levelAt(revision),
       // An edge shows a change only in its receipt, whose layouts are checked there.
       shownBy: (changeId) => ({ paths: this.pathsOf(changeId), layouts: [] }),
     })
@@ -325,6 +331,30 @@ export class View {
         yield list.items[at] as Path
       }
     }
+  }
+
+  *#writesOf(path: Path): Iterable<{ readonly revision: number; read(): Json | undefined }> {
+    const writeOf = ({ modRevision, content }: Pick<WrittenPath, 'modRevision' | 'content'>) => ({
+      revision: modRevision,
+      read: () => ('value' in content ? content.value : undefined),
+    })
+    const entry = this.#entries.get(path)
+    if (entry !== undefined) yield writeOf(entry)
+    for (const { written, isRestore } of (this.#byPrefix.get(path) ?? []).toReversed()) {
+      const write = isRestore === true ? undefined : written.find((one) => one.path === path)
+      if (write !== undefined) yield writeOf(write)
+    }
+  }
+
+  #levelAt(revision: number): number {
+    let earliest: number = features.effects
+    for (const write of this.#writesOf(featureLevelPath)) {
+      if (write.revision < revision) return Number(write.read())
+      earliest = Number(write.read())
+    }
+    // A restore has lost the earlier raises. If level 15 may have been among them, its layouts must stay cut.
+    const isUnknown = this.#batches[0]?.isRestore === true && earliest > features.effects
+    return Math.max(this.#foundingLevel, isUnknown ? features.effects : 0)
   }
 
   #isListed(path: Path): boolean {

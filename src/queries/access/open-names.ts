@@ -2,9 +2,14 @@
  * Which names in a layout a reader may learn. A name is open if an open value lies at it or below it, or has it inside, so the
  * open part of a layout gives every open value the same order and type as the whole. A name is hidden if only
  * restricted values do. Deleted values count, because old layouts name them.
+ *
+ * Two kinds of layout are served whole to those who may read their path, since a cut one has no receipt: one from below
+ * feature level 15, and one from level 16 on whose named paths are all open.
  */
 import {
   globCovers,
+  hasFeature,
+  pathsNamedBy,
   isLayoutPath,
   isRestrictedBy,
   layoutValue,
@@ -20,7 +25,7 @@ import {
   type Restriction,
 } from '../../approval/index.js'
 import { isObject } from '../../base/unknown-json.js'
-import type { Json } from '../../signing/index.js'
+import { canonicalText, type Json } from '../../signing/index.js'
 
 export interface WrittenTree {
   /** Returns the index of the latest write. */
@@ -29,6 +34,10 @@ export interface WrittenTree {
   writtenFrom(path: Path): Iterable<Path>
   /** Returns the path's latest values, which readers may still have. A sealed one is undefined. */
   valuesAt(path: Path): readonly (Json | undefined)[]
+  /** Yields the path's writes, newest first. */
+  writesOf(path: Path): Iterable<{ readonly revision: number; read(): Json | undefined }>
+  /** Returns the feature level just before this revision. */
+  levelAt(revision: number): number
 }
 
 export const isOpenBelow = (restrictions: readonly Restriction[], prefix: string): boolean =>
@@ -42,6 +51,20 @@ type Verdict = 'open' | 'hidden' | 'mixed' | 'shared'
 
 /** The most values that are searched for an open one. The name of a larger folder is decided by its own path. */
 const scannedMax = 1000
+
+/** The most versions of a layout that are searched, under the rules of each feature level, for the one that is asked for. */
+const versionsMax = 64
+
+const latest = Number.MAX_SAFE_INTEGER
+
+type Era = 'whole' | 'by values' | 'by paths'
+
+const eraOf = (level: number): Era =>
+  hasFeature(level, 'sameReaders')
+    ? 'by paths'
+    : hasFeature(level, 'effects')
+      ? 'by values'
+      : 'whole'
 
 /** Many watchers get the same layout at once. The results are kept for one revision, by path and restrictions. */
 const openParts = new WeakMap<object, { revision: number; parts: Map<string, Json> }>()
@@ -63,14 +86,46 @@ export class OpenNames {
     this.#folder = layoutPath.slice(0, layoutPath.lastIndexOf('/'))
   }
 
-  isFolderOpen(): boolean {
-    return this.#isOpen([])
+  /** A layout at a restricted path is served only while it names an open one. */
+  isServed(): boolean {
+    if (isOpenBelow(this.#restrictions, this.#folder)) return true
+    const [last] = this.#tree.writesOf(this.#layoutPath)
+    if (this.#isPathOpen(this.#layoutPath)) {
+      return eraOf(this.#tree.levelAt(last?.revision ?? latest)) !== 'by values' || this.#isOpen([])
+    }
+    if (!this.#isOpen([])) return false
+    return last === undefined || pathsNamedBy(this.#layoutPath, last.read()).some(this.#isPathOpen)
+  }
+
+  readonly #isPathOpen = (path: Path): boolean => !isRestrictedBy(this.#restrictions, path)
+
+  #isServedWhole(value: Json | undefined): boolean {
+    if (!this.#isPathOpen(this.#layoutPath)) return false
+    const eras = this.#erasOf(value)
+    if (eras.has('whole')) return true
+    return eras.has('by paths') && pathsNamedBy(this.#layoutPath, value).every(this.#isPathOpen)
+  }
+
+  /** A layout is found by its value, because rollbacks and receipts repeat earlier ones. A proposed one counts as new. */
+  #erasOf(value: Json | undefined): ReadonlySet<Era> {
+    const now = eraOf(this.#tree.levelAt(latest))
+    if (now === eraOf(this.#tree.levelAt(1))) return new Set([now])
+    const text = canonicalText(value ?? null)
+    const searched = { whole: 0, 'by values': 0, 'by paths': 0 }
+    const eras = new Set<Era>()
+    for (const write of this.#tree.writesOf(this.#layoutPath)) {
+      const era = eraOf(this.#tree.levelAt(write.revision))
+      if (eras.has(era) || ++searched[era] > versionsMax) continue
+      if (canonicalText(write.read() ?? null) === text) eras.add(era)
+    }
+    if (eras.size > 0) return eras
+    return new Set([searched['by values'] > versionsMax ? 'by values' : now])
   }
 
   /** Returns `value` itself if it hides nothing. Readers ignore what is no layout, so that can become null. */
   openPartOf(value: Json | undefined): Json | undefined {
     if (isOpenBelow(this.#restrictions, this.#folder)) return value
-    if (!isObject(value)) return null
+    if (!isObject(value)) return this.#isServedWhole(value) ? value : null
     const revision = this.#tree.revision()
     const known = openParts.get(value)
     const parts = known?.revision === revision ? known.parts : new Map<string, Json>()
@@ -81,7 +136,8 @@ export class OpenNames {
     ])
     if (!parts.has(key)) {
       const layout = parseLayout(value)
-      parts.set(key, layout === undefined ? null : (this.#cut(layout) ?? value))
+      const cut = layout === undefined ? null : this.#cut(layout)
+      parts.set(key, cut === undefined || this.#isServedWhole(value) ? value : cut)
     }
     return parts.get(key)
   }

@@ -48,7 +48,7 @@ export class ReadFilter {
   /** The reader of a value needs the layout above it, or the value would come in another order or type. */
   readonly sees = (path: Path): boolean =>
     isLayoutPath(path)
-      ? new OpenNames(this.#restrictions, this.#state, path).isFolderOpen()
+      ? new OpenNames(this.#restrictions, this.#state, path).isServed()
       : !isRestrictedBy(this.#restrictions, path)
 
   /** Reports whether this reader may read the path or prefix, and every path that could exist below it. */

@@ -58,5 +58,9 @@ function shownByRecords(records: JsonObject): Shown {
   const layouts = writes
     .filter(({ path, content }) => isLayoutPath(path) && content.kind !== 'deleted')
     .map(({ path, content }) => [path, valueIn(content)] as const)
-  return { paths: writes.map(({ path }) => path), layouts }
+  // The record of a change has its title and all its paths, also those that were written again since.
+  const listed = Object.entries(records)
+    .filter(([key]) => key.startsWith('change/'))
+    .flatMap(([, record]) => (record as unknown as Pick<Shown, 'paths'>).paths)
+  return { paths: [...writes.map(({ path }) => path), ...listed], layouts }
 }

@@ -20,9 +20,10 @@ import {
 import type { Command } from '../../state-machine/commands.js'
 import { pathsOfAll } from '../../state-machine/paths-of-all.js'
 import { contentAfter, valueIn, type Parts } from '../../state-machine/state/config-tree.js'
-import { writeOfRowId, writeRowId, type ChangeRow } from '../../state-machine/state/records.js'
+import { writeRowId, type ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
 import { ReadFilter, type FilteredState, type Shown } from './read-filter.js'
+import { levelAt } from '../../state-machine/readers/splits.js'
 
 /** Null is an anonymous reader. `current` is called at each use, because a snapshot may replace the state. */
 export function filterFor(current: () => ReadContext, person: Id | null): ReadFilter {
@@ -87,6 +88,13 @@ function stateIn(current: () => ReadContext): FilteredState {
         .flatMap((revision) => writes.get(writeRowId(path, revision)) ?? [])
         .map(({ content }) => (content.kind === 'deleted' ? null : valueIn(content)))
     },
+    levelAt: (revision) => levelAt(current().state, revision),
+    *writesOf(path) {
+      const { writes, writeIndex } = current().state
+      for (const revision of writeIndex.revisionsBefore(path)) {
+        yield { revision, read: () => valueIn(writes.get(writeRowId(path, revision))?.content) }
+      }
+    },
     shownBy(changeId) {
       const context = current()
       const change = context.state.changes.get(changeId)
@@ -102,16 +110,9 @@ function stateIn(current: () => ReadContext): FilteredState {
   }
 }
 
-function* writtenFrom({ writes, writeIndex }: State, path: Path): Iterable<Path> {
+function* writtenFrom({ writeIndex }: State, path: Path): Iterable<Path> {
   if (writeIndex.lastRevision(path) !== undefined) yield path
-  for (let from = `${path}/`; ;) {
-    const [id] = writes.idsFrom(`${path}/`, from)
-    if (id === undefined) return
-    const { path: written } = writeOfRowId(id)
-    yield written
-    // `A` is the character after `@`, so this skips the path's other writes.
-    from = `${written}A`
-  }
+  yield* writeIndex.writtenBelow(path)
 }
 
 /** A cache. Rows are immutable, and lists ask about each change repeatedly. */

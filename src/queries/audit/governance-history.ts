@@ -15,6 +15,7 @@ import {
 } from '../../approval/index.js'
 import { writeOfRowId, writeRowId, type WriteRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
+import { positionOf } from '../../state-machine/readers/rewrites.js'
 
 /** The key of an activation row. Keys sort in log order. Empty for genesis. */
 export type Position = string
@@ -117,11 +118,3 @@ function itemsOf({ path, content }: WriteRow): ReadonlyMap<string, Rule | null> 
 /**
  * Returns the position of a write. Empty if genesis, a restore or detectors made it, and not a change or its rollback.
  */
-export function positionOf(state: State, { changeId, modRevision }: WriteRow): Position {
-  const { activation = '', takenBack: rollbackId = '' } = state.changes.get(changeId) ?? {}
-  const isAt = (id: string): boolean => {
-    const found = state.activations.get(id)
-    return found?.index === modRevision && found.changeId === changeId
-  }
-  return [rollbackId, activation].find((id) => id !== '' && isAt(id)) ?? ''
-}

@@ -16,9 +16,7 @@ import {
   type EffectiveRule,
   type Hex32,
   type Id,
-  type Path,
   type ProposeBody,
-  type Revision,
   type Rule,
 } from '../../approval/index.js'
 import {
@@ -40,11 +38,12 @@ import {
   type RevisionRow,
 } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
-import { GovernanceHistory, hasEnded, positionOf, type Position } from './governance-history.js'
+import { GovernanceHistory, hasEnded, type Position } from './governance-history.js'
 import { riskOf, signedBy } from './signed-messages.js'
 import { aside } from '../../base/pacing.js'
 import { mapInSteps } from '../../base/steps.js'
 import { CountersignError } from '../../base/errors.js'
+import { signerBefore } from '../../state-machine/readers/rewrites.js'
 
 interface Link {
   readonly step: LineageStep
@@ -163,7 +162,7 @@ class LineageFinder {
       ...governing.flatMap(({ path, modRevision }) =>
         modRevision === 0 ? [this.#history.latest(path, position)] : [],
       ),
-      ...(target ? governing.map(({ path }) => this.#signerBefore(path, target.index)) : []),
+      ...(target ? governing.map(({ path }) => signerBefore(this.#state, path, target.index)) : []),
     ]
   }
 
@@ -226,18 +225,26 @@ class LineageFinder {
   /** Returns, for each value that the change's rollback wrote, the change in which that value was approved. */
   #restored({
     changeId,
+    activation = '',
     takenBack: rollbackId = '',
   }: ChangeRow): readonly { readonly position: Position; readonly digest: Hex32 | null }[] {
     const back = this.#state.activations.get(rollbackId)
     if (back?.mode !== 'rollback' || back.changeId !== changeId) return []
+    const { written } = this.#activationAt(activation)
+    const created = new Set(
+      written.flatMap((one) => (one.previousModRevision === 0 ? one.path : [])),
+    )
     const finding = mapInSteps(back.written, ({ path, modRevision }) => {
       if (this.#state.recordReader.isClosed)
         throw new CountersignError('BUSY', 'This node has just installed a snapshot.')
       const { content, skips = modRevision } =
         this.#state.writes.get(writeRowId(path, modRevision)) ?? {}
       if (content === undefined) return []
+      // The change itself has signed that the setting did not exist. An earlier deletion may have other readers.
+      if (content.kind === 'deleted' && created.has(path) && !isGoverning(path)) return []
       // That the path did not exist before a skipped rollout was signed with that rollout.
-      const position = this.#signerBefore(
+      const position = signerBefore(
+        this.#state,
         path,
         (content.kind === 'deleted' ? skips : modRevision) + 1,
       )
@@ -245,22 +252,6 @@ class LineageFinder {
     })
     // The past does not change between the steps.
     return aside(`signers of ${changeId}`, finding).flat()
-  }
-
-  /** Returns the position of the change that approved the value which the path had before this revision. */
-  #signerBefore(path: Path, revision: Revision): Position {
-    const { writes, writeIndex, changes } = this.#state
-    for (let before = revision; ;) {
-      const [written] = writeIndex.revisionsBefore(path, before)
-      const row = written === undefined ? undefined : writes.get(writeRowId(path, written))
-      const position = row === undefined ? '' : positionOf(this.#state, row)
-      const change = row && changes.get(row.changeId)
-      if (position === '' || position === change?.activation) return position
-      // A rollback wrote the value, either from the change's own plan or from before the change.
-      const { grant, index } = this.#activationAt(change?.activation ?? '')
-      if (grant?.plan === 'ops') return change?.activation ?? ''
-      before = row?.skips ?? index
-    }
   }
 
   #saltOf(position: Position, digest: Hex32 | null): readonly (readonly [Hex32, string])[] {

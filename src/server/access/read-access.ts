@@ -365,7 +365,12 @@ function permissionsOf(
     admitChange(changeId, receipt) {
       if (filter.seesAll) return
       const shown = receipt === undefined ? [] : shownByReceipt(receipt)
-      if (filter.seesChange(changeId) && shown.every((part) => filter.seesWhole(part))) return
+      // A receipt has only the last revision, so a replaced one cannot hide it.
+      const isOpen =
+        shown.length === 0
+          ? filter.seesChange(changeId)
+          : shown.every((part) => filter.seesWhole(part))
+      if (isOpen) return
       throw denied(`change ${shortId(changeId)}`, { changeId })
     },
   }

@@ -26,6 +26,7 @@ import { writeRowId, type ChangeRow, type WriteRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { Namesakes } from './namesakes.js'
 import { hasStood, type Stood, type Written } from './stood.js'
+import { isRewrite } from '../readers/rewrites.js'
 
 interface Compared extends Promotion {
   /** Set if waiting does not help. */
@@ -43,7 +44,7 @@ export function checkPromotion(
   binding: BindingRules,
   parts: Parts,
 ): Refusal | null {
-  if (!isPromoted(state, body, binding)) return null
+  if (!isPromoted(state, body, binding, () => parts)) return null
   const promotions = promotionsOf(state, body, binding, parts)
   // The answer would tell the author whether they have guessed a value that they may not read.
   const hidden = promotions.find(({ source }) => !mayRead(state.governance, body.person, source))
@@ -60,11 +61,17 @@ export function checkPromotion(
     ({ path, source, fault }) =>
       fault !== undefined && (isInPlan(body, path) || !coming.has(source)),
   )
-  return notPromoted(faults) ?? checkPromotable(state, body, binding)
+  return notPromoted(faults) ?? checkPromotable(state, body, binding, () => parts)
 }
 
-function checkPromotable(state: State, body: ProposeBody, binding: BindingRules): Refusal | null {
-  if (!hasFeature(state.governance, 'effects') || !isPromoted(state, body, binding)) return null
+function checkPromotable(
+  state: State,
+  body: ProposeBody,
+  binding: BindingRules,
+  partsOf: () => Parts,
+): Refusal | null {
+  if (!hasFeature(state.governance, 'effects') || !isPromoted(state, body, binding, partsOf))
+    return null
   const found = findUnpromotable(binding.rules, binding.effect)
   if (found === undefined) return null
   const { path, to } = found
@@ -77,8 +84,9 @@ export function promotionObstacle(context: ReadContext, change: ChangeRow): Refu
   const unmet = standings(context, change).filter(({ at = Infinity }) => state.logTime < at)
   const faults = unmet.filter(({ fault }) => fault !== undefined)
   return (
-    checkPromotable(state, reader.body(change), reader.binding(change)) ??
-    notPromoted(faults.length > 0 ? faults : unmet)
+    checkPromotable(state, reader.body(change), reader.binding(change), () =>
+      reader.parts(change),
+    ) ?? notPromoted(faults.length > 0 ? faults : unmet)
   )
 }
 
@@ -125,7 +133,7 @@ export function standings(context: ReadContext, change: ChangeRow): readonly Sta
 function comparisons({ state, reader }: ReadContext, change: ChangeRow): readonly Compared[] {
   const body = reader.body(change)
   const binding = reader.binding(change)
-  if (!isPromoted(state, body, binding)) return []
+  if (!isPromoted(state, body, binding, () => reader.parts(change))) return []
   const prefixes = binding.rules
     .flatMap(({ rule }) => rule.promote ?? [])
     .flatMap(({ from, to, except }) => (except === undefined ? from : [from, to]))
@@ -139,8 +147,17 @@ function comparisons({ state, reader }: ReadContext, change: ChangeRow): readonl
   return all
 }
 
-function isPromoted(state: State, body: ProposeBody, { rules }: BindingRules): boolean {
-  return rules.some(({ rule }) => rule.promote !== undefined) && !undoesRecentChange(state, body)
+function isPromoted(
+  state: State,
+  body: ProposeBody,
+  { rules }: BindingRules,
+  partsOf: () => Parts,
+): boolean {
+  return (
+    rules.some(({ rule }) => rule.promote !== undefined) &&
+    !undoesRecentChange(state, body) &&
+    !isRewrite(state, body, partsOf)
+  )
 }
 
 /** Leaves out the excepted paths, unless they can stand in for a promoted one. */

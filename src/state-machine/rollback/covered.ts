@@ -29,6 +29,7 @@ import {
 } from './rests-on.js'
 import { atPath, namePaths } from '../../approval/forms/path-list.js'
 import { inOwnTurn, loadHistory } from '../state/large-change.js'
+import { checkRewriteUndoable, checkSplitsNothing } from '../readers/same-readers.js'
 
 interface Writes {
   readonly kind: 'covered'
@@ -52,7 +53,9 @@ export function findRollback(context: ReadContext, change: ChangeRow): CoveredBy
     const kinds: ChangeKind[] = grant.plan === 'ops' ? ['rollback', own] : ['rollback']
     const ops = undoing.writes.map(({ op }) => op)
     const obstacle =
-      checkRestoresNoAccess(context, change, ops) ?? freezeObstacle(context, change, { kinds, ops })
+      checkRestoresNoAccess(context, change, ops) ??
+      checkRewriteUndoable(context, change) ??
+      freezeObstacle(context, change, { kinds, ops })
     if (obstacle !== null) return refuse(obstacle)
   }
   return { ...undoing, activation, grant }
@@ -123,6 +126,7 @@ function coverRestored(
     checkPreviousRolledOut(state, activation, restored) ??
     checkNotLapsed(state, change, restored) ??
     checkAfterState(context, { kind: change.kind, ops }) ??
+    checkSplitsNothing(context, ops) ??
     checkWritten(
       context,
       restored.map(({ op, content }) => ({ path: op.path, content })),

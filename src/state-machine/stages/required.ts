@@ -20,6 +20,7 @@ import { isUnderReview } from '../state/change-index.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { areFirstValues } from './first-values.js'
+import { isRewrite } from '../readers/rewrites.js'
 
 /**
  * Reports whether the change only ends a recent change, or an emergency that nobody has ratified. Readers had its values
@@ -59,6 +60,7 @@ export function checkRequiredStages(
   const rules = stagingRules(binding.rules, binding.effect)
   const stages = requiredPlan(rules, tier)
   if (stages === undefined || undoesRecentChange(state, body)) return null
+  if (isRewrite(state, body)) return null
   const paths = body.ops.map(({ path }) => path)
   // Values in a rollback plan would reach the units later, all at once.
   const isPlain = body.stages === undefined && body.rollback === undefined

@@ -36,6 +36,18 @@ export class WriteIndex {
     return this.writes.firstIds(`${path}/`, 1).length > 0
   }
 
+  /** Yields each path under this one that was ever written. The state may change between two of them. */
+  *writtenBelow(path: Path): Generator<Path> {
+    for (let from = `${path}/`; ;) {
+      const [id] = this.writes.idsFrom(`${path}/`, from)
+      if (id === undefined) return
+      const { path: written } = writeOfRowId(id)
+      yield written
+      // `A` is the character after `@`, so this skips the path's other writes.
+      from = `${written}A`
+    }
+  }
+
   /**
    * Returns all revisions at which the path was written or deleted, oldest first. Use it only for rarely written paths.
    */

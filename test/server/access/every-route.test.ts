@@ -90,7 +90,7 @@ const registered = t.capture(
 )
 
 const [host = ''] = loopbackHosts(1)
-await countersign('init', '--example', `--node=node-1=${host}`)
+await countersign('init', '--example', '--feature-level=15', `--node=node-1=${host}`)
 const config = await loadNodeConfig({
   file: inCluster('nodes', 'node-1', 'node.json'),
   environment: {},

@@ -146,7 +146,7 @@ const withAgents = { propose: { groups: ['operators'], agents: 'sponsored' } } a
 const plain = rule('all', ['**'], withAgents)
 const all = rule('all', ['**'], { ...undoable, bake: { for: '15m', overlap: 'allow' } })
 const strict = (...paths: string[]): Rule => ({ id: 'strict', paths, need: operators(3) })
-const glass = (...paths: string[]): Rule =>
+export const glass = (...paths: string[]): Rule =>
   rule('glass', paths, {
     kind: 'emergency',
     need: operators(1),
