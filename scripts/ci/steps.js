@@ -92,7 +92,7 @@ export const steps = [
   slowTests('the client', cost.tiny, ['test/client/'], { paths: under('src', 'client/ describe/') }),
   slowTests('the command line', cost.medium, ['test/cli/'], { paths: under('src', 'cli/ client/ describe/ provisioning/') }),
   slowTests('daemons', cost.medium, ['test/daemons/', ...processes('edge exec witness deployments older-readers')], {
-    paths: [...gate, ...under('src', 'daemons/ cli/daemons/ cli/kubernetes/ client/config/ client/follow/')] }),
+    paths: [...gate, ...under('src', 'daemons/ cli/daemons/ cli/kubernetes/ client/config/ client/follow/ client/unit/')] }),
   slowTests('the first week', cost.medium, processes('first-week'), { paths: ['docs/first-week.md', 'src/cli/join/'] }),
   slowTests('founding', cost.long, processes('founding invitations certificates identity own-node-keys federation'), {
     paths: under('src', 'provisioning/ server/invitations/ cli/init/ cli/join/ cli/certificates/ cli/federation/') }),

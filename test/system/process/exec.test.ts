@@ -2,7 +2,7 @@
 /** `exec` with real processes and a real node. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
@@ -177,6 +177,42 @@ await t.test('neither a job nor a signalled program applies a change', async (t)
   t.same(job.said, { stdout: 'run 1\n', stderr: '' })
   const { json } = await countersign('show', id, '--as=alice')
   t.match(json.result['adoption'], { units: 1, applied: 0, states: { pending: 1 } })
+})
+
+await t.test('a unit that holds a change back refuses only that one', async (t) => {
+  await change('--set=/prod/held/N=1')
+  const script = 'echo "run $N$M"; read line'
+  const running = start(...under('held', script, '--as=alice', '--unit=held-1'))
+  await running.printed('run 1')
+  const bad = await change('--set=/prod/held/M=x', '--set=/prod/held/2FA=on')
+  await reported(await change('--set=/prod/held/O=1'), '"applied":1')
+  const { json } = await countersign('show', bad, '--as=alice')
+  t.match(json.result['adoption'], { applied: 0, states: { refused: 1 } })
+  const replica = start(...under('held', 'echo "run $N$M$O"'))
+  t.same(await replica.ended, [0, null])
+  t.match(replica.said, { stdout: 'run 11\n', stderr: `runs without change ${bad.slice(0, 4)}` })
+})
+
+await t.test('a new file agent holds back what its template cannot take', async (t) => {
+  const at = (name: string): string => path.join(workingDirectory, name)
+  writeFileSync(
+    at('lb.template'),
+    '{{ /prod/lb/port }}{{ each /prod/lb/peers/ }} {{ value }}{{ end }}',
+  )
+  writeFileSync(at('lb.yaml'), 'service: lb\nfiles: [{template: lb.template, to: lb.conf}]')
+  await change('--set=/prod/lb/port=80', '--set=/prod/lb/peers/a=one')
+  await change('--set=/prod/lb/peers/b=[1]')
+  await change('--delete=/prod/lb/port')
+  await change('--set=/prod/lb/peers/c=three')
+  await countersign('agent', 'lb.yaml', '--once')
+  t.equal(readFileSync(at('lb.conf'), 'utf8'), '80 one three')
+})
+
+await t.test('values with which the program fails stay out of the cache', async (t) => {
+  const ran = exec('echo "$MODE"; exit 3', '--cache=cache')
+  t.same([await ran.ended, ran.said.stdout], [[3, null], 'bad\n'])
+  const [file = ''] = readdirSync(path.join(workingDirectory, 'cache'))
+  t.match(readFileSync(path.join(workingDirectory, 'cache', file), 'utf8'), '"value":"one"')
 })
 
 await t.test('it starts from its cache while the cluster is down', async (t) => {
