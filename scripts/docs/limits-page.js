@@ -25,6 +25,7 @@ const sections = {
   'Large answers': 'Values, lists and histories, on all ports of a node or an edge together.',
   'Reports of units': 'On all ports of a node or an edge together.',
   'Known units': 'A unit counts once more for each 512 bytes of its name, labels and paths.',
+  'Review of services': 'See [Will the service start?](services-review.md).',
   'Edge replicas': 'The other limits of its gRPC port are those of a node.',
   'Kubernetes admission':
     'The webhook keeps a copy of the approvals, which has the limits of an edge. See [Kubernetes admission](kubernetes-admission.md).',

@@ -119,6 +119,16 @@ export {
   sealedPlace,
   writeSealedFor,
 } from './sealing.js'
+export { binaryMark, isBinary, isSealedBinary } from './sealed-binary.js'
+export {
+  parseReadMode,
+  readModeLengthMax,
+  readModeTextIn,
+  withReadMode,
+  writeReadMode,
+  type FileInput,
+  type ReadMode,
+} from './read-mode.js'
 export { isSealedJson, jsonMark } from './sealed-json.js'
 
 // Staged rollouts.

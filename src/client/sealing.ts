@@ -5,6 +5,8 @@
  * The library is loaded on first use, so that programs without sealed values do not pay for it.
  */
 import {
+  binaryMark,
+  isBinary,
   isSealedJson,
   jsonMark,
   placeStanza,
@@ -96,7 +98,7 @@ export function sealValue(
   secret: Uint8Array | string,
   services: readonly SealTarget[],
 ): Promise<SealedContent> {
-  return seal({ path, mark: '' }, secret, services)
+  return seal({ path, mark: isBinary(secret) ? binaryMark : '' }, secret, services)
 }
 
 /** Like {@link sealValue}, but a list, mapping or number keeps its type for {@link openSealedJson}. */

@@ -205,6 +205,8 @@ export interface WatchOptions {
   readonly afterRevision?: Revision
   /** The name of the reading service (`a-z`, `0-9`, `-`). Risk reports list the services that a change affects. */
   readonly consumer?: string
+  /** How a reader that sends no reports takes its values, such as `environment` (docs/services-review.md). */
+  readonly readMode?: string
   /** Overrides the client's reader. If neither is set, `consumer` is the unit. */
   readonly reader?: Reader
   /**

@@ -196,6 +196,7 @@ async function* messages(
     ...(plan.proofs !== null && { receipts: plan.proofs.level }),
     ...(plan.proofs?.requiresLineage === true && { lineage: true }),
     ...(plan.consumer !== undefined && { consumer: plan.consumer }),
+    ...definedFields(plan, ['readMode']),
     ...(plan.reader !== undefined && { reader: plan.reader }),
     ...(plan.everyStage === true && { everyStage: true }),
   })

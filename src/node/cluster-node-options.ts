@@ -15,6 +15,7 @@ import type {
   SnapshotStore,
   StateStore,
 } from '../storage/index.js'
+import type { CheckOptions } from './analysis/services/check-services.js'
 import type { AuditKeys } from './membership/identity.js'
 import type { TimingBounds } from './health/elections.js'
 import type { UsualTripsOptions } from './health/usual-trips.js'
@@ -74,6 +75,8 @@ export interface ClusterNodeOptions extends UsualTripsOptions {
   /** Signs risk reports while this node leads. Without a key it makes none. */
   readonly analyserKey?: Signer | null
   readonly assess: (subject: Subject) => Promise<RiskReport>
+  /** Delivers many values off the event loop. Without it, only the new values of a large service are checked. */
+  readonly runTrial?: CheckOptions['runAside']
   readonly ticks: {
     readonly tickMs: number
     readonly heartbeatTicks: number

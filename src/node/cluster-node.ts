@@ -2,6 +2,7 @@
 import type { NodeId } from '../raft/index.js'
 import { Analyser } from './analysis/analyser.js'
 import { Consumers, RiskReports } from './analysis/consumers.js'
+import { ServiceReview } from './analysis/services/service-review.js'
 import { AuditView } from './certification/audit-view.js'
 import { Diverged, locateDivergence } from './certification/divergence.js'
 import { serveReceipts } from './certification/receipts.js'
@@ -45,6 +46,7 @@ export class ClusterNode implements NodePort {
   readonly watch: NodePort['watch']
   readonly receipt: NodePort['receipt']
   readonly previewRisk: NodePort['previewRisk']
+  readonly serviceReview: ServiceReview
   readonly audit: AuditView
   readonly health: HealthWatch
   readonly identities: IdentityWatch
@@ -131,8 +133,11 @@ export class ClusterNode implements NodePort {
       clock,
       leadership: () => engine.leadership,
       watching: () => engine.watches.consumers(),
+      modes: () => engine.watches.modes(),
     })
-    const reports = new RiskReports({ ...byMajority, read, consumers: this.#consumers })
+    const services = new ServiceReview({ ...options, watchModes: () => this.#consumers.modes() })
+    this.serviceReview = services
+    const reports = new RiskReports({ ...byMajority, read, services, consumers: this.#consumers })
     this.previewRisk = reports.preview
     this.#analyser =
       analyserKey &&
@@ -142,6 +147,7 @@ export class ClusterNode implements NodePort {
         clusterId,
         submit,
         assess: reports.assess,
+        services,
         leads: engine.leads,
       })
     this.#relay = new StatementRelay({ ...options, leadership: () => engine.leadership, submit })

@@ -39,3 +39,4 @@ export { createMachine, openMachine, restoreMachine, type Machine } from './mach
 export { predictOutlook, type Outlook } from './what-if/outlook.js'
 export type { GovernanceSnapshot } from './what-if/scene.js'
 export { stoppedText, type StoppedReaders } from './access/stopped-readers.js'
+export type { ChangeScene, ReaderRights, Writes } from './risk/change-scene.js'

@@ -51,6 +51,8 @@ import { latestRollbacks, type RollbackQuery, type RolledBack } from './incident
 import { searchChanges, type ChangeSearch, type FoundChanges } from './changes/search.js'
 import { waitingChanges, type WaitingPage, type WaitingQuery } from './changes/waiting.js'
 import { listOpen, reportedOn, type OpenListed, type Reported } from './risk/reported.js'
+import { sceneOf, type ChangeScene } from './risk/change-scene.js'
+import { listServices } from './services.js'
 import { gatherSubject, proposalOf } from './risk/subject.js'
 import { entryFor, leavingPaths, rolloutOfWrite, runningRollouts } from './changes/rollout-view.js'
 import {
@@ -160,9 +162,15 @@ export interface MachineReads {
   /** Returns undefined unless the change is open. */
   reported(changeId: Hex16): Reported | undefined
   /** Gathers a risk analysis's input. Undefined if all values are encrypted, or a snapshot replaces the state. */
-  subject(changeId: Hex16): Steps<Subject | undefined>
+  subject(changeId: Hex16, undeliverable?: Subject['undeliverable']): Steps<Subject | undefined>
   /** Like `subject`, for a proposal that is not in the log. Undefined for any other message. */
-  proposedSubject(command: Command): Steps<Subject | undefined>
+  proposedSubject(
+    command: Command,
+    undeliverable?: Subject['undeliverable'],
+  ): Steps<Subject | undefined>
+  /** Returns what an open change or a proposal would do to readers. */
+  scene(of: Hex16 | Command): ChangeScene | undefined
+  hasServices(): boolean
   /** Returns the revisions lost in a restore, or null if the cluster was never restored. */
   lost(): ReturnType<typeof lostRevisions>
   evidence(changeId: Hex16, withLineage?: boolean): FoundEvidence
@@ -232,12 +240,19 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
       refusalForSigner(current(), command, explainRefusal(current(), command, refusal)),
     openChanges: () => listOpen(current().state),
     reported: (changeId) => reportedOn(current().state, changeId),
-    subject: (changeId) =>
-      gatherSubject(current, (context) => {
-        const change = context.state.changes.get(changeId)
-        return change && proposalOf(context, change)
-      }),
-    proposedSubject: (command) => gatherSubject(current, (context) => proposalIn(context, command)),
+    subject: (changeId, undeliverable) =>
+      gatherSubject(
+        current,
+        (context) => {
+          const change = context.state.changes.get(changeId)
+          return change && proposalOf(context, change)
+        },
+        undeliverable,
+      ),
+    proposedSubject: (command, undeliverable) =>
+      gatherSubject(current, (context) => proposalIn(context, command), undeliverable),
+    scene: (of) => sceneOf(current, of),
+    hasServices: () => listServices(current().state).length > 0,
     lost: () => lostRevisions(current().state),
     evidence: (changeId, withLineage) => evidenceOf(current(), changeId, withLineage),
     live: () => liveChanges(current()),

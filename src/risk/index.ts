@@ -47,3 +47,5 @@ export {
   type PlainWrite,
 } from './security/plain-secrets.js'
 export { findApplyFaults } from './kubernetes/find-faults.js'
+export { fitted } from './fitted.js'
+export { startWarningGist, startWarningOf } from './start-warnings.js'

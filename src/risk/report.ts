@@ -141,6 +141,7 @@ function rate(subject: Subject, analyses: Analyses): Score {
   const settings = withoutLayouts(subject)
   const found = analyses.find.flatMap((find) => find(settings))
   pushAll(found, findLayoutEffects(subject))
+  pushAll(found, subject.undeliverable ?? [])
   found.sort(bySeverity)
   const forecast = analyses.predict?.(subject)
   const learned = forecast !== undefined && forecast.labels >= labelsMin ? [forecast.chancePpm] : []

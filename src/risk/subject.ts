@@ -98,6 +98,8 @@ export interface Subject extends OpenChange {
   readonly baking?: readonly BakingChange[]
   /** The services that are known to be watching one of the change's paths. */
   readonly consumers?: readonly string[]
+  /** What the node has found by delivering the change and its rollback plan to the services that it reaches. */
+  readonly undeliverable?: readonly Finding[]
   /** Present only for a change to people, keys or policies. */
   readonly approvals?: Approvals
   /** The signals that can get the change rolled back. */

@@ -153,6 +153,7 @@ const otherFrame = oneOf(() => peer.Frame, 'frame', 'The frame', {
   cosignature,
   consumers: message(() => peer.Consumers, {
     consumers: list(message(() => peer.Consumer, { name: text, prefix: text })),
+    modes: optional(list(message(() => peer.WatchMode, { prefix: text, readMode: text }))),
   }),
   statement: message(() => peer.Statement, {
     envelope: named('The statement', envelope),

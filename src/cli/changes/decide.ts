@@ -260,7 +260,10 @@ async function confirmUnchanged(
   for (;;) {
     const prompted = shown.map(({ change }) => {
       const isApproval = word === 'approve' || word === 'ratify'
-      return { title: change.title, ...(isApproval && gistOf(change)) }
+      return {
+        title: change.title,
+        ...(isApproval && { ...gistOf(change), warnings: change.warnings }),
+      }
     })
     await session.confirm(decisionQuestion(word, prompted))
     const now = await readAll(

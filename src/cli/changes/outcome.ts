@@ -28,7 +28,7 @@ export async function reportSubmitted(
   result: SubmitResult,
   contentDigest: string,
   json: object = {},
-): Promise<void> {
+): Promise<ChangeView | undefined> {
   const { output, environment } = session
   const change = await changeAfter(client, result)
   const warnings = definedFields({ warnings: change?.warnings })
@@ -49,6 +49,7 @@ export async function reportSubmitted(
       undoLines(change),
     )
   }
+  return change
 }
 
 /** A change in stages and an emergency have next steps of their own. */

@@ -116,7 +116,7 @@ export function define(command: Command, open: OpenSession): void {
             lines.push(`  change ${shortId(event.changeId)} would go ${event.from} -> ${event.to}`)
           }
           const rollback = [
-            ...nodeWarningLines(preview, style),
+            ...nodeWarningLines(preview, style, risk),
             ...ungrantedPlanLines(reviewed.body, preview.wayBack, style),
             ...rollbackLines(preview.wayBack, {
               style,

@@ -54,7 +54,8 @@ export async function proposeChange(
   const result = await client
     .propose(await signAsync(message, signer))
     .catch((thrown: unknown) => throwConflict(client, thrown, agreed, compose))
-  await reportSubmitted(session, client, result, reviewed.contentDigest, json)
+  const change = await reportSubmitted(session, client, result, reviewed.contentDigest, json)
+  if (!agreed.isPreviewed) session.output.note(nodeWarningLines(change, session.output.remarkStyle))
   return [{ changeId: message.body.changeId, of: 'change' }]
 }
 
@@ -85,7 +86,7 @@ async function confirmUnchanged(
   client: CountersignClient,
   signer: AsyncSigner,
   compose: () => Promise<ComposedChange>,
-): Promise<ComposedChange> {
+): Promise<ComposedChange & { readonly isPreviewed: boolean }> {
   const { output } = session
   const asks = session.options.yes !== true
   let shown = await compose()
@@ -112,18 +113,24 @@ async function confirmUnchanged(
     const notes = { findings: shownFindings(preview?.risk, detail) }
     const remarks = [
       ...ungrantedPlanLines(reviewed.body, preview?.wayBack, style),
-      ...nodeWarningLines(preview, style),
+      ...nodeWarningLines(preview, style, preview?.risk),
       ...riskLines(preview, reviewed, output),
       ...droppedLines(shown, style),
       ...(news.length === 0 ? [] : ['', ...news]),
     ]
     output.note(joinSections([reviewLines(reviewed, { style, detail, notes }), remarks], detail))
     output.note(await signingLines(session, reviewed.body, reviewed))
-    await session.confirm(proposalQuestion([{ title, ...gistIn(preview?.risk) }], revision))
-    if (!asks) return shown
+    await session.confirm(
+      proposalQuestion(
+        [{ title, warnings: preview?.warnings, ...gistIn(preview?.risk) }],
+        revision,
+      ),
+    )
+    const agreed = { ...shown, isPreviewed: preview !== undefined }
+    if (!asks) return agreed
     const now = await compose()
     const moved = await movedLines(client, shown, now)
-    if (moved.length === 0) return shown
+    if (moved.length === 0) return agreed
     news = ['Nothing was signed yet.', ...moved.map(style.yellow)]
     output.note('')
     shown = now

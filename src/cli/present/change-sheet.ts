@@ -98,7 +98,7 @@ export function decisionSheet(found: OpenChange & UnitsOfChange, options: Option
         ],
     ratificationLines(change, { style, nowMs }),
     rolloutLines(change, { ...options, adoption: found.adoption }),
-    isBrief && retreats.has(word) ? [] : nodeWarningLines(change, style),
+    isBrief && retreats.has(word) ? [] : warningLines(change, style),
     ungrantedPlanLines(reviewed.body, change.wayBack, style),
     // After a rejection, "To undo this" would seem to mean the rejection.
     word === 'reject' || (isBrief && isUsualRollback)
@@ -109,6 +109,11 @@ export function decisionSheet(found: OpenChange & UnitsOfChange, options: Option
     word === 'waive' ? waiverLines(found, style, nowMs) : [],
   ]
   return joinSections(sections, detail)
+}
+
+function warningLines(change: OpenChange['change'], style: Style): string[] {
+  const view = shownReport(change)
+  return nodeWarningLines(change, style, view && openReport(view).report)
 }
 
 /** `placed` are the paths whose notes stand at their lines. A closed change lists them all. */
@@ -205,7 +210,7 @@ export function wholeChangeLines(
     objectionLines(found, style),
     ratificationLines(change, { style, nowMs }),
     rolloutLines(change, { ...options, adoption: found.adoption }),
-    nodeWarningLines(change, style),
+    warningLines(change, style),
     rollback,
     titled('Decisions', decisionLines(rest, style)),
     conversationLines(change, style, 'whole', placed),

@@ -12,6 +12,7 @@ import {
   type ShownSignatory,
   type Term,
 } from '../../client/review/index.js'
+import { startWarningGist } from '../../risk/index.js'
 import type { Reason } from '../../risk/models/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { DiffView } from '../../queries/index.js'
@@ -202,16 +203,26 @@ export type DecisionWord = keyof typeof questions
 
 export interface PromptedChange extends RiskGist {
   readonly title: string
+  readonly warnings?: readonly string[] | undefined
 }
 
 export function decisionQuestion(word: DecisionWord, changes: readonly PromptedChange[]): string {
   const [verb, tail] = wording[word]
-  return `${verb} ${namesOf(changes)}${tail}?${worstText(changes)}`
+  return questionOf(`${verb} ${namesOf(changes)}${tail}`, changes)
 }
 
 export function proposalQuestion(changes: readonly PromptedChange[], revision = 1): string {
   const what = revision === 1 ? 'Propose' : `Propose revision ${revision} of`
-  return `${what} ${namesOf(changes)}?${worstText(changes)}`
+  return questionOf(`${what} ${namesOf(changes)}`, changes)
+}
+
+function questionOf(action: string, changes: readonly PromptedChange[]): string {
+  const [stop] = changes.flatMap(({ warnings = [] }) =>
+    warnings.flatMap((text) => startWarningGist(text) ?? []),
+  )
+  if (stop === undefined) return `${action}?${worstText(changes)}`
+  const others = changes.filter(({ worst }) => worst?.ruleId !== 'service.cannot-start')
+  return `${escapeLine(stop)}. ${action} anyway?${others.length === 0 ? '' : worstText(others)}`
 }
 
 const wording: Readonly<Record<DecisionWord, readonly [verb: string, tail: string]>> = {

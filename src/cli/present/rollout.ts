@@ -23,6 +23,8 @@ import type {
   RolloutView,
 } from '../../queries/index.js'
 import type { Detail } from '../output.js'
+import { readReport, startWarningOf } from '../../risk/index.js'
+import type { Json } from '../../signing/index.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 
@@ -159,8 +161,13 @@ function names(people: readonly string[]): string {
 export function nodeWarningLines(
   view: Pick<ChangeView, 'warnings'> | undefined,
   style: Style,
+  risk?: Json,
 ): string[] {
-  return (view?.warnings ?? []).map((text) => `${style.yellow('warning')}: ${escapeLine(text)}`)
+  // A finding of the report that is shown beside them need not be read twice.
+  const said = new Set(readReport(risk)?.findings.map(startWarningOf))
+  return (view?.warnings ?? [])
+    .filter((text) => !said.has(text))
+    .map((text) => `${style.yellow('warning')}: ${escapeLine(text)}`)
 }
 
 export function ungrantedPlanLines(

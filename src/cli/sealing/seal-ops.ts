@@ -1,9 +1,11 @@
+import { isBinary } from '../../approval/index.js'
 import { readBounded } from '../../base/read-bounded.js'
 import { decodeText, withoutLastBreak } from '../../base/text.js'
 import { sealValue, type ProposedOp } from '../../client/index.js'
 import { readBytes } from '../../formats/index.js'
 import { badInput, cancelled, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
 import { secretBytesMax } from '../../client/import/index.js'
 import { findSealTargets } from './read-service.js'
 
@@ -34,6 +36,11 @@ export async function sealOps(
     const targets = await findSealTargets(session, path, names)
     if (targets.length === 0) throw usage(`No service was invited to read ${path}.`, next)
     const secret = await readSecret(session, path, from)
+    if (isBinary(secret)) {
+      session.output.warn(
+        `the secret for ${escapeLine(path)} is binary. The file agent can write it as a file of its own. For a variable or a template, seal it as base64.`,
+      )
+    }
     ops.push({ action: 'put', path, sealed: await sealValue(path, secret, targets) })
   }
   return ops

@@ -54,6 +54,7 @@ export async function reportOf(
   const client = onBaseOf(plan.entries, request.origin.below, await session.client())
   const access = { cluster: session.cluster, client: () => Promise.resolve(client) }
   const shown = maskSecrets(await deliveredDiff(access, verified), secrets, request.notSecret)
+  const warnings = prepared.flatMap((change) => change.warnings ?? [])
   const result = (): object => ({
     below: request.origin.below,
     same: plan.same,
@@ -68,6 +69,7 @@ export async function reportOf(
     secrets: [...secrets],
     overtaken: [...new Set([...done.withdrawn, ...overtaken])].map(titled),
     rivals: plan.rivals.map(titled),
+    ...(warnings.length > 0 && { warnings }),
   })
   const { detail } = session.output
   const findings = prepared.flatMap(({ risk }) => shownFindings(risk, detail))

@@ -168,11 +168,12 @@ export async function prepareChanges(
       title: request.title,
       risk,
       ...gistIn(risk),
+      warnings: preview?.warnings,
       remarks: [
         `${remarkStyle.bold(escapeLine(request.title))}: ${counted(ops.length, 'path')}${needs && `, needs ${needs}`}`,
         ...retried.map((line) => `  ${line}`),
         ...joinStages(terms).map(({ name, lines }) => `  ${name} ${plainText(lines)}`),
-        ...nodeWarningLines(preview, remarkStyle),
+        ...nodeWarningLines(preview, remarkStyle, risk),
       ],
     })
   }

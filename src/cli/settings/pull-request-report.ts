@@ -17,7 +17,7 @@ import {
   signedRating,
   verdictText,
 } from '../../client/review/index.js'
-import { readReport } from '../../risk/index.js'
+import { readReport, startWarningGist } from '../../risk/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { changeLines } from '../present/diff.js'
@@ -69,7 +69,9 @@ export function changeReport(found: OpenChange, options: ReportOptions = {}): Re
     ...(readReport(report)?.findings.filter(({ path = '' }) => !masked.has(path)) ?? []),
     ...findingsOfChecks(quotable).filter(({ path }) => showsPath(path)),
   ]
-  const risk = findingLines(report, masked)
+  // The report may not be there yet, and it hides its text about a secret. These warnings quote no value.
+  const stops = (change.warnings ?? []).filter((text) => startWarningGist(text) !== undefined)
+  const risk = [...stops.map(escapeLine), ...findingLines(report, masked)]
   const diffBytesMax = forgeLimits.commentBytesMax - 3 * blockBytesMax - proseBytesMax
   const parts = [
     `### Countersign: ${stateWords[change.state]}`,

@@ -1,7 +1,14 @@
 /** Connects the parts that keep the configuration of a service up to date. */
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { isDrillName, isLayoutPath, type Reader, type UnitProblem } from '../../approval/index.js'
+import {
+  isDrillName,
+  isLayoutPath,
+  writeReadMode,
+  type Reader,
+  type ReadMode,
+  type UnitProblem,
+} from '../../approval/index.js'
 import { Backoff, pause } from '../../base/backoff.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
@@ -129,6 +136,7 @@ interface Supervised {
   readonly isJob: boolean
   /** Labels that only its reports carry. */
   readonly labels: NonNullable<Reader['labels']>
+  readonly readMode?: ReadMode
 }
 
 /** With `supervised`, a key that the cluster refuses is an error, where a service would go on with fewer values. */
@@ -432,10 +440,11 @@ class ConfigSource implements Source, Unit {
 
   #newFollower(): Follower {
     const { options, prefix, reader, kept, upstreams } = this.#parts
+    const readMode = this.#reporter ? undefined : writeReadMode(this.#readMode())
     return new Follower({
       client: this.#client,
       upstreams,
-      watch: { prefix, ...definedFields({ reader, consumer: options.service }) },
+      watch: { prefix, ...definedFields({ reader, consumer: options.service, readMode }) },
       revision: () => (this.#isListed ? this.#received : this.#uptake.running).revision,
       confirmedAt: kept?.confirmedAt,
       take: async (event) => {
@@ -455,6 +464,17 @@ class ConfigSource implements Source, Unit {
     })
   }
 
+  #readMode(): ReadMode {
+    const { options, supervised } = this.#parts
+    const { service, identity } = options
+    return {
+      kind: 'library',
+      hasIdentity: identity !== undefined,
+      service,
+      ...supervised?.readMode,
+    }
+  }
+
   #newReporter(): Reporter | undefined {
     const { options, prefix, reader, key, supervised } = this.#parts
     const { report = false, health } = options
@@ -463,6 +483,7 @@ class ConfigSource implements Source, Unit {
     return new Reporter({
       client: this.#parts.aside.client,
       reads: [prefix],
+      readMode: this.#readMode(),
       key,
       reader: { ...reader, ...(labels.length > 0 && { labels }) },
       everyMs: report === true ? undefined : report.everyMs,

@@ -81,7 +81,13 @@ export async function planImport(
     differences: values,
     again,
     remarks,
-  } = await sealSecrets([...plain, ...inFiles.filter(isNamed)], settings, entries, request)
+  } = await sealSecrets(
+    [...plain, ...inFiles.filter(isNamed)],
+    settings,
+    entries,
+    request,
+    request.origin.below,
+  )
   const [governed, level] = await Promise.all([readPolicies(client), readLevel(client)])
   const layouts = planLayouts({ settings, entries, differences: values, order, governed, level })
   const wanted = [...values, ...layouts.differences].sort((a, b) => (a.path < b.path ? -1 : 1))

@@ -1,5 +1,6 @@
 /** Seals the secrets of an import, and says what can be known of those that are sealed already. */
 import { badInput } from '../../base/failures.js'
+import { findUndeliverable } from '../../formats/settings/deliver.js'
 import type { DiffView, EntryView } from '../../queries/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import { sealJson, type SealTarget } from '../index.js'
@@ -31,6 +32,7 @@ export async function sealSecrets(
     notSecret = new Set(),
     secret = new Set(),
   }: Sealing,
+  below = '/',
 ): Promise<{
   readonly differences: readonly DiffView[]
   readonly again: number
@@ -65,8 +67,23 @@ export async function sealSecrets(
       isPlain ? { ...item, after: await sealedContent(path, after.value, targets) } : item,
     )
   }
-  const remarks = all.filter(({ path }) => isSecret(path)).flatMap(wholeSealLines)
+  const hidden = all.filter(({ path }) => isSecret(path))
+  const remarks = [
+    ...hidden.flatMap((item) => hiddenFaultLines(item, below)),
+    ...hidden.flatMap(wholeSealLines),
+  ]
   return { differences: sealed, again: again.length, remarks }
+}
+
+/** The nodes cannot look into a sealed mapping, so only its author can be told what `exec` would refuse in it. */
+function hiddenFaultLines({ path, after }: DiffView, below: string): readonly string[] {
+  if (after?.kind !== 'value' || typeof after.value !== 'object') return []
+  const reading = { from: below, as: 'environment' } as const
+  const fault = findUndeliverable(reading, new Map([[path, after.value]]))
+  if (fault === null) return []
+  return [
+    `warning: a service under exec could not start with ${path}, and approvers cannot see why: ${fault.message}`,
+  ]
 }
 
 function wholeSealLines({ path, after }: DiffView): readonly string[] {

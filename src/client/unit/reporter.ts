@@ -8,7 +8,9 @@ import {
   waitingLabel,
   withHeldBack,
   withLabel,
+  withReadMode,
   type Reader,
+  type ReadMode,
   type ReportBody,
   type UnitProblem,
   type UnitReport,
@@ -24,6 +26,7 @@ export interface ReporterOptions {
   readonly client: Pick<CountersignClient, 'report'>
   readonly reader: Reader
   readonly reads: readonly string[]
+  readonly readMode?: ReadMode | undefined
   /** Without a key the reports are plain, which only an edge on the same machine accepts. */
   readonly key:
     (Pick<ReportBody, 'clusterId' | 'person'> & { readonly signer: AsyncSigner }) | undefined
@@ -188,14 +191,14 @@ export class Reporter {
   }
 
   async #unit(hasLeft: boolean): Promise<UnitReport> {
-    const { reader, reads, isOnce = false } = this.#options
+    const { reader, reads, readMode, isOnce = false } = this.#options
     const revision = this.#revision
     const heldBack = this.#heldBack
     const own = this.#dated(this.#problem)
     // A change that is held back may stay so for long, and must not hide the harm of a later one.
     const isHeldBack = own?.kind === 'refused' && heldBack.includes(own.revision)
     const problem = isHeldBack ? (this.#unwell ?? own) : (own ?? this.#unwell)
-    const report: UnitReport = {
+    const state: UnitReport = {
       unit: reader.unit,
       reads,
       revision,
@@ -204,6 +207,7 @@ export class Reporter {
       ...(problem && { problem: { ...problem, why: await this.#shown(problem.why ?? '') } }),
       ...(hasLeft && { presence: 'left' }),
     }
+    const report = readMode === undefined ? state : withReadMode(state, readMode)
     return this.#isWaiting ? withLabel(report, waitingLabel, 'yes') : withHeldBack(report, heldBack)
   }
 

@@ -35,7 +35,15 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
   const restoreV8Settings = applyV8Settings('reader')
   const unit = await openUnit(
     { ...reading, prefix, validate: (candidate) => environments.of(candidate.stored()) },
-    { isJob, labels: isDelivered ? [] : [{ name: 'countersign/on-change', value: onChange }] },
+    {
+      isJob,
+      labels: isDelivered ? [] : [{ name: 'countersign/on-change', value: onChange }],
+      readMode: {
+        kind: 'environment',
+        hasIdentity: options.identity !== undefined,
+        allowed: options.allowed,
+      },
+    },
   ).finally(restoreV8Settings)
   // Code is cached only under the usual settings.
   workDone('start of a unit')

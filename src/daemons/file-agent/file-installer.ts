@@ -16,7 +16,7 @@ import { runCommand } from '../run-command.js'
 import { createReporter, type Installer, type InstallerOptions } from './installer.js'
 import type { Configuration } from './memory.js'
 import { putInPlace } from './put-in-place.js'
-import type { Plan, Reload } from './read-plan.js'
+import { readModeOf, type Plan, type Reload } from './read-plan.js'
 import {
   emptyRefusal,
   isEmptyByMistake,
@@ -46,6 +46,7 @@ export class FileInstaller implements Installer {
     this.#options = options
     this.#reporter = createReporter(options, {
       reads: readsOf(plan),
+      readMode: readModeOf(plan),
       secrets: () => this.#secrets,
       // A service may be down during its reload, and that would count against the values that it had before.
       isRunning: () => !this.#isInstalling || this.#reporter?.isHealthy === false,

@@ -1,4 +1,5 @@
 /** Runs the agent: reads the configuration, follows it, and hands it to the plan's installer. */
+import { writeReadMode } from '../../approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import {
@@ -14,7 +15,7 @@ import type { Installer, InstallerOptions } from './installer.js'
 import { prefixWithLayout, rememberedPrefix } from './layouts-above.js'
 import { Memory, type Configuration } from './memory.js'
 import { putBack } from './put-in-place.js'
-import type { Plan } from './read-plan.js'
+import { readModeOf, type Plan } from './read-plan.js'
 
 interface AgentOptions extends InstallerOptions {
   /** It must verify what it reads. */
@@ -75,7 +76,12 @@ export async function runAgent(options: AgentOptions): Promise<void> {
   const follower = new Follower({
     client,
     upstreams,
-    watch: { prefix, consumer, reader },
+    watch: {
+      prefix,
+      consumer,
+      reader,
+      ...(options.key === undefined && { readMode: writeReadMode(readModeOf(plan)) }),
+    },
     revision: () => current.revision,
     async take(event) {
       if (event.kind === 'resuming' && event.error === fatal) throw fatal

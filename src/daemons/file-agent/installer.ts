@@ -1,5 +1,5 @@
 /** What the installers of files and of releases share. */
-import { limits, type Reader } from '../../approval/index.js'
+import { limits, type Reader, type ReadMode } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import type { SettledEvent } from '../../client/follow/index.js'
 import type { CountersignClient, ReadAs } from '../../client/index.js'
@@ -50,6 +50,8 @@ export interface Installer {
 
 interface Reported {
   readonly reads: readonly string[]
+  /** Default: it demands nothing of single values, as for a release. */
+  readonly readMode?: ReadMode
   readonly secrets?: () => readonly string[]
   /** The health command counts only while this holds. */
   readonly isRunning?: () => boolean
@@ -57,7 +59,12 @@ interface Reported {
 
 export function createReporter(
   { plan: { health }, aside, reader, key, isOnce, variables, warn }: InstallerOptions,
-  { reads, secrets = () => [], isRunning = () => true }: Reported,
+  {
+    reads,
+    readMode = { kind: 'files', hasIdentity: false },
+    secrets = () => [],
+    isRunning = () => true,
+  }: Reported,
 ): Reporter | undefined {
   if (key === undefined) return undefined
   return new Reporter({
@@ -66,6 +73,7 @@ export function createReporter(
     key,
     isOnce,
     reads,
+    readMode,
     refused: warn,
     everyMs: isOnce ? limits.reportEveryMsMax : undefined,
     health: health && {

@@ -2,7 +2,7 @@
 import { stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
-import { isPath, validateCheckReport } from '../../approval/index.js'
+import { isPath, validateCheckReport, type ReadMode } from '../../approval/index.js'
 import { releasePath } from '../../kubernetes/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { decodeText } from '../../base/text.js'
@@ -42,6 +42,11 @@ export interface Plan {
   readonly memory: string
   /** The narrowest prefix that covers everything that the templates read. */
   readonly prefix: string
+}
+
+export function readModeOf({ service, identities, files }: Plan): ReadMode {
+  const inputs = files.flatMap(({ template }) => template.inputs)
+  return { kind: 'files', service, hasIdentity: identities !== undefined, inputs }
 }
 
 export interface ReleasePlan {

@@ -2,7 +2,7 @@
  * The template language of the file agent (docs/file-agent.md). Parsing finds every path that a
  * template reads, so the agent fetches nothing else. This file does no I/O.
  */
-import { isPath } from '../../approval/index.js'
+import { isPath, type FileInput } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { sealedIn } from '../../client/held-sealed.js'
 import type { FindingPlace } from '../../client/review/index.js'
@@ -32,6 +32,8 @@ import { split, type Tag } from './template-tags.js'
 export interface Template<Content = string | Uint8Array> {
   /** The paths and prefixes (ending in "/") that the template reads. */
   readonly reads: readonly string[]
+  /** What it demands of them, for the review of a change. */
+  readonly inputs: readonly FileInput[]
   /**
    * Prefixes that the author may have meant instead of a path. Their content distinguishes a typo from an empty list.
    */
@@ -59,13 +61,18 @@ export function parseTemplate(text: string, name: string, to = ''): Template<str
   const reads = new Set<string>()
   const mayMean = new Set<string>()
   const laidOut = new Set<string>()
+  const inputs: FileInput[] = []
   let at = 0
   let loops = 0
   let depth = 0
   const whole = sequence(null)
   const hasIni = parts.some((part) => typeof part === 'object' && /^ini\s/.test(part.words))
+  const demanded = new Set(inputs.map(({ from }) => from))
+  for (const from of reads)
+    if (!demanded.has(from)) inputs.push({ from, as: 'any', isOptional: true })
   return {
     reads: [...reads],
+    inputs,
     mayMean: [...mayMean],
     laidOut: [...laidOut],
     render(values, warn = () => undefined, secrets = new Map()) {
@@ -114,6 +121,10 @@ export function parseTemplate(text: string, name: string, to = ''): Template<str
     const [, form = 'line', reference = '', otherwise] = match
     const from = referenceOf(tag, reference)
     const instead = otherwise === undefined ? undefined : jsonOf(tag, otherwise)
+    // A tag in a block may never be rendered, so it demands nothing.
+    if (depth === 0) {
+      inputs.push({ from: from.from, as: demandOf(form, from), isOptional: instead !== undefined })
+    }
     if (form !== 'line' && form !== 'text' && form !== 'json') {
       return blaming(from, escaped(tag, form as Escape, from, otherwise))
     }
@@ -354,6 +365,17 @@ function blamed(error: CountersignError, path: string, { secrets }: Scope): Unde
   const secret = secrets.get(path)
   const mayLackIdentity = secret?.kind === 'closed' && secret.mayLackIdentity
   return new Undeliverable(error, { paths: [path], mayLackIdentity })
+}
+
+function demandOf(form: string, from: Reference): FileInput['as'] {
+  if (from.keys.length > 0) return 'any'
+  if (isPrefix(from)) {
+    if (form === 'line' || form === 'text' || form === 'json') return 'any'
+    return form === 'tree' ? 'json' : form === 'shell' ? 'env' : form
+  }
+  if (form === 'line') return form
+  if (form === 'text') return 'scalar'
+  return form === 'tree' || form === 'yaml' ? 'any' : 'value'
 }
 
 function losesNesting(from: Reference, value: Json | undefined): boolean {

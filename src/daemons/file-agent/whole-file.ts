@@ -35,6 +35,13 @@ export function wholeFile(file: WholeFile): Template {
   }
   return {
     reads: [from],
+    inputs: [
+      {
+        from,
+        as: file.format ?? `text-or-${formatOf(file.to) ?? 'text'}`,
+        isOptional: file.allowEmpty,
+      },
+    ],
     mayMean,
     laidOut: [from],
     render,

@@ -1,4 +1,5 @@
 /** What a review needs to write settings as a file. It loads no parser, so the page may import it. */
+export { settingsFormats } from './formats.js'
 export { isRawMap, Plain, plainWord, type RawMap, type RawValue } from './raw-value.js'
 export { treeAt, treeOf } from './tree.js'
 export { placeText, type Place, type PlacedLine } from './write/places.js'

@@ -15,6 +15,7 @@ import type { RiskReport, Subject } from '../../risk/index.js'
 import { encodeDetached, type Json, type Signer } from '../../signing/index.js'
 import { OwnService } from '../incidents/own-service.js'
 import type { Clock } from '../ports/index.js'
+import type { ServiceReview } from './services/service-review.js'
 
 /** Delay before a report that could not be submitted is made again. */
 const retryMs = 100
@@ -29,6 +30,7 @@ interface AnalyserOptions {
   readonly machine: Machine
   readonly turns: Turns
   readonly assess: (subject: Subject) => Promise<RiskReport>
+  readonly services: Pick<ServiceReview, 'findings'>
   readonly clock: Clock
   readonly log: Pick<Logger, 'debug' | 'warn' | 'error'>
   /** True if this node leads and has applied everything that earlier leaders committed. */
@@ -129,7 +131,7 @@ export class Analyser {
 
   /** Returns null if no report is needed, or this node's key may not sign one. */
   async #reportOn(changeId: string): Promise<Command | null> {
-    const { machine, key, log, assess, turns } = this.#options
+    const { machine, key, log, assess, turns, services } = this.#options
     const person = this.#service.person()
     const change = machine.reads.reported(changeId)
     if (person === null || change === undefined) return null
@@ -141,7 +143,8 @@ export class Analyser {
     }
     if (change.keyIds.includes(key.keyId)) return null
     try {
-      const subject = await turns.run(machine.reads.subject(changeId))
+      const undeliverable = await services.findings(changeId)
+      const subject = await turns.run(machine.reads.subject(changeId, undeliverable))
       return subject === undefined ? null : this.#signed(person, change, await assess(subject))
     } catch (thrown) {
       // Submit nothing: without a report the top tier applies, while a partial one could rate the change too low.

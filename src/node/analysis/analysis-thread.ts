@@ -7,6 +7,8 @@ import { turns } from '../../base/turns.js'
 import type { Edit, KnownSecret, RiskReport, Subject } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import type { AnalysisRequest } from './analysis-worker.js'
+import type { Cause } from './services/faults.js'
+import type { Trial } from './services/trial.js'
 import { headOf, SubjectSender } from './subject-data.js'
 
 /** An analysis that takes longer is abandoned, and its thread is terminated. */
@@ -16,7 +18,7 @@ const timeoutPerPathMs = 15
 /** By default V8 lets each thread's young generation grow to 48 MiB, and keeps that memory. */
 const resourceLimits = { maxYoungGenerationSizeMb: 3 }
 
-type AnalysisReply = { readonly report: RiskReport } | { readonly failure: string }
+type Reply<Result> = { readonly result: Result } | { readonly failure: string }
 
 export class AnalysisThread {
   readonly #version: string
@@ -31,16 +33,28 @@ export class AnalysisThread {
 
   /** Runs one analysis at a time. Rejects with INTERNAL. */
   assess(subject: Subject): Promise<RiskReport> {
-    const report = this.#last.then(async () => {
-      const answer = await this.#request(subject, {
+    return this.#inOrder(async () => {
+      const request: AnalysisRequest = {
+        subject: headOf(subject),
         secrets: await this.#secrets.scan(subject.edits),
         secretsOfPlan: await this.#secrets.scan(subject.plan?.edits ?? []),
-      })
-      if ('report' in answer) return answer.report
+      }
+      return this.#request<RiskReport>(request, subject)
+    })
+  }
+
+  /** Shares the thread and its queue with the analyses. Rejects with INTERNAL. */
+  runTrial(trial: Trial): Promise<readonly Cause[]> {
+    return this.#inOrder(() => this.#request<readonly Cause[]>(trial))
+  }
+
+  #inOrder<Result>(ask: () => Promise<Reply<Result>>): Promise<Result> {
+    const result = this.#last.then(ask).then((answer) => {
+      if ('result' in answer) return answer.result
       throw new CountersignError('INTERNAL', `A change could not be analysed: ${answer.failure}`)
     })
-    this.#last = report.catch(() => undefined)
-    return report
+    this.#last = result.catch(() => undefined)
+    return result
   }
 
   async close(): Promise<void> {
@@ -53,24 +67,25 @@ export class AnalysisThread {
     await thread?.terminate()
   }
 
-  async #request(
-    subject: Subject,
-    secrets: Omit<AnalysisRequest, 'subject'>,
-  ): Promise<AnalysisReply> {
+  async #request<Result>(
+    request: AnalysisRequest | Trial,
+    subject?: Subject,
+  ): Promise<Reply<Result>> {
     this.#thread ??= await this.#open()
     const thread = this.#thread
     // The thread keeps the process alive only while a request is pending.
     thread.ref()
     try {
-      for (const portion of this.#sender.portionsOf(subject)) {
+      for (const portion of subject === undefined ? [] : this.#sender.portionsOf(subject)) {
         thread.postMessage(portion)
         if (turns.isSpent()) await turns.next()
       }
       if (this.#thread !== thread) throw new Error('The thread has ended.')
-      const request: AnalysisRequest = { subject: headOf(subject), ...secrets }
       thread.postMessage(request)
-      const signal = AbortSignal.timeout(timeoutMs + timeoutPerPathMs * subject.edits.length)
-      return ((await once(thread, 'message', { signal })) as [AnalysisReply])[0]
+      const signal = AbortSignal.timeout(
+        timeoutMs + timeoutPerPathMs * (subject?.edits.length ?? 0),
+      )
+      return ((await once(thread, 'message', { signal })) as [Reply<Result>])[0]
     } catch (cause) {
       await this.#end()
       throw new CountersignError('INTERNAL', 'The risk analysis of a change did not finish.', {

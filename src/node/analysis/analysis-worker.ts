@@ -1,6 +1,8 @@
 import { parentPort, workerData } from 'node:worker_threads'
+import { atOnce } from '../../base/steps.js'
 import { assess, type KnownSecret } from '../../risk/index.js'
 import { analysesWith } from './analyses.js'
+import { runTrial, type Trial } from './services/trial.js'
 import { SubjectReceiver, type Portion, type SubjectHead } from './subject-data.js'
 
 export interface AnalysisRequest {
@@ -12,16 +14,20 @@ export interface AnalysisRequest {
 const version = workerData as string
 const receiver = new SubjectReceiver()
 
-parentPort?.on('message', (message: Portion | AnalysisRequest) => {
+parentPort?.on('message', (message: Portion | AnalysisRequest | Trial) => {
   if ('list' in message) {
     receiver.receive(message)
     return
   }
-  const { subject, secrets, secretsOfPlan } = message
   try {
+    if ('input' in message) {
+      parentPort?.postMessage({ result: atOnce(runTrial(message)) })
+      return
+    }
+    const { subject, secrets, secretsOfPlan } = message
     const [own, ofPlan] = [analysesWith(secrets), analysesWith(secretsOfPlan)]
     const report = assess(receiver.subjectOf(subject), own, version, ofPlan)
-    parentPort?.postMessage({ report })
+    parentPort?.postMessage({ result: report })
   } catch (thrown) {
     parentPort?.postMessage({ failure: thrown instanceof Error ? thrown.stack : String(thrown) })
   }

@@ -9,8 +9,9 @@ import type { Json } from '../../signing/index.js'
 import type { Machine } from '../../queries/index.js'
 import type { Command } from '../../state-machine/index.js'
 import type { LeadershipTracker } from '../engine/leadership.js'
-import { covers } from '../engine/watch-hub.js'
-import type { Clock, Consumer, NodePort, Peers } from '../ports/index.js'
+import { covers, watchModesMax } from '../engine/watch-hub.js'
+import type { Clock, Consumer, NodePort, Peers, WatchMode } from '../ports/index.js'
+import type { ServiceReview } from './services/service-review.js'
 
 const reportEveryMs = 5_000
 /** A follower's list stays valid long enough to survive two lost messages. */
@@ -23,13 +24,18 @@ interface ConsumersOptions {
   readonly clock: Pick<Clock, 'monotonicMs' | 'after'>
   readonly leadership: () => Pick<LeadershipTracker, 'leads' | 'leader'>
   readonly watching: () => readonly Consumer[]
+  readonly modes: () => readonly WatchMode[]
 }
 
 export class Consumers {
   readonly #options: ConsumersOptions
   readonly #reported = new Map<
     NodeId,
-    { readonly atMs: number; readonly all: readonly Consumer[] }
+    {
+      readonly atMs: number
+      readonly all: readonly Consumer[]
+      readonly modes: readonly WatchMode[]
+    }
   >()
   #cancel: () => void = () => undefined
 
@@ -48,8 +54,21 @@ export class Consumers {
     this.#cancel()
   }
 
-  received(from: NodeId, all: readonly Consumer[]): void {
-    this.#reported.set(from, { atMs: this.#options.clock.monotonicMs(), all })
+  received(from: NodeId, all: readonly Consumer[], modes: readonly WatchMode[] = []): void {
+    this.#reported.set(from, {
+      atMs: this.#options.clock.monotonicMs(),
+      all,
+      modes: modes.slice(0, watchModesMax),
+    })
+  }
+
+  /** Returns how the watchers that send no reports say that they read. */
+  modes(): readonly WatchMode[] {
+    const since = this.#options.clock.monotonicMs() - countsForMs
+    const others = [...this.#reported.values()].flatMap(({ atMs, modes }) =>
+      atMs < since ? [] : modes,
+    )
+    return [...this.#options.modes(), ...others]
   }
 
   /** Returns the sorted names of the known consumers of any of the paths. */
@@ -68,7 +87,13 @@ export class Consumers {
     const { leads, leader } = this.#options.leadership()
     if (leads || leader === null) return
     const all = this.#options.watching().slice(0, consumersMax)
-    if (all.length > 0) this.#options.peers.sendFrame(leader, { kind: 'consumers', consumers: all })
+    const modes = this.#options.modes()
+    if (all.length + modes.length === 0) return
+    this.#options.peers.sendFrame(leader, {
+      kind: 'consumers',
+      consumers: all,
+      ...(modes.length > 0 && { modes }),
+    })
   }
 }
 
@@ -80,6 +105,7 @@ interface RiskReportsOptions {
   readonly read: NodePort['read']
   readonly clock: Pick<Clock, 'wallMs'>
   readonly consumers: Pick<Consumers, 'of'>
+  readonly services: Pick<ServiceReview, 'findings'>
   readonly turns: Turns
   readonly assess: (subject: Subject) => Promise<RiskReport>
 }
@@ -99,12 +125,15 @@ export class RiskReports {
   }
 
   readonly preview = async (command: Command): Promise<Json | null> => {
-    const { machine, read, clock, turns } = this.#options
+    const { machine, read, clock, turns, services } = this.#options
     // Previews share a queue with real reports, and clients can request any number of them.
     if (this.#previews >= previewsMax) return null
     this.#previews += 1
     try {
-      const steps = await read('linearizable', () => machine.reads.proposedSubject(command))
+      const undeliverable = await services.findings(command)
+      const steps = await read('linearizable', () =>
+        machine.reads.proposedSubject(command, undeliverable),
+      )
       const subject = await turns.run(steps.value)
       if (subject === undefined) return null
       // Log time, the cluster's agreed time, stands still in an idle cluster. The real proposal would advance it.

@@ -122,7 +122,7 @@ function handleControlFrame(
       audit.cosignatureReceived(from, frame)
       return
     case 'consumers':
-      consumers.received(from, frame.consumers)
+      consumers.received(from, frame.consumers, frame.modes)
       return
     case 'statement':
       relay.received(from, frame)

@@ -6,10 +6,20 @@
  *
  * Neither phase blocks the event loop. Live watchers that do not fit into a turn get their batches in a later one.
  */
+import { readModeLengthMax } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Turns } from '../../base/turns.js'
 import { isFor, type Audience, type WrittenBatch } from '../../queries/index.js'
-import type { Consumer, WatchBatch, WatchRequest, WatchSubscription } from '../ports/index.js'
+import type {
+  Consumer,
+  WatchBatch,
+  WatchMode,
+  WatchRequest,
+  WatchSubscription,
+} from '../ports/index.js'
+
+/** Different ways of reading that a node keeps of its watchers. Anybody can make them up. */
+export const watchModesMax = 64
 
 /**
  * Yields the reader's batches under the prefix after a revision, oldest first. A step never splits a revision. The
@@ -39,6 +49,7 @@ export class WatchHub {
   readonly #catchUp: CatchUp
   readonly #appliedIndex: () => number
   readonly #turns: Turns
+  readonly #modes = new Map<string, { readonly mode: WatchMode; readonly watchers: Set<Watcher> }>()
   readonly #watchersMax: number
   readonly #watchers = new Set<Watcher>()
   readonly #byPrefix = new Map<string, Set<Watcher>>()
@@ -72,6 +83,23 @@ export class WatchHub {
     return [...found.values()]
   }
 
+  modes(): readonly WatchMode[] {
+    return [...this.#modes.values()].map(({ mode }) => mode)
+  }
+
+  /** Returns the function that forgets it again. */
+  #noteMode({ prefix, readMode }: WatchRequest, watcher: Watcher): () => void {
+    if (readMode === undefined || readMode.length > readModeLengthMax) return () => undefined
+    const key = `${prefix} ${readMode}`
+    const alike = this.#modes.get(key) ?? { mode: { prefix, readMode }, watchers: new Set() }
+    if (this.#modes.size < watchModesMax) this.#modes.set(key, alike)
+    alike.watchers.add(watcher)
+    return () => {
+      alike.watchers.delete(watcher)
+      if (this.#modes.get(key)?.watchers.size === 0) this.#modes.delete(key)
+    }
+  }
+
   watch(request: WatchRequest, next: (batch: WatchBatch) => void): WatchSubscription {
     if (this.#watchers.size >= this.#watchersMax) {
       throw new CountersignError(
@@ -90,9 +118,11 @@ export class WatchHub {
     this.#watchers.add(watcher)
     const alike = this.#byPrefix.get(watcher.prefix) ?? new Set()
     this.#byPrefix.set(watcher.prefix, alike.add(watcher))
+    const forgetMode = this.#noteMode(request, watcher)
     void this.#runCatchUp(watcher)
     return {
       close: () => {
+        forgetMode()
         this.#remove(watcher)
       },
       // During catch-up, more activations of the same revision may follow.

@@ -1,4 +1,5 @@
 /** Types only: the interfaces that a node offers, and those it depends on. server/start/ connects them. */
+import type { ReportBody } from '../../approval/index.js'
 import type { Command, CommandResult, MachineEvent } from '../../state-machine/index.js'
 import type { Json } from '../../signing/index.js'
 import type {
@@ -37,6 +38,7 @@ export type {
   OwnClockFacts,
   ClockTrust,
   Consumer,
+  WatchMode,
   ControlFrame,
   CopySeen,
   Defer,
@@ -135,4 +137,12 @@ export interface NodePort {
    * another node leads or after a timeout.
    */
   leaderSilent(clientAddress: string): Promise<void>
+}
+
+/** The review of what services will get (docs/services-review.md). */
+export interface ServiceReviewPort {
+  /** Learns from a verified report how its units read. */
+  hear(report: ReportBody): void
+  /** Takes the id of a change, or a proposal that would be accepted. Everybody who may see that may see the result. */
+  warnings(of: string | Command): Promise<readonly string[]>
 }

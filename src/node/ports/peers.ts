@@ -183,3 +183,9 @@ export interface Peers {
   leave(): void
   stop(): Promise<void>
 }
+
+/** How a watcher says that it reads (approval/read-mode.ts). */
+export interface WatchMode {
+  readonly prefix: string
+  readonly readMode: string
+}

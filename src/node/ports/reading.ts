@@ -29,6 +29,8 @@ export interface WatchRequest {
   readonly afterRevision?: number
   /** The name that the watching service gives itself. */
   readonly consumer?: string
+  /** How the watcher says that it reads. */
+  readonly readMode?: string
   /** Selects the stage of a rollout. Absent for an anonymous reader. */
   readonly reader?: Reader
   /** If true, the watcher gets each step of a rollout, whomever it reaches. Edges ask for that. */

@@ -27,6 +27,7 @@ import type { Steps } from '../../base/steps.js'
 import {
   configurationOf,
   type Edit,
+  type Finding,
   type PastChange,
   type Plan,
   type Subject,
@@ -140,10 +141,11 @@ export function proposalOf({ state, reader }: ReadContext, change: ChangeRow): P
 export function* gatherSubject(
   current: () => ReadContext,
   find: (context: ReadContext) => Proposal | undefined,
+  undeliverable: readonly Finding[] = [],
 ): Steps<Subject | undefined> {
   const [context, proposal] = yield* paced(() => [current(), find(current())] as const)
   if (proposal === undefined) return undefined
-  const steps = subjectOf(context, proposal)
+  const steps = subjectOf(context, proposal, undeliverable)
   while (current().state === context.state) {
     const step = steps.next()
     if (step.done === true) return step.value
@@ -154,12 +156,17 @@ export function* gatherSubject(
 
 /**
  * Returns undefined if every value is sealed: there is nothing to analyse, and without a report the top tier applies.
- * If only some are sealed, the others are still analysed.
+ * If only some are sealed, or a service could not start with them, there is a report all the same.
  */
-function* subjectOf(context: ReadContext, proposal: Proposal): Steps<Subject | undefined> {
+function* subjectOf(
+  context: ReadContext,
+  proposal: Proposal,
+  undeliverable: readonly Finding[],
+): Steps<Subject | undefined> {
   const { state } = context
   const { changeId, title, author, ops, planOps, dependsOn } = proposal
-  if ([...ops, ...planOps].every((op) => 'sealed' in op)) return undefined
+  if (undeliverable.length === 0 && [...ops, ...planOps].every((op) => 'sealed' in op))
+    return undefined
   const approvals = approvalsAfter(context, ops)
   // Every reader of the change gets its report, whose findings could quote any input or confirm a guess at it.
   const filter = filterForReadersOf(context, shownByOps([...ops, ...planOps], proposal.parts))
@@ -187,6 +194,7 @@ function* subjectOf(context: ReadContext, proposal: Proposal): Steps<Subject | u
     ...sealedAmong(ops),
     ...(plan && { plan }),
     ...approvals,
+    ...(undeliverable.length > 0 && { undeliverable }),
     ...(yield* aroundLayouts(state, own.edits, plan?.edits ?? [], filter)),
     ...proposal.safeguards,
     limits: [...(hasOlderChanges(state) ? ['history' as const] : []), ...limits],

@@ -36,7 +36,7 @@ import type { CheckResultView, CheckView } from '../../state-machine/index.js'
 import { isNoise, type NodeReads } from '../access/index.js'
 import { admit, Encoded, fromThrown, readFor, sendJson } from '../http/index.js'
 import { changesPage, readInTurns } from '../reading/index.js'
-import { warnedChange, type Fleet } from '../reports/index.js'
+import { warnedChange, withServiceWarnings, type Fleet } from '../reports/index.js'
 import { messageBytesMax, proposalBytesMax } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
 import type { SignedMessage } from '../../wire/index.js'
@@ -105,7 +105,8 @@ export function addChangeRoute(
         readFor(reply),
         (now: () => ConfigReads) => changeAnswer(now, units, changeId, request.query.asker),
       )
-      return sendJson(reply, value)
+      const change = await withServiceWarnings(units, value.change, value.change.changeId)
+      return sendJson(reply, { ...value, change })
     },
   )
 }

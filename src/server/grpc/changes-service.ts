@@ -21,7 +21,7 @@ import {
 } from '../../wire/index.js'
 import { isNoise, type NodeReads, type ReaderIdentity } from '../access/index.js'
 import { changesPage, differenceOf, readInTurns, readPaced } from '../reading/index.js'
-import { warnedChange, warnedPreview, type Fleet } from '../reports/index.js'
+import { warnedChange, warnedPreview, withServiceWarnings, type Fleet } from '../reports/index.js'
 import * as fields from './fields.js'
 import {
   IncomingRequest,
@@ -83,7 +83,7 @@ export function changesService(
         { consistency: 'local', caller },
         (now: () => ConfigReads) => warnedChange(now, context.units, value),
       )
-      return { change: warned.value, revision }
+      return { change: await withServiceWarnings(context.units, warned.value, id), revision }
     }),
     list: unary(context, methods.list, async (request, caller) => {
       const filter = filterOf(request)
@@ -125,9 +125,11 @@ export function changesService(
         (now: () => ConfigReads) => warnedPreview(now, context.units, found, message.envelope),
       )
       // Risk analysis is expensive, so it runs only for a proposal that would be accepted.
-      const risk = value.result.kind === 'accepted' ? await reads.previewRisk(command) : null
+      const isAccepted = value.result.kind === 'accepted'
+      const risk = isAccepted ? await reads.previewRisk(command) : null
+      const warned = isAccepted ? await withServiceWarnings(context.units, value, command) : value
       const diff = await turns.run(encodeDiff(value))
-      const preview = { ...explainedPreview(value, context.wallMs()), diff: [] }
+      const preview = { ...explainedPreview(warned, context.wallMs()), diff: [] }
       return joined([...diff, methods.preview.response.encode({ preview, risk, revision })])
     }),
   }

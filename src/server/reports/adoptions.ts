@@ -13,7 +13,7 @@ import {
   type KnownUnit,
   type SignalProblem,
 } from '../../incidents/index.js'
-import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
+import type { ConfigReads, ServiceReviewPort, UnitsPort } from '../../node/ports/index.js'
 import type { DeliveredChange } from '../../queries/index.js'
 import { adoptionsMax } from './limits.js'
 import { explainSuspects } from './suspects.js'
@@ -27,6 +27,7 @@ export interface AdoptionQuery {
 
 /** A node's units, and what else decides about their stages and rollbacks. */
 export interface Fleet extends UnitsPort {
+  readonly review?: ServiceReviewPort | undefined
   /** Returns the running rollouts and the latest changes, restricted ones too. */
   readonly deliveries: () => readonly DeliveredChange[]
   /** Returns those of these signals that are not good. */

@@ -15,7 +15,10 @@ import { Listening, reportTickMs } from './listening.js'
 import { ReportRelay } from './relay.js'
 import { standsInBy } from './stands-in.js'
 
-export interface NodeReportsOptions extends Pick<Fleet, 'deliveries' | 'signalProblems'> {
+export interface NodeReportsOptions extends Pick<
+  Fleet,
+  'deliveries' | 'review' | 'signalProblems'
+> {
   readonly present: PresentState
   readonly clock: Pick<Clock, 'wallMs' | 'after'>
   readonly peers: PeerReports
@@ -41,6 +44,7 @@ interface Outgoing {
 export class NodeReports implements Fleet {
   readonly deliveries: Fleet['deliveries']
   readonly signalProblems: Fleet['signalProblems']
+  readonly review: Fleet['review']
   readonly intake: ReportIntake
   readonly #options: NodeReportsOptions
   readonly #listening: Listening
@@ -56,6 +60,7 @@ export class NodeReports implements Fleet {
   constructor(options: NodeReportsOptions) {
     const { present, clock, key } = options
     this.#options = options
+    this.review = options.review
     this.deliveries = options.deliveries
     this.signalProblems = options.signalProblems
     this.#listening = new Listening(() => clock.wallMs(), { standsIn: standsInBy(present, clock) })
@@ -122,6 +127,7 @@ export class NodeReports implements Fleet {
 
   #keep(body: ReportBody, envelope: Envelope, through: string | null): Taken {
     const taken = this.#listening.registry.take(body, this.#listening.now(), through)
+    if (taken === 'taken' || taken === 'full') this.review?.hear(body)
     if (through !== null || (taken !== 'taken' && taken !== 'full')) return taken
     for (const peer of this.#options.peers.ids()) {
       const outgoing = this.#to(peer)

@@ -20,6 +20,7 @@ import {
 import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
 import type { ChangeView, PreviewView } from '../../queries/index.js'
 import type { Envelope } from '../../signing/index.js'
+import type { Command } from '../../state-machine/index.js'
 import type { Fleet } from './adoptions.js'
 
 export function* warnedChange(
@@ -52,6 +53,16 @@ export function* warnedPreview(
     ...warnOfOlderReaders(now(), port, envelope, rules),
   ]
   return warnings.length === 0 ? preview : { ...preview, warnings }
+}
+
+/** Call it only once the caller was allowed to see the change, or its preview was accepted. */
+export async function withServiceWarnings<View extends Pick<ChangeView, 'warnings'>>(
+  { review }: Fleet,
+  view: View,
+  of: string | Command,
+): Promise<View> {
+  const found = (await review?.warnings(of)) ?? []
+  return found.length === 0 ? view : { ...view, warnings: [...found, ...(view.warnings ?? [])] }
 }
 
 function decodeProposal(envelope: Envelope): ProposeBody | null {

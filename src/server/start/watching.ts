@@ -110,6 +110,7 @@ async function startUnits(
     present: node.present,
     clock: node.clock,
     peers: node.peerReports,
+    review: node.serviceReview,
     deliveries: () => known.of(machine.status().appliedIndex, () => machine.reads.deliveries()),
     signalProblems,
     key: await readServiceKey(config, 'detector'),

@@ -159,6 +159,7 @@ export const configMethods = {
         lineage: optional(flag),
         /** The name of the watching service. The server validates it. */
         consumer: optional(text),
+        readMode: optional(text),
         reader: optional(reader),
         everyStage: optional(flag),
         /** 0 means the whole history; absent means from now on. */

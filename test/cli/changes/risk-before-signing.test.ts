@@ -125,3 +125,22 @@ await t.test('nodes that are older, or cannot say, keep nobody from proposing', 
   const preview = await cs('preview --as alice --title z --set /prod/z=1', older)
   t.match(preview.stderr, 'The leader runs an older version than this program.')
 })
+
+await t.test(
+  'the question names a service that could not start, also without a report',
+  async (t) => {
+    const warning = 'High risk: shop could not start with this: "b" is null. Change it.'
+    const warned: typeof lone = {
+      ...lone,
+      async preview(message) {
+        const { value, revision } = await lone.preview(message)
+        return { value: { ...value, warnings: [warning] }, revision }
+      },
+    }
+    const line = 'propose --as alice --title y --set /prod/b=null'
+    t.same((await cs(line, warned)).asked, [
+      'shop could not start with this. Propose "y" anyway? [y/N] ',
+    ])
+    t.match(await cs(`${line} --yes`, warned), { stdout: 'OPEN', stderr: warning })
+  },
+)

@@ -19,6 +19,7 @@ function nodeOf(leader: string | null, watching: readonly Consumer[]) {
     clock,
     leadership: () => ({ leads: leader === 'self', leader }),
     watching: () => watching,
+    modes: () => [],
   })
   consumers.start()
   return { clock, sent, consumers }

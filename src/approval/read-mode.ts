@@ -1,0 +1,108 @@
+/**
+ * How a unit reads its values, as words for its reports or its watch (docs/services-review.md). For example:
+ * `environment identity allow=PATH`, or `files service=shop in=/prod/shop/ yaml=app/ line?=banner`.
+ */
+import { isPath } from './forms/path.js'
+import { isId } from './forms/shape.js'
+import { textBytesOf } from './bodies/report.js'
+import { limits } from './limits.js'
+import type { Id, Label, UnitReport } from './types.js'
+
+export interface ReadMode {
+  readonly kind: 'environment' | 'files' | 'library'
+  /** The name that the unit gives its service. */
+  readonly service?: Id | undefined
+  readonly hasIdentity: boolean
+  /** The names of `exec --allow`. */
+  readonly allowed?: readonly string[]
+  /** What its files read. */
+  readonly inputs?: readonly FileInput[]
+}
+
+export interface FileInput {
+  /** A path, or a prefix that ends in "/". */
+  readonly from: string
+  /**
+   * A format, or `text-or-FORMAT` if a string is written as it is. A tag of a template takes a `line`, a `scalar`, a
+   * `value` other than null, or `any`.
+   */
+  readonly as: string
+  readonly isOptional: boolean
+}
+
+const labelName = 'countersign/reads'
+/** A longer text loses its last inputs, which are then not checked. */
+export const readModeLengthMax = 2048
+/** What a report keeps free for the labels that a relay or a later step adds. */
+const spare = { labels: 3, bytes: 384 }
+
+/** Returns an empty text if not even the allowed names fit, because a part of them would cause false alarms. */
+export function writeReadMode(mode: ReadMode, lengthMax = readModeLengthMax): string {
+  const { kind, service = '', hasIdentity, allowed = [], inputs = [] } = mode
+  const folder = commonFolderOf(inputs)
+  let text = [
+    kind,
+    ...(isId(service) ? [`service=${service}`] : []),
+    ...(hasIdentity ? ['identity'] : []),
+    ...allowed.filter((name) => /^\w+$/.test(name)).map((name) => `allow=${name}`),
+    ...(folder === '' ? [] : [`in=${folder}`]),
+  ].join(' ')
+  if (text.length > lengthMax) return ''
+  const words = inputs.map(
+    ({ from, as, isOptional }) => ` ${as}${isOptional ? '?' : ''}=${from.slice(folder.length)}`,
+  )
+  for (const word of new Set(words)) if (text.length + word.length <= lengthMax) text += word
+  return text
+}
+
+function commonFolderOf(inputs: readonly FileInput[]): string {
+  let folder = inputs[0]?.from.replace(/[^/]*$/, '') ?? ''
+  for (const { from } of inputs) {
+    while (folder.length > 1 && !from.startsWith(folder)) folder = folder.replace(/[^/]*\/$/, '')
+  }
+  return folder
+}
+
+/** Returns undefined for an unknown kind. Unknown words, which later builds may add, are ignored. */
+export function parseReadMode(text: string): ReadMode | undefined {
+  const [kind, ...words] = text.length > readModeLengthMax ? [] : text.split(' ')
+  if (kind !== 'environment' && kind !== 'files' && kind !== 'library') return undefined
+  const allowed: string[] = []
+  const inputs: FileInput[] = []
+  let service: Id | undefined
+  let folder = ''
+  for (const word of words) {
+    const [, name, optional, value = ''] = /^([a-z-]+)(\?)?=(.*)$/.exec(word) ?? []
+    const from = folder + value
+    if (name === 'service') service = isId(value) ? value : undefined
+    else if (name === 'allow') allowed.push(value)
+    else if (name === 'in') folder = value
+    else if (name !== undefined && (from === '/' || isPath(from.replace(/\/$/, '')))) {
+      inputs.push({ from, as: name, isOptional: optional !== undefined })
+    }
+  }
+  return { kind, service, hasIdentity: words.includes('identity'), allowed, inputs }
+}
+
+/** Released nodes refuse new fields, so the text goes into as many labels of one name as it needs and as fit. */
+export function withReadMode(report: UnitReport, mode: ReadMode): UnitReport {
+  const labels = [...(report.labels ?? [])]
+  const each = limits.readerTextMax
+  const freeBytes = limits.reportedUnitBytesMax - spare.bytes - textBytesOf(report)
+  const free = Math.min(
+    limits.readerLabelsMax - spare.labels - labels.length,
+    Math.floor(freeBytes / (labelName.length + each)),
+  )
+  const text = writeReadMode(mode, Math.min(readModeLengthMax, free * each))
+  for (let at = 0; at < text.length; at += each) {
+    labels.push({ name: labelName, value: text.slice(at, at + each) })
+  }
+  return text === '' ? report : { ...report, labels }
+}
+
+/** Returns an empty text if the unit does not say how it reads. */
+export function readModeTextIn(labels: readonly Label[] = []): string {
+  let text = ''
+  for (const { name, value } of labels) if (name === labelName) text += value
+  return text
+}

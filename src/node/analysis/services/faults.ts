@@ -1,0 +1,69 @@
+/** What the review finds, and how people are told. */
+import type { Id, Path } from '../../../approval/index.js'
+import { firstFew } from '../../../base/wording.js'
+import { fitted, type Finding } from '../../../risk/index.js'
+import type { ChangeScene } from '../../../queries/index.js'
+import type { KnownReader } from './known-readers.js'
+
+export interface Cause {
+  readonly path?: Path | undefined
+  /** A sentence that quotes no value. */
+  readonly why: string
+  readonly advice: string
+}
+
+export interface Fault extends Cause {
+  readonly who: string
+  /** `likely`: the service loses something that it may need. `if-environment`: nobody knows how it reads. */
+  readonly certainty: 'certain' | 'likely' | 'if-environment'
+  readonly isInPlan?: boolean
+}
+
+export const restrictedCause: Cause = {
+  why: 'The reason is at a restricted path.',
+  advice: 'Ask somebody who may read all of its values.',
+}
+
+/** Several services may share one key, unless it has a scope. */
+export function serviceNameOf(
+  { person, mode }: KnownReader,
+  { before }: ChangeScene,
+): Id | undefined {
+  const hasScope = person !== null && before.person(person)?.scope !== undefined
+  return hasScope ? person : (mode?.service ?? person ?? undefined)
+}
+
+export const whoIs = (reader: KnownReader, scene: ChangeScene): string =>
+  serviceNameOf(reader, scene) ?? 'A program without a name'
+
+const findingsMax = 8
+
+/** Returns one finding for each cause, the high ones first. */
+export function findingsOf(faults: readonly Fault[]): readonly Finding[] {
+  const causes = new Map<string, { readonly fault: Fault; readonly names: Set<string> }>()
+  for (const fault of faults) {
+    const key = `${fault.certainty} ${fault.why}`
+    const cause = causes.get(key) ?? { fault, names: new Set() }
+    causes.set(key, cause)
+    cause.names.add(fault.who)
+  }
+  return [...causes.values()]
+    .map(({ fault, names }) => findingOf(fault, firstFew([...names], 3)))
+    .sort((a, b) => Number(b.severity === 'high') - Number(a.severity === 'high'))
+    .slice(0, findingsMax)
+}
+
+function findingOf({ certainty, isInPlan, path, why, advice }: Fault, who: string): Finding {
+  const what = isInPlan === true ? "this change's rollback plan" : 'this'
+  const head =
+    certainty === 'if-environment'
+      ? `No unit has said how ${who} reads. Under exec, it could not start with ${what}`
+      : `${who} ${certainty === 'likely' ? 'might' : 'could'} not start with ${what}`
+  return {
+    ruleId: 'service.cannot-start',
+    severity: certainty === 'if-environment' ? 'low' : 'high',
+    ...(path !== undefined && { path }),
+    message: fitted(`${head}: ${why}`),
+    advice: fitted(advice),
+  }
+}

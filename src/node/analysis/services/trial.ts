@@ -1,0 +1,164 @@
+/** Delivers the values after a change as a reader would get them, and blames only what the change causes. */
+import {
+  isAtOrBelow,
+  isLayoutPath,
+  isSealedJson,
+  type FileInput,
+  type Path,
+} from '../../../approval/index.js'
+import type { Steps } from '../../../base/steps.js'
+import { textOf } from '../../../base/unknown-json.js'
+import { findUndeliverable } from '../../../formats/settings/deliver.js'
+import { settingsFormats } from '../../../formats/settings/without-parsers.js'
+import type { ReadFilter } from '../../../queries/index.js'
+import type { Json } from '../../../signing/index.js'
+import type { EntryContent } from '../../../state-machine/index.js'
+import type { Cause } from './faults.js'
+import { flatWeightOf, type Contents } from './stored-values.js'
+
+type Values = ReadonlyMap<Path, Json>
+
+interface Demand {
+  /** `as` may also be `environment`. */
+  readonly input: FileInput
+  readonly allowed: readonly string[]
+}
+
+/** Plain data, because it may go to another thread. */
+export interface Trial extends Demand {
+  /** The values that the change leaves alone, those that it replaces or deletes, and those that it writes. */
+  readonly kept: Values
+  readonly replaced: Values
+  readonly written: Values
+  readonly weight: number
+}
+
+/** Returns the whole trial, and a smaller one with only the written values. */
+export function* prepareTrials(
+  demand: Demand,
+  { before, after }: { readonly before: Contents; readonly after: Contents },
+  filter: ReadFilter,
+): Steps<readonly Trial[]> {
+  const parts = {
+    kept: new Map<Path, Json>(),
+    replaced: new Map<Path, Json>(),
+    written: new Map<Path, Json>(),
+  }
+  const weights = { kept: 0, replaced: 0, written: 0 }
+  const add = (part: keyof typeof parts, path: Path, content: EntryContent): number => {
+    const whole = filter.sees(path) ? standInFor(path, content, demand.input) : undefined
+    const value = whole === undefined ? undefined : filter.value(path, whole)
+    if (value === undefined) return 0
+    const weight = flatWeightOf(value, path.length)
+    parts[part].set(path, value)
+    weights[part] += weight
+    return weight
+  }
+  for (const [path, content] of after)
+    yield add(content === before.get(path) ? 'kept' : 'written', path, content)
+  for (const [path, content] of before)
+    if (content !== after.get(path)) yield add('replaced', path, content)
+  return [
+    { ...demand, ...parts, weight: weights.kept + weights.replaced + weights.written },
+    {
+      ...demand,
+      kept: new Map(),
+      replaced: new Map(),
+      written: parts.written,
+      weight: weights.written,
+    },
+  ]
+}
+
+/** About what an age file adds to a secret. */
+const sealBytes = 256
+
+/** A secret stands as a harmless text of about its length. */
+function standInFor(path: Path, content: EntryContent, { from }: FileInput): Json | undefined {
+  if (content.kind !== 'sealed') return content.value
+  // Readers ignore a sealed layout. If one secret is a whole file, all depends on its type, which is unknown.
+  if (isLayoutPath(path) || (path === from && isSealedJson(content.ciphertext))) return undefined
+  return 'x'.repeat(Math.max(1, 0.75 * content.ciphertext.length - sealBytes))
+}
+
+const oldFaultsMax = 8
+const causesMax = 3
+
+export function* runTrial(trial: Trial): Steps<readonly Cause[]> {
+  const { kept, replaced, written, weight } = trial
+  if (findFault(trial, new Map([...kept, ...written])) === undefined) return []
+
+  // A delivery ends at its first fault, so those that are there already are taken out.
+  const sound = new Map([...kept, ...replaced])
+  for (let found = 0; ; found++) {
+    yield weight
+    const old = findFault(trial, sound)
+    if (old === undefined) break
+    if (found < oldFaultsMax && removeSettings(sound, old.paths).length > 0) continue
+    removeSettings(sound, ['/'])
+    break
+  }
+
+  const values = new Map([...[...kept].filter(([path]) => sound.has(path)), ...written])
+  const causes: Cause[] = []
+  while (causes.length < causesMax) {
+    yield weight
+    const fault = findFault(trial, values)
+    if (fault === undefined) break
+    const blamed = removeSettings(values, fault.paths)
+    const path = [...blamed, ...fault.paths].find((each) => written.has(each))
+    causes.push({ path, why: fault.why, advice: fault.advice })
+    if (blamed.length === 0) break
+  }
+  return causes
+}
+
+/** Returns the removed paths. */
+function removeSettings(values: Map<Path, Json>, places: readonly string[]): readonly Path[] {
+  const paths = [...values.keys()].filter(
+    (path) => !isLayoutPath(path) && places.some((place) => isAtOrBelow(path, place)),
+  )
+  for (const path of paths) values.delete(path)
+  return paths
+}
+
+const usualAdvice = 'Change it, or move it to a path that the service does not read.'
+
+function findFault(
+  { input, allowed }: Demand,
+  values: Values,
+): (Cause & { readonly paths: readonly string[] }) | undefined {
+  const { from } = input
+  const value = values.get(from)
+  if (value === undefined && !from.endsWith('/')) return undefined
+  const isText = input.as.startsWith('text-or-') && typeof value === 'string'
+  const name = isText ? 'text' : input.as.replace(/^text-or-/, '')
+  const as = name === 'environment' ? name : settingsFormats.find((format) => format === name)
+  if (as === undefined) {
+    const misfit = value === undefined ? undefined : findTagMisfit(input, value)
+    if (misfit === undefined) return undefined
+    const why = `${from} would ${misfit}, which its template cannot take.`
+    return { paths: [from], why, advice: 'Change the value, or first change the template.' }
+  }
+  const fault = findUndeliverable(
+    as === 'environment' ? { from, as, allowed } : { from, as },
+    values,
+  )
+  if (fault === null) return undefined
+  // The usual advice of a writer is to choose another format, which an author cannot do for a service.
+  const next = textOf(fault.details['next'])
+  return {
+    paths: fault.blame.paths,
+    why: fault.message,
+    advice: next.includes('use the format') ? usualAdvice : next,
+  }
+}
+
+/** A node has no template, only what each of its tags demands (daemons/file-agent/template.ts). */
+function findTagMisfit({ as, isOptional }: FileInput, value: Json): string | undefined {
+  if (as !== 'line' && as !== 'scalar' && as !== 'value') return undefined
+  if (value === null) return isOptional ? undefined : 'be null'
+  if (as !== 'value' && typeof value === 'object') return 'be a list or a mapping'
+  const isBroken = as === 'line' && typeof value === 'string' && /[\u0000-\u001f\u007f]/.test(value)
+  return isBroken ? 'have a line break or another control character' : undefined
+}

@@ -1,0 +1,166 @@
+/** The values and the rights of readers before and after a proposal, for the review of what services will get. */
+import {
+  decodeBody,
+  decodeDocuments,
+  isOpen,
+  isSystemPath,
+  restrictionsAgainst,
+  serviceRecordsOf,
+  type Hex16,
+  type Hex32,
+  type Id,
+  type Op,
+  type Path,
+  type Person,
+  type ProposeBody,
+  type Restriction,
+  type ServiceRecord,
+  overlay,
+} from '../../approval/index.js'
+import type { Steps } from '../../base/steps.js'
+import { membersOf } from '../../base/unknown-json.js'
+import { sha256Hex } from '../../signing/index.js'
+import { decodeParts, type ReadContext } from '../../state-machine/apply-context.js'
+import type { Command } from '../../state-machine/commands.js'
+import type { EntryContent } from '../../state-machine/events.js'
+import { contentAfter, type Parts } from '../../state-machine/state/config-tree.js'
+import type { State } from '../../state-machine/state/state.js'
+import type { ReadFilter } from '../access/read-filter.js'
+import { filterFor, filterForReadersOf, shownByOps } from '../access/state-filters.js'
+import { listServices } from '../services.js'
+import { first } from './surroundings.js'
+
+export interface ReaderRights {
+  readonly services: ReadonlyMap<Id, ServiceRecord>
+  person(id: Id): Person | undefined
+  activeKeysOf(id: Id): readonly Hex32[]
+  restrictionsAgainst(person: Id | null): readonly Restriction[]
+}
+
+/** Undefined deletes the path. */
+export type Writes = ReadonlyMap<Path, EntryContent | undefined>
+
+export interface ChangeScene {
+  readonly digest: Hex32
+  /** Changes whenever any value or document does. */
+  readonly stateMark: string
+  /** True for an emergency, a rollback, and a change that locks out a key or a person. */
+  readonly isUrgent: boolean
+  readonly writes: Writes
+  /** What its own rollback plan writes. */
+  readonly planned: Writes
+  readonly before: ReaderRights
+  /** The same object as `before`, unless the change writes documents. */
+  readonly after: ReaderRights
+  isTierCounted(): boolean
+  /** What everybody who sees the change may read, and what its author may. */
+  filters(): { readonly shown: ReadFilter; readonly author: ReadFilter }
+  /** Returns the existing paths under a prefix, or undefined if there are more than `most`. */
+  pathsUnder(prefix: string, most: number): Steps<readonly Path[] | undefined>
+  contentAt(path: Path): EntryContent | undefined
+}
+
+const pathsPerStep = 256
+
+/** Takes the id of an open change, or a proposal that would be accepted. Returns undefined for anything else. */
+export function sceneOf(current: () => ReadContext, of: Hex16 | Command): ChangeScene | undefined {
+  const proposal = findProposal(current(), of)
+  if (proposal === undefined) return undefined
+  const { body, parts, digest } = proposal
+  const { state } = current()
+  const planOps = body.rollback?.ops ?? []
+  const writesOf = (ops: readonly Op[]): Writes =>
+    new Map(ops.map((op) => [op.path, contentAfter(op, parts)]))
+  const before = rightsNow(state)
+  return {
+    digest,
+    stateMark: state.writeIndex.latestActivations(1)[0] ?? '',
+    isUrgent: body.kind === 'emergency' || body.kind === 'rollback' || body.ops.some(locksOut),
+    writes: writesOf(body.ops),
+    planned: writesOf(planOps),
+    before,
+    after: rightsAfter(state, body.ops) ?? before,
+    isTierCounted: () => current().reader.bindRules(body, parts).terms.asksRisk,
+    filters: () => ({
+      shown: filterForReadersOf(current(), shownByOps([...body.ops, ...planOps], parts)),
+      author: filterFor(current, body.person),
+    }),
+    *pathsUnder(prefix, most) {
+      const paths: Path[] = []
+      for (let from = prefix; paths.length <= most; yield 0) {
+        const page = [...first(pathsPerStep + 1, current().state.writeIndex.paths(prefix, from))]
+        for (const path of page.slice(0, pathsPerStep)) paths.push(path)
+        const next = page[pathsPerStep]
+        if (next === undefined) return paths
+        from = next
+      }
+      return undefined
+    },
+    contentAt: (path) => current().state.entries.get(path)?.content,
+  }
+}
+
+function findProposal(
+  { state, reader }: ReadContext,
+  of: Hex16 | Command,
+): { readonly body: ProposeBody; readonly parts: Parts; readonly digest: Hex32 } | undefined {
+  if (typeof of === 'string') {
+    const change = state.changes.get(of)
+    if (change === undefined || !isOpen(change)) return undefined
+    return { body: reader.body(change), parts: reader.parts(change), digest: change.contentDigest }
+  }
+  if (of.kind !== 'submit') return undefined
+  const decoded = decodeBody(of.envelope, state.governance.featureLevel)
+  if (decoded.kind === 'refused' || decoded.signed.word !== 'propose') return undefined
+  const { body } = decoded.signed
+  const parts = decodeParts(of.detached)
+  const isWhole = [...body.ops, ...(body.rollback?.ops ?? [])].every(
+    (op) => !('detached' in op) || parts.has(op.detached.digest),
+  )
+  return isWhole ? { body, parts, digest: sha256Hex(of.envelope.body) } : undefined
+}
+
+const locksOut = (op: Op): boolean =>
+  /^\/sys\/(people|keys)\//.test(op.path) &&
+  'value' in op &&
+  membersOf(op.value)['status'] !== 'active'
+
+const byName = (records: readonly ServiceRecord[]): ReaderRights['services'] =>
+  new Map(records.map((record) => [record.name, record]))
+
+function rightsNow(state: State): ReaderRights {
+  const { governance } = state
+  return {
+    services: byName(listServices(state)),
+    person: (id) => governance.person(id),
+    activeKeysOf: (id) =>
+      [...governance.keysOf(id)].filter((keyId) => governance.key(keyId)?.status === 'active'),
+    restrictionsAgainst: (person) => restrictionsAgainst(governance, person),
+  }
+}
+
+function rightsAfter({ governance }: State, ops: readonly Op[]): ReaderRights | undefined {
+  if (!ops.every(({ path }) => isSystemPath(path))) return undefined
+  const decoded = decodeDocuments(ops, governance.featureLevel)
+  if (decoded.kind === 'refused') return undefined
+  const governed = overlay(governance, decoded.documents)
+  const [readers, services] = [new Map(governance.readers), new Map(governance.services)]
+  for (const { kind, name, value } of decoded.documents) {
+    if (kind === 'readers') write(readers, name, value)
+    if (kind === 'service') write(services, name, value)
+  }
+  return {
+    services: byName(serviceRecordsOf(governed.people(), services.values())),
+    person: (id) => governed.person(id),
+    activeKeysOf: (id) =>
+      [...governed.keys()]
+        .filter(({ person, status }) => person === id && status === 'active')
+        .map(({ keyId }) => keyId),
+    restrictionsAgainst: (person) => restrictionsAgainst({ ...governed, readers }, person),
+  }
+}
+
+function write<Document>(table: Map<Id, Document>, name: Id, value: Document | 'deleted'): void {
+  if (value === 'deleted') table.delete(name)
+  else table.set(name, value)
+}
