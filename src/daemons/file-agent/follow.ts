@@ -132,6 +132,7 @@ async function readConfiguration({ plan, memory, client, reader }: AgentOptions)
     const isPassing =
       errorTable[code].retryable || code === 'UNPROVEN' || code === 'CERTIFICATE_MISFIT'
     if (configuration === null || !isPassing) throw thrown
+    await memory.checkWritable()
     return { prefix: rememberedPrefix(plan, configuration.values), configuration, outage }
   }
 }

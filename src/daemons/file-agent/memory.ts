@@ -9,14 +9,13 @@
 import { mkdir, readFile, rename } from 'node:fs/promises'
 import path from 'node:path'
 import type { Occasion } from '../../kubernetes/index.js'
-import { systemCodeOf } from '../../base/errors.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import { isObject } from '../../base/unknown-json.js'
 import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../../client/held-sealed.js'
 import { keptValuesIn, type KeptValues } from '../../client/unit/index.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
-import { placeFile, writeFailure } from './place-file.js'
+import { placeOwnFile, statFile, writeFailure } from './place-file.js'
 
 export interface Configuration {
   readonly revision: number
@@ -70,6 +69,8 @@ interface Stored {
   readonly values: Readonly<Record<string, Json>>
   /** The text of each file as the service last accepted it. */
   readonly taken: Readonly<Record<string, string>>
+  /** The same for binary files, in base64. */
+  readonly takenBytes?: Readonly<Record<string, string>>
   /** Those of them that hold an opened secret. Absent in the memory of an older build. */
   readonly takenSecret?: readonly string[]
   /** The previous files, with their bytes in base64. */
@@ -83,6 +84,13 @@ interface Stored {
   readonly signed?: SignedNotes
 }
 
+interface TakenFile {
+  readonly to: string
+  readonly text: string
+  readonly bytes?: Uint8Array
+  readonly hasSecret: boolean
+}
+
 const valuesIn = ({ values, accepted }: Stored): readonly Json[] => [
   ...Object.values(values),
   ...(accepted ? keptValuesIn(accepted) : []),
@@ -94,6 +102,7 @@ export class Memory {
   readonly #file: string
   #stored: Stored
   #isWritten = true
+  #unwritableAt = -1
   /** The write that `keepAccepted` has begun. Nobody may be waiting for it, so later writes do. */
   #writing: Promise<unknown> = Promise.resolve()
 
@@ -107,13 +116,10 @@ export class Memory {
   static async open(file: string, belongsTo: readonly string[]): Promise<Memory> {
     const of = belongsTo.join(' ')
     const nothing = { of, revision: 0, values: {}, taken: {}, former: [] }
-    let text: string
-    try {
-      text = await readFile(file, 'utf8')
-    } catch (thrown) {
-      if (systemCodeOf(thrown) === 'ENOENT') return new Memory(file, nothing, null)
-      return new Memory(file, nothing, await setAside(file, 'cannot be read'))
-    }
+    const found = await statFile(file).catch(() => undefined)
+    if (!found) return new Memory(file, nothing, found === null ? null : 'cannot be read')
+    const text = await readFile(file, 'utf8').catch(() => null)
+    if (text === null) return new Memory(file, nothing, await setAside(file, 'cannot be read'))
     const stored = storedIn(text)
     if (stored !== null) {
       return new Memory(
@@ -150,6 +156,8 @@ export class Memory {
   }
 
   taken(file: string): Buffer | null {
+    const base64 = this.#stored.takenBytes?.[file]
+    if (base64 !== undefined) return Buffer.from(base64, 'base64')
     const text = this.#stored.taken[file]
     return text === undefined ? null : Buffer.from(text)
   }
@@ -164,6 +172,16 @@ export class Memory {
     return this.#isWritten
   }
 
+  /** Call this before a start without the cluster. If the file cannot be written, earlier runs may have gone on without it. */
+  async checkWritable(): Promise<void> {
+    await this.#place(this.#stored).catch(() => (this.#unwritableAt = this.#stored.revision))
+  }
+
+  /** True while the service's files may hold newer values than the configuration. */
+  get mayBeBehind(): boolean {
+    return this.#stored.revision <= this.#unwritableAt
+  }
+
   /** Remembers a configuration without writing it yet, so that the service gets its files one write sooner. */
   learn({ revision, values }: Configuration): void {
     this.#remember({ revision, values: Object.fromEntries(values) })
@@ -173,11 +191,16 @@ export class Memory {
    * Remembers the files that the service accepted and forgets the previous ones. The write is left to {@link keep}, so
    * that a full disk does not undo a successful reload.
    */
-  learnTaken(
-    files: readonly { readonly to: string; readonly text: string; readonly hasSecret: boolean }[],
-  ): void {
+  learnTaken(files: readonly TakenFile[]): void {
     this.#remember({
-      taken: Object.fromEntries(files.map(({ to, text }) => [to, text])),
+      taken: Object.fromEntries(
+        files.flatMap(({ to, text, bytes }) => (bytes ? [] : [[to, text]])),
+      ),
+      takenBytes: Object.fromEntries(
+        files.flatMap(({ to, bytes }) =>
+          bytes ? [[to, Buffer.from(bytes).toString('base64')]] : [],
+        ),
+      ),
       takenSecret: files.filter(({ hasSecret }) => hasSecret).map(({ to }) => to),
       former: [],
     })
@@ -199,14 +222,15 @@ export class Memory {
     await written
   }
 
+  /** The service needs its files also if this cannot be written. The next {@link keep} then reports the failure. */
   async keepFormer(files: readonly FormerFile[]): Promise<void> {
     const former = files.map(({ to, bytes, mode }) => ({
       to,
       bytes: bytes?.toString('base64') ?? null,
       mode,
     }))
-    await this.#writing
-    await this.#write({ ...this.#stored, former })
+    this.#remember({ former })
+    await this.keep().catch(() => undefined)
   }
 
   #remember(news: Partial<Stored>): void {
@@ -224,8 +248,7 @@ export class Memory {
     try {
       await mkdir(path.dirname(this.#file), { recursive: true })
       const text = JSON.stringify({ ...stored, signed: signedNotesOf(valuesIn(stored)) })
-      // The values may be secret, so only the owner can read the file.
-      await placeFile(this.#file, Buffer.from(`${text}\n`), 0o600)
+      await placeOwnFile(this.#file, Buffer.from(`${text}\n`))
     } catch (thrown) {
       const { message, details } = writeFailure(this.#file, thrown)
       const next = String(details['next'])
@@ -253,7 +276,7 @@ function storedIn(text: string): Stored | null {
     Number.isSafeInteger(revision) &&
     isObject(values) &&
     isObject(taken) &&
-    Object.values(taken).every((each) => typeof each === 'string') &&
+    Object.values({ ...taken, ...stored.takenBytes }).every((each) => typeof each === 'string') &&
     Array.isArray(takenSecret) &&
     Array.isArray(former) &&
     former.every(isFormer) &&

@@ -1,55 +1,107 @@
-/** Writes a service's file atomically where possible, and otherwise restores its old content after a failed write. */
-import { open, readFile, realpath, type FileHandle } from 'node:fs/promises'
+/** Gives a file new content, and changes nothing else about it. That is atomic where possible. */
+import type { Stats } from 'node:fs'
+import { chmod, open, readFile, stat, type FileHandle } from 'node:fs/promises'
 import { messageOf, systemCodeOf, type CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
-import { replaceFile } from '../../base/replace-file.js'
+import { followLinks, newFileMode, replaceFile, replaceWithDraft } from '../../base/replace-file.js'
+import { copyAttributes, hasAccessList } from './file-attributes.js'
 
 /**
- * Replaces the file, or overwrites it in place if it cannot be replaced: it is mounted on its own into a container, its
- * folder belongs to another user, or the disk is full.
+ * Replaces the file, or overwrites it in place if a new file cannot take its place: it is mounted on its own into a
+ * container, it has further hard links or attributes that cannot be copied, its folder belongs to another user, or the
+ * disk is full.
  */
 export async function placeFile(file: string, content: Uint8Array, mode?: number): Promise<void> {
+  const target = await followLinks(file)
+  const before = await statFile(target)
+  if (before === null) return create(target, content, mode)
+  const after = (before.mode & 0o7000) | (mode ?? before.mode & 0o777)
+  if (before.nlink > 1) return overwrite(target, content, after)
   try {
-    await replaceFile(file, content, mode)
+    await replaceWithDraft(target, async (draft) => {
+      if (!(await copyAttributes(target, draft, [before.mode, after]))) throw new AttributesLost()
+      await draft.writeFile(content)
+      await draft.chown(before.uid, before.gid)
+      await draft.chmod(after)
+    })
   } catch (thrown) {
-    if (!cannotReplace.has(systemCodeOf(thrown) ?? '')) throw thrown
-    // If the file cannot be opened either, report the original error.
-    const handle = await open(await realpath(file).catch(() => file), 'r+').catch(() => null)
-    if (handle === null) throw thrown
-    try {
-      await overwrite(handle, content, mode)
-    } finally {
-      await handle.close()
-    }
+    if (!mayOverwriteAfter(thrown)) throw thrown
+    await overwrite(target, content, after)
   }
 }
 
-/**
- * Errors that allow overwriting in place: a mount point, another file system, a folder or file of another user, or a
- * folder named like the temporary file. A full disk may lack room for a second file but not for overwriting this one.
- */
-const cannotReplace: ReadonlySet<string> = new Set([
-  'EBUSY',
-  'EXDEV',
-  'EACCES',
-  'EPERM',
-  'EROFS',
-  'EISDIR',
-  'ERR_FS_EISDIR',
-  'ENOSPC',
-  'EDQUOT',
-])
-
-async function overwrite(handle: FileHandle, content: Uint8Array, mode?: number): Promise<void> {
-  const before = await readFile(handle)
-  const { mode: modeBefore } = await handle.stat()
-  // Change the mode first, so that a secret is never readable under the old mode.
-  if (mode !== undefined && (modeBefore & 0o777) !== mode) await handle.chmod(mode)
+/** Writes a file of the agent itself, which only its owner can read. It has no attributes worth a process to copy them. */
+export async function placeOwnFile(file: string, content: Uint8Array): Promise<void> {
+  const before = await statFile(file)
   try {
-    await writeOver(handle, content, before.length)
+    await replaceFile(file, content, 0o600)
   } catch (thrown) {
-    await writeOver(handle, before, before.length)
+    if (before === null || !mayOverwriteAfter(thrown)) throw thrown
+    await overwrite(file, content, 0o600)
+  }
+}
+
+/** Returns null if there is no such file. Throws for a device or a pipe, which must be neither read nor replaced. */
+export async function statFile(file: string): Promise<Stats | null> {
+  const found = await stat(file).catch((thrown: unknown) => {
+    if (systemCodeOf(thrown) === 'ENOENT') return null
     throw thrown
+  })
+  if (found?.isFile() === false) throw new Error('it is not a regular file')
+  return found
+}
+
+function create(target: string, content: Uint8Array, mode: number | undefined): Promise<void> {
+  return replaceWithDraft(target, async (draft, folder) => {
+    await draft.writeFile(content)
+    // The folder's default access list may narrow the usual mode. The agent's umask may not.
+    const isUsual = ((await draft.stat()).mode & 0o777) === newFileMode
+    if (mode === undefined && (isUsual || (await hasAccessList(folder)))) return
+    await draft.chmod(mode ?? newFileMode)
+  })
+}
+
+class AttributesLost extends Error {}
+
+/**
+ * A mount point, another file system, a folder or file of another user, or an owner that the container does not know. A
+ * full disk may lack room for a second file but not for overwriting this one.
+ */
+const cannotReplace = ['EBUSY', 'EXDEV', 'EACCES', 'EPERM', 'EINVAL', 'EROFS', 'ENOSPC', 'EDQUOT']
+
+function mayOverwriteAfter(thrown: unknown): boolean {
+  return thrown instanceof AttributesLost || cannotReplace.includes(systemCodeOf(thrown) ?? '')
+}
+
+/** Restores the old content after a failed write. */
+async function overwrite(file: string, content: Uint8Array, mode: number): Promise<void> {
+  const modeBefore = (await stat(file)).mode & 0o7777
+  const handle = await openToWrite(file, modeBefore)
+  try {
+    const before = await readFile(handle)
+    // The old or the new content may be secret, so meanwhile only those can read who may read both.
+    const meanwhile = modeBefore & mode
+    if (meanwhile !== modeBefore) await handle.chmod(meanwhile)
+    try {
+      await writeOver(handle, content, before.length)
+    } catch (thrown) {
+      await writeOver(handle, before, before.length)
+      throw thrown
+    }
+    if (meanwhile !== mode) await handle.chmod(mode)
+  } finally {
+    await handle.close()
+  }
+}
+
+/** Also opens a file of this user that has a mode such as 0440. */
+async function openToWrite(file: string, mode: number): Promise<FileHandle> {
+  try {
+    return await open(file, 'r+')
+  } catch (thrown) {
+    if (systemCodeOf(thrown) !== 'EACCES' || (mode & 0o200) !== 0) throw thrown
+    await chmod(file, mode | 0o200)
+    return open(file, 'r+').finally(() => chmod(file, mode))
   }
 }
 

@@ -1,12 +1,14 @@
 /** Replaces all files of a service together. If the reload fails, the previous files are restored. */
-import { mkdir, readFile, rm, stat } from 'node:fs/promises'
+import { mkdir, readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
-import { CountersignError, systemCodeOf } from '../../base/errors.js'
+import { CountersignError } from '../../base/errors.js'
 import { readFailure } from '../../base/failures.js'
+import { followLinks, removeDrafts } from '../../base/replace-file.js'
 import type { FormerFile, Memory } from './memory.js'
-import { placeFile, writeFailure } from './place-file.js'
+import { placeFile, statFile, writeFailure } from './place-file.js'
 import type { Plan, Reload } from './read-plan.js'
 import {
+  contentOf,
   emptyRefusal,
   isEmptyByMistake,
   renderFiles,
@@ -32,14 +34,18 @@ export async function putInPlace(
   await putBack(memory)
   const changed: (RenderedFile & { readonly former: FormerFile })[] = []
   for (const file of rendered) {
-    const { to, text, hasSecret } = file
+    const { to, hasSecret } = file
     const found = await readFormer(to)
     if (found !== null && isExposed(file, found)) {
       warn(
         `${to} holds an opened secret, and every user can read it. Add mode: "0600" to its entry in the plan, or the mode that you want.`,
       )
     }
-    if (isUnchanged(found, Buffer.from(text), file.mode)) continue
+    if (isUnchanged(found, contentOf(file), file.mode)) continue
+    if (found !== null && memory.mayBeBehind) {
+      warn(`${to} stays as it is. It may be newer than ${plan.memory}, which cannot be written.`)
+      continue
+    }
     const former = found ?? {
       bytes: memory.taken(to),
       mode: newMode(file, memory.hasTakenSecret(to) ?? hasSecret),
@@ -54,12 +60,12 @@ export async function putInPlace(
   if (changed.length === 0) return []
 
   await memory.keepFormer(changed.map(({ former }) => former))
-  for (const { to, text, mode } of changed) {
+  for (const file of changed) {
     try {
-      await placeInFolder(to, Buffer.from(text), mode)
+      await placeInFolder(file.to, contentOf(file), file.mode)
     } catch (thrown) {
       await putBack(memory)
-      throw writeFailure(to, thrown)
+      throw writeFailure(file.to, thrown)
     }
   }
   const failure = plan.reload === undefined ? null : await run(plan.reload)
@@ -85,7 +91,7 @@ function isExposed({ hasSecret, mode }: RenderedFile, found: FileOnDisk): boolea
 
 /** Creates the folder too, because a folder under /run is gone after each reboot. */
 async function placeInFolder(file: string, content: Uint8Array, mode?: number): Promise<void> {
-  await mkdir(path.dirname(file), { recursive: true })
+  await mkdir(path.dirname(await followLinks(file)), { recursive: true })
   await placeFile(file, content, mode)
 }
 
@@ -102,9 +108,9 @@ function isUnchanged(found: FileOnDisk | null, bytes: Buffer, mode: number | und
 
 async function readFormer(file: string): Promise<FileOnDisk | null> {
   try {
-    return { bytes: await readFile(file), mode: (await stat(file)).mode & 0o777 }
+    const found = await statFile(file)
+    return found && { bytes: await readFile(file), mode: found.mode & 0o777 }
   } catch (thrown) {
-    if (systemCodeOf(thrown) === 'ENOENT') return null
     throw readFailure(file, thrown)
   }
 }
@@ -121,7 +127,9 @@ export async function putBack(memory: Memory): Promise<void> {
   for (const file of former) {
     const { to, bytes, mode } = file
     try {
-      if (bytes === null) await rm(to, { force: true })
+      const target = await followLinks(to)
+      await removeDrafts(target)
+      if (bytes === null) await rm(target, { force: true })
       else if (!isUnchanged(await readFormer(to), bytes, mode)) await placeInFolder(to, bytes, mode)
     } catch (thrown) {
       left.push(file)

@@ -59,6 +59,10 @@ export function renderFiles(
   })
 }
 
+export function contentOf({ text, bytes }: RenderedFile): Buffer {
+  return Buffer.from(bytes ?? text)
+}
+
 /** Many services accept an empty file, and lose their configuration. */
 export function isEmptyByMistake({ text, bytes, allowEmpty }: RenderedFile): boolean {
   return allowEmpty !== true && bytes === undefined && text.trim() === ''

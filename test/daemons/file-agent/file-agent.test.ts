@@ -1,6 +1,6 @@
 // @slow
 /** `countersign agent` with real files and a real command that reads them. */
-import { chmod, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { chmod, link, mkdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
 import t, { type Test } from 'tap'
@@ -221,10 +221,10 @@ await t.test('a lost, empty or damaged memory is no reason not to start', async 
   t.equal((await agent(standing('new'), '--once')).stderr, '')
 })
 
-/** What stands at the place of the draft keeps a file from being replaced, as a mount does. */
+/** A second hard link keeps a file from being replaced, as a mount does. */
 const mounted = async (file: string, content: string) => {
   await writeFile(file, content)
-  await mkdir(`${file}.new`, { recursive: true })
+  await link(file, `${file}.link`)
   return (await stat(file)).ino
 }
 
@@ -248,7 +248,7 @@ await t.test('when one of several files cannot be written, none has changed', as
   const second = '{template: a.template, to: closed/b.conf}'
   await writeFile(at('shop.yaml'), plan.replace('a.conf}]', `a.conf}, ${second}]`))
   await writeFile(at('a.conf'), 'before')
-  await mkdir(at('closed/b.conf.new'), { recursive: true })
+  await symlink('missing/folder', at('closed'))
   for (const attempt of ['first', 'second']) {
     const ran = await agent(standing(1), '--once')
     t.equal(ran.exit, 2, attempt)
@@ -269,6 +269,33 @@ writeFileSync('m', '')`
   t.equal(ran.exit, 0, ran.stderr)
   t.match(ran.stderr, /warning: .*shop\.yaml\.memory cannot be written.*\(INPUT_INVALID\)/)
   t.equal(await read(), 'a = 1\n')
+})
+
+await t.test('without a place for its memory, it still writes and restores files', async (t) => {
+  const { at, read, agent } = await shop(t, 'memory: m/memory')
+  await writeFile(at('m'), 'no folder')
+  const ran = await agent(standing(1), '--once')
+  t.match(ran, { exit: 0, stderr: /memory cannot be written/ })
+  t.match((await agent(standing('bad'), '--once')).stderr, /RELOAD_FAILED/)
+  t.equal(await read(), 'a = 1\n')
+})
+
+await t.test('a memory that cannot be written does not bring old values back', async (t) => {
+  const { at, read, agent } = await shop(t, 'memory: m/')
+  await agent(standing(1), '--once')
+  const plan = await readPlan(at('shop.yaml'))
+  const memory = await Memory.open(plan.memory, ['x'])
+  await rm(at('m'), { recursive: true })
+  await writeFile(at('m'), 'no folder')
+  await agent(standing(2), '--once')
+  await memory.checkWritable()
+  const options = { plan, memory, run: () => Promise.resolve(null) }
+  await putInPlace(options, { values: new Map([['/shop/a', 1]]) })
+  t.equal(await read(), 'a = 2\n')
+  const newer = { revision, values: new Map([['/shop/a', 3]]) }
+  memory.learn(newer)
+  await putInPlace(options, newer)
+  t.equal(await read(), 'a = 3\n')
 })
 
 await t.test('files have the line ends of their templates', async (t) => {

@@ -9,7 +9,13 @@ import { diffOps, valueOf, type OpenedRevision } from '../../../client/index.js'
 import type { ReportedFinding } from '../../../client/review/index.js'
 import type { Json } from '../../../signing/index.js'
 import type { CheckPlan, Plan } from '../read-plan.js'
-import { emptyRefusal, isEmptyByMistake, openValues, renderFiles } from '../render-files.js'
+import {
+  contentOf,
+  emptyRefusal,
+  isEmptyByMistake,
+  openValues,
+  renderFiles,
+} from '../render-files.js'
 import { chooseResults, publishResult } from './findings.js'
 import { namesOutsideFile, quotesKey } from './local-files.js'
 import { cleanLines, plainText } from './output-text.js'
@@ -103,7 +109,7 @@ async function checkValues(
     return { passed: false, text, output: [], isConfidential: false }
   }
   const { program, parameters } = plan.check
-  const ran = await inFolder(plan, rendered.texts, async (folder) => {
+  const ran = await inFolder(plan, rendered.contents, async (folder) => {
     const given = variablesFor(variables, folder, change.body)
     const run = await runCommand(plan.check, { folder, variables: given, signal })
     const results = readSarif(run.stdout ?? '', folder)
@@ -151,7 +157,7 @@ async function checkValues(
 
 interface Rendered {
   /** In the order of the plan's files. */
-  readonly texts: readonly string[]
+  readonly contents: readonly Uint8Array[]
   readonly hasSecrets: boolean
   /** The positions of the files that are empty although the plan does not allow that. */
   readonly empty: readonly number[]
@@ -176,7 +182,7 @@ async function render(plan: Plan, sealed: Values): Promise<Rendered | string> {
   try {
     const files = renderFiles(plan, await openValues(plan, { revision: 0, values: sealed }))
     return {
-      texts: files.map(({ text }) => text),
+      contents: files.map(contentOf),
       hasSecrets: files.some(({ hasSecret }) => hasSecret),
       empty: files.flatMap((file, at) => (isEmptyByMistake(file) ? [at] : [])),
     }
@@ -191,7 +197,7 @@ async function render(plan: Plan, sealed: Values): Promise<Rendered | string> {
 /** Only the runner's user can enter the folder, and it is gone afterwards. All names in it come from the plan. */
 async function inFolder<Result>(
   { check }: CheckPlan,
-  texts: readonly string[],
+  contents: readonly Uint8Array[],
   use: (folder: string) => Promise<Result>,
 ): Promise<Result> {
   const cannotWrite = (thrown: unknown): never => {
@@ -208,7 +214,7 @@ async function inFolder<Result>(
       const file = path.join(folder, name)
       await mkdir(path.dirname(file), { recursive: true })
       await rm(file, { force: true })
-      await writeFile(file, texts[at] ?? '', { mode: 0o600, flag: 'wx' })
+      await writeFile(file, contents[at] ?? '', { mode: 0o600, flag: 'wx' })
     }
     return realpath(folder)
   }
