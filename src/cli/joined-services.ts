@@ -1,60 +1,96 @@
-/** The services that have joined in a cluster folder. Their prefixes are noted there, so that they can start offline. */
+/**
+ * The services that have joined in a cluster folder. The cluster has the record of each. The folder has a copy of its
+ * scope, for a start without the cluster.
+ */
 import { mkdir, readdir } from 'node:fs/promises'
 import path from 'node:path'
-import { isId } from '../approval/index.js'
+import { isFolderGlob, isId } from '../approval/index.js'
 import { exists } from '../base/durable-files.js'
-import { badInput } from '../base/failures.js'
 import { replaceFile } from '../base/replace-file.js'
-import { membersOf, textOf } from '../base/unknown-json.js'
+import { listOf, membersOf, textOf } from '../base/unknown-json.js'
+import type { ClusterDirectory } from '../client/index.js'
 import { readTextFile } from '../formats/index.js'
 
-export interface JoinedService {
-  readonly id: string
-  readonly prefix: string
-  /** Absent if the folder lacks it. */
-  readonly identityFile?: string
+export interface CachedScope {
+  readonly prefixes: readonly string[]
+  /** The one that `exec` reads unless it is given another. Version 0.3 reads and writes only this field. */
+  readonly prefix: string | undefined
+  /** Prefixes that have left the scope. A command that still names one goes on working, with a warning. */
+  readonly former: readonly string[]
+  /** The revision that wrote the scope, or 0 if it was never verified. */
+  readonly revision: number
 }
+
+export type ApprovedScope = Pick<CachedScope, 'prefixes' | 'revision'>
+
+type Cluster = Pick<ClusterDirectory, 'clusterId' | 'restores'>
 
 export const identityFileOf = (folder: string, id: string): string =>
   path.join(folder, 'sealed', `${id}.identity`)
 
-const notesIn = (folder: string): string => path.join(folder, 'services')
+export const scopeFileOf = (folder: string, id: string): string =>
+  path.join(folder, 'services', `${id}.json`)
 
-export async function noteJoinedService(
-  folder: string,
-  { id, prefix }: JoinedService,
-): Promise<void> {
-  await mkdir(notesIn(folder), { recursive: true })
-  await replaceFile(path.join(notesIn(folder), `${id}.json`), `${JSON.stringify({ prefix })}\n`)
-}
-
-export async function readJoinedServices(folder: string): Promise<readonly JoinedService[]> {
-  const names = (await exists(notesIn(folder))) ? await readdir(notesIn(folder)) : []
+export async function listJoinedServices(folder: string): Promise<readonly string[]> {
+  const services = path.join(folder, 'services')
+  const names = (await exists(services)) ? await readdir(services) : []
   const ids = names.flatMap((name) => (name.endsWith('.json') ? path.basename(name, '.json') : []))
-  return Promise.all(
-    ids
-      .filter(isId)
-      .sort()
-      .map((id) => readNote(folder, id)),
-  )
+  return ids.filter(isId).sort()
 }
+
+/** A scope that only gains a prefix changes nothing for `exec`. Among several new ones, nothing is guessed. */
+export function withApproved(
+  before: CachedScope,
+  { prefixes, revision }: ApprovedScope,
+): CachedScope {
+  const known = new Set([...before.former, ...before.prefixes])
+  return {
+    prefixes,
+    prefix: prefixes.find((one) => prefixes.length === 1 || one === before.prefix),
+    former: [...known].filter((one) => !prefixes.includes(one)),
+    revision,
+  }
+}
+
+export async function writeScope(
+  file: string,
+  cluster: Cluster,
+  scope: CachedScope,
+): Promise<void> {
+  await mkdir(path.dirname(file), { recursive: true })
+  await replaceFile(file, `${JSON.stringify({ ...scope, of: historyOf(cluster) })}\n`)
+}
+
+/** A file that is missing or damaged gives an empty scope, which the cluster's answer replaces. */
+export async function readScope(file: string, cluster: Cluster): Promise<CachedScope> {
+  const stored = membersOf(await readJsonOrYaml(file).catch(() => undefined))
+  const prefixes = prefixesIn(stored['prefixes'] ?? [stored['prefix']])
+  const isVerified = stored['of'] === historyOf(cluster) && Number.isSafeInteger(stored['revision'])
+  const revision = isVerified ? Number(stored['revision']) : 0
+  const scope = {
+    prefixes,
+    prefix: textOf(stored['prefix']),
+    former: prefixesIn(stored['former']),
+    revision,
+  }
+  return withApproved(scope, scope)
+}
+
+/** A restore may bring an older scope back, so revisions are compared only between two restores. */
+const historyOf = ({ clusterId, restores }: Cluster): string => [clusterId, ...restores].join(' ')
+
+const prefixesIn = (list: unknown): readonly string[] =>
+  listOf(list)
+    .map((one) => textOf(one))
+    .filter((one) => isFolderGlob(`${one}**`))
 
 /** `join` writes JSON. The YAML parser would slow down each start of a service, so only an edited file loads it. */
 async function readJsonOrYaml(file: string): Promise<unknown> {
+  const text = await readTextFile(file)
   try {
-    return JSON.parse(await readTextFile(file))
+    return JSON.parse(text)
   } catch {
     const { readDocument } = await import('../formats/documents/read-document.js')
     return readDocument(file)
   }
-}
-
-async function readNote(folder: string, id: string): Promise<JoinedService> {
-  const file = path.join(notesIn(folder), `${id}.json`)
-  const prefix = textOf(membersOf(await readJsonOrYaml(file))['prefix'])
-  if (!/^\/.+\/$/.test(prefix)) {
-    throw badInput(`${file} names no prefix.`, `Write it like {"prefix": "/prod/${id}/"}.`)
-  }
-  const identityFile = identityFileOf(folder, id)
-  return { id, prefix, ...((await exists(identityFile)) && { identityFile }) }
 }

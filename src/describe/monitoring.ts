@@ -140,7 +140,7 @@ export function describeService(
   const wording: Wording<Service> = {
     name: () => [clause(after === undefined ? 'is deleted' : 'is new')],
     reads: names(
-      (text) => clause(`reads ${text}`),
+      (text) => clause(`reads ${text}, unless it has a scope`),
       (text, removed) =>
         clause(
           `no longer reads ${text}`,

@@ -11,14 +11,13 @@ import {
 } from '../../daemons/file-agent/index.js'
 import { ReleaseInstaller } from '../../daemons/kubernetes/apply/index.js'
 import type { OpenSession } from '../command-module.js'
-import type { JoinedService } from '../joined-services.js'
 import { failureJson, type Output } from '../output.js'
 import type { Session } from '../session.js'
 import { addReaderOptions, readerOf, type ReaderOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { runChecks } from './agent-check.js'
 import { failureText } from './failure-line.js'
-import { actAsService, claimUnitName } from './as-service.js'
+import { actAsService, claimUnitName, type JoinedService } from './as-service.js'
 import { readTextFile } from '../../formats/index.js'
 
 interface Options extends ReaderOptions {
@@ -48,9 +47,19 @@ export function define(command: Command, open: OpenSession): void {
       if (plan.release !== undefined && !reload) {
         throw usage('--no-reload is for files, and this plan applies a release.', 'Leave it out.')
       }
-      const joined = await actAsService(session, { prefix: plan.prefix, name: plan.service })
+      const reads = plan.files.flatMap(({ template }) => template.reads)
+      const { joined, startWithinMs } = await actAsService(session, {
+        reads: reads.length > 0 ? reads : [plan.prefix],
+        name: plan.service,
+        nodeFile: nodeFileOf(plan),
+      })
       const unit = joined && { unit: options.unit ?? (await claimUnitName(session, joined)) }
-      await install(session, await withIdentity(plan, joined), { ...options, ...unit })
+      await install(
+        session,
+        await withIdentity(plan, joined),
+        { ...options, ...unit },
+        startWithinMs,
+      )
     })
 }
 
@@ -60,14 +69,21 @@ async function withIdentity(plan: Plan, joined: JoinedService | undefined): Prom
   return { ...plan, service: joined.id, identities: await readTextFile(joined.identityFile) }
 }
 
-async function install(session: Session, plan: Plan, options: Options): Promise<void> {
+const nodeFileOf = ({ memory }: Plan): string => `${memory}.nodes`
+
+async function install(
+  session: Session,
+  plan: Plan,
+  options: Options,
+  startWithinMs: number,
+): Promise<void> {
   const { output, environment } = session
   const warn = (problem: string | CountersignError): void => {
     output.warn(typeof problem === 'string' ? escapeLine(problem) : failureText(problem))
   }
   const { clusterId } = await session.cluster()
   const memory = await openMemory(plan, clusterId, warn)
-  const upstreams = await session.upstreams(`${plan.memory}.nodes`)
+  const upstreams = await session.upstreams(nodeFileOf(plan))
   const client = await session.client({ proven: true, requireIdentity: true })
   // Without --unit, the whole service counts as one rollout unit.
   const { reader = { unit: plan.service } } = readerOf({ unit: plan.service, ...options })
@@ -85,6 +101,7 @@ async function install(session: Session, plan: Plan, options: Options): Promise<
       aside,
       reader,
       isOnce,
+      startWithinMs,
       warn,
       createInstaller:
         release && ((shared, end) => new ReleaseInstaller({ ...shared, release, end })),

@@ -1,9 +1,8 @@
 import { constants } from 'node:os'
-import path from 'node:path'
 import { Option, type Command } from 'commander'
 import { isId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { usage, withAdvice } from '../../base/failures.js'
+import { failure, usage, withAdvice } from '../../base/failures.js'
 import { parseTime } from '../../base/time-text.js'
 import {
   findInheritedDescriptors,
@@ -18,7 +17,8 @@ import type { Session } from '../session.js'
 import { addReaderOptions, gather, readerOf, type ReaderOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { failureText } from './failure-line.js'
-import { actAsService, claimUnitName } from './as-service.js'
+import { actAsService, claimUnitName, nodeFileIn, type JoinedService } from './as-service.js'
+import { openDefaultCache } from './service-state.js'
 
 interface Options extends ReaderOptions {
   readonly service?: string
@@ -30,7 +30,7 @@ interface Options extends ReaderOptions {
   readonly startTimeout?: string
   readonly spread?: string
   readonly once?: boolean
-  readonly cache?: string
+  readonly cache?: string | undefined
 }
 
 export function define(command: Command, open: OpenSession): void {
@@ -66,7 +66,10 @@ export function define(command: Command, open: OpenSession): void {
         'spread',
       ]),
     )
-    .option('--cache <dir>', 'keep the last values here, to start while the cluster is down')
+    .option(
+      '--cache <dir>',
+      'keep the last values here, to start while the cluster is down (default: in the folder of `join`)',
+    )
     .addHelpText('after', remarks)
     .action(async (first: string | undefined, rest: readonly string[], options: Options) => {
       const descriptors = findInheritedDescriptors()
@@ -78,12 +81,18 @@ export function define(command: Command, open: OpenSession): void {
       }
       if (output.json) throw usage('exec has no --json, because stdout belongs to the program.')
       const given = rest.length === program.length ? first : undefined
-      const joined = await actAsService(session, { prefix: given, name: options.service })
-      const prefix = given ?? joined?.prefix ?? (await refuseWithoutPrefix(session))
+      const { joined, startWithinMs } = await actAsService(session, {
+        reads: given === undefined ? [] : [given],
+        name: options.service,
+        nodeFile:
+          options.cache === undefined ? undefined : nodeFileIn(session.resolve(options.cache)),
+      })
+      const prefix = given ?? joined?.prefix ?? (await refuseWithoutPrefix(session, joined))
       const { COUNTERSIGN_IDENTITY: named = '' } = environment.variables
       const file = options.identity ?? (named === '' ? (joined?.identityFile ?? '') : named)
       const usual = joined && {
         service: joined.id,
+        cache: options.cache ?? (await openDefaultCache(session, joined.id)),
         unit: options.unit ?? (await claimUnitName(session, joined)),
       }
       environment.runAs('daemon')
@@ -102,7 +111,7 @@ export function define(command: Command, open: OpenSession): void {
         workingDirectory: environment.workingDirectory,
         identity: file === '' ? undefined : await readIdentities(session, file),
         identityOption: identityOption(session),
-        reading: await readingOf(session, { ...usual, ...options }),
+        reading: { ...(await readingOf(session, { ...usual, ...options })), startWithinMs },
         note: (line) => {
           output.note(`countersign: ${escapeLine(line)}`)
         },
@@ -123,12 +132,33 @@ and the program keeps running. After \`invite NAME --reads PREFIX\` and \`join\`
 needs no options to open secrets and to report what it has applied or refused.
 See docs/exec.md`
 
-async function refuseWithoutPrefix(session: Session): Promise<never> {
+async function refuseWithoutPrefix(
+  session: Session,
+  joined: JoinedService | undefined,
+): Promise<never> {
+  if (joined !== undefined) throw whyNoPrefix(joined)
   const { directory } = await session.cluster()
   const person = session.person()
   throw usage(
     `No prefix is given, and no service ${person === undefined ? '' : `${person} `}has joined in ${directory}.`,
     `Ask a member for the line of \`countersign invite NAME --reads PREFIX\`, and run it here. Or write: ${example}`,
+  )
+}
+
+function whyNoPrefix({ id, prefixes, isConfirmed }: JoinedService): CountersignError {
+  const [first] = prefixes
+  if (first !== undefined) {
+    return usage(
+      `${id} may read ${prefixes.join(' and ')}, and a program gets the values of one prefix.`,
+      `Name it, as in: countersign exec ${first} -- PROGRAM`,
+    )
+  }
+  if (isConfirmed)
+    return usage(`${id} has no approved scope.`, `Name the prefix, as in: ${example}`)
+  return failure(
+    'UNREACHABLE',
+    `No node has confirmed the scope of ${id}, and services/${id}.json names none.`,
+    `Start it when the cluster answers, or write that file like {"prefix": "/prod/${id}/"}.`,
   )
 }
 
@@ -169,7 +199,7 @@ async function readingOf(session: Session, options: Options): Promise<RunOptions
     throw usage(`"${service}" is not the name of a service.`, 'Use a to z, 0 to 9 and "-".')
   }
   const cacheDir = cache === undefined ? undefined : session.resolve(cache)
-  const cluster = await session.upstreams(cacheDir && path.join(cacheDir, 'nodes.json'))
+  const cluster = await session.upstreams(cacheDir && nodeFileIn(cacheDir))
   const { readAs } = await session.readAs()
   if (readAs?.signer.mayAskOwner === true) {
     throw usage(
@@ -181,7 +211,6 @@ async function readingOf(session: Session, options: Options): Promise<RunOptions
   const { audience } = session.options
   return {
     cluster,
-    startWithinMs: session.timeoutMs(),
     ...readerOf({ ...options, ...(unit !== undefined && { unit }) }),
     ...(service !== undefined && { service }),
     ...(cacheDir !== undefined && { cacheDir }),

@@ -76,11 +76,13 @@ export function listCluster(
 
 export function connectTo(
   session: Session,
-  { nodes, caNow }: ClusterDirectory,
+  { nodes, caNow, genesisBytes, restores }: ClusterDirectory,
+  { proven = false } = {},
 ): Promise<CountersignClient> {
   return session.environment.connect({
     addresses: session.options.address ?? nodes.map((node) => node.client),
     ca: caNow,
+    ...(proven && { trust: { genesis: genesisBytes, restores } }),
     deadlineMs: session.timeoutMs(),
   })
 }

@@ -29,7 +29,12 @@ import { clusterOf, connectTo, listCluster, makeSecretFolder } from './cluster-f
 import { findOrMakeKey } from './find-or-make-key.js'
 import type { JoinOptions } from './options.js'
 import { entryAt, waitUntilAdded } from './wait.js'
-import { finishService, makeRecipient } from './service.js'
+import {
+  finishService,
+  makeRecipient,
+  readApprovedService,
+  type ApprovedService,
+} from './service.js'
 
 export async function joinAsMember(
   session: Session,
@@ -48,8 +53,8 @@ export async function joinAsMember(
   if (program !== undefined && options.account !== undefined) {
     throw usage(`Only a human has accounts, and ${person} is none.`, 'Leave out --account.')
   }
-  const [prefix] = serviceScopeOf(program) ?? []
-  if (prefix !== undefined && (options.fromSsh ?? session.options.key) !== undefined) {
+  const isScoped = serviceScopeOf(program) !== undefined
+  if (isScoped && (options.fromSsh ?? session.options.key) !== undefined) {
     throw usage(
       `The key of ${person} is made in its folder, which replicas share.`,
       'Leave out --from-ssh and --key.',
@@ -73,6 +78,7 @@ export async function joinAsMember(
   const { signer } = key
   const where = listCluster(session, cluster, program === undefined ? person : undefined)
   const client = await connectTo(session, cluster)
+  let service: ApprovedService | undefined
   try {
     let entry = await ownKeyIn(client, terms, signer.keyId)
     if (entry === undefined) {
@@ -99,6 +105,7 @@ export async function joinAsMember(
     const countsFrom =
       program === undefined ? (await entryAt(client, entry.path))?.key?.countsFrom : undefined
     const { keyId } = signer
+    if (isScoped) service = await readApprovedService(session, cluster, person)
     output.result(
       {
         event: 'joined',
@@ -110,9 +117,11 @@ export async function joinAsMember(
         name: cluster.name,
         clusterId,
         countsFrom,
+        prefixes: service?.prefixes,
       },
       () => [
         `${person} is in the cluster "${name}". Its files are in ${escapeLine(folder)}`,
+        service !== undefined && `It is approved to read ${service.prefixes.join(' and ')}`,
         countsFrom !== undefined &&
           `This key can approve changes that are proposed after ${timeText(countsFrom)}.`,
       ],
@@ -120,8 +129,8 @@ export async function joinAsMember(
   } finally {
     client.close()
   }
-  if (prefix !== undefined) {
-    await finishService(session, folder, { id: person, prefix }, where)
+  if (service !== undefined) {
+    await finishService(session, cluster, { terms, service, where })
     return
   }
   if (program !== undefined) {

@@ -20,7 +20,7 @@ import type { Session } from '../session.js'
 import { escapeLine, shellWord, shortPath } from '../terminal-text.js'
 import { clusterOf, connectTo, listCluster, makeSecretFolder } from './cluster-files.js'
 import { waitUntilAdded } from './wait.js'
-import { identityFileOf, readJoinedServices } from '../joined-services.js'
+import { identityFileOf, listJoinedServices } from '../joined-services.js'
 
 export async function joinAsRecipient(
   session: Session,
@@ -61,7 +61,7 @@ export async function joinAsRecipient(
       'Keep that file secret, and keep a copy: nothing else opens those values.',
     ],
   )
-  const isJoined = (await readJoinedServices(folder)).some((one) => one.id === id)
+  const isJoined = (await listJoinedServices(folder)).includes(id)
   const identity = shellWord(shortPath(environment, identityFile))
   output.note(
     replaces !== undefined && 'Have the values that `countersign sealed list` marks sealed again.',

@@ -1,17 +1,32 @@
 /** What `join` adds for a service that was invited with `--reads`. */
-import type { CountersignClient } from '../../client/index.js'
-import type { MemberInvitation } from '../../client/invitations/index.js'
+import {
+  serviceRecordOf,
+  serviceScopeOf,
+  type Person,
+  type Service,
+  type ServiceRecord,
+} from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { badInput, withAdvice } from '../../base/failures.js'
+import { valueOf, type ClusterDirectory, type CountersignClient } from '../../client/index.js'
+import { servicePath, type MemberInvitation, type Terms } from '../../client/invitations/index.js'
 import { recipientCode } from '../../client/review/index.js'
+import { readTextFile } from '../../formats/index.js'
 import {
   identityFileOf,
-  noteJoinedService,
-  readJoinedServices,
-  type JoinedService,
+  listJoinedServices,
+  readScope,
+  scopeFileOf,
+  withApproved,
+  writeScope,
+  type ApprovedScope,
 } from '../joined-services.js'
 import { readService } from '../sealing/read-service.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
+import { connectTo } from './cluster-files.js'
 import { findOrMakeIdentity } from './recipient.js'
+import { entryAt } from './wait.js'
 
 /** Returns the recipient to ask for. It is always made here, because the answer of a node could be anybody's. */
 export async function makeRecipient(
@@ -33,25 +48,88 @@ export async function makeRecipient(
   return recipient
 }
 
-/** `where` is the option with which commands find the folder, or nothing. */
-export async function finishService(
-  { output }: Session,
-  folder: string,
-  service: JoinedService,
-  where: string,
-): Promise<void> {
-  const { id } = service
-  await noteJoinedService(folder, service)
-  const joined = await readJoinedServices(folder)
-  if (joined.find((one) => one.id === id)?.identityFile === undefined) {
-    output.warn(
-      `this folder cannot open the secrets of ${id}. Copy sealed/${id}.identity here, or ask for \`countersign invite ${id} --sealed\`.`,
+export type ApprovedService = ServiceRecord & ApprovedScope
+
+/** Returns what the approvers have signed. The invitation is one person's word, and the change may have been revised. */
+export async function readApprovedService(
+  session: Session,
+  cluster: ClusterDirectory,
+  id: string,
+): Promise<ApprovedService> {
+  const client = await connectTo(session, cluster, { proven: true })
+  const [{ value: person }, document] = await Promise.all([
+    client.get(`/sys/people/${id}`),
+    entryAt(client, servicePath(id)),
+  ])
+    .catch((thrown: unknown) => {
+      throw withAdvice(
+        CountersignError.from(thrown),
+        `${id} is added, but its scope is not verified yet. Run this command again.`,
+      )
+    })
+    .finally(() => {
+      client.close()
+    })
+  const record = serviceRecordOf(
+    valueOf(person.content) as unknown as Person,
+    document && (valueOf(document.content) as unknown as Service),
+  )
+  if (record === undefined || record.status === 'described') {
+    throw badInput(
+      `${id} was invited as a service with a scope, but was approved as something else.`,
+      `Tell the approvers, who should remove ${id}. Then ask for an invitation under another name.`,
     )
   }
+  return { ...record, revision: person.modRevision }
+}
+
+interface Joined {
+  readonly terms: Terms
+  readonly service: ApprovedService
+  /** The option with which commands find the folder, or nothing. */
+  readonly where: string
+}
+
+export async function finishService(
+  { output }: Session,
+  cluster: ClusterDirectory,
+  { terms, service, where }: Joined,
+): Promise<void> {
+  const { name, prefixes } = service
+  const folder = cluster.directory
+  const file = scopeFileOf(folder, name)
+  const scope = withApproved(await readScope(file, cluster), service)
+  await writeScope(file, cluster, scope)
+  const asked = (serviceScopeOf(terms.program) ?? []).join(' and ')
+  const approved = prefixes.join(' and ')
+  if (asked !== approved) {
+    output.warn(
+      `the invitation was for ${escapeLine(asked)}, but the approved scope is ${approved}. ${name} reads what was approved. If you did not expect that, ask the approvers before you start it.`,
+    )
+  }
+  const problem = await findRecipientProblem(folder, service)
+  if (problem !== undefined) output.warn(problem)
+  const as = (await listJoinedServices(folder)).length > 1 ? ` --as ${name}` : ''
   output.note('Keep that folder secret, and keep a copy. Replicas share it.')
   output.note(
     escapeLine(
-      `Next: countersign exec${joined.length > 1 ? ` --as ${id}` : ''}${where} -- PROGRAM`,
+      `Next: countersign exec${scope.prefix === undefined ? ' PREFIX/' : ''}${as}${where} -- PROGRAM`,
     ),
   )
+}
+
+async function findRecipientProblem(
+  folder: string,
+  { name, recipient }: ServiceRecord,
+): Promise<string | undefined> {
+  const invite = `\`countersign invite ${name} --sealed\``
+  if (recipient === undefined)
+    return `${name} has no approved key for sealed values. Ask for ${invite}.`
+  const identities = await readTextFile(identityFileOf(folder, name)).catch(() => undefined)
+  if (identities === undefined) {
+    return `this folder cannot open the secrets of ${name}. Copy sealed/${name}.identity here, or ask for ${invite}.`
+  }
+  // `join` writes the recipient above each identity that it makes.
+  if (identities.includes(recipient)) return undefined
+  return `the approved key for sealed values, ${recipientCode(recipient)}, is another key than the one made here. Whoever has it can open the secrets of ${name}. Tell the others now to seal nothing for ${name}, and ask for ${invite}.`
 }

@@ -20,13 +20,15 @@ export function newServiceLines(diff: readonly ShownDiff[], style: Style): strin
   const { keyId, publicKey, proof } = key
   const keyPath = `/sys/keys/${textOf(keyId)}`
   const uses = ['report'] as const
+  // Version 0.3 proposes a copy of the scope.
+  const reads = listOf(service['reads']).length === 0 ? [] : [glob]
   const rebuilt = [
     [`/sys/people/${id}`, invitedPerson({ id, program: { kind: 'service', scope: [glob], uses } })],
     [
       keyPath,
       { keyId, person: id, algorithm: 'ed25519', publicKey, uses, proof, status: 'active' },
     ],
-    [servicePath(id), withRecipient(id, { reads: [glob] }, recipient)],
+    [servicePath(id), withRecipient(id, { reads }, recipient)],
   ]
   const written = items.map((item) => [item?.path, newDocument(item)])
   if (!isId(id) || !isFolderGlob(glob) || !isDeepStrictEqual(written, rebuilt)) return undefined

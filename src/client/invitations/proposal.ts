@@ -15,13 +15,11 @@ export function withRecipient(name: string, before: unknown, recipient: string):
 
 /** Returns the write of the service's document that goes with its first key, if the request has a recipient. */
 export function serviceOps(
-  { terms: { id, program }, recipient }: OpenedRequest,
+  { terms: { id }, recipient }: OpenedRequest,
   before: unknown,
 ): readonly ProposedOp[] {
   if (recipient === undefined) return []
-  const known = membersOf(before)
-  const reads = [...new Set([...listOf(known['reads']), ...(program?.scope ?? [])])]
-  const value = withRecipient(id, { ...known, reads }, recipient)
+  const value = withRecipient(id, before, recipient)
   return [{ action: 'put', path: servicePath(id), value }]
 }
 

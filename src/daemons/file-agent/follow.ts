@@ -21,6 +21,8 @@ interface AgentOptions extends InstallerOptions {
   /** It must verify what it reads. */
   readonly client: CountersignClient
   readonly upstreams: Upstreams
+  /** How long the cluster may take to answer at the start. Default: the client's deadline. */
+  readonly startWithinMs?: number
   /** Without it, the agent writes the plan's files. The installer can stop the agent with `end`. */
   readonly createInstaller?: ((options: InstallerOptions, end: () => void) => Installer) | undefined
 }
@@ -120,10 +122,12 @@ interface Start {
 }
 
 /** During an outage, returns the remembered configuration. */
-async function readConfiguration({ plan, memory, client, reader }: AgentOptions): Promise<Start> {
+async function readConfiguration(options: AgentOptions): Promise<Start> {
+  const { plan, memory, client, reader, startWithinMs } = options
+  const how = { reader, ...(startWithinMs !== undefined && { deadlineMs: startWithinMs }) }
   try {
-    const prefix = await prefixWithLayout(plan, (path) => client.get(path, { reader }))
-    const { value, revision } = await client.list(prefix, { reader })
+    const prefix = await prefixWithLayout(plan, (path) => client.get(path, how))
+    const { value, revision } = await client.list(prefix, how)
     return { prefix, configuration: listed(revision, value) }
   } catch (thrown) {
     const outage = CountersignError.from(thrown)

@@ -43,7 +43,9 @@ await t.test('only the very documents of an invited service are summed up', (t) 
     'both short codes',
     recipientCode(request.recipient),
   ])
+  t.ok(newServiceLines(diffWith('services', { reads: ['/prod/shop/**'] }), plainStyle))
   const others = [
+    diffWith('services', { reads: ['/prod/bank/**'] }),
     diffWith('keys', { uses: ['report', 'propose'] }),
     diffWith('keys', { person: 'alice' }),
     diffWith('people', { scope: ['/prod/shop/**', '/prod/bank/**'] }),

@@ -1,6 +1,6 @@
 // @slow
 /** `countersign agent` with real files and a real command that reads them. */
-import { chmod, link, mkdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises'
+import { chmod, link, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
 import t, { type Test } from 'tap'
@@ -156,7 +156,10 @@ await t.test('an agent that ends in the middle begins with the previous files', 
   const memory = await Memory.open(plan.memory, ['x'])
   const configuration = { revision, values: new Map<string, Json>([['/shop/a', 2]]) }
   const run = () => Promise.reject(new Error('power cut'))
-  await t.rejects(putInPlace({ plan, memory, run }, configuration), /power cut/)
+  await t.rejects(
+    putInPlace({ plan, memory, run }, { ...configuration, secrets: new Map() }),
+    /power cut/,
+  )
   t.equal(await read(), 'a = 2\n')
   await putBack(await Memory.open(plan.memory, ['another cluster']))
   t.equal(await read(), 'a = 1\n')
@@ -172,7 +175,7 @@ await t.test('after a sudden end and an emptied folder the previous files come b
     const plan = await readPlan(at('shop.yaml'))
     const memory = await Memory.open(plan.memory, ['x'])
     const run = () => Promise.reject(new Error('killed'))
-    const configuration = { revision, values: new Map([['/shop/a', value]]) }
+    const configuration = { revision, values: new Map([['/shop/a', value]]), secrets: new Map() }
     await t.rejects(putInPlace({ plan, memory, run }, configuration), /killed/)
   }
   const putBackAfterStart = async () => {
@@ -290,9 +293,9 @@ await t.test('a memory that cannot be written does not bring old values back', a
   await agent(standing(2), '--once')
   await memory.checkWritable()
   const options = { plan, memory, run: () => Promise.resolve(null) }
-  await putInPlace(options, { values: new Map([['/shop/a', 1]]) })
+  await putInPlace(options, { values: new Map([['/shop/a', 1]]), secrets: new Map() })
   t.equal(await read(), 'a = 2\n')
-  const newer = { revision, values: new Map([['/shop/a', 3]]) }
+  const newer = { revision, values: new Map([['/shop/a', 3]]), secrets: new Map() }
   memory.learn(newer)
   await putInPlace(options, newer)
   t.equal(await read(), 'a = 3\n')

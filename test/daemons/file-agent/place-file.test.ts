@@ -117,7 +117,7 @@ await t.test(
       await removeDrafts(at('conf'))
       t.strictSame(await readdir(at('')), ['conf'])
     })
-    await t.rejects(interrupted, { syscall: 'rename' })
+    await t.rejects(interrupted, /ENOENT.*rename/)
   },
 )
 

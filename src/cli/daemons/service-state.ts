@@ -1,0 +1,70 @@
+/** Where a joined service keeps what it needs for a start without the cluster. Its own folder may be read-only. */
+import { access, constants, copyFile, mkdir, readdir, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { exists } from '../../base/durable-files.js'
+import { readScope, scopeFileOf, writeScope, type CachedScope } from '../joined-services.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
+
+/** Returns the cluster folder, and then the user's state folder for that cluster, which has the same layout. */
+async function foldersOf(session: Session): Promise<readonly string[]> {
+  const { directory, clusterId } = await session.cluster()
+  const { XDG_STATE_HOME = '', HOME = '', LOCALAPPDATA = '' } = session.environment.variables
+  const state = [XDG_STATE_HOME, path.join(HOME, '.local', 'state'), LOCALAPPDATA].find((one) =>
+    path.isAbsolute(one),
+  )
+  return state === undefined ? [directory] : [directory, path.join(state, 'countersign', clusterId)]
+}
+
+export async function cacheFoldersOf(session: Session, id: string): Promise<readonly string[]> {
+  return (await foldersOf(session)).map((folder) => path.join(folder, 'cache', id))
+}
+
+export async function readNewestScope(session: Session, id: string): Promise<CachedScope> {
+  const cluster = await session.cluster()
+  const files = (await foldersOf(session)).map((folder) => scopeFileOf(folder, id))
+  const copies = await Promise.all(files.map((file) => readScope(file, cluster)))
+  return copies.reduce((newest, copy) => (copy.revision > newest.revision ? copy : newest))
+}
+
+export async function keepScope(session: Session, id: string, scope: CachedScope): Promise<void> {
+  for (const folder of await foldersOf(session)) {
+    try {
+      await writeScope(scopeFileOf(folder, id), await session.cluster(), scope)
+      return
+    } catch {
+      // If no folder takes it, the next start verifies it again.
+    }
+  }
+}
+
+/** A cache that came with a read-only folder still serves a start without the cluster. */
+export async function openDefaultCache(session: Session, id: string): Promise<string | undefined> {
+  const [own = '', spare] = await cacheFoldersOf(session, id)
+  if (await makeCacheFolder(own)) return own
+  if (spare !== undefined && (await makeCacheFolder(spare))) {
+    for (const name of await readdir(own).catch(() => [])) {
+      await copyFile(path.join(own, name), path.join(spare, name), constants.COPYFILE_EXCL).catch(
+        () => undefined,
+      )
+    }
+    return spare
+  }
+  if (await exists(own)) return own
+  session.output.note(
+    `countersign: ${escapeLine(own)} cannot be written, so ${id} cannot start while the cluster is down. Name another folder with --cache.`,
+  )
+  return undefined
+}
+
+/** Returns false if it cannot be written. A cluster folder is often committed, so git is told to leave the values out. */
+async function makeCacheFolder(folder: string): Promise<boolean> {
+  try {
+    const isNew = (await mkdir(folder, { recursive: true, mode: 0o700 })) !== undefined
+    if (isNew) await writeFile(path.join(folder, '.gitignore'), '*\n')
+    await access(folder, constants.W_OK)
+    return true
+  } catch {
+    return false
+  }
+}
