@@ -1,5 +1,11 @@
 /** The lists under /sys/readers/, for tools that copy or export what they read (docs/read-access.md). */
-import { isRestrictedBy, type Path, type Readers } from '../approval/index.js'
+import {
+  isRestrictedBy,
+  Readership,
+  type Path,
+  type Person,
+  type Readers,
+} from '../approval/index.js'
 import type { CountersignClient, ReadOptions } from './types.js'
 
 export async function readRestrictions(
@@ -27,3 +33,12 @@ export function mayQuote(
 const isWithin = (inner: Readers, outer: Readers): boolean =>
   inner.people.every((id) => outer.people.includes(id)) &&
   inner.groups.every((id) => outer.groups.includes(id))
+
+export async function readReadership(client: Pick<CountersignClient, 'list'>): Promise<Readership> {
+  const restrictions = await readRestrictions(client)
+  const entries = restrictions.length === 0 ? [] : (await client.list('/sys/people/')).value
+  const people = entries.flatMap(({ content }) =>
+    content.kind === 'value' ? [content.value as unknown as Person] : [],
+  )
+  return new Readership(restrictions, people)
+}

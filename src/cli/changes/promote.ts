@@ -73,7 +73,7 @@ export async function withPromoted(
   const hasToStand = wanted.some(({ requiredMs }) => requiredMs > 0)
   if (!output.json && (hasToStand || output.detail === 'whole'))
     output.note(await sourceLines(session, taken, wanted))
-  const quoted = await quoteSources(await session.client(), clusterId, taken)
+  const quoted = await quoteSources(await session.client(), clusterId, taken, own)
   const title = quoted.length === 1 ? quoted[0]?.title : undefined
   const promoted = {
     title: title ?? `Promote ${counted(taken.length, 'value')}`,

@@ -93,7 +93,7 @@ async function confirmUnchanged(
   let news: readonly string[] = []
   for (;;) {
     const reviewed = await verifiedSheet(session, shown.reviewed, !output.json)
-    refuseUnchanged(reviewed.diff)
+    if (shown.isRewrite !== true) refuseUnchanged(reviewed.diff)
     // Skip the preview if it would go unread: with --json, or with --yes if it needs a touch of a hardware key.
     const needsTouch = signer.description !== undefined
     const isUnread = output.json || (needsTouch && !asks)

@@ -15,13 +15,25 @@ import { shortId } from '../../base/short-id.js'
 import { escapeLine, objectionIn, withReason } from '../../client/review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import type { Session } from '../session.js'
+import { gather } from '../shared-options.js'
+import { proposeByReaders, proposeRewrite } from './propose-several.js'
+
+interface ProposeOptions extends ChangeOptions, WaitOptions {
+  readonly like?: string
+  readonly rewrite?: readonly string[]
+}
 
 export function define(command: Command, open: OpenSession): void {
   addChangeOptions(command)
     .addOption(emergencyOption)
     .option('--like <change>', 'copy an earlier change, based on the current values')
+    .option(
+      '--rewrite <prefix>',
+      'write the current values again, one change for each set of readers; repeatable',
+      gather,
+    )
     .option(...waitOption())
-    .action(async (options: ChangeOptions & WaitOptions & { readonly like?: string }) => {
+    .action(async (options: ProposeOptions) => {
       const session = open()
       const author = await ratingAuthor(session)
       const client = await session.client()
@@ -35,9 +47,11 @@ export function define(command: Command, open: OpenSession): void {
         // Operations that are given replace those of the earlier change.
         request = mergeRequests(requestOf(opened, requested.ops.length > 0), requested)
       }
-      await thenWait(session, options, (signing) =>
-        proposeChange(signing, () => composeChange(client, request, author)),
-      )
+      await thenWait(session, options, (signing) => {
+        if (options.rewrite !== undefined) return proposeRewrite(signing, request, options.rewrite)
+        if (options.promote !== undefined) return proposeByReaders(signing, request, options.title)
+        return proposeChange(signing, () => composeChange(client, request, author))
+      })
     })
 }
 

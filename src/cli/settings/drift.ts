@@ -6,7 +6,7 @@ import { escapeLine } from '../terminal-text.js'
 import { diffLines, namesOf } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
 import { provenOption } from '../shared-options.js'
-import { readPolicies } from '../../client/changes/index.js'
+import { readPolicies, readReadership } from '../../client/changes/index.js'
 import {
   compareSettings,
   editedSecretLines,
@@ -48,6 +48,7 @@ export function define(command: Command, open: OpenSession): void {
         order,
         governed,
         level,
+        readership: await readReadership(client),
       })
       const differences = [...values, ...layouts.differences, ...layouts.blocked]
       output.note(layouts.remarks.map(escapeLine))

@@ -62,18 +62,19 @@ interface PrepareOptions {
 
 /**
  * Returns a client that answers `get` from the entries that the files were compared with. A concurrent write then makes
- * the change stale, and no path is read twice.
+ * the change stale, and no path is read twice. Under `below`, there are no other entries.
  */
 export function onBaseOf(
   entries: readonly EntryView[],
-  below: string,
+  below: string | null,
   client: CountersignClient,
 ): CountersignClient {
   const found = new Map(entries.map((entry) => [entry.path, entry]))
   return {
     ...client,
     get(path, options) {
-      if (!path.startsWith(below) && !found.has(path)) return client.get(path, options)
+      if ((below === null || !path.startsWith(below)) && !found.has(path))
+        return client.get(path, options)
       const value = found.get(path)
       return value === undefined
         ? Promise.reject(new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`))

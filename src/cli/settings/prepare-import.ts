@@ -1,5 +1,5 @@
 /** Compares the files with the cluster, and has the nodes check the changes that follow. Nothing is proposed yet. */
-import { limits } from '../../approval/index.js'
+import { hasFeature, limits } from '../../approval/index.js'
 import { refusalOfSecrets } from '../../client/changes/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
@@ -8,6 +8,7 @@ import {
   planImport,
   reportedSecrets,
   rolledBackAmong,
+  splitByReaders,
   splitImport,
   type ImportPlan,
 } from '../../client/import/index.js'
@@ -56,7 +57,11 @@ export async function prepareImport(
   const { entries, overtaken } = plan
   const rolledBack = await rolledBackAmong(client, origin.below, plan.differences)
   refuseRolledBack(rolledBack, options.retry)
-  const { batches, why } = splitImport(plan.differences, level, options.perChange)
+  // A pull request has one change. Where the nodes still accept a mixed one, its review warns.
+  const { batches, why } =
+    single !== undefined && !hasFeature(inForce, 'sameReaders')
+      ? splitImport(plan.differences, level, options.perChange)
+      : splitByReaders(plan.differences, plan.readership, level, options.perChange)
   const needed = batches.length
   if (single !== undefined && needed > 1) {
     const next = 'Split the pull request, or import these files once without --pull-request.'

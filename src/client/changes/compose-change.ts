@@ -22,6 +22,8 @@ export interface ComposedChange {
   readonly reviewed: Reviewed
   /** The revision that this one replaces. */
   readonly previous?: OpenedRevision
+  /** Set if it is meant to leave every value as it is. */
+  readonly isRewrite?: true
 }
 
 /** `next` makes it a further revision of an existing change, or a new change with a given id. */

@@ -21,7 +21,10 @@ export function refuseUnchanged(diff: readonly ShownDiff[]): void {
   if (unchanged.length === diff.length && unchanged.length > 0) {
     const why = diff.find(({ unverified }) => unverified !== undefined)?.unverified
     const doubt = why === undefined ? '' : ` That is the word of one node: ${why}.`
-    throw badInput('Every path already has this value.', `There is nothing to propose.${doubt}`)
+    throw badInput(
+      'Every path already has this value.',
+      `There is nothing to propose.${doubt} To write values again for their readers, use \`countersign propose --rewrite PREFIX\`.`,
+    )
   }
 }
 

@@ -4,9 +4,10 @@ import { ignoring } from '../../base/failures.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { falseAlarmsIn, withoutFalseAlarms } from '../../risk/index.js'
 import type { CountersignClient } from '../index.js'
-import { mayQuote, readRestrictions } from '../restrictions.js'
+import { mayQuote, readReadership } from '../restrictions.js'
 import { openChange, reasonLine } from '../review/index.js'
 import type { Candidate } from './promotable.js'
+import { groupedBy } from '../../base/grouped-by.js'
 
 /** A prefix can have thousands of writers. Approvers get the newest, and `history` has the others. */
 const quotedMax = 20
@@ -26,9 +27,13 @@ export async function quoteSources(
   client: CountersignClient,
   clusterId: Hex32,
   taken: readonly Candidate[],
+  alsoWritten: Iterable<string> = [],
 ): Promise<readonly Quoted[]> {
-  const restrictions = await readRestrictions(client)
-  const targets = taken.map(({ path }) => path)
+  const readership = await readReadership(client)
+  const restrictions = readership.documents
+  // Each set of readers gets its own change, and all of them carry the reasons.
+  const paths = [...taken.map(({ path }) => path), ...alsoWritten]
+  const parts = [...groupedBy(paths, (path) => readership.of(path).key).values()]
   const writers = taken
     .flatMap(({ writer }) => writer ?? [])
     .filter(({ changeId }) => changeId !== '' && changeId !== restoreId)
@@ -46,12 +51,13 @@ export async function quoteSources(
     // A rollback writes under the id of the change that it undoes, whose reason argues for the opposite.
     if (change.state === 'ROLLED_BACK')
       return { text: `Promotes the rollback of change ${changeId}` }
-    if (!mayQuote(restrictions, change.paths, targets)) return { text: link }
     const { title } = opened.body
     const marked = falseAlarmsIn(opened.rationale)
     const notSecret = taken.flatMap(({ path, source, writer }) =>
       writer?.changeId === changeId && marked.has(source) ? { path } : [],
     )
+    if (!parts.every((targets) => mayQuote(restrictions, change.paths, targets)))
+      return { text: link, notSecret }
     const rationale = withoutFalseAlarms(opened.rationale) ?? ''
     const reason = rationale.length > wholeLengthMax ? reasonLine(rationale) : rationale
     return {

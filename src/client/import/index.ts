@@ -39,6 +39,8 @@ export {
   secretLines,
   withoutMaskFindings,
 } from './secrets.js'
-export { opOf, splitImport } from './split-import.js'
+export { opOf, splitByReaders, splitImport } from './split-import.js'
 export { editedSecretLines } from './seal-secrets.js'
 export { findCarriedMarks } from './carried-marks.js'
+export { planRewrite } from './plan-rewrite.js'
+export { lostLines, splitLayout } from './split-layout.js'

@@ -18,6 +18,8 @@ import {
 import { mayHold, type LeftOut } from './read-folder.js'
 import { planLayouts, reshapedPaths, writesLayouts, type OrderChoice } from './plan-layouts.js'
 import { compareSettings, plainOf, readActive, type Setting } from './read-settings.js'
+import type { Readership } from '../../approval/index.js'
+import { readReadership } from '../restrictions.js'
 
 export interface ImportRequest extends Sealing {
   readonly settings: readonly Setting[]
@@ -32,6 +34,7 @@ export interface ImportRequest extends Sealing {
 
 export interface ImportPlan {
   readonly entries: readonly EntryView[]
+  readonly readership: Readership
   readonly same: number
   readonly waiting: number
   /** The ids of the open changes that hold the waiting values, oldest first. */
@@ -89,7 +92,16 @@ export async function planImport(
     request.origin.below,
   )
   const [governed, level] = await Promise.all([readPolicies(client), readLevel(client)])
-  const layouts = planLayouts({ settings, entries, differences: values, order, governed, level })
+  const readership = await readReadership(client)
+  const layouts = planLayouts({
+    settings,
+    entries,
+    differences: values,
+    order,
+    governed,
+    level,
+    readership,
+  })
   const wanted = [...values, ...layouts.differences].sort((a, b) => (a.path < b.path ? -1 : 1))
 
   const inEffect = new Map(entries.map(({ path, content }) => [path, content]))
@@ -118,6 +130,7 @@ export async function planImport(
   const differences = wanted.filter(({ path }) => linesWaiting(path).length === 0)
   return {
     entries,
+    readership,
     same: compared.same - again,
     waiting: wanted.length - differences.length,
     waitingIn: remaining

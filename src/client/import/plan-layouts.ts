@@ -11,6 +11,7 @@ import {
   ruleAroundLayout,
   type Layout,
   type NamedPolicy,
+  type Readership,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
@@ -25,9 +26,11 @@ import {
   type Placed,
   type RawMap,
 } from '../../formats/index.js'
-import type { Json } from '../../signing/index.js'
+import { canonicalText, type Json } from '../../signing/index.js'
 import type { DiffView, EntryView } from '../../queries/index.js'
 import { plainOf, type Setting } from './read-settings.js'
+import { lostLines, splitLayout } from './split-layout.js'
+import { pushAll } from '../../base/lists.js'
 
 export interface OrderChoice {
   /** `--keep-order` or `--no-keep-order`. */
@@ -52,6 +55,7 @@ interface Comparing {
   readonly order: OrderChoice
   readonly governed: { policies(): readonly NamedPolicy[] }
   readonly level: number
+  readonly readership: Readership
 }
 
 export const writesLayouts = (
@@ -67,6 +71,7 @@ export function planLayouts({
   order,
   governed,
   level,
+  readership,
 }: Comparing): LayoutPlan {
   const active = new Map(entries.map((entry) => [entry.path, entry]))
   const changed = new Map(differences.map(({ path, after }) => [path, after]))
@@ -83,6 +88,8 @@ export function planLayouts({
   const hasEffects = hasFeature(level, 'effects')
   const planned: DiffView[] = []
   const lost: string[] = []
+  const unnamed: string[] = []
+  const nested = new Set<string>()
   for (const [prefix, own] of files) {
     const path = layoutPathOf(prefix)
     const entry = active.get(path)
@@ -103,8 +110,29 @@ export function planLayouts({
     }
     const tree = treeText(prefix, values, wanted)
     if (tree === undefined) throw unclearNames(own)
-    if (before !== undefined && treeText(prefix, values, before) === tree) continue
     const written = hasEffects ? withSyntax(wanted, own[0]?.format ?? '') : wanted
+    const split =
+      readership.documents.length === 0 || saysNothing(wanted)
+        ? null
+        : splitLayout(
+            path,
+            written,
+            [...own, ...remaining]
+              .map((one) => one.path)
+              .filter((at) => `${at}/`.startsWith(prefix)),
+            (at) => readership.of(at).key,
+          )
+    if (split !== null) {
+      const inner = [...split.parts.keys()].filter((at) => !files.has(prefixOf(at)))
+      const edits = [path, ...inner].flatMap((at) =>
+        editOf(at, active.get(at), split.parts.get(at)),
+      )
+      for (const at of inner) nested.add(at)
+      pushAll(planned, edits)
+      if (edits.length > 0) pushAll(unnamed, split.lost)
+      continue
+    }
+    if (before !== undefined && treeText(prefix, values, before) === tree) continue
     planned.push({
       ...(entry === undefined ? { path, modRevision: 0 } : deletionOf(entry)),
       ...(!saysNothing(wanted) && { after: { kind: 'value', value: layoutValue(written) } }),
@@ -112,13 +140,18 @@ export function planLayouts({
   }
   // The layout of a file that is gone goes with the last of its values, or it would overrule the layouts above it.
   for (const entry of isWriting ? entries : []) {
-    const prefix = entry.path.slice(0, entry.path.lastIndexOf('/') + 1)
-    if (isLayoutPath(entry.path) && !files.has(prefix) && !shared.has(prefix)) {
+    const prefix = prefixOf(entry.path)
+    if (
+      isLayoutPath(entry.path) &&
+      !files.has(prefix) &&
+      !shared.has(prefix) &&
+      !nested.has(entry.path)
+    ) {
       planned.push(deletionOf(entry))
     }
   }
   const allowed: DiffView[] = []
-  const remarks = order.asked === false ? [] : [...lossLines(lost)]
+  const remarks = order.asked === false ? [] : [...lossLines(lost), ...lostLines(unnamed)]
   for (const item of planned) {
     const mayReach = hasEffects && order.suitsOlderReaders !== true
     const around = mayReach ? undefined : ruleAroundLayout(governed, item.path)
@@ -128,6 +161,19 @@ export function planLayouts({
   const isAllowed = new Set(allowed)
   const blocked = planned.filter((item) => item.before !== undefined && !isAllowed.has(item))
   return { differences: allowed, blocked, remarks }
+}
+
+const prefixOf = (path: string): string => path.slice(0, path.lastIndexOf('/') + 1)
+
+function editOf(
+  path: string,
+  entry: EntryView | undefined,
+  layout: Layout | undefined,
+): readonly DiffView[] {
+  const value = layout === undefined ? null : layoutValue(layout)
+  if (canonicalText(value) === canonicalText(plainOf(entry?.content) ?? null)) return []
+  const before = entry === undefined ? { path, modRevision: 0 } : deletionOf(entry)
+  return [value === null ? before : { ...before, after: { kind: 'value', value } }]
 }
 
 /** Bound marks repeat their values, so those of a long list of dates can be much larger than their file. */

@@ -1,14 +1,16 @@
-/** An import is one change. Only one that does not fit is split, and its author is told why. */
+/** An import is one change. Only one that does not fit or has different readers is split, and its author is told why. */
 import {
   changeLimits,
   featureLevelMax,
   features,
   limits,
   type ChangeLimits,
+  type Readership,
 } from '../../approval/index.js'
 import type { DiffView } from '../../queries/index.js'
 import { encodeCanonical } from '../../signing/index.js'
 import type { ProposedOp } from '../index.js'
+import { groupedBy } from '../../base/grouped-by.js'
 
 export interface SplitImport {
   readonly batches: readonly (readonly DiffView[])[]
@@ -18,6 +20,21 @@ export interface SplitImport {
 
 /** Where a change cannot be large, parts of this size are not rated high risk for their size alone. */
 const usualPartPaths = 100
+
+/** Whoever may read only a part of a change cannot verify it. */
+export function splitByReaders(
+  differences: readonly DiffView[],
+  readership: Readership,
+  level: number,
+  perChange?: number,
+): SplitImport {
+  const groups = [...groupedBy(differences, ({ path }) => readership.of(path).key).values()]
+  if (groups.length <= 1) return splitImport(differences, level, perChange)
+  return {
+    batches: groups.flatMap((group) => splitImport(group, level, perChange).batches),
+    why: 'Its paths have different readers, and a change is for one set of readers.',
+  }
+}
 
 export function splitImport(
   differences: readonly DiffView[],
@@ -53,7 +70,7 @@ export function opOf({ path, after }: DiffView): ProposedOp {
     const { ciphertext, keyReference } = after
     return { action: 'put', path, sealed: { ciphertext, keyReference } }
   }
-  return after?.kind === 'value'
+  return after !== undefined
     ? { action: 'put', path, value: after.value }
     : { action: 'delete', path }
 }

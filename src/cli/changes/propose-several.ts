@@ -1,0 +1,174 @@
+/** Proposes what has different readers as separate changes: the values of `--rewrite`, and those of `--promote`. */
+import {
+  features,
+  hasFeature,
+  isLayoutPath,
+  layoutValue,
+  parseLayout,
+  type Path,
+} from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { badInput, usage, withAdvice } from '../../base/failures.js'
+import { groupedBy } from '../../base/grouped-by.js'
+import {
+  composeChange,
+  previewMessage,
+  readPolicies,
+  readReadership,
+  type ChangeRequest,
+  type ComposedChange,
+} from '../../client/changes/index.js'
+import { lostLines, planRewrite, splitLayout } from '../../client/import/index.js'
+import { readLevel, titleOf, type CountersignClient, type ProposedOp } from '../../client/index.js'
+import type { Output } from '../output.js'
+import type { Session } from '../session.js'
+import { onBaseOf } from '../settings/prepare-changes.js'
+import { escapeLine } from '../terminal-text.js'
+import { warnOfUnreadable } from '../values/unreadable.js'
+import { proposeChange } from './propose-change.js'
+import { ratingAuthor } from './rating-author.js'
+import type { Awaited } from './wait.js'
+import { isSameWritten } from '../../client/review/index.js'
+
+export async function proposeRewrite(
+  session: Session,
+  request: ChangeRequest,
+  places: readonly string[],
+): Promise<readonly Awaited[]> {
+  if (request.ops.length > 0) {
+    throw usage('--rewrite alters no value.', 'Propose the other values as a change of their own.')
+  }
+  const client = await session.client()
+  const { entries, rewrites, remarks } = await planRewrite(
+    client,
+    (await session.cluster()).clusterId,
+    places,
+  )
+  for (const place of places.filter((one) => one.endsWith('/')))
+    await warnOfUnreadable(session, place)
+  for (const remark of remarks) session.output.warn(escapeLine(remark))
+  // A value that is written meanwhile must make the change stale, and not be undone by it.
+  const base = onBaseOf(entries, null, client)
+  return proposeEach(session, rewrites, async ({ ops, notSecret, losesNames }, place, earlier) => {
+    const awaited = earlier.filter((_, at) => losesNames && rewrites[at]?.takesNames === true)
+    const composed = await composeRewrite(session, base, {
+      ...request,
+      ops,
+      title: `${titleOf(request) ?? 'Write the same values again'}${place}`,
+      notSecret: [...(request.notSecret ?? []), ...notSecret.map((path) => ({ path }))],
+      dependsOn: [...request.dependsOn, ...awaited.map(({ changeId }) => changeId)],
+    })
+    return { ...composed, isRewrite: true }
+  })
+}
+
+/** A rewrite has nothing to roll back. So it gets stages and a rollback only if the nodes or its author ask for them. */
+async function composeRewrite(
+  session: Session,
+  client: CountersignClient,
+  request: ChangeRequest,
+): Promise<ComposedChange> {
+  const author = await ratingAuthor(session)
+  const { signer } = await session.signer()
+  const staged: ChangeRequest = { rollback: { plan: 'inverse' }, ...request }
+  const plain: ChangeRequest = { ...request, isUnstaged: true, rollback: { plan: 'none' } }
+  const usual = await composeChange(client, staged, author)
+  const hasExemption = hasFeature(await readLevel(client), 'sameReaders')
+  const isExempt =
+    hasExemption && usual.reviewed.diff.every(({ before, after }) => isSameWritten(before, after))
+  const isAsked = (request.stages ?? request.rollback ?? request.emergency) !== undefined
+  const mayBePlain = !isAsked && (isExempt || usual.message.body.stages === undefined)
+  const tried = mayBePlain ? await composeChange(client, plain, author) : usual
+  const { result } = (await previewMessage(client, tried.message, signer)) ?? {}
+  if (result?.kind !== 'refused') return tried
+  if (result.refusal.code !== 'NOT_PROMOTED' || hasExemption) return usual
+  throw withAdvice(
+    CountersignError.fromRefusal(result.refusal),
+    `From feature level ${features.sameReaders}, a rewrite needs no promotion. Raise the level (docs/operating.md#upgrade), and run this again.`,
+  )
+}
+
+export async function proposeByReaders(
+  session: Session,
+  request: ChangeRequest,
+  givenTitle: string | undefined,
+): Promise<readonly Awaited[]> {
+  const client = await session.client()
+  const author = await ratingAuthor(session)
+  const readership = await readReadership(client)
+  const keyOf = (path: Path): string => readership.of(path).key
+  const ops = new Map(request.ops.map((op) => [op.path, op]))
+  for (const op of readership.documents.length === 0 ? [] : request.ops) {
+    ops.delete(op.path)
+    for (const part of await splitIfLayout(session, op, request.ops, keyOf)) {
+      if (!ops.has(part.path)) ops.set(part.path, part)
+    }
+  }
+  const groups = [...groupedBy([...ops.values()], ({ path }) => keyOf(path)).values()]
+  if (groups.length === 0)
+    throw badInput('There is nothing else to promote.', 'Nothing was proposed.')
+  return proposeEach(session, groups, (some, place) => {
+    // A title that was taken from a restricted change must not go to other readers.
+    const title = `${givenTitle ?? request.promoted?.title ?? ''}${place}`
+    return composeChange(
+      client,
+      { ...request, ops: some, ...(groups.length > 1 && { title }) },
+      author,
+    )
+  })
+}
+
+async function splitIfLayout(
+  session: Session,
+  op: ProposedOp,
+  all: readonly ProposedOp[],
+  keyOf: (path: Path) => string,
+): Promise<readonly ProposedOp[]> {
+  const layout = isLayoutPath(op.path) && 'value' in op ? parseLayout(op.value) : undefined
+  if (layout === undefined) return [op]
+  const client = await session.client()
+  const { value } = await client.list(op.path.slice(0, op.path.lastIndexOf('/') + 1), {
+    reader: 'tree',
+  })
+  const paths = [...value, ...all].map(({ path }) => path).filter((path) => !isLayoutPath(path))
+  const split = splitLayout(op.path, layout, paths, keyOf)
+  if (split === null) return [op]
+  const rules = (await readPolicies(client)).policies().flatMap(({ document }) => document.rules)
+  if (rules.some(({ promote }) => promote !== undefined && op.path.startsWith(promote.to))) {
+    session.output.warn(
+      `${op.path} is left out, because it would name paths with other readers. New names come last, without their spelling. To promote layouts, restrict both environments alike.`,
+    )
+    return []
+  }
+  for (const line of lostLines(split.lost)) session.output.warn(escapeLine(line))
+  const active = new Map(value.map(({ path, content }) => [path, content]))
+  return [...split.parts]
+    .map(([path, part]) => ({ action: 'put', path, value: layoutValue(part) }) as const)
+    .filter((put) => !isSameWritten(active.get(put.path), { kind: 'value', value: put.value }))
+}
+
+/** With `--json`, the result is that of the first change. If there are several, `changes` lists them all. */
+async function proposeEach<Part>(
+  session: Session,
+  parts: readonly Part[],
+  compose: (part: Part, place: string, earlier: readonly Awaited[]) => Promise<ComposedChange>,
+): Promise<readonly Awaited[]> {
+  const { output } = session
+  const isOne = parts.length === 1
+  if (!isOne)
+    output.warn(`These are ${parts.length} separate changes. Each needs its own approvals.`)
+  const changes: object[] = []
+  const result: Output['result'] = (value, lines) => {
+    if (output.json && !isOne) changes.push(value)
+    else output.result(value, lines)
+  }
+  let proposed: readonly Awaited[] = []
+  for (const [at, part] of parts.entries()) {
+    const place = isOne ? '' : ` (${at + 1} of ${parts.length})`
+    const earlier = proposed
+    const signing = { ...session, output: { ...output, result } }
+    proposed = [...earlier, ...(await proposeChange(signing, () => compose(part, place, earlier)))]
+  }
+  if (changes.length > 0) output.result({ ...changes[0], changes }, () => [])
+  return proposed
+}
