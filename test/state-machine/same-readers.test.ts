@@ -41,6 +41,30 @@ await t.test('a layout of level 15 shows the only value of a folder that it name
   t.equal(restrict(scene, 'db/password'), 'SPLITS_CHANGE')
 })
 
+await t.test('a rewrite does not confirm a guess at a restricted value', async (t) => {
+  const scene = sceneAt(16)
+  scene.set({ pin: 7 })
+  scene.readers('**', 'bob')
+  scene.rules({ ...undoableRule, stages })
+  const answerTo = (by: string): string =>
+    scene.propose({ pin: 7 }, { by, rollback: { plan: 'none' } })
+  t.strictSame(['alice', 'bob'].map(answerTo), ['STAGES_REQUIRED', 'OPEN'])
+})
+
+await t.test('a restriction sees a change that the same entry has activated', async (t) => {
+  const scene = sceneAt(16)
+  const { harness } = scene
+  const { changeId } = harness.propose({ by: 'alice', set: scene.under({ a: 1, b: 1 }) })
+  const readers = { paths: [scene.at('b')], people: ['bob'], groups: [] }
+  const waiting = approved(harness, {
+    set: { '/sys/readers/b': readers },
+    kind: 'policy',
+    dependsOn: [changeId],
+  })
+  for (const by of ['bob', 'carol']) harness.approve(by, changeId)
+  t.strictSame([scene.standing(changeId), scene.standing(waiting)], ['ACTIVE', 'SPLITS_CHANGE'])
+})
+
 const paths = ['a/x', 'a/y', 'b/x', 'c'].map((path) => `/prod/${path}`)
 const layouts: readonly (readonly [string, Json])[] = [
   ['/prod/~layout', { order: { '': ['c', 'a'] } }],

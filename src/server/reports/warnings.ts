@@ -18,7 +18,7 @@ import {
   Reach,
 } from '../../incidents/index.js'
 import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
-import type { ChangeView, PreviewView } from '../../queries/index.js'
+import { warnOfHidingRevision, type ChangeView, type PreviewView } from '../../queries/index.js'
 import type { Envelope } from '../../signing/index.js'
 import type { Command } from '../../state-machine/index.js'
 import type { Fleet } from './adoptions.js'
@@ -35,6 +35,7 @@ export function* warnedChange(
   const warnings = [
     ...(yield* warnOfStages(now, port, { stages, paths, rules, isActive: state === 'ACTIVE' })),
     ...(open ? warnOfOlderReaders(now(), port, open.envelope, rules) : []),
+    ...(open ? warnOfHidingRevision(now(), change) : []),
   ]
   return warnings.length === 0 ? change : { ...change, warnings }
 }

@@ -14,6 +14,7 @@ import { contentAfter, valueIn, type Parts } from '../state/config-tree.js'
 import { inOwnTurn, loadValues } from '../state/large-change.js'
 import { writeRowId, type WriteRow } from '../state/records.js'
 import type { State } from '../state/state.js'
+import { isRestrictedBy, restrictionsAgainst } from '../../approval/read-rights.js'
 
 /**
  * Reports whether all readers already have every value that the change writes, so that neither stages nor a promotion
@@ -27,6 +28,9 @@ export function isRewrite(state: State, body: ProposeBody, partsOf?: () => Parts
   if (ops.every(({ path }) => isLayoutPath(path))) return false
   const isTrimmed = (op: Op): boolean =>
     partsOf !== undefined && isLayoutPath(op.path) && addsNothing(state, op, partsOf)
+  // Otherwise the answer would tell the author whether they have guessed a value that they may not read.
+  const hidden = restrictionsAgainst(state.governance, body.person)
+  if (ops.some(({ path }) => isRestrictedBy(hidden, path))) return false
   loadValues(state, ops)
   return inOwnTurn(state, `rewrite ${changeId} ${partsOf === undefined}`, ops, () =>
     ops.every((op) => isTrimmed(op) || signedText(op) === contentText(settledAt(state, op.path))),

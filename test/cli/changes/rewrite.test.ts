@@ -6,7 +6,7 @@ import { shownByReceipt } from '../../../src/queries/index.js'
 import { loneMachine, tick } from '../lone-machine.js'
 import { run } from '../terminal.js'
 
-const operators = [{ count: 1, group: 'operators' }]
+const operators = [{ count: 2, group: 'operators' }]
 const careful = {
   id: 'careful',
   paths: ['/prod/**'],
@@ -23,6 +23,18 @@ const workingDirectory = t.testdir({
   'shop.yaml': shop,
   'large.txt': 'word '.repeat(4000),
   'key.txt': 'open sesame',
+  'staging.json': JSON.stringify({
+    format: 1,
+    rules: [
+      {
+        id: 'staging',
+        paths: ['/staging/**'],
+        propose: { groups: ['operators'] },
+        need: operators,
+      },
+      { id: 'prod', paths: ['/prod/**'], need: operators, promote: { ...promote, stood: '1s' } },
+    ],
+  }),
   'staged.json': JSON.stringify({ format: 1, rules: [careful] }),
   'promoted.json': JSON.stringify({ format: 1, rules: [{ ...careful, promote }] }),
 })
@@ -31,9 +43,9 @@ const restrict = (glob: string): string =>
 
 let count = 0
 
-async function foundedAt(level: number) {
+async function foundedAt(level: number, ...options: readonly string[]) {
   const dir = path.join(workingDirectory, `cluster${++count}`)
-  await run(['init', '--example', '--low-risk=/staging/**', '--dir', dir, '--feature-level', String(level)], {
+  await run(['init', '--example', ...options, '--dir', dir, '--feature-level', String(level)], {
     workingDirectory,
   })
   const client = await loneMachine(dir)
@@ -52,6 +64,12 @@ async function foundedAt(level: number) {
       for (const person of ['bob', 'carol']) await signed(`approve ${id}`, person)
       for (let ticks = 0; ticks < 3; ticks++)
         await tick(client, dir, Math.max(Date.now(), client.machine.logTime + 1000))
+      if (options.includes('--stages') && reads.change(id)?.rollout !== undefined) {
+        // No unit reports here, so the approvers let the overdue stage pass.
+        await tick(client, dir, client.machine.logTime + 6 * 60_000)
+        for (const person of ['bob', 'carol']) await signed(`stage resume ${id}`, person)
+        await tick(client, dir)
+      }
       if (reads.change(id)?.state !== 'ACTIVE')
         throw new Error(JSON.stringify(reads.change(id)?.explanation))
     }
@@ -149,13 +167,32 @@ await t.test(
   },
 )
 
-await t.test('a promotion is split by the readers of its target', async (t) => {
-  const { carry, unverifiable, file } = await foundedAt(16)
-  await carry(restrict('/prod/shop/deals/**'))
-  const [staged = ''] = await carry('import shop.yaml --below /staging/shop/')
-  t.equal((await carry(`propose --promote ${staged}`)).length, 2)
-  t.strictSame([await unverifiable(), await file()], [[], reordered])
-})
+for (const glob of ['/prod/shop/deals/**', '/*/shop/deals/**']) {
+  await t.test(`a promotion is split by readers, with ${glob} restricted`, async (t) => {
+    const { carry, unverifiable, file } = await foundedAt(16)
+    await carry('propose --title Rules --set-file /sys/policies/staging=staging.json')
+    await carry(restrict(glob))
+    await carry('import shop.yaml --below /staging/shop/')
+    t.equal((await carry('propose --promote /staging/shop/')).length, 2)
+    t.strictSame(await unverifiable(), [])
+    t.equal(
+      (await file()) === reordered,
+      glob.startsWith('/*'),
+      'layouts need the same restriction on both sides',
+    )
+  })
+}
+
+for (const level of [15, 16]) {
+  await t.test(`at level ${level}, a rewrite passes the rules of init --stages`, async (t) => {
+    const { carry, reads, unverifiable } = await foundedAt(level, '--stages')
+    await carry('propose --title Both --set /prod/pay/a=1 --set /prod/shop/a=1')
+    const [rewrite = ''] = await carry('propose --rewrite /prod/shop/')
+    t.equal(reads.change(rewrite)?.rollout === undefined, level === 16)
+    await carry(restrict('/prod/pay/**'))
+    t.strictSame(await unverifiable(), [])
+  })
+}
 
 await t.test('--rewrite refuses what it cannot write again', async (t) => {
   const { signed } = await foundedAt(16)

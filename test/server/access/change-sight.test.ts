@@ -1,12 +1,14 @@
 /** A change that ever wanted to write what is closed is closed as a whole, and nothing says that it is there. */
 import t from 'tap'
-import { everybody, nodeFor } from '../../../src/server/access/index.js'
+import { configFor, everybody, nodeFor } from '../../../src/server/access/index.js'
 import type { ConfigReads } from '../../../src/node/ports/index.js'
 import { LiveUpdates } from '../../../src/server/admin/live.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { json, signerOf } from '../../support/state-machine/harness.js'
 import { approved, rolloutHarness } from '../../support/state-machine/required-rollouts.js'
 import { FakeNode, openedAt } from '../../support/fake-admin-node.js'
+import { warnOfHidingRevision } from '../../../src/queries/index.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 
 const quorum = ['bob', 'carol']
 const secret = '/prod/secret/limit'
@@ -37,6 +39,20 @@ await t.test('a revision that was superseded stays closed', async (t) => {
   )
   const listed = await ask((reads) => reads.changes({ limit: 10 }))
   t.notMatch(JSON.stringify(listed), changeId)
+})
+
+await t.test('such a revision is warned of, and does not hide the receipt', async (t) => {
+  const harness = new ReceiptHarness({}, 15)
+  const { node } = setup(harness)
+  const { changeId } = harness.propose({ by: 'alice', set: { [secret]: 'hidden' } })
+  harness.revise(changeId, { by: 'alice', set: { '/prod/open': 1 } })
+  t.match(warnOfHidingRevision(harness.machine.reads, harness.change(changeId)), [secret])
+  for (const by of quorum) harness.approve(by, changeId)
+  const closed = harness.activated({ [secret]: 1, '/prod/other': 1 })
+  const admit = async (id: string) =>
+    configFor(node, everybody).admitReceipt(id, await harness.receiptBytes(id))
+  await t.resolves(admit(changeId))
+  await t.rejects(admit(closed), { code: 'TOKEN_NEEDED' })
 })
 
 await t.test('a refusal does not name what the change writes', async (t) => {

@@ -160,3 +160,32 @@ await t.test('an open value opens only the names that it has', async (t) => {
   const { seen } = restricted(set, '/prod/app/db/*')
   t.strictSame(seen.get(layoutPath)?.content, { kind: 'value', value })
 })
+
+await t.test(
+  'an edge serves a layout from level 14 whole, and cuts one from level 15',
+  async (t) => {
+    const level = '/sys/cluster/featureLevel'
+    const view = new View([
+      [level, 14],
+      ['/sys/readers/app', readersOf('/prod/app/x/**')],
+    ])
+    const [early, late] = [{ order: { '': ['y', 'x'] } }, { order: { '': ['z', 'x'] } }]
+    const writes: readonly (readonly [string, Json])[] = [
+      [layoutPath, early],
+      [level, 15],
+      [layoutPath, late],
+      [level, 16],
+    ]
+    for (const [at, [path, value]] of writes.entries()) {
+      const revision = at + 2
+      const content = { kind: 'value', value } as const
+      const written = [
+        { path, content, modRevision: revision, previousModRevision: 0, createRevision: 0 },
+      ]
+      view.apply({ revision, at, changeId: String(at), written })
+    }
+    const filter = view.filterFor(null)
+    t.equal(filter.value(layoutPath, early), early)
+    t.strictSame(filter.value(layoutPath, late), { order: { '': ['z'] } })
+  },
+)
