@@ -2,12 +2,14 @@
 import { isLayoutPath } from '../../approval/index.js'
 import { copyJson } from '../../base/copy-json.js'
 import { CountersignError } from '../../base/errors.js'
+import { isObject } from '../../base/unknown-json.js'
 import { jsonOf, treeAt, treeOf } from '../../formats/settings/tree.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import { freshText, type Freshness, type FreshnessEvents } from '../follow/index.js'
 import { sealedIn } from '../held-sealed.js'
 import { openSealed } from '../index.js'
 import type { ConfigChange, OpenedSecrets, ValuesView, VersionedValue } from '../unit/index.js'
+import { SettingNames } from './setting-names.js'
 
 /** How current the values are. */
 export interface ConfigStatus extends Freshness {
@@ -41,10 +43,11 @@ export interface ConfigEvents {
 
 /**
  * Values to read. Names are relative to the service's prefix; a name that begins with `/` is a full path. Each object
- * or list that is returned is a copy, so changing it has no effect on the configuration.
+ * or list that is returned is a copy, so changing it has no effect on the configuration. A name may be spelled as in
+ * the imported file (`orders:refund`), or as in its path (`orders~3Arefund`).
  */
 export interface ConfigValues {
-  /** Throws UNKNOWN_PATH when nothing is set. */
+  /** The name of a folder gives its values as one object. Throws UNKNOWN_PATH when nothing is set. */
   get(name: string): Json
   /** Returns the default if nothing is set. Also if the value has another type, which emits a `problem`. */
   get<T>(name: string, fallback: T): Plain<T>
@@ -103,6 +106,7 @@ export class HeldConfig implements Config, FreshnessEvents {
   readonly #reported = new WeakSet<VersionedValue>()
   /** The latest problem of each code that had no listener, as at the start. The first listener gets them. */
   readonly #unheard = new Map<string, CountersignError>()
+  #names: SettingNames | undefined
   #source: Source | null = null
   /** Why the values are stale, for a listener that comes later. */
   #stale: CountersignError | null = null
@@ -128,10 +132,12 @@ export class HeldConfig implements Config, FreshnessEvents {
   get(name: string): Json
   get<T>(name: string, fallback: T): Plain<T>
   get(name: string, ...fallback: readonly unknown[]): unknown {
-    const path = this.pathOf(name)
-    if (fallback.length === 0) return copyJson(this.#valueAt(path))
-    const held = this.#heldAt(path)
+    const path = this.#settingPathOf(name)
+    if (fallback.length === 0) {
+      return copyJson((this.#heldAt(path) ?? this.#mappingAt(path) ?? refuseUnset(path)).value)
+    }
     const [usual] = fallback
+    const held = this.#heldAt(path) ?? (takesMapping(usual) ? this.#mappingAt(path) : undefined)
     if (held === undefined) return usual
     if (hasFormOf(held.value, usual)) return copyJson(held.value)
     if (!this.#reported.has(held)) {
@@ -143,8 +149,8 @@ export class HeldConfig implements Config, FreshnessEvents {
   }
 
   async secret(name: string): Promise<string> {
-    const path = this.pathOf(name)
-    const sealed = sealedIn(this.#valueAt(path))
+    const path = this.#settingPathOf(name)
+    const sealed = sealedIn((this.#heldAt(path) ?? refuseUnset(path)).value)
     if (sealed === null) {
       throw new CountersignError('CANNOT_OPEN', `The value at ${path} is not sealed.`)
     }
@@ -173,11 +179,18 @@ export class HeldConfig implements Config, FreshnessEvents {
   }
 
   watch<T>(name: string, fallback: T, use: (value: Plain<T>) => unknown): () => void {
-    const path = this.pathOf(name)
+    let path = this.#settingPathOf(name)
     use(this.get(name, fallback))
-    return this.on('change', ({ paths }) =>
-      paths.includes(path) ? use(this.get(name, fallback)) : undefined,
-    )
+    return this.on('change', ({ paths }) => {
+      // The path of a name with a slash is known only while it is set.
+      const before = path
+      path = this.#settingPathOf(name)
+      const isMapping = takesMapping(fallback) && this.#heldAt(path) === undefined
+      const isChanged =
+        path !== before ||
+        paths.some((one) => one === path || (isMapping && one.startsWith(`${path}/`)))
+      return isChanged ? use(this.get(name, fallback)) : undefined
+    })
   }
 
   on<E extends keyof ConfigEvents>(
@@ -199,7 +212,9 @@ export class HeldConfig implements Config, FreshnessEvents {
   }
 
   pathOf(name: string): string {
-    return name.startsWith('/') ? name : this.#prefix + name
+    const spelled = this.#inFull(name)
+    const names = this.#namesNow()
+    return spelled.endsWith('/') ? `${names.pathOf(spelled.slice(0, -1))}/` : names.pathOf(spelled)
   }
 
   async close(): Promise<void> {
@@ -208,6 +223,7 @@ export class HeldConfig implements Config, FreshnessEvents {
 
   /** Resolves when all listeners are done, with what those threw that failed. */
   async change(change: ConfigChange): Promise<readonly unknown[]> {
+    this.#names = undefined
     return (await Promise.all(this.#notify('change', change))).flat()
   }
 
@@ -239,10 +255,25 @@ export class HeldConfig implements Config, FreshnessEvents {
     return isLayoutPath(path) ? undefined : this.#values.get(path)
   }
 
-  #valueAt(path: string): Json {
-    const held = this.#heldAt(path)
-    if (held !== undefined) return held.value
-    throw new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`)
+  #mappingAt(path: string): VersionedValue | undefined {
+    return this.#namesNow().mappingAt(path, (thrown) => {
+      this.problem(CountersignError.from(thrown))
+    })
+  }
+
+  /** Unlike in `pathOf`, a slash at the end is part of the name. */
+  #settingPathOf(name: string): string {
+    return this.#namesNow().pathOf(this.#inFull(name))
+  }
+
+  #inFull(name: string): string {
+    return name.startsWith('/') ? name : this.#prefix + name
+  }
+
+  #namesNow(): SettingNames {
+    if (this.#names?.revision !== this.#values.revision)
+      this.#names = new SettingNames(this.#values)
+    return this.#names
   }
 
   #logStale(): void {
@@ -261,6 +292,12 @@ export class HeldConfig implements Config, FreshnessEvents {
     const own = (): ConfigEvents[E] => (payload instanceof Error ? payload : copyJson(payload))
     return Array.from(this.#listeners[event], (listener) => callAlone(() => listener(own())))
   }
+}
+
+const takesMapping = (fallback: unknown): boolean => fallback === null || isObject(fallback)
+
+function refuseUnset(path: string): never {
+  throw new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`)
 }
 
 /** Writes to the log of a service that does not listen, or cannot yet. The text may come from a node. */

@@ -8,12 +8,13 @@ import {
   type Provider,
   type ResolutionDetails,
 } from '@openfeature/server-sdk'
+import { nameOfSegment, segmentsOfName } from '../../approval/index.js'
 import type { Config } from '../config/index.js'
 import { evaluateFlag } from './evaluate-flag.js'
 
 /**
- * An OpenFeature provider. Flags are the values under a prefix, and a flag's key is the rest of its path. Closing the
- * provider does not close the configuration.
+ * An OpenFeature provider. Flags are the values under a prefix, and a flag's key is its name in the imported file,
+ * or the rest of its path. Closing the provider does not close the configuration.
  *
  *     const config = await openConfig({ cluster: '/etc/countersign', prefix: '/prod/checkout/' })
  *     await OpenFeature.setProviderAndWait(new CountersignProvider(config))
@@ -135,9 +136,28 @@ export class CountersignProvider implements Provider {
     }
   }
 
+  /** Returns each key that finds a changed value: in both spellings, and also those of the folders above it. */
   #keysOf(paths: readonly string[]): string[] {
     const all = this.#config.pathOf(this.#prefix)
-    return paths.filter((path) => path.startsWith(all)).map((path) => path.slice(all.length))
+    const keys = new Set<string>()
+    for (const path of paths.filter((one) => one.startsWith(all))) {
+      let [stored, named] = ['', '']
+      for (const segment of path.slice(all.length).split('/')) {
+        const name = this.#nameOf(all + stored, segment)
+        keys.add(named + name).add(stored + segment)
+        stored += `${segment}/`
+        named += `${name}/`
+      }
+    }
+    return [...keys]
+  }
+
+  /** A long name is shortened in its path, and only the layout of its folder has all of it. */
+  #nameOf(folder: string, segment: string): string {
+    const names = segment.includes('~~')
+      ? Object.keys(this.#config.get(folder.slice(0, -1), {}))
+      : []
+    return names.find((name) => segmentsOfName(name)[0] === segment) ?? nameOfSegment(segment)
   }
 }
 

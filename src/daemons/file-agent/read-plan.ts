@@ -19,6 +19,7 @@ import {
 } from '../../formats/index.js'
 import { parseTime } from '../../base/time-text.js'
 import type { TimedCommand } from '../run-command.js'
+import { escapeNames } from './escape-names.js'
 import { parseTemplate, type Template } from './template.js'
 import { wholeFile, type WholeFile } from './whole-file.js'
 
@@ -182,14 +183,14 @@ function templateOf(fields: Fields, folder: string): FileEntry['source'] {
 }
 
 function fromOf(fields: Fields, to: string): FileEntry['source'] {
-  const from = fields.text('from')
+  const from = escapeNames(fields.text('from'))
   if (fields.has('template')) {
     throw badInput(`${fields.place('from')} cannot go with a template.`, 'Leave one of them out.')
   }
   if (!isPath(from.replace(/(.)\/$/, '$1'))) {
     throw badInput(
       `${fields.place('from')} is not a path.`,
-      'Write a prefix such as /prod/shop/, or the path of one value.',
+      'Write a prefix such as /prod/shop/, or the path of one value. Put a name with spaces or signs in quotes: /prod/shop/"my name".',
     )
   }
   const given = fields.textOrNone('format')

@@ -1,5 +1,6 @@
 /** Finds the tags in the text of a template. */
 import type { CountersignError } from '../../base/errors.js'
+import { escapeNames } from './escape-names.js'
 import type { Around } from './template-misreading.js'
 
 export interface Tag {
@@ -58,7 +59,7 @@ function splitLine(text: string, line: number, fault: Fault): readonly (string |
     }
     from = close + 2
     const around = { before: earlier + before, after: text.slice(from) }
-    parts.push({ words: text.slice(open + 2, close).trim(), line, around })
+    parts.push({ words: escapeNames(text.slice(open + 2, close).trim()), line, around })
     earlier = `${around.before}x`
   }
 }

@@ -16,6 +16,7 @@ import {
 } from '../../formats/settings/deliver.js'
 import type { Json } from '../../signing/index.js'
 import { badInput, failure } from '../../base/failures.js'
+import { escapeNames } from './escape-names.js'
 import { isMisread, openQuote, syntaxOf } from './template-misreading.js'
 import {
   isPrefix,
@@ -280,6 +281,8 @@ export function parseTemplate(text: string, name: string, to = ''): Template<str
         throw fault(tag, `"${text}" is not a path`, knownTags)
       }
       reads.add(from)
+      // The first key into a prefix is the rest of a path.
+      if (from.endsWith('/') && keys[0] !== undefined) keys[0] = escapeNames(`/${keys[0]}`).slice(1)
     }
     return { from, keys }
   }
@@ -347,7 +350,7 @@ const depthMax = 32
 const iterationsMax = 5_000_000
 
 const knownTags =
-  'A tag begins with a path, or with text, json, tree, env, shell, yaml, toml, properties, ini, each, if, else or end. For two literal braces, write {{ "{{" }}.'
+  'A tag begins with a path, or with text, json, tree, env, shell, yaml, toml, properties, ini, each, if, else or end. Put a name with spaces or signs in quotes: /shop/"my name". For two literal braces, write {{ "{{" }}.'
 
 /** Blames the value of the innermost tag for its failure, so that the agent can hold back just that value's change. */
 function blaming(from: Reference, node: Node): Node {

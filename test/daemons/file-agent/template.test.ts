@@ -237,3 +237,21 @@ await t.test('a loop refuses two values with one name', async (t) => {
     message: /have one name/,
   })
 })
+
+await t.test('a tag finds a setting by its name in the imported file', async (t) => {
+  const imported = new Map<string, Json>([
+    ['/s/a~3Ab', 1],
+    ['/s/GET~20~2Fcart/gr~C3~B6~C3~9Fe', 2],
+  ])
+  const render = (text: string) => parseTemplate(text, 'x').render(imported)
+  t.equal(
+    render('{{ /s/a:b }}{{ /s/a~3Ab }}{{ /s/#a:b }}{{ json /s/"GET /cart"/größe or 9 }}'),
+    '1112',
+  )
+  t.equal(
+    render('{{ each /s/"GET /cart"/ }}{{ name }}{{ end }} {{ /s/x or "/a:b" }}'),
+    'größe /a:b',
+  )
+  for (const slip of ['/s/*', '/s/../a', '/s//a'])
+    t.throws(() => render(`{{ ${slip} or 1 }}`), /not a path/)
+})
