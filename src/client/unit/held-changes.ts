@@ -19,9 +19,12 @@ export function newlyHeld(before: HeldBack, now: HeldBack): readonly Countersign
   const known = new Set(before.changes.map(({ write }) => write.revision))
   return now.changes
     .filter(({ write }) => !known.has(write.revision))
-    .map(({ write: { changeId, revision }, fault }) => {
+    .map(({ write: { changeId, revision, path }, fault }) => {
       const id = shortId(changeId)
-      const message = `The service has refused the values of index ${revision}: ${fault.message} It runs without change ${id}, and still gets other changes.`
+      const unset = now.unproven.includes(path)
+        ? ` No earlier value of ${path} can be verified, so it is not set.`
+        : ''
+      const message = `The service has refused the values of index ${revision}: ${fault.message} It runs without change ${id}, and still gets other changes.${unset}`
       const next = `Correct the value, or roll that change back. See: countersign show ${id}`
       const details = { why: fault.message, cause: fault.code, changeId, next }
       return new CountersignError('VALUES_REFUSED', message, { details, cause: fault })

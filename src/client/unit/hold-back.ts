@@ -33,9 +33,11 @@ export interface HeldBack {
   readonly changes: readonly HeldChange[]
   /** The earlier values that stand in the place of theirs. */
   readonly edits: Edits
+  /** The paths that stay unset, because no node can prove their earlier values to this unit. */
+  readonly unproven: readonly string[]
 }
 
-export const nothingHeld: HeldBack = { changes: [], edits: new Map() }
+export const nothingHeld: HeldBack = { changes: [], edits: new Map(), unproven: [] }
 
 /**
  * Returns nothing to hold if no value is at fault, or if leaving changes out does not help. `running` are the values
@@ -87,13 +89,20 @@ class Search {
       if (write === undefined || held.changes.length === heldChangesMax) return nothingHeld
       held = await this.#without([...held.changes, { write, fault }])
     }
-    // If several values are to blame together, harmless later writes of them were left out on the way.
-    for (const change of held.changes.length > 1 ? held.changes : []) {
-      const fewer = await this.#without(held.changes.filter((other) => other !== change))
-      if ((await findFault(this.#valuesOf(fewer))) === null) held = fewer
-    }
+    held = await this.#withoutHarmless(held)
     for (const change of held.changes) if (await this.#isFirst(change, held)) return nothingHeld
     return held
+  }
+
+  /** If several values are to blame together, harmless later writes of them were left out on the way. */
+  async #withoutHarmless(all: HeldBack): Promise<HeldBack> {
+    let held = all
+    for (const change of all.changes.length > 1 ? all.changes : []) {
+      const fewer = await this.#without(held.changes.filter((other) => other !== change))
+      if ((await this.#options.findFault(this.#valuesOf(fewer))) === null) held = fewer
+    }
+    // A change that is taken again may correct an older one.
+    return held === all ? held : this.#withoutHarmless(held)
   }
 
   #valuesOf({ edits }: HeldBack): ValuesView {
@@ -122,8 +131,7 @@ class Search {
     for (const path of [...new Set(suspects)].sort((a, b) => latestOf(b) - latestOf(a))) {
       if (latestOf(path) <= (newest?.revision ?? 0)) break
       const write = await this.#past.originOf(path, values.get(path))
-      if (typeof write === 'string' || held.changes.some((one) => one.write.group === write.group))
-        continue
+      if (typeof write === 'string' || held.changes.some((one) => one.write === write)) continue
       if (write.revision > (newest?.revision ?? 0)) newest = write
     }
     return newest
@@ -132,27 +140,37 @@ class Search {
   async #without(changes: readonly HeldChange[]): Promise<HeldBack> {
     const writes = new Set(changes.flatMap(({ write }) => write.group))
     const edits = new Map<string, VersionedValue | null>()
+    const unproven: string[] = []
     for (const { path, value } of writes) {
       const newest = this.#newest.get(path)
       if (!this.#options.isRead(path) || edits.has(path) || !isSame(value, newest)) continue
       const origin = await this.#past.originOf(path, newest)
-      if (typeof origin === 'object' && writes.has(origin))
-        edits.set(path, await this.#valueBefore(origin, writes))
+      if (typeof origin === 'string' || !writes.has(origin)) continue
+      const earlier = await this.#valueBefore(origin, writes)
+      if (earlier !== 'unknown') edits.set(path, earlier)
+      else if (changes.some(({ write }) => write.path === path)) {
+        edits.set(path, null)
+        unproven.push(path)
+      }
     }
-    return { changes: changes.toSorted((a, b) => a.write.revision - b.write.revision), edits }
+    return {
+      changes: changes.toSorted((a, b) => a.write.revision - b.write.revision),
+      edits,
+      unproven,
+    }
   }
 
   async #valueBefore(
     write: PastWrite,
     held: ReadonlySet<PastWrite>,
-  ): Promise<VersionedValue | null> {
+  ): Promise<VersionedValue | null | 'unknown'> {
     const earlier = await this.#past.before(write)
     if (earlier === 'unset') return null
     if (earlier !== 'unknown')
       return held.has(earlier) ? this.#valueBefore(earlier, held) : earlier.value
     // A restore or a restriction has ended the proof. The unit's own value will do, unless this write has undone it.
     const own = write.undoes === undefined ? this.#running?.get(write.path) : undefined
-    return own !== undefined && own.revision <= (write.base ?? write.revision) ? own : write.value
+    return own !== undefined && own.revision <= (write.base ?? write.revision) ? own : 'unknown'
   }
 
   /** Without its first values, a service would start with only those few that were changed since. */

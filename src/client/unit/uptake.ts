@@ -74,6 +74,7 @@ export class Uptake {
   /** What the running values leave out, and what the latest candidate did. */
   #held = nothingHeld
   #tried = nothingHeld
+  #needsListing: boolean
   /** The revision that the service is known to use, and its failure to do so. */
   #used: { readonly revision: number; readonly failure?: UnitProblem | undefined }
   #uses = 0
@@ -84,6 +85,7 @@ export class Uptake {
     this.#options = options
     this.#running = new Values(kept?.revision, kept?.values)
     this.#hasValues = kept !== null
+    this.#needsListing = kept?.needsListing === true
     this.#received = this.#running.revision
     this.#used = { revision: options.isSupervised === true ? 0 : this.#received }
     this.#reverter =
@@ -134,7 +136,7 @@ export class Uptake {
     return {
       revision: this.#running.revision,
       values: [...this.#running],
-      ...(this.#held !== nothingHeld && { needsListing: true }),
+      ...(this.#needsListing && { needsListing: true }),
       ...this.#reverter?.kept,
     }
   }
@@ -254,6 +256,7 @@ export class Uptake {
     for (const [path, pending] of stillPending) this.#pending.set(path, pending)
     for (const error of newlyHeld(this.#held, held)) service.problem(error)
     this.#held = held
+    this.#needsListing = held !== nothingHeld
     this.#refusal = undefined
     this.#hasValues = true
     // A program that takes long to start no longer waits.

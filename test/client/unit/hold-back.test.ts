@@ -14,6 +14,15 @@ const stories: readonly (readonly [
   gets: Writes,
 ])[] = [
   ['a later change arrives', [{ PROXY: null }, { POOL: 2 }], { HOST: 'a', POOL: 2 }],
+  [
+    'a fix counts although it clashes with a change that is held',
+    [
+      { HOST: 'b', N: null },
+      { X: null, A_B: 1 },
+      { 'A/B': 2, N: 3 },
+    ],
+    { HOST: 'b', POOL: 1, 'A/B': 2, N: 3 },
+  ],
   ['a later rollback arrives', [{ POOL: 9 }, { '2FA': 'x' }, 0], first],
   ['the whole change waits', [{ HOST: 'b', POOL: null }], first],
   ['so does its deletion', [{ HOST: undefined, '1HOST': 'a' }], first],
@@ -137,6 +146,10 @@ await t.test('an earlier value is believed only by its own receipt', async (t) =
   const receipt = cluster.node.receipt.bind(cluster.node)
   cluster.node.receipt = (id, how) => receipt(id === newer ? older : id, how)
   cluster.write({ POOL: null })
-  await t.rejects(cluster.start(), { code: 'VALUES_REFUSED' })
+  const replica = await cluster.start()
+  t.strictSame(valuesOf(replica), { HOST: 'a' })
+  t.match(await new Promise((resolve) => replica.config.on('problem', resolve)), {
+    message: /No earlier value of .*POOL/,
+  })
   t.strictSame(await cluster.valuesAfterAll(running), { HOST: 'a', POOL: 2 })
 })
