@@ -52,7 +52,6 @@ import { searchChanges, type ChangeSearch, type FoundChanges } from './changes/s
 import { waitingChanges, type WaitingPage, type WaitingQuery } from './changes/waiting.js'
 import { listOpen, reportedOn, type OpenListed, type Reported } from './risk/reported.js'
 import { sceneOf, type ChangeScene } from './risk/change-scene.js'
-import { listServices } from './services.js'
 import { gatherSubject, proposalOf } from './risk/subject.js'
 import { entryFor, leavingPaths, rolloutOfWrite, runningRollouts } from './changes/rollout-view.js'
 import {
@@ -170,7 +169,6 @@ export interface MachineReads {
   ): Steps<Subject | undefined>
   /** Returns what an open change or a proposal would do to readers. */
   scene(of: Hex16 | Command): ChangeScene | undefined
-  hasServices(): boolean
   /** Returns the revisions lost in a restore, or null if the cluster was never restored. */
   lost(): ReturnType<typeof lostRevisions>
   evidence(changeId: Hex16, withLineage?: boolean): FoundEvidence
@@ -252,7 +250,6 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
     proposedSubject: (command, undeliverable) =>
       gatherSubject(current, (context) => proposalIn(context, command), undeliverable),
     scene: (of) => sceneOf(current, of),
-    hasServices: () => listServices(current().state).length > 0,
     lost: () => lostRevisions(current().state),
     evidence: (changeId, withLineage) => evidenceOf(current(), changeId, withLineage),
     live: () => liveChanges(current()),

@@ -27,6 +27,7 @@ import { contentAfter, type Parts } from '../../state-machine/state/config-tree.
 import type { State } from '../../state-machine/state/state.js'
 import type { ReadFilter } from '../access/read-filter.js'
 import { filterFor, filterForReadersOf, shownByOps } from '../access/state-filters.js'
+import { findStoppedReaders, type StoppedReaders } from '../access/stopped-readers.js'
 import { listServices } from '../services.js'
 import { first } from './surroundings.js'
 
@@ -52,7 +53,11 @@ export interface ChangeScene {
   readonly before: ReaderRights
   /** The same object as `before`, unless the change writes documents. */
   readonly after: ReaderRights
+  /** True if any path is restricted, before or after it. */
+  readonly hasRestrictions: boolean
   isTierCounted(): boolean
+  /** Returns who could no longer verify a change. The work is paced. */
+  stoppedReaders(): StoppedReaders | null
   /** What everybody who sees the change may read, and what its author may. */
   filters(): { readonly shown: ReadFilter; readonly author: ReadFilter }
   /** Returns the existing paths under a prefix, or undefined if there are more than `most`. */
@@ -80,6 +85,10 @@ export function sceneOf(current: () => ReadContext, of: Hex16 | Command): Change
     planned: writesOf(planOps),
     before,
     after: rightsAfter(state, body.ops) ?? before,
+    hasRestrictions:
+      state.governance.readers.size > 0 ||
+      body.ops.some(({ path }) => path.startsWith('/sys/readers/')),
+    stoppedReaders: () => findStoppedReaders(current(), body, () => parts),
     isTierCounted: () => current().reader.bindRules(body, parts).terms.asksRisk,
     filters: () => ({
       shown: filterForReadersOf(current(), shownByOps([...body.ops, ...planOps], parts)),

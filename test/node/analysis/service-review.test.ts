@@ -1,6 +1,7 @@
 /** The review says which services could not start with a change, and blames no other change. */
 import t from 'tap'
 import {
+  pathOfName,
   withReadMode,
   type Op,
   type ReadMode,
@@ -150,6 +151,16 @@ await t.test('a fault that is there already neither blames nor shields a change'
   }
 })
 
+await t.test('a layout above the prefix reaches the service', async (t) => {
+  const { said, carry } = cluster(exec)
+  // Only a layout can give back a name that is too long for a path.
+  const name = 'A'.repeat(300)
+  carry({
+    set: { [pathOfName('/prod/shop/', name)]: 1, '/prod/~layout': { order: { '/shop': [name] } } },
+  })
+  t.match(await said({ set: { '/prod/~layout': null } }), stops)
+})
+
 await t.test('a rollback plan is tried too, unless it restores what there is', async (t) => {
   const { said, carry } = cluster(exec)
   const planned: Fields = { ...put({ a: 1 }), rollback: { plan: 'ops', ...put({ a: null }) } }
@@ -226,6 +237,14 @@ await t.test('a restriction that takes values from a reader', async (t) => {
   t.match(await said(restriction('/prod/**', 'bob')), /cart could not start.*Name analyser among/)
   t.match(await said(restriction('/prod/shop/db_host', 'bob')), 'to read /prod/shop/db_host')
   t.equal(await said(restriction('/prod/**', 'analyser')), '')
+})
+
+await t.test('a restriction of other paths that splits an earlier change', async (t) => {
+  const { said, carry } = cluster(exec)
+  const closing = restriction('/prod/till/**', 'bob')
+  t.equal(await said(closing), '')
+  carry(put({ 'shop/a': 1, 'till/a': 1 }, '/prod/'))
+  t.match(await said(closing), /^High risk: shop could not start.*different readers/)
 })
 
 await t.test('a restricted name is neither shown nor can it be guessed', async (t) => {

@@ -82,7 +82,7 @@ await t.test('the page works as it is written', async (t) => {
     else if (line.includes('--node node-3')) await started.says(/serving/)
     else if (line.startsWith('exec')) await started.says(/pool 10, password of 16/)
     else if (line.startsWith('agent')) await started.says(/wrote /)
-    else if (line.startsWith('propose')) await proposes(started)
+    else if (line.startsWith('propose')) t.notMatch(await proposes(started), 'not start with')
     else if (line.startsWith('import')) {
       const text = await proposes(started)
       t.match(text, /sealed for (shop|search)/)

@@ -8,6 +8,7 @@ import {
   type Path,
   type ServiceRecord,
 } from '../../../approval/index.js'
+import { paced } from '../../../base/pacing.js'
 import type { Steps } from '../../../base/steps.js'
 import { firstFew } from '../../../base/wording.js'
 import type { ChangeScene, ReaderRights, ReadFilter } from '../../../queries/index.js'
@@ -79,6 +80,16 @@ export const lostAccess = ({ person }: KnownReader, what: string): Cause => ({
       ? 'First give it a key of its own: `countersign invite NAME --reads PREFIX`.'
       : `Name ${person} among the readers of those paths.`,
 })
+
+/** Finds the readers who would need a change that they may read only in part. */
+export function* findUnverifiable(scene: ChangeScene): Steps<readonly Fault[]> {
+  const stopped = yield* paced(() => scene.stoppedReaders())
+  if (stopped === null) return []
+  const [why = '', ...cure] = stopped.why.split(/(?<=\.) /)
+  const cause = { why, advice: cure.join(' ') }
+  if (stopped.services.length === 0) return [{ ...cause, who: 'Some readers', certainty: 'likely' }]
+  return stopped.services.map((who) => ({ ...cause, who, certainty: 'certain' }))
+}
 
 /** Finds the services whose recipient is replaced or removed while values are sealed for it. */
 export function* findStrandedSecrets(

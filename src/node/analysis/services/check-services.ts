@@ -19,7 +19,7 @@ import type { Turns } from '../../../base/turns.js'
 import { firstFew } from '../../../base/wording.js'
 import type { ChangeScene, ReaderRights, ReadFilter, Writes } from '../../../queries/index.js'
 import type { EntryContent } from '../../../state-machine/index.js'
-import { findLockOut, findStrandedSecrets, lostAccess } from './check-rights.js'
+import { findLockOut, findStrandedSecrets, findUnverifiable, lostAccess } from './check-rights.js'
 import { checkSecret, checkUnplacedSecret, type Sealed } from './check-secrets.js'
 import { restrictedCause, whoIs, type Cause, type Fault } from './faults.js'
 import type { KnownReader } from './known-readers.js'
@@ -66,6 +66,7 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
   const { scene, turns, readers, isTrusted } = options
   const isOfDocuments = scene.after !== scene.before
   const faults: Fault[] = []
+  if (isTrusted && scene.hasRestrictions) pushAll(faults, await turns.run(findUnverifiable(scene)))
   const folders = new Set<string>()
   await turns.run(
     eachInSteps(scene.writes, ([path, content]) => {

@@ -37,6 +37,8 @@ export const whoIs = (reader: KnownReader, scene: ChangeScene): string =>
   serviceNameOf(reader, scene) ?? 'A program without a name'
 
 const findingsMax = 8
+/** Advice may be a long command. A report cuts it, and the warning then has all of it. */
+const adviceLengthMax = 4000
 
 /** Returns one finding for each cause, the high ones first. */
 export function findingsOf(faults: readonly Fault[]): readonly Finding[] {
@@ -64,6 +66,6 @@ function findingOf({ certainty, isInPlan, path, why, advice }: Fault, who: strin
     severity: certainty === 'if-environment' ? 'low' : 'high',
     ...(path !== undefined && { path }),
     message: fitted(`${head}: ${why}`),
-    advice: fitted(advice),
+    advice: fitted(advice, adviceLengthMax),
   }
 }

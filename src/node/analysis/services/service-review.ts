@@ -84,11 +84,12 @@ export class ServiceReview implements ServiceReviewPort {
     return [...trusted.findings, ...unproven].map(startWarningOf).concat(trusted.gap ?? [])
   }
 
+  /** Returns undefined also if there is no reader to care for. */
   async #sceneOf(of: Hex16 | Command): Promise<ChangeScene | undefined> {
     const { machine, turns, watchModes } = this.#options
-    if (this.#readers.isEmpty && watchModes().length === 0 && !machine.reads.hasServices())
-      return undefined
-    return turns.run(paced(() => machine.reads.scene(of)))
+    const scene = await turns.run(paced(() => machine.reads.scene(of)))
+    if (scene === undefined || scene.hasRestrictions || scene.before.services.size > 0) return scene
+    return this.#readers.isEmpty && watchModes().length === 0 ? undefined : scene
   }
 
   /** Trusted readers are reviewed apart from the others, who could otherwise use up their limits. Never rejects. */
