@@ -54,9 +54,6 @@ export function findStoppedReaders(
   }
 }
 
-export const stoppedText = ({ services, why }: StoppedReaders): string =>
-  `${services.length === 0 ? 'Some verifying readers' : services.join(', ')} could not start with this: ${why}`
-
 const changesNamedMax = 3
 
 function stoppedBySplits(context: ReadContext, body: ProposeBody): StoppedReaders | null {
