@@ -35,6 +35,8 @@ export class ProvenCursor implements Cursor {
   readonly #delivered = new Map<Path, number>()
   /** The latest delivered batch of each path. Null unless the watch gets a write again with each stage. */
   readonly #deliveredWith: Map<Path, number> | null
+  /** The latest write of each path that the reader knows it lacks. */
+  readonly #skipped = new Map<Path, number>()
 
   constructor(
     afterRevision: number | undefined,
@@ -80,6 +82,12 @@ export class ProvenCursor implements Cursor {
     return true
   }
 
+  /** Notes a write that has no receipt, so that it is no gap later. The cursor stays. Returns false for a known write. */
+  skips(write: Pick<WrittenPath, 'path' | 'modRevision'>, revision: number): boolean {
+    this.#skipped.set(write.path, write.modRevision)
+    return !this.#knows(write, revision)
+  }
+
   completeAt(revision: number): void {
     this.complete = revision
     this.#start = revision
@@ -87,7 +95,10 @@ export class ProvenCursor implements Cursor {
     this.#deliveredWith?.clear()
   }
 
-  #knows({ path, modRevision }: WrittenPath, revision: number): boolean {
+  #knows(
+    { path, modRevision }: Pick<WrittenPath, 'path' | 'modRevision'>,
+    revision: number,
+  ): boolean {
     const latest = this.#delivered.get(path)
     if (latest === undefined) return revision <= this.#start
     const isNextStep = revision > (this.#deliveredWith?.get(path) ?? Infinity)
@@ -100,11 +111,15 @@ export class ProvenCursor implements Cursor {
     { left, mayOverwriteRollout }: ProvenBatch,
   ): { readonly path: Path; readonly revision: number } | undefined {
     const revision = written[0]?.modRevision ?? 0
-    const cut = left.find((path) => this.#latest(path) <= revision)
+    const skipped = (path: Path): number => this.#skipped.get(path) ?? 0
+    const cut = left.find((path) => Math.max(this.#latest(path), skipped(path)) <= revision)
     if (cut !== undefined) return { path: cut, revision }
     // An emergency or a rollback may replace a write that never reached this reader.
     if (mayOverwriteRollout) return undefined
-    const late = written.find((one) => one.previousModRevision > this.#latest(one.path))
+    const late = written.find(
+      ({ path, previousModRevision: before }) =>
+        before > this.#latest(path) && before !== skipped(path),
+    )
     return late && { path: late.path, revision: late.previousModRevision }
   }
 

@@ -14,12 +14,13 @@ import { asIs, failureOf } from './attempt.js'
 import { backoffOf, cancelled, retryElsewhere, retryLater, hintMs, type Attempts } from './calls.js'
 import { unproven, type Proofs } from './proofs.js'
 import { isClockSkew } from './read-token.js'
-import type { Snapshot, WatchEvent, WatchOptions } from './types.js'
+import { Skipping, type SkippingOptions } from './skipping.js'
+import type { Snapshot, WatchEvent } from './types.js'
 import { ProvenCursor, type Cursor } from './proven-cursor.js'
 
 const method = configMethods.watch
 
-interface WatchPlan extends WatchOptions {
+interface WatchPlan extends SkippingOptions {
   readonly attempts: Attempts
   /** Null if the nodes are trusted without proof. */
   readonly proofs: Proofs | null
@@ -43,34 +44,34 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
   /** Addresses whose data failed verification since the last verified batch. */
   const unverified = new Set<string>()
   let address = attempts.search.lastWatched
+  const skipping = skippingOf(plan, cursor, signal)
 
   if (proofs !== null && !(yield* begin(plan, cursor, backoff, signal))) return
   for (;;) {
-    address = await nextAddress(attempts, address, unverified)
+    address = await nextAddress(attempts, address, unverified, skipping)
     attempts.search.lastWatched = address
-    let failure: CountersignError | null = null
-    for await (const message of messages(plan, address, cursor, signal)) {
-      if (message instanceof CountersignError) {
-        failure = message
-        break
-      }
-      if (message.kind === 'started') {
+    const failure = yield* followOne(plan, address, {
+      cursor,
+      skipping,
+      signal,
+      started() {
         backoff.reset()
         mismatches.clear()
-      }
-      const isNew = cursor.takes(message)
-      if (isNew instanceof CountersignError) {
-        failure = isNew
-        break
-      }
-      if (message.kind === 'batch') unverified.clear()
-      if (isNew) yield eventOf(message, address, cursor)
-    }
+      },
+      advanced() {
+        unverified.clear()
+      },
+    })
     if (plan.closed.aborted) throw cancelled()
     if (signal.aborted) return
-    const ended = failure ?? new CountersignError('UNREACHABLE', `${address} ended the watch.`)
-    const clockSkew = isClockSkew(ended) ? attempts.connections.clockSkew(address) : null
-    const error = clockSkew ?? ended
+    if (failure === null) {
+      for (const one of unverified) skipping?.failed(one)
+      await pause(backoff.nextMs(), signal)
+      continue
+    }
+    skipping?.failed(address)
+    const clockSkew = isClockSkew(failure) ? attempts.connections.clockSkew(address) : null
+    const error = clockSkew ?? failure
     const isMismatch = error.code === 'CERTIFICATE_MISFIT' || clockSkew !== null
     const useless = error.code === 'UNPROVEN' ? unverified : isMismatch ? mismatches : null
     useless?.add(address)
@@ -101,14 +102,65 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
   }
 }
 
+interface Following {
+  readonly cursor: Cursor
+  readonly skipping: Skipping | undefined
+  readonly signal: AbortSignal
+  readonly started: () => void
+  readonly advanced: () => void
+}
+
+/** Yields the events of one stream. Returns its failure, or null if the next upstream is to be asked about a skip. */
+async function* followOne(
+  plan: WatchPlan,
+  address: string,
+  { cursor, skipping, signal, started, advanced }: Following,
+): AsyncGenerator<WatchEvent, CountersignError | null> {
+  for await (const message of messages(plan, address, { afterRevision: cursor.complete }, signal)) {
+    if (message instanceof CountersignError) return message
+    if (message.kind === 'started') started()
+    if (message.kind === 'batch' && message.restricted !== undefined && skipping !== undefined) {
+      const isSkipped = await skipping.skip(message, address)
+      if (isSkipped !== true) return isSkipped === false ? null : isSkipped
+      // A batch without writes ends a revision whose other changes were proven.
+      yield { ...message, written: [] }
+      continue
+    }
+    if (message.kind === 'batch' && message.restricted !== undefined)
+      return unproven('it left out a change without being asked to')
+    const isNew = cursor.takes(message)
+    if (isNew instanceof CountersignError) return isNew
+    if (message.kind === 'batch') advanced()
+    if (message.kind !== 'started' && isNew) skipping?.advanced()
+    if (message.kind === 'progress' && skipping && !(yield* skipping.recheck(address))) return null
+    if (isNew) yield eventOf(message, address, cursor)
+  }
+  return new CountersignError('UNREACHABLE', `${address} ended the watch.`)
+}
+
+function skippingOf(plan: WatchPlan, cursor: Cursor, signal: AbortSignal): Skipping | undefined {
+  const { skips, proofs, prefix, attempts } = plan
+  if (skips === undefined || proofs === null || !(cursor instanceof ProvenCursor)) return undefined
+  return new Skipping({
+    skips,
+    proofs,
+    prefix,
+    cursor,
+    addresses: () => attempts.search.addresses,
+    ask: (address, revision) =>
+      messages(plan, address, { afterRevision: revision - 1, recheck: true }, signal),
+    snapshot: plan.everyStage === true ? undefined : plan.snapshot,
+  })
+}
+
 /** Reports whether a change has no receipt for this reader, because it also writes a path that it may not read. */
 export function isPartlyRestricted({ details }: CountersignError): boolean {
   return /^(TOKEN_NEEDED|NOT_A_READER):/.test(String(details['finding']))
 }
 
 /**
- * Once later changes have replaced the values of a partly restricted one, a listing gets past it. Throws the error in
- * every other case, and for a cache, which needs each change.
+ * For a watch that does not skip, or whose nodes are too old for that. Once later changes have replaced the values of a
+ * partly restricted one, a listing gets past it. Throws the error otherwise, and for a cache, which needs each change.
  */
 async function snapshotPast(
   error: CountersignError,
@@ -131,11 +183,13 @@ async function nextAddress(
   { connections, search }: Attempts,
   last: string | undefined,
   unverified: ReadonlySet<string>,
+  skipping: Skipping | undefined,
 ): Promise<string> {
   const all = search.watchOrder(last)
   const usable = all.filter((address) => !unverified.has(address))
   for (const address of usable.length > 1 ? usable : []) {
     if (await connections.settled(connections.to(address), hintMs)) return address
+    skipping?.failed(address)
   }
   return usable[0] ?? all[0] ?? ''
 }
@@ -184,15 +238,15 @@ function eventOf(message: WatchResponse, address: string, cursor: Cursor): Watch
 async function* messages(
   plan: WatchPlan,
   address: string,
-  cursor: Cursor,
+  from: { readonly afterRevision: number | undefined; readonly recheck?: true },
   signal: AbortSignal,
 ): AsyncGenerator<WatchResponse | CountersignError> {
   const { connections, search } = plan.attempts
   const client = connections.to(address)
-  const afterRevision = cursor.complete
   const request = method.request.encode({
     prefix: plan.prefix,
-    ...definedFields({ afterRevision }),
+    ...definedFields(from),
+    ...(plan.skips !== undefined && { skipRestricted: true }),
     ...(plan.proofs !== null && { receipts: plan.proofs.level }),
     ...(plan.proofs?.requiresLineage === true && { lineage: true }),
     ...(plan.consumer !== undefined && { consumer: plan.consumer }),

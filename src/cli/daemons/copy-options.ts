@@ -93,6 +93,12 @@ export async function copyOptionsOf(
     level: flags.witnessed === true ? 'witnessed' : 'certified',
     directory,
     wallMs: () => session.environment.wallMs(),
+    skipped: (error) => {
+      const message = error?.message ?? 'No skipped change is missing any more.'
+      session.output.result({ event: 'skipped', isLacking: error !== null, message }, () => [
+        escapeLine(message),
+      ])
+    },
     listener: {
       stale: ({ code, message }) => {
         session.output.result({ event: 'stale', code, message }, () => [

@@ -7,6 +7,8 @@ import { pause, Backoff } from '../../base/backoff.js'
 import { isErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { failure, withAdvice } from '../../base/failures.js'
+import type { SkippingOptions } from '../skipping.js'
+import { skippedError, Skips, type Skip } from '../skips.js'
 import type { CountersignClient, WatchOptions } from '../types.js'
 import { staleError, type Freshness, type FreshnessEvents } from './freshness.js'
 import { followAgainMs, stayMsMax, unconfirmedMsMax } from './limits.js'
@@ -23,6 +25,10 @@ interface FollowerOptions {
   readonly take: (event: SettledEvent) => Promise<void>
   /** Returns the reader's own reason not to believe that it is up to date. */
   readonly doubt?: () => CountersignError | null
+  /** Given by a cache, which keeps them up to date itself, and is not stale for all paths because it lacks some. */
+  readonly skips?: Skips
+  /** What the values that it starts with lack, from {@link Follower.skipped}. */
+  readonly skipped?: readonly Skip[] | undefined
   readonly listener: FreshnessEvents
   /** When the values that it starts with were last confirmed. Default: now. */
   readonly confirmedAt?: number | undefined
@@ -36,6 +42,7 @@ export class Follower {
   readonly #pace: typeof usualPace
   /** A refused attempt may have cost a node a whole listing. */
   readonly #backoff: Backoff
+  readonly #skips = new Skips()
   /** Ends the current watch, so that the next one goes to another upstream. */
   #leave = new AbortController()
   #address: string | null = null
@@ -57,6 +64,12 @@ export class Follower {
     const minMs = this.#pace.followAgainMs
     this.#backoff = new Backoff({ minMs, maxMs: 4 * minMs, random: Math.random, perRound: 3 })
     this.#confirmedAt = options.confirmedAt ?? Date.now()
+    for (const skip of options.skipped ?? []) this.#skips.load(skip)
+  }
+
+  /** The changes that the reader lacks. Store them with its values, because a watch does not go back to them. */
+  get skipped(): readonly Skip[] {
+    return this.#skips.open
   }
 
   /** The upstream of the watch, or null while there is none. */
@@ -106,7 +119,7 @@ export class Follower {
     const advice = `Correct the cluster folder, which is ignored: ${folderFault}`
     const error = staleError(folderFault === '' ? cause : withAdvice(cause, advice), revision())
     this.#state = error
-    const reason = error.code + folderFault
+    const reason = JSON.stringify([error.code, folderFault, error.details['skipped']])
     if (this.#told.has(reason)) return
     this.#told.add(reason)
     listener.stale(error)
@@ -114,11 +127,12 @@ export class Follower {
 
   /** Returns true if another watch must follow this one. */
   async #watch(stop: AbortSignal): Promise<boolean> {
-    const { client, watch, revision, take } = this.#options
+    const { client, watch, revision, take, skips = this.#skips } = this.#options
     this.#leave = new AbortController()
     const { signal } = this.#leave
     try {
-      const events = client.watch({ ...watch, afterRevision: revision(), signal })
+      const options: SkippingOptions = { ...watch, afterRevision: revision(), signal, skips }
+      const events = client.watch(options)
       for await (const event of settle(events, this.#isSettled)) await this.#take(event)
       return signal.aborted
     } catch (thrown) {
@@ -146,6 +160,8 @@ export class Follower {
       default:
         // The time that the reader takes, as for a slow reload, is no silence of the cluster.
         clearTimeout(this.#silence)
+        if (event.kind === 'batch') this.#skips.written(event.written)
+        if (event.kind === 'snapshot') this.#skips.clear()
         await take(event)
         this.#expectMessage()
         if (event.kind === 'progress') this.#progress(event.stale)
@@ -169,7 +185,9 @@ export class Follower {
       return
     }
     const objection = stale === undefined ? doubt?.() : behind(address, stale)
-    if (objection) this.#fail(objection)
+    const lack = skippedError(this.#skips.open)
+    if (lack) this.markStale(lack)
+    else if (objection) this.#fail(objection)
     else this.#confirm()
     if (client.addresses.length === 1) return
     const stayedMs = performance.now() - this.#startedAtMs

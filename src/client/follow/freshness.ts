@@ -43,6 +43,7 @@ const nextSteps: Partial<Record<ErrorCode, string>> = {
 }
 
 export function staleError(cause: CountersignError, revision: number): CountersignError {
+  if ('skipped' in cause.details) return cause
   const next = nextStep(cause)
   const held = revision === 0 ? '' : ` Using the values of index ${revision}.`
   // Where a step above applies, the further sentences are advice for another kind of caller.

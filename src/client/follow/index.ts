@@ -4,3 +4,4 @@ export { freshText, staleError, type Freshness, type FreshnessEvents } from './f
 export { learnNodes } from './learn-nodes.js'
 export type { SettledEvent } from './settle.js'
 export { Upstreams, type UpstreamOptions } from './upstreams.js'
+export { skipKey, skippedError, Skips, type Skip } from '../skips.js'

@@ -1,4 +1,5 @@
 /** Decides when a reader may take what its watch has delivered. */
+import type { LateBatch } from '../skipping.js'
 import type { WatchEvent } from '../types.js'
 
 type Batch = Extract<WatchEvent, { readonly kind: 'batch' }>
@@ -17,7 +18,7 @@ export type SettledEvent = (Exclude<WatchEvent, Batch> | WholeBatch) & {
 
 /** `wasSettled` is how the previous watch ended. */
 export async function* settle(
-  events: AsyncIterable<WatchEvent>,
+  events: AsyncIterable<WatchEvent | LateBatch>,
   wasSettled = true,
 ): AsyncGenerator<SettledEvent, void> {
   let isSettled = wasSettled
@@ -31,12 +32,14 @@ export async function* settle(
       yield { ...event, isSettled }
       continue
     }
-    batches.push(event)
-    if (event.more) continue
-    const written = batches.flatMap((batch) => batch.written)
-    const undone = batches.flatMap((batch) => (batch.isRollback ? batch.written : []))
+    if (!('restricted' in event)) batches.push(event)
+    const last = batches.at(-1)
+    if (event.more || last === undefined) continue
+    const written = batches.flatMap(newsOf)
+    const undone = batches.flatMap((batch) => (batch.isRollback ? newsOf(batch) : []))
     const rolledBack = new Set(undone.map(({ path }) => path))
-    const { revision, changeId } = event
+    const { changeId } = last
+    const { revision } = 'late' in event ? event.late : last
     yield {
       kind: 'batch',
       revision,
@@ -48,4 +51,10 @@ export async function* settle(
     }
     batches = []
   }
+}
+
+function newsOf(batch: Batch | LateBatch): Batch['written'] {
+  return 'late' in batch
+    ? batch.written.filter(({ path }) => batch.late.paths.has(path))
+    : batch.written
 }

@@ -69,6 +69,8 @@ export interface CopyStatus {
   readonly viewSeenAt: number | null
   readonly revision: number
   readonly paths: number
+  /** The number of paths whose latest change has no receipt for this copy. */
+  readonly skippedPaths: number
   readonly above: {
     readonly addresses: readonly string[]
     /** The current upstream, or null while there is none. */
@@ -127,7 +129,15 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
     store = await EdgeStore.open(options.directory, clusterId)
     const { activated = () => undefined, refreshed } = events
     const listeners = { completed, refreshed, switched }
-    const replica = await Replica.read({ store, genesis, clusterId, trust, ...listeners })
+    const { pace = defaultPace } = options
+    const replica = await Replica.read({
+      store,
+      genesis,
+      clusterId,
+      trust,
+      recheckMs: pace.checkpointEveryMs,
+      ...listeners,
+    })
     accepts = (restore) => replica.accepts(restore)
     const alarms = await Alarms.read(store)
     const follower = new CopyFollower({
@@ -138,7 +148,7 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
       replica,
       alarms,
       activated,
-      pace: options.pace ?? defaultPace,
+      pace,
     })
     const seenAt = () => replica.confirmed && seenAtMs(replica.confirmed.certified)
     return {
@@ -159,6 +169,7 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
           viewSeenAt: seenAt(),
           revision: view.revision,
           paths: view.size,
+          skippedPaths: replica.skipped.under('/').length,
           above: {
             addresses: client.addresses,
             following,

@@ -1,5 +1,6 @@
 /** Adapts the replica to the read interface of a node, so that the edge can reuse the node's HTTP and gRPC servers. */
 import { CountersignError } from '../../base/errors.js'
+import { groupedBy } from '../../base/grouped-by.js'
 import { turns } from '../../base/turns.js'
 import type {
   ConfigPort,
@@ -10,7 +11,7 @@ import type {
   WatchRequest,
   WatchSubscription,
 } from '../../node/ports/index.js'
-import { WatchHub } from '../../node/engine/watch-hub.js'
+import { covers, WatchHub } from '../../node/engine/watch-hub.js'
 import type { ProvenLevel } from '../../audit/receipt/index.js'
 import { watchersMax } from './limits.js'
 import type { Replica } from './replica.js'
@@ -29,30 +30,39 @@ export class EdgePort implements ConfigPort {
   readonly #replica: Replica
   readonly #hub: WatchHub
   readonly #reads: EntryReads
+  /** The hub delivers only in order, so late writes reach the watchers through these. */
+  readonly #lateListeners = new Set<(batch: WatchBatch) => void>()
 
   constructor(options: EdgePortOptions) {
     const { replica } = options
     this.#options = options
     this.#replica = replica
     this.#hub = new WatchHub({
-      catchUp: (...args) => replica.view.catchUp(...args),
+      catchUp: (...args) => replica.view.catchUp(...args, { withNotices: true }),
       appliedIndex: () => replica.view.revision,
       turns,
       watchersMax,
     })
     this.#reads = {
       get(path, viewer) {
+        replica.skipped.requirePresent(path, viewer)
         const entry = replica.view.get(path, viewer)
         const rollout = replica.view.rolloutAt(path)
         return entry && rollout ? { ...entry, rollout } : entry
       },
       paths(prefix, page, viewer) {
         const paths = replica.view.list(prefix, page, viewer).map(({ path }) => path)
-        return { paths, next: paths.length < page.limit ? null : (paths.at(-1) ?? null) }
+        const next = paths.length < page.limit ? null : (paths.at(-1) ?? null)
+        // A listing then fails at a missing value, unless its reader may not see that path anyway.
+        const missing = replica.skipped
+          .missingIn(prefix, viewer)
+          .filter((path) => path > (page.after ?? '') && (next === null || path < next))
+        return { paths: missing.length === 0 ? paths : [...paths, ...missing].sort(), next }
       },
       touched: (since) => replica.view.touches.since(since),
-      history: () => {
-        throw new CountersignError('ASK_A_NODE', 'An edge does not serve history. Ask a node.')
+      history: (path, page) => {
+        replica.skipped.requirePresent(path, 'tree')
+        return replica.view.history(path, page)
       },
     }
   }
@@ -70,7 +80,18 @@ export class EdgePort implements ConfigPort {
   }
 
   activated(batches: readonly WatchBatch[]): void {
-    this.#hub.written(batches)
+    const inOrder = batches.filter(({ isLate }) => !isLate)
+    for (const ofOne of groupedBy(inOrder, ({ revision }) => revision).values())
+      this.#hub.written(ofOne)
+    for (const batch of batches.filter(({ isLate }) => isLate)) {
+      for (const listener of [...this.#lateListeners]) listener(batch)
+    }
+  }
+
+  /** Reports whether a watcher lacks a skipped change. Another edge keeps track of those that it was told of. */
+  isLacking({ prefix, everyStage }: WatchRequest): boolean {
+    const { skipped } = this.#replica
+    return everyStage === true ? skipped.hasUntold : skipped.under(prefix).length > 0
   }
 
   read<T>(
@@ -85,7 +106,34 @@ export class EdgePort implements ConfigPort {
 
   watch(request: WatchRequest, next: (batch: WatchBatch) => void): WatchSubscription {
     this.#replica.requireComplete()
-    return this.#hub.watch(request, next)
+    const { view, skipped } = this.#replica
+    const { prefix, reader, afterRevision, isProven = false, everyStage = false } = request
+    // A watch from the beginning stands in for a listing.
+    if (afterRevision === 0 && !isProven && skipped.missingIn(prefix, reader).length > 0) {
+      const message = `This edge cannot verify all values of ${prefix}. List them to see which one, or ask a node.`
+      throw new CountersignError('UNPROVEN', message)
+    }
+    const subscription = this.#hub.watch(request, (batch) => {
+      if (isProven || !batch.isSkipped) next(batch)
+    })
+    const onLate = (batch: WatchBatch): void => {
+      const written = batch.written.filter(
+        ({ path, modRevision, content }) =>
+          covers(prefix, path) &&
+          view.get(path, reader)?.modRevision ===
+            (content.kind === 'deleted' ? undefined : modRevision),
+      )
+      if (written.length > 0) next({ ...batch, revision: view.revision, written })
+    }
+    // Another edge takes no listing, and asks again for what it has skipped.
+    if (!everyStage) this.#lateListeners.add(onLate)
+    return {
+      delivered: () => subscription.delivered(),
+      close: () => {
+        this.#lateListeners.delete(onLate)
+        subscription.close()
+      },
+    }
   }
 
   async receipt(

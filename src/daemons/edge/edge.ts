@@ -88,7 +88,8 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
       (await startConfigApi({
         ...grpc,
         source: port,
-        whyStale: () => follower.freshness.why?.code,
+        whyStale: (request) =>
+          follower.freshness.why?.code ?? (port.isLacking(request) ? 'UNPROVEN' : undefined),
         callers: access,
         reports: reports.intake,
         onOlderReader: () => (follower.hasOlderReader = true),

@@ -7,6 +7,7 @@ import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   Follower,
+  skippedError,
   type Freshness,
   type FreshnessEvents,
   type SettledEvent,
@@ -26,6 +27,8 @@ export interface FollowerOptions {
   readonly alarmed: (alarm: Alarm) => void
   /** Called once per error code when the upstreams keep sending data that the copy refuses. */
   readonly stuck?: (error: CountersignError) => void
+  /** Called when the skipped changes that the copy lacks are others than before, and with null when none is left. */
+  readonly skipped?: (error: CountersignError | null) => void
   /** Called on a fatal error, such as a failed write. The caller must stop the copy. */
   readonly failed: (error: CountersignError) => void
 }
@@ -63,6 +66,7 @@ export class CopyFollower {
   readonly #refusals: Refusals
   /** The error code that was last reported through `stuck`. */
   #reported = ''
+  #reportedLack: string | undefined
   #runs: Promise<unknown> = Promise.resolve()
 
   constructor(ports: FollowerPorts) {
@@ -77,6 +81,7 @@ export class CopyFollower {
       listener,
       pace,
       watch: { prefix: '/', everyStage: true },
+      skips: replica.skipped.skips,
       revision: () => replica.view.revision,
       confirmedAt: replica.confirmed ? seenAtMs(replica.confirmed.certified) : undefined,
       take: (event) => this.#take(event),
@@ -127,6 +132,7 @@ export class CopyFollower {
         return
       case 'progress':
         await replica.progressed(event.revision)
+        this.#reportLack()
         return
       case 'resuming':
         await this.#onError(event.error)
@@ -165,6 +171,12 @@ export class CopyFollower {
     }
     this.#problem = null
     if (replica.isCaughtUp) this.#onProgress()
+  }
+
+  #reportLack(): void {
+    const lack = skippedError(this.#ports.replica.skipped.skips.open)
+    if (lack?.message !== this.#reportedLack) this.#ports.skipped?.(lack)
+    this.#reportedLack = lack?.message
   }
 
   #onProgress(): void {

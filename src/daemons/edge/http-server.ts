@@ -108,6 +108,11 @@ const gauges: readonly GaugeRow<EdgeStatus>[] = [
   ],
   ['revision', 'Revision of the latest activated change.', (at) => at.revision],
   ['paths', 'Number of paths that have a value.', (at) => at.paths],
+  [
+    'skipped_paths',
+    'Paths whose latest change this edge cannot verify, and has skipped.',
+    (at) => at.skippedPaths,
+  ],
   ['watchers', 'Open watches and streams.', (at) => at.watchers],
   [
     'following',

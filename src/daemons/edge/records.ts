@@ -23,6 +23,8 @@ export const keys = {
   staged: 'staged/',
   stagedReceipts: 'staged-receipt/',
   stagedReceipt: (changeId: string) => `staged-receipt/${changeId}`,
+  /** Changes that have no receipt for this edge. */
+  skipped: 'skipped/',
   restored: 'restored',
   receipts: 'receipt/',
   receipt: (changeId: string) => `receipt/${changeId}`,

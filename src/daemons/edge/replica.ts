@@ -61,6 +61,7 @@ import {
   type StoredCheckpoint,
 } from './records.js'
 import { withDelivery, type HeldBatch } from './rollouts.js'
+import { SkippedChanges } from './skipped.js'
 import { View, type Restored } from './view.js'
 
 export interface ProvenBatch extends WatchBatch {
@@ -87,6 +88,8 @@ export interface ReplicaOptions {
   readonly genesis: Genesis
   readonly clusterId: string
   readonly trust: Trust
+  /** The pause between two questions about skipped changes. */
+  readonly recheckMs?: number
   /** Called when the replica first becomes complete. Not called if it was complete at the start. */
   readonly completed: () => void
   /** Called when the replica has caught up with a newer checkpoint. */
@@ -97,6 +100,7 @@ export interface ReplicaOptions {
 
 interface StoredState {
   readonly view: View
+  readonly skipped: SkippedChanges
   readonly restore: string | null
   readonly log: KnownLog
   readonly signers: TrustPolicy
@@ -105,6 +109,7 @@ interface StoredState {
 
 export class Replica {
   readonly view: View
+  readonly skipped: SkippedChanges
   readonly #trust: Trust
   readonly #options: ReplicaOptions
   /** The name of the restore that began the view's epoch, or null in the first epoch. */
@@ -127,6 +132,7 @@ export class Replica {
     this.#store = options.store
     this.#trust = { ...options.trust, accepts: (restore) => this.accepts(restore) }
     this.view = stored.view
+    this.skipped = stored.skipped
     this.#restore = stored.restore
     this.#log = stored.log
     this.#signers = stored.signers
@@ -142,7 +148,8 @@ export class Replica {
     const restored = stored && (readJson(stored) as Restored)
     if (restored !== null) view.restore(restored)
     await dropStagesOfOtherEpochs(store, view.revision)
-    for await (const batch of storedBatches(store)) view.apply(batch)
+    const skipped = new SkippedChanges(view, store, options.recheckMs)
+    await skipped.replay(storedBatches(store))
     const steps = []
     for await (const [, content] of store.below(keys.steps)) steps.push(readStep(content))
     const tip = await store.get(keys.tip)
@@ -153,6 +160,7 @@ export class Replica {
     const held = { ...trust, restores: restore === null ? [] : [restore] }
     return new Replica(options, {
       view,
+      skipped,
       restore,
       log: new KnownLog(steps, tip && checkpointOf(readJson(tip) as StoredCheckpoint)),
       signers: (latest && provenSigners(receiptIn(latest), held)) ?? known,
@@ -233,7 +241,12 @@ export class Replica {
         if (this.#log.tip === certified) this.#signers = signers
       }
       await this.#write(records)
-      const news = held.map((batch) => this.view.apply(batch))
+      const revision = held[0]?.revision ?? 0
+      const late = revision <= this.view.revision && { isLate: true as const }
+      const news = [
+        ...this.skipped.noticesBefore(held),
+        ...held.map((batch) => ({ ...this.skipped.apply(batch), ...late })),
+      ]
       notify(news.filter(({ written }) => written.length > 0))
       await this.#confirm()
     })
@@ -270,6 +283,7 @@ export class Replica {
       this.#unwritten = []
       this.#next = null
       this.#sentUpTo = revision
+      this.skipped.clear()
       const news = this.view.restore(restored)
       notify([news])
       if (this.#confirmed !== null) this.#options.switched?.(switchOf(restore, news))
@@ -355,6 +369,7 @@ async function logDeletions(store: EdgeStore): Promise<readonly EdgeRecord[]> {
     keys.receipts,
     keys.stagedReceipts,
     keys.steps,
+    keys.skipped,
   ]) {
     for await (const [key] of store.below(prefix)) before.push({ key, content: null })
   }

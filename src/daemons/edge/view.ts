@@ -25,6 +25,7 @@ import {
   type Audience,
   type EntryRollout,
   type EntryView,
+  type HistoryView,
   type Viewer,
 } from '../../queries/index.js'
 import { SortedList, type WrittenPath } from '../../state-machine/index.js'
@@ -81,6 +82,8 @@ export class View {
   /** The paths that the receipts of restored changes reveal. */
   #revealedPaths: ReadonlyMap<string, readonly Path[]> = new Map()
   readonly #foundingLevel: number = features.effects
+  /** The values with which the view began: those of genesis, or of the restore. */
+  #initial: ReadonlyMap<Path, EntryView>
 
   constructor(genesisValues: Iterable<readonly [Path, Json]>) {
     for (const [path, value] of genesisValues) {
@@ -94,6 +97,7 @@ export class View {
         modRevision: genesisRevision,
       })
     }
+    this.#initial = new Map(this.#entries)
   }
 
   /** Null before the first activation. */
@@ -157,6 +161,7 @@ export class View {
       this.#entries.set(entry.path, entry)
       this.#writtenAt.set(entry.path, entry.modRevision)
     }
+    this.#initial = new Map(this.#entries)
     for (const path of gone) {
       this.#writtenAt.set(path, revision)
       this.#noteGone(path)
@@ -262,11 +267,56 @@ export class View {
     return found
   }
 
+  /** Returns the verified writes of a path, newest first. Titles and people are only in the receipts. */
+  history(
+    path: Path,
+    { limit, before = Infinity }: { readonly limit: number; readonly before?: number },
+  ): readonly HistoryView[] {
+    const batches = this.#byPrefix.get(path) ?? []
+    const rollout = this.rolloutAt(path)
+    const found: HistoryView[] = []
+    const add = (write: Omit<HistoryView, 'title' | 'author' | 'approvers'>): void => {
+      const { modRevision } = write
+      if (found.length === limit || modRevision >= (found.at(-1)?.modRevision ?? before)) return
+      found.push({
+        ...write,
+        title: '',
+        author: '',
+        approvers: [],
+        ...(rollout?.modRevision === modRevision && { rollout }),
+      })
+    }
+    // One batch more, because an edge that has missed a rollout's first step has the write under a later revision.
+    const end = Math.min(batches.length, firstAfter(batches, before - 1) + 1)
+    for (let place = end - 1; place >= 0 && found.length < limit; place--) {
+      const { written, at, changeId, isRestore, isSkipped } = batches[place] as KeptBatch
+      const write = written.find((one) => one.path === path)
+      if (write && !isRestore && !isSkipped) add({ ...write, at, changeId })
+    }
+    const initial = this.#initial.get(path)
+    if (initial !== undefined) add({ ...initial, previousModRevision: 0, at: 0 })
+    return found
+  }
+
+  /** Keeps the notice of a skipped change for watchers that catch up. It changes neither values nor the revision. */
+  keepNotice(notice: WatchBatch): void {
+    this.#keepByPrefix(notice)
+  }
+
+  dropNotice({ revision, changeId, written }: WatchBatch): void {
+    const isOther = (one: KeptBatch): boolean =>
+      !one.isSkipped || one.revision !== revision || one.changeId !== changeId
+    for (const prefix of new Set(written.flatMap(({ path }) => [...prefixesOf(path)]))) {
+      this.#byPrefix.set(prefix, this.#byPrefix.get(prefix)?.filter(isOther) ?? [])
+    }
+  }
+
   /** Yields the batches after a revision, one revision per step. The view may change between steps. */
   *catchUp(
     after: number,
     prefix: string,
     audience?: Audience,
+    { withNotices = false } = {},
   ): Generator<readonly WatchBatch[], void, undefined> {
     for (let from = after; ;) {
       const batches = this.#byPrefix.get(prefix) ?? []
@@ -274,7 +324,9 @@ export class View {
       const next = batches[at]
       if (next === undefined) return
       from = next.revision
-      const own = batches.slice(at, firstAfter(batches, from)).filter((one) => isFor(one, audience))
+      const own = batches
+        .slice(at, firstAfter(batches, from))
+        .filter((one) => (one.isSkipped ? withNotices : isFor(one, audience)))
       yield own.map((batch) => {
         const written = batch.written.filter(({ path }) => covers(prefix, path))
         return written.length === batch.written.length ? batch : { ...batch, written }
@@ -283,16 +335,16 @@ export class View {
   }
 
   #keep(batch: KeptBatch): void {
-    const insert = (batches: KeptBatch[]): void => {
-      const at = firstAfter(batches, batch.revision)
-      if (batches[at - 1] !== batch) batches.splice(at, 0, batch)
-    }
-    insert(this.#batches)
+    insert(batch, this.#batches)
+    this.#keepByPrefix(batch)
+  }
+
+  #keepByPrefix(batch: KeptBatch): void {
     for (const { path } of batch.written) {
       for (const prefix of prefixesOf(path)) {
         const batches = this.#byPrefix.get(prefix)
         if (batches === undefined) this.#byPrefix.set(prefix, [batch])
-        else insert(batches)
+        else insert(batch, batches)
       }
     }
   }
@@ -374,4 +426,9 @@ export class View {
 
 function firstAfter(batches: readonly WatchBatch[], revision: number): number {
   return partitionPoint(batches, (batch) => batch.revision <= revision)
+}
+
+function insert(batch: KeptBatch, batches: KeptBatch[]): void {
+  const at = firstAfter(batches, batch.revision)
+  if (batches[at - 1] !== batch) batches.splice(at, 0, batch)
 }

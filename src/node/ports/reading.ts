@@ -11,6 +11,10 @@ export interface WatchBatch {
   readonly written: readonly WrittenPath[]
   /** Set when an edge (a read-only cache) has switched to a restored cluster. The batch replaces all values. */
   readonly isRestore?: true
+  /** Set by an edge for a change that it could not verify. Only the paths count, and only proven watches get it. */
+  readonly isSkipped?: true
+  /** Set by an edge for writes that it has got after later ones. `revision` is then the edge's latest. */
+  readonly isLate?: true
 }
 
 export interface Subscription {

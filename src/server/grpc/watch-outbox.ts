@@ -8,16 +8,16 @@ import type { ServerWritableStream } from '@grpc/grpc-js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { turns } from '../../base/turns.js'
-import type { ReceiptLevel } from '../../node/ports/index.js'
+import type { ReceiptLevel, WatchBatch } from '../../node/ports/index.js'
 import { configMethods, type WatchResponse } from '../../wire/index.js'
 import type { ReaderPort } from '../access/index.js'
 import { toBuffer } from '../../base/bytes.js'
 import type { ApiLimits } from './limits.js'
 
-type Batch = Extract<WatchResponse, { kind: 'batch' }>
+type Batch = Extract<WatchResponse, { kind: 'batch' }> & Pick<WatchBatch, 'isSkipped'>
 
-/** Resolves with null if the watch has ended in the meantime. */
-export type ReceiptOf = (batch: Batch) => Promise<Uint8Array | null>
+/** Resolves with the batch as it is sent, or with null if the watch has ended in the meantime. */
+export type Prove = (batch: Batch) => Promise<Batch | null>
 
 /** The bytes queued by all watches of a server. */
 export interface QueueBudget {
@@ -34,7 +34,7 @@ export class WatchOutbox {
   readonly #call: ServerWritableStream<Buffer, Buffer>
   readonly #limits: ApiLimits
   readonly #budget: QueueBudget
-  readonly #receiptOf: ReceiptOf | null
+  readonly #prove: Prove | null
   readonly #whyHeld: string
   readonly #emptied: () => void
   readonly #failed: (error: unknown) => void
@@ -53,7 +53,7 @@ export class WatchOutbox {
     readonly call: ServerWritableStream<Buffer, Buffer>
     readonly limits: ApiLimits
     readonly budget: QueueBudget
-    readonly receiptOf: ReceiptOf | null
+    readonly prove: Prove | null
     /** The error code for a receipt that does not come. */
     readonly whyHeld: string
     /** Called after each write that leaves the queue empty. */
@@ -63,7 +63,7 @@ export class WatchOutbox {
     this.#call = options.call
     this.#limits = options.limits
     this.#budget = options.budget
-    this.#receiptOf = options.receiptOf
+    this.#prove = options.prove
     this.#whyHeld = options.whyHeld
     this.#emptied = options.emptied
     this.#failed = options.failed
@@ -138,20 +138,20 @@ export class WatchOutbox {
 
   #next(waiting: QueuedMessage): void {
     const { response } = waiting
-    const isReady = response.kind !== 'batch' || response.receipt !== undefined
-    if (isReady || this.#receiptOf === null) this.#write(waiting)
-    else void this.#attachReceipt(response, this.#receiptOf)
+    const isReady =
+      response.kind !== 'batch' || (response.receipt ?? response.restricted) !== undefined
+    if (isReady || this.#prove === null) this.#write(waiting)
+    else void this.#attachReceipt(response, this.#prove)
   }
 
-  async #attachReceipt(batch: Batch, receiptOf: ReceiptOf): Promise<void> {
+  async #attachReceipt(batch: Batch, prove: Prove): Promise<void> {
     this.#awaitsReceipt = true
     this.#askedAtMs = performance.now()
     try {
-      const receipt = await receiptOf(batch)
+      const response = await prove(batch)
       // Thousands of watches may get the same receipt at once. Spread them over turns.
       if (turns.isSpent()) await turns.next()
-      if (receipt === null || this.#isClosed) return
-      const response = { ...batch, receipt }
+      if (response === null || this.#isClosed) return
       const proven = { response, bytes: encoded(response) }
       this.#awaitsReceipt = false
       // A keep-alive write may still be in progress.
@@ -320,7 +320,7 @@ export class WatchReceipts {
   }
 }
 
-function unproven(changeId: string, { code, message }: CountersignError): CountersignError {
+export function unproven(changeId: string, { code, message }: CountersignError): CountersignError {
   const finding = `${code}: ${message}`
   return new CountersignError('UNPROVEN', `This node has no receipt. ${finding}`, {
     details: { changeId, finding },

@@ -8,16 +8,23 @@ import type { WatchBatch, WatchRequest, WatchSubscription } from '../../node/por
 import type { ReaderPort } from '../access/index.js'
 import { failStream, type Logger } from './handlers.js'
 import type { ApiLimits } from './limits.js'
+import { proveBatch } from './prove-batch.js'
 import {
   WatchOutbox,
   WatchReceipts,
   type QueueBudget,
-  type ReceiptOf,
+  type Prove,
   type WatchedLevel,
 } from './watch-outbox.js'
 
-/** Returns the error code for which an edge cannot follow the cluster. */
-export type WhyStale = () => string | undefined
+/** Returns the error code for which an edge cannot confirm the values of this watch. */
+export type WhyStale = (request: WatchRequest) => string | undefined
+
+/** The fields are explained in config.proto. */
+interface StreamRequest extends WatchRequest {
+  readonly skipRestricted?: boolean
+  readonly recheck?: boolean
+}
 
 export class Watches {
   readonly #isReady: () => boolean
@@ -65,7 +72,7 @@ export class Watches {
   open(
     node: ReaderPort,
     call: ServerWritableStream<Buffer, Buffer>,
-    request: WatchRequest,
+    request: StreamRequest,
     receipts: WatchedLevel | null,
     lineage = false,
   ): void {
@@ -77,10 +84,15 @@ export class Watches {
       budget: this.#budget,
       whyStale: this.#whyStale,
       whyHeld: receipts === 'witnessed' ? 'UNWITNESSED' : 'NOT_CERTIFIED',
-      receiptOf:
+      prove:
         receipts === null
           ? null
-          : (batch) => this.#receiptsOf(node).of(batch, receipts, () => !stream.isOver, lineage),
+          : (batch) =>
+              proveBatch(
+                batch,
+                () => this.#receiptsOf(node).of(batch, receipts, () => !stream.isOver, lineage),
+                request.skipRestricted === true,
+              ),
       closed: (why) => {
         this.#open.delete(stream)
         if (why === 'stalled') {
@@ -142,7 +154,7 @@ const silentTicksMax = 2
 class WatchStream {
   readonly #call: ServerWritableStream<Buffer, Buffer>
   readonly #node: ReaderPort
-  readonly #request: WatchRequest
+  readonly #request: StreamRequest
   readonly #limits: ApiLimits
   readonly #closed: (why: 'ended' | 'stalled') => void
   readonly #cut: (peer: string) => void
@@ -167,13 +179,13 @@ class WatchStream {
     call: ServerWritableStream<Buffer, Buffer>,
     options: {
       readonly node: ReaderPort
-      readonly request: WatchRequest
+      readonly request: StreamRequest
       readonly limits: ApiLimits
       readonly budget: QueueBudget
       readonly whyStale: WhyStale | undefined
       readonly whyHeld: string
       /** Gets the receipt of each batch. Null for a watch without receipts. */
-      readonly receiptOf: ReceiptOf | null
+      readonly prove: Prove | null
       readonly closed: (why: 'ended' | 'stalled') => void
       readonly cut: (peer: string) => void
     },
@@ -254,7 +266,7 @@ class WatchStream {
   #reportProgress(): void {
     const delivered = this.#subscription?.delivered() ?? this.#completeRevision
     this.#reportedRevision = Math.max(this.#reportedRevision, delivered)
-    const stale = definedFields({ stale: this.#whyStale?.() })
+    const stale = definedFields({ stale: this.#whyStale?.(this.#request) })
     this.#outbox.send({ kind: 'progress', revision: this.#reportedRevision, ...stale })
   }
 
@@ -288,10 +300,12 @@ class WatchStream {
   #take(batch: WatchBatch): void {
     // A batch that is dropped here is delivered again by the next subscription.
     if (this.#isOver) return
-    if (isRestore(batch)) {
-      this.fail(restored(batch.revision))
+    if (isRestore(batch) || batch.isLate) {
+      this.fail(listAgain(batch))
       return
     }
+    const { recheck = false, afterRevision = 0 } = this.#request
+    if (recheck && batch.revision > afterRevision + 1) return
     if (this.#outbox.isFull()) {
       this.#unsubscribe()
       return
@@ -371,9 +385,10 @@ class WatchStream {
   }
 }
 
-/** A restore from backup ends the watch: an edge cache reports it as one unbounded batch without a receipt. */
-function restored(goesOnAt: number): CountersignError {
-  const message = 'The cluster was restored. List the current values, then watch from their index.'
+/** A restore from backup is one unbounded batch without a receipt, and a late batch is out of order. Both end the watch. */
+function listAgain({ revision: goesOnAt, isLate }: WatchBatch): CountersignError {
+  const why = isLate ? 'This edge has got an earlier change' : 'The cluster was restored'
+  const message = `${why}. List the current values, then watch from their index.`
   return new CountersignError('COMPACTED', message, { details: { goesOnAt } })
 }
 

@@ -97,6 +97,17 @@ const batch = message(() => v1.WatchBatch, {
   more: flag,
   /** The receipt file (src/audit/receipt/), if it was requested. */
   receipt: optional(bytes),
+  /** In place of `written`, if the reader may not see the receipt. */
+  restricted: optional(
+    list(
+      message(() => v1.SkippedWrite, {
+        path: text,
+        modRevision: uint64,
+        isCreation: flag,
+        isDeletion: flag,
+      }),
+    ),
+  ),
 })
 
 export type WatchResponse =
@@ -162,6 +173,8 @@ export const configMethods = {
         readMode: optional(text),
         reader: optional(reader),
         everyStage: optional(flag),
+        skipRestricted: optional(flag),
+        recheck: optional(flag),
         /** 0 means the whole history; absent means from now on. */
         afterRevision: named('after_revision', explicit(uint64)),
       }),

@@ -113,7 +113,7 @@ await t.test('edges form a tree, and the lower one proves what it takes', async 
   t.match(await client.get('/prod/a'), { value: { content: { value: 1 } }, receipt: Uint8Array })
   t.equal((await client.list('/')).value.length, upper.edge.status().paths)
   await t.rejects(client.get('/prod/a', { local: false }), { code: 'ASK_A_NODE' })
-  await t.rejects(client.history('/prod/a', { local: true }), { code: 'ASK_A_NODE' })
+  await t.rejects(client.history('/prod/a', { local: false }), { code: 'ASK_A_NODE' })
   on.harness.carry({ by: 'alice', ops: [{ action: 'delete', path: '/prod/a' }] }, ['bob', 'carol'])
   on.harness.certify()
   const revision = on.write('/prod/b', 2)

@@ -122,6 +122,7 @@ export class CopyReader {
     this.#isOpen ??= view.filterFor(
       reader !== null && isActivePerson(view, reader) ? reader : null,
     ).sees
-    return this.#isOpen(path)
+    // A skipped change may be a revocation too.
+    return this.#isOpen(path) && copy.replica.skipped.skips.at(path) === undefined
   }
 }
