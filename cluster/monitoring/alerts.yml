@@ -374,6 +374,14 @@ groups:
           summary: '{{ $value }} units do not run the configuration that has reached them'
           description: 'They have refused it, or have stopped reading. GET /changes/<id>/adoption on a node names them.'
           runbook_url: 'docs/runbook.md#units-are-behind'
+      - alert: CountersignReaderCannotFollow
+        expr: max(countersign_readers_named{job="countersign", weight="fault"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A service or an edge cannot follow the cluster'
+          description: 'It runs without an approved change. countersign status names it, and says what to do.'
+          runbook_url: 'docs/runbook.md#a-reader-cannot-follow'
       - alert: CountersignRolloutHeld
         expr: max(countersign_rollouts{job="countersign", state="held"}) > 0
         for: 30m

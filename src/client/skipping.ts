@@ -37,6 +37,8 @@ export class Skipping {
   readonly #parts: SkippingParts
   /** What each upstream has called restricted since the last step forward. Null if it has failed instead. */
   readonly #claims = new Map<string, string | null>()
+  /** The revision of the latest skip that two upstreams have confirmed, while the next one is being asked about. */
+  #confirmedUpTo = 0
 
   constructor(parts: SkippingParts) {
     this.#parts = parts
@@ -62,6 +64,7 @@ export class Skipping {
           : unproven('the nodes disagree on a restricted change')
       }
       this.advanced()
+      if (others.includes(claim) && !batch.more) this.#confirmedUpTo = skip.revision
     }
     const writes = skip.writes.filter((write) => cursor.skips(write, skip.revision))
     if (isNew && writes.length > 0) await skips.add({ ...skip, writes })
@@ -70,11 +73,21 @@ export class Skipping {
 
   /** A failure counts only after a claim, because an upstream that failed earlier may be back. */
   failed(address: string): void {
+    this.#confirmedUpTo = 0
     if (this.#claims.size > 0 && !this.#claims.has(address)) this.#claims.set(address, null)
   }
 
   advanced(): void {
     this.#claims.clear()
+    this.#confirmedUpTo = 0
+  }
+
+  /** Returns where the next stream begins. A long row of skips would otherwise be sent again for each of them. */
+  resumeAfter(): number {
+    return Math.max(
+      this.#parts.cursor.complete ?? 0,
+      this.#claims.size > 0 ? this.#confirmedUpTo : 0,
+    )
   }
 
   /**

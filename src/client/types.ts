@@ -368,6 +368,8 @@ export interface CountersignClient {
       readonly size?: number
       /** For edges: says that a verifying reader from before feature level 15 uses the caller. */
       readonly olderReader?: boolean
+      /** What an edge has seen of its own readers. */
+      readonly readers?: StatusView['readers']
     },
   ): Promise<GetCheckpointResponse>
 

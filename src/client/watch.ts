@@ -116,7 +116,8 @@ async function* followOne(
   address: string,
   { cursor, skipping, signal, started, advanced }: Following,
 ): AsyncGenerator<WatchEvent, CountersignError | null> {
-  for await (const message of messages(plan, address, { afterRevision: cursor.complete }, signal)) {
+  const afterRevision = skipping?.resumeAfter() ?? cursor.complete
+  for await (const message of messages(plan, address, { afterRevision }, signal)) {
     if (message instanceof CountersignError) return message
     if (message.kind === 'started') started()
     if (message.kind === 'batch' && message.restricted !== undefined && skipping !== undefined) {
@@ -129,9 +130,9 @@ async function* followOne(
     if (message.kind === 'batch' && message.restricted !== undefined)
       return unproven('it left out a change without being asked to')
     const isNew = cursor.takes(message)
+    if (message.kind !== 'started' && isNew === true) skipping?.advanced()
     if (isNew instanceof CountersignError) return isNew
     if (message.kind === 'batch') advanced()
-    if (message.kind !== 'started' && isNew) skipping?.advanced()
     if (message.kind === 'progress' && skipping && !(yield* skipping.recheck(address))) return null
     if (isNew) yield eventOf(message, address, cursor)
   }

@@ -17,6 +17,7 @@ import {
   type Kind,
   type ValueOf,
 } from './api/message.js'
+import { readerFinding } from './api/readers.js'
 import { envelope } from './api/values.js'
 import { configurationIdsMax, frameMessagesMax } from './limits.js'
 import { checked, hello, keptBytes, shortText, under } from './peer-fields.js'
@@ -163,6 +164,7 @@ const otherFrame = oneOf(() => peer.Frame, 'frame', 'The frame', {
     envelopes: named('The report', list(envelope)),
     missed: texts,
     olderReader: optional(flag),
+    readers: optional(list(readerFinding)),
   }),
   vitals: under('report', vitalsReport),
   /** Another process dials from `address` and claims to be the receiver's node. */

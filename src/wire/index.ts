@@ -97,6 +97,7 @@ export type {
   NodeClockView,
   NodeHealthView,
   PeerStatusView,
+  ReaderFinding,
   SampleOutcome,
   SignalStatusView,
   SignedMessage,

@@ -1,15 +1,28 @@
-import { isProgressKnown, roleWord, type ClusterVerdict } from '../../client/review/index.js'
+import {
+  isAllWell,
+  isProgressKnown,
+  roleWord,
+  type ClusterVerdict,
+} from '../../client/review/index.js'
 import type { PeerStatusView, StatusView } from '../../client/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 
 /** The summary stands for the text of the first reason. */
-export function verdictLines({ state, summary, reasons }: ClusterVerdict, style: Style): string[] {
-  if (state === 'healthy') return [style.green(escapeLine(summary))]
-  const colour = state === 'degraded' ? style.yellow : style.red
-  return reasons.flatMap(({ text, detail }, at) => [
-    colour(escapeLine(at === 0 ? `${state.toUpperCase()}: ${summary}` : text)),
+export function verdictLines(verdict: ClusterVerdict, style: Style): string[] {
+  const { state, summary, reasons, notes = [] } = verdict
+  const noted = notes.flatMap(({ text, detail }) => [
+    `Note: ${escapeLine(text)}`,
     `  ${escapeLine(detail)}`,
   ])
+  if (state === 'healthy')
+    return [(isAllWell(verdict) ? style.green : style.yellow)(escapeLine(summary)), ...noted]
+  const colour = state === 'degraded' ? style.yellow : style.red
+  return reasons
+    .flatMap(({ text, detail }, at) => [
+      colour(escapeLine(at === 0 ? `${state.toUpperCase()}: ${summary}` : text)),
+      `  ${escapeLine(detail)}`,
+    ])
+    .concat(noted)
 }
 
 export function promotionText(peer: PeerStatusView): string | null {

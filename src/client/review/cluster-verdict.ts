@@ -3,6 +3,7 @@ import { features, hasFeature, noiseAcknowledgedPath } from '../../approval/inde
 import { lengthText } from '../../base/time-text.js'
 import type { StatusView } from '../../wire/index.js'
 import { plainWords } from './plain-words.js'
+import { describeReaders, type Reason } from './reader-verdict.js'
 
 export interface ClusterVerdict {
   /** `unavailable` means that no change can be made through the nodes that were asked. */
@@ -10,14 +11,8 @@ export interface ClusterVerdict {
   readonly summary: string
   /** The most serious first. */
   readonly reasons: readonly Reason[]
-}
-
-interface Reason {
-  /** Stable, for scripts (docs/monitoring.md#the-verdict). */
-  readonly kind: string
-  readonly text: string
-  /** The facts behind it, and the next step. */
-  readonly detail: string
+  /** What does not change the state: old readers, and stopped ones without a key. Absent if there is nothing. */
+  readonly notes?: readonly Reason[]
 }
 
 const reason = (kind: string, text: string, detail: string): Reason => ({ kind, text, detail })
@@ -36,6 +31,10 @@ export function evaluateCluster(answers: readonly (StatusView | null)[]): Cluste
   const away = members.filter((id) => view.away.includes(id) || isSilent(id))
   const up = voters.filter((id) => !away.includes(id)).length
   const outage = findOutage(view, leaderId === null ? away : view.away, members)
+  const readers = describeReaders(
+    known.flatMap((status) => status.readers ?? []),
+    view.featureLevel,
+  )
   const found = [
     ...findDamage(view, known),
     ...known.flatMap(({ badSignals }) => badSignals.map(badSignal)),
@@ -47,13 +46,25 @@ export function evaluateCluster(answers: readonly (StatusView | null)[]): Cluste
       .map(({ nodeId }) =>
         reason('not-ready', `${nodeId} is not ready.`, 'It is still catching up.'),
       ),
+    ...readers.fault,
   ]
   // Several nodes report the same trouble.
   const reasons = found.filter((one, at) => found.findIndex(({ text }) => text === one.text) === at)
   if (outage !== null) return unavailable(outage, reasons)
   const leads = `${leaderId ?? ''} leads, ${up} of ${voters.length} ${voters.length === 1 ? 'node' : 'nodes'}.`
-  const summary = `${reasons[0]?.text ?? 'Healthy.'} ${leads}`
-  return { state: reasons.length === 0 ? 'healthy' : 'degraded', summary, reasons }
+  // Anybody can act like a stopped reader. That fails no check, and puts no stranger's words into the first line.
+  const calm =
+    readers.suspicion.length === 0
+      ? 'Healthy.'
+      : 'The nodes work, but a reader seems unable to follow.'
+  const notes = [...readers.suspicion, ...readers.older]
+  const summary = `${reasons[0]?.text ?? calm} ${leads}`
+  return {
+    state: reasons.length === 0 ? 'healthy' : 'degraded',
+    summary,
+    reasons,
+    ...(notes.length > 0 && { notes }),
+  }
 }
 
 function unavailable(why: Reason, others: readonly Reason[] = []): ClusterVerdict {
@@ -201,3 +212,7 @@ export function compareStates(
   if (known.some((one) => digests.get(one.appliedIndex) !== one.stateDigest)) return 'differs'
   return digests.size < known.length ? 'agrees' : 'not comparable'
 }
+
+/** False if the state is `healthy` only because the reader that has stopped is not known by its key. */
+export const isAllWell = ({ state, notes = [] }: ClusterVerdict): boolean =>
+  state === 'healthy' && notes.every(({ kind }) => kind === 'reader-older')

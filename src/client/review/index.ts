@@ -55,7 +55,13 @@ export {
   type Liveness,
 } from './adoption-texts.js'
 export { buildText, differentBuildsLines, groupByBuild } from './builds.js'
-export { compareStates, evaluateCluster, type ClusterVerdict } from './cluster-verdict.js'
+export { selectFindings, weightOf } from './reader-verdict.js'
+export {
+  compareStates,
+  evaluateCluster,
+  isAllWell,
+  type ClusterVerdict,
+} from './cluster-verdict.js'
 export { isProgressKnown, roleWord, silentAfterMs } from './node-texts.js'
 export {
   measuredText,

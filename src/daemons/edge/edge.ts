@@ -9,6 +9,7 @@ import {
 } from '../../server/grpc/index.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import { listenOn } from '../../server/http/index.js'
+import { Sightings } from '../../server/reports/index.js'
 import { openCopy, type CopyOptions } from './copy.js'
 import { EdgePort } from './edge-port.js'
 import { certificateOf, createEdgeServer, readersWithin, type EdgeStatus } from './http-server.js'
@@ -83,6 +84,8 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     })
     const url = await listenOn(server, http.listen, 'configuration')
     undo.push(() => server.close())
+    const sightings = new Sightings()
+    follower.readers = () => sightings.current()
     const api: Api | null =
       grpc &&
       (await startConfigApi({
@@ -92,6 +95,7 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
           follower.freshness.why?.code ?? (port.isLacking(request) ? 'UNPROVEN' : undefined),
         callers: access,
         reports: reports.intake,
+        sightings,
         onOlderReader: () => (follower.hasOlderReader = true),
         limits: { ...edgeApiLimits, connectionsMax: Math.floor(connectionsMax * share) },
       }))

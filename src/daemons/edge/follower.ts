@@ -13,7 +13,7 @@ import {
   type SettledEvent,
   type Upstreams,
 } from '../../client/follow/index.js'
-import type { CountersignClient, WatchEvent, TrustOptions } from '../../client/index.js'
+import type { CountersignClient, StatusView, WatchEvent, TrustOptions } from '../../client/index.js'
 import type { WatchBatch } from '../../node/ports/index.js'
 import type { Alarm, Alarms } from './alarms.js'
 import { seenAtMs, type Proofs } from './known-log.js'
@@ -57,6 +57,8 @@ interface UpstreamState {
 export class CopyFollower {
   /** Set when an older verifying reader uses this edge. The next poll tells the upstream. */
   hasOlderReader = false
+  /** Returns what this edge has seen of its own readers. Each poll tells the upstream. */
+  readers: () => StatusView['readers'] = () => []
   readonly #ports: FollowerPorts
   readonly #stop = new AbortController()
   readonly #follower: Follower
@@ -159,7 +161,12 @@ export class CopyFollower {
     const isOld = replica.ageMs(wallMs()) > staleMs && wallMs() - this.#sinceMs > staleMs
     if (isOld && client.addresses.length > 1) this.#follower.moveOn()
     const olderReader = this.hasOlderReader
-    const how = { deadlineMs: answerMs, signal: this.#stop.signal, olderReader }
+    const how = {
+      deadlineMs: answerMs,
+      signal: this.#stop.signal,
+      olderReader,
+      readers: this.readers(),
+    }
     const { checkpoint, revision } = await client.checkpoint(address, how)
     if (olderReader) this.hasOlderReader = false
     try {

@@ -65,6 +65,10 @@ export class ReadFilter {
   readonly seesChange = (changeId: string): boolean =>
     this.seesAll || this.seesWhole(this.#state.shownBy(changeId))
 
+  seesPartOf(changeId: string): boolean {
+    return this.#state.shownBy(changeId).paths.some(this.sees)
+  }
+
   /** Reports whether a value that the glob matches may be hidden from this reader. */
   hidesSomeOf(glob: string): boolean {
     return overlapsSome(this.#restrictions, glob)

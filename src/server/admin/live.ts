@@ -9,6 +9,7 @@ import type { ConfigReads, ResponsePort, SignalsPort } from '../../node/ports/in
 import type { MachineEvent } from '../../state-machine/index.js'
 import type { NodeReads } from '../access/index.js'
 import { readForAll, readInTurns, type ViewClock } from '../reading/index.js'
+import type { Fleet } from '../reports/index.js'
 import { changeRows, searchInSteps } from './changes-view.js'
 import { changesInEventMax, liveListenersMax, liveStuckAfterMs } from './limits.js'
 import { statusView } from './status-view.js'
@@ -181,6 +182,7 @@ const latestIncidents = 5
 export interface LiveUpdatesParts {
   readonly node: Omit<NodeReads, 'seesAllOf'>
   readonly signals: SignalsPort | undefined
+  readonly units?: Fleet | undefined
   readonly response: ResponsePort | undefined
   readonly clock: () => ViewClock
   /** If absent, the view shows only this node. */
@@ -198,7 +200,7 @@ export class LiveUpdates {
   }
 
   look: LiveOptions['look'] = async ({ touched, needsSnapshot }): Promise<LiveEvents> => {
-    const { node, signals, response, clock, others: asked } = this.#parts
+    const { node, signals, response, units, clock, others: asked } = this.#parts
     const { value, revision } = await readInTurns(
       node,
       readForAll,
@@ -213,7 +215,7 @@ export class LiveUpdates {
         }
       },
     )
-    const status = statusView(node.status(), clock(), { signals, response })
+    const status = statusView(node.status(), clock(), { signals, response, units })
     // The page of a removed node shows only its status.
     const nothing = { incidents: [], latest: [], changes: [], mayOmit: false }
     const { incidents, latest, changes, mayOmit } = status.node.removed ? nothing : value

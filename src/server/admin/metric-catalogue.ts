@@ -1,6 +1,7 @@
 /** All of Countersign's own metrics, and how each gets its value. docs/metrics.md is generated from this list. */
 import { performance } from 'node:perf_hooks'
 import { commit } from '../../base/version.js'
+import { weightOf } from '../../client/review/index.js'
 import type { KnownUnit } from '../../incidents/index.js'
 import type {
   LatencyListener,
@@ -476,6 +477,12 @@ export const metricCatalogue = {
   countersign_unit_stragglers: gauge(
     'Reporting units that lack one of the latest 100 changes, or its rollback, although it has reached them.',
     ({ stragglers }) => stragglers,
+  ),
+  countersign_readers_named: gauge(
+    'Services and edges that the verdict names. `weight` is fault if they cannot follow, suspicion if that rests on anonymous calls, or older.',
+    by(['weight'], ({ units }) =>
+      tally(['fault', 'suspicion', 'older'], units?.readers() ?? [], weightOf),
+    ),
   ),
   countersign_unit_reports_refused_total: counter(
     'Reports of units that this node has refused, by error code.',

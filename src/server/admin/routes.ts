@@ -11,6 +11,7 @@ import type {
 import type { NodeReads } from '../access/index.js'
 import { answerError, readFor, securityHeaders, withQuery, type RouteRow } from '../http/index.js'
 import { incidentsPage, readInTurns, type ViewClock } from '../reading/index.js'
+import type { Fleet } from '../reports/index.js'
 import { changeFilters, statesIn } from './change-filters.js'
 import { changesView, type ChangesView } from './changes-view.js'
 import { addExportRoute } from './export-route.js'
@@ -122,6 +123,7 @@ interface RouteParts {
   /** Throws unless the caller may read the content of the audit log. Absent if everybody may. */
   readonly admitToLog: ((request: FastifyRequest) => void) | undefined
   readonly signals: SignalsPort | undefined
+  readonly units?: Fleet | undefined
   readonly response: ResponsePort | undefined
   readonly metrics: Metrics
   readonly live: LiveStreams
@@ -216,7 +218,7 @@ interface ChangesQuery {
 }
 
 export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
-  const { node, readerOf, signals, response, metrics, live, clock } = parts
+  const { node, readerOf, signals, response, units, metrics, live, clock } = parts
 
   server.get('/healthz', () => ({ status: 'ok', ...(node.status().removed && { removed: true }) }))
   server.get('/readyz', (_request, reply) => {
@@ -224,7 +226,7 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
     if (status.ready) return { ready: true, role: status.raft.role }
     return answerError(reply, explainNotReady(statusView(status, clock())))
   })
-  server.get('/status', () => statusView(node.status(), clock(), { signals, response }))
+  server.get('/status', () => statusView(node.status(), clock(), { signals, response, units }))
   server.get<{ Querystring: ChangesQuery }>('/changes', withQuery(changesQuery), (request, reply) =>
     readChanges(readerOf(request).node, filterOf(node, request.query), reply),
   )

@@ -121,7 +121,10 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
     units,
   })
   const others = options.askNode && new OtherNodes(options.askNode)
-  const live = liveStreams({ node, signals, response, clock, others }, options.config ?? 'loopback')
+  const live = liveStreams(
+    { node, signals, response, units, clock, others },
+    options.config ?? 'loopback',
+  )
   const applied = options.node.onApplied(({ events }) => {
     live.changed(touchedBy(events))
   })
@@ -162,7 +165,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   addJoinRoutes(server, options.join, options.messages)
   const admitToLog = options.isLogOpen === true ? undefined : auditLogGuard(options.node, callers)
   const access = { readerOf: readers.of, admitToLog }
-  addRoutes(server, { node, ...access, signals, response, metrics, live, clock })
+  addRoutes(server, { node, ...access, signals, response, units, metrics, live, clock })
   const { genesis } = options
   if (genesis !== undefined) {
     server.get('/genesis', (_request, reply) =>

@@ -112,10 +112,10 @@ type Replication = Pick<Progress, 'state' | 'matchIndex' | 'nextIndex' | 'votes'
 export function statusView(
   status: NodeStatus,
   clock: ViewClock,
-  { signals, response }: Watching = {},
+  { signals, response, units }: Watching = {},
 ): StatusView {
   const { raft, machine } = status
-  const reported = reportStatus(status, clock, { signals, response })
+  const reported = reportStatus(status, clock, { signals, response, units })
   return {
     verdict: evaluateCluster([reported]),
     node: {

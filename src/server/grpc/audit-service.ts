@@ -4,20 +4,23 @@ import { CountersignError } from '../../base/errors.js'
 import type { ConfigPort } from '../../node/ports/index.js'
 import { auditMethods } from '../../wire/index.js'
 import * as fields from './fields.js'
-import { unary, type ServiceContext } from './handlers.js'
+import { unary } from './handlers.js'
 import { receiptFiles, receiptSet } from './more-receipts.js'
-import { noteIfOlder } from './older-readers.js'
+import { callerOf, noteIfOlder, noteRefusedReceipt, type ReaderContext } from './observe-readers.js'
 
 export function auditService(
-  context: ServiceContext,
+  context: ReaderContext,
   node: ConfigPort,
 ): UntypedServiceImplementation {
-  const getReceipt = unary(context, auditMethods.getReceipt, async (request) => {
+  const getReceipt = unary(context, auditMethods.getReceipt, async (request, { peer }) => {
     const level = fields.receiptLevel(request.level)
     const how = { level, consistency: fields.consistency(request) }
     const { changeId, lineage = false, moreChangeIds = [] } = request
     const id = changeId === restoreProofId ? changeId : fields.changeId(changeId)
-    const receipt = await node.receipt(id, { ...how, lineage })
+    const receipt = await node.receipt(id, { ...how, lineage }).catch((thrown: unknown) => {
+      noteRefusedReceipt(context, node.present, peer, CountersignError.from(thrown))
+      throw thrown
+    })
     const more = { changeIds: moreChangeIds, level, lineage, local: request.local }
     if (request.asSet === true) return { receipt, ...(await receiptSet(context, node, more)) }
     return { receipt, moreReceipts: await receiptFiles(context, node, more, receipt.length) }
@@ -28,7 +31,8 @@ export function auditService(
       getReceipt(call, callback)
     },
     getCheckpoint: unary(context, auditMethods.getCheckpoint, async (request, { peer }) => {
-      const { known, size, olderReader } = request
+      const { known, size, olderReader, readers } = request
+      if (readers) context.sightings?.passedOn(callerOf(context, peer), readers)
       if (olderReader) context.onOlderReader?.(peer)
       // A caller that gives a size already has its checkpoint and only wants a proof.
       if (size === 0) await node.audit.upToDate()

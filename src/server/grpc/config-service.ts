@@ -9,7 +9,7 @@ import * as fields from './fields.js'
 import { joined, serverStream, unary } from './handlers.js'
 import { listLimitMax } from './limits.js'
 import { receiptSet } from './more-receipts.js'
-import { noteIfOlder } from './older-readers.js'
+import { observeWatch } from './observe-readers.js'
 import type { ReportContext } from './report-handlers.js'
 import type { Watches } from './watches.js'
 
@@ -81,8 +81,13 @@ export function configService(
         ...(consumer !== undefined && { consumer }),
         ...(reader !== undefined && { reader }),
       }
-      watches.open(node, call, query, fields.watchReceipts(receipts), lineage)
-      if (receipts) noteIfOlder(context, call)
+      const level = fields.watchReceipts(receipts)
+      watches.open(
+        node,
+        call,
+        query,
+        level && { level, lineage, observer: observeWatch(context, call, query) },
+      )
       const over = reader && context.reports?.reading(reader, query.prefix, context.reader.person)
       // grpc-js reports every finished call as cancelled.
       if (over !== undefined) call.once('cancelled', over)

@@ -24,6 +24,7 @@ import {
 } from '../../wire/index.js'
 import { isNoise, RateLimit, type Callers, type ReaderIdentity } from '../access/index.js'
 import type { Caller } from '../reading/index.js'
+import type { Sightings } from '../reports/index.js'
 import type { ApiLimits } from './limits.js'
 import { toGrpcStatus } from './to-grpc-status.js'
 
@@ -37,6 +38,8 @@ export interface ServiceContext {
   readonly refuse?: ((method?: string, request?: unknown) => void) | undefined
   /** Called with the address of a verifying reader from before feature level 15, or of its edge. */
   readonly onOlderReader?: ((peer: string) => void) | undefined
+  /** Is told of readers that cannot follow. */
+  readonly sightings?: Sightings | undefined
   readonly cut?: (peer: string) => void
   readonly tracing?: Tracing
 }

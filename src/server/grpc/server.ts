@@ -76,7 +76,7 @@ export interface ApiOptions extends PortOptions {
   readonly tickMs?: number
 }
 
-export interface PortOptions extends Pick<ServiceContext, 'onOlderReader'> {
+export interface PortOptions extends Pick<ServiceContext, 'onOlderReader' | 'sightings'> {
   /** host:port; port 0 takes a free one. */
   readonly listen: string
   /** `plaintext` is refused on anything but loopback. */
@@ -126,7 +126,13 @@ export function startApi(options: ApiOptions): Promise<Api> {
     node: nodeFor(node, reader),
     units,
   })
-  const own = { refuse, isLeader, adoptionFor, reports: options.units?.intake }
+  const own = {
+    refuse,
+    isLeader,
+    adoptionFor,
+    reports: options.units?.intake,
+    sightings: options.units?.sightings,
+  }
   return serve({ ...options, ...own, removal: node.removal }, node, (addService, context) => {
     const { submitStreamWindow } = context.limits
     addService(changesMethods, (reader) =>
@@ -213,6 +219,7 @@ async function serve(
     wallMs,
     cut,
     onOlderReader: options.onOlderReader,
+    sightings: options.sightings,
     ...(tracing && { tracing }),
   }
   const { pageBytesMax } = limits
@@ -240,7 +247,9 @@ async function serve(
       ...reportHandlers(own, options.adoptionFor?.(reader)),
     }
   })
-  addService(auditMethods, (reader) => auditService(context, configFor(source, reader)))
+  addService(auditMethods, (reader) =>
+    auditService({ ...context, reader }, configFor(source, reader)),
+  )
   addOthers(addService, context)
   addService(callsMethods, () => callStreams.service)
   const { isLeader } = options

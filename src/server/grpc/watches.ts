@@ -21,9 +21,21 @@ import {
 export type WhyStale = (request: WatchRequest) => string | undefined
 
 /** The fields are explained in config.proto. */
-interface StreamRequest extends WatchRequest {
+export interface StreamRequest extends WatchRequest {
   readonly skipRestricted?: boolean
   readonly recheck?: boolean
+}
+
+export interface WatchObserver {
+  sent(batch: Parameters<Prove>[0]): void
+  /** Without an error, the client has ended the watch. */
+  ended(error: CountersignError | undefined): void
+}
+
+interface Receipts {
+  readonly level: WatchedLevel
+  readonly lineage: boolean
+  readonly observer: WatchObserver
 }
 
 export class Watches {
@@ -66,15 +78,14 @@ export class Watches {
   }
 
   /**
-   * Starts a watch. `receipts` is the receipt level, or null for none. Throws NODE_STARTING if the node is not ready.
+   * Starts a watch. `receipts` is null if it wants none. Throws NODE_STARTING if the node is not ready.
    * If the node refuses with COMPACTED or BUSY, the call ends with that error.
    */
   open(
     node: ReaderPort,
     call: ServerWritableStream<Buffer, Buffer>,
     request: StreamRequest,
-    receipts: WatchedLevel | null,
-    lineage = false,
+    receipts: Receipts | null,
   ): void {
     if (!this.#isReady()) throw notReady()
     const stream: WatchStream = new WatchStream(call, {
@@ -83,17 +94,19 @@ export class Watches {
       limits: this.#limits,
       budget: this.#budget,
       whyStale: this.#whyStale,
-      whyHeld: receipts === 'witnessed' ? 'UNWITNESSED' : 'NOT_CERTIFIED',
+      whyHeld: receipts?.level === 'witnessed' ? 'UNWITNESSED' : 'NOT_CERTIFIED',
       prove:
-        receipts === null
-          ? null
-          : (batch) =>
-              proveBatch(
-                batch,
-                () => this.#receiptsOf(node).of(batch, receipts, () => !stream.isOver, lineage),
-                request.skipRestricted === true,
-              ),
+        receipts &&
+        (async (batch) => {
+          const { level, lineage, observer } = receipts
+          const receiptOf = () =>
+            this.#receiptsOf(node).of(batch, level, () => !stream.isOver, lineage)
+          const proven = await proveBatch(batch, receiptOf, request.skipRestricted === true)
+          if (proven !== null) observer.sent(proven)
+          return proven
+        }),
       closed: (why) => {
+        receipts?.observer.ended(stream.failure)
         this.#open.delete(stream)
         if (why === 'stalled') {
           this.#logger.info({ peer: call.getPeer() }, 'disconnected a watcher that stopped reading')
@@ -152,6 +165,7 @@ const silentTicksMax = 2
  * bounded. A client that stops reading is disconnected, and can resume after its last revision.
  */
 class WatchStream {
+  failure: CountersignError | undefined
   readonly #call: ServerWritableStream<Buffer, Buffer>
   readonly #node: ReaderPort
   readonly #request: StreamRequest
@@ -241,6 +255,7 @@ class WatchStream {
 
   fail(error: unknown): void {
     if (this.#isOver) return
+    this.failure = CountersignError.from(error)
     this.#end('ended')
     failStream(this.#call, error)
   }

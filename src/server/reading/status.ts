@@ -2,17 +2,18 @@
 import { commit } from '../../base/version.js'
 import { silentAfterMs } from '../../client/review/index.js'
 import type { NodeStatus, ResponsePort, SignalsPort } from '../../node/ports/index.js'
-import type { StatusView } from '../../wire/index.js'
+import type { ReaderFinding, StatusView } from '../../wire/index.js'
 
 export interface ViewClock {
   readonly nowMs: number
   readonly tickMs: number
 }
 
-/** The node's signal collection and incident response, where it has them. */
+/** The node's signal collection, incident response and list of readers, where it has them. */
 export interface Watching {
   readonly signals?: Pick<SignalsPort, 'list'> | undefined
   readonly response?: ResponsePort | undefined
+  readonly units?: { readers(): readonly ReaderFinding[] } | undefined
 }
 
 export function reportStatus(status: NodeStatus, clock: ViewClock, watching: Watching): StatusView {
@@ -70,6 +71,7 @@ export function reportStatus(status: NodeStatus, clock: ViewClock, watching: Wat
     away: status.members.map(({ id }) => id).filter((id) => isAway(status, id)),
     diskStalled: status.diskStalled,
     badSignals: findBadSignals(watching),
+    readers: watching.units?.readers() ?? [],
     isolated: status.isolated,
     misplaced: status.misplaced.map(({ id: nodeId, ...rest }) => ({ nodeId, ...rest })),
     setBack: status.setBack.map(({ node: nodeId, lastIndex: hadIndex, noticedMs: noticed }) => ({

@@ -15,6 +15,7 @@ import {
 } from '../../incidents/index.js'
 import type { ConfigReads, ServiceReviewPort, UnitsPort } from '../../node/ports/index.js'
 import type { DeliveredChange } from '../../queries/index.js'
+import type { ReaderFinding } from '../../wire/index.js'
 import { adoptionsMax } from './limits.js'
 import { explainSuspects } from './suspects.js'
 
@@ -34,6 +35,8 @@ export interface Fleet extends UnitsPort {
   readonly signalProblems: (names: readonly string[]) => readonly SignalProblem[]
   /** Returns the nodes that a verifying reader from before feature level 15 has recently used. */
   olderReadersAt(): readonly string[]
+  /** Returns the readers that cannot follow or are old, whichever node they use. */
+  readers(): readonly ReaderFinding[]
 }
 
 /** For a node that takes no reports. */
@@ -44,6 +47,7 @@ export const noUnits: Fleet = {
   deliveries: () => [],
   signalProblems: () => [],
   olderReadersAt: () => [],
+  readers: () => [],
 }
 
 /** Remembered for the latest questions, since a `Reach` hashes the name of every unit. */
@@ -153,7 +157,10 @@ export function* findStragglers(
   port: UnitsPort,
   units: readonly KnownUnit[],
   changes: readonly DeliveredChange[],
-): Steps<{ readonly count: number; readonly lackedFrom: ReadonlyMap<Hex16, Revision> }> {
+): Steps<{
+  readonly stragglers: ReadonlySet<KnownUnit>
+  readonly lackedFrom: ReadonlyMap<Hex16, Revision>
+}> {
   const reporting = yield* filterInSteps(
     units,
     ({ presence, isReplaced }) => presence !== 'unreporting' && presence !== 'left' && !isReplaced,
@@ -177,5 +184,5 @@ export function* findStragglers(
     })
     yield 0
   }
-  return { count: stragglers.size, lackedFrom }
+  return { stragglers, lackedFrom }
 }

@@ -18,7 +18,17 @@ export const relayedMax = 40_000
 export const unreportingMax = 10_000
 /** Changes and paths in one `Config.Adoption`. Exceeded: `INPUT_INVALID`. */
 export const adoptionsMax = 100
+/** Time for which units lack a change while none of them takes it. Exceeded: the cluster is degraded. Unlisted. */
+export const behindMsMax = 60_000
 
 // Users do not meet the rest.
 /** Reports that wait to be passed to one node, or to be verified. */
 export const waitingReportBytesMax = 2 * 1024 * 1024
+/** A reader that has stopped tries again every few seconds. After this time without that, it has recovered or gone. */
+export const sightingMs = 20_000
+/** The people, and the hosts of anonymous callers, of which a server remembers stopped readers. */
+export const sightingSourcesMax = 100
+/** One source cannot fill the verdict. */
+export const sightingsPerSourceMax = 20
+/** Enough for every watch of a server to fail at once. */
+export const attemptsKeptMax = 20_000

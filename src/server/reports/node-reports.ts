@@ -7,12 +7,15 @@ import { turns } from '../../base/turns.js'
 import type { KnownUnit, Taken } from '../../incidents/index.js'
 import type { Clock, PassedReports, PeerReports, PresentState } from '../../node/ports/index.js'
 import type { Envelope, Signer } from '../../signing/index.js'
+import type { ReaderFinding } from '../../wire/index.js'
 import { activeOwnerOf } from '../access/index.js'
 import { findStragglers, type Fleet } from './adoptions.js'
 import { ReportIntake } from './intake.js'
 import { waitingReportBytesMax } from './limits.js'
 import { Listening, reportTickMs } from './listening.js'
+import { ReaderSurvey } from './reader-survey.js'
 import { ReportRelay } from './relay.js'
+import type { Sightings } from './sightings.js'
 import { standsInBy } from './stands-in.js'
 
 export interface NodeReportsOptions extends Pick<
@@ -21,6 +24,8 @@ export interface NodeReportsOptions extends Pick<
 > {
   readonly present: PresentState
   readonly clock: Pick<Clock, 'wallMs' | 'after'>
+  /** The time by which stopped readers are noticed and forgotten. Default: the monotonic clock. */
+  readonly steadyMs?: () => number
   readonly peers: PeerReports
   /** The detector's key, with which this node relays plain reports. */
   readonly key: Signer | null
@@ -33,12 +38,14 @@ const frameBytes = 64 * 1024
 const heartbeatMs = 2 * reportTickMs
 /** An older reader counts for this long after its last call, which outlasts its restart. */
 const olderReaderMs = 10 * 60_000
+const surveyEveryMs = 2000
 
 interface Outgoing {
   readonly reports: Envelope[]
   readonly missed: Set<Id>
   bytes: number
   olderReader?: true
+  readers?: readonly ReaderFinding[]
 }
 
 export class NodeReports implements Fleet {
@@ -46,6 +53,8 @@ export class NodeReports implements Fleet {
   readonly signalProblems: Fleet['signalProblems']
   readonly review: Fleet['review']
   readonly intake: ReportIntake
+  readonly sightings: Sightings
+  readonly #survey: ReaderSurvey
   readonly #options: NodeReportsOptions
   readonly #listening: Listening
   readonly #relay: ReportRelay
@@ -54,6 +63,8 @@ export class NodeReports implements Fleet {
   #incomingBytes = 0
   #incoming = Promise.resolve()
   #advancing: Promise<void> | null = null
+  #surveying: Promise<void> | null = null
+  #surveyedAtMs = 0
   #sentAtMs = 0
   #cancelFlush: (() => void) | null = null
 
@@ -63,6 +74,8 @@ export class NodeReports implements Fleet {
     this.review = options.review
     this.deliveries = options.deliveries
     this.signalProblems = options.signalProblems
+    this.#survey = new ReaderSurvey(this, present, options.steadyMs)
+    this.sightings = this.#survey.sightings
     this.#listening = new Listening(() => clock.wallMs(), { standsIn: standsInBy(present, clock) })
     this.#relay = new ReportRelay({
       clusterId: () => present.clusterId(),
@@ -105,10 +118,14 @@ export class NodeReports implements Fleet {
     return [...this.#olderReaderSeenMs].flatMap(([id, atMs]) => (atMs > sinceMs ? id : [])).sort()
   }
 
+  readers(): readonly ReaderFinding[] {
+    return this.#survey.all
+  }
+
   async stragglers(units: readonly KnownUnit[]): Promise<number> {
     if (units.length === 0) return 0
     const changes = await turns.run(paced(this.#options.deliveries))
-    return (await turns.run(findStragglers(this, units, changes))).count
+    return (await turns.run(findStragglers(this, units, changes))).stragglers.size
   }
 
   /** Call it every `reportTickMs`. Never rejects. */
@@ -117,12 +134,25 @@ export class NodeReports implements Fleet {
     const nowMs = this.#listening.now()
     this.#advancing ??= turns.run(registry.advance(nowMs)).finally(() => (this.#advancing = null))
     if (registry.size > 0 && Math.abs(nowMs - this.#sentAtMs) >= heartbeatMs) this.#flushSoon()
-    await Promise.all([this.#advancing, this.#relay.tick()])
+    if (Math.abs(nowMs - this.#surveyedAtMs) >= surveyEveryMs) {
+      this.#surveyedAtMs = nowMs
+      this.#surveying ??= this.#surveyReaders().finally(() => (this.#surveying = null))
+    }
+    await Promise.all([this.#advancing, this.#surveying, this.#relay.tick()])
   }
 
   stop(): void {
     this.#options.peers.listen(() => undefined)
     this.#cancelFlush?.()
+  }
+
+  async #surveyReaders(): Promise<void> {
+    // A node that cannot read its state keeps the last list.
+    await turns.run(this.#survey.update()).catch(() => undefined)
+    const { own } = this.#survey
+    if (own.length === 0) return
+    for (const peer of this.#options.peers.ids()) this.#to(peer).readers = own
+    this.#flushSoon()
   }
 
   #keep(body: ReportBody, envelope: Envelope, through: string | null): Taken {
@@ -171,9 +201,13 @@ export class NodeReports implements Fleet {
       envelopes.push(envelope)
       bytes += envelope.body.length
     }
-    const news = { missed: [...outgoing.missed], ...definedFields(outgoing, ['olderReader']) }
+    const news = {
+      missed: [...outgoing.missed],
+      ...definedFields(outgoing, ['olderReader', 'readers']),
+    }
     if (this.#options.peers.send(peer, { envelopes, ...news })) {
       delete outgoing.olderReader
+      delete outgoing.readers
       outgoing.reports.splice(0, envelopes.length)
       outgoing.bytes -= bytes
       outgoing.missed.clear()
@@ -183,6 +217,7 @@ export class NodeReports implements Fleet {
 
   /** A frame that is dropped here does not count as heard, so its units do not fall silent. */
   #received(from: string, passed: PassedReports): void {
+    if (passed.readers) this.#survey.heard(from, passed.readers)
     if (passed.olderReader) this.#olderReaderSeenMs.set(from, this.#options.clock.wallMs())
     if (this.#incomingBytes > waitingReportBytesMax) return
     const bytes = passed.envelopes.reduce((sum, { body }) => sum + body.length, 256)

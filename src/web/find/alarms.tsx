@@ -15,11 +15,13 @@ export function Alarms({ status }: { readonly status: StatusView }) {
   // An emergency change that can still be ratified in time is listed with the waiting changes instead.
   const overdue = unratified.filter(({ state }) => state === 'overdue')
   const held = rollouts.filter(({ state }) => state === 'held' || state === 'paused')
-  if ([alarms, signals, open, overdue, held].every(({ length }) => length === 0)) return null
+  const { notes = [] } = verdict
+  const isCalm = [alarms, signals, open, overdue, held].every(({ length }) => length === 0)
+  if (isCalm && notes.length === 0) return null
   return (
-    <Notice tone="bad">
+    <Notice tone={isCalm ? 'warn' : 'bad'}>
       <ul class="overview-alarms">
-        {alarms.map(({ text, detail }) => (
+        {[...alarms, ...notes].map(({ text, detail }) => (
           <li key={text}>
             {text} {detail}
           </li>

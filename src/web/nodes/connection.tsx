@@ -1,3 +1,4 @@
+import { isAllWell } from '../../client/review/index.js'
 import { Badge } from '../parts/badge.js'
 import { Time } from '../parts/time.js'
 import { linkTo } from '../routes.js'
@@ -27,7 +28,7 @@ export function HealthLine() {
 }
 
 function toneOf({ verdict, badSignals }: StatusView): 'good' | 'warn' | 'bad' {
-  if (verdict.state === 'healthy') return 'good'
+  if (isAllWell(verdict)) return 'good'
   return verdict.state === 'unavailable' || badSignals.length > 0 ? 'bad' : 'warn'
 }
 

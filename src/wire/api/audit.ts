@@ -12,6 +12,7 @@ import {
   unary,
   type Codec,
 } from './message.js'
+import { readerFinding } from './readers.js'
 import type { GetCheckpointResponse } from './types.js'
 
 const v1 = countersign.v1
@@ -43,6 +44,7 @@ export const auditMethods = {
       /** Tree size to prove consistency with; 0 for the checkpoint in the answer. */
       size: uint64,
       olderReader: optional(flag),
+      readers: optional(list(readerFinding)),
     }),
     answer(() => v1.GetCheckpointResponse, {
       checkpoint: bytes,

@@ -24,6 +24,7 @@ import {
   type Converts,
   type Codec,
 } from './message.js'
+import { readerFinding } from './readers.js'
 import { runningRollout } from './rollout.js'
 import type { StatusView } from './types.js'
 import { isChangeState } from './values.js'
@@ -154,6 +155,7 @@ const status = answer(() => v1.StatusResponse, {
   clocks: list(clock),
   clockProblem: orNull(text),
   olderReadersAt: optional(list(text)),
+  readers: optional(list(readerFinding)),
   auditLog: orNull(auditLog),
   certificates: list(certificate),
 }) satisfies Codec<StatusView>

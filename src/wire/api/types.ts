@@ -101,6 +101,8 @@ export interface StatusView {
   readonly clockProblem: string | null
   /** The nodes that a verifying reader from before feature level 15 has recently used. */
   readonly olderReadersAt?: readonly string[]
+  /** The readers that cannot follow, or are old. Absent if there are none. */
+  readonly readers?: readonly ReaderFinding[]
   /** Null below the feature level that adds the audit log. */
   readonly auditLog: AuditLogStatusView | null
   /** The certificates of this node, the CA, and the peers seen so far; empty from older builds. */
@@ -246,3 +248,17 @@ export interface SourceStatusView {
  * `untimely`: too far from the node's clock.
  */
 export type SampleOutcome = 'taken' | 'old' | 'soon' | 'untimely'
+
+/** A reader that cannot follow, or is old. The fields are explained in audit.proto. */
+export interface ReaderFinding {
+  readonly kind: string
+  readonly person?: string
+  readonly name?: string
+  readonly host?: string
+  readonly through?: string
+  readonly isEdge?: boolean
+  readonly isFault?: boolean
+  readonly units?: number
+  readonly revision?: number
+  readonly level?: number
+}

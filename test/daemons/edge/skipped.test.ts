@@ -1,6 +1,5 @@
 // @slow
 /** Changes that write both open and restricted paths, as readers without a key meet them. */
-import { once } from 'node:events'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
@@ -36,10 +35,10 @@ async function setup(t: Test, { hasStages = false } = {}) {
   const restrict = (glob: string): string =>
     set({ '/sys/readers/bank': { paths: [glob], people: ['bob'], groups: [] } }, { kind: 'policy' })
   function remove(...paths: string[]): void {
-    harness.carry({ by: 'alice', ops: paths.map((one) => ({ action: 'delete', path: one })) }, [
-      'bob',
-      'carol',
-    ])
+    harness.carry(
+      { by: 'alice', ops: paths.sort().map((one) => ({ action: 'delete', path: one })) },
+      ['bob', 'carol'],
+    )
     harness.certify()
     on.cluster.deliver()
   }
@@ -131,7 +130,7 @@ await t.test(
   async (t) => {
     const { harness, set, edge } = await setup(t, { hasStages: true })
     set({ '/prod/shop/port': 2, [secret]: 2 })
-    harness.tick(6 * minute)
+    for (let n = 0; n < 12; n++) harness.tick(minute)
     const stages = [
       { labels: [{ name: 'canary', value: 'yes' }], bake: '5m' },
       { share: 100, bake: '5m' },
@@ -161,9 +160,8 @@ await t.test(
     const lower = await edge('b', through(upper))
     const config = await service(through(upper))
     t.match([config.get('port'), config.status], [1, { isFresh: false, why: { code: 'UNPROVEN' } }])
-    const fresh = once(config, 'fresh')
     restrict('/prod/other/**')
-    await fresh
+    await until(() => config.status.isFresh)
     t.same([config.get('port'), config.get('name')], [2, 'new'])
     await until(() => lower.edge.status().skippedPaths === 0)
     t.same(await lower.get('/config/prod/shop/?tree'), [200, { port: 2, name: 'new' }])
@@ -176,10 +174,10 @@ await t.test('a service takes later changes, and is stale until it lacks nothing
   const config = await service()
   set({ '/prod/shop/port': 2, '/prod/shop/name': 'old', [secret]: 2 })
   on.write('/prod/shop/name', 'new')
-  await until(() => config.get('name') === 'new' && !config.status.isFresh)
+  await until(() => config.get('name', '') === 'new' && !config.status.isFresh)
   t.match([config.get('port'), config.status.why?.message], [1, /^Skipped change.*shop\/port/])
   restrict('/prod/other/**')
-  await once(config, 'fresh')
+  await until(() => config.status.isFresh)
   t.same([config.get('port'), config.get('name')], [2, 'new'])
 })
 
@@ -197,7 +195,7 @@ await t.test('a service drops a deleted value once a later listing lacks it', as
 await t.test('the word of one upstream counts only if no other one answers', async (t) => {
   const { on, harness, set, edge } = await setup(t)
   const changeId = set({ '/prod/shop/port': 1 })
-  set({ '/prod/web/port': 2, [secret]: 2 })
+  for (const n of [2, 3, 4]) set({ '/prod/web/port': n, [secret]: n })
   on.write('/prod/shop/name', 'a')
   const liar = await upstream(t, harness, quick)
   callRestricted(liar, changeId)

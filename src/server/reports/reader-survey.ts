@@ -1,0 +1,65 @@
+/** A node's list of the readers that cannot follow. It is made in the background, so that asking for it costs nothing. */
+import { paced } from '../../base/pacing.js'
+import type { Steps } from '../../base/steps.js'
+import { selectFindings } from '../../client/review/index.js'
+import type { PresentState } from '../../node/ports/index.js'
+import type { ReaderFinding } from '../../wire/index.js'
+import { findStragglers, type Fleet } from './adoptions.js'
+import { Sightings } from './sightings.js'
+import { StoppedUnits } from './stopped-units.js'
+
+/** Comparing every unit with the latest changes is the costly part. */
+const trackEveryMs = 10_000
+/** A peer repeats its list every two seconds while that is not empty. */
+const peerListMs = 6000
+/** More than an honest peer sends. */
+const peerListMax = 100
+
+export class ReaderSurvey {
+  readonly sightings: Sightings
+  /** What this node has seen in calls. Every node has the reports of units, so those need not be passed on. */
+  own: readonly ReaderFinding[] = []
+  all: readonly ReaderFinding[] = []
+  readonly #fleet: Fleet
+  readonly #present: PresentState
+  readonly #nowMs: () => number
+  readonly #units = new StoppedUnits()
+  readonly #ofPeers = new Map<
+    string,
+    { readonly list: readonly ReaderFinding[]; readonly atMs: number }
+  >()
+  #trackedAtMs = Number.NEGATIVE_INFINITY
+
+  constructor(fleet: Fleet, present: PresentState, nowMs: () => number = () => performance.now()) {
+    this.#fleet = fleet
+    this.#present = present
+    this.#nowMs = nowMs
+    this.sightings = new Sightings(nowMs)
+  }
+
+  heard(peer: string, list: readonly ReaderFinding[]): void {
+    this.#ofPeers.set(peer, { list: list.slice(0, peerListMax), atMs: this.#nowMs() })
+  }
+
+  *update(): Steps<void> {
+    const nowMs = this.#nowMs()
+    const ofUnits = yield* this.#findUnits(nowMs)
+    for (const [peer, { atMs }] of this.#ofPeers)
+      if (nowMs - atMs > peerListMs) this.#ofPeers.delete(peer)
+    this.own = this.sightings.current()
+    const ofPeers = [...this.#ofPeers.values()].flatMap(({ list }) => list)
+    this.all = selectFindings([...ofPeers, ...this.own, ...ofUnits])
+  }
+
+  *#findUnits(nowMs: number): Steps<readonly ReaderFinding[]> {
+    const units = yield* this.#fleet.units()
+    if (units.length === 0) return []
+    if (nowMs - this.#trackedAtMs >= trackEveryMs) {
+      this.#trackedAtMs = nowMs
+      const changes = yield* paced(this.#fleet.deliveries)
+      const { stragglers } = yield* findStragglers(this.#fleet, units, changes)
+      yield* this.#units.track(units, stragglers, nowMs)
+    }
+    return yield* this.#units.find(units, this.#present.filterFor(null).seesAllOf, nowMs)
+  }
+}

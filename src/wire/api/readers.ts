@@ -1,0 +1,16 @@
+import { countersign } from '../protobuf.js'
+import { flag, message, number, optional, text, uint64, type Converts } from './message.js'
+import type { ReaderFinding } from './types.js'
+
+export const readerFinding = message(() => countersign.v1.ReaderFinding, {
+  kind: text,
+  person: optional(text),
+  name: optional(text),
+  host: optional(text),
+  through: optional(text),
+  isEdge: optional(flag),
+  isFault: optional(flag),
+  units: optional(number),
+  revision: optional(uint64),
+  level: optional(number),
+}) satisfies Converts<ReaderFinding>
