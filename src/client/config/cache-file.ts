@@ -5,6 +5,7 @@ import path from 'node:path'
 import { CountersignError, messageOf, systemCodeOf } from '../../base/errors.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import { sha256Hex } from '../../signing/index.js'
+import type { Skip } from '../follow/index.js'
 import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../held-sealed.js'
 import { keptValuesIn, type KeptValues } from '../unit/index.js'
 import { cacheCharactersMax } from './limits.js'
@@ -14,6 +15,8 @@ export interface CachedValues extends KeptValues {
   readonly received?: number
   /** When the values were last confirmed to be up to date (wall clock, in ms). */
   readonly confirmedAt: number
+  /** The changes that the values lack. */
+  readonly skipped?: readonly Skip[]
 }
 
 /** The facts by which a file is told from that of another cluster, service or unit. */

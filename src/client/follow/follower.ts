@@ -64,7 +64,9 @@ export class Follower {
     const minMs = this.#pace.followAgainMs
     this.#backoff = new Backoff({ minMs, maxMs: 4 * minMs, random: Math.random, perRound: 3 })
     this.#confirmedAt = options.confirmedAt ?? Date.now()
-    for (const skip of options.skipped ?? []) this.#skips.load(skip)
+    // The watch brings the later ones again.
+    const passed = options.skipped?.filter(({ revision }) => revision <= options.revision())
+    for (const skip of passed ?? []) this.#skips.load(skip)
   }
 
   /** The changes that the reader lacks. Store them with its values, because a watch does not go back to them. */

@@ -23,7 +23,7 @@ export async function* settle(
 ): AsyncGenerator<SettledEvent, void> {
   let isSettled = wasSettled
   /** They outlast a broken stream, because the watch does not deliver them again. */
-  let batches: Batch[] = []
+  let batches: (Batch | LateBatch)[] = []
   for await (const event of events) {
     if (event.kind === 'started') isSettled = false
     if (event.kind === 'progress' || event.kind === 'snapshot') isSettled = true
@@ -39,7 +39,7 @@ export async function* settle(
     const undone = batches.flatMap((batch) => (batch.isRollback ? newsOf(batch) : []))
     const rolledBack = new Set(undone.map(({ path }) => path))
     const { changeId } = last
-    const { revision } = 'late' in event ? event.late : last
+    const { revision } = 'late' in last ? last.late : last
     yield {
       kind: 'batch',
       revision,

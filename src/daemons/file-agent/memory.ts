@@ -11,6 +11,7 @@ import path from 'node:path'
 import type { Occasion } from '../../kubernetes/index.js'
 import { tryParseJson } from '../../base/parse-json.js'
 import { isObject } from '../../base/unknown-json.js'
+import type { Skip } from '../../client/follow/index.js'
 import { restoreSignedNotes, signedNotesOf, type SignedNotes } from '../../client/held-sealed.js'
 import { keptValuesIn, type KeptValues } from '../../client/unit/index.js'
 import type { Json, JsonObject } from '../../signing/index.js'
@@ -81,6 +82,8 @@ interface Stored {
   }[]
   readonly accepted?: KeptValues | null
   readonly release?: AppliedReleases | null
+  /** The changes that the values lack. */
+  readonly skipped?: readonly Skip[]
   readonly signed?: SignedNotes
 }
 
@@ -140,6 +143,10 @@ export class Memory {
 
   get accepted(): KeptValues | null {
     return this.#stored.accepted ?? null
+  }
+
+  get skipped(): readonly Skip[] {
+    return this.#stored.skipped ?? []
   }
 
   get release(): AppliedReleases {
@@ -204,6 +211,11 @@ export class Memory {
       takenSecret: files.filter(({ hasSecret }) => hasSecret).map(({ to }) => to),
       former: [],
     })
+  }
+
+  /** It is written with the next values. */
+  learnSkipped(skipped: readonly Skip[]): void {
+    if (skipped.length + this.skipped.length > 0) this.#remember({ skipped })
   }
 
   learnRelease(release: AppliedReleases): void {
@@ -278,6 +290,7 @@ function storedIn(text: string): Stored | null {
     isObject(taken) &&
     Object.values({ ...taken, ...stored.takenBytes }).every((each) => typeof each === 'string') &&
     Array.isArray(takenSecret) &&
+areSkips(stored.skipped ?? []) &&
     Array.isArray(former) &&
     former.every(isFormer) &&
     (!release || isApplied(release)) &&
@@ -312,4 +325,8 @@ function isFormer(value: unknown): boolean {
     (bytes === null || typeof bytes === 'string') &&
     (mode === undefined || Number.isSafeInteger(mode))
   )
+}
+
+function areSkips(value: unknown): boolean {
+  return Array.isArray(value) && value.every((one) => isObject(one) && typeof one['changeId'] === 'string' && Array.isArray(one['writes']) && one['writes'].every(isObject))
 }
