@@ -429,6 +429,10 @@ tests:
         values: 1x160
       - series: countersign_raft_leader_known{job="countersign", instance="a"}
         values: 1x160
+      - series: countersign_readers_named{job="countersign", instance="a", weight="fault"}
+        values: 0x30 1x49 0x79
+      - series: countersign_readers_named{job="countersign", instance="a", weight="suspicion"}
+        values: 1x160
       - series: countersign_unit_stragglers{job="countersign", instance="a"}
         values: 1x80 0x79
       - series: countersign_unit_reports_refused_total{job="countersign", instance="a", code="REPORT_UNTIMELY"}
@@ -440,6 +444,8 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 19m
         exp_samples:
+          - labels: '{alertname="CountersignReaderCannotFollow"}'
+            value: 1
           - labels: '{alertname="CountersignUnitsBehind"}'
             value: 1
           - labels: '{alertname="CountersignUnitReportsRefused"}'

@@ -9,7 +9,8 @@ interface LastGoodOptions {
   /** What the cache held at the start. */
   readonly kept: KeptValues | null
   /** How far the unit has followed the cluster. */
-  readonly progress: () => Required<Pick<CachedValues, 'received' | 'confirmedAt'>>
+  readonly progress: () => Required<Pick<CachedValues, 'received' | 'confirmedAt'>> &
+    Pick<CachedValues, 'skipped'>
   /** The revision of the latest rollback that has reached the unit. */
   readonly rolledBackAt: () => number
   readonly problem: (error: CountersignError) => void

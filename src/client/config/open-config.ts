@@ -447,6 +447,7 @@ class ConfigSource implements Source, Unit {
       watch: { prefix, ...definedFields({ reader, consumer: options.service, readMode }) },
       revision: () => (this.#isListed ? this.#received : this.#uptake.running).revision,
       confirmedAt: kept?.confirmedAt,
+      skipped: kept?.needsListing === false ? kept.skipped : undefined,
       take: async (event) => {
         await this.#receiver.take(event)
         if (event.kind === 'progress') void this.#lastGood?.confirmed()
@@ -569,6 +570,7 @@ class ConfigSource implements Source, Unit {
           kept?.needsListing === false ? (kept.received ?? 0) : 0,
         ),
         confirmedAt: this.#follower.confirmedAt,
+        skipped: this.#follower.skipped,
       }),
       problem: (error) => {
         this.config.problem(error)

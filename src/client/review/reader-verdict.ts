@@ -120,7 +120,7 @@ function explain(
     case 'older':
       return [
         'runs an older version',
-        `${knows} Upgrade it ${isTooOld ? 'now: a change that uses a newer feature stops it, and keeps it from starting' : 'before you raise the level beyond that'}.`,
+        `${knows} Upgrade it ${isTooOld ? 'soon: a change that uses a newer feature can stop it, and keep it from starting' : 'before you raise the level beyond that'}.`,
       ]
     default:
       return isTooOld

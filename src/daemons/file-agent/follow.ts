@@ -52,7 +52,7 @@ export async function runAgent(options: AgentOptions): Promise<void> {
   const { plan, client, upstreams, reader, isOnce, onInterrupt, report, warn } = options
   const { prefix, configuration, outage } = await readConfiguration(options)
   const isReached = outage === undefined
-if (isReached) options.memory.learnSkipped([])
+  if (isReached) options.memory.learnSkipped([])
   const stop = new AbortController()
   const { signal } = stop
   const end = (): void => {
@@ -86,11 +86,12 @@ if (isReached) options.memory.learnSkipped([])
       ...(options.key === undefined && { readMode: writeReadMode(readModeOf(plan)) }),
     },
     revision: () => current.revision,
-skipped: options.memory.skipped,
+    skipped: options.memory.skipped,
     async take(event) {
       if (event.kind === 'resuming' && event.error === fatal) throw fatal
       current = applyEvent(current, event)
-if (event.kind === 'batch' || event.kind === 'snapshot') options.memory.learnSkipped(follower.skipped)
+      if (event.kind === 'batch' || event.kind === 'snapshot')
+        options.memory.learnSkipped(follower.skipped)
       try {
         await installer.use(current, event)
       } catch (thrown) {

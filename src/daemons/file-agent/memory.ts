@@ -290,7 +290,7 @@ function storedIn(text: string): Stored | null {
     isObject(taken) &&
     Object.values({ ...taken, ...stored.takenBytes }).every((each) => typeof each === 'string') &&
     Array.isArray(takenSecret) &&
-areSkips(stored.skipped ?? []) &&
+    areSkips(stored.skipped ?? []) &&
     Array.isArray(former) &&
     former.every(isFormer) &&
     (!release || isApplied(release)) &&
@@ -328,5 +328,14 @@ function isFormer(value: unknown): boolean {
 }
 
 function areSkips(value: unknown): boolean {
-  return Array.isArray(value) && value.every((one) => isObject(one) && typeof one['changeId'] === 'string' && Array.isArray(one['writes']) && one['writes'].every(isObject))
+  return (
+    Array.isArray(value) &&
+    value.every(
+      (one) =>
+        isObject(one) &&
+        typeof one['changeId'] === 'string' &&
+        Array.isArray(one['writes']) &&
+        one['writes'].every(isObject),
+    )
+  )
 }

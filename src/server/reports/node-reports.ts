@@ -24,8 +24,6 @@ export interface NodeReportsOptions extends Pick<
 > {
   readonly present: PresentState
   readonly clock: Pick<Clock, 'wallMs' | 'after'>
-  /** The time by which stopped readers are noticed and forgotten. Default: the monotonic clock. */
-  readonly steadyMs?: () => number
   readonly peers: PeerReports
   /** The detector's key, with which this node relays plain reports. */
   readonly key: Signer | null
@@ -74,7 +72,7 @@ export class NodeReports implements Fleet {
     this.review = options.review
     this.deliveries = options.deliveries
     this.signalProblems = options.signalProblems
-    this.#survey = new ReaderSurvey(this, present, options.steadyMs)
+    this.#survey = new ReaderSurvey(this, present)
     this.sightings = this.#survey.sightings
     this.#listening = new Listening(() => clock.wallMs(), { standsIn: standsInBy(present, clock) })
     this.#relay = new ReportRelay({

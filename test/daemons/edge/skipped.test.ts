@@ -21,7 +21,7 @@ async function setup(t: Test, { hasStages = false } = {}) {
   const rollback = { plan: 'inverse', by: [{ count: 1, group: 'operators' }] } as const
   const harness = new ReceiptHarness(
     hasStages ? { prod: { bake: { for: '5m' }, rollback } } : {},
-    14,
+    hasStages ? 8 : 14,
   )
   harness.tick(minute)
   const on = await upstream(t, harness, quick)
@@ -130,7 +130,7 @@ await t.test(
   async (t) => {
     const { harness, set, edge } = await setup(t, { hasStages: true })
     set({ '/prod/shop/port': 2, [secret]: 2 })
-    for (let n = 0; n < 12; n++) harness.tick(minute)
+    for (let n = 0; n < 2; n++) harness.tick(6 * minute)
     const stages = [
       { labels: [{ name: 'canary', value: 'yes' }], bake: '5m' },
       { share: 100, bake: '5m' },
@@ -176,9 +176,12 @@ await t.test('a service takes later changes, and is stale until it lacks nothing
   on.write('/prod/shop/name', 'new')
   await until(() => config.get('name', '') === 'new' && !config.status.isFresh)
   t.match([config.get('port'), config.status.why?.message], [1, /^Skipped change.*shop\/port/])
+  await config.close()
+  const restarted = await service()
+  t.match(restarted.status, { isFresh: false, why: { message: /^Skipped change/ } })
   restrict('/prod/other/**')
-  await until(() => config.status.isFresh)
-  t.same([config.get('port'), config.get('name')], [2, 'new'])
+  await until(() => restarted.status.isFresh)
+  t.same([restarted.get('port'), restarted.get('name')], [2, 'new'])
 })
 
 await t.test('a service drops a deleted value once a later listing lacks it', async (t) => {

@@ -357,6 +357,20 @@ await t.test('an approval that it may no longer read does not count', async (t) 
   t.equal(await named.reasonOf(1), 'approved')
 })
 
+await t.test('an approval does not count once a change of it is skipped', async (t) => {
+  const on = await cluster(t)
+  const webhook = await webhookBelow(t, on, {})
+  await webhook.set({ [policyPath]: usual, ...approvalsOf([1]) })
+  const readers = { paths: ['/prod/bank/**'], people: ['bob'], groups: [] }
+  await webhook.set({ '/sys/readers/bank': readers }, { kind: 'policy' })
+  // The first approval has to finish baking.
+  for (let n = 0; n < 2; n++) on.harness.tick(6 * minute)
+  on.harness.activated({ ...approvalsOf([1]), '/prod/bank/limit': 1 })
+  await webhook.set(approvalsOf([2]))
+  t.match(await webhook.ask(1), { allowed: false, status: { message: 'may not read' } })
+  t.equal(await webhook.reasonOf(2), 'approved')
+})
+
 await t.test('what is no review gets an error, and the next one its answer', async (t) => {
   const webhook = await webhookBelow(t, await cluster(t), { log: () => false })
   await webhook.set({ [policyPath]: usual, ...approvalsOf([1]) })

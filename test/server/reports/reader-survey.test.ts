@@ -1,0 +1,143 @@
+/** Which readers the verdict names, on a clock that the test moves. */
+import t from 'tap'
+import { atOnce, mapInSteps } from '../../../src/base/steps.js'
+import { describeReaders } from '../../../src/client/review/reader-verdict.js'
+import type { KnownUnit } from '../../../src/incidents/index.js'
+import { noUnits, Sightings } from '../../../src/server/reports/index.js'
+import {
+  behindMsMax,
+  sightingMs,
+  sightingsPerSourceMax,
+} from '../../../src/server/reports/limits.js'
+import { ReaderSurvey } from '../../../src/server/reports/reader-survey.js'
+import { FakeCluster } from '../../support/fake-cluster.js'
+import { AuditHarness } from '../../support/state-machine/audit-harness.js'
+
+const harness = new AuditHarness({}, 8)
+harness.tickTo(Date.now())
+const closed = { paths: ['/prod/bank/**'], people: ['alice'], groups: [] }
+harness.carry({ by: 'alice', set: { '/sys/readers/bank': closed }, kind: 'policy' }, [
+  'bob',
+  'carol',
+])
+harness.carry({ by: 'alice', set: { '/prod/shop/a': 1 } }, ['bob', 'carol'])
+const revision = harness.machine.reads.get('/prod/shop/a')?.modRevision ?? 0
+const { present } = new FakeCluster({ harness, size: 1 }).first
+
+const unit = (name: string, fields: Partial<KnownUnit> = {}): KnownUnit => ({
+  unit: name,
+  person: 'shop',
+  signer: 'shop',
+  reads: ['/prod/shop/'],
+  revision,
+  startedAt: 0,
+  revisionSince: 0,
+  heardAt: 0,
+  presence: 'reporting',
+  ...fields,
+})
+
+function setup() {
+  const state = { nowMs: 0, units: [] as KnownUnit[], changes: harness.machine.reads.deliveries() }
+  const fleet = {
+    ...noUnits,
+    units: () => mapInSteps(state.units, (one) => one),
+    deliveries: () => state.changes,
+  }
+  const survey = new ReaderSurvey(fleet, present, () => state.nowMs)
+  const after = (ms: number): ReaderSurvey['all'] => {
+    state.nowMs += ms
+    atOnce(survey.update())
+    return survey.all
+  }
+  return { state, survey, after }
+}
+
+t.test('units that hold back an old change are one finding, without anything restricted', (t) => {
+  const { state, after } = setup()
+  const problem = { kind: 'refused', revision: 2, since: 0, why: 'quotes a value' } as const
+  state.units = Array.from({ length: 10_000 }, (_, n) => unit(`u${n}`, { problem }))
+  state.units.push(
+    unit('vault', { person: 'bank', signer: 'relay', reads: ['/prod/bank/'], problem }),
+  )
+  const common = { kind: 'refusing', revision: 2, isFault: true }
+  t.strictSame(after(0), [
+    { ...common, person: 'bank', through: 'relay', units: 1 },
+    { ...common, person: 'shop', name: 'u0', units: 10_000 },
+  ])
+  state.units = [
+    unit('cured'),
+    unit('gone', { presence: 'left', problem }),
+    unit('dead', { problem: { ...problem, kind: 'silent' } }),
+  ]
+  t.same(after(0), [])
+  t.end()
+})
+
+t.test('units that take a change in turns are not stuck, and the one that stays is', (t) => {
+  const { state, after } = setup()
+  state.units = ['a', 'b', 'c'].map((name) => unit(name, { revision: 1 }))
+  t.same(after(0), [])
+  for (const [at, name] of ['a', 'b'].entries()) {
+    state.units[at] = unit(name)
+    t.same(after(behindMsMax), [])
+  }
+  t.same(after(behindMsMax - 1), [])
+  t.match(after(1), [{ kind: 'behind', name: 'c', revision: 1, units: 1, isFault: true }])
+  state.changes = []
+  t.equal(after(behindMsMax).length, 1, 'also when the change is no longer among the latest')
+  state.units[2] = unit('c')
+  t.same(after(0), [])
+  t.end()
+})
+
+t.test('anonymous callers neither fill the verdict nor hide a service, and are forgotten', (t) => {
+  const { survey, after } = setup()
+  survey.sightings.note({ kind: 'stuck', person: 'shop', isFault: true })
+  for (let n = 0; n < 5000; n++) {
+    survey.sightings.note({
+      kind: n % 2 ? 'stuck' : 'older',
+      host: `127.0.${n % 250}.1`,
+      name: `a${n}`,
+    })
+    survey.sightings.note({ kind: 'stuck', person: 'busy', name: `a${n}`, isFault: true })
+  }
+  const { fault, suspicion, older } = describeReaders(after(sightingMs - 1), 15)
+  t.same([fault.length, suspicion.length, older.length], [sightingsPerSourceMax + 1, 6, 4])
+  t.match([fault.at(-1)?.text, suspicion.at(-1)?.text], ['The reader shop', 'More readers'])
+  t.same(after(1), [])
+  t.end()
+})
+
+t.test('the word of an anonymous edge is no fault, and carries no text of its own', (t) => {
+  const sightings = new Sightings(() => 0)
+  const stuck = { kind: 'stuck', person: 'shop', host: '127.0.0.2', isFault: true }
+  const bad = [
+    { kind: 'run this' },
+    { name: 'run this' },
+    { person: 'run this' },
+    { name: 'a', host: '::1%run-this' },
+  ]
+  sightings.passedOn({ host: '127.0.0.3' }, [
+    { ...stuck, through: 'run this' },
+    ...bad.map((one) => ({ ...stuck, ...one })),
+  ])
+  t.same(sightings.current(), [{ ...stuck, isFault: false, through: '127.0.0.3' }])
+  sightings.passedOn({ person: 'edge' }, [stuck])
+  t.same(sightings.current()[0], { ...stuck, through: 'edge' })
+  t.end()
+})
+
+t.test('only attempts that follow each other soon are repeats', (t) => {
+  let nowMs = 0
+  const sightings = new Sightings(() => nowMs++)
+  const begin = (): (() => number) => sightings.attempt({}, 'same')
+  t.same(
+    [begin(), begin(), begin()].map((end) => end()),
+    [1, 1, 1],
+  )
+  t.equal(begin()(), 2)
+  nowMs += sightingMs
+  t.equal(begin()(), 1)
+  t.end()
+})

@@ -1,0 +1,92 @@
+// @slow
+/** Readers stop at one node or at an edge, and another node's verdict names them. */
+import { readFile } from 'node:fs/promises'
+import path from 'node:path'
+import t from 'tap'
+import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
+import { runProgram } from '../../../cluster/harness/program.js'
+import { startServer } from '../../../cluster/harness/server-process.js'
+import { channelOptions } from '../../../src/client/connections.js'
+import { connect } from '../../../src/client/index.js'
+import { evaluateCluster } from '../../../src/client/review/index.js'
+
+await t.test(
+  'a stopped reader is never healthy, and only one with a key fails the check',
+  async (t) => {
+    const initOptions = () => Promise.resolve(['--example', '--feature-level', '15'])
+    const stage = await ProcessCluster.open({ initOptions })
+    t.teardown(() => stage.close())
+    const { directory, client, cluster } = stage
+    const { nodes, ca } = cluster.file
+    const [first = '', second = '', third = ''] = nodes.map((node) => node.client)
+    const genesis = await readFile(path.join(directory, 'genesis.json'))
+    const check = () => runProgram(['status', '--check', '--dir', directory], { cwd: directory })
+    const verdictWith = (text: string, meanwhile?: () => Promise<unknown>) =>
+      stage.until(
+        text,
+        async () => {
+          await meanwhile?.()
+          return evaluateCluster([await client.status(third)])
+        },
+        (verdict) => JSON.stringify(verdict).includes(text),
+      )
+    const readerAt = (address: string) => {
+      const reader = connect({
+        addresses: [address],
+        ca,
+        local: true,
+        trust: { genesis },
+      })
+      t.teardown(() => reader.close())
+      return reader
+    }
+    /** An old build drops its watch in this way at a change that it cannot verify. */
+    const dropWatch = (reader: typeof client, consumer: string) => async (): Promise<void> => {
+      for await (const { kind } of reader.watch({
+        prefix: '/prod/web/',
+        afterRevision: 1,
+        consumer,
+      }))
+        if (kind === 'batch') return
+    }
+    await stage.carry('Web', { '/prod/web/port': 1 })
+    await stage.carry('Both', { '/prod/bank/limit': 1, '/prod/shop/port': 1 })
+    await stage.carry('Restrict', {
+      '/sys/readers/bank': { paths: ['/prod/bank/**'], people: ['bob'], groups: [] },
+    })
+
+    channelOptions['grpc.primary_user_agent'] = 'countersign-level/14'
+    const old = readerAt(first)
+    t.match(await verdictWith('reader-older', () => old.get('/prod/web/port')), {
+      state: 'healthy',
+      summary: /^Healthy/,
+    })
+    await verdictWith('reader-stuck', dropWatch(old, 'web'))
+    t.match(await check(), {
+      code: 0,
+      stdout: /^The nodes work, but[^]*\(web\).*older version, and cannot follow/,
+    })
+    t.match(
+      await verdictWith('reader-restricted', () => old.list('/prod/shop/').catch(() => null)),
+      { state: 'healthy' },
+    )
+
+    const own = path.join(directory, 'nodes', 'node-2', 'certificate')
+    const edge = await startServer<{ readonly grpc: string }>([
+      'edge',
+      `--dir=${directory}`,
+      '--as=carol',
+      `--join=${second}`,
+      '--http=127.0.0.1:0',
+      `--grpc=${second.replace(/\d+$/, '0')}`,
+      `--certificate=${own}.pem`,
+      `--certificate-key=${own}.key.pem`,
+    ])
+    t.teardown(() => edge.kill('SIGKILL'))
+    t.notMatch(JSON.stringify(await verdictWith('reader-skipping')), '/prod/')
+    t.match(await check(), { code: 1, stdout: /^DEGRADED: The edge carol cannot verify/ })
+    await stage.carry('Again', { '/prod/shop/port': 2 })
+    await verdictWith('Reported by carol', dropWatch(readerAt(edge.grpc), 'below'))
+    t.same((await verdictWith('"state":"healthy"')).reasons, [])
+  },
+)
