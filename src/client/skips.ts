@@ -31,8 +31,8 @@ export const skipKey = ({ revision, changeId }: Omit<Skip, 'writes'>): string =>
 export const isSkippable = ({ path }: Pick<SkippedWrite, 'path'>): boolean =>
   isPath(path) && !path.startsWith('/sys/')
 
-export const skipAdvice =
-  'Write these paths again in a change of their own, or have this reader named under /sys/readers/ (docs/following.md#skipped-changes).'
+const skipAdvice =
+  'Write these paths again with `countersign propose --rewrite PREFIX`, or have this reader named under /sys/readers/ (docs/following.md#skipped-changes).'
 
 interface SkipsOptions {
   /** The pause between two questions whether a skipped change has a receipt by now. */

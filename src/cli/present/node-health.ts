@@ -1,5 +1,5 @@
 import {
-  isAllWell,
+  isFullyHealthy,
   isProgressKnown,
   roleWord,
   type ClusterVerdict,
@@ -15,7 +15,7 @@ export function verdictLines(verdict: ClusterVerdict, style: Style): string[] {
     `  ${escapeLine(detail)}`,
   ])
   if (state === 'healthy')
-    return [(isAllWell(verdict) ? style.green : style.yellow)(escapeLine(summary)), ...noted]
+    return [(isFullyHealthy(verdict) ? style.green : style.yellow)(escapeLine(summary)), ...noted]
   const colour = state === 'degraded' ? style.yellow : style.red
   return reasons
     .flatMap(({ text, detail }, at) => [

@@ -214,5 +214,5 @@ export function compareStates(
 }
 
 /** False if the state is `healthy` only because the reader that has stopped is not known by its key. */
-export const isAllWell = ({ state, notes = [] }: ClusterVerdict): boolean =>
+export const isFullyHealthy = ({ state, notes = [] }: ClusterVerdict): boolean =>
   state === 'healthy' && notes.every(({ kind }) => kind === 'reader-older')

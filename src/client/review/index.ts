@@ -59,7 +59,7 @@ export { selectFindings, weightOf } from './reader-verdict.js'
 export {
   compareStates,
   evaluateCluster,
-  isAllWell,
+  isFullyHealthy,
   type ClusterVerdict,
 } from './cluster-verdict.js'
 export { isProgressKnown, roleWord, silentAfterMs } from './node-texts.js'

@@ -90,7 +90,7 @@ function whereOf({ person, host, through, units = 1 }: ReaderFinding): string {
 }
 
 const restrictedCure =
-  'The change also writes paths that it may not read. Write its own paths again in a separate change, or name it under /sys/readers/ (docs/following.md#skipped-changes).'
+  'The change also writes paths that it may not read. Write its own paths again with `countersign propose --rewrite PREFIX`, or name it under /sys/readers/ (docs/following.md#skipped-changes).'
 
 function explain(
   { kind, revision = 0, level }: ReaderFinding,

@@ -112,7 +112,7 @@ export class SkippedChanges {
     throw failure(
       'UNPROVEN',
       `This edge cannot verify ${path}: its change also writes paths that the edge may not read.`,
-      'Write the path again in a change of its own, or have the edge named under /sys/readers/ (docs/edge.md#skipped-changes).',
+      'Write the path again with `countersign propose --rewrite PREFIX`, or have the edge named under /sys/readers/ (docs/edge.md#skipped-changes).',
       { path },
     )
   }

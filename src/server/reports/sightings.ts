@@ -1,4 +1,4 @@
-/** What a node or an edge has lately seen of readers that cannot follow, or are old. Any caller can add to it. */
+/** What a node or an edge has recently seen of readers that cannot follow, or are old. Any caller can add to it. */
 import { isIP } from 'node:net'
 import { isId } from '../../approval/index.js'
 import { selectFindings } from '../../client/review/index.js'

@@ -1,4 +1,4 @@
-import { isAllWell } from '../../client/review/index.js'
+import { isFullyHealthy } from '../../client/review/index.js'
 import { Badge } from '../parts/badge.js'
 import { Time } from '../parts/time.js'
 import { linkTo } from '../routes.js'
@@ -28,7 +28,7 @@ export function HealthLine() {
 }
 
 function toneOf({ verdict, badSignals }: StatusView): 'good' | 'warn' | 'bad' {
-  if (isAllWell(verdict)) return 'good'
+  if (isFullyHealthy(verdict)) return 'good'
   return verdict.state === 'unavailable' || badSignals.length > 0 ? 'bad' : 'warn'
 }
 

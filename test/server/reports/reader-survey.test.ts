@@ -53,28 +53,31 @@ function setup() {
   return { state, survey, after }
 }
 
-t.test('units that hold back an old change are one finding, without anything restricted', (t) => {
-  const { state, after } = setup()
-  const problem = { kind: 'refused', revision: 2, since: 0, why: 'quotes a value' } as const
-  state.units = Array.from({ length: 10_000 }, (_, n) => unit(`u${n}`, { problem }))
-  state.units.push(
-    unit('vault', { person: 'bank', signer: 'relay', reads: ['/prod/bank/'], problem }),
-  )
-  const common = { kind: 'refusing', revision: 2, isFault: true }
-  t.strictSame(after(0), [
-    { ...common, person: 'bank', through: 'relay', units: 1 },
-    { ...common, person: 'shop', name: 'u0', units: 10_000 },
-  ])
-  state.units = [
-    unit('cured'),
-    unit('gone', { presence: 'left', problem }),
-    unit('dead', { problem: { ...problem, kind: 'silent' } }),
-  ]
-  t.same(after(0), [])
-  t.end()
-})
+await t.test(
+  'units that hold back an old change are one finding, without anything restricted',
+  (t) => {
+    const { state, after } = setup()
+    const problem = { kind: 'refused', revision: 2, since: 0, why: 'quotes a value' } as const
+    state.units = Array.from({ length: 10_000 }, (_, n) => unit(`u${n}`, { problem }))
+    state.units.push(
+      unit('vault', { person: 'bank', signer: 'relay', reads: ['/prod/bank/'], problem }),
+    )
+    const common = { kind: 'refusing', revision: 2, isFault: true }
+    t.strictSame(after(0), [
+      { ...common, person: 'bank', through: 'relay', units: 1 },
+      { ...common, person: 'shop', name: 'u0', units: 10_000 },
+    ])
+    state.units = [
+      unit('cured'),
+      unit('gone', { presence: 'left', problem }),
+      unit('dead', { problem: { ...problem, kind: 'silent' } }),
+    ]
+    t.same(after(0), [])
+    t.end()
+  },
+)
 
-t.test('units that take a change in turns are not stuck, and the one that stays is', (t) => {
+await t.test('units that take a change in turns are not stuck, and the one that stays is', (t) => {
   const { state, after } = setup()
   state.units = ['a', 'b', 'c'].map((name) => unit(name, { revision: 1 }))
   t.same(after(0), [])
@@ -91,25 +94,28 @@ t.test('units that take a change in turns are not stuck, and the one that stays 
   t.end()
 })
 
-t.test('anonymous callers neither fill the verdict nor hide a service, and are forgotten', (t) => {
-  const { survey, after } = setup()
-  survey.sightings.note({ kind: 'stuck', person: 'shop', isFault: true })
-  for (let n = 0; n < 5000; n++) {
-    survey.sightings.note({
-      kind: n % 2 ? 'stuck' : 'older',
-      host: `127.0.${n % 250}.1`,
-      name: `a${n}`,
-    })
-    survey.sightings.note({ kind: 'stuck', person: 'busy', name: `a${n}`, isFault: true })
-  }
-  const { fault, suspicion, older } = describeReaders(after(sightingMs - 1), 15)
-  t.same([fault.length, suspicion.length, older.length], [sightingsPerSourceMax + 1, 6, 4])
-  t.match([fault.at(-1)?.text, suspicion.at(-1)?.text], ['The reader shop', 'More readers'])
-  t.same(after(1), [])
-  t.end()
-})
+await t.test(
+  'anonymous callers neither fill the verdict nor hide a service, and are forgotten',
+  (t) => {
+    const { survey, after } = setup()
+    survey.sightings.note({ kind: 'stuck', person: 'shop', isFault: true })
+    for (let n = 0; n < 5000; n++) {
+      survey.sightings.note({
+        kind: n % 2 ? 'stuck' : 'older',
+        host: `127.0.${n % 250}.1`,
+        name: `a${n}`,
+      })
+      survey.sightings.note({ kind: 'stuck', person: 'busy', name: `a${n}`, isFault: true })
+    }
+    const { fault, suspicion, older } = describeReaders(after(sightingMs - 1), 15)
+    t.same([fault.length, suspicion.length, older.length], [sightingsPerSourceMax + 1, 6, 4])
+    t.match([fault.at(-1)?.text, suspicion.at(-1)?.text], ['The reader shop', 'More readers'])
+    t.same(after(1), [])
+    t.end()
+  },
+)
 
-t.test('the word of an anonymous edge is no fault, and carries no text of its own', (t) => {
+await t.test('the word of an anonymous edge is no fault, and carries no text of its own', (t) => {
   const sightings = new Sightings(() => 0)
   const stuck = { kind: 'stuck', person: 'shop', host: '127.0.0.2', isFault: true }
   const bad = [
@@ -128,7 +134,7 @@ t.test('the word of an anonymous edge is no fault, and carries no text of its ow
   t.end()
 })
 
-t.test('only attempts that follow each other soon are repeats', (t) => {
+await t.test('only attempts that follow each other soon are repeats', (t) => {
   let nowMs = 0
   const sightings = new Sightings(() => nowMs++)
   const begin = (): (() => number) => sightings.attempt({}, 'same')

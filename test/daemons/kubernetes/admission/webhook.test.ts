@@ -364,7 +364,7 @@ await t.test('an approval does not count once a change of it is skipped', async 
   const readers = { paths: ['/prod/bank/**'], people: ['bob'], groups: [] }
   await webhook.set({ '/sys/readers/bank': readers }, { kind: 'policy' })
   // The first approval has to finish baking.
-  for (let n = 0; n < 2; n++) on.harness.tick(6 * minute)
+  for (let n = 0; n < 5; n++) on.harness.tick(6 * minute)
   on.harness.activated({ ...approvalsOf([1]), '/prod/bank/limit': 1 })
   await webhook.set(approvalsOf([2]))
   t.match(await webhook.ask(1), { allowed: false, status: { message: 'may not read' } })
