@@ -1,13 +1,14 @@
 /** `npm run model`: plays many histories, and tells the first one of each kind of fault (docs/fault-testing.md). */
 import { parseArgs } from 'node:util'
 import { featureLevelMax } from '../../../src/approval/index.js'
-import { Coverage } from './coverage.js'
-import { entriesByDefault, explore, faultsAt, levelMin } from './explore.js'
-import { shrink, tell } from './story.js'
+import { approvalHistories, deliveryHistories } from './families.js'
+
+const family = process.argv.includes('--delivery') ? deliveryHistories : approvalHistories
+const { levelMin, historiesByDefault, entriesByDefault, missing = new Set() } = family
 
 function failWithUsage(): never {
   console.error(
-    `Usage: npm run model -- [--histories N] [--from SEED] [--level ${levelMin}..${featureLevelMax}] [--entries N] [--no-stories]`,
+    `Usage: npm run model -- [--delivery] [--histories N] [--from SEED] [--level ${levelMin}..${featureLevelMax}] [--entries N] [--no-stories]`,
   )
   process.exit(2)
 }
@@ -17,6 +18,7 @@ function readOptions(): Readonly<Record<string, string | boolean | undefined>> {
   try {
     return parseArgs({
       options: {
+        delivery: { type: 'boolean' },
         histories: text,
         from: text,
         level: text,
@@ -36,28 +38,25 @@ function numberOf(name: string, usual: number, min = 1, max = 2 ** 32): number {
   return Number.isInteger(value) && value >= min && value <= max ? value : failWithUsage()
 }
 
-const histories = numberOf('histories', 2000)
+const histories = numberOf('histories', historiesByDefault)
 const from = numberOf('from', 1)
 const level = numberOf('level', featureLevelMax, levelMin, featureLevelMax)
 const entries = numberOf('entries', entriesByDefault)
 
-const coverage = new Coverage()
 const seedsByKind = new Map<string, number[]>()
 const totals = { entries: 0, refused: 0, deeds: 0 }
 
 for (let seed = from; seed < from + histories; seed++) {
-  const run = await explore(seed, { level, entries, coverage })
-  for (const { refusal, deeds } of run.outcomes) {
-    totals.entries++
-    if (refusal) totals.refused++
-    totals.deeds += deeds.length
-  }
-  for (const kind of new Set(faultsAt(run, level).map((fault) => fault.kind))) {
+  const played = await family.play(seed, level, entries)
+  totals.entries += played.entries
+  totals.refused += played.refused
+  totals.deeds += played.deeds
+  for (const kind of played.faultKinds) {
     const seeds = seedsByKind.get(kind) ?? []
     seedsByKind.set(kind, seeds)
     seeds.push(seed)
     if (seeds.length === 1 && options['no-stories'] !== true)
-      console.log(`Seed ${seed}: ${kind}\n${tell(await shrink(run, kind, level), kind, level)}\n`)
+      console.log(`Seed ${seed}: ${kind}\n${await played.storyOf(kind)}\n`)
   }
   if ((seed - from + 1) % 10_000 === 0)
     console.log(`${seed - from + 1} histories, ${seedsByKind.size} kinds of fault`)
@@ -67,8 +66,7 @@ const { user, system } = process.cpuUsage()
 console.log(
   `Level ${level}: ${histories} histories, ${totals.entries} entries (${totals.refused} refused), ${totals.deeds} deeds checked, ${((user + system) / 1e6).toFixed(0)} s of processor time.`,
 )
-if (coverage.missing.size > 0 && histories >= 500)
-  console.log(`Never accepted: ${[...coverage.missing].join(', ')}`)
+if (missing.size > 0 && histories >= 500) console.log(`Never accepted: ${[...missing].join(', ')}`)
 for (const [kind, seeds] of seedsByKind)
   console.log(`${kind}: in ${seeds.length}, first with seeds ${seeds.slice(0, 3).join(', ')}`)
 if (seedsByKind.size === 0) console.log('No fault.')

@@ -45,7 +45,7 @@ export async function shrink(run: Run, kind: string, level: number): Promise<Run
   return best === run ? run : shrink(best, kind, level)
 }
 
-const inOneLine = (value: object): string =>
+export const inOneLine = (value: object): string =>
   inspect(value, { depth: null, breakLength: Infinity, compact: true }).replace(/^\{ ?| ?\}$/g, '')
 
 function stepText(step: Step): string {

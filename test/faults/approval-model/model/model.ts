@@ -6,7 +6,10 @@
  * 2. nothing changes under a freeze that stops its kind;
  * 3. a caller without the right learns no restricted name or value (secrecy.ts).
  *
- * It never says that something must be accepted, so the product may be stricter. It is the same at every feature level.
+ * A fourth property, that approved values reach their readers, has histories of its own (delivery.ts).
+ *
+ * The model never says that something must be accepted, so the product may be stricter. It is the same at every
+ * feature level.
  */
 import { carryOut, restore } from './deeds.js'
 import { findEffect, guards, type Readers } from './effect.js'

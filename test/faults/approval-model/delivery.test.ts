@@ -1,0 +1,49 @@
+// @slow
+/** A sample of the histories that `npm run model -- --delivery` plays. */
+import t from 'tap'
+import { featureLevelMax } from '../../../src/approval/index.js'
+import { explore, shrink, tell } from './delivery/explore.js'
+import type { Step } from './delivery/history.js'
+import { tookEffect } from './delivery/run.js'
+
+/** A test goes on this far only while it lacks something, as it may after a change of the generator. */
+const seedMax = 100
+
+await t.test('approved values reach their readers, after every kind of step', async (t) => {
+  const missing = new Set<Step['word']>([
+    'write',
+    'write again',
+    'approve',
+    'roll back',
+    'propose the inverse',
+    'restrict',
+    'scope',
+    'upgrade',
+    'finish the stages',
+    'restart',
+  ])
+  for (let seed = 1; seed <= 12 || (missing.size > 0 && seed <= seedMax); seed++) {
+    const run = await explore(seed, featureLevelMax)
+    for (const [at, { word }] of run.steps.entries())
+      if (tookEffect(run.results[at] ?? '')) missing.delete(word)
+    const [kind] = run.faults.keys()
+    if (kind === undefined) continue
+    const story = tell(await shrink(run, kind), kind)
+    t.fail(`${kind}. Repeat it: npm run model -- --delivery --from ${seed} --histories 1`, {
+      story,
+    })
+    return
+  }
+  t.strictSame([...missing], [])
+})
+
+await t.test('the model finds that at level 15 a restriction stops other readers', async (t) => {
+  const kind = 'new replica: stopped by other paths'
+  for (let seed = 1; seed <= seedMax; seed++) {
+    const run = await explore(seed, 15)
+    if (!run.faults.has(kind)) continue
+    t.match(tell(run, kind), /restrict .* => ACTIVE\n[^]*FAULT .*UNPROVEN/)
+    return
+  }
+  t.fail(`No history shows: ${kind}`)
+})

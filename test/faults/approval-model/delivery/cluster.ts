@@ -1,0 +1,152 @@
+/** A real state machine with real signatures and receipts, behind the real gRPC server and its read filter. */
+import type { Op } from '../../../../src/approval/index.js'
+import { generateIdentity, sealValue, type ClusterDirectory } from '../../../../src/client/index.js'
+import { startApi, type Api } from '../../../../src/server/grpc/index.js'
+import { encodeCanonical } from '../../../../src/signing/index.js'
+import type { Applied } from '../../../../src/state-machine/index.js'
+import { FakeCluster } from '../../../support/fake-cluster.js'
+import {
+  json,
+  minute,
+  outcome,
+  person,
+  type ProposeFields,
+} from '../../../support/state-machine/harness.js'
+import { quorum, ReceiptHarness } from '../../../support/state-machine/receipt-harness.js'
+import type { Value } from '../model/deliverable.js'
+import type { Writes } from '../model/delivery.js'
+import { folderOf, services } from './world.js'
+
+export const identities = new Map(
+  await Promise.all(services.map(async (name) => [name, await generateIdentity()] as const)),
+)
+const recipientOf = (name: string): string => identities.get(name)?.recipient ?? ''
+
+export function serviceDocuments(
+  name: string,
+  scope: readonly string[],
+): NonNullable<ProposeFields['set']> {
+  return {
+    [`/sys/people/${name}`]: json(person(name, { kind: 'service', scope })),
+    [`/sys/services/${name}`]: { name, reads: scope, calls: [], recipient: recipientOf(name) },
+  }
+}
+
+export class Cluster {
+  readonly harness: ReceiptHarness
+  readonly genesis: Uint8Array
+  readonly #nodes: FakeCluster
+  /** An inverse must have the same ciphertext. */
+  readonly #sealed = new Map<Value, Op>()
+  #api: Api | undefined
+  #queue: Promise<unknown> = Promise.resolve()
+
+  constructor(level: number) {
+    const prod = {
+      bake: { for: '1d', overlap: 'allow' },
+      rollback: { plan: 'inverse', by: [{ count: 1, group: 'operators' }] },
+    } as const
+    const harness = (this.harness = new ReceiptHarness({ prod }, level))
+    this.genesis = encodeCanonical(json(harness.genesis))
+    harness.tick(minute)
+    for (const name of services) {
+      const key = { ...harness.newKey(name), uses: ['report'] }
+      const documents = serviceDocuments(name, [`${folderOf(name)}**`])
+      const set = { [`/sys/keys/${key.keyId}`]: json(key), ...documents }
+      harness.carry({ by: 'alice', set }, quorum)
+      harness.acknowledge(name)
+    }
+    this.#nodes = new FakeCluster({ harness, size: 1 })
+    this.#nodes.first.receipt = (changeId, asked) =>
+      this.#inTurn(() => harness.receiptBytes(changeId, asked.level, asked.lineage))
+  }
+
+  get address(): string {
+    return this.#nodes.first.clientAddress
+  }
+
+  /** A reader takes from its cluster folder what it trusts. */
+  get folder(): ClusterDirectory {
+    const { clusterId, genesis } = this.harness
+    return {
+      directory: '',
+      clusterId,
+      name: genesis.name,
+      ca: '',
+      caNow: () => '',
+      nodes: [],
+      restores: [],
+      genesis,
+      genesisBytes: this.genesis,
+    }
+  }
+
+  async start(): Promise<void> {
+    const node = this.#nodes.first
+    const limits = { stopGraceMs: 0, watchProgressMs: 100 }
+    this.#api = await startApi({ node, listen: '127.0.0.1:0', tls: 'plaintext', limits })
+    node.clientAddress = this.#api.address
+  }
+
+  async stop(): Promise<void> {
+    await this.#api?.stop()
+  }
+
+  /** Proposes or revises a change. Returns its state, or the code of the refusal. */
+  propose(fields: Omit<ProposeFields, 'by'>, staysOpen = false): string {
+    const { harness } = this
+    const { changeId = harness.newChangeId() } = fields
+    const proposal = { ...fields, changeId, by: 'alice' }
+    const isNew = harness.state(changeId) === 'none'
+    const state = outcome(isNew ? harness.propose(proposal) : harness.revise(changeId, proposal))
+    return state === 'OPEN' && !staysOpen ? this.approve(changeId) : state
+  }
+
+  /** A change that cannot take effect now is withdrawn, so that it does not do so during a later step. */
+  approve(changeId: string): string {
+    const { harness } = this
+    const states = quorum.map((by) => outcome(harness.approve(by, changeId)))
+    if (harness.state(changeId) === 'APPROVED') harness.withdraw('alice', changeId)
+    return states.at(-1) ?? ''
+  }
+
+  rollBack(changeId: string): Applied {
+    return this.harness.askRollback('bob', changeId)
+  }
+
+  /** Runs `apply`, certifies the log, and tells the watches. */
+  publish<T>(apply: () => Promise<T>): Promise<T> {
+    return this.#inTurn(async () => {
+      const result = await apply()
+      this.harness.apply(this.harness.checkpointCommand())
+      this.#nodes.deliver()
+      return result
+    })
+  }
+
+  /** The harness stores its log while it makes a receipt, so nothing else may happen meanwhile. */
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#queue.then(work)
+    this.#queue = done.catch(() => undefined)
+    return done
+  }
+
+  opsOf(set: Writes): Promise<readonly Op[]> {
+    const paths = Object.keys(set).sort()
+    return Promise.all(paths.map((path) => this.#opOf(path, set[path] ?? null)))
+  }
+
+  async #opOf(path: string, value: Value | null): Promise<Op> {
+    if (value === null) return { action: 'delete', path }
+    if ('plain' in value) return { action: 'put', path, value: value.plain }
+    const { secret, sealedFor: name, isBinary } = value
+    const bytes = Buffer.from(isBinary ? `\xff${secret}` : secret, 'latin1')
+    const op = this.#sealed.get(value) ?? {
+      action: 'put',
+      path,
+      sealed: await sealValue(path, bytes, [{ name, recipient: recipientOf(name) }]),
+    }
+    this.#sealed.set(value, op)
+    return op
+  }
+}

@@ -1,0 +1,90 @@
+/** The replicas of one reader: one that keeps running, one that is restarted with its cache, and new ones. */
+import path from 'node:path'
+import { performance } from 'node:perf_hooks'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Reader } from '../model/deliverable.js'
+import { compareReplicas, type Delivered, type DeliveryModel } from '../model/delivery.js'
+import type { Objection, Objections } from '../model/terms.js'
+import type { Cluster } from './cluster.js'
+import { startReplica, type Replica } from './replicas.js'
+import { firstName, usualNames } from './world.js'
+
+export interface FleetOptions {
+  readonly cluster: Cluster
+  readonly model: DeliveryModel
+  readonly reader: Reader
+  readonly folder: string
+  /** How long a replica may lag. Only the time counts in which this process has nothing to do. */
+  readonly patienceMs: number
+}
+
+export class Fleet {
+  readonly #options: FleetOptions
+  #running: Replica | undefined
+  #readable = ''
+  #generation = 0
+  #starts = 0
+
+  constructor(options: FleetOptions) {
+    this.#options = options
+  }
+
+  /** Starts the running replica once it has values. It starts anew if access to its own paths has changed. */
+  async deploy(): Promise<void> {
+    const { model, reader } = this.#options
+    const readable = usualNames.filter((name) => model.mayRead(reader, reader.prefix + name))
+    if (readable.join() !== this.#readable) {
+      await this.stop()
+      model.forget(reader)
+      this.#readable = readable.join()
+      this.#generation++
+    }
+    if (readable.includes(firstName) && model.values()[reader.prefix + firstName])
+      this.#running ??= await this.#start(`running-${this.#generation}`)
+  }
+
+  async check(isRestart: boolean): Promise<readonly Objection[]> {
+    const { model, reader } = this.#options
+    if (this.#running === undefined) return []
+    const replica = await this.#start(`new-${++this.#starts}`, true)
+    const fresh = await replica.delivered().finally(() => replica.stop())
+    const found = [
+      ...this.#about('new', model.check(reader, fresh)),
+      ...this.#about('running', await this.#awaitAgreement(this.#running, fresh)),
+    ]
+    if (!isRestart) return found
+    const restarted = await this.#start(`restarted-${this.#generation}`)
+    const objections = await this.#awaitAgreement(restarted, fresh).finally(() => restarted.stop())
+    return [...found, ...this.#about('restarted', objections)]
+  }
+
+  async stop(): Promise<void> {
+    await this.#running?.stop()
+    this.#running = undefined
+  }
+
+  #start(unit: string, isOnce = false): Promise<Replica> {
+    const { cluster, reader, folder } = this.#options
+    return startReplica({ cluster, reader, unit, folder: path.join(folder, unit), isOnce })
+  }
+
+  async #awaitAgreement(replica: Replica, fresh: Delivered): Promise<Objections> {
+    const { model, reader, patienceMs } = this.#options
+    const began = performance.eventLoopUtilization()
+    for (let pauseMs = 1; ; pauseMs = Math.min(2 * pauseMs, 100)) {
+      const delivered = await replica.delivered()
+      const [first] = [...model.check(reader, delivered), ...compareReplicas(delivered, fresh)]
+      if (first === undefined) return []
+      if (performance.eventLoopUtilization(began).idle > patienceMs) return [first]
+      await delay(pauseMs)
+    }
+  }
+
+  #about(replica: string, objections: Objections): readonly Objection[] {
+    const { way, service = 'a reader without a key' } = this.#options.reader
+    return Array.from(objections, ([kind, why]) => [
+      `${replica} replica: ${kind}`,
+      `${service} (${way}): ${why}`,
+    ])
+  }
+}

@@ -1,0 +1,182 @@
+/** The real readers, in this process: the library, the file agent, and `exec` without its program. */
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { parseEnv } from 'node:util'
+import { CountersignError } from '../../../../src/base/errors.js'
+import type { Config } from '../../../../src/client/config/config.js'
+import {
+  openConfig,
+  openUnit,
+  type ConfigOptions,
+} from '../../../../src/client/config/open-config.js'
+import { Upstreams } from '../../../../src/client/follow/index.js'
+import { connect } from '../../../../src/client/index.js'
+import { Environments } from '../../../../src/daemons/exec/environments.js'
+import { openMemory, readPlan, runAgent } from '../../../../src/daemons/file-agent/index.js'
+import { signerOf } from '../../../support/state-machine/harness.js'
+import { unopened, type Reader } from '../model/deliverable.js'
+import type { Delivered } from '../model/delivery.js'
+import { identities, type Cluster } from './cluster.js'
+
+export const canary = [{ name: 'canary', value: 'yes' }]
+
+export interface Replica {
+  delivered(): Promise<Delivered>
+  stop(): Promise<void>
+}
+
+export interface Place {
+  readonly cluster: Cluster
+  readonly reader: Reader
+  readonly unit: string
+  /** For its files and its cache. */
+  readonly folder: string
+  /** True if it only starts, with no cache, and follows no change. */
+  readonly isOnce: boolean
+}
+
+/** This only ends a start that hangs. */
+const startWithinMs = 60_000
+
+export async function startReplica(place: Place): Promise<Replica> {
+  const { way } = place.reader
+  try {
+    return await (way === 'exec' ? startExec : way === 'library' ? startLibrary : startAgent)(place)
+  } catch (error) {
+    if (!(error instanceof CountersignError)) throw error
+    return {
+      delivered: () => Promise.resolve({ settings: null, complaint: textOf(error) }),
+      stop: () => Promise.resolve(),
+    }
+  }
+}
+
+const textOf = ({ code, message }: CountersignError): string => `${code}: ${message}`
+const identityOf = ({ service = '' }: Reader): string | undefined => identities.get(service)?.secret
+const complaintOf = ({ status }: Config): string | undefined =>
+  status.why?.message ?? status.problem?.why
+
+const unitOf = ({ unit, reader }: Place): NonNullable<ConfigOptions['reader']> => ({
+  unit,
+  ...(reader.isCanary && { labels: canary }),
+})
+
+function readingOf(place: Place): ConfigOptions {
+  const { cluster, reader, folder, isOnce } = place
+  const { service, prefix } = reader
+  return {
+    cluster: { addresses: [cluster.address] },
+    trust: { genesis: cluster.genesis },
+    prefix,
+    reader: unitOf(place),
+    startWithinMs,
+    ...(!isOnce && { cacheDir: folder }),
+    ...(service !== undefined && { service, report: { key: signerOf(service) } }),
+  }
+}
+
+async function startLibrary(place: Place): Promise<Replica> {
+  const config = await openConfig({ ...readingOf(place), identity: identityOf(place.reader) ?? '' })
+  config.on('problem', () => undefined)
+  return {
+    async delivered() {
+      const settings: Record<string, string> = {}
+      for (const [name, value] of config.list()) {
+        const isSealed = typeof value === 'object' && value !== null
+        settings[name] = isSealed ? await config.secret(name).catch(() => unopened) : String(value)
+      }
+      return { settings, complaint: complaintOf(config) }
+    },
+    stop: () => config.close(),
+  }
+}
+
+async function startExec(place: Place): Promise<Replica> {
+  const { reader } = place
+  const environments = new Environments({
+    prefix: reader.prefix,
+    command: [],
+    inherited: {},
+    allowed: [],
+    identity: identityOf(reader),
+    service: reader.service,
+  })
+  const unit = await openUnit(
+    { ...readingOf(place), validate: (candidate) => environments.of(candidate.stored()) },
+    { isJob: place.isOnce, labels: [] },
+  )
+  const { config } = unit
+  config.on('problem', () => undefined)
+  return {
+    async delivered() {
+      const cache = unit.cacheLater()
+      const settings = Object.fromEntries(await environments.of(config.stored()))
+      await cache()
+      return { settings, complaint: complaintOf(config) }
+    },
+    stop: () => config.close(),
+  }
+}
+
+async function startAgent(place: Place): Promise<Replica> {
+  const { cluster, reader, folder, isOnce } = place
+  const { service = '', prefix, way } = reader
+  const { clusterId } = cluster.harness
+  const [planFile, to] = [path.join(folder, 'plan.json'), path.join(folder, 'settings')]
+  const format = way === 'env file' ? 'env' : 'json'
+  await mkdir(folder, { recursive: true })
+  await writeFile(planFile, JSON.stringify({ service, files: [{ from: prefix, to, format }] }))
+  const plan = { ...(await readPlan(planFile)), identities: identityOf(reader) ?? '' }
+
+  let complaint: string | undefined
+  const warn = (problem: string | CountersignError): void => {
+    complaint = typeof problem === 'string' ? problem : textOf(problem)
+  }
+  const upstreams = new Upstreams({ folder: cluster.folder, addresses: [cluster.address] })
+  const readAs = { clusterId, person: service, signer: signerOf(service) }
+  const client = connect({ ...upstreams.place, trust: { genesis: cluster.genesis }, readAs })
+  const interrupts = new Set<() => void>()
+  let onEvent = (): void => undefined
+  const hasReported = new Promise<void>((resolve) => (onEvent = resolve))
+  const ended = runAgent({
+    plan,
+    memory: await openMemory(plan, clusterId, warn),
+    client,
+    upstreams,
+    aside: client,
+    reader: unitOf(place),
+    key: undefined,
+    isOnce,
+    variables: {},
+    wallMs: Date.now,
+    onInterrupt(listener) {
+      interrupts.add(listener)
+      return () => interrupts.delete(listener)
+    },
+    report(event) {
+      if ('error' in event) warn(event.error)
+      onEvent()
+    },
+    warn,
+  }).finally(() => {
+    client.close()
+  })
+  await (isOnce ? ended : Promise.race([ended, hasReported]))
+  return {
+    async delivered() {
+      const text = await readFile(to, 'utf8').catch(() => null)
+      if (text === null) return { settings: null, complaint }
+      const tree: unknown = format === 'env' ? parseEnv(text) : JSON.parse(text)
+      return { settings: Object.fromEntries(leavesOf(tree, [])), complaint }
+    },
+    async stop() {
+      for (const interrupt of [...interrupts]) interrupt()
+      await ended
+    },
+  }
+}
+
+function leavesOf(tree: unknown, names: readonly string[]): readonly (readonly [string, string])[] {
+  if (typeof tree !== 'object' || tree === null) return [[names.join('/'), String(tree)]]
+  return Object.entries(tree).flatMap(([name, inner]) => leavesOf(inner, [...names, name]))
+}

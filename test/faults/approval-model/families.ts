@@ -1,0 +1,59 @@
+/** The two families of histories, as `npm run model` plays them. Each has seeds of its own. */
+import { Coverage } from './coverage.js'
+import * as delivery from './delivery/explore.js'
+import { levelMin as deliveryLevelMin } from './delivery/generate.js'
+import { tookEffect } from './delivery/run.js'
+import { entriesByDefault, explore, faultsAt, levelMin } from './explore.js'
+import { shrink, tell } from './story.js'
+
+interface Played {
+  readonly entries: number
+  readonly refused: number
+  readonly deeds: number
+  readonly faultKinds: Iterable<string>
+  storyOf(kind: string): Promise<string>
+}
+
+export interface Family {
+  readonly levelMin: number
+  readonly historiesByDefault: number
+  readonly entriesByDefault: number
+  /** What no history has shown yet. */
+  readonly missing?: ReadonlySet<string>
+  play(seed: number, level: number, entries: number): Promise<Played>
+}
+
+const coverage = new Coverage()
+
+export const approvalHistories: Family = {
+  levelMin,
+  historiesByDefault: 2000,
+  entriesByDefault,
+  missing: coverage.missing,
+  async play(seed, level, entries) {
+    const run = await explore(seed, { level, entries, coverage })
+    return {
+      entries: run.outcomes.length,
+      refused: run.outcomes.filter(({ refusal }) => refusal).length,
+      deeds: run.outcomes.flatMap(({ deeds }) => deeds).length,
+      faultKinds: new Set(faultsAt(run, level).map(({ kind }) => kind)),
+      storyOf: async (kind) => tell(await shrink(run, kind, level), kind, level),
+    }
+  },
+}
+
+export const deliveryHistories: Family = {
+  levelMin: deliveryLevelMin,
+  historiesByDefault: 200,
+  entriesByDefault: delivery.stepsByDefault,
+  async play(seed, level, entries) {
+    const run = await delivery.explore(seed, level, entries)
+    return {
+      entries: run.results.length,
+      refused: run.results.filter((result) => !tookEffect(result) && result !== 'OPEN').length,
+      deeds: run.results.filter(tookEffect).length,
+      faultKinds: run.faults.keys(),
+      storyOf: async (kind) => delivery.tell(await delivery.shrink(run, kind), kind),
+    }
+  },
+}
