@@ -14,19 +14,27 @@ export function withLabel(report: UnitReport, name: string, value: string): Unit
   return fits ? marked : report
 }
 
-/** Lists the revisions that delivered the changes which a unit holds back, while it takes later ones. */
-const heldBackLabel = 'countersign/held-back'
+/** The reasons why a unit can lack a change while it takes later ones. Each has a label that lists their deliveries. */
+type Gap = 'held-back' | 'skipped'
 
-/** Keeps the newest revisions if the label cannot hold all. */
-export function withHeldBack(report: UnitReport, revisions: readonly number[]): UnitReport {
-  if (revisions.length === 0) return report
-  const text = ` ${revisions.join(' ')}`.slice(-limits.readerTextMax)
-  return withLabel(report, heldBackLabel, text.slice(text.indexOf(' ') + 1))
+const gapLabels: Readonly<Record<Gap, string>> = {
+  'held-back': 'countersign/held-back',
+  skipped: 'countersign/skipped',
 }
 
-export function heldBackIn({ labels }: Pick<UnitReport, 'labels'>): readonly number[] | undefined {
+/** Keeps the newest revisions if the label cannot hold all. */
+export function withGaps(report: UnitReport, gap: Gap, revisions: readonly number[]): UnitReport {
+  if (revisions.length === 0) return report
+  const text = ` ${revisions.join(' ')}`.slice(-limits.readerTextMax)
+  return withLabel(report, gapLabels[gap], text.slice(text.indexOf(' ') + 1))
+}
+
+export function gapsIn(
+  { labels }: Pick<UnitReport, 'labels'>,
+  gap: Gap,
+): readonly number[] | undefined {
   return labels
-    ?.find(({ name }) => name === heldBackLabel)
+    ?.find(({ name }) => name === gapLabels[gap])
     ?.value.split(' ')
     .map(Number)
 }

@@ -2,14 +2,15 @@
  * The services that have joined in a cluster folder. The cluster has the record of each. The folder has a copy of its
  * scope, for a start without the cluster.
  */
-import { mkdir, readdir } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
-import { isFolderGlob, isId } from '../approval/index.js'
-import { exists } from '../base/durable-files.js'
+import { isFolderGlob } from '../approval/index.js'
 import { replaceFile } from '../base/replace-file.js'
 import { listOf, membersOf, textOf } from '../base/unknown-json.js'
 import type { ClusterDirectory } from '../client/index.js'
 import { readTextFile } from '../formats/index.js'
+
+export { listJoinedServices } from '../client/joined-folder.js'
 
 export interface CachedScope {
   readonly prefixes: readonly string[]
@@ -30,13 +31,6 @@ export const identityFileOf = (folder: string, id: string): string =>
 
 export const scopeFileOf = (folder: string, id: string): string =>
   path.join(folder, 'services', `${id}.json`)
-
-export async function listJoinedServices(folder: string): Promise<readonly string[]> {
-  const services = path.join(folder, 'services')
-  const names = (await exists(services)) ? await readdir(services) : []
-  const ids = names.flatMap((name) => (name.endsWith('.json') ? path.basename(name, '.json') : []))
-  return ids.filter(isId).sort()
-}
 
 /** A scope that only gains a prefix changes nothing for `exec`. Among several new ones, nothing is guessed. */
 export function withApproved(

@@ -1,7 +1,8 @@
 /** Where a joined service keeps what it needs for a start without the cluster. Its own folder may be read-only. */
-import { access, constants, copyFile, mkdir, readdir, writeFile } from 'node:fs/promises'
+import { constants, copyFile, readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { exists } from '../../base/durable-files.js'
+import { cacheFolderOf, makeCacheFolder } from '../../client/joined-folder.js'
 import { readScope, scopeFileOf, writeScope, type CachedScope } from '../joined-services.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -17,7 +18,7 @@ async function foldersOf(session: Session): Promise<readonly string[]> {
 }
 
 export async function cacheFoldersOf(session: Session, id: string): Promise<readonly string[]> {
-  return (await foldersOf(session)).map((folder) => path.join(folder, 'cache', id))
+  return (await foldersOf(session)).map((folder) => cacheFolderOf(folder, id))
 }
 
 export async function readNewestScope(session: Session, id: string): Promise<CachedScope> {
@@ -55,16 +56,4 @@ export async function openDefaultCache(session: Session, id: string): Promise<st
     `countersign: ${escapeLine(own)} cannot be written, so ${id} cannot start while the cluster is down. Name another folder with --cache.`,
   )
   return undefined
-}
-
-/** Returns false if it cannot be written. A cluster folder is often committed, so git is told to leave the values out. */
-async function makeCacheFolder(folder: string): Promise<boolean> {
-  try {
-    const isNew = (await mkdir(folder, { recursive: true, mode: 0o700 })) !== undefined
-    if (isNew) await writeFile(path.join(folder, '.gitignore'), '*\n')
-    await access(folder, constants.W_OK)
-    return true
-  } catch {
-    return false
-  }
 }

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import {
   reasonOf,
   waitingLabel,
-  withHeldBack,
+  withGaps,
   withLabel,
   withReadMode,
   type Reader,
@@ -35,6 +35,8 @@ export interface ReporterOptions {
   readonly health: { readonly ask: () => unknown; readonly withinMs?: number } | undefined
   /** Called when the service turns unhealthy, and when it recovers. */
   readonly healthChanged?: () => void
+  /** Returns the changes that the unit lacks because it cannot verify them. */
+  readonly skipped?: () => readonly { readonly revision: number }[] | undefined
   /** Removes secrets from a reason. */
   readonly hide: (why: string) => Promise<string>
   /** Called when reports begin to be refused, and not when they only get no answer. */
@@ -194,6 +196,7 @@ export class Reporter {
     const { reader, reads, readMode, isOnce = false } = this.#options
     const revision = this.#revision
     const heldBack = this.#heldBack
+    const skipped = (this.#options.skipped?.() ?? []).map((one) => one.revision)
     const own = this.#dated(this.#problem)
     // A change that is held back may stay so for long, and must not hide the harm of a later one.
     const isHeldBack = own?.kind === 'refused' && heldBack.includes(own.revision)
@@ -208,7 +211,9 @@ export class Reporter {
       ...(hasLeft && { presence: 'left' }),
     }
     const report = readMode === undefined ? state : withReadMode(state, readMode)
-    return this.#isWaiting ? withLabel(report, waitingLabel, 'yes') : withHeldBack(report, heldBack)
+    return this.#isWaiting
+      ? withLabel(report, waitingLabel, 'yes')
+      : withGaps(withGaps(report, 'held-back', heldBack), 'skipped', skipped)
   }
 
   #dated(problem: UnitProblem | undefined): UnitProblem | undefined {

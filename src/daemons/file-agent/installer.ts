@@ -58,7 +58,7 @@ interface Reported {
 }
 
 export function createReporter(
-  { plan: { health }, aside, reader, key, isOnce, variables, warn }: InstallerOptions,
+  { plan: { health }, memory, aside, reader, key, isOnce, variables, warn }: InstallerOptions,
   {
     reads,
     readMode = { kind: 'files', hasIdentity: false },
@@ -75,6 +75,7 @@ export function createReporter(
     reads,
     readMode,
     refused: warn,
+    skipped: () => memory.skipped,
     everyMs: isOnce ? limits.reportEveryMsMax : undefined,
     health: health && {
       // The command's own time limit ends it first.

@@ -1,5 +1,5 @@
 /** A unit that holds a change back refuses that one change, and is an ordinary unit for all others (docs/delivery.md). */
-import { heldBackIn, type Revision, type UnitReport } from '../../approval/index.js'
+import { gapsIn, type Revision, type UnitReport } from '../../approval/index.js'
 import type { KnownUnit, Problem } from './types.js'
 
 /** Reports whether the problem is only that a change is held back. */
@@ -7,12 +7,17 @@ export function isHeldBack(
   unit: Pick<UnitReport, 'labels'>,
   problem: Problem | undefined,
 ): boolean {
-  return problem?.kind === 'refused' && heldBackIn(unit)?.includes(problem.revision) === true
+  return (
+    problem?.kind === 'refused' && gapsIn(unit, 'held-back')?.includes(problem.revision) === true
+  )
 }
 
 /** Returns the unit as it stands with the change that was delivered to it at this revision. */
-export function asSeenFrom(at: Revision | undefined, unit: KnownUnit): KnownUnit {
-  const held = heldBackIn(unit)
+export function asSeenFrom(at: Revision | undefined, known: KnownUnit): KnownUnit {
+  // A rollback would not help a unit that cannot verify the change, so that one is only behind.
+  const isSkipped = at !== undefined && gapsIn(known, 'skipped')?.includes(at) === true
+  const unit = isSkipped ? { ...known, revision: Math.min(known.revision, at - 1) } : known
+  const held = gapsIn(unit, 'held-back')
   if (held === undefined || unit.problem === undefined || unit.problem.kind === 'silent')
     return unit
   const { problem, trouble: _trouble, ...healthy } = unit

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { heldBackIn, withHeldBack } from '../../../src/approval/index.js'
+import { gapsIn, withGaps } from '../../../src/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
 import type { KnownUnit } from '../../../src/incidents/units/types.js'
 import { failureOf } from '../../../src/incidents/units/verdicts.js'
@@ -7,7 +7,7 @@ import { evaluated, plainChange, problem, unit } from './fleet.js'
 
 const changes = [10, 20, 30, 40].map((index) => plainChange(index))
 const holding = (revisions: readonly number[]) =>
-  withHeldBack({ unit: 'a', reads: [], revision: 0 }, revisions)
+  withGaps({ unit: 'a', reads: [], revision: 0 }, 'held-back', revisions)
 
 /** The state of a unit that holds back 10 and 20 with each change. A `!` marks the changes that would be rolled back. */
 function verdicts(fields: Partial<KnownUnit>): string {
@@ -26,10 +26,15 @@ await t.test('a unit refuses the changes that it holds back, and no other', asyn
   t.equal(verdicts(problem('failing', 30)), 'refused! refused! failing! failing')
 })
 
+await t.test('a skipped change is not applied, whatever the unit has taken since', async (t) => {
+  const { labels = [] } = withGaps(holding([]), 'skipped', [20])
+  t.equal(verdicts({ labels }), 'applied pending applied pending')
+})
+
 await t.test(
   'a label that is too short for all keeps the newest, each of them whole',
   async (t) => {
     const all = Array.from({ length: 50 }, (_, at) => 100_000 + at)
-    t.strictSame(heldBackIn(holding(all)), all.slice(-18))
+    t.strictSame(gapsIn(holding(all), 'held-back'), all.slice(-18))
   },
 )
