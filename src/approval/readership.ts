@@ -56,7 +56,7 @@ export class Readership {
   }
 }
 
-/** Reports whether each of the readers `some` is one of `all`, whoever joins or leaves a group. */
+/** Reports whether each of the readers `some` is one of `all`, under any later edit of the groups. */
 export function areAmong(some: PathReaders, all: PathReaders): boolean {
   return (
     all.lists.every((outer) => some.lists.some((inner) => isPartOf(inner, outer))) &&

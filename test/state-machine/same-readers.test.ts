@@ -1,4 +1,4 @@
-/** Whoever may read a value can verify it (feature level 16). */
+/** Anybody who may read a value can verify it (feature level 16). */
 import fc from 'fast-check'
 import t from 'tap'
 import { checkReceipt } from '../../src/audit/receipt/index.js'
@@ -177,7 +177,7 @@ const staysVerifiable = (level: number) =>
     }
   })
 
-await t.test('whoever sees a value gets it uncut, with its receipt', async (t) => {
+await t.test('anybody who sees a value gets it uncut, with its receipt', async (t) => {
   await t.resolves(fc.assert(staysVerifiable(16), { numRuns: casesOf(60) }))
   const before = await fc.check(staysVerifiable(15), { numRuns: 200, endOnFailure: true })
   t.match(String(before.errorInstance), / \/prod\//, 'the same histories stop readers at level 15')

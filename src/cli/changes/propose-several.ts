@@ -62,7 +62,7 @@ export async function proposeRewrite(
   })
 }
 
-/** A rewrite has nothing to roll back. So it gets stages and a rollback only if the nodes or its author ask for them. */
+/** A rollback could bring the old layout back. So a rewrite gets stages and a rollback only if the nodes or its author ask for them. */
 async function composeRewrite(
   session: Session,
   client: CountersignClient,

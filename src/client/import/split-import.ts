@@ -21,7 +21,7 @@ export interface SplitImport {
 /** Where a change cannot be large, parts of this size are not rated high risk for their size alone. */
 const usualPartPaths = 100
 
-/** Whoever may read only a part of a change cannot verify it. */
+/** Anybody who may read only a part of a change cannot verify it. */
 export function splitByReaders(
   differences: readonly DiffView[],
   readership: Readership,

@@ -50,7 +50,7 @@ export function findStoppedReaders(
   return {
     services: servicesStopped(context, body, readership, [{ paths, shown }]),
     changeIds: [],
-    why: 'it shows paths with different readers, and whoever may read only some of them cannot verify it. Propose one change for each set of readers.',
+    why: 'it shows paths with different readers, and anybody who may read only some of them cannot verify it. Propose one change for each set of readers.',
   }
 }
 
@@ -86,7 +86,7 @@ function stoppedBySplits(context: ReadContext, body: ProposeBody): StoppedReader
   return {
     services: newlyStopped(splits),
     changeIds,
-    why: `${what} ${named}${more} would show paths with different readers, and whoever may read only some of them cannot verify it. First write the values again: ${cureOf(state, publicSplits, before, after)}`,
+    why: `${what} ${named}${more} would show paths with different readers, and anybody who may read only some of them cannot verify it. First write the values again: ${cureOf(state, publicSplits, before, after)}`,
   }
 }
 

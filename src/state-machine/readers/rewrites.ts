@@ -6,7 +6,6 @@ import { namesOfPlace, parseLayout, type Layout } from '../../approval/layouts/l
 import { pathOfName } from '../../approval/layouts/names.js'
 import type { Op, Path, ProposeBody, Revision } from '../../approval/types.js'
 import { canonicalText } from '../../signing/canonical-json.js'
-import type { Json } from '../../signing/json.js'
 import type { WrittenPath } from '../events.js'
 import { findUnratified } from '../rollback/rests-on.js'
 import { isUnfinished } from '../state/change-index.js'
@@ -91,7 +90,7 @@ export function isRepeated({ writes }: State, path: Path, revision: Revision): b
 /** A verifier knows a detached value by its digest, so the same value with another salt is other content. */
 function contentText(content: WrittenPath['content'] | undefined): string | undefined {
   if (content === undefined || content.kind === 'deleted') return undefined
-  return content.kind === 'detached' ? content.digest : canonicalText(content as Json)
+  return content.kind === 'detached' ? content.digest : canonicalText(content)
 }
 
 function signedText(op: Op): string | null {

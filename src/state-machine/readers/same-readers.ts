@@ -39,7 +39,7 @@ export function checkReaders(
   const paths = findMixed(context, body, digest, partsOf)
   if (paths === null) return null
   const where = body.revision === 1 ? '' : ', counting its earlier revisions'
-  const message = `The change shows ${paths.join(' and ')}${where}, which have different readers. Whoever may read only one of them could not verify it.`
+  const message = `The change shows ${paths.join(' and ')}${where}, which have different readers. Anybody who may read only one of them could not verify it.`
   return refusal('READERS_DIFFER', message, { paths })
 }
 

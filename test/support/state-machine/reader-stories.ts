@@ -116,7 +116,7 @@ export const readerStories: readonly Story[] = [
       const emergency = scene.emergency({ 'shop/port': 2 })
       const early = restrict(scene)
       scene.harness.tick(4 * day)
-      return [early, scene.harness.state(emergency) ?? '', restrict(scene)]
+      return [early, scene.harness.state(emergency), restrict(scene)]
     },
     ends: ['SPLITS_CHANGE', 'ROLLED_BACK', 'SPLITS_CHANGE'],
   },
