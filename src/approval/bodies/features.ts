@@ -85,7 +85,7 @@ export const features = {
   zones: 14,
   /** Every write and every message is checked against the rules, freezes and scopes of that moment. */
   authorities: 15,
-  /** Rules and freezes judge all settings that a write changes for readers, and not only its path. */
+  /** Rules and freezes cover all settings that a write changes for readers, and not only its path. */
   effects: 15,
   /** Approvers can let a stage pass without reports of units. */
   waivers: 15,

@@ -135,8 +135,10 @@ export function writeFailure(
   what = 'cannot be written',
 ): CountersignError {
   const isFull = ['ENOSPC', 'EDQUOT'].includes(systemCodeOf(thrown) ?? '')
+  // The random name of a draft would make each attempt look like a new problem.
+  const why = messageOf(thrown).replace(/, \w+ '.*\.countersign-.*/, '')
   return badInput(
-    `${file} ${what}: ${messageOf(thrown)}`,
+    `${file} ${what}: ${why}`,
     isFull ? 'Free space on its disk.' : 'Check the path and the permissions.',
   )
 }
