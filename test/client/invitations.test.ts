@@ -111,7 +111,7 @@ await t.test('the request of a service has only a recipient that its key has sig
   t.match(proposalOfRequest(openRequest(signRequest(invitation, content)), () => undefined).ops, [
     { path: '/sys/people/shop', value: { scope: service.scope } },
     { value: { uses: ['report'] } },
-    { path: '/sys/services/shop', value: { reads: service.scope, recipient } },
+    { path: '/sys/services/shop', value: { reads: { length: 0 }, recipient } },
   ])
   const swapped = signRequest(invitation, { ...content, recipient: replaces })
   t.throws(() => openRequest(swapped), { message: /its key has not signed/ })

@@ -21,8 +21,9 @@ export class SettingNames {
 
   /** `spelled` begins with a slash, and has names or segments. A valid path stays as it is. */
   pathOf(spelled: string): string {
-    if (this.#values.get(spelled) !== undefined || isPath(spelled)) return spelled
+    if (this.#values.get(spelled) !== undefined) return spelled
     const parts = spelled.split('/')
+    if (isPath(spelled)) return spelled
     const found = parts.length > searchedPartsMax ? undefined : this.#search('', parts.slice(1))
     return found ?? parts.flatMap((part) => (part === '' ? part : segmentsOfName(part))).join('/')
   }
