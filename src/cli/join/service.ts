@@ -131,5 +131,5 @@ async function findRecipientProblem(
   }
   // `join` writes the recipient above each identity that it makes.
   if (identities.includes(recipient)) return undefined
-  return `the approved key for sealed values, ${recipientCode(recipient)}, is another key than the one made here. Whoever has it can open the secrets of ${name}. Tell the others now to seal nothing for ${name}, and ask for ${invite}.`
+  return `the approved key for sealed values, ${recipientCode(recipient)}, is another key than the one made here. Anybody who has it can open the secrets of ${name}. Tell the others now to seal nothing for ${name}, and ask for ${invite}.`
 }
