@@ -15,6 +15,8 @@ export interface CachedValues extends KeptValues {
   readonly received?: number
   /** When the values were last confirmed to be up to date (wall clock, in ms). */
   readonly confirmedAt: number
+  /** The values from before, until a program has been healthy with the new ones for a while, or this time has come. */
+  readonly former?: (KeptValues & { readonly untilMs: number }) | undefined
   /** The changes that the values lack. */
   readonly skipped?: readonly Skip[]
 }
@@ -61,8 +63,13 @@ export class CacheFile {
     if (end < 0 || hashOf(content) !== text.slice(0, end)) return null
     const { format, of, service, signed, ...values } = (tryParseJson(content) ?? {}) as Stored
     if (format !== 1 || (of !== this.#of && service !== this.#service)) return null
-    restoreSignedNotes(keptValuesIn(values), signed)
-    return { ...values, needsListing: of !== this.#of }
+    restoreSignedNotes(allValuesIn(values), signed)
+    if (of === this.#of) return { ...values, needsListing: false }
+    return {
+      ...values,
+      needsListing: true,
+      former: values.former && { ...values.former, needsListing: true },
+    }
   }
 
   /** Resolves when the file is durable. Keeps a newer revision written by another process. Throws CACHE_FAILED. */
@@ -83,7 +90,7 @@ export class CacheFile {
       of: kept.needsListing === true ? '' : this.#of,
       service: this.#service,
       ...kept,
-      signed: signedNotesOf(keptValuesIn(kept)),
+      signed: signedNotesOf(allValuesIn(kept)),
     }
     const content = JSON.stringify(stored)
     if (content.length > cacheCharactersMax) {
@@ -113,6 +120,11 @@ export class CacheFile {
     return new CountersignError('CACHE_FAILED', message, { cause: thrown })
   }
 }
+
+const allValuesIn = (cached: CachedValues): ReturnType<typeof keptValuesIn> => [
+  ...keptValuesIn(cached),
+  ...(cached.former ? keptValuesIn(cached.former) : []),
+]
 
 const hashOf = (text: string): string => sha256Hex(Buffer.from(text))
 

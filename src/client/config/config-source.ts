@@ -194,7 +194,9 @@ export class ConfigSource implements Source, Unit {
 
   report(revision: number, failure: UnitProblem | undefined): void {
     this.#uptake.runsWith(revision, failure)
-    if (failure !== undefined) void this.#lastGood?.unwell(revision)
+    // A job may fail for reasons of its own.
+    if (failure !== undefined && this.#parts.supervised?.isJob !== true)
+      void this.#lastGood?.unwell(revision)
   }
 
   cacheLater(): () => Promise<void> {
@@ -406,7 +408,7 @@ export class ConfigSource implements Source, Unit {
     })
   }
 
-  /** A supervisor says itself when its process is well. Any values are better than an empty cache. */
+  /** A supervisor says itself when its process is healthy. Any values are better than an empty cache. */
   #isHealthy(): boolean {
     if (this.#lastGood?.isEmpty === true) return true
     return (

@@ -2,12 +2,12 @@
 import { CountersignError } from '../../base/errors.js'
 import { isUnset, type KeptValues } from '../unit/index.js'
 import type { CacheFile, CachedValues } from './cache-file.js'
-import { keepConfirmedEveryMs, probationMs } from './limits.js'
+import { formerKeptMs, keepConfirmedEveryMs, probationMs } from './limits.js'
 
 interface LastGoodOptions {
   readonly cache: Pick<CacheFile, 'write'>
   /** What the cache held at the start. */
-  readonly kept: KeptValues | null
+  readonly kept: Omit<CachedValues, 'confirmedAt'> | null
   /** How far the unit has followed the cluster. */
   readonly progress: () => Required<Pick<CachedValues, 'received' | 'confirmedAt'>> &
     Pick<CachedValues, 'skipped'>
@@ -22,15 +22,19 @@ export class LastGood {
   readonly #options: LastGoodOptions
   readonly #nowMs: () => number
   #values: KeptValues | null
-  /** The values to return to if the service fails soon after it took the cached ones. */
-  #former: { readonly values: KeptValues; readonly untilMs: number } | undefined
+  /** They are in the file too, because the process that fails may be another one, such as the server after its job. */
+  #former: CachedValues['former']
+  /** Since when this process has been healthy with the cached values. */
+  #healthyAtMs: number | undefined
   #confirmedAt = 0
   #hasFailed = false
 
   constructor(options: LastGoodOptions) {
     this.#options = options
-    this.#nowMs = options.nowMs ?? (() => performance.now())
-    this.#values = options.kept
+    this.#nowMs = options.nowMs ?? (() => Date.now())
+    const { former, ...values } = options.kept ?? { revision: 0, values: [] }
+    this.#values = options.kept && values
+    this.#former = former
   }
 
   get isEmpty(): boolean {
@@ -39,20 +43,23 @@ export class LastGood {
 
   well(values: KeptValues): Promise<void> {
     const before = this.#values
+    const nowMs = this.#nowMs()
     if (before !== null && !this.isEmpty && before.revision !== values.revision) {
-      this.#former = { values: before, untilMs: this.#nowMs() + probationMs }
+      // Values that only a job has used are no better than those before them.
+      const older = this.#healthyAtMs === undefined ? this.#formerNow() : undefined
+      this.#former = older ?? { ...before, untilMs: nowMs + formerKeptMs }
+      this.#healthyAtMs = nowMs
     }
+    this.#healthyAtMs ??= nowMs
     this.#values = values
     return this.write()
   }
 
-  /** A failure long after a change has other causes, and the values from before it may have stopped working. */
   async unwell(revision: number): Promise<void> {
-    const former = this.#former
+    const former = this.#formerNow()
     if (former === undefined || revision !== this.#values?.revision) return
-    if (this.#nowMs() > former.untilMs || this.#options.rolledBackAt() > former.values.revision)
-      return
-    this.#values = former.values
+    const { untilMs: _untilMs, ...values } = former
+    this.#values = values
     this.#former = undefined
     await this.write()
   }
@@ -66,7 +73,7 @@ export class LastGood {
   async write(): Promise<void> {
     const { cache, progress, problem } = this.#options
     if (this.#values === null) return
-    const cached = { ...this.#values, ...progress() }
+    const cached = { ...this.#values, ...progress(), former: this.#formerNow() }
     this.#confirmedAt = cached.confirmedAt
     try {
       await cache.write(cached)
@@ -75,5 +82,13 @@ export class LastGood {
       if (!this.#hasFailed) problem(CountersignError.from(thrown))
       this.#hasFailed = true
     }
+  }
+
+  /** A failure long after a change has other causes, and the values from before it may have stopped working. */
+  #formerNow(): CachedValues['former'] {
+    const former = this.#former
+    if (former === undefined || this.#options.rolledBackAt() > former.revision) return undefined
+    const untilMs = Math.min(former.untilMs, (this.#healthyAtMs ?? Infinity) + probationMs)
+    return this.#nowMs() <= untilMs ? former : undefined
   }
 }

@@ -46,6 +46,8 @@ export class PastWrites {
   readonly #proofs: Proofs
   readonly #writes = new Map<string, PastWrite>()
   readonly #read = new Set<string>()
+  /** The paths whose deletions matter. Finding one takes a call, since a signed base does not name it. */
+  readonly #missed = new Set<string>()
   readonly #histories = new Map<
     string,
     Awaited<ReturnType<PastSource['client']['history']>> | undefined
@@ -58,6 +60,7 @@ export class PastWrites {
 
   /** Returns the write in which this value, or its deletion, was approved. A rollback only brings such a write back. */
   async originOf(path: string, value: VersionedValue | undefined): Promise<Found> {
+    if (value === undefined) this.#missed.add(path)
     const known = value && this.#writes.get(keyOf(path, value.revision))
     if (known !== undefined) return this.#throughRollbacks(known)
     const history = await this.#history(
@@ -81,7 +84,11 @@ export class PastWrites {
       undoes,
       base = (await this.wasSet(path, revision)) ? undefined : 0,
     } = write
-    const earlier = await this.#writeAt(path, undoes ?? base)
+    if (undoes === 0) this.#missed.add(path)
+    const replaced = undoes ?? base
+    const earlier = await (replaced === 0
+      ? this.#deletionBefore(write)
+      : this.#writeAt(path, replaced))
     if (typeof earlier === 'string') return earlier
     // An emergency can replace a write that is still in its stages.
     const isSkipped = undoes !== undefined || earlier.deliveredAt === undefined
@@ -100,9 +107,16 @@ export class PastWrites {
     return isSame(earlier === 'unset' ? null : earlier.value, write.value) ? earlier : write
   }
 
+  async #deletionBefore({ path, revision }: PastWrite): Promise<Found> {
+    const [item] =
+      (this.#missed.has(path) ? await this.#history(path, revision, 1) : undefined) ?? []
+    if (item === undefined || item.modRevision >= revision) return 'unset'
+    const write = await this.#writeIn(item.changeId, path, item.modRevision)
+    return typeof write === 'object' && write.value === null ? write : 'unset'
+  }
+
   async #writeAt(path: string, revision: number | undefined): Promise<Found> {
     if (revision === undefined) return 'unknown'
-    if (revision === 0) return 'unset'
     const known = this.#writes.get(keyOf(path, revision))
     if (known !== undefined) return known
     const [item] = (await this.#history(path, revision + 1, 1)) ?? []

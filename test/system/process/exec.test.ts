@@ -203,16 +203,19 @@ await t.test('a new file agent holds back what its template cannot take', async 
   await change('--set=/prod/lb/port=80', '--set=/prod/lb/peers/a=one')
   await change('--set=/prod/lb/peers/b=[1]')
   await change('--delete=/prod/lb/port')
+  await countersign('rollback', await change('--set=/prod/lb/port=81'), '--as=bob', '--yes')
+  await change('--set=/prod/lb/port=[82]')
   await change('--set=/prod/lb/peers/c=three')
   await countersign('agent', 'lb.yaml', '--once')
   t.equal(readFileSync(at('lb.conf'), 'utf8'), '80 one three')
 })
 
-await t.test('values with which the program fails stay out of the cache', async (t) => {
+await t.test('values with which the program fails leave the cache, also after a job', async (t) => {
+  await exec('true', '--once', '--cache=cache').ended
   const ran = exec('echo "$MODE"; exit 3', '--cache=cache')
   t.same([await ran.ended, ran.said.stdout], [[3, null], 'bad\n'])
   const [file = ''] = readdirSync(path.join(workingDirectory, 'cache'))
-  t.match(readFileSync(path.join(workingDirectory, 'cache', file), 'utf8'), '"value":"one"')
+  t.notMatch(readFileSync(path.join(workingDirectory, 'cache', file), 'utf8'), '"value":"bad"')
 })
 
 await t.test('it starts from its cache while the cluster is down', async (t) => {
