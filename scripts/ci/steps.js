@@ -77,8 +77,8 @@ export const steps = [
     paths: under('src', 'signing/ audit/') }),
   slowTests('the state machine', cost.medium, under('test', 'state-machine/ queries/'), { ...background,
     paths: [...rules, ...under('src', 'queries/ describe/ risk/')] }),
-  slowTests('the approval model', cost.short, ['test/faults/approval-model/'], { ...background,
-    paths: [...rules, ...under('src', 'queries/ describe/ formats/ client/ cli/present/ server/access/ daemons/exec/ node/notifications/')] }),
+  slowTests('the approval model', cost.medium, ['test/faults/approval-model/'], { ...background,
+    paths: [...rules, ...under('src', 'queries/ describe/ formats/ client/ cli/present/ server/access/ daemons/exec/ daemons/file-agent/ node/notifications/')] }),
   slowTests('Raft and the simulator', cost.medium, under('test', 'raft/ faults/simulation/'), { ...background,
     paths: [...raft, 'src/state-machine/', ...rollouts] }),
   slowTests('the formal model', cost.tiny, ['test/faults/formal/'], { paths: ['src/raft/'] }),
@@ -151,6 +151,8 @@ export const steps = [
   nemesis('heavy-readers', { seconds: cost.long, ...wholeMachine, paths: ['src/base/turns.ts', ...nemeses('readers.ts')] }),
   nemesis('mixed-version', { seconds: cost.medium, ...stableLeader,
     paths: ['src/wire/', 'src/approval/bodies/features.ts', 'cluster/chaos/builds.ts', ...nemeses('versions.ts')] }),
+  { name: 'chaos delivery', npm: 'run chaos:delivery -- --seed 1 --rounds 1 --nodes 1', seconds: cost.medium, cores: 1,
+    paths: ['cluster/chaos/delivery/', ...under('src', 'client/unit/ client/config/ daemons/exec/ daemons/file-agent/ cli/daemons/')] },
   { name: 'chaos life', npm: 'run chaos:life', seconds: cost.longest, ...wholeMachine, tools: ['python', 'go'], notExercisedCode: 2 },
 
   // Most seeds simulate only the Raft core, which is faster.
