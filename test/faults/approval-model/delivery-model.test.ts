@@ -42,6 +42,23 @@ await t.test('a name that clashes does not push out the value that was there', a
   t.strictSame(kindsOf(model, { db_host: '2' }), ['deliverable change missing'])
 })
 
+await t.test('only a path whose earlier value is hidden may be left unset', async (t) => {
+  const model = new DeliveryModel()
+  model.propose(1, ['/a', '/other'])
+  write(model, 1, { a: '1' })
+  write(model, 2, { b: '2' })
+  write(model, 3, { a: null, b: '3' })
+  t.strictSame(model.unprovable(reader), [])
+  model.restrictions.set('other', { paths: ['/other'], people: [] })
+  t.strictSame(model.unprovable(reader), ['/a'])
+  const complaint = 'held back'
+  t.strictSame([...model.check(reader, { settings: { b: '2' }, complaint }, ['/a'])], [])
+  t.match(
+    [...model.check(reader, { settings: {}, complaint }, ['/a'])],
+    [['deliverable change missing']],
+  )
+})
+
 await t.test('two replicas must have the same', async (t) => {
   const objections = compareReplicas({ settings: { a: '1' } }, { settings: { a: '2' } })
   t.match([...objections], [['replicas differ']])

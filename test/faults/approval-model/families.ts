@@ -10,6 +10,8 @@ interface Played {
   readonly entries: number
   readonly refused: number
   readonly deeds: number
+  /** True if it has passed only by an exception that the manual states. */
+  readonly wasExcused?: boolean
   readonly faultKinds: Iterable<string>
   storyOf(kind: string): Promise<string>
 }
@@ -52,6 +54,7 @@ export const deliveryHistories: Family = {
       entries: run.results.length,
       refused: run.results.filter((result) => !tookEffect(result) && result !== 'OPEN').length,
       deeds: run.results.filter(tookEffect).length,
+      wasExcused: run.wasExcused,
       faultKinds: run.faults.keys(),
       storyOf: async (kind) => delivery.tell(await delivery.shrink(run, kind), kind),
     }

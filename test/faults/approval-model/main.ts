@@ -44,6 +44,7 @@ const level = numberOf('level', featureLevelMax, levelMin, featureLevelMax)
 const entries = numberOf('entries', entriesByDefault)
 
 const seedsByKind = new Map<string, number[]>()
+const excusedSeeds: number[] = []
 const totals = { entries: 0, refused: 0, deeds: 0 }
 
 for (let seed = from; seed < from + histories; seed++) {
@@ -51,6 +52,7 @@ for (let seed = from; seed < from + histories; seed++) {
   totals.entries += played.entries
   totals.refused += played.refused
   totals.deeds += played.deeds
+  if (played.wasExcused === true) excusedSeeds.push(seed)
   for (const kind of played.faultKinds) {
     const seeds = seedsByKind.get(kind) ?? []
     seedsByKind.set(kind, seeds)
@@ -67,6 +69,10 @@ console.log(
   `Level ${level}: ${histories} histories, ${totals.entries} entries (${totals.refused} refused), ${totals.deeds} deeds checked, ${((user + system) / 1e6).toFixed(0)} s of processor time.`,
 )
 if (missing.size > 0 && histories >= 500) console.log(`Never accepted: ${[...missing].join(', ')}`)
+if (excusedSeeds.length > 0)
+  console.log(
+    `A restriction hid an earlier value from a new replica: in ${excusedSeeds.length}, first with seeds ${excusedSeeds.slice(0, 3).join(', ')}`,
+  )
 for (const [kind, seeds] of seedsByKind)
   console.log(`${kind}: in ${seeds.length}, first with seeds ${seeds.slice(0, 3).join(', ')}`)
 if (seedsByKind.size === 0) console.log('No fault.')

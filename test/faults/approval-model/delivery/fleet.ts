@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { performance } from 'node:perf_hooks'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Reader } from '../model/deliverable.js'
+import { nameOf, type Reader } from '../model/deliverable.js'
 import { compareReplicas, type Delivered, type DeliveryModel } from '../model/delivery.js'
 import type { Objection, Objections } from '../model/terms.js'
 import type { Cluster } from './cluster.js'
@@ -19,6 +19,8 @@ export interface FleetOptions {
 }
 
 export class Fleet {
+  /** True once a new replica has passed only because a restriction hides an earlier value. */
+  wasExcused = false
   readonly #options: FleetOptions
   #running: Replica | undefined
   #readable = ''
@@ -49,9 +51,10 @@ export class Fleet {
     const replica = await this.#start(`new-${++this.#starts}`, true)
     const fresh = await replica.delivered().finally(() => replica.stop())
     const found = [
-      ...this.#about('new', model.check(reader, fresh)),
+      ...this.#about('new', model.check(reader, fresh, model.unprovable(reader))),
       ...this.#about('running', await this.#awaitAgreement(this.#running, fresh)),
     ]
+    this.wasExcused ||= found.length === 0 && [...model.check(reader, fresh)].length > 0
     if (!isRestart) return found
     const restarted = await this.#start(`restarted-${this.#generation}`)
     const objections = await this.#awaitAgreement(restarted, fresh).finally(() => restarted.stop())
@@ -70,10 +73,17 @@ export class Fleet {
 
   async #awaitAgreement(replica: Replica, fresh: Delivered): Promise<Objections> {
     const { model, reader, patienceMs } = this.#options
+    const excused = model.unprovable(reader)
+    const names = excused.map((one) => nameOf(reader, one))
+    // A replica that has run from the beginning needs no receipt for the values that it has.
+    const own = replica === this.#running && this.#generation === 1 ? [] : excused
     const began = performance.eventLoopUtilization()
     for (let pauseMs = 1; ; pauseMs = Math.min(2 * pauseMs, 100)) {
       const delivered = await replica.delivered()
-      const [first] = [...model.check(reader, delivered), ...compareReplicas(delivered, fresh)]
+      const [first] = [
+        ...model.check(reader, delivered, own),
+        ...compareReplicas(delivered, fresh, names),
+      ]
       if (first === undefined) return []
       if (performance.eventLoopUtilization(began).idle > patienceMs) return [first]
       await delay(pauseMs)

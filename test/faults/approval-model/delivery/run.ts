@@ -70,6 +70,10 @@ export class Run implements History {
     }
   }
 
+  get wasExcused(): boolean {
+    return this.#fleets.some((fleet) => fleet.wasExcused)
+  }
+
   changesIn(state: string): readonly number[] {
     return [...this.#writes.keys()].filter(
       (one) => this.#cluster.harness.state(idOf(one)) === state,
@@ -135,7 +139,11 @@ export class Run implements History {
     const ops = await this.#cluster.opsOf(set)
     const fields = { changeId: idOf(change), ops, ...(isStaged && { stages }), ...more }
     const state = this.#cluster.propose(fields, staysOpen)
-    if (state === 'OPEN' || state === 'ACTIVE') this.#writes.set(change, step)
+    if (state !== 'OPEN' && state !== 'ACTIVE') return state
+    this.#writes.set(change, step)
+    const layouts = Object.keys(set).filter((at) => isLayout(at) && set[at] !== layoutWithoutVault)
+    const named = layouts.map((at) => at.replace('~layout', 'vault/key'))
+    this.model.propose(change, [...Object.keys(set), ...named])
     return this.#noteState(change, state)
   }
 

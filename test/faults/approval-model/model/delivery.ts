@@ -45,6 +45,12 @@ export class DeliveryModel {
   readonly #versions: Version[] = []
   /** For each reader, the changes after which it could get all values. A later clash is not their fault. */
   readonly #innocent = new Map<Reader, Set<number>>()
+  /** For each change, the paths that its receipt shows, with those of its earlier revisions. */
+  readonly #shown = new Map<number, readonly string[]>()
+
+  propose(change: number, paths: readonly string[]): void {
+    this.#shown.set(change, [...(this.#shown.get(change) ?? []), ...paths])
+  }
 
   activate(change: number, writes: Writes): void {
     for (const [path, value] of Object.entries(writes)) {
@@ -68,8 +74,7 @@ export class DeliveryModel {
     return Object.fromEntries(standing.reverse().map(({ path, value }) => [path, value]))
   }
 
-  mayRead({ service = '', prefix }: Reader, path: string): boolean {
-    if (!path.startsWith(prefix)) return false
+  mayRead({ service = '' }: Reader, path: string): boolean {
     if (matches(this.scopes.get(service) ?? [], path)) return true
     return [...this.restrictions.values()].every(
       ({ paths, people }) => people.includes(service) || !matches(paths, path),
@@ -81,7 +86,37 @@ export class DeliveryModel {
     this.#innocent.delete(reader)
   }
 
-  *check(reader: Reader, { settings, complaint }: Delivered): Objections {
+  /**
+   * The one exception of docs/delivery.md. Returns the paths of undeliverable changes at which a restriction hides the
+   * receipt of an earlier value. A replica may lack them, or have them although it lacks the rest of their change.
+   */
+  unprovable(reader: Reader): readonly string[] {
+    const all = this.#versionsFor(reader)
+    const standing = all.filter(({ isUndone }) => !isUndone)
+    const newest = firstOfEachPath(standing)
+    if (canDeliver(reader, newest)) return []
+    const bad = standing.filter((one) =>
+      standing.some(
+        (other) =>
+          !canDeliver(reader, [one, other]) && (one === other || canDeliver(reader, [other])),
+      ),
+    )
+    const mayBeHeld = ({ change }: Version): boolean => bad.some((one) => one.change === change)
+    const isHidden = ({ change }: Version): boolean =>
+      this.#shown.get(change)?.some((path) => !this.mayRead(reader, path)) === true
+    return newest.filter(mayBeHeld).flatMap(({ path }) => {
+      const end = all.find(
+        (one) => one.path === path && (isHidden(one) || !(one.isUndone ?? mayBeHeld(one))),
+      )
+      return end && isHidden(end) ? path : []
+    })
+  }
+
+  *check(
+    reader: Reader,
+    { settings, complaint }: Delivered,
+    excused: readonly string[] = [],
+  ): Objections {
     const all = this.#versionsFor(reader)
     const standing = all.filter(({ isUndone }) => !isUndone)
     const newest = firstOfEachPath(standing)
@@ -114,6 +149,7 @@ export class DeliveryModel {
     )
     const held = new Set(lacked.map(({ change }) => change))
     for (const change of held) {
+      if (lacked.every((one) => one.change !== change || excused.includes(one.path))) continue
       const its = standing.filter(
         (one) => one.change === change && newerThan(one).every((newer) => held.has(newer.change)),
       )
@@ -122,7 +158,7 @@ export class DeliveryModel {
         this.#innocent.get(reader)?.has(change) !== true &&
         !canDeliver(reader, firstOfEachPath([...its, ...used]))
       const isOnlyFromIt = (one: Version): boolean =>
-        one.change === change && one.isRepeated !== true
+        one.change === change && one.isRepeated !== true && !excused.includes(one.path)
       const why = `it lacks #${change}, and has ${JSON.stringify(settings)}. ${complaint ?? ''}`
       if (!isToBlame) yield ['deliverable change missing', why]
       else if (given.some(isOnlyFromIt) && lacked.some(isOnlyFromIt))
@@ -134,6 +170,7 @@ export class DeliveryModel {
   #versionsFor(reader: Reader): readonly Version[] {
     return this.#versions.filter(
       ({ path, change }) =>
+        path.startsWith(reader.prefix) &&
         this.mayRead(reader, path) &&
         !isLayout(path) &&
         (reader.isCanary || !this.staged.has(change)),
@@ -141,8 +178,15 @@ export class DeliveryModel {
   }
 }
 
-export function* compareReplicas(older: Delivered, fresh: Delivered): Objections {
-  if (fresh.settings === null || isSame(older.settings, fresh.settings)) return
+export function* compareReplicas(
+  older: Delivered,
+  fresh: Delivered,
+  excusedNames: readonly string[] = [],
+): Objections {
+  const names = Object.keys({ ...older.settings, ...fresh.settings })
+  const agree = (name: string): boolean =>
+    excusedNames.includes(name) || older.settings?.[name] === fresh.settings?.[name]
+  if (fresh.settings === null || names.every(agree)) return
   yield [
     'replicas differ',
     `it has ${JSON.stringify(older.settings)}, and a new one ${JSON.stringify(fresh.settings)}`,
