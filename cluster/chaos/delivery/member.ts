@@ -45,18 +45,18 @@ export class Member {
     return String(outcome.result['changeId'])
   }
 
-  /** Makes each kind of change once, in a random order, and then rolls one back. */
+  /** The restriction comes last, because a change whose values were written again cannot be rolled back. */
   async playRound(): Promise<void> {
     const random = this.#random
     const moves: readonly (() => Promise<unknown>)[] = [
       () => this.#writeAwkward(random.pick(['PROXY', 'db/host']), 'null'),
       () => this.#writeAwkward(random.pick(awkwardNames)),
       () => this.#seal(),
-      () => this.#restrict(),
       () => this.#writeUsual(),
     ]
     for (const move of random.shuffled(moves)) await move()
     await this.#rollBack()
+    await this.#restrict()
   }
 
   #someServices(): readonly Service[] {

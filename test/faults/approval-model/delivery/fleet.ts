@@ -35,7 +35,9 @@ export class Fleet {
   async deploy(): Promise<void> {
     const { model, reader } = this.#options
     const readable = usualNames.filter((name) => model.mayRead(reader, reader.prefix + name))
-    if (readable.join() !== this.#readable) {
+    // One that could not start before an upgrade is started again, as its supervisor would do.
+    const hasFailed = (await this.#running?.delivered())?.settings === null
+    if (hasFailed || readable.join() !== this.#readable) {
       await this.stop()
       model.forget(reader)
       this.#readable = readable.join()
