@@ -23,6 +23,8 @@ export class Fleet {
   wasExcused = false
   readonly #options: FleetOptions
   #running: Replica | undefined
+  /** What each replica had when it was last checked. */
+  readonly #had = new WeakMap<Replica, Delivered['settings']>()
   #readable = ''
   #generation = 0
   #starts = 0
@@ -77,11 +79,15 @@ export class Fleet {
     const { model, reader, patienceMs } = this.#options
     const excused = model.unprovable(reader)
     const names = excused.map((one) => nameOf(reader, one))
-    // A replica that has run from the beginning needs no receipt for the values that it has.
-    const own = replica === this.#running && this.#generation === 1 ? [] : excused
+    const had = this.#had.get(replica) ?? {}
     const began = performance.eventLoopUtilization()
     for (let pauseMs = 1; ; pauseMs = Math.min(2 * pauseMs, 100)) {
       const delivered = await replica.delivered()
+      // A replica needs no receipt for a value that it has, so nothing excuses its loss.
+      const isLost = (name: string): boolean =>
+        name in had && delivered.settings?.[name] === undefined
+      const own = excused.filter((one) => !isLost(nameOf(reader, one)))
+      this.#had.set(replica, delivered.settings)
       const [first] = [
         ...model.check(reader, delivered, own),
         ...compareReplicas(delivered, fresh, names),
