@@ -33,7 +33,7 @@ export class Fleet {
     this.#options = options
   }
 
-  /** Starts the running replica once it has values. It starts anew if access to its own paths has changed. */
+  /** Starts the running replica once it has values. It starts again if access to its own paths has changed. */
   async deploy(): Promise<void> {
     const { model, reader } = this.#options
     const readable = usualNames.filter((name) => model.mayRead(reader, reader.prefix + name))
