@@ -11,7 +11,7 @@ import { areAmong, pathsNamedBy, Readership, type PathReaders } from '../../appr
 import type { Hex16, Path, ProposeBody, Revision } from '../../approval/types.js'
 import { caches, type Cache } from '../../base/caches.js'
 import { CountersignError } from '../../base/errors.js'
-import { aside } from '../../base/pacing.js'
+import { aside, isPaced } from '../../base/pacing.js'
 import { atOnce, mapInSteps, type Steps } from '../../base/steps.js'
 import { compareCodeUnits, type Json } from '../../signing/json.js'
 import { decodeStoredRevision, type ReadContext } from '../apply-context.js'
@@ -60,8 +60,6 @@ interface Scan {
   readonly harms: ReadonlyMap<Hex16, Harms>
   /** The id of the last activation that the scan covers. */
   readonly upTo: string
-  /** That activation, if the scan saw a transaction, which may have been dropped since. */
-  readonly uncommitted: Activation | undefined
 }
 
 const scansOf = caches.memoize<State, Cache<string, Scan>>(() => caches.recent(64))
@@ -76,10 +74,9 @@ export function findSplits(
   if (after.documents.length === 0) return []
   const finder = new HarmFinder(context, before, after)
   const name = `splits from ${before.digest} to ${after.digest}`
-  const kept = scansOf(state).get(name)
-  const isValid = !kept?.uncommitted || state.activations.get(kept.upTo) === kept.uncommitted
-  const scanned = aside(name, whileOpen(state, finder.scan(isValid ? kept : undefined)))
-  scansOf(state).set(name, scanned)
+  const scanned = aside(name, whileOpen(state, finder.scan(scansOf(state).get(name))))
+  // Without pacing, the steps run inside the transaction, which may be dropped.
+  if (isPaced() || !state.journal.isOpen) scansOf(state).set(name, scanned)
   // The steps have not seen what the running entry has activated.
   const { harms } = atOnce(finder.scan(scanned))
   const outside = new Set(
@@ -178,7 +175,6 @@ class HarmFinder {
     const { state } = this.#context
     const [upTo = ''] = state.writeIndex.latestActivations(1)
     if (earlier?.upTo === upTo) return earlier
-    const uncommitted = state.journal.isOpen ? state.activations.get(upTo) : undefined
     const ids = earlier
       ? [...state.writeIndex.activationsFrom(earlier.upTo)]
       : yield* this.#live(indexOfActivationRowId(upTo || '0'))
@@ -192,7 +188,7 @@ class HarmFinder {
       else harms.set(change.changeId, found)
       yield 0
     }
-    return { harms, upTo, uncommitted }
+    return { harms, upTo }
   }
 
   /** Returns the ids of the activations that readers may still get, or that may be undone. */
