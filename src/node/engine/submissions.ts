@@ -64,6 +64,8 @@ export class Submissions {
   readonly #gate = new AppendGate()
   /** Commands in flight that could make a later Tick or checkpoint invalid. */
   readonly #invalidating = new Set<Command>()
+  /** The keys whose proposal of a restriction or a scope is being checked. */
+  readonly #scanning = new Set<string>()
   #lastId = 0
   #refused = { notLeader: 0, bytesWaiting: 0, commandsWaiting: 0 }
   #heldBack: string | null = null
@@ -80,6 +82,8 @@ export class Submissions {
     await leaderWait.untilKnown()
     const isLarge = hasLargeBody(command) || hasLargeParts(command)
     const suspects = isLarge ? await this.#prepare(command) : undefined
+    if (hasFeature(options.machine.featureLevel, 'sameReaders') && namesReaders(command))
+      await this.#scanAhead(command)
     let result = options.admitForged ? null : this.#precheck(command, suspects)
     while (result === 'too early') {
       this.#checkRoom()
@@ -268,6 +272,26 @@ export class Submissions {
     })
   }
 
+  /**
+   * Checking a restriction reads the whole tree, and later entries would wait for that. So the leader fills its cache
+   * first, and a key gets such entries into the log no faster than a node can check them.
+   */
+  async #scanAhead(command: Submit): Promise<void> {
+    const { machine, verify, turns } = this.#parts.options
+    if (!this.#parts.leadership.leads || machine.check(command, verify).kind !== 'append') return
+    const { keyId } = command.envelope
+    if (this.#scanning.has(keyId)) {
+      const message = 'An earlier proposal with this key is still being checked. Retry in a moment.'
+      throw new CountersignError('BUSY', message)
+    }
+    this.#scanning.add(keyId)
+    try {
+      await turns.run(paced(() => machine.dryRun(command, verify)))
+    } finally {
+      this.#scanning.delete(keyId)
+    }
+  }
+
   /** Does the slow parts of the pre-check in several turns. The check that counts must share a turn with what follows. */
   async #prepare(command: Command): Promise<Suspects | null | undefined> {
     const { machine, verify, turns } = this.#parts.options
@@ -326,6 +350,16 @@ export class Submissions {
 
 const hasLargeBody = (command: Command): boolean =>
   command.kind === 'submit' && command.envelope.body.length > limits.bodyBytesMax
+
+type Submit = Extract<Command, { kind: 'submit' }>
+
+/** A body is canonical JSON, so a path has only this spelling. */
+function namesReaders(command: Command): command is Submit {
+  if (command.kind !== 'submit') return false
+  const { buffer, byteOffset, length } = command.envelope.body
+  const body = Buffer.from(buffer, byteOffset, length)
+  return body.includes('"path":"/sys/readers/') || body.includes('"path":"/sys/people/')
+}
 
 const hasLargeParts = (command: Command): boolean =>
   command.kind === 'submit' &&
