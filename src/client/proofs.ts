@@ -224,9 +224,12 @@ export class Proofs {
   }
 }
 
-export function unproven(finding: string): CountersignError {
-  const message = `The answer of a node could not be verified: ${finding}.`
-  return new CountersignError('UNPROVEN', message, { details: { finding } })
+export function unproven(
+  finding: string,
+  advice: { readonly next?: string } = {},
+): CountersignError {
+  const message = `The answer of a node could not be verified: ${finding.replace(/\.$/, '')}.`
+  return new CountersignError('UNPROVEN', message, { details: { finding, ...advice } })
 }
 
 /** Reports whether a path equals `prefix`, or is under it if `prefix` ends in `/`. */

@@ -15,6 +15,9 @@ import { inGroups, type Some } from './call-groups.js'
 import { isBelow, unproven, type Proofs, type ProvenWrites } from './proofs.js'
 import type { ConfigReadOptions, ProvenRead, Read, Snapshot } from './types.js'
 
+const rewriteAdvice =
+  'The change also writes paths that this reader may not read. Write its own paths again with `countersign propose --rewrite PREFIX`, or have it named under /sys/readers/ (docs/read-access.md).'
+
 /** `address` pins the read to one node. */
 export type ReadFrom = ConfigReadOptions & { readonly address?: string }
 
@@ -180,7 +183,8 @@ export class ProvenReads {
     } catch (thrown) {
       const { code, message } = CountersignError.from(thrown)
       if (this.#reads.isRetryable(code) || code === 'CANCELLED') throw thrown
-      throw unproven(`${code}: ${message}`)
+      const isRestricted = code === 'NOT_A_READER' || code === 'TOKEN_NEEDED'
+      throw unproven(`${code}: ${message}`, isRestricted ? { next: rewriteAdvice } : {})
     }
   }
 

@@ -293,3 +293,9 @@ await t.test('an edge gives the verified history of a path, with its receipts', 
   )
   t.same(seen, [first], 'a watch that did not ask to skip ends there, as at a node')
 })
+
+await t.test('a new replica that cannot verify such a change names the cure', async (t) => {
+  const { set, service } = await setup(t)
+  set({ '/prod/shop/port': 2, [secret]: 2 })
+  await t.rejects(service(), { code: 'UNPROVEN', details: { next: /propose --rewrite/ } })
+})
