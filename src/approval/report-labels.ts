@@ -5,6 +5,9 @@ import type { UnitReport } from './types.js'
 /** Marks a unit that runs nothing, because it waits for its first values. */
 export const waitingLabel = 'countersign/waiting'
 
+/** Marks a unit that has accepted newer values, which its program gets at its next start. */
+export const restartDueLabel = 'countersign/restart-due'
+
 /** Adds the label only if it fits, because the nodes would refuse the whole report. */
 export function withLabel(report: UnitReport, name: string, value: string): UnitReport {
   const labels = [...(report.labels ?? []), { name, value }]

@@ -76,3 +76,4 @@ export {
   type ClockSample,
   type OwnClocks,
 } from './clocks.js'
+export { isRestartDue } from './units/own-labels.js'

@@ -10,6 +10,7 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import { badInput, usage, withAdvice } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
+import { shortId } from '../../base/short-id.js'
 import {
   composeChange,
   previewMessage,
@@ -44,6 +45,11 @@ export async function proposeRewrite(
     (await session.cluster()).clusterId,
     places,
   )
+  const paths = new Set(rewrites.flatMap(({ ops }) => ops.map(({ path }) => path)))
+  await refuseHeldBack(
+    client,
+    entries.flatMap(({ path, changeId }) => (paths.has(path) ? changeId : [])),
+  )
   for (const place of places.filter((one) => one.endsWith('/')))
     await warnOfUnreadable(session, place)
   for (const remark of remarks) session.output.warn(escapeLine(remark))
@@ -60,6 +66,28 @@ export async function proposeRewrite(
     })
     return { ...composed, isRewrite: true }
   })
+}
+
+/** A node answers for at most this many changes at once. */
+const changesPerQuestion = 100
+
+/** Units that hold a change back run with earlier values. A rewrite would not carry those, and a restriction could then hide them. */
+async function refuseHeldBack(
+  client: CountersignClient,
+  written: readonly string[],
+): Promise<void> {
+  const all = [...new Set(written)]
+  while (all.length > 0) {
+    const changeIds = all.splice(0, changesPerQuestion)
+    const { value } = await client.adoption({ changeIds })
+    const held = value.find(({ states }) => (states.refused ?? 0) > 0)
+    if (held === undefined) continue
+    const id = shortId(held.changeId)
+    throw badInput(
+      `Some units refuse change ${id}, so they would refuse a rewrite of its values too.`,
+      `First correct those values, or roll the change back. See why they refuse it: countersign show ${id}`,
+    )
+  }
 }
 
 /** A rollback could bring the old layout back. So a rewrite gets stages and a rollback only if the nodes or its author ask for them. */

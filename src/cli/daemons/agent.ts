@@ -16,6 +16,7 @@ import type { Session } from '../session.js'
 import { addReaderOptions, readerOf, type ReaderOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { runChecks } from './agent-check.js'
+import { findMemoryFile } from './service-state.js'
 import { failureText } from './failure-line.js'
 import { actAsService, claimUnitName, type JoinedService } from './as-service.js'
 import { readTextFile } from '../../formats/index.js'
@@ -54,9 +55,12 @@ export function define(command: Command, open: OpenSession): void {
         nodeFile: nodeFileOf(plan),
       })
       const unit = joined && { unit: options.unit ?? (await claimUnitName(session, joined)) }
+      const isUsual = plan.memory === `${session.resolve(file)}.memory`
+      const memory =
+        joined && isUsual ? await findMemoryFile(session, joined.id, plan.memory) : plan.memory
       await install(
         session,
-        await withIdentity(plan, joined),
+        await withIdentity({ ...plan, memory }, joined),
         { ...options, ...unit },
         startWithinMs,
       )

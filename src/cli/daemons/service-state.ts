@@ -1,8 +1,9 @@
 /** Where a joined service keeps what it needs for a start without the cluster. Its own folder may be read-only. */
-import { constants, copyFile, readdir } from 'node:fs/promises'
+import { access, constants, copyFile, readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { exists } from '../../base/durable-files.js'
 import { cacheFolderOf, makeCacheFolder } from '../../client/joined-folder.js'
+import { sha256OfText } from '../../signing/index.js'
 import { readScope, scopeFileOf, writeScope, type CachedScope } from '../joined-services.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -56,4 +57,19 @@ export async function openDefaultCache(session: Session, id: string): Promise<st
     `countersign: ${escapeLine(own)} cannot be written, so ${id} cannot start while the cluster is down. Name another folder with --cache.`,
   )
   return undefined
+}
+
+/** Returns the agent's memory file, or one in the service's cache if it cannot be made, as beside a plan in a ConfigMap. */
+export async function findMemoryFile(session: Session, id: string, usual: string): Promise<string> {
+  if (await exists(usual)) return usual
+  try {
+    await access(path.dirname(usual), constants.W_OK)
+    return usual
+  } catch {
+    const name = `${sha256OfText(usual).slice(0, 12)}-${path.basename(usual)}`
+    for (const folder of await cacheFoldersOf(session, id)) {
+      if (await makeCacheFolder(folder)) return path.join(folder, name)
+    }
+    return usual
+  }
 }

@@ -117,6 +117,11 @@ function explain(
         restrictedCure +
           (level === undefined ? '' : ' Also upgrade it: its older version cannot skip a change.'),
       ]
+    case 'locked-out':
+      return [
+        'cannot follow: its key is refused',
+        'Its log says why. Restart it with a valid key, or stop it if it is retired.',
+      ]
     case 'older':
       return [
         'runs an older version',

@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto'
 import {
   reasonOf,
+  restartDueLabel,
   waitingLabel,
   withGaps,
   withLabel,
@@ -46,6 +47,12 @@ export interface ReporterOptions {
   readonly clock?: Clock
 }
 
+interface Lack {
+  /** The revisions that delivered the changes which the unit holds back. */
+  readonly heldBack?: readonly number[]
+  readonly isRestartDue?: boolean
+}
+
 export class Reporter {
   readonly #options: ReporterOptions
   readonly #clock: Clock
@@ -56,7 +63,7 @@ export class Reporter {
   #wake = new AbortController()
   #revision = 0
   #isWaiting = false
-  #heldBack: readonly number[] = []
+  #lack: Lack = {}
   #problem: UnitProblem | undefined
   /** When it last took newer values. If it goes back from them, the harm began then. */
   #appliedAt: number | undefined
@@ -95,14 +102,14 @@ export class Reporter {
     await waiting.catch(() => undefined)
   }
 
-  /** Sets the revision that the unit runs with, why it lacks a later one, and the deliveries that it has left out. */
+  /** Sets the revision that the unit runs with, and why it lacks other changes. */
   set(
     revision: number,
     problem: UnitProblem | undefined,
     isWaiting = false,
-    heldBack: readonly number[] = [],
+    lack: Lack = {},
   ): void {
-    this.#heldBack = heldBack
+    this.#lack = lack
     this.#isWaiting = isWaiting
     if (revision === this.#revision && isSameProblem(problem, this.#problem)) return
     if (revision > this.#revision && problem?.kind !== 'reverted')
@@ -195,7 +202,7 @@ export class Reporter {
   async #unit(hasLeft: boolean): Promise<UnitReport> {
     const { reader, reads, readMode, isOnce = false } = this.#options
     const revision = this.#revision
-    const heldBack = this.#heldBack
+    const { heldBack = [], isRestartDue = false } = this.#lack
     const skipped = (this.#options.skipped?.() ?? []).map((one) => one.revision)
     const own = this.#dated(this.#problem)
     // A change that is held back may stay so for long, and must not hide the harm of a later one.
@@ -211,9 +218,9 @@ export class Reporter {
       ...(hasLeft && { presence: 'left' }),
     }
     const report = readMode === undefined ? state : withReadMode(state, readMode)
-    return this.#isWaiting
-      ? withLabel(report, waitingLabel, 'yes')
-      : withGaps(withGaps(report, 'held-back', heldBack), 'skipped', skipped)
+    if (this.#isWaiting) return withLabel(report, waitingLabel, 'yes')
+    const lacking = withGaps(withGaps(report, 'held-back', heldBack), 'skipped', skipped)
+    return isRestartDue ? withLabel(lacking, restartDueLabel, 'yes') : lacking
   }
 
   #dated(problem: UnitProblem | undefined): UnitProblem | undefined {

@@ -259,8 +259,8 @@ export class Uptake {
     this.#needsListing = held !== nothingHeld
     this.#refusal = undefined
     this.#hasValues = true
-    // A program that takes long to start no longer waits.
-    if (this.#used.revision === 0) this.#report()
+    // A program may take long to start with these values, and the nodes should know meanwhile that it has them.
+    if (this.#used.revision === 0 || this.#options.isSupervised === true) this.#report()
     this.#use([...edits.keys()])
     reporter?.watchHealth()
     return null
@@ -407,6 +407,8 @@ export class Uptake {
     const heldProblem = revision === 0 ? undefined : this.#heldProblem
     const heldBack = revision === 0 ? [] : this.#held.changes.map(deliveryOf)
     const problem = this.#obstacle ?? failure ?? heldProblem
-    this.#options.reporter?.set(revision, problem, isWaiting, heldBack)
+    const isRestartDue =
+      this.#options.isSupervised === true && revision > 0 && revision < this.#running.revision
+    this.#options.reporter?.set(revision, problem, isWaiting, { heldBack, isRestartDue })
   }
 }

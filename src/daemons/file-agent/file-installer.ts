@@ -15,7 +15,7 @@ import { textsIn, Undeliverable } from '../../formats/settings/deliver.js'
 import { runCommand } from '../run-command.js'
 import { createReporter, type Installer, type InstallerOptions } from './installer.js'
 import type { Configuration } from './memory.js'
-import { putInPlace } from './put-in-place.js'
+import { putInPlace, RefusedBefore } from './put-in-place.js'
 import { readModeOf, type Plan, type Reload } from './read-plan.js'
 import {
   emptyRefusal,
@@ -120,10 +120,11 @@ export class FileInstaller implements Installer {
 
   /** Throws a failure that ends the agent, and otherwise plans the next attempt. */
   #planRetry(): void {
-    const { memory, wallMs, isOnce } = this.#options
+    const { memory, wallMs, isOnce, warn } = this.#options
     const failure = this.#failure
     this.#failure = null
-    if (failure !== null && (isOnce || failure.code === 'INTERNAL')) throw failure
+    if (isOnce && failure instanceof RefusedBefore) warn(failure)
+    else if (failure !== null && (isOnce || failure.code === 'INTERNAL')) throw failure
     if (failure === null && memory.isKept) {
       this.#retryAtMs = Infinity
       return

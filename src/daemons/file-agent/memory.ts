@@ -80,6 +80,8 @@ interface Stored {
     readonly bytes: string | null
     readonly mode?: number | undefined
   }[]
+  /** The digest of the files on which the last reload failed, while it worked with the previous ones. */
+  readonly refused?: string | undefined
   readonly accepted?: KeptValues | null
   readonly release?: AppliedReleases | null
   /** The changes that the values lack. */
@@ -143,6 +145,10 @@ export class Memory {
 
   get accepted(): KeptValues | null {
     return this.#stored.accepted ?? null
+  }
+
+  get refused(): string | undefined {
+    return this.#stored.refused
   }
 
   get skipped(): readonly Skip[] {
@@ -210,7 +216,12 @@ export class Memory {
       ),
       takenSecret: files.filter(({ hasSecret }) => hasSecret).map(({ to }) => to),
       former: [],
+      refused: undefined,
     })
+  }
+
+  learnRefused(digest: string): void {
+    this.#remember({ refused: digest })
   }
 
   /** It is written with the next values. */

@@ -4,6 +4,7 @@ import path from 'node:path'
 import { CountersignError } from '../../base/errors.js'
 import { readFailure } from '../../base/failures.js'
 import { followLinks, removeDrafts } from '../../base/replace-file.js'
+import { sha256Hex, sha256OfText } from '../../signing/index.js'
 import type { FormerFile, Memory } from './memory.js'
 import { placeFile, statFile, writeFailure } from './place-file.js'
 import type { Plan, Reload } from './read-plan.js'
@@ -32,6 +33,7 @@ export async function putInPlace(
   const rendered = renderFiles(plan, values, warn)
   // Restore first, or the leftovers of a failed attempt would count as the previous files.
   await putBack(memory)
+  if (plan.reload === undefined && memory.refused !== undefined) await refuseAgain(memory, rendered)
   const changed: (RenderedFile & { readonly former: FormerFile })[] = []
   for (const file of rendered) {
     const { to, hasSecret } = file
@@ -71,10 +73,36 @@ export async function putInPlace(
   const failure = plan.reload === undefined ? null : await run(plan.reload)
   if (plan.reload !== undefined && failure !== null) {
     await putBack(memory)
-    throw reloadFailed(plan, failure, await run(plan.reload))
+    const second = await run(plan.reload)
+    if (second === null) memory.learnRefused(digestOf(rendered))
+    throw reloadFailed(plan, failure, second)
   }
   memory.learnTaken(rendered)
   return changed.map(({ to }) => to)
+}
+
+/** The service has its last good files, so this failure must not keep it from starting. */
+export class RefusedBefore extends CountersignError {}
+
+const digestOf = (files: readonly RenderedFile[]): string =>
+  sha256OfText(files.map((file) => `${file.to} ${sha256Hex(contentOf(file))}`).join('\n'))
+
+/** Before the service starts, no reload can tell that it refuses these files. So it gets those that it last accepted. */
+async function refuseAgain(memory: Memory, files: readonly RenderedFile[]): Promise<void> {
+  if (memory.refused !== digestOf(files)) return
+  const missing: FormerFile[] = []
+  for (const file of files) {
+    const { to, hasSecret } = file
+    if ((await readFormer(to)) !== null) continue
+    const bytes = memory.taken(to)
+    if (bytes === null) return
+    missing.push({ to, bytes, mode: newMode(file, memory.hasTakenSecret(to) ?? hasSecret) })
+  }
+  await memory.keepFormer(missing)
+  await putBack(memory)
+  const message = 'The last reload failed with these values, so the previous files stay.'
+  const next = 'Correct the values. An agent that reloads the service tries them again.'
+  throw new RefusedBefore('RELOAD_FAILED', message, { details: { next } })
 }
 
 /** The mode of a file that does not exist. Undefined is the default. */

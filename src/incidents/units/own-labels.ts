@@ -1,5 +1,11 @@
 /** The labels of a unit. Our own programs say more about it by some, since released nodes refuse new fields in a report. */
-import { waitingLabel, withLabel, type Label, type UnitReport } from '../../approval/index.js'
+import {
+  restartDueLabel,
+  waitingLabel,
+  withLabel,
+  type Label,
+  type UnitReport,
+} from '../../approval/index.js'
 import type { KnownUnit } from './types.js'
 
 const processesLabel = 'countersign/processes'
@@ -11,6 +17,9 @@ const labelOf = ({ labels }: KnownUnit, name: string): string | undefined =>
 export function isOnlySignalled(unit: KnownUnit): boolean {
   return labelOf(unit, 'countersign/on-change') !== undefined
 }
+
+export const isRestartDue = (unit: KnownUnit): boolean =>
+  isOnlySignalled(unit) || labelOf(unit, restartDueLabel) !== undefined
 
 export function processesOf(unit: KnownUnit): number {
   return unit.processes ?? (Number.parseInt(labelOf(unit, processesLabel) ?? '') || 1)

@@ -101,6 +101,11 @@ export class Callers {
     return { ...identity, person: null }
   }
 
+  /** Returns the signer of a token that has been verified, also if their key no longer counts. */
+  signerOf(authorization: string): Id | undefined {
+    return this.#verified.get(tokenIn(authorization) ?? '')?.person
+  }
+
   #take(what: keyof RefusedCalls, person: string): void {
     const waitMs = this.#limits[what].waitMs(person)
     if (waitMs === 0) {
@@ -113,7 +118,7 @@ export class Callers {
   }
 
   #claimIn(authorization: string): Claim {
-    const token = /^bearer +(\S+)$/i.exec(authorization)?.[1]
+    const token = tokenIn(authorization)
     if (token === undefined || token.length > tokenCharactersMax) {
       throw refused('it is not of the form `Bearer <token>`')
     }
@@ -170,6 +175,9 @@ export function activeKeyOf(documents: Documents, keyId: string): PersonKey {
   invariant(key !== undefined, 'A key that counts is registered.')
   return key
 }
+
+const tokenIn = (authorization: string): string | undefined =>
+  /^bearer +(\S+)$/i.exec(authorization)?.[1]
 
 function envelopeIn(token: string) {
   const json = tryParseJson(Buffer.from(token, 'base64url').toString()) as Json | undefined

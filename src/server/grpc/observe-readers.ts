@@ -84,6 +84,20 @@ export function observeWatch(
   }
 }
 
+/** It is never a fault, or the thief of a revoked key could still make the cluster's check fail. */
+export function noteRefusedWatch(
+  { callers, sightings }: Pick<ServiceContext, 'callers' | 'sightings'>,
+  call: Pick<Call, 'metadata' | 'getPeer'>,
+  { code }: CountersignError,
+): void {
+  if (sightings === undefined || code !== 'TOKEN_REFUSED') return
+  const person = callers.signerOf(call.metadata.get('authorization').join())
+  if (person === undefined) return
+  const who = { person, host: addressOf(call.getPeer()) }
+  if (sightings.attempt(who, `${who.host} ${person}`)() >= attemptsOfStuck)
+    sightings.note({ ...who, kind: 'locked-out' })
+}
+
 /** A reader that starts asks for the receipts of its values, and asks once more if it is refused one. */
 export function noteRefusedReceipt(
   context: ReaderContext,

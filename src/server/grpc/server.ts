@@ -58,6 +58,7 @@ import { refuseCall } from './refuse-call.js'
 import { reportHandlers, type AdoptionSource } from './report-handlers.js'
 import { signalsService } from './signals-service.js'
 import { addHealth, addReflection } from './standard-services.js'
+import { noteRefusedWatch } from './observe-readers.js'
 import { toGrpcStatus } from './to-grpc-status.js'
 import { Watches, type WhyStale } from './watches.js'
 
@@ -236,7 +237,7 @@ async function serve(
     pushAll(services, serviceIn(methods))
     const anonymousService = serviceFor(everybody)
     for (const [name, method] of Object.entries(methods)) {
-      const handler = forReader(name, { callers, refuseSurplus }, anonymousService, serviceFor)
+      const handler = forReader(name, { ...context, refuseSurplus }, anonymousService, serviceFor)
       server.addService({ [name]: definitionOf(method) }, { [name]: handler })
     }
   }
@@ -298,8 +299,7 @@ function serviceIn(methods: Readonly<Record<string, AnyMethod>>): readonly strin
   return first?.path.split('/').slice(1, 2) ?? []
 }
 
-interface ConnectionGuard {
-  readonly callers: Callers
+interface ConnectionGuard extends Pick<ServiceContext, 'callers' | 'sightings'> {
   /** Throws BUSY for a peer that connected while the port was full. */
   readonly refuseSurplus: (peer: string) => void
 }
@@ -307,7 +307,7 @@ interface ConnectionGuard {
 /** Wraps every handler, so that no call can return more than its reader may see. */
 function forReader(
   name: string,
-  { callers, refuseSurplus }: ConnectionGuard,
+  { callers, sightings, refuseSurplus }: ConnectionGuard,
   anonymousService: UntypedServiceImplementation,
   serviceFor: ServiceFor,
 ): UntypedHandleCall {
@@ -328,6 +328,8 @@ function forReader(
       const run = service[name] as (call: AnyCall, callback?: sendUnaryData<Buffer>) => void
       run(call, callback)
     } catch (error) {
+      if (name === 'watch')
+        noteRefusedWatch({ callers, sightings }, call, CountersignError.from(error))
       if (callback !== undefined) callback(toGrpcStatus(error))
       else failStream(call as ServerWritableStream<Buffer, Buffer>, error)
     }

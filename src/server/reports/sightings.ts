@@ -19,7 +19,7 @@ interface Room {
   readonly attempts: Map<string, { readonly count: number; readonly endedMs: number }>
 }
 
-const kindsAtEdges: readonly string[] = ['older', 'stuck', 'restricted', 'skipping']
+const kindsAtEdges: readonly string[] = ['older', 'stuck', 'restricted', 'skipping', 'locked-out']
 /** An edge repeats what it sees every five seconds. */
 const passedOnMs = 12_000
 

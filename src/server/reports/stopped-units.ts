@@ -1,7 +1,8 @@
 /** Finds the services whose units refuse a change, or stay behind without saying why. */
+import { deploymentsPrefix, readModeTextIn } from '../../approval/index.js'
 import { eachInSteps, filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
-import type { KnownUnit } from '../../incidents/index.js'
+import { isRestartDue, type KnownUnit } from '../../incidents/index.js'
 import type { ReaderFinding } from '../../wire/index.js'
 import { behindMsMax, sightingsPerSourceMax } from './limits.js'
 
@@ -18,6 +19,10 @@ const queueKey = ({ person, reads, revision }: KnownUnit): string =>
 const isThere = ({ presence, problem, isReplaced }: KnownUnit): boolean =>
   presence === 'reporting' && !isReplaced && problem?.kind !== 'silent'
 
+/** A program may be meant to restart late, and a release may take many minutes to roll out. */
+const mayTakeLong = (unit: KnownUnit): boolean =>
+  isRestartDue(unit) || unit.reads.every((path) => path.startsWith(deploymentsPrefix))
+
 export class StoppedUnits {
   #queues: ReadonlyMap<string, Queue> = new Map();
 
@@ -33,6 +38,7 @@ export class StoppedUnits {
       (unit) =>
         isThere(unit) &&
         unit.revision > 0 &&
+        !mayTakeLong(unit) &&
         (stragglers.has(unit) || this.#queueOf(unit) !== undefined),
     )
     const queues = new Map<string, Queue>()
@@ -62,7 +68,8 @@ export class StoppedUnits {
       const finding = found.get(key) ?? {
         kind,
         person,
-        isFault: true,
+        // A unit of an older build does not say when it waits on purpose.
+        isFault: isRefusing || readModeTextIn(unit.labels) !== '',
         units: 0,
         revision: isRefusing ? problem.revision : unit.revision,
         ...(reads.every(isPublic) && { name: unit.unit }),

@@ -74,3 +74,25 @@ await t.test('only its owner can read a new file with an opened secret', async (
   t.match(await install(values, ['/app/key']), /k holds an opened secret, and every user can read/)
   t.equal(await modeOf('k'), 0o644, 'the service may need that')
 })
+
+await t.test('a run without a reload does not write what the last reload refused', async (t) => {
+  const folder = t.testdir({
+    'plan.yaml': 'service: app\nreload: [reload]\nfiles: [{from: /app/a, to: a}]',
+  })
+  const plan = await readPlan(path.join(folder, 'plan.yaml'))
+  const { reload: _reload, ...atBoot } = plan
+  const read = () => readFile(path.join(folder, 'a'), 'utf8')
+  const install = async (its: typeof plan, value: string): Promise<void> => {
+    const memory = await Memory.open(plan.memory, ['x'])
+    const run = async () => ((await read()) === 'bad' ? 'failed' : null)
+    const values = { values: new Map([['/app/a', value]]), secrets: new Map<string, never>() }
+    await putInPlace({ plan: its, memory, run }, values).finally(() => memory.keep())
+  }
+  await install(plan, 'good')
+  await t.rejects(install(plan, 'bad'), /Restored/)
+  await rm(path.join(folder, 'a'))
+  await t.rejects(install(atBoot, 'bad'), /previous files stay/)
+  t.equal(await read(), 'good')
+  await install(atBoot, 'fixed')
+  t.equal(await read(), 'fixed')
+})

@@ -79,7 +79,9 @@ await t.test(
 
 await t.test('units that take a change in turns are not stuck, and the one that stays is', (t) => {
   const { state, after } = setup()
-  state.units = ['a', 'b', 'c'].map((name) => unit(name, { revision: 1 }))
+  state.units = ['a', 'b', 'c'].map((name) =>
+    unit(name, { revision: 1, labels: [{ name: 'countersign/reads', value: 'library' }] }),
+  )
   t.same(after(0), [])
   for (const [at, name] of ['a', 'b'].entries()) {
     state.units[at] = unit(name)
@@ -92,6 +94,18 @@ await t.test('units that take a change in turns are not stuck, and the one that 
   state.units[2] = unit('c')
   t.same(after(0), [])
   t.end()
+})
+
+await t.test('a unit that restarts late on purpose fails no check', async (t) => {
+  const { state, after } = setup()
+  state.units = [
+    ...['restart-due', 'on-change'].map((name) =>
+      unit(name, { revision: 1, labels: [{ name: `countersign/${name}`, value: 'yes' }] }),
+    ),
+    unit('older', { revision: 1 }),
+  ]
+  after(0)
+  t.match(after(behindMsMax), [{ name: 'older', units: 1, isFault: false }])
 })
 
 await t.test(

@@ -107,6 +107,23 @@ await t.test('the next start follows a scope that has moved', async (t) => {
   t.match(await exec('mail'), 'FROM=c')
 })
 
+await t.test('status names a running service whose key is refused', async (t) => {
+  const setStatus = async (status: string): Promise<void> => {
+    const person = JSON.parse(await run('team', 'get /sys/people/mail')) as object
+    writeFileSync(at('team', 'mail.json'), JSON.stringify({ ...person, status }))
+    await carry('propose --set-file /sys/people/mail=mail.json --title Status')
+  }
+  await setStatus('suspended')
+  writeFileSync(at('mail', 'wait.sh'), 'until [ -e done ]; do sleep 1; done')
+  const unit = start('mail', 'exec -- sh wait.sh')
+  let text = ''
+  while (!text.includes('reader mail')) text = await run('team', 'status --check')
+  t.match(text, 'its key is refused')
+  writeFileSync(at('mail', 'done'), '')
+  await unit.ended
+  await setStatus('active')
+})
+
 await t.test('the cache goes to --cache, the folder, the state folder, or nowhere', async (t) => {
   await exec(replica('named', '{}'), '--cache here')
   t.match(readdirSync(at('named', 'here')).join(), 'config-')
