@@ -104,7 +104,7 @@ export class HeldConfig implements Config, FreshnessEvents {
   }
   /** Values whose wrong type has been reported, so that each is reported once. */
   readonly #reported = new WeakSet<VersionedValue>()
-  /** The latest problem of each code that had no listener, as at the start. The first listener gets them. */
+  /** The latest problem of each code and change that had no listener, as at the start. The first listener gets them. */
   readonly #unheard = new Map<string, CountersignError>()
   #names: SettingNames | undefined
   #source: Source | null = null
@@ -247,7 +247,8 @@ export class HeldConfig implements Config, FreshnessEvents {
   }
 
   problem(error: CountersignError): void {
-    if (this.#listeners.problem.size === 0) this.#unheard.set(error.code, error)
+    if (this.#listeners.problem.size === 0)
+      this.#unheard.set(JSON.stringify([error.code, error.details['changeId']]), error)
     void this.#notify('problem', error)
   }
 

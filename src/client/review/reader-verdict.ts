@@ -102,7 +102,7 @@ function explain(
     case 'refusing':
       return [
         `refuses or holds back the change of index ${revision}`,
-        'Its log and `countersign show CHANGE` say why. Correct the values, or roll that change back.',
+        'Its log says why, and `countersign changes` lists the latest changes. Correct the values, or roll that change back.',
       ]
     case 'behind':
       return [

@@ -32,6 +32,7 @@ export class FileInstaller implements Installer {
   readonly #uptake: Uptake
   #last: Configuration | null = null
   #isDue = false
+  #isFailedRun = false
   #isInstalling = false
   #failure: CountersignError | null = null
   #secrets: readonly string[] = []
@@ -86,10 +87,8 @@ export class FileInstaller implements Installer {
   async stop(): Promise<void> {
     await this.#uptake.stop()
     await this.#kept
-    const { problem, running } = this.#uptake
-    // A single run that has passed a held-back change must leave, or its silence would count against a later one.
-    const hasLeft =
-      !this.#options.isOnce || problem === undefined || problem.revision < running.revision
+    // A single run that has only held a change back must leave, or later stages would wait for it.
+    const hasLeft = !this.#isFailedRun || this.#uptake.problem === undefined
     await this.#reporter?.stop({ hasLeft })
   }
 
@@ -123,6 +122,7 @@ export class FileInstaller implements Installer {
     const { memory, wallMs, isOnce, warn } = this.#options
     const failure = this.#failure
     this.#failure = null
+    this.#isFailedRun = isOnce && failure !== null && !(failure instanceof RefusedBefore)
     if (isOnce && failure instanceof RefusedBefore) warn(failure)
     else if (failure !== null && (isOnce || failure.code === 'INTERNAL')) throw failure
     if (failure === null && memory.isKept) {

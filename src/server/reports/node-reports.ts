@@ -72,7 +72,7 @@ export class NodeReports implements Fleet {
     this.review = options.review
     this.deliveries = options.deliveries
     this.signalProblems = options.signalProblems
-    this.#survey = new ReaderSurvey(this, present)
+    this.#survey = new ReaderSurvey(this, present, () => this.#listening.now())
     this.sightings = this.#survey.sightings
     this.#listening = new Listening(() => clock.wallMs(), { standsIn: standsInBy(present, clock) })
     this.#relay = new ReportRelay({

@@ -1,4 +1,5 @@
 /** A node's list of the readers that cannot follow. It is made in the background, so that asking for it costs nothing. */
+import { filterInSteps } from '../../base/lists-in-steps.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import { selectFindings } from '../../client/review/index.js'
@@ -12,6 +13,8 @@ import { StoppedUnits } from './stopped-units.js'
 const trackEveryMs = 10_000
 /** A peer repeats its list every two seconds while that is not empty. */
 const peerListMs = 6000
+/** The last report of a single run of the agent counts for long after its end. */
+const unheardMsMax = 60_000
 /** More than an honest peer sends. */
 const peerListMax = 100
 
@@ -23,6 +26,7 @@ export class ReaderSurvey {
   readonly #fleet: Fleet
   readonly #present: PresentState
   readonly #nowMs: () => number
+  readonly #wallMs: () => number
   readonly #units = new StoppedUnits()
   readonly #ofPeers = new Map<
     string,
@@ -30,10 +34,16 @@ export class ReaderSurvey {
   >()
   #trackedAtMs = Number.NEGATIVE_INFINITY
 
-  constructor(fleet: Fleet, present: PresentState, nowMs: () => number = () => performance.now()) {
+  constructor(
+    fleet: Fleet,
+    present: PresentState,
+    wallMs: () => number,
+    nowMs: () => number = () => performance.now(),
+  ) {
     this.#fleet = fleet
     this.#present = present
     this.#nowMs = nowMs
+    this.#wallMs = wallMs
     this.sightings = new Sightings(nowMs)
   }
 
@@ -52,7 +62,11 @@ export class ReaderSurvey {
   }
 
   *#findUnits(nowMs: number): Steps<readonly ReaderFinding[]> {
-    const units = yield* this.#fleet.units()
+    const sinceMs = this.#wallMs() - unheardMsMax
+    const units = yield* filterInSteps(
+      yield* this.#fleet.units(),
+      ({ heardAt }) => heardAt >= sinceMs,
+    )
     if (units.length === 0) return []
     if (nowMs - this.#trackedAtMs >= trackEveryMs) {
       this.#trackedAtMs = nowMs

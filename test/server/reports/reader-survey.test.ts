@@ -44,7 +44,12 @@ function setup() {
     units: () => mapInSteps(state.units, (one) => one),
     deliveries: () => state.changes,
   }
-  const survey = new ReaderSurvey(fleet, present, () => state.nowMs)
+  const survey = new ReaderSurvey(
+    fleet,
+    present,
+    () => 0,
+    () => state.nowMs,
+  )
   const after = (ms: number): ReaderSurvey['all'] => {
     state.nowMs += ms
     atOnce(survey.update())
@@ -69,6 +74,7 @@ await t.test(
     ])
     state.units = [
       unit('cured'),
+      unit('ended', { heardAt: -61_000, problem }),
       unit('gone', { presence: 'left', problem }),
       unit('dead', { problem: { ...problem, kind: 'silent' } }),
     ]
