@@ -1,7 +1,8 @@
 /** What a careless member proposes. */
 import type { Outcome } from '../../harness/process-cluster.js'
 import type { SeededRandom } from '../seeded-random.js'
-import type { Service } from './service.js'
+import { waitFor } from '../nemesis.js'
+import { withinMs, type Service } from './service.js'
 import type { Team } from './team.js'
 
 /** `db` and `db_host` clash with `db/host`, which each service has. */
@@ -21,6 +22,8 @@ export class Member {
   readonly #check: () => Promise<void>
   /** The names that awkward changes have written, or clash with. */
   readonly #awkward: (readonly [Service, string])[] = []
+  /** The paths that may hold a value which their service cannot take. */
+  readonly #dubious = new Set<string>()
   #texts = 0
 
   constructor(
@@ -65,6 +68,7 @@ export class Member {
 
   async #writeAwkward(name: string, value?: string): Promise<void> {
     const services = this.#someServices()
+    for (const one of services) this.#dubious.add(`/prod/${one.name}/${name}`)
     const names = name.startsWith('db') ? ['mode', 'db', 'db_host'] : ['mode']
     for (const one of services) for (const its of names) this.#awkward.push([one, its])
     await this.#write(services, (one, text) => [
@@ -89,6 +93,7 @@ export class Member {
     const file = await (random.chance(0.4)
       ? this.#team.file('store.p12', notUtf8)
       : this.#team.file('token.txt', 'a token'))
+    this.#dubious.add(`/prod/${service.name}/KEY`)
     await this.#write([service], () => [
       `--seal=/prod/${service.name}/KEY=${file}`,
       `--for=${name}`,
@@ -125,9 +130,30 @@ export class Member {
     if (outcome.ok || !followsAdvice) return
     const advice = /countersign (propose --rewrite .*)/.exec(outcome.error.message)?.[1]
     if (advice === undefined) return
-    const rewritten = await this.#carry(...advice.replaceAll('"', '').split(' '))
+    const rewritten = await this.#rewrite(advice.replaceAll('"', '').split(' '))
     const last = rewritten.ok ? await this.#carry(...words) : rewritten
     if (!last.ok) throw new Error(`The advice has not helped: ${last.error.message}`)
+  }
+
+  /** A rewrite is refused while units hold a change back, and advises to correct that first. */
+  async #rewrite(words: readonly string[]): Promise<Outcome> {
+    const isHeld = (outcome: Outcome): boolean =>
+      !outcome.ok && outcome.error.message.startsWith('Some units refuse')
+    let outcome = await this.#carry(...words)
+    if (!isHeld(outcome)) return outcome
+    for (const path of this.#dubious) {
+      await this.#carry(
+        'propose',
+        '--title=Correct',
+        path.endsWith('/db/host') ? `--set=${path}=corrected` : `--delete=${path}`,
+      )
+    }
+    this.#dubious.clear()
+    await waitFor('Units still refuse a change after its correction.', withinMs, async () => {
+      outcome = await this.#carry(...words)
+      return !isHeld(outcome)
+    })
+    return outcome
   }
 
   async #rollBack(): Promise<void> {
