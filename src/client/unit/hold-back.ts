@@ -118,7 +118,7 @@ class Search {
     )
   }
 
-  /** Of the values that do not fit together, the older ones were fine until the newest came. */
+  /** The newest write to a blamed path. Where several values clash, the older ones were fine until it came. */
   async #newestSuspect({ blame }: Undeliverable, held: HeldBack): Promise<PastWrite | undefined> {
     const values = this.#valuesOf(held)
     const known = [...values, ...(this.#running ?? [])].map(([path]) => path)
