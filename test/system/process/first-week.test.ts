@@ -18,10 +18,12 @@ const actual = new Map(['5', '11', '12', '13'].map((n) => [`10.0.0.${n}`, loopba
 const latest = new Map<string, Started>()
 let changes = 0
 
-/** Returns the block that follows the sentence that introduces the file. */
+/** Returns the block below the paragraph that names the file, however that paragraph is worded. */
 function fileOnPage(name: string): string {
-  const [, after = ''] = page.split(new RegExp(`(?:is|And|as) \`${name}\``))
-  return /```\w+\n([^]*?)```/.exec(after)?.[1] ?? ''
+  const blocks = [...page.matchAll(/((?:.+\n)+)\n```(?!console)\w+\n([^]*?)```/g)]
+  const [, , text] = blocks.find(([, lead]) => lead?.includes(`\`${name}\``)) ?? []
+  if (text === undefined) throw new Error(`The page shows no file ${name}.`)
+  return text
 }
 
 function save(who: string, name: string, text = fileOnPage(name)): void {
