@@ -370,6 +370,8 @@ export interface TallyBody extends Head {
    */
   readonly verdict: 'select' | 'pass' | 'recovered' | 'stood'
   readonly record?: UnitRecord
+  /** For `pass`: units that failed without the change are healthy with it, so the stage need not last its time. */
+  readonly cured?: true
   readonly selection?: Selection
   readonly counts: UnitCounts
   /** Since when the verdict holds, on the detector's clock. */

@@ -116,6 +116,8 @@ export interface TallyView extends Pick<
   TallyBody,
   'person' | 'stage' | 'verdict' | 'selection' | 'counts' | 'since'
 > {
+  /** Set on a pass which says that the stage has cured failing units. */
+  readonly cured?: boolean
   readonly node: Id
   readonly index: Revision
   readonly at: Ms
@@ -123,6 +125,8 @@ export interface TallyView extends Pick<
 
 export interface StageMove {
   readonly stage: number
+  /** Set if this stage ended before its time, because it cured failing units. */
+  readonly cured?: boolean
   readonly index: Revision
   readonly at: Ms
 }

@@ -41,7 +41,7 @@ import { checkResultBody } from './check.js'
 import { hasFeature, laterField, laterVersion, laterWord } from './features.js'
 import { checkKind } from '../documents/registry.js'
 import { head, largeProposeBody, proposeBody } from './propose.js'
-import { tallyBody, tallyWithoutRecord } from './tally.js'
+import { tallyBody, tallyBodyAt } from './tally.js'
 import { aside } from '../../base/pacing.js'
 import { atOnce, type Steps } from '../../base/steps.js'
 import { sha256Hex } from '../../signing/hash.js'
@@ -260,8 +260,7 @@ function checkBody(
   if (version !== null) return version
   const later = laterField(word, body, level)
   if (later !== null) return later
-  const isOldTally = word === 'tally' && !hasFeature(level, 'provenPromotions')
-  const shape = (isOldTally ? tallyWithoutRecord : check)(body, '')
+  const shape = (word === 'tally' ? tallyBodyAt(level) : check)(body, '')
   if (shape !== null) return shape
   if (Object.hasOwn(body, 'decision') && body['decision'] !== word) {
     return refusal('BAD_TYPE', `the type says ${word}, the body says another decision`)

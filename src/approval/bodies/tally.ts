@@ -12,10 +12,12 @@ import {
   required,
   setOfStrings,
   text,
+  type Check,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import type { Selection, TallyBody, UnitCounts } from '../types.js'
 import type { UnitRecord } from '../unit-record.js'
+import { hasFeature } from './features.js'
 import { head } from './propose.js'
 
 const selection = object<Selection>({
@@ -58,17 +60,28 @@ function checkVerdict(body: TallyBody): Refusal | null {
   if (body.verdict === 'pass' && body.counts.applied === 0) {
     return invalid('counts.applied', 'must be at least 1: no stage passes without a unit')
   }
+  if (body.cured && body.verdict !== 'pass') return invalid('cured', 'is only for the verdict pass')
   if ((body.verdict === 'stood') === (body.record !== undefined)) return null
   return invalid('record', 'must be there for the verdict stood, and for no other')
 }
 
-export const tallyWithoutRecord = object<Omit<TallyBody, 'record'>>(fields, checkVerdict)
+const withRecord = {
+  ...fields,
+  verdict: required(oneOf('select', 'pass', 'recovered', 'stood')),
+  record: optional(record),
+}
+
+const tallyWithoutRecord = object<Omit<TallyBody, 'record' | 'cured'>>(fields, checkVerdict)
+const tallyWithoutCure = object<Omit<TallyBody, 'cured'>>(withRecord, checkVerdict)
+const onlyTrue: Check = (value, field) => (value === true ? null : invalid(field, 'must be true'))
 
 export const tallyBody = object<TallyBody>(
-  {
-    ...fields,
-    verdict: required(oneOf('select', 'pass', 'recovered', 'stood')),
-    record: optional(record),
-  },
+  { ...withRecord, cured: optional(onlyTrue) },
   checkVerdict,
 )
+
+/** An earlier level refuses a later field as unknown, as its builds did. */
+export function tallyBodyAt(level: number): Check {
+  if (hasFeature(level, 'cures')) return tallyBody
+  return hasFeature(level, 'provenPromotions') ? tallyWithoutCure : tallyWithoutRecord
+}

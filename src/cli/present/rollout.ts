@@ -2,6 +2,7 @@ import type { ProposeBody } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
+  curedText,
   describeRollback,
   isExplainedByUnits,
   plainText,
@@ -75,6 +76,7 @@ export function rolloutLines(
     .filter((hold) => !(options.adoption && isExplainedByUnits(hold)))
     .filter((hold) => !isBrief || hold !== usual || (rollout.until ?? Infinity) <= options.nowMs)
   const waiving = waiver?.floor.have === 0 ? undefined : waiverNeedsText(change)
+  const cured = curedText(rollout)
   const current = plan[stage]
   const where =
     isBrief && !isOver && current !== undefined
@@ -83,6 +85,7 @@ export function rolloutLines(
   return flatLines([
     `Staged rollout: ${where}${nextText(rollout, options)}${isUncertain ? ', at the earliest' : ''}`,
     !isBrief && stageLines(rollout, isOver, style),
+    cured !== undefined && `  ${cured}`,
     paused !== undefined && !isOver && `  ${style.yellow(pauseText(paused, options))}`,
     unexplained.map((hold) => {
       const text = escapeLine(plainWords(hold.message))

@@ -86,6 +86,7 @@ export { plainText, renderPhrase, type Mark, type Phrase } from './phrase.js'
 export { newNodeCheck, newRecipientCheck, nodeCode, recipientCode } from './short-codes.js'
 export {
   quotedText,
+  curedText,
   selectionText,
   stageText,
   waivedStageText,

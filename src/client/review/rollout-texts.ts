@@ -20,6 +20,13 @@ export function selectionText({ state, selections }: RolloutView): string | unde
   return parts.length === 0 ? 'none' : parts.join(', ')
 }
 
+/** Says why stages were shorter than signed. Undefined if none was. */
+export function curedText({ moves }: Pick<RolloutView, 'moves'>): string | undefined {
+  const stages = moves.filter(({ cured }) => cured).map(({ stage }) => stage + 1)
+  if (stages.length === 0) return undefined
+  return `${stages.length === 1 ? 'Stage' : 'Stages'} ${stages.join(', ')} passed early: a majority of the nodes saw failing units become healthy with this change.`
+}
+
 /** Says what a person signs by waiving the reports of the current stage. */
 export function waiverText({ rollout }: Pick<ChangeView, 'rollout'>): string {
   const { stage = 0, plan = [] } = rollout ?? {}

@@ -17,7 +17,7 @@ import type { Activation } from '../../state-machine/events.js'
 import { grantInForce, grantUntil } from '../../state-machine/rollback/grant.js'
 import { holdsOnDelivery } from '../../state-machine/stages/next-stage.js'
 import { deliveryAt } from '../../state-machine/stages/rollout.js'
-import { selectsUnits } from '../../state-machine/stages/tallies.js'
+import { isCureWanted, selectsUnits } from '../../state-machine/stages/tallies.js'
 import { holdForReports, isWaivable } from '../../state-machine/stages/waiver.js'
 import { tallyViews } from './rollout-view.js'
 import { isRollingOut } from '../../state-machine/state/change-index.js'
@@ -48,6 +48,8 @@ export interface DeliveredChange {
   readonly watch: readonly Id[]
   /** The verdicts that would have an effect now. A pause, blame, a freeze or a closed window leaves none. */
   readonly wants: readonly TallyRow['verdict'][]
+  /** Set while a pass with `cured` would shorten the stage, even if `wants` has no `pass`. It may replace a plain one. */
+  readonly mayPassEarly?: boolean
   /** Set while people can let its stage pass without reports. */
   readonly isWaivable?: boolean
   /** The tallies that count now. A node that has one here need not sign it again. */
@@ -93,11 +95,20 @@ export function deliveredChange(
     watch: watched.filter((name) => name !== unitReportsTrigger),
     wants: wantedVerdicts(context, change, activation),
     ...(isRollingOut(change) && isWaivable(context, change) && { isWaivable: true }),
+    ...(mayPassEarly(context, change) && { mayPassEarly: true }),
     tallies: tallyViews(context, change),
     ...(back && {
       rollback: { index: back.index, at: back.at, paths: back.written.map(({ path }) => path) },
     }),
   }
+}
+
+function mayPassEarly(context: ReadContext, change: ChangeRow): boolean {
+  return (
+    isRollingOut(change) &&
+    isCureWanted(context, change) &&
+    holdsOnDelivery(context, change).length === 0
+  )
 }
 
 function addsValues({ written }: Activation): boolean {

@@ -49,7 +49,11 @@ export function rolloutView(context: ReadContext, change: ChangeRow): RolloutVie
   return {
     ...summary,
     plan: requireStagedActivation(context.state, change).stages,
-    moves: moves.map((move, stage) => ({ stage, ...move })),
+    moves: moves.map((move, stage) => ({
+      stage,
+      ...move,
+      ...(rollout.cured?.includes(stage) && { cured: true }),
+    })),
     ...(until !== undefined && { until }),
     ...(paused && { paused }),
     asked: [...asked].sort(compareCodeUnits),
@@ -166,7 +170,7 @@ export function tallyViews(context: ReadContext, change: ChangeRow): readonly Ta
     change.state === 'ROLLED_BACK' ? ['recovered'] : isRollingOut(change) ? ['select', 'pass'] : []
   return verdicts
     .flatMap((verdict) => countingTallies(context, change, verdict))
-    .map(({ node, person, stage, verdict, selection, counts, since, index, at }) => ({
+    .map(({ node, person, stage, verdict, selection, counts, since, index, at, cured }) => ({
       node,
       person,
       stage,
@@ -176,5 +180,6 @@ export function tallyViews(context: ReadContext, change: ChangeRow): readonly Ta
       index,
       at,
       ...(selection && { selection }),
+      ...(cured && { cured }),
     }))
 }

@@ -31,12 +31,11 @@ import {
   pause,
   resume,
 } from './rollout.js'
-import { agreedSelection, countingTallies, selectsUnits } from './tallies.js'
+import { agreedSelection, countingTallies, hasCured, hasTimeLeft, selectsUnits } from './tallies.js'
 import { holdForReports, takeWaiver } from './waiver.js'
 
 function isNextDue(context: ReadContext, change: Staged): boolean {
-  const { until } = change.rollout
-  if (until === undefined || until > context.state.logTime) return false
+  if (hasTimeLeft(context.state, change) && !hasCured(context, change)) return false
   return holdsOn(context, change).length === 0
 }
 
@@ -83,7 +82,7 @@ export function nextStageAt(context: ReadContext, change: Staged): Ms | undefine
   if (until === undefined || paused !== undefined) return undefined
   if (checkMayGoOn(context, change) !== null) return undefined
   const from = maxOf([
-    until,
+    hasCured(context, change) ? 0 : until,
     context.state.logTime,
     blamedUntil(context, change.changeId) ?? 0,
     frozenUntil(context, change) ?? 0,
@@ -129,6 +128,7 @@ function beginNext(context: ApplyContext, change: Staged): void {
     rollout: {
       ...rest,
       moves: [...rollout.moves, { index, at }],
+      ...(hasTimeLeft(state, change) && { cured: [...(rollout.cured ?? []), stage - 1] }),
       ...(selections && selection && { selections: [...selections, { ...selection, index, at }] }),
     },
   }

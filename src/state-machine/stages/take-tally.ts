@@ -32,6 +32,7 @@ import {
   addsTo,
   agreedSelection,
   countingTallies,
+  isCureWanted,
   nodeMajority,
   selectsBarredUntil,
   selectsSent,
@@ -113,16 +114,20 @@ function checkStage(context: ReadContext, change: ChangeRow, body: NodeTally): R
   )
 }
 
-/** Once a majority has passed, another pass matters only if it changes the units of the next stage. */
+/** Once a majority has passed, another pass matters only if it shortens the stage or changes the units of the next. */
 function checkPassMatters(context: ReadContext, change: Staged, body: NodeTally): Refusal | null {
   const { state } = context
   const passes = countingTallies(context, change, 'pass')
-  if (passes.length < nodeMajority(state)) return null
+  if (passes.length < nodeMajority(state) || isWantedCure(context, change, body)) return null
   const [before, after] = [passes, [...passes, body]].map((all) =>
     canonicalText({ ...agreedSelection(state, change.rollout, all) }),
   )
   if (before !== after) return null
   return refusal('TRANSITION_NOT_ALLOWED', 'A majority has already passed the stage.')
+}
+
+function isWantedCure(context: ReadContext, change: ChangeRow, { cured }: TallyBody): boolean {
+  return cured === true && isRollingOut(change) && isCureWanted(context, change)
 }
 
 /** A selection delivers the change like a stage, so it waits for the same things. */
@@ -149,7 +154,7 @@ function checkCut(stage: Stage | undefined, { selection }: TallyBody): Refusal |
   })
 }
 
-/** While a node's tally counts, only a `select` with other units may replace it. */
+/** While a node's tally counts, only a `select` with other units, or its first word of a cure, may replace it. */
 function checkNotRepeated(
   context: ReadContext,
   change: ChangeRow,
@@ -163,7 +168,7 @@ function checkNotRepeated(
   const before = countingTallies(context, change, said.verdict).find(
     ({ node }) => node === said.node,
   )
-  if (before === undefined) return null
+  if (before === undefined || (!before.cured && isWantedCure(context, change, said))) return null
   if (said.verdict === 'select' && selectionText(before) !== selectionText(said)) return null
   const next = later(before.at, durationMs(context.constants.genesis.agreementWindow))
   const text = `The previous tally of ${said.node} still counts.`

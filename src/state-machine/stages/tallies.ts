@@ -1,4 +1,5 @@
 /** Decides which tallies (the nodes' summaries of unit reports) count, and what a majority of the voters says. */
+import { hasFeature } from '../../approval/bodies/features.js'
 import { durationMs, later } from '../../approval/forms/duration.js'
 import { limits } from '../../approval/limits.js'
 import type { Id, Ms, Selection } from '../../approval/types.js'
@@ -44,6 +45,26 @@ export function countingTallies(
     const isVoter = governance.node(row.node)?.role === 'voter'
     return isActive && isVoter && governance.key(row.keyId)?.status === 'active'
   })
+}
+
+/** Reports whether a majority of the voters says that the current stage has cured failing units. */
+export function hasCured(context: ReadContext, change: Staged): boolean {
+  const cures = countingTallies(context, change, 'pass').filter(({ cured }) => cured)
+  return cures.length >= nodeMajority(context.state)
+}
+
+export function hasTimeLeft({ logTime }: State, { rollout }: Staged): boolean {
+  return logTime < (rollout.until ?? Infinity)
+}
+
+/** Reports whether one more pass with `cured` would help to shorten the current stage. */
+export function isCureWanted(context: ReadContext, change: Staged): boolean {
+  return (
+    hasFeature(context.state.governance, 'cures') &&
+    change.rollout.selections !== undefined &&
+    hasTimeLeft(context.state, change) &&
+    !hasCured(context, change)
+  )
 }
 
 /** Returns the node's `select` tallies about the current stage, unless the window of the first of them is over. */

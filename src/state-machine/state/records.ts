@@ -150,6 +150,8 @@ export interface Rollout {
   readonly selections?: readonly (Selection & { readonly index: Revision; readonly at: Ms })[]
   /** The end of the current stage. Absent until the next Tick, and in the last stage, where `bake` applies. */
   readonly until?: Ms
+  /** The stages that ended before their time, because they cured failing units (feature level 16). */
+  readonly cured?: readonly number[]
   /** Requests to pause or resume count from this log index on. Earlier ones are used up. */
   readonly wordsFrom: Revision
   readonly paused?: {

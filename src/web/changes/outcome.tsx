@@ -3,6 +3,7 @@ import { restoreId } from '../../approval/index.js'
 import { keepsRunningText } from '../../describe/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import {
+  curedText,
   escapeLine,
   isExplainedByUnits,
   plainWords,
@@ -76,10 +77,12 @@ function Rollout({
   const { state, stage, plan, asked } = rollout
   const isOver = state === 'everywhere' || state === 'ended'
   const holds = change.explanation.blocked.filter((hold) => !isExplainedByUnits(hold))
+  const cured = curedText(rollout)
   const selected = selectionText(rollout)
   return (
     <>
       <p>{rolloutText(rollout)}</p>
+      {cured !== undefined && <p>{cured}</p>}
       <ol class="change-stages">
         {plan.map((each, at) => (
           <li

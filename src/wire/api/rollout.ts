@@ -76,6 +76,7 @@ export const promotionSource = message(() => v1.PromotionSource, {
 }) satisfies Converts<SourceView>
 
 const tally = message(() => v1.Tally, {
+  cured: optional(flag),
   node: text,
   person: text,
   stage: number,
@@ -95,6 +96,7 @@ export const rollout = message(() => v1.Rollout, {
       stage: number,
       index: named('move.index', uint64),
       at: named('move.at', uint64),
+      cured: optional(flag),
     }),
   ),
   until: optional(uint64),
