@@ -5,7 +5,9 @@ import { CountersignError } from '../../base/errors.js'
 import { failure, usage, withAdvice } from '../../base/failures.js'
 import { parseTime } from '../../base/time-text.js'
 import {
+  checkMsMax,
   findInheritedDescriptors,
+  parseHealthUrl,
   runProgram,
   usualStopMs,
   type Ending,
@@ -105,7 +107,7 @@ export function define(command: Command, open: OpenSession): void {
         stopMs: parseTime(options.stopTimeout),
         startMs: parseTimer(options.startTimeout),
         spreadMs: parseTimer(options.spread),
-        health: parseHealth(options),
+        health: parseHealth(options, environment.workingDirectory),
         isJob: options.once === true,
         inherited: environment.variables,
         workingDirectory: environment.workingDirectory,
@@ -174,16 +176,17 @@ function parseTimer(text: string | undefined): number | undefined {
   return text === '0' ? 0 : Math.min(parseTime(text), 2 ** 31 - 1)
 }
 
-function parseHealth({ health, startTimeout }: Options): RunOptions['health'] {
+function parseHealth({ health, startTimeout }: Options, folder: string): RunOptions['health'] {
   const next = 'Give a command or a URL, such as --health http://127.0.0.1:8080/healthz.'
   if (health === undefined) {
     if (startTimeout !== undefined) throw usage('--start-timeout needs --health.', next)
     return undefined
   }
-  if (/^https?:\/\//i.test(health) && URL.canParse(health)) return new URL(health)
+  const url = parseHealthUrl(health)
+  if (url !== undefined) return url
   // As a command, an empty text would always succeed, and `localhost:8080` never.
   if (/^\s*$|^[\w.-]*:[\d/]/.test(health)) throw usage('--health is no command or HTTP URL.', next)
-  return health
+  return { program: '/bin/sh', parameters: ['-c', health], folder, timeoutMs: checkMsMax }
 }
 
 function actionOf(text: string): RunOptions['onChange'] {

@@ -1,7 +1,7 @@
 /** What the library and the file agent share: taking or refusing new values, going back, and reporting both. */
 export { revertAfterMsMin, timerMsMax } from './limits.js'
 export { OpenedSecrets, withoutSecrets } from './reasons.js'
-export { Reporter } from './reporter.js'
+export { Reporter, type DatedProblem } from './reporter.js'
 export { withinTime } from './time.js'
 export { keptValuesIn, type KeptValues, type Service } from './service.js'
 export { Uptake } from './uptake.js'

@@ -47,6 +47,11 @@ export interface ReporterOptions {
   readonly clock?: Clock
 }
 
+export interface DatedProblem extends UnitProblem {
+  /** When the harm began, by the wall clock. Each report turns it into `forMs`. */
+  readonly since?: number | undefined
+}
+
 interface Lack {
   /** The revisions that delivered the changes which the unit holds back. */
   readonly heldBack?: readonly number[]
@@ -64,7 +69,7 @@ export class Reporter {
   #revision = 0
   #isWaiting = false
   #lack: Lack = {}
-  #problem: UnitProblem | undefined
+  #problem: DatedProblem | undefined
   /** When it last took newer values. If it goes back from them, the harm began then. */
   #appliedAt: number | undefined
   #unwell: UnitProblem | undefined
@@ -105,7 +110,7 @@ export class Reporter {
   /** Sets the revision that the unit runs with, and why it lacks other changes. */
   set(
     revision: number,
-    problem: UnitProblem | undefined,
+    problem: DatedProblem | undefined,
     isWaiting = false,
     lack: Lack = {},
   ): void {
@@ -223,9 +228,11 @@ export class Reporter {
     return isRestartDue ? withLabel(lacking, restartDueLabel, 'yes') : lacking
   }
 
-  #dated(problem: UnitProblem | undefined): UnitProblem | undefined {
-    if (problem?.kind !== 'reverted' || this.#appliedAt === undefined) return problem
-    return { ...problem, forMs: Math.max(0, Math.round(this.#clock.now() - this.#appliedAt)) }
+  #dated(given: DatedProblem | undefined): UnitProblem | undefined {
+    if (given === undefined) return undefined
+    const { since = given.kind === 'reverted' ? this.#appliedAt : undefined, ...problem } = given
+    if (since === undefined) return problem
+    return { ...problem, forMs: Math.max(0, Math.round(this.#clock.now() - since)) }
   }
 
   async #shown(given: string): Promise<string> {

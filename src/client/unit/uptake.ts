@@ -2,12 +2,11 @@
  * Decides which values a unit runs with. It holds the last good values and what the cluster has changed since. The unit
  * takes all of that or nothing, apart from the changes that it holds back because they cannot be delivered.
  */
-import type { UnitProblem } from '../../approval/index.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
 import { deliveryOf, newlyHeld, revisionWithout } from './held-changes.js'
 import { holdBack, nothingHeld, type HeldBack, type HoldBackOptions } from './hold-back.js'
 import { suspectsMax } from './limits.js'
-import type { Reporter } from './reporter.js'
+import type { DatedProblem, Reporter } from './reporter.js'
 import {
   isSame,
   isUnset,
@@ -76,7 +75,7 @@ export class Uptake {
   #tried = nothingHeld
   #needsListing: boolean
   /** The revision that the service is known to use, and its failure to do so. */
-  #used: { readonly revision: number; readonly failure?: UnitProblem | undefined }
+  #used: { readonly revision: number; readonly failure?: DatedProblem | undefined }
   #uses = 0
   #queue: Promise<unknown> = Promise.resolve()
 
@@ -187,7 +186,7 @@ export class Uptake {
   }
 
   /** Reports the revision that the service uses, and its failure with it. */
-  runsWith(revision: number, failure: UnitProblem | undefined): void {
+  runsWith(revision: number, failure: DatedProblem | undefined): void {
     this.#used = { revision, failure }
     this.#report()
   }
@@ -241,7 +240,8 @@ export class Uptake {
       return refusal
     }
     // Values with which the service is unwell are nothing to go back to.
-    if (this.#hasValues && reporter?.isHealthy !== false) this.#beginTrial(held)
+    const isWell = reporter?.isHealthy !== false && this.#used.failure === undefined
+    if (this.#hasValues && isWell) this.#beginTrial(held)
     const stillPending = [...held.edits].flatMap(([path, earlier]) => {
       const latest = newest.get(path) ?? null
       const pending = this.#pending.get(path) ?? {

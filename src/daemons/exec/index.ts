@@ -1,4 +1,5 @@
 /** Runs a program with the values under a prefix as its environment. */
 export { runProgram, usualStopMs, type RunOptions } from './run-program.js'
+export { checkMsMax, parseHealthUrl } from '../health.js'
 export type { Ending } from './program.js'
 export { findInheritedDescriptors } from './descriptors.js'

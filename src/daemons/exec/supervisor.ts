@@ -1,22 +1,17 @@
 /** Keeps one program running with the newest environment, and reports what it runs with. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { UnitProblem } from '../../approval/index.js'
 import { pause } from '../../base/backoff.js'
 import { messageOf } from '../../base/errors.js'
 import { asksToStop } from '../../base/process-signals.js'
 import type { Unit } from '../../client/config/open-config.js'
-import { isUnset } from '../../client/unit/index.js'
+import { isUnset, type DatedProblem } from '../../client/unit/index.js'
+import { askHealth, Health, type HealthCheck } from '../health.js'
 import { isSameEnvironment, type Environment, type Environments } from './environments.js'
 import { expectsMoreValues, selectionWaitMsMax } from './first-start.js'
-import { watchHealth } from './health.js'
 import { Program, type Ending, type Launch } from './program.js'
 import { asksToEnd, onProgramSignals } from './signals.js'
 import { awaitTurn } from './turns.js'
 
-/** Default time for the first program to become healthy. Exceeded: the unit is `failing`. See docs/limits.md#exec. */
-const firstStartMs = 300_000
-/** The same at a restart, or three times the last start if that is longer. Exceeded: the same. */
-const restartMs = 30_000
 // A signal to a whole group may end the program before we hear it.
 const lingerMs = 100
 const askAgainMs = 500
@@ -24,7 +19,7 @@ const askAgainMs = 500
 export interface SupervisorOptions extends Launch {
   readonly prefix: string
   readonly onChange: 'restart' | NodeJS.Signals
-  readonly health: URL | string | undefined
+  readonly health: HealthCheck | undefined
   readonly startMs: number | undefined
   readonly spreadMs: number | undefined
   /** A job takes no changes and sends no reports. */
@@ -65,10 +60,9 @@ export class Supervisor {
   #run: Run | undefined
   /** How the program before this one ended, and how long it had run. */
   #former: { readonly ending: Ending; readonly ranMs: number } | undefined
-  /** How long the latest successful start took. */
-  #startedInMs: number | undefined
+  readonly #health: Health
   /** It outlasts a restart, until the next program is healthy. */
-  #problem: UnitProblem | undefined
+  #problem: DatedProblem | undefined
   /** The first signal that has asked the program to end. No program is started after it. */
   #endedBy: NodeJS.Signals | undefined
   readonly #ending = new AbortController()
@@ -79,6 +73,7 @@ export class Supervisor {
     this.#options = options
     this.#unit = unit
     this.#environments = environments
+    this.#health = new Health(options.startMs)
   }
 
   async run(): Promise<Ending> {
@@ -188,6 +183,7 @@ export class Supervisor {
     if (this.#run !== undefined) note('Its first values were rolled back. Stopping the program.')
     await this.#stop()
     this.#former = undefined
+    this.#health.clear()
     this.#report(0, null)
     await cache()
     note(
@@ -198,7 +194,7 @@ export class Supervisor {
   #mayRestart(run: Run, revision: number): boolean {
     if (run.state === 'unwell' || this.#unit.rolledBackAt > run.revision) return true
     // If a restart were cut short, its failure would count against the next change.
-    if (run.state === 'starting') return this.#startedInMs === undefined
+    if (run.state === 'starting') return this.#health.startedInMs === undefined
     if (run.turn === undefined) {
       run.turn = new AbortController()
       void this.#awaitTurn(run.turn, revision, run.revision)
@@ -212,7 +208,7 @@ export class Supervisor {
     await pause(Math.random() * (spreadMs ?? 0), signal)
     if (unit !== undefined && spreadMs !== 0) {
       const adoptions: Unit['adoptions'] = (until) => this.#unit.adoptions(until)
-      const startMs = this.#startedInMs ?? 0
+      const startMs = this.#health.startedInMs ?? 0
       await awaitTurn({ unit, revision, running, adoptions, startMs, stopMs, signal })
     }
     turn.abort()
@@ -247,19 +243,19 @@ export class Supervisor {
   }
 
   async #watchHealth(run: Run): Promise<void> {
-    const { health: check, workingDirectory: folder, note } = this.#options
-    const lastMs = this.#startedInMs
-    const usualMs = lastMs === undefined ? firstStartMs : Math.max(restartMs, 3 * lastMs)
-    const { startMs = usualMs } = this.#options
-    const how = { check, folder, startMs, environment: run.environment, signal: run.over.signal }
-    let startedInMs: number | undefined
-    for await (const failure of watchHealth(how)) {
-      if (failure === null) this.#startedInMs = startedInMs ??= performance.now() - run.beganMs
-      if (failure !== null) note(`The program is unhealthy: ${failure}.`)
+    const { health: check, note } = this.#options
+    const verdicts = this.#health.watch({
+      ask: check && (() => askHealth(check, Object.fromEntries(run.environment), 'ignore')),
+      revision: () => run.revision,
+      signal: run.over.signal,
+    })
+    for await (const problem of verdicts) {
+      if (problem !== undefined) note(`The program is unhealthy: ${problem.why ?? ''}.`)
       else if (this.#problem !== undefined) note('The program is healthy again.')
-      run.state = failure === null ? 'well' : 'unwell'
-      if (failure === null) void run.cache()
-      this.#report(run.revision, failure)
+      run.state = problem === undefined ? 'well' : 'unwell'
+      if (problem === undefined) void run.cache()
+      this.#problem = problem
+      this.#unit.report(run.revision, problem)
       this.#wake()
     }
   }
@@ -270,6 +266,7 @@ export class Supervisor {
     const ranMs = performance.now() - run.beganMs
     run.over.abort()
     run.turn?.abort()
+    this.#health.interrupt()
     this.#former = { ending: await run.program.stop(), ranMs }
     this.#run = undefined
   }
@@ -286,7 +283,8 @@ export class Supervisor {
   }
 
   #report(revision: number, why: string | null): void {
-    this.#problem = why === null ? undefined : { kind: 'failing', revision, why }
+    const since = this.#health.downSince
+    this.#problem = why === null ? undefined : { kind: 'failing', revision, why, since }
     this.#unit.report(revision, this.#problem)
   }
 }

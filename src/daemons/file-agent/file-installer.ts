@@ -12,6 +12,7 @@ import {
   type ValuesView,
 } from '../../client/unit/index.js'
 import { textsIn, Undeliverable } from '../../formats/settings/deliver.js'
+import { askHealth } from '../health.js'
 import { runCommand } from '../run-command.js'
 import { createReporter, type Installer, type InstallerOptions } from './installer.js'
 import type { Configuration } from './memory.js'
@@ -24,16 +25,17 @@ import {
   renderFiles,
   type OpenedValues,
 } from './render-files.js'
+import { ServiceWatch } from './service-watch.js'
 
 /** After a failed install the previous files stay, and the install is retried with backoff. */
 export class FileInstaller implements Installer {
   readonly #options: InstallerOptions
   readonly #reporter: Reporter | undefined
   readonly #uptake: Uptake
+  readonly #watch: ServiceWatch
   #last: Configuration | null = null
   #isDue = false
   #isFailedRun = false
-  #isInstalling = false
   #failure: CountersignError | null = null
   #secrets: readonly string[] = []
   #warnings: ReadonlySet<string> = new Set()
@@ -43,20 +45,19 @@ export class FileInstaller implements Installer {
 
   /** `past` has the earlier values under the prefix that the agent follows. */
   constructor(options: InstallerOptions, past?: PastSource & { readonly prefix: string }) {
-    const { plan, memory, aside, isOnce } = options
+    const { plan, memory, aside, isOnce, variables, warn } = options
     this.#options = options
     this.#reporter = createReporter(options, {
       reads: readsOf(plan),
       readMode: readModeOf(plan),
       secrets: () => this.#secrets,
-      // A service may be down during its reload, and that would count against the values that it had before.
-      isRunning: () => !this.#isInstalling || this.#reporter?.isHealthy === false,
     })
     const afterMs = isOnce ? undefined : plan.revertAfterMs
     this.#uptake = new Uptake({
       kept: this.#isUnit() ? memory.accepted : null,
       service: this.#service(),
       reporter: this.#reporter,
+      isSupervised: true,
       holdBack: past && {
         ...past,
         isRead: (path) => isAtOrBelow(path, past.prefix),
@@ -64,6 +65,16 @@ export class FileInstaller implements Installer {
       },
       revert: afterMs === undefined ? undefined : { afterMs, reach: reachOf(aside) },
     })
+    const check = isOnce || this.#reporter === undefined ? undefined : plan.health
+    this.#watch = new ServiceWatch({
+      ask: check && (() => askHealth(check, variables)),
+      startMs: plan.startMs,
+      runsWith: (revision, failure) => {
+        this.#uptake.runsWith(revision, failure)
+      },
+      warn,
+    })
+    if (check === undefined) this.#watch.follow(this.#uptake.running.revision)
   }
 
   async start(configuration: Configuration, isReached: boolean): Promise<void> {
@@ -86,6 +97,7 @@ export class FileInstaller implements Installer {
 
   async stop(): Promise<void> {
     await this.#uptake.stop()
+    this.#watch.interrupt()
     await this.#kept
     // A single run that has only held a change back must leave, or later stages would wait for it.
     const hasLeft = !this.#isFailedRun || this.#uptake.problem === undefined
@@ -140,9 +152,12 @@ export class FileInstaller implements Installer {
       accept: (candidate) =>
         this.#install(configurationOf(candidate)).catch((thrown: unknown) => {
           this.#failure = CountersignError.from(thrown)
+          const { revision } = this.#uptake.running
+          if (revision > 0) this.#watch.follow(revision)
           throw this.#failure
         }),
-      use: () => {
+      use: ({ revision }) => {
+        this.#watch.follow(revision)
         // The service has the values already, so its report does not wait for the disk.
         this.#kept = this.#keep()
         return Promise.resolve()
@@ -212,11 +227,13 @@ export class FileInstaller implements Installer {
       revision: Math.min(configuration.revision, this.#uptake.completeUpTo),
     })
     this.#failure = null
-    this.#isInstalling = true
+    const beforeWrite = (): void => {
+      this.#watch.interrupt()
+    }
     try {
       const opened = await openValues(plan, configuration)
       this.#secrets = secretsIn(opened)
-      const files = await putInPlace({ plan, memory, run }, opened, this.#newWarner())
+      const files = await putInPlace({ plan, memory, run, beforeWrite }, opened, this.#newWarner())
       await memory.keep().catch((thrown: unknown) => {
         warn(CountersignError.from(thrown))
       })
@@ -226,7 +243,6 @@ export class FileInstaller implements Installer {
       await memory.keep().catch(() => undefined)
       throw thrown
     } finally {
-      this.#isInstalling = false
       done()
     }
   }

@@ -5,7 +5,7 @@ import type { SettledEvent } from '../../client/follow/index.js'
 import type { CountersignClient, ReadAs } from '../../client/index.js'
 import { Reporter, withoutSecrets } from '../../client/unit/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
-import { runCommand } from '../run-command.js'
+import { askHealth, checkMsMax } from '../health.js'
 import type { Configuration, Memory } from './memory.js'
 import type { Plan } from './read-plan.js'
 
@@ -53,7 +53,7 @@ interface Reported {
   /** Default: it demands nothing of single values, as for a release. */
   readonly readMode?: ReadMode
   readonly secrets?: () => readonly string[]
-  /** The health command counts only while this holds. */
+  /** If given, the reporter runs the plan's health check, which counts only while this holds. */
   readonly isRunning?: () => boolean
 }
 
@@ -63,7 +63,7 @@ export function createReporter(
     reads,
     readMode = { kind: 'files', hasIdentity: false },
     secrets = () => [],
-    isRunning = () => true,
+    isRunning,
   }: Reported,
 ): Reporter | undefined {
   if (key === undefined) return undefined
@@ -77,14 +77,15 @@ export function createReporter(
     refused: warn,
     skipped: () => memory.skipped,
     everyMs: isOnce ? limits.reportEveryMsMax : undefined,
-    health: health && {
-      // The command's own time limit ends it first.
-      withinMs: health.timeoutMs + 1_000,
-      async ask() {
-        const failure = isRunning() ? await runCommand(health, variables) : null
-        if (failure !== null && isRunning()) throw new Error(`the health command ${failure}`)
+    health: health &&
+      isRunning && {
+        // The command's own time limit ends it first.
+        withinMs: (health instanceof URL ? checkMsMax : health.timeoutMs) + 1_000,
+        async ask() {
+          const failure = isRunning() ? await askHealth(health, variables) : null
+          if (failure !== null && isRunning()) throw new Error(`the health command ${failure}`)
+        },
       },
-    },
     hide: (why) => Promise.resolve(withoutSecrets(why, secrets())),
   })
 }

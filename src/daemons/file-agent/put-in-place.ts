@@ -22,11 +22,13 @@ export interface InstallOptions {
   readonly memory: Memory
   /** Runs the reload command. Returns null on success, and otherwise a description of the failure. */
   readonly run: (reload: Reload) => Promise<string | null>
+  /** Called before the first file is replaced. */
+  readonly beforeWrite?: () => void
 }
 
 /** Renders and installs the files, and returns those that changed. The caller must then call `memory.keep()`. */
 export async function putInPlace(
-  { plan, memory, run }: InstallOptions,
+  { plan, memory, run, beforeWrite }: InstallOptions,
   values: OpenedValues,
   warn: (text: string) => void = () => undefined,
 ): Promise<readonly string[]> {
@@ -62,6 +64,7 @@ export async function putInPlace(
   if (changed.length === 0) return []
 
   await memory.keepFormer(changed.map(({ former }) => former))
+  beforeWrite?.()
   for (const file of changed) {
     try {
       await placeInFolder(file.to, contentOf(file), file.mode)

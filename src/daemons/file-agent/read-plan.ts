@@ -18,6 +18,7 @@ import {
   settingsFormats,
 } from '../../formats/index.js'
 import { parseTime } from '../../base/time-text.js'
+import { parseHealthUrl, type HealthCheck } from '../health.js'
 import type { TimedCommand } from '../run-command.js'
 import { escapeNames } from './escape-names.js'
 import { parseTemplate, type Template } from './template.js'
@@ -31,8 +32,10 @@ export interface Plan {
   readonly files: readonly PlannedFile[]
   /** Absent if the service watches its files itself. */
   readonly reload?: Reload
-  /** The command that says whether the service is healthy. Its result goes into the agent's reports. */
-  readonly health?: Reload
+  /** The command or URL that says whether the service is healthy. Its result goes into the agent's reports. */
+  readonly health?: HealthCheck
+  /** How long the service may take to become healthy. Default: as for `exec`. */
+  readonly startMs?: number
   /** How long after a change the loss of the cluster makes the agent restore the values before it. */
   readonly revertAfterMs?: number
   readonly check?: Check
@@ -205,7 +208,7 @@ function fromOf(fields: Fields, to: string): FileEntry['source'] {
 }
 
 /** An agent that returned to an earlier release by itself would be denied by the webhook, so `revertAfter` is here too. */
-const fieldsForFiles = ['files', 'identity', 'check', 'revertAfter']
+const fieldsForFiles = ['files', 'identity', 'check', 'revertAfter', 'startTimeout']
 
 function releaseOf(
   plan: Fields,
@@ -265,14 +268,22 @@ function releaseOf(
 function runningOf(
   fields: Fields,
   how: Pick<Reload, 'folder' | 'timeoutMs'>,
-): Pick<Plan, 'reload' | 'health' | 'revertAfterMs'> {
+): Pick<Plan, 'reload' | 'health' | 'startMs' | 'revertAfterMs'> {
   const commandOf = (name: string, example: string): Reload | undefined => {
     if (typeof fields.any(name) === 'string') throw notAList(fields, name, example)
     const [program, ...parameters] = wordsOf(fields, name)
     return program === undefined ? undefined : { program, parameters, ...how }
   }
   const reload = commandOf('reload', '[nginx, -s, reload]')
-  const health = commandOf('health', '[curl, -fso, /dev/null, localhost/healthz]')
+  const given = fields.any('health')
+  const health =
+    (typeof given === 'string' ? parseHealthUrl(given) : undefined) ??
+    commandOf('health', '[pg_isready, -q], or a URL such as http://127.0.0.1:8080/healthz')
+  const startTimeout = fields.textOrNone('startTimeout')
+  if (startTimeout !== undefined && health === undefined) {
+    throw badInput('startTimeout needs health.', 'Add a health check, or leave startTimeout out.')
+  }
+  const startMs = startTimeout === undefined ? undefined : parseTime(startTimeout)
   const revertAfter = fields.textOrNone('revertAfter')
   const revertAfterMs = revertAfter === undefined ? undefined : parseTime(revertAfter)
   if (
@@ -281,7 +292,7 @@ function runningOf(
   ) {
     throw badInput(`revertAfter must be between ${revertAfterMsMin} ms and 24 days.`)
   }
-  return definedFields({ reload, health, revertAfterMs })
+  return definedFields({ reload, health, startMs, revertAfterMs })
 }
 
 function wordsOf(fields: Fields, name: string): readonly string[] {

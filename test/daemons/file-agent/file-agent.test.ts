@@ -1,6 +1,9 @@
 // @slow
 /** `countersign agent` with real files and a real command that reads them. */
+import { once } from 'node:events'
 import { chmod, link, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { homedir } from 'node:os'
 import path from 'node:path'
 import t, { type Test } from 'tap'
@@ -427,6 +430,31 @@ await t.test('with a key it reports a refusal, its end, and that it has left', a
   t.same(await calls(), ['a = 1\n', 'a = 2\n', 'a = bad\n', 'a = 2\n', 'a = 3\n'])
 })
 
+await t.test('new files count once the service is healthy, and a fix does not wait', async (t) => {
+  let failedChecks = 0
+  const server = createServer((_, response) => {
+    void read().then((text) => {
+      if (text.includes('sick')) failedChecks += 1
+      response.writeHead(text.includes('sick') ? 503 : 200).end()
+    })
+  }).listen(0, '127.0.0.1')
+  t.teardown(() => server.close())
+  await once(server, 'listening')
+  const { port } = server.address() as AddressInfo
+  const { agent, read } = await shop(t, `health: http://127.0.0.1:${port}/\nstartTimeout: 1h`)
+  const { client, reports, until } = hearing(standing(1))
+  async function* watch(): AsyncGenerator<WatchEvent, void> {
+    await until((last) => last.revision === revision)
+    yield batchOf('sick')
+    await until(() => failedChecks > 1)
+    yield batchOf(2)
+    await until((last) => last.revision === revision)
+  }
+  await agent({ ...client, watch }, '--as', 'alice')
+  t.same([...new Set(reports.map((one) => one.revision))], [0, revision - 2, revision])
+  t.notOk(reports.some(({ problem }) => problem))
+})
+
 await t.test('a single update leaves its refusal behind', async (t) => {
   const { agent } = await shop(t)
   await agent(standing(1), '--once', '--as', 'alice')
@@ -443,7 +471,7 @@ await t.test('it goes back from a change after which the cluster is lost', async
     clearInterval(alive)
   })
   const health = `health: [${JSON.stringify(process.execPath)}, -e, 'process.exit(7)']`
-  const { agent, read } = await shop(t, `revertAfter: 1s\n${health}`)
+  const { agent, read } = await shop(t, `revertAfter: 1s\nstartTimeout: 1s\n${health}`)
   const { client, reports, until } = hearing(standing(1))
   const status = async (): Promise<never> => {
     throw new CountersignError((await read()) === 'a = cut\n' ? 'UNREACHABLE' : 'ASK_A_NODE', 'no')
@@ -461,7 +489,10 @@ await t.test('it goes back from a change after which the cluster is lost', async
   }
   await agent({ ...client, status, watch }, '--as', 'alice')
   t.same(seen, ['a = 2\n'])
-  t.equal(reports.at(-1)?.problem?.why, 'the health command failed with exit code 7')
+  t.equal(
+    reports.at(-1)?.problem?.why,
+    'the health check failed with exit code 7, 1 s after the start',
+  )
 })
 
 await t.test('it finds a layout above its values, also without the cluster', async (t) => {

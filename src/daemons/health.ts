@@ -1,0 +1,123 @@
+/** Finds out when a program has started, and whether it stays healthy. `exec` and the file agent share this. */
+import { pause } from '../base/backoff.js'
+import { systemCodeOf } from '../base/errors.js'
+import type { DatedProblem } from '../client/unit/index.js'
+import { runCommand, type TimedCommand } from './run-command.js'
+
+/** Time for one health check. Exceeded: the check has failed. See docs/limits.md#exec. */
+export const checkMsMax = 5_000
+/** Time for which the health checks of a started program may fail. Exceeded: the unit is `failing`. */
+const failingMsMax = 2_000
+/** Default time for the first program to become healthy. Exceeded: the unit is `failing`. */
+const firstStartMs = 300_000
+/** The same at a restart or reload, or three times the last start if that is longer. Exceeded: the same. */
+const restartMs = 30_000
+// Without a check, a program has started when it has run this long.
+const checkEveryMs = 1_000
+
+export type HealthCheck = URL | TimedCommand
+
+interface WatchOptions {
+  /** Resolves with null if the program is healthy, and otherwise with the reason. */
+  readonly ask: (() => Promise<string | null>) | undefined
+  /** The revision of the program's values. It grows with each change that does not concern the program. */
+  readonly revision: () => number
+  readonly signal: AbortSignal
+}
+
+const realTime = { pause, wallMs: () => Date.now(), steadyMs: () => performance.now() }
+
+/** The health of one program, over all its restarts and reloads. */
+export class Health {
+  readonly #startMs: number | undefined
+  readonly #time: typeof realTime
+  #startedInMs: number | undefined
+  #downSince: number | undefined
+  /** The revision with which a check first failed. A later change that does not help is not to blame. */
+  #suspect: number | undefined
+
+  constructor(startMs: number | undefined, time = realTime) {
+    this.#startMs = startMs
+    this.#time = time
+  }
+
+  /** How long the latest successful start took. */
+  get startedInMs(): number | undefined {
+    return this.#startedInMs
+  }
+
+  /** When the program stopped being healthy, by the wall clock. */
+  get downSince(): number | undefined {
+    return this.#downSince
+  }
+
+  /** Call this before a stop or a reload. If the program does not become healthy again, the harm began here. */
+  interrupt(): void {
+    this.#downSince ??= this.#time.wallMs()
+  }
+
+  /** Ends the harm, because the program is healthy or is no longer meant to run. */
+  clear(): void {
+    this.#downSince = undefined
+    this.#suspect = undefined
+  }
+
+  /** Follows one start or reload. Yields undefined when the program becomes healthy, and a problem when it fails. */
+  async *watch({ ask, revision, signal }: WatchOptions): AsyncGenerator<DatedProblem | undefined> {
+    const { pause, steadyMs } = this.#time
+    const [beganMs, beganWith, startMs] = [steadyMs(), revision(), this.#patienceMs()]
+    let dueMs = beganMs + startMs
+    let startedInMs: number | undefined
+    let wasHealthy: boolean | undefined
+    this.interrupt()
+    do {
+      await pause(checkEveryMs, signal)
+      const failure = ask === undefined || signal.aborted ? null : await ask()
+      if (signal.aborted) return
+      if (failure === null) {
+        this.#startedInMs = startedInMs ??= steadyMs() - beganMs
+        this.clear()
+        dueMs = steadyMs() + checkEveryMs + failingMsMax
+        if (wasHealthy !== true) yield undefined
+        wasHealthy = true
+        continue
+      }
+      const isStart = wasHealthy === undefined
+      this.interrupt()
+      this.#suspect ??= isStart ? beganWith : revision()
+      if (wasHealthy === false || steadyMs() < dueMs) continue
+      const when = isStart ? `, ${Math.round(startMs / 1000)} s after the start` : ''
+      const why = `the health check ${failure}${when}`
+      yield { kind: 'failing', revision: this.#suspect, why, since: this.#downSince }
+      wasHealthy = false
+    } while (ask !== undefined)
+  }
+
+  #patienceMs(): number {
+    const lastMs = this.#startedInMs
+    return this.#startMs ?? (lastMs === undefined ? firstStartMs : Math.max(restartMs, 3 * lastMs))
+  }
+}
+
+export function parseHealthUrl(text: string): URL | undefined {
+  return /^https?:\/\//i.test(text) && URL.canParse(text) ? new URL(text) : undefined
+}
+
+/** Returns null, or a failure that names neither the arguments nor the URL, which may hold a secret. */
+export async function askHealth(
+  check: HealthCheck,
+  variables: Readonly<NodeJS.ProcessEnv>,
+  output?: 'ignore',
+): Promise<string | null> {
+  if (!(check instanceof URL)) return runCommand(check, variables, output)
+  const { get } = await (check.protocol === 'https:' ? import('node:https') : import('node:http'))
+  const signal = AbortSignal.timeout(checkMsMax)
+  return new Promise((resolve) => {
+    get(check, { agent: false, signal }, (response) => {
+      const { statusCode = 0 } = response.resume()
+      resolve(statusCode < 400 ? null : `got the status ${statusCode}`)
+    }).on('error', (error) => {
+      resolve(signal.aborted ? 'timed out' : `got no answer (${systemCodeOf(error) ?? error.name})`)
+    })
+  })
+}
