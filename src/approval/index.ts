@@ -16,7 +16,7 @@ export { decodeBody, type SignedBody } from './bodies/decode-body.js'
 export { validateCheckReport } from './bodies/check.js'
 export { decodeReadToken, decodeReport, decodeSamples } from './bodies/unlogged.js'
 export { decodePlainReport, reasonOf, textBytesOf } from './bodies/report.js'
-export { gapsIn, restartDueLabel, waitingLabel, withGaps, withLabel } from './report-labels.js'
+export { gapsIn, restartDueLabel, turnOf, waitingLabel, withGaps, withLabel, withTurn, type ReportedTurn } from './report-labels.js'
 export {
   clockPath,
   featureLevelMax,

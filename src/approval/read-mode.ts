@@ -34,7 +34,7 @@ const labelName = 'countersign/reads'
 /** A longer text loses its last inputs, which are then not checked. */
 export const readModeLengthMax = 2048
 /** What a report keeps free for the labels that a relay or a later step adds. */
-const spare = { labels: 4, bytes: 384 }
+const spare = { labels: 5, bytes: 424 }
 
 /** Returns an empty text if not even the allowed names fit, because a part of them would cause false alarms. */
 export function writeReadMode(mode: ReadMode, lengthMax = readModeLengthMax): string {

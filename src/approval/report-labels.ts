@@ -41,3 +41,22 @@ export function gapsIn(
     ?.value.split(' ')
     .map(Number)
 }
+
+/** A unit waits for its turn to take the values of this revision, or has taken them and does not know the outcome yet. */
+export interface ReportedTurn {
+  readonly state: 'waiting' | 'taking'
+  readonly revision: number
+}
+
+const turnLabel = 'countersign/turn'
+
+export function withTurn(report: UnitReport, turn: ReportedTurn | undefined): UnitReport {
+  return turn ? withLabel(report, turnLabel, `${turn.state} ${turn.revision}`) : report
+}
+
+export function turnOf({ labels }: Pick<UnitReport, 'labels'>): ReportedTurn | undefined {
+  const label = labels?.find(({ name }) => name === turnLabel)
+  if (label === undefined) return undefined
+  const [state, revision] = label.value.split(' ')
+  return state === 'waiting' || state === 'taking' ? { state, revision: Number(revision) || 0 } : undefined
+}

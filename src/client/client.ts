@@ -287,6 +287,7 @@ export function openClient(options: ConnectOptions): OpenedClient {
       // Not treated as a write, because a repeated report changes nothing.
       await ask(configMethods.report, report, undefined, callOptions)
     },
+    turn: (question, callOptions) => ask(configMethods.turn, question, undefined, callOptions),
     async adoption({ changeIds = [], paths = [] }, readOptions = {}) {
       const request = { changeIds, paths, local: readOptions.local ?? false }
       const { adoptions, revision } = await read(configMethods.adoption, request, readOptions)

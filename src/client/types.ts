@@ -8,7 +8,7 @@
  */
 import type { ChangeState, Hex16, Ms, Path, Reader, Revision } from '../approval/index.js'
 import type { CountersignError } from '../base/errors.js'
-import type { Adoption } from '../incidents/index.js'
+import type { Adoption, Turn, TurnQuestion } from '../incidents/index.js'
 import type { AsyncSigner, Envelope, Json } from '../signing/index.js'
 import type {
   ChangeListed,
@@ -399,6 +399,8 @@ export interface CountersignClient {
    * (`composeReport`), or plain and sent with the client's read token. Needs no leader.
    */
   report(report: ReportRequest, options?: CallOptions): Promise<void>
+  /** Asks any one node or edge whether a healthy unit may take new values now (docs/rollout-rules.md#turns). */
+  turn(question: TurnQuestion, options?: CallOptions): Promise<Turn>
   /**
    * Returns how many units run each change, as one node knows it. A path stands for the change that last wrote it.
    * A prefix stands for those that its readers lack, which come first. Changes that were never active are left out.

@@ -21,7 +21,7 @@ export { selectionOf } from './units/selection.js'
 export type { StandsIn } from './units/entries.js'
 export { countingReporters, distinctReporters, membersOf } from './units/reporters.js'
 export { silenceMsOf, UnitRegistry, type RegistryOptions, type Taken } from './units/registry.js'
-export { relayCycleMs, reportClockSkewMsMax } from './units/limits.js'
+export { relayCycleMs, reportClockSkewMsMax, unitForgottenAfterMs } from './units/limits.js'
 export { countsAgainst, suspectsOf, type History } from './units/blame.js'
 export { recoveryOf, settled, survivorsOf } from './units/recovery.js'
 export type { SignalProblem } from './units/stage-wait.js'
@@ -31,7 +31,6 @@ export {
   allOf,
   countsOf,
   failureOf,
-  firstHarmOf,
   hasLasted,
   lackOf,
   lacksUnit,
@@ -76,4 +75,26 @@ export {
   type ClockSample,
   type OwnClocks,
 } from './clocks.js'
-export { isRestartDue } from './units/own-labels.js'
+export {
+  failsAlike,
+  firstHarmOf,
+  hasRunWell,
+  isControl,
+  isFailing,
+  isIsolatedLoss,
+  isLost,
+  recoveredWithinMs,
+} from './units/accidents.js'
+export { namesForServices } from './units/coverage.js'
+export { curedAfterMs, isCure } from './units/cure.js'
+export { findOutsideCauses, reportedServiceOf, type OutsideCause } from './units/outside-causes.js'
+export { usualApplied } from './units/progress.js'
+export {
+  announcedMs,
+  queueKeyOf,
+  queueOf,
+  turnAt,
+  type Queue,
+  type QueuedChange,
+} from './units/queue.js'
+export { isRestartDue, serviceOf } from './units/own-labels.js'

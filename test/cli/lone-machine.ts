@@ -142,6 +142,7 @@ export async function loneMachine(
         Promise.reject(new CountersignError('UNREACHABLE', 'no mailbox here')),
     },
     report: () => Promise.reject(new CountersignError('UNREACHABLE', 'no node listens here')),
+    turn: () => Promise.reject(new CountersignError('UNREACHABLE', 'no node listens here')),
     adoption: () => Promise.resolve({ value: [], revision: revision() }),
     notAfter: () => Promise.resolve(notAfterBy(Date.now(), machine.logTime)),
     status: () => Promise.reject(new CountersignError('UNREACHABLE', 'a lone machine is no node')),

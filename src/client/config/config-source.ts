@@ -22,6 +22,7 @@ import {
   reachOf,
   Reporter,
   Uptake,
+  type TurnTaker,
   Values,
   withinTime,
   type Service,
@@ -94,6 +95,8 @@ export class ConfigSource implements Source, Unit {
       kept,
       service: this.#service(),
       reporter: this.#reporter,
+      // Without a health check, a turn would show nothing.
+      turns: options.health && this.#reporter?.takeTurns(client, { isInPlace: true, note: warn }),
       isSupervised: parts.supervised !== undefined,
       holdBack: trust && {
         client,
@@ -185,7 +188,11 @@ export class ConfigSource implements Source, Unit {
   }
 
   get rolledBackAt(): number {
-    return this.#receiver.latest.rolledBackAt
+    return this.#receiver.rolledBackAt
+  }
+
+  takeTurns(note: (text: string) => void): TurnTaker | undefined {
+    return this.#reporter?.takeTurns(this.#client, { isInPlace: false, note })
   }
 
   onValues(listener: () => void): void {
@@ -219,10 +226,7 @@ export class ConfigSource implements Source, Unit {
     return isStaged ? listBy(this.#client) : []
   }
 
-  async adoptions(
-    signal: AbortSignal,
-    changeIds: readonly string[] = [this.#receiver.latest.changeId],
-  ): Promise<readonly Adoption[]> {
+  async adoptions(signal: AbortSignal, changeIds: readonly string[]): Promise<readonly Adoption[]> {
     const of = { changeIds: changeIds.filter((id) => id !== ''), paths: [this.#parts.prefix] }
     const asked = this.#client.adoption(of, { signal, deadlineMs: usualStartMs })
     return (await asked.catch(() => undefined))?.value ?? []

@@ -15,8 +15,8 @@ interface ReceiverOptions {
 }
 
 export class Receiver {
-  /** The latest change that was delivered, and the revision of the latest rollback. */
-  readonly latest = { changeId: '', rolledBackAt: 0 }
+  /** The revision of the latest rollback. */
+  rolledBackAt = 0
   readonly #options: ReceiverOptions
 
   constructor(options: ReceiverOptions) {
@@ -34,8 +34,7 @@ export class Receiver {
         return
       case 'batch': {
         const { written, rolledBack } = event
-        this.latest.changeId = event.changeId
-        if (rolledBack.size > 0) this.latest.rolledBackAt = event.revision
+        if (rolledBack.size > 0) this.rolledBackAt = event.revision
         const { revision } = values.take(event.revision, written)
         uptake.receive(revision, values.editsOf(written.map(({ path }) => path)), { rolledBack })
         break

@@ -4,6 +4,7 @@ import type { Adoption } from '../../incidents/index.js'
 import type { EntryView } from '../../queries/index.js'
 import type { Upstreams } from '../follow/index.js'
 import type { TrustOptions } from '../index.js'
+import type { TurnTaker } from '../unit/index.js'
 import type { HeldConfig, ConfigValues } from './config.js'
 import type { ReportOptions } from './unit-options.js'
 
@@ -71,14 +72,16 @@ export interface Unit {
   readonly config: HeldConfig
   /** The revision of the latest rollback that has reached it, or 0. */
   readonly rolledBackAt: number
+  /** Returns what makes it wait for its turn, or undefined if it does not report. */
+  takeTurns(note: (text: string) => void): TurnTaker | undefined
   /** Sets the one listener for new revisions, also for those that change no value. */
   onValues(listener: () => void): void
   /** Reports what the process runs with. Until then, the unit is waiting. */
   report(revision: number, failure: UnitProblem | undefined): void
   /** Returns a function that caches the present values. Call it when the process is well with them, also after `close`. */
   cacheLater(): () => Promise<void>
-  /** How far the other units are with the changes that they lack, and with these or the latest. Empty if no node says. */
-  adoptions(signal: AbortSignal, changeIds?: readonly string[]): Promise<readonly Adoption[]>
+  /** How far the other units are with the changes that they lack, and with these. Empty if no node says. */
+  adoptions(signal: AbortSignal, changeIds: readonly string[]): Promise<readonly Adoption[]>
   /** The latest writes under its prefix, also those that no stage has brought to it. Empty unless a node says that one is staged. */
   latestEntries(signal: AbortSignal): Promise<readonly EntryView[]>
   close(last: { readonly hasLeft: boolean }): Promise<void>

@@ -15,3 +15,4 @@ export {
   type VersionedValue,
 } from './values.js'
 export { reachOf } from './reverter.js'
+export type { TurnTaker } from './turn-taker.js'

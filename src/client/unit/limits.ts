@@ -7,6 +7,8 @@ export const heartbeatMsMin = 1_000
 export const suspectsMax = 8
 /** Changes that a unit holds back at one time. Exceeded: it keeps its values, and takes no further change. */
 export const heldChangesMax = 200
+/** Time for which no node answers a unit's first question about its turn. Exceeded: it goes on without one. */
+export const turnUnansweredMsMax = 10_000
 /** Least `revertAfterMs`. Exceeded: `INPUT_INVALID`. */
 export const revertAfterMsMin = 100
 /** Largest `revertAfterMs`. It is the longest delay of a timer. Exceeded: `INPUT_INVALID`. Unlisted. */

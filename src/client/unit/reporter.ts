@@ -10,6 +10,7 @@ import {
   withGaps,
   withLabel,
   withReadMode,
+  withTurn,
   type Reader,
   type ReadMode,
   type ReportBody,
@@ -20,7 +21,14 @@ import { errorTable } from '../../base/error-table.js'
 import { CountersignError, messageOf } from '../../base/errors.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import { composeReport, signAsync, type CountersignClient } from '../index.js'
-import { announceMsMax, heartbeatMsMin, leaveMsMax, usualReportEveryMs } from './limits.js'
+import {
+  lookUpMsMax,
+  announceMsMax,
+  heartbeatMsMin,
+  leaveMsMax,
+  usualReportEveryMs,
+} from './limits.js'
+import { TurnTaker } from './turn-taker.js'
 import { realClock, withinTime, type Clock } from './time.js'
 
 export interface ReporterOptions {
@@ -72,13 +80,16 @@ export class Reporter {
   #problem: DatedProblem | undefined
   /** When it last took newer values. If it goes back from them, the harm began then. */
   #appliedAt: number | undefined
-  #unwell: UnitProblem | undefined
+  #unwell: DatedProblem | undefined
   #reason = { given: '', shown: '' }
   #at = 0
   #isRefused = false
   #isAsking = false
   #first: Promise<void> = Promise.resolve()
   #runs: Promise<void> = Promise.resolve()
+  #turns: TurnTaker | undefined
+  /** Called when the next report has been sent. */
+  #onSent: (() => void)[] = []
 
   constructor(options: ReporterOptions) {
     this.#options = options
@@ -105,6 +116,38 @@ export class Reporter {
   async announced(): Promise<void> {
     const waiting = withinTime(() => this.#first, announceMsMax, 'the report', this.#clock)
     await waiting.catch(() => undefined)
+  }
+
+  /** Makes the unit take turns with the others of its service. `client` must be allowed to read what the unit reads. */
+  takeTurns(
+    client: Pick<CountersignClient, 'turn'>,
+    { isInPlace, note }: { readonly isInPlace: boolean; readonly note: (text: string) => void },
+  ): TurnTaker {
+    const { reader, reads, key } = this.#options
+    const unit = { person: key?.person ?? '', unit: reader.unit, reads }
+    return (this.#turns = new TurnTaker({
+      ask: ({ wasStopped, ...question }, signal) =>
+        client.turn(
+          { ...unit, ...question, isInPlace: isInPlace && !wasStopped },
+          { signal, deadlineMs: lookUpMsMax },
+        ),
+      announce: () => {
+        const sent = new Promise<void>((resolve) => this.#onSent.push(resolve))
+        this.#wake.abort()
+        return withinTime(() => sent, heartbeatMsMin, 'the report', this.#clock).catch(
+          () => undefined,
+        )
+      },
+      note,
+      clock: this.#clock,
+    }))
+  }
+
+  /** Gives new values a moment to take effect, and then asks whether the service is healthy with them. */
+  async tryValues(): Promise<void> {
+    const { signal } = this.#stop
+    await this.#clock.pause(Math.min(this.#everyMs, heartbeatMsMin), signal)
+    if (!signal.aborted) await this.checkHealth()
   }
 
   /** Sets the revision that the unit runs with, and why it lacks other changes. */
@@ -142,7 +185,9 @@ export class Reporter {
       this.#unwell = undefined
     } catch (thrown) {
       const revision = before?.revision ?? this.#revision
-      this.#unwell = { kind: 'failing', revision, why: messageOf(thrown) }
+      const isOnTrial = before === undefined && this.#turns?.isOnTrial === true
+      const since = isOnTrial ? this.#appliedAt : before?.since
+      this.#unwell = { kind: 'failing', revision, why: messageOf(thrown), since }
     }
     // A reason may differ each time, so only a change between well and unwell is reported at once.
     if ((before === undefined) === this.isHealthy) return
@@ -152,6 +197,7 @@ export class Reporter {
 
   /** Sends a last report. */
   async stop({ hasLeft }: { readonly hasLeft: boolean }): Promise<void> {
+    this.#turns?.cancel()
     this.#stop.abort()
     this.#wake.abort()
     await this.#runs
@@ -165,7 +211,10 @@ export class Reporter {
     for (let isFirst = true; !signal.aborted; isFirst = false) {
       this.#wake = new AbortController()
       const due = this.#clock.pause(this.#everyMs, this.#wake.signal)
-      const sent = this.#send({ deadlineMs, signal }, false)
+      const listeners = this.#onSent.splice(0)
+      const sent = this.#send({ deadlineMs, signal }, false).then(() => {
+        for (const listener of listeners) listener()
+      })
       if (isFirst) this.#first = sent
       await Promise.all([sent, due])
     }
@@ -212,7 +261,9 @@ export class Reporter {
     const own = this.#dated(this.#problem)
     // A change that is held back may stay so for long, and must not hide the harm of a later one.
     const isHeldBack = own?.kind === 'refused' && heldBack.includes(own.revision)
-    const problem = isHeldBack ? (this.#unwell ?? own) : (own ?? this.#unwell)
+    const unwell = this.#dated(this.#unwell)
+    const problem = isHeldBack ? (unwell ?? own) : (own ?? unwell)
+    const turn = this.#turns?.reported
     const state: UnitReport = {
       unit: reader.unit,
       reads,
@@ -224,7 +275,11 @@ export class Reporter {
     }
     const report = readMode === undefined ? state : withReadMode(state, readMode)
     if (this.#isWaiting) return withLabel(report, waitingLabel, 'yes')
-    const lacking = withGaps(withGaps(report, 'held-back', heldBack), 'skipped', skipped)
+    const lacking = withGaps(
+      withGaps(withTurn(report, turn), 'held-back', heldBack),
+      'skipped',
+      skipped,
+    )
     return isRestartDue ? withLabel(lacking, restartDueLabel, 'yes') : lacking
   }
 

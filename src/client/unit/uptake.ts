@@ -7,6 +7,7 @@ import { deliveryOf, newlyHeld, revisionWithout } from './held-changes.js'
 import { holdBack, nothingHeld, type HeldBack, type HoldBackOptions } from './hold-back.js'
 import { suspectsMax } from './limits.js'
 import type { DatedProblem, Reporter } from './reporter.js'
+import type { TurnTaker } from './turn-taker.js'
 import {
   isSame,
   isUnset,
@@ -21,7 +22,9 @@ import type { KeptValues, Service } from './service.js'
 export interface UptakeOptions {
   readonly kept: KeptValues | null
   readonly service: Service
-  readonly reporter: Pick<Reporter, 'set' | 'watchHealth' | 'isHealthy'> | undefined
+  readonly reporter: Pick<Reporter, 'set' | 'watchHealth' | 'isHealthy' | 'tryValues'> | undefined
+  /** With it, a healthy unit takes new values only in its turn. */
+  readonly turns?: TurnTaker | undefined
   readonly revert: RevertOptions | undefined
   /** Without it, a value that cannot be delivered keeps all later changes from the unit. */
   readonly holdBack?: HoldBackOptions | undefined
@@ -65,6 +68,8 @@ export class Uptake {
   /** The paths at which the cluster's values differ from the running ones. */
   readonly #pending = new Map<string, Pending>()
   #received: number
+  /** What had been received when the service was last asked. */
+  #offered = 0
   /** True if something was received that the service has not been asked about. */
   #isDue = false
   #state: 'new' | 'started' | 'stopped' = 'new'
@@ -181,7 +186,8 @@ export class Uptake {
   take({ again = false, isReached = true } = {}): Promise<void> {
     return this.#inTurn(async () => {
       if (this.#state !== 'started' || !(this.#isDue || again)) return
-      if (!this.#isHeld(isReached)) await this.#takePending()
+      if (this.#isHeld(isReached) || !this.#mayTake()) return
+      if ((await this.#takePending()) !== null) this.#options.turns?.settle()
     })
   }
 
@@ -189,11 +195,13 @@ export class Uptake {
   runsWith(revision: number, failure: DatedProblem | undefined): void {
     this.#used = { revision, failure }
     this.#report()
+    if (this.#options.turns?.isOnTrial === true) void this.#endTurn(revision)
   }
 
   async stop(): Promise<void> {
     this.#state = 'stopped'
     this.#reverter?.stop()
+    this.#options.turns?.cancel()
     await this.#queue
   }
 
@@ -227,9 +235,39 @@ export class Uptake {
     return this.#reverter.holds(newest)
   }
 
+  #mayTake(): boolean {
+    const { turns, reporter } = this.#options
+    if (turns === undefined) return true
+    const isNew = ([path, { revision }]: [string, Pending]): boolean =>
+      !this.#held.edits.has(path) || revision > this.#offered
+    const news = [...this.#pending].filter(isNew)
+    // A unit that has refused values has had its turn, and the others wait for it to get better ones.
+    if (news.length === 0 || !this.#hasValues || this.#refusal !== undefined) {
+      turns.cancel()
+      return true
+    }
+    return turns.mayTake({
+      running: this.#used.revision,
+      revision: this.#received,
+      isRollback: news.some(([, { fallback }]) => fallback !== undefined),
+      isFailing: () =>
+        this.#used.revision === 0 ||
+        this.#used.failure !== undefined ||
+        reporter?.isHealthy === false,
+      wake: () => void this.take(),
+    })
+  }
+
+  async #endTurn(revision: number): Promise<void> {
+    const { turns, reporter, isSupervised = false } = this.#options
+    if (!isSupervised) await reporter?.tryValues()
+    if (revision === this.#running.revision) turns?.settle()
+  }
+
   async #takePending(): Promise<CountersignError | null> {
     const { reporter, service } = this.#options
     this.#isDue = false
+    this.#offered = this.#received
     const newest = this.#running.with(this.#received, this.#edits())
     let offer = await this.#offer(nothingHeld)
     const held = offer.refusal === null ? nothingHeld : await this.#holdBack(newest)

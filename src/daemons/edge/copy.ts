@@ -86,7 +86,7 @@ export interface Copy {
   readonly clusterId: string
   readonly replica: Replica
   /** The connection to the upstreams. */
-  readonly client: Pick<CountersignClient, 'report'>
+  readonly client: Pick<CountersignClient, 'report' | 'turn'>
   /** The follower is not started yet. Stop it before calling {@link close}. */
   readonly follower: CopyFollower
   /** Returns the time, but no earlier than the nodes' last signature. A slow clock would keep expired things valid. */

@@ -4,17 +4,18 @@ import { pause } from '../../base/backoff.js'
 import { messageOf } from '../../base/errors.js'
 import { asksToStop } from '../../base/process-signals.js'
 import type { Unit } from '../../client/config/open-config.js'
-import { isUnset, type DatedProblem } from '../../client/unit/index.js'
+import { isUnset, type DatedProblem, type TurnTaker } from '../../client/unit/index.js'
 import { askHealth, Health, type HealthCheck } from '../health.js'
 import { isSameEnvironment, type Environment, type Environments } from './environments.js'
 import { expectsMoreValues, selectionWaitMsMax } from './first-start.js'
 import { Program, type Ending, type Launch } from './program.js'
 import { asksToEnd, onProgramSignals } from './signals.js'
-import { awaitTurn } from './turns.js'
 
 // A signal to a whole group may end the program before we hear it.
 const lingerMs = 100
 const askAgainMs = 500
+/** Without turns, restarts are spread over the time of this many starts. */
+const startsSpread = 8
 
 export interface SupervisorOptions extends Launch {
   readonly prefix: string
@@ -43,8 +44,8 @@ interface Run {
   state: 'starting' | 'well' | 'unwell'
   /** The latest environment of which a signal has told it. */
   told: Environment
-  /** Set while a restart waits. It is aborted when the wait is over. */
-  turn?: AbortController | undefined
+  /** Set while `--spread` delays a restart. It is aborted when the delay is over. */
+  delay?: AbortController | undefined
   ending?: Ending
 }
 
@@ -61,6 +62,7 @@ export class Supervisor {
   /** How the program before this one ended, and how long it had run. */
   #former: { readonly ending: Ending; readonly ranMs: number } | undefined
   readonly #health: Health
+  readonly #turns: TurnTaker | undefined
   /** It outlasts a restart, until the next program is healthy. */
   #problem: DatedProblem | undefined
   /** The first signal that has asked the program to end. No program is started after it. */
@@ -73,6 +75,7 @@ export class Supervisor {
     this.#options = options
     this.#unit = unit
     this.#environments = environments
+    this.#turns = options.spreadMs === 0 ? undefined : unit.takeTurns(options.note)
     this.#health = new Health(options.startMs)
   }
 
@@ -146,8 +149,9 @@ export class Supervisor {
       run.program.signal(onChange)
     }
     if (isSameEnvironment(environment, run.environment)) {
-      run.turn?.abort()
-      run.turn = undefined
+      run.delay?.abort()
+      run.delay = undefined
+      this.#turns?.cancel()
       if (run.state === 'starting') return
       if (run.state === 'well' && run.revision !== revision) void cache()
       run.revision = revision
@@ -184,6 +188,7 @@ export class Supervisor {
     await this.#stop()
     this.#former = undefined
     this.#health.clear()
+    this.#turns?.settle()
     this.#report(0, null)
     await cache()
     note(
@@ -192,27 +197,34 @@ export class Supervisor {
   }
 
   #mayRestart(run: Run, revision: number): boolean {
-    if (run.state === 'unwell' || this.#unit.rolledBackAt > run.revision) return true
+    const { startedInMs } = this.#health
+    const isRollback = this.#unit.rolledBackAt > run.revision
     // If a restart were cut short, its failure would count against the next change.
-    if (run.state === 'starting') return this.#health.startedInMs === undefined
-    if (run.turn === undefined) {
-      run.turn = new AbortController()
-      void this.#awaitTurn(run.turn, revision, run.revision)
+    if (run.state === 'starting' && !isRollback) return startedInMs === undefined
+    if (run.state === 'well' && !isRollback && !this.#isDelayOver(run)) return false
+    const update = {
+      running: run.revision,
+      revision,
+      isRollback,
+      isFailing: () => run.state !== 'well',
+      spreadMs: Math.random() * startsSpread * (startedInMs ?? 0),
+      wake: () => {
+        this.#wake()
+      },
     }
-    return run.turn.signal.aborted
+    return this.#turns?.mayTake(update) ?? true
   }
 
-  async #awaitTurn(turn: AbortController, revision: number, running: number): Promise<void> {
-    const { reportsAs: unit, spreadMs, stopMs } = this.#options
-    const { signal } = turn
-    await pause(Math.random() * (spreadMs ?? 0), signal)
-    if (unit !== undefined && spreadMs !== 0) {
-      const adoptions: Unit['adoptions'] = (until) => this.#unit.adoptions(until)
-      const startMs = this.#health.startedInMs ?? 0
-      await awaitTurn({ unit, revision, running, adoptions, startMs, stopMs, signal })
-    }
-    turn.abort()
-    this.#wake()
+  #isDelayOver(run: Run): boolean {
+    const { spreadMs = 0 } = this.#options
+    if (spreadMs === 0) return true
+    if (run.delay !== undefined) return run.delay.signal.aborted
+    const over = (run.delay = new AbortController())
+    void pause(Math.random() * spreadMs, over.signal).then(() => {
+      over.abort()
+      this.#wake()
+    })
+    return false
   }
 
   async #start({
@@ -256,6 +268,7 @@ export class Supervisor {
       if (problem === undefined) void run.cache()
       this.#problem = problem
       this.#unit.report(run.revision, problem)
+      this.#turns?.settle()
       this.#wake()
     }
   }
@@ -265,7 +278,8 @@ export class Supervisor {
     if (run === undefined) return
     const ranMs = performance.now() - run.beganMs
     run.over.abort()
-    run.turn?.abort()
+    run.delay?.abort()
+    this.#turns?.cancel()
     this.#health.interrupt()
     this.#former = { ending: await run.program.stop(), ranMs }
     this.#run = undefined

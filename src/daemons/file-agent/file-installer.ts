@@ -2,6 +2,7 @@
 import { isAtOrBelow, limits } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { SettledEvent } from '../../client/follow/index.js'
+import type { CountersignClient } from '../../client/index.js'
 import {
   faultOf,
   reachOf,
@@ -44,7 +45,13 @@ export class FileInstaller implements Installer {
   #retryAtMs = Infinity
 
   /** `past` has the earlier values under the prefix that the agent follows. */
-  constructor(options: InstallerOptions, past?: PastSource & { readonly prefix: string }) {
+  constructor(
+    options: InstallerOptions,
+    past?: PastSource & {
+      readonly prefix: string
+      readonly client: Pick<CountersignClient, 'turn'>
+    },
+  ) {
     const { plan, memory, aside, isOnce, variables, warn } = options
     this.#options = options
     this.#reporter = createReporter(options, {
@@ -58,6 +65,11 @@ export class FileInstaller implements Installer {
       service: this.#service(),
       reporter: this.#reporter,
       isSupervised: true,
+      // Files that nothing reloads or checks would show nothing in a turn.
+      turns:
+        past && (plan.reload ?? plan.health)
+          ? this.#reporter?.takeTurns(past.client, { isInPlace: false, note: warn })
+          : undefined,
       holdBack: past && {
         ...past,
         isRead: (path) => isAtOrBelow(path, past.prefix),

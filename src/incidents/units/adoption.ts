@@ -3,6 +3,7 @@ import { eachInSteps, filterInSteps, groupInSteps } from '../../base/lists-in-st
 import { mapInSteps, type Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { History } from './blame.js'
+import { explainQueues } from './queue-wait.js'
 import { Reach, type DeliveredChange } from './reach.js'
 import { isSettling, survivorsOf } from './recovery.js'
 import { explainWait, type StageTerms } from './stage-wait.js'
@@ -53,6 +54,9 @@ export function* adoptionOf(
     present.length > 0 &&
     counts.applied === counts.reached &&
     (rolledBackAt === undefined || !present.some(isSettling))
+  const stage = isRollingOut && options.reports ? yield* explainWait({ delivery, history }, readers, options.reports) : {}
+  const queues = yield* explainQueues(reach, readers, options.reports?.applied)
+  const nextSteps = [...queues, ...(stage.nextSteps ?? [])]
   return {
     changeId: delivery.changeId,
     of: rolledBackAt === undefined ? 'change' : 'rollback',
@@ -61,9 +65,8 @@ export function* adoptionOf(
     states: Object.fromEntries([...byState].map(([state, { length }]) => [state, length])),
     stragglers: statesInOrder.flatMap((state) => firstOf(byState.get(state) ?? [])),
     isComplete: options.isViewComplete && !isRollingOut && isEverywhere,
-    ...(isRollingOut &&
-      options.reports &&
-      (yield* explainWait({ delivery, history }, readers, options.reports))),
+    ...stage,
+ ...(nextSteps.length > 0 && { nextSteps }),
   }
 }
 

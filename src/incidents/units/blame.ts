@@ -3,7 +3,7 @@ import type { Ms, Revision } from '../../approval/index.js'
 import { maxOf, minOf } from '../../base/lists.js'
 import type { Reach } from './reach.js'
 import { keepsOldValues, type Standing } from './standing.js'
-import type { KnownUnit, Problem } from './types.js'
+import type { KnownUnit, Problem, Trouble } from './types.js'
 
 /** What happened around a change. */
 export interface History {
@@ -21,6 +21,12 @@ function latestCauseOf(problem: Problem, { revisionAt }: History): Revision {
   if (problem.kind === 'died') return Math.max(problem.revision, revisionAt(problem.since))
   if (problem.kind !== 'silent') return problem.revision
   return Math.max(problem.revision, revisionAt(problem.since + lateReportMs))
+}
+
+/** The same for the first problem of a trouble. A unit that was waiting for its turn has taken nothing unseen. */
+function firstCauseOf(problem: Problem, trouble: Trouble | undefined, history: History): Revision {
+  const first = trouble?.first ?? problem
+  return trouble?.turn?.state === 'waiting' ? first.revision : latestCauseOf(first, history)
 }
 
 /** A relay is heard every two seconds, and may be late. */
@@ -41,7 +47,7 @@ export function isProblemOlder(
   { at = 0, state, unit: { problem, trouble } }: Standing,
   history: History,
 ): boolean {
-  return problem?.kind === state && latestCauseOf(trouble?.first ?? problem, history) < at
+  return problem?.kind === state && firstCauseOf(problem, trouble, history) < at
 }
 
 /** True if the service has never run well, and its trouble began while a stage kept some of its first values from it. */
@@ -65,7 +71,7 @@ export function countsAgainst({ unit, at, state }: Standing, history: History): 
   if (at === undefined || problem?.kind !== state) return false
   if (lackedFirstValues(unit, history)) return false
   const first = trouble?.first ?? problem
-  const latest = latestCauseOf(first, history)
+  const latest = firstCauseOf(problem, trouble, history)
   // A unit that has never had good values refuses all of them together.
   if (keepsOldValues(first) && revision === 0) return at === latest
   if (at <= latest && lastDeliveryTo(unit, { after: at, latest }, history) === undefined)
@@ -100,7 +106,7 @@ function lastDeliveryTo(
 export function suspectsOf(unit: KnownUnit, history: History): readonly Reach[] {
   if (unit.trouble === undefined) return []
   const { first, revisions, wellRevision } = unit.trouble
-  const latest = latestCauseOf(first, history)
+  const latest = firstCauseOf(first, unit.trouble, history)
   const undoneAt = lastDeliveryTo(unit, { after: 0, latest }, history)?.change.rolledBackAt
   if (undoneAt === undefined) return []
   const atOf = (reach: Reach): Revision => reach.deliveredAt(unit) ?? 0

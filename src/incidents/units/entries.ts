@@ -5,7 +5,7 @@
 import type { Id, Ms, UnitReport } from '../../approval/index.js'
 import { maxOf } from '../../base/lists.js'
 import { isHeldBack } from './held-back.js'
-import type { KnownUnit, Problem, Trouble } from './types.js'
+import type { Cure, KnownUnit, Problem, Trouble } from './types.js'
 
 /** One signing process. `…Tick` is a time on the registry's listening clock, which stops while its process does. */
 export interface Source {
@@ -44,6 +44,7 @@ export interface Run {
   /** The longest time for which it has run one revision without a problem. */
   wellMs: number
   hasTakenChange: boolean
+  cure: Cure | undefined
 }
 
 export interface Entry {
@@ -145,6 +146,7 @@ export function knownOf(entry: Entry): KnownUnit {
   if (problem !== undefined) known.problem = problem
   if (trouble !== undefined) known.trouble = trouble
   if (run.follows !== undefined) known.follows = run.follows
+  if (run.cure !== undefined) known.cure = run.cure
   if (run.stops.length > 0) known.stops = run.stops
   if (run.service.isSettling(entry)) known.isSettling = true
   return known

@@ -1,6 +1,10 @@
 /** The labels of a unit. Our own programs say more about it by some, since released nodes refuse new fields in a report. */
 import {
+  readModeTextIn,
   restartDueLabel,
+  turnOf,
+ type Id,
+ type Revision,
   waitingLabel,
   withLabel,
   type Label,
@@ -36,3 +40,26 @@ export function hasLabels(unit: KnownUnit, labels: readonly Label[]): boolean {
     unit.labels?.some((own) => own.name === name && own.value === value),
   )
 }
+
+export const isTakingTurn = (unit: KnownUnit): boolean => turnOf(unit)?.state === 'taking'
+
+/** True if the unit keeps the values from before this revision until it is its turn. */
+export const isAwaitingTurn = (unit: KnownUnit, revision: Revision): boolean =>
+  unit.revision < revision && turnOf(unit)?.state === 'waiting'
+
+export function declaredServiceOf({ labels }: KnownUnit): Id | undefined {
+  return labels && /^\w+ service=([a-z0-9-]+)/.exec(readModeTextIn(labels))?.[1]
+}
+
+/**
+ * Returns what tells a unit's service from others with the same key: its name, or else its prefix. A name that only
+ * stands in for the unit's says nothing, and a list of several paths may differ from host to host.
+ */
+export function roleOf(unit: KnownUnit): string {
+  const name = declaredServiceOf(unit)
+  if (name !== undefined && name !== unit.unit) return name
+  return unit.reads.length === 1 ? unit.reads.join() : ''
+}
+
+/** Returns the same text for all replicas of a service, whichever relay reports them. */
+export const serviceOf = (unit: KnownUnit): string => `${unit.person} ${roleOf(unit)}`

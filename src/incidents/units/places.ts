@@ -6,6 +6,7 @@ import { durationMs, type Delivery, type Ms, type Stage } from '../../approval/i
 import { eachInSteps, filterInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { withFields } from '../../base/with-fields.js'
+import { isFailing } from './accidents.js'
 import type { History } from './blame.js'
 import { distinctReporters, type Reporter } from './reporters.js'
 import { settleMsOf, briefMsAfter } from './services.js'
@@ -131,7 +132,11 @@ class Places {
     if (one.state === 'left') {
       const isExcused = isScaledDown || isCommon
       const isKept = lost.has(one) && (one.unit.problem !== undefined || !isExcused)
-      return isKept ? { ...one, at: one.at ?? this.#begunAt } : undefined
+      if (isKept) return { ...one, at: one.at ?? this.#begunAt }
+      // Units without the change that keep stopping show that it is not the cause.
+      return one.at === undefined && isFailing(one.unit)
+        ? withFields(one, { hasOlderProblem: true })
+        : undefined
     }
     const selects = this.#stage !== undefined && 'share' in this.#stage
     const isHeir = selects && lost.has(one) && one.unit.problem === undefined
@@ -156,8 +161,7 @@ class Places {
     if (given.length < stopsMin) return undefined
     const hasRunBefore = this.#history.revisionAt(stops[0]?.unit.startedAt ?? 0) < (first.at ?? 0)
     if (!hasRunBefore) return undefined
-    const hasLasted = unit.revision > 0 && unit.heardAt - unit.revisionSince > settleMsOf(last)
-    if (hasLasted) return undefined
+    if (unit.revision > 0 && unit.heardAt - unit.revisionSince > settleMsOf(last)) return undefined
     const why = 'it is stopped and started again and again'
     const problem = withFields(last.first, { kind: 'died', why })
     const trouble = {

@@ -1,9 +1,11 @@
 /** Selects the units of a share stage. The share alone would select none of a few units, or too many. */
 import { limits, type Id, type Selection } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
-import { eachInSteps, filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
+import { filterInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
+import { firstOf, isLive, nameOf, namesOf, sharedNamesOf } from './candidates.js'
+import { namesForServices } from './coverage.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
 import { allOf, independentOf, isEvidence, isHeir, type Reporters } from './verdicts.js'
@@ -28,6 +30,7 @@ export function* selectionOf(
   const isGuarded = isOftenSelected(reach, live, share)
   const shared = isGuarded ? yield* sharedNamesOf(live) : new Set<string>()
   let standIns = isGuarded ? [] : yield* standInsOf(reach, reporters, share)
+  standIns = [...standIns, ...(yield* namesForServices(reach, reporters, { named: standIns, isGuarded }))]
   for (;;) {
     const selection = yield* selectionWith(standIns, { reach, reporters, share, placed })
     const isSelected = ({ unit: { unit } }: Standing): boolean =>
@@ -117,19 +120,6 @@ function isOftenSelected(reach: Reach, live: readonly Standing[], share: number)
   return live.some((one) => isEvidence(one) && (one.at ?? 0) >= begunAt)
 }
 
-/** Returns the names that several reporters use. */
-function* sharedNamesOf(live: readonly Standing[]): Steps<ReadonlySet<string>> {
-  const isShared = ([first, ...others]: readonly Standing[]): boolean =>
-    others.some(
-      ({ unit }) => unit.signer !== first?.unit.signer || unit.person !== first.unit.person,
-    )
-  const shared = new Set<string>()
-  yield* eachInSteps(yield* groupInSteps(live, nameOf), ([name, all]) => {
-    if (isShared(all)) shared.add(name)
-  })
-  return shared
-}
-
 /** Returns the revision at which the stage with this share began, or Infinity if it is the next one. */
 function begunAtOf({ change: { delivery } }: Reach, share: number): number {
   const current = delivery.stages?.[delivery.moves.length - 1]
@@ -180,31 +170,5 @@ function* candidatesOf(
   )
   return healthy.length > 0 || ofStage.length > 0 ? healthy : unreached
 }
-
-/** Returns the name to select first, usually that with the lowest position, or none. */
-function* firstOf(reach: Reach, standings: readonly Standing[]): Steps<readonly string[]> {
-  // A new service may need several changes to start at all, so each must select the same unit.
-  const isNew = standings.every(({ unit }) => unit.revision === 0)
-  const isBefore = (a: string, b: string): boolean =>
-    isNew ? compareCodeUnits(a, b) < 0 : reach.positionOf(a) < reach.positionOf(b)
-  let first: string | undefined
-  yield* eachInSteps(standings, ({ unit: { unit: name } }) => {
-    if (first === undefined || isBefore(name, first)) first = name
-  })
-  return first === undefined ? [] : [first]
-}
-
-/** Returns each name once. */
-function* namesOf(standings: readonly Standing[]): Steps<string[]> {
-  const names = new Set<string>()
-  yield* eachInSteps(standings, (one) => names.add(nameOf(one)))
-  return [...names]
-}
-
-function isLive({ state, unit }: Standing): boolean {
-  return state !== 'elsewhere' && unit.presence === 'reporting' && unit.problem?.kind !== 'silent'
-}
-
-const nameOf = ({ unit }: Standing): string => unit.unit
 
 const shareOf = (count: number, share: number): number => Math.floor((count * share) / 100)

@@ -2,7 +2,7 @@
  * What outlasts a run of a unit. A *service* is the units that one reporter has for the same prefixes. A supervisor may
  * start a unit again under another name, so its failures and its stops are followed across the names of a service.
  */
-import type { Ms, Revision } from '../../approval/index.js'
+import { turnOf, type Ms, type Revision } from '../../approval/index.js'
 import { withFields } from '../../base/with-fields.js'
 import { knownOf, personOf, type Entry, type Run } from './entries.js'
 import type { KnownUnit, Problem, Trouble } from './types.js'
@@ -66,7 +66,7 @@ export class Service {
   }
 
   newRun(): Run {
-    const healthy = { trouble: undefined, follows: undefined, wellMs: 0 }
+    const healthy = { trouble: undefined, follows: undefined, cure: undefined, wellMs: 0 }
     return { service: this, stops: [], hasTakenChange: false, ...healthy }
   }
 
@@ -137,7 +137,21 @@ export class Service {
     const lifeMs = lifeOf(entry, first, lifeMsMax.first)
     const provenAt = since - 2 * lifeMs - patienceMs
     const wellRevision = this.#ran.findLast(({ at }) => at <= provenAt)?.revision ?? 0
-    return { first, revisions: [revision], lastAt: since, lifeMs, wellRevision, isRepeated: false }
+    const reported = turnOf(entry.report)
+    // A unit that fails while it waits takes the new values at once, and one report may tell of both.
+    const turn =
+      first.kind === 'failing' && revision < (reported?.revision ?? 0) ? undefined : reported
+    return {
+      first,
+      revisions: [revision],
+      lastAt: since,
+      lifeMs,
+      wellRevision,
+      isRepeated: false,
+      healthyMs: turn?.state === 'taking' || revision === 0 ? 0 : lifeMs,
+      earliestRevision: this.#ran[0]?.revision ?? 0,
+      turn,
+    }
   }
 
   #noteRevision({ report: { revision }, heardAt }: Entry): void {
@@ -154,6 +168,12 @@ export class Service {
     const { run, problem, report, heardAt, revisionSince } = entry
     const keepsValues = problem?.kind === 'refused' || problem?.kind === 'reverted'
     if (problem === undefined || (keepsValues && !hasNeverRun(entry))) {
+      const loop = run.stops.length > 1 ? run.stops[0]?.trouble : undefined
+      const ended =
+        run.trouble ?? (run.cure ? undefined : (loop ?? this.#unsettledTroubleOf(entry)))
+      if (ended !== undefined && report.revision > 0) {
+        run.cure = { failedWith: ended.first.revision, revision: report.revision }
+      }
       run.trouble = undefined
       if (report.revision > 0) run.wellMs = Math.max(run.wellMs, heardAt - revisionSince)
     } else if (problem.since !== before?.problem?.since) {

@@ -7,7 +7,7 @@ import { hasUnheardPlaces } from './places.js'
 import { distinctReporters, type Reporter } from './reporters.js'
 import { someOf } from './stage-warnings.js'
 import type { Standing } from './standing.js'
-import type { Adoption } from './types.js'
+import type { Adoption, Doubt } from './types.js'
 import {
   allOf,
   isEvidence,
@@ -33,6 +33,8 @@ export interface StageTerms {
   readonly isHeld?: boolean
   /** True if people can let it pass without reports now. */
   readonly isWaivable?: boolean
+  /** Why this node does not blame the change for failures. */
+  readonly doubts?: readonly Doubt[]
 }
 
 interface Reason {
@@ -47,6 +49,7 @@ export function* explainWait(
     applied,
     counts,
     signals = [],
+ doubts = [],
     isHeld = false,
     isWaivable = false,
     listensSince = 0,
@@ -56,6 +59,7 @@ export function* explainWait(
   const reporters = yield* reportersOf(readers, counts, criteria)
   const reasons = [
     ...(isHeld ? [] : yield* reasonsOfUnits(readers, reporters, counts, criteria, listensSince)),
+    ...doubts.flatMap(({ kind }): Reason[] => kind === 'callers' ? [{ why: 'another service has failed since it went out' }] : []),
     ...signals.map(({ name, problem }) => ({
       why: `the watched signal ${name} ${problem}`,
       remedy: 'To see the signals and their sources: countersign signal list',
@@ -74,8 +78,9 @@ export function* explainWait(
     (yield* filterInSteps(allOf(reporters), isEvidence)).some(
       ({ state }) => state === 'failing' || state === 'refused' || state === 'died',
     )
-  if (isHarmful) nextSteps.push(`To undo the change: countersign rollback ${id}`)
-  else if (isWaivable && !isHeld) {
+  const isExcused = doubts.some(({ kind }) => kind !== 'callers')
+  if (isHarmful && !isExcused) nextSteps.push(`To undo the change: countersign rollback ${id}`)
+  if (!isHarmful && isWaivable && !isHeld) {
     nextSteps.push(
       `Approvers can let this stage pass without reports: countersign stage resume ${id}`,
     )

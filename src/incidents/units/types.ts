@@ -1,5 +1,5 @@
 /** What a node knows of the units that read the configuration, and what that says about one change. */
-import type {
+import type { Hex16, ReportedTurn,
   Id,
   Ms,
   Reader,
@@ -22,6 +22,18 @@ export interface Trouble {
   readonly lifeMs: number
   /** The latest revision that the service had run well, for much longer than that. */
   readonly wellRevision: Revision
+  /** How long the unit had been healthy with its values before the first failure. It is 0 if that came in its turn. */
+  readonly healthyMs: number
+  /** The first revision with which the service was heard. */
+  readonly earliestRevision: Revision
+  /** Where the unit stood with its turn at the first failure. */
+  readonly turn?: ReportedTurn | undefined
+}
+
+/** A unit has become healthy with `revision`, after it or the run before it had failed with `failedWith`. */
+export interface Cure {
+  readonly failedWith: Revision
+  readonly revision: Revision
 }
 
 /** One unit as one reporter describes it. Times are on the clock of the node or edge that holds it. */
@@ -48,6 +60,7 @@ export interface KnownUnit extends Reader {
   readonly isSettling?: true
   /** The trouble of the run before it. */
   readonly follows?: Trouble
+  readonly cure?: Cure
   /** It is gone, and a unit with another name has come. */
   readonly isReplaced?: true
   /** Set if several processes report under this name at once. */
@@ -80,4 +93,28 @@ export interface Adoption extends UnitCounts {
   readonly waitsFor?: string
   /** What people can do about a stage that waits, or about units that have not recovered. It holds no text of users. */
   readonly nextSteps?: readonly string[]
+}
+
+/** Why a node does not blame a change although units fail. server/reports/doubt-texts.ts has each kind in words. */
+export interface Doubt {
+  readonly kind: 'alike' | 'lost' | 'new' | 'later-change' | 'callee' | 'callers'
+  /** Other changes that went out just before the failure. */
+  readonly changeIds: readonly Hex16[]
+}
+
+/** A healthy unit that runs the values of `running` asks whether it may take those of `revision`. */
+export interface TurnQuestion extends Pick<KnownUnit, 'unit' | 'reads'> {
+  /** The person whose key it reports with. Empty for the caller's. */
+  readonly person: string
+  readonly running: Revision
+  readonly revision: Revision
+  readonly waitedMs: number
+  /** True if it needs no restart. It then takes turns only for rollbacks and for changes with stages. */
+  readonly isInPlace: boolean
+}
+
+export interface Turn {
+  /** `free`: it needs no turn. `stopped`: the values have harmed another unit. `unknown`: its reports do not arrive. */
+  readonly state: 'go' | 'free' | 'wait' | 'stopped' | 'unknown'
+  readonly askAgainMs: number
 }

@@ -7,6 +7,7 @@ import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { pushAll } from '../../base/lists.js'
 import { mapInSteps, type Steps } from '../../base/steps.js'
 import { withFields } from '../../base/with-fields.js'
+import { harmedAtOf } from './accidents.js'
 import {
   countsAgainst,
   isGoneBefore,
@@ -14,13 +15,13 @@ import {
   lackedFirstValues,
   type History,
 } from './blame.js'
-import { hasLabels } from './own-labels.js'
+import { hasLabels, isAwaitingTurn, roleOf } from './own-labels.js'
 import { withPlaces } from './places.js'
 import type { Reporter } from './reporters.js'
 import { isReached, type Standing } from './standing.js'
 import type { KnownUnit } from './types.js'
 
-/** The standings of each reporter's units. */
+/** The standings of each reporter's units, one list for each of its services. */
 export type Reporters = readonly (readonly Standing[])[]
 
 /** Returns the standings of all reporters. With a large fleet, `flat` would take too long for one step. */
@@ -52,7 +53,8 @@ export interface Criteria {
 
 /**
  * Groups the units of the reporters that count. Units that were no longer heard before the change was activated are left
- * out: they are gone, and say nothing about it. So are those that have been replaced, unless the change is to blame.
+ * out: they are gone, and say nothing about it. So are those that have been replaced, unless the change is to blame,
+ * or they have failed without it meanwhile.
  */
 export function* reportersOf(
   standings: readonly Standing[],
@@ -63,10 +65,13 @@ export function* reportersOf(
   const present = yield* filterInSteps(standings, (one) => {
     const { unit } = one
     if (unit.presence === 'unreporting' || isGoneBefore(unit, activatedAt, history)) return false
-    return unit.isReplaced !== true || countsAgainst(one, history)
+    if (unit.isReplaced !== true || countsAgainst(one, history)) return true
+    return one.state === 'unreached' && history.revisionAt(harmedAtOf(unit)) >= activatedAt
   })
   const hasOtherCause = (one: Standing): boolean =>
-    isProblemOlder(one, history) || (isReached(one) && lackedFirstValues(one.unit, history))
+    one.unit.isReplaced === true ||
+    isProblemOlder(one, history) ||
+    (isReached(one) && lackedFirstValues(one.unit, history))
   // A unit that has fallen silent since then is waited for, so that a stage cannot pass because reports have stopped.
   const marked = (one: Standing): Standing =>
     one.state !== 'silent' && hasOtherCause(one) && !countsAgainst(one, history)
@@ -77,7 +82,13 @@ export function* reportersOf(
     for (const [person, own] of yield* groupInSteps(all, ({ unit }) => unit.person)) {
       yield 0
       if (!counts({ signer, person })) continue
-      reporters.push(yield* mapInSteps(yield* withPlaces(own, delivery, history), marked))
+      const services = yield* groupInSteps(
+        own,
+        ({ state, unit }) => state !== 'elsewhere' && roleOf(unit),
+      )
+      for (const service of services.values()) {
+        reporters.push(yield* mapInSteps(yield* withPlaces(service, delivery, history), marked))
+      }
     }
   }
   return reporters
@@ -104,6 +115,8 @@ export interface Failure {
   readonly reached: number
   /** True if it would be no failure without the silent units. */
   readonly restsOnSilence: boolean
+  /** Set if the units do not read the change, and call a service that does. */
+  readonly isOfCallers?: true
 }
 
 /** Returns null unless more of some reporter's reached units have failed than the rule allows. */
@@ -114,13 +127,13 @@ export function* failureOf(
   const failures: Failure[] = []
   for (const own of reporters) {
     yield 0
-    const evidence = own.filter(isEvidence)
+    const evidence = own.filter((one) => isEvidence(one) && !isAwaitingTurn(one.unit, one.at ?? 0))
     const blamed = yield* filterInSteps(evidence, (one) => countsAgainst(one, history))
     if (blamed.length === 0) continue
     const reached = evidence.length
     const isTooMany = ({ length }: readonly Standing[]): boolean =>
       !isEnough(reached - length, reached, applied)
-    const failed = yield* filterInSteps(blamed, isTelling(own, blamed, reached))
+    const failed = yield* filterInSteps(blamed, isTelling(reporters, blamed, reached))
     if (!isTooMany(failed)) continue
     const restsOnSilence = !isTooMany(failed.filter(({ state }) => state !== 'silent'))
     failures.push({ failed, reached, restsOnSilence })
@@ -135,7 +148,7 @@ export function* failureOf(
 
 /** Silence and death tell nothing about the change if they are at least half as common among the units without it. */
 function isTelling(
-  own: readonly Standing[],
+  reporters: Reporters,
   blamed: readonly Standing[],
   reached: number,
 ): (standing: Standing) => boolean {
@@ -143,7 +156,10 @@ function isTelling(
     unit.problem?.kind === 'silent' || unit.problem?.kind === 'died'
   const lost = blamed.filter(isLost)
   const since = lost.reduce((first, { unit }) => Math.min(first, missedAt(unit)), Infinity)
-  const others = own.filter(({ at }) => at === undefined)
+  if (lost.length === 0) return () => true
+  // A network failure also silences the reporter's other services.
+  const own = reporters.filter((service) => keysOf(service).join() === keysOf(lost).join())
+  const others = allOf(own).filter(({ at }) => at === undefined)
   // A unit that has not been heard since then may be about to pass its own limit of silence.
   const alike = others.filter((one) => isLost(one) || one.unit.heardAt < since)
   const isCommon = alike.length > 0 && 2 * alike.length * reached >= lost.length * others.length
@@ -154,13 +170,6 @@ function isTelling(
 function missedAt({ problem, heardAt }: KnownUnit): Ms {
   if (problem?.kind !== 'silent') return problem?.since ?? Infinity
   return problem.since + Math.max(0, problem.since - heardAt)
-}
-
-export function firstHarmOf(failed: readonly Standing[]): Ms {
-  return failed.reduce(
-    (first, { unit }) => Math.min(first, (unit.trouble?.first ?? unit.problem)?.since ?? first),
-    Infinity,
-  )
 }
 
 export const isEnough = (good: number, all: number, percent: number): boolean =>

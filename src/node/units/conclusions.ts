@@ -21,27 +21,26 @@ import {
   survivorsOf,
   type Criteria,
   type Failure,
-  type History,
+  type Doubt,
+ curedAfterMs, isCure, namesForServices,
   type KnownUnit,
   type Reporters,
   type Standing,
 } from '../../incidents/index.js'
 import type { MachineReads } from '../../queries/index.js'
+import { callersHarmedBy, Doubts, failureOfCallers, type Circumstances } from './doubts.js'
 import type { RecentChange } from './recent-changes.js'
 
-export type Tally = Pick<TallyBody, 'verdict' | 'selection' | 'counts' | 'since' | 'harmedAt'>
+export type Tally = Pick<TallyBody, 'verdict' | 'selection' | 'counts' | 'since' | 'harmedAt' | 'cured'>
 
 export type Conclusion =
   | { readonly kind: 'failure'; readonly failure: Failure }
   | { readonly kind: 'tally'; readonly tally: Tally }
 
-export interface Situation {
-  readonly nowMs: Ms
-  readonly listensSince: Ms
+export interface Situation extends Circumstances {
   readonly units: readonly KnownUnit[]
   /** The units that have a problem, or have been stopped more than once. */
   readonly troubled: readonly KnownUnit[]
-  readonly history: History
   readonly reads: Pick<MachineReads, 'get'>
   readonly isSignalGood: (name: Id) => boolean
 }
@@ -66,11 +65,16 @@ export class Conclusions {
   readonly #harmedAt = new Map<Hex16, Ms>()
   /** From when silence counts against each change. Infinity while it is no failure. */
   readonly #silenceCountsAt = new Map<Hex16, Ms>()
+  readonly #doubts = new Map<Hex16, Doubts>()
+
+  doubtsAbout(changeId: Hex16): readonly Doubt[] {
+    return this.#doubts.get(changeId)?.current ?? []
+  }
 
   /** Forgets all other changes. */
   keep(changes: readonly RecentChange[]): void {
     const ids = new Set(changes.map(({ changeId }) => changeId))
-    for (const memory of [this.#good, this.#emptySince, this.#harmedAt, this.#silenceCountsAt]) {
+    for (const memory of [this.#good, this.#emptySince, this.#harmedAt, this.#silenceCountsAt, this.#doubts]) {
       for (const id of memory.keys()) if (!ids.has(id)) memory.delete(id)
     }
   }
@@ -105,17 +109,29 @@ export class Conclusions {
     } else if (!isRecovering) this.#harmedAt.delete(changeId)
     const isAnySilent = blamed.some(({ state }) => state === 'silent')
     if (!isAnySilent) this.#silenceCountsAt.delete(changeId)
+    const doubts = this.#doubts.get(changeId) ?? new Doubts()
+    this.#doubts.set(changeId, doubts)
+    const callers = callersHarmedBy(reach, situation).filter(({ failed: [one] }) => one && counts(one))
     if (!isWatched) {
-      if (reports === undefined || blamed.length === 0) return null
+      if (reports === undefined || blamed.length + callers.length === 0) {
+        doubts.current = []
+        return null
+      }
       reporters = yield* reportersOf(yield* standingsOf(reach, situation.units), counts, criteria)
     }
     if (isRecovering) return yield* this.#recovery(change, reporters, criteria, nowMs)
-    const failure = yield* failureOf(reporters, criteria)
+    const suspected = yield* failureOf(reporters, criteria)
+    const failure = (yield* doubts.weigh(reach, suspected, reporters, situation)) ?? failureOfCallers(callers, reporters, nowMs)
     if (failure !== null) {
       this.#good.delete(changeId)
       return this.#isCertain(changeId, failure, nowMs) ? { kind: 'failure', failure } : null
     }
     if (isAnySilent) this.#silenceCountsAt.set(changeId, Infinity)
+    if (callers.length > 0) {
+      doubts.current = [...doubts.current, { kind: 'callers', changeIds: [] }]
+      this.#good.delete(changeId)
+      return null
+    }
     if (yield* hasUnheardPlaces(some, counts, delivery, situation.listensSince)) return null
     return isRollingOut ? yield* this.#stage(change, reporters, criteria, situation) : null
   }
@@ -169,7 +185,7 @@ export class Conclusions {
   }
 
   *#stage(
-    { changeId, reach, delivery, wants, watch }: RecentChange,
+    { changeId, reach, delivery, wants, watch, mayPassEarly }: RecentChange,
     reporters: Reporters,
     criteria: Criteria,
     { nowMs, isSignalGood }: Situation,
@@ -177,11 +193,12 @@ export class Conclusions {
     const { moves, stages = [], selections = [] } = delivery
     const [stage, next] = stages.slice(moves.length - 1)
     if (stage === undefined) return null
-    const isEmpty = yield* lacksUnit(reporters, delivery)
+    const untried = wants.includes('select') ? yield* namesForServices(reach, reporters, { named: [], isGuarded: true }) : []
+    const isEmpty = untried.length > 0 || (yield* lacksUnit(reporters, delivery))
     const emptySinceMs = this.#emptySince.get(changeId) ?? nowMs
     if (isEmpty) this.#emptySince.set(changeId, emptySinceMs)
     else this.#emptySince.delete(changeId)
-    if ((yield* lackOf(reporters, criteria)) !== null || !watch.every(isSignalGood)) {
+    if (untried.length > 0 || (yield* lackOf(reporters, criteria)) !== null || !watch.every(isSignalGood)) {
       this.#good.delete(changeId)
       if (!isEmpty || !wants.includes('select') || !('share' in stage)) return null
       const hasSelected = (selections.at(-1)?.index ?? 0) >= (moves.at(-1)?.index ?? 0)
@@ -192,14 +209,17 @@ export class Conclusions {
       )
     }
     const sinceMs = this.#goodSince(changeId, moves.length + selections.length, nowMs)
-    const dueMs = sinceMs + durationMs(stage.bake)
+    const isEarly = mayPassEarly === true && nowMs < sinceMs + durationMs(stage.bake)
+    const cured = isEarly && nowMs >= sinceMs + curedAfterMs && (yield* isCure(reporters, criteria.applied))
+    const bakeMs = cured ? curedAfterMs : durationMs(stage.bake)
+    const dueMs = sinceMs + bakeMs
     // Units must be heard after the stage's time, so that one that has just died cannot pass it.
     if (nowMs < dueMs || !wants.includes('pass')) return null
     if ((yield* lackOf(reporters, criteria, dueMs)) !== null) return null
-    if (!(yield* hasLasted(reporters, delivery, nowMs - durationMs(stage.bake)))) return null
+    if (!(yield* hasLasted(reporters, delivery, nowMs - bakeMs))) return null
     const selects = next !== undefined && 'share' in next && next !== stages.at(-1)
     const selection = selects ? yield* selectionOf(reach, reporters, next.share) : null
-    const tally = { ...tallyOf('pass', reporters, sinceMs), ...(selection && { selection }) }
+    const tally = { ...tallyOf('pass', reporters, sinceMs), ...(selection && { selection }), ...(cured && { cured }) }
     return { kind: 'tally', tally }
   }
 }

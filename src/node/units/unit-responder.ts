@@ -7,7 +7,15 @@ import { features, unitReportsTrigger, type Hex16 } from '../../approval/index.j
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import type { Turns } from '../../base/turns.js'
-import { firstHarmOf, firstOf, stragglerOf, type Failure } from '../../incidents/index.js'
+import {
+  findOutsideCauses,
+  isFailing,
+  type Doubt,
+  firstHarmOf,
+  firstOf,
+  stragglerOf,
+  type Failure,
+} from '../../incidents/index.js'
 import { encodeDetached, messageDigest } from '../../signing/index.js'
 import type { MachineEvent } from '../../state-machine/index.js'
 import { inRounds } from '../clock.js'
@@ -99,6 +107,10 @@ export class UnitResponder {
     this.#subscription = null
   }
 
+  doubtsAbout(changeId: Hex16): readonly Doubt[] {
+    return this.#conclusions.doubtsAbout(changeId)
+  }
+
   *#untilStopped(steps: Steps<void>): Steps<void> {
     while (this.#subscription !== null && steps.next().done !== true) yield 0
   }
@@ -111,7 +123,7 @@ export class UnitResponder {
     this.#skipsRound = known.length > manyUnits
     const troubled = yield* filterInSteps(
       known,
-      ({ problem, stops = [] }) => problem !== undefined || stops.length > 1,
+      (unit) => unit.problem !== undefined || (unit.stops?.length ?? 0) > 1 || isFailing(unit),
     )
     const isWatching = known.length > 0 && isComplete && isInTouch()
     const person = isWatching ? this.#service.person() : null
@@ -122,12 +134,23 @@ export class UnitResponder {
     if (machine.status().appliedIndex !== this.#heardIndex) this.#recent.outdate()
     const changes = yield* this.#recent.read()
     this.#keep(changes)
+    const history = {
+      changes: changes.map(({ reach }) => reach),
+      revisionAt: this.#recent.revisionAt,
+    }
+    const nowMs = clock.wallMs()
+    const outsideCauses = yield* findOutsideCauses(
+      { units: known, troubled, nowMs },
+      history,
+      machine.reads,
+    )
     const situation: Situation = {
-      nowMs: clock.wallMs(),
+      nowMs,
       listensSince: units.listensSince(),
       units: known,
       troubled,
-      history: { changes: changes.map(({ reach }) => reach), revisionAt: this.#recent.revisionAt },
+      history,
+      outsideCauses,
       reads: machine.reads,
       isSignalGood,
     }
@@ -221,7 +244,8 @@ export class UnitResponder {
     const nowMs = clock.wallMs()
     if (!triggers.includes(unitReportsTrigger) || nowMs >= until) return null
     if (clock.monotonicMs() < (this.#quietUntil.get(changeId) ?? 0)) return null
-    const why = `${failure.failed.length} of ${failure.reached} units with the change failed`
+    const which = failure.isOfCallers ? 'that call the changed service' : 'with the change'
+    const why = `${failure.failed.length} of ${failure.reached} units ${which} failed`
     const action = this.#closed.has(changeId) ? 'freeze' : 'rollback'
     if (mode === 'watch' || (action === 'freeze' && !mayFreeze)) {
       log.warn({ changeId, why, mode }, 'units have failed, and this node cannot act on it')

@@ -1,5 +1,6 @@
 /** The methods of `Config` about what units have applied. */
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
+import { limits } from '../../approval/index.js'
 import { isLoopback } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
 import type { ConfigReads } from '../../node/ports/index.js'
@@ -34,11 +35,19 @@ export function reportHandlers(
       else await reports.plain(request, { reader, isLocal: isLoopback(addressOf(peer)) })
       return {}
     }),
+    turn: unary(context, configMethods.turn, async (request) => {
+      if (reports === undefined) throw askANode('takes no reports of units')
+      if (request.reads.length > limits.reportReadsMax) {
+        const message = `A unit reads at most ${limits.reportReadsMax} prefixes and paths.`
+        throw new CountersignError('INPUT_INVALID', message, { details: { field: 'reads' } })
+      }
+      return reports.turn({ ...request, reads: request.reads.map(pathOrPrefix) }, reader)
+    }),
     adoption: unary(context, configMethods.adoption, async (request, caller) => {
       if (source === undefined) throw askANode('does not know all units. Ask a node')
       const query = {
         changeIds: request.changeIds.map(fields.changeId),
-        paths: request.paths.map((one) => (one.endsWith('/') ? fields.prefix : fields.path)(one)),
+        paths: request.paths.map(pathOrPrefix),
       }
       const how = { consistency: fields.consistency(request), caller }
       const { value, revision } = await readFewAtOnce(source.node, how, (now: () => ConfigReads) =>
@@ -48,6 +57,8 @@ export function reportHandlers(
     }),
   }
 }
+
+const pathOrPrefix = (given: string): string => (given.endsWith('/') ? fields.prefix : fields.path)(given)
 
 function askANode(what: string): CountersignError {
   return new CountersignError('ASK_A_NODE', `This server ${what}.`)

@@ -10,12 +10,14 @@ import {
   lastStepOf,
   Reach,
   type Adoption,
+  type Doubt,
   type KnownUnit,
   type SignalProblem,
 } from '../../incidents/index.js'
 import type { ConfigReads, ServiceReviewPort, UnitsPort } from '../../node/ports/index.js'
 import type { DeliveredChange } from '../../queries/index.js'
 import type { ReaderFinding } from '../../wire/index.js'
+import { explainDoubts } from './doubt-texts.js'
 import { adoptionsMax } from './limits.js'
 import { explainSuspects } from './suspects.js'
 
@@ -33,6 +35,8 @@ export interface Fleet extends UnitsPort {
   readonly deliveries: () => readonly DeliveredChange[]
   /** Returns those of these signals that are not good. */
   readonly signalProblems: (names: readonly string[]) => readonly SignalProblem[]
+  /** Returns why this node's detector does not blame the change for failures. */
+  readonly doubts?: ((changeId: Hex16) => readonly Doubt[]) | undefined
   /** Returns the nodes that a verifying reader from before feature level 15 has recently used. */
   olderReadersAt(): readonly string[]
   /** Returns the readers that cannot follow or are old, whichever node they use. */
@@ -54,7 +58,7 @@ export const noUnits: Fleet = {
 const reaches = new WeakMap<UnitsPort, Map<Hex16, Reach>>()
 const reachesMax = 16
 
-function reachOf(
+export function reachOf(
   port: UnitsPort,
   { changeId, delivery, paths, overwritten, rollback }: DeliveredChange,
 ): Reach {
@@ -102,7 +106,11 @@ export function* adoptionsOf(
     const adoption = yield* adoptionOf(reach, units, options)
     const isUnwell = adoption.of === 'rollback' && !adoption.isComplete
     const readers = isUnwell ? yield* filterInSteps(units, (one) => reach.isReadBy(one)) : []
-    const nextSteps = yield* explainSuspects(now, port.deliveries, readers)
+    const nextSteps = [
+      ...explainDoubts(adoption.of === 'change' ? (port.doubts?.(changeId) ?? []) : [], now()),
+      ...(adoption.nextSteps ?? []),
+      ...(yield* explainSuspects(now, port.deliveries, readers)),
+    ]
     adoptions.push(nextSteps.length === 0 ? adoption : { ...adoption, nextSteps })
     yield 0
   }
@@ -112,12 +120,12 @@ export function* adoptionsOf(
 function termsOf(
   reads: ConfigReads,
   port: Fleet,
-  { reports, watch, wants, isWaivable = false }: DeliveredChange,
+  { changeId, reports, watch, wants, isWaivable = false }: DeliveredChange,
 ) {
   if (reports === undefined) return {}
   const stage = { signals: port.signalProblems(watch), isHeld: !wants.includes('pass'), isWaivable }
   const heard = { counts: countingReporters(reads, reports), listensSince: port.listensSince() }
-  return { reports: { applied: reports.applied, ...heard, ...stage } }
+  return { reports: { applied: reports.applied, doubts: port.doubts?.(changeId) ?? [], ...heard, ...stage } }
 }
 
 /** A reason may quote any value that its unit reads, also outside the change. */

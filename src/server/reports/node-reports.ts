@@ -17,10 +17,11 @@ import { ReaderSurvey } from './reader-survey.js'
 import { ReportRelay } from './relay.js'
 import type { Sightings } from './sightings.js'
 import { standsInBy } from './stands-in.js'
+import { TurnQueues } from './turn-queues.js'
 
 export interface NodeReportsOptions extends Pick<
   Fleet,
-  'deliveries' | 'review' | 'signalProblems'
+  'deliveries' | 'doubts' | 'review' | 'signalProblems'
 > {
   readonly present: PresentState
   readonly clock: Pick<Clock, 'wallMs' | 'after'>
@@ -49,6 +50,7 @@ interface Outgoing {
 export class NodeReports implements Fleet {
   readonly deliveries: Fleet['deliveries']
   readonly signalProblems: Fleet['signalProblems']
+  readonly doubts: Fleet['doubts']
   readonly review: Fleet['review']
   readonly intake: ReportIntake
   readonly sightings: Sightings
@@ -69,6 +71,7 @@ export class NodeReports implements Fleet {
   constructor(options: NodeReportsOptions) {
     const { present, clock, key } = options
     this.#options = options
+    this.doubts = options.doubts
     this.review = options.review
     this.deliveries = options.deliveries
     this.signalProblems = options.signalProblems
@@ -88,7 +91,8 @@ export class NodeReports implements Fleet {
       },
     })
     const node = { signed: this.#keep.bind(this), missed: this.#missed.bind(this) }
-    this.intake = new ReportIntake({ present, clock, relay: this.#relay, node })
+    const queues = new TurnQueues({ fleet: this, present, clock, turns })
+    this.intake = new ReportIntake({ present, clock, relay: this.#relay, node, turn: queues.turn.bind(queues) })
     options.peers.listen(this.#received.bind(this))
   }
 

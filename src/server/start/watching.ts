@@ -45,11 +45,13 @@ export async function startWatching(
   stopOrder.set('signals', signals)
   await signals.start()
 
-  let responder: Responder | null = null
+  let detector: Detector | null = null
   const units = await startUnits(
     parts,
     engine,
-    (names) => findSignalProblems(names, signals, responder),
+    {
+signalProblems: (names) => findSignalProblems(names, signals, detector?.responder ?? null),
+ doubts: (changeId) => detector?.unitResponder.doubtsAbout(changeId) ?? [] },
     stopOrder,
   )
 
@@ -78,8 +80,8 @@ export async function startWatching(
   stopOrder.set('replacedNodes', replacedNodes)
   replacedNodes.start()
 
-  responder = await startDetector(parts, engine, { signals, units }, stopOrder)
-  return { signals, notifier, units, responder }
+  detector = await startDetector(parts, engine, { signals, units }, stopOrder)
+  return { signals, notifier, units, responder: detector?.responder ?? null }
 }
 
 function findSignalProblems(
@@ -101,7 +103,7 @@ function findSignalProblems(
 async function startUnits(
   { config }: NodeParts,
   { node, machine }: Engine,
-  signalProblems: Fleet['signalProblems'],
+  detected: Pick<Fleet, 'signalProblems' | 'doubts'>,
   stopOrder: StopOrder,
 ): Promise<NodeReports> {
   // Units that wait for their turn ask for them many times at one index.
@@ -112,7 +114,7 @@ async function startUnits(
     peers: node.peerReports,
     review: node.serviceReview,
     deliveries: () => known.of(machine.status().appliedIndex, () => machine.reads.deliveries()),
-    signalProblems,
+    ...detected,
     key: await readServiceKey(config, 'detector'),
   })
   const endRounds = inRounds(node.clock, reportTickMs, () => void units.tick())
@@ -120,12 +122,17 @@ async function startUnits(
   return units
 }
 
+interface Detector {
+ readonly responder: Responder
+ readonly unitResponder: UnitResponder
+}
+
 async function startDetector(
   { config, log, genesis, clusterId, self }: NodeParts,
   { node, machine }: Engine,
   { signals, units }: Pick<Watching, 'signals' | 'units'>,
   stopOrder: StopOrder,
-): Promise<Responder | null> {
+): Promise<Detector | null> {
   const key = await readServiceKey(config, 'detector')
   if (key === null) return null
   const options = {
@@ -156,7 +163,7 @@ async function startDetector(
   healer.start()
   unitResponder.start()
   recordKeeper.start()
-  return responder
+  return { responder, unitResponder }
 }
 
 /** Starts the scrub, which rereads everything on the disk. It is the last step of startup, and nothing waits for it. */

@@ -103,6 +103,11 @@ export const reportMethods = {
     reportRequest,
     answer(() => v1.ReportResponse, {}),
   ),
+  turn: unary(
+    'Config/Turn',
+    request(() => v1.TurnRequest, { person: text, unit: text, reads: texts, running: uint64, revision: uint64, waitedMs: uint64, inPlace: as('isInPlace', flag) }),
+    answer(() => v1.TurnResponse, { state: word('go', 'free', 'wait', 'stopped', 'unknown'), askAgainMs: uint64 }),
+  ),
   adoption: unary(
     'Config/Adoption',
     request(() => v1.AdoptionRequest, { changeIds: texts, paths: texts, local: flag }),

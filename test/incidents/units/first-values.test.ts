@@ -18,7 +18,13 @@ function other(index: number | null, fields: Partial<DeliveredChange> = {}): Rea
 
 function failing(wellRevision: number): KnownUnit {
   const first = problem('failing', 11).problem
-  const times = { lastAt: first.since, lifeMs: 0, isRepeated: false }
+  const times = {
+    lastAt: first.since,
+    lifeMs: 0,
+    healthyMs: 0,
+    earliestRevision: 0,
+    isRepeated: false,
+  }
   const trouble = { first, revisions: [11], wellRevision, ...times }
   return unit('a', { revision: 11, problem: first, trouble })
 }

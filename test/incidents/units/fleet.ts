@@ -8,6 +8,9 @@ import type { KnownUnit } from '../../../src/incidents/units/types.js'
 import { reportersOf } from '../../../src/incidents/units/verdicts.js'
 
 export const canary = [{ name: 'canary', value: 'yes' }]
+export const ofService = (name: string) => [
+  { name: 'countersign/reads', value: `environment service=${name}` },
+]
 export const shares = (...percents: number[]): Stage[] =>
   [...percents, 100].map((share) => ({ share, bake: '1m' }))
 

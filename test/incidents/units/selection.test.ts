@@ -10,7 +10,17 @@ import {
   type Reach,
 } from '../../../src/incidents/index.js'
 import '../../support/property-seed.js'
-import { evaluated, fleet, naming, problem, rollout, selecting, shares, unit } from './fleet.js'
+import {
+  evaluated,
+  fleet,
+  naming,
+  ofService,
+  problem,
+  rollout,
+  selecting,
+  shares,
+  unit,
+} from './fleet.js'
 
 const select = (reach: Reach, units: readonly KnownUnit[], share = 10) =>
   atOnce(selectionOf(reach, evaluated(reach, units).reporters, share))
@@ -22,30 +32,28 @@ const changeIds = fc.nat().map((n) => n.toString(16).padStart(32, '0'))
 const percents = fc.integer({ min: 1, max: 60 })
 const sizes = fc.integer({ min: 1, max: 40 })
 
-await t.test(
-  'a stage has at least one unit, at most its share or two, and one of each large reporter',
-  (t) => {
-    const services = fc.array(sizes, { minLength: 1, maxLength: 4 })
-    fc.assert(
-      fc.property(changeIds, percents, services, (changeId, share, counts) => {
-        const fleets = counts.map((count, n) => fleet(count, { person: `service${n}` }))
-        const units = fleets.flat()
-        const before = rollout({ changeId, stages: shares(share) })
-        const after = selecting(before, select(before, units, share), 11)
-        const { length } = reachedOf(after, units)
-        const isServed = (own: KnownUnit[]) =>
-          own.length * share < 100 || reachedOf(after, own).length > 0
-        return (
-          length >= 1 &&
-          length <= Math.max(Math.min(2, fleets.length), (units.length * share) / 100) &&
-          fleets.every(isServed)
-        )
-      }),
-    )
-    t.pass()
-    t.end()
-  },
-)
+await t.test('a stage has a unit of each service, and beyond those no more than its share', (t) => {
+  const services = fc.array(sizes, { minLength: 1, maxLength: 4 })
+  fc.assert(
+    fc.property(changeIds, percents, services, (changeId, share, counts) => {
+      const fleets = counts.map((count, n) =>
+        fleet(count, { person: `service${n}`, labels: ofService(`service${n}`) }),
+      )
+      const units = fleets.flat()
+      const before = rollout({ changeId, stages: shares(share) })
+      const after = selecting(before, select(before, units, share), 11)
+      const { length } = reachedOf(after, units)
+      const isServed = (own: KnownUnit[]) => reachedOf(after, own).length > 0
+      return (
+        length >= 1 &&
+        length <= Math.max(fleets.length, (units.length * share) / 100) &&
+        fleets.every(isServed)
+      )
+    }),
+  )
+  t.pass()
+  t.end()
+})
 
 await t.test('the order in which a node has heard the units does not matter', (t) => {
   const units = [...fleet(12), ...fleet(15, { person: 'cart' })]

@@ -71,6 +71,7 @@ for (const [name, { expected, delivery, units: fields, rolledBackAt }] of Object
       listensSince: 0,
       units,
       troubled: units,
+      outsideCauses: new Map(),
       isSignalGood: () => true,
       history: { changes: [reach], revisionAt: counted((time) => Math.floor(time / 1000)) },
       reads: { get: () => person } as unknown as Situation['reads'],

@@ -387,6 +387,7 @@ const methods: Readonly<Record<'telling' | 'others', Readonly<Record<string, rea
       'Calls/Stream': [
         { calls: [{ number: 1, method: '/countersign.v1.Config/Get', request: getLayout }] },
       ],
+      'Config/Turn': paths.map((path) => ({ unit: 'shop-1', reads: [path] })),
       'Config/Adoption': [{ paths }, ...changeIds.map((id) => ({ changeIds: [id] }))],
       'Changes/ProposeStream': submits,
       ...Object.fromEntries(

@@ -37,6 +37,7 @@ function intakeAt(place: 'node' | 'edge') {
     missed: (person: string) => void world.missed.push(person),
   }
   const intake = new ReportIntake({
+    turn: () => Promise.resolve({ state: 'go', askAgainMs: 0 }),
     present,
     clock: { wallMs: () => 1 },
     steadyMs: () => world.nowMs,

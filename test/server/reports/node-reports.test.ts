@@ -183,7 +183,12 @@ await t.test('an edge batches many units, watches them, and repeats what was los
     signer: () => ({ person: 'carol', key: signerOf('carol') }),
     send: (envelope) => (isDown ? Promise.reject(new Error('down')) : a.intake.signed(envelope)),
   })
-  const edge = new ReportIntake({ present, clock, relay })
+  const edge = new ReportIntake({
+    turn: () => Promise.resolve({ state: 'go', askAgainMs: 0 }),
+    present,
+    clock,
+    relay,
+  })
   const reader = { person: null, notCounted: () => null }
   const many = (from: number) => Array.from({ length: 400 }, (_one, at) => unit(`u-${from + at}`))
   for (const from of [0, 400]) {

@@ -25,6 +25,8 @@ function afterRollback(secondPath = 'b') {
     first,
     revisions: [first.revision, revision],
     lastAt: 0,
+    healthyMs: 0,
+    earliestRevision: 0,
     isRepeated: true,
     lifeMs: 1,
     wellRevision,

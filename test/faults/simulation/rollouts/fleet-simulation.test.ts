@@ -1,6 +1,7 @@
 // @slow
 /** FLEET_SEEDS=N plays the fleets 1 to N, and FLEET_SEED=N that one. */
 import t from 'tap'
+import { accidentOf, simulateAccident } from './simulate-accident.js'
 import { scenarioOf, simulateFleet } from './simulate-fleet.js'
 
 const replay = process.env['FLEET_SEED']
@@ -10,5 +11,11 @@ const seeds = replay ? [Number(replay)] : Array.from({ length }, (_, at) => at +
 await t.test('rollouts keep their four properties on generated fleets', async (t) => {
   for (const scenario of seeds.map(scenarioOf)) {
     t.same(await simulateFleet(scenario), [], JSON.stringify(scenario))
+  }
+})
+
+await t.test('in an accident, nothing that the nodes do harms a healthy service', async (t) => {
+  for (const scenario of seeds.map(accidentOf)) {
+    t.same(await simulateAccident(scenario), [], JSON.stringify(scenario))
   }
 })

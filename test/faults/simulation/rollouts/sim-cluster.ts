@@ -2,12 +2,20 @@
  * Three nodes with the real registry and signer, on one real state machine in virtual time. Raft is not simulated: a
  * change of leader is a time in which statements are lost and the log stands still.
  */
-import { atOnce } from '../../../../src/base/steps.js'
-import { adoptionOf, type Adoption, type Reach } from '../../../../src/incidents/index.js'
+import { atOnce, type Steps } from '../../../../src/base/steps.js'
+import {
+  adoptionOf,
+  type Adoption,
+  type Doubt,
+  Reach,
+  type Turn,
+  type TurnQuestion,
+} from '../../../../src/incidents/index.js'
 import { UnitRegistry, type HeardReport } from '../../../../src/incidents/units/registry.js'
 import type { AppliedListener, Statement } from '../../../../src/node/ports/index.js'
 import { UnitResponder } from '../../../../src/node/units/unit-responder.js'
 import { standsInBy } from '../../../../src/server/reports/stands-in.js'
+import { TurnQueues } from '../../../../src/server/reports/turn-queues.js'
 import { verifyStrict } from '../../../../src/signing/index.js'
 import { mayTickMatter } from '../../../../src/queries/deadlines.js'
 import type { Applied, Command } from '../../../../src/state-machine/index.js'
@@ -25,7 +33,7 @@ import {
 export const stepMs = 250
 const nodeIds = ['node-1', 'node-2', 'node-3']
 const detectorOf = (node: string): string => node.replace('node', 'detector')
-const reporters = ['cart', 'liar', 'shop']
+const reporters = ['cache', 'cart', 'liar', 'shop']
 
 class ObservedHarness extends StateMachineHarness {
   readonly listeners = new Set<AppliedListener>()
@@ -40,12 +48,13 @@ class ObservedHarness extends StateMachineHarness {
 interface RunningNode {
   readonly registry: UnitRegistry
   readonly responder: UnitResponder
+  readonly queues: TurnQueues
 }
 
 export class SimCluster {
   readonly clock = new ManualClock()
   readonly harness = new ObservedHarness({
-    genesis: { featureLevel: 13 },
+    genesis: { featureLevel: 16 },
     people: [
       ...['alice', 'bob', 'carol'].map((id) => person(id)),
       ...[...reporters, 'edge'].map((id) => person(id, { kind: 'service' })),
@@ -89,11 +98,31 @@ export class SimCluster {
     this.harness.carry({ by: 'alice', changeId, ...fields }, ['bob', 'carol'])
   }
 
+  rollBack(changeId: string): void {
+    this.harness.tickTo(this.clock.wallMs() + 1)
+    this.harness.askRollback('bob', changeId)
+  }
+
   /** Returns what the first node says of the change. */
   adoptionOf(reach: Reach): Adoption {
     const [node] = this.#running.values()
     const options = { isViewComplete: true, reports: { applied: 90, counts: () => true } }
     return atOnce(adoptionOf(reach, node ? atOnce(node.registry.units()) : [], options))
+  }
+
+  doubtsAbout(changeId: string): readonly Doubt[] {
+    return [...this.#running.values()].flatMap(({ responder }) => responder.doubtsAbout(changeId))
+  }
+
+  /** Any node may answer. */
+  turn(question: TurnQuestion, caller: string): Promise<Turn> {
+    return this.#random.pick([...this.#running.values()]).queues.turn(question, caller)
+  }
+
+  reachOf(changeId: string): Reach {
+    const change = this.harness.machine.reads.delivered(changeId)
+    if (change === undefined) throw new Error('A change was not activated.')
+    return new Reach({ ...change, ...(change.rollback && { rolledBackAt: change.rollback.index }) })
   }
 
   /** Every node gets the report at once. */
@@ -169,6 +198,19 @@ export class SimCluster {
     const { clock, harness } = this
     const standsIn = standsInBy(harness.machine.reads, clock)
     const registry = new UnitRegistry({ startedAt: clock.wallMs(), standsIn })
+    const units = {
+      units: () => registry.units(),
+      listensSince: () => registry.startedAt,
+      isComplete: () => registry.isComplete(clock.wallMs()),
+    }
+    const turns = { run: <T>(steps: Steps<T>) => Promise.resolve(atOnce(steps)) }
+    const { reads } = harness.machine
+    const queues = new TurnQueues({
+      fleet: { ...units, deliveries: () => reads.deliveries() },
+      present: { get: (path, viewer) => reads.get(path, viewer), revision: () => harness.index },
+      clock,
+      turns,
+    })
     const responder = new UnitResponder({
       nodeId,
       clusterId: harness.clusterId,
@@ -179,11 +221,7 @@ export class SimCluster {
       agreementMs: minute,
       isSignalGood: () => true,
       isInTouch: () => !this.#isElecting(),
-      units: {
-        units: () => registry.units(),
-        listensSince: () => registry.startedAt,
-        isComplete: () => registry.isComplete(clock.wallMs()),
-      },
+      units,
       node: {
         onApplied: (listener) => {
           harness.listeners.add(listener)
@@ -191,10 +229,10 @@ export class SimCluster {
         },
         pass: (statement) => this.#statements.push(statement),
       },
-      turns: { run: (steps) => Promise.resolve(atOnce(steps)) },
+      turns,
       log: { info: () => undefined, warn: () => undefined },
     })
     responder.start()
-    this.#running.set(nodeId, { registry, responder })
+    this.#running.set(nodeId, { registry, responder, queues })
   }
 }

@@ -1,10 +1,10 @@
 /** Plays changes on a fleet that its seed describes, and returns which of the four properties of rollouts it broke. */
-import type { Stage, UnitReport } from '../../../../src/approval/index.js'
-import { Reach } from '../../../../src/incidents/index.js'
+import type { Stage } from '../../../../src/approval/index.js'
+import type { Reach } from '../../../../src/incidents/index.js'
 import { SeededRandom } from '../../../support/random.js'
 import { SimCluster, stepMs } from './sim-cluster.js'
-import { SimEdge } from './sim-edge.js'
 import { SimFleet, symptoms, type Habits, type Offer } from './sim-fleet.js'
+import { SimLink } from './sim-link.js'
 import { everyMs, reads } from './sim-units.js'
 
 /** The changes of each story, which come close together. A single change goes out in stages. */
@@ -47,6 +47,7 @@ export function scenarioOf(seed: number): FleetScenario {
     startMs: random.pick([250, 250, 1000, 12_000]),
     restartMs: random.pick([1000, 3000, 10_000]),
     hasEdge: random.chance(0.2),
+    takesTurns: random.chance(0.5),
   }
 }
 
@@ -76,7 +77,7 @@ class Run {
   readonly #scenario: FleetScenario
   readonly #random: SeededRandom
   readonly #cluster: SimCluster
-  readonly #edge = new SimEdge()
+  readonly #link: SimLink
   readonly #fleet: SimFleet
   readonly #changes: Change[] = []
   readonly #recovered = new Set<string>()
@@ -88,9 +89,14 @@ class Run {
     this.#scenario = scenario
     this.#random = new SeededRandom(scenario.seed).fork()
     this.#cluster = new SimCluster(this.#random.fork())
-    this.#fleet = new SimFleet(scenario, this.#random, this.#send.bind(this))
+    this.#link = new SimLink(this.#cluster, scenario.hasEdge)
+    this.#fleet = new SimFleet(scenario, this.#random, this.#link, {
+      service: 'shop',
+      person: 'shop',
+      reads,
+    })
     this.#cluster.harness.listeners.add(({ events }) => {
-      for (const change of this.#changes) change.reach = this.#reachOf(change.changeId)
+      for (const change of this.#changes) change.reach = this.#cluster.reachOf(change.changeId)
       for (const event of events) {
         if (event.kind === 'recovered') this.#checkRecovery(event.changeId)
       }
@@ -105,8 +111,7 @@ class Run {
     let unsettledMs = activationMs
     while (clock.nowMs < Math.min(endMs, unsettledMs + calmMs)) {
       this.#fleet.step(clock.nowMs, (name) => this.#offerTo(name))
-      const batch = this.#scenario.hasEdge ? this.#edge.step(clock.wallMs()) : null
-      if (batch !== null) cluster.deliver(batch)
+      this.#link.step()
       this.#checkBudget()
       if (clock.nowMs > activationMs && !this.#isSettled()) unsettledMs = clock.nowMs
       await cluster.step()
@@ -133,8 +138,7 @@ class Run {
     first.isBroken = story === 'a unit was broken before'
     if (story !== 'a unit was killed before') return
     clock.after(activationMs - 20_000, () => {
-      first.process = null
-      fleet.restart(first, clock.nowMs + restartMs)
+      fleet.kill(first, clock.nowMs + restartMs)
     })
   }
 
@@ -171,9 +175,9 @@ class Run {
   #runJob(run: string): void {
     const unit = this.#scenario.names === 'last' ? 'job' : run
     const report = { unit, reads, run, revision: this.#offerTo(unit).revision }
-    this.#send(report)
+    this.#link.send('shop', report)
     this.#cluster.clock.after(everyMs, () => {
-      this.#send({ ...report, presence: 'left' })
+      this.#link.send('shop', { ...report, presence: 'left' })
     })
   }
 
@@ -188,39 +192,29 @@ class Run {
       ...(!isOld && this.#isStaged() && { stages }),
       ...(isFinal && { rollback: { plan: 'none' } }),
     })
-    this.#changes.push({ changeId, isBad, isOld, reach: this.#reachOf(changeId) })
+    this.#changes.push({ changeId, isBad, isOld, reach: this.#cluster.reachOf(changeId) })
   }
 
   #isStaged(): boolean {
     return stories[this.#scenario.story].length === 1
   }
 
-  #reachOf(changeId: string): Reach {
-    const change = this.#cluster.harness.machine.reads.delivered(changeId)
-    if (change === undefined) throw new Error('A change was not activated.')
-    return new Reach({ ...change, ...(change.rollback && { rolledBackAt: change.rollback.index }) })
-  }
-
   #offerTo(unit: string): Offer {
-    const offer = { revision: 0, isBad: false }
+    const offer = { revision: 0, isBad: false, values: '', rolledBackAt: 0 }
     for (const { reach, isBad } of this.#changes) {
       const at = reach.deliveredAt({ unit })
       if (at === undefined) continue
       offer.revision = Math.max(offer.revision, reach.change.rolledBackAt ?? at)
+      offer.rolledBackAt = Math.max(offer.rolledBackAt, reach.change.rolledBackAt ?? 0)
+      if (reach.change.rolledBackAt === undefined) offer.values += ` ${at}`
       offer.isBad ||= isBad && reach.change.rolledBackAt === undefined
     }
     return offer
   }
 
-  #send(report: UnitReport): void {
-    const nowMs = this.#cluster.clock.wallMs()
-    const heard = { person: 'shop', everyMs, units: [report] }
-    if (this.#scenario.hasEdge) this.#edge.registry.take(heard, nowMs)
-    else this.#cluster.deliver(heard)
-  }
-
   #isSettled(): boolean {
     if (this.#scenario.size === 0) return true
+    if (this.#fleet.replicas.some(({ process }) => process?.turns?.reported)) return false
     return this.#changes.every((change) =>
       isUndone(change)
         ? this.#recovered.has(change.changeId)
@@ -245,7 +239,7 @@ class Run {
 
   #checkRecovery(changeId: string): void {
     this.#recovered.add(changeId)
-    const { rolledBackAt = 0 } = this.#reachOf(changeId).change
+    const { rolledBackAt = 0 } = this.#cluster.reachOf(changeId).change
     const harmful = this.#changes.filter(({ isBad }) => isBad)
     // The nodes cannot know yet what a change does that came after this rollback.
     if (harmful.some(({ reach }) => (reach.change.delivery.moves[0]?.index ?? 0) > rolledBackAt))

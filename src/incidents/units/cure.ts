@@ -1,0 +1,52 @@
+/** Recognises a stage that cures failing units. The others should not have to fail for the rest of its time. */
+import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
+import type { Steps } from '../../base/steps.js'
+import { endedRunsOf, isFailing, isLost } from './accidents.js'
+import { serviceOf } from './own-labels.js'
+import type { Standing } from './standing.js'
+import { allOf, isEnough, type Reporters } from './verdicts.js'
+
+/** When a database returns, its clients recover within this time of each other. A longer lead is the change's doing. */
+export const curedAfterMs = 5000
+
+export function needsCure({ at, unit }: Standing): boolean {
+  const last = endedRunsOf(unit).at(-1)
+  const isJob =
+    last !== undefined && last.revision > 0 && (last.problem ?? unit.problem) === undefined
+  return (
+    at === undefined && !isJob && (isFailing(unit) || unit.isSettling === true) && !isLost(unit)
+  )
+}
+
+/** True if more of the units without the change fail than a rule would let fail with it. */
+export function isOutage(service: readonly Standing[], applied: number): boolean {
+  const { length: without } = service.filter(({ at }) => at === undefined)
+  return !isEnough(without - service.filter(needsCure).length, without, applied)
+}
+
+function isCured({ at = Infinity, state, unit }: Standing): boolean {
+  return (
+    state === 'applied' &&
+    !unit.isSettling &&
+    (unit.cure?.failedWith ?? at) < at &&
+    (unit.cure?.revision ?? 0) >= at
+  )
+}
+
+/**
+ * True if the change has cured a unit, while those without it still fail. Each key whose units have yet to get the
+ * change must report that, so that none can shorten a stage for the units of another.
+ */
+export function* isCure(reporters: Reporters, applied: number): Steps<boolean> {
+  const readers = yield* filterInSteps(allOf(reporters), ({ state }) => state !== 'elsewhere')
+  if (!readers.some(isCured)) return false
+  let isAwaited = false
+  for (const own of (yield* groupInSteps(readers, ({ unit }) => unit.person)).values()) {
+    if (own.every(({ at }) => at !== undefined)) continue
+    const services = [...(yield* groupInSteps(own, ({ unit }) => serviceOf(unit))).values()]
+    if (!services.some((service) => service.some(isCured) && isOutage(service, applied)))
+      return false
+    isAwaited = true
+  }
+  return isAwaited
+}

@@ -1,0 +1,106 @@
+/** How a change, or its rollback, has gone on the units of one service so far, and how many may take it next. */
+import { turnOf, type Ms, type Revision } from '../../approval/index.js'
+import { filterInSteps } from '../../base/lists-in-steps.js'
+import type { Steps } from '../../base/steps.js'
+import { endedRunsOf, hasOutlived, hasRunWell, isDown, isIsolatedLoss } from './accidents.js'
+import { isHeldBack } from './held-back.js'
+import { isTakingTurn } from './own-labels.js'
+import type { Reach } from './reach.js'
+import type { Standing } from './standing.js'
+import type { KnownUnit } from './types.js'
+import { isEnough } from './verdicts.js'
+
+/** The parts of a service that may take something at once: before any unit has run it well, and at most. */
+const share = { first: 1 / 100, most: 1 / 4 }
+/** A supervisor that wants a unit has started it again by then. */
+const comesBackMs = 30_000
+
+/** The percentage of healthy units where no rule asks for one. */
+export const usualApplied = 90
+
+export interface Progress {
+  /** The healthy units that have yet to take it. */
+  readonly lacking: readonly Standing[]
+  /** The units that were healthy until they took it. */
+  readonly harmed: readonly Standing[]
+  /** The units that stopped soon after they took it, and have not shown yet why. */
+  readonly undecided: readonly Standing[]
+  /** True if so many are harmed that no other healthy unit may take it. */
+  readonly isStopped: boolean
+  /** True while failing units try a rollback that nobody has run well yet. */
+  readonly isOnTrial: boolean
+  /** How many units may be without a verdict at one time. */
+  readonly budget: number
+}
+
+/** `applied` is the percentage of the units with it that must be healthy. */
+export function* progressOf(
+  reach: Reach,
+  service: readonly Standing[],
+  applied: number,
+): Steps<Progress> {
+  const { delivery, rolledBackAt } = reach.change
+  const reached = yield* filterInSteps(service, ({ at }) => at !== undefined)
+  const dueOf = ({ at = 0 }: Standing): Revision => rolledBackAt ?? at
+  const isAnyUnsettled = service.some(({ unit }) => unit.isSettling)
+  const failed = yield* filterInSteps(
+    reached,
+    (one) => (!one.unit.isReplaced || isAnyUnsettled) && isHarmed(one.unit, dueOf(one)),
+  )
+  const harmed =
+    failed.every(({ unit }) => hasRunWell(unit)) && isIsolatedLoss(reached, failed) ? [] : failed
+  const healthy = yield* filterInSteps(
+    reached,
+    ({ state, unit }) => state === 'applied' && !unit.isSettling && !isTakingTurn(unit),
+  )
+  const nowMs = service.reduce((latest, { unit }) => Math.max(latest, unit.heardAt), 0)
+  // The units of an earlier stage may have been the small ones, so each stage begins slowly.
+  const begunAt = rolledBackAt === undefined ? (delivery.moves.at(-1)?.index ?? 0) : 0
+  const { length: proven } = healthy.filter(({ at = 0 }) => at >= begunAt)
+  const { length: size } = service.filter(({ state }) => state !== 'elsewhere' && state !== 'left')
+  const budget = Math.min(size * share.most, Math.max(size * share.first, 2 * proven))
+  return {
+    // A unit that never took the change has nothing to roll back.
+    lacking: reached.filter(
+      ({ state, at = 0, unit }) =>
+        state === 'pending' && unit.revision >= (rolledBackAt === undefined ? 1 : at),
+    ),
+    harmed,
+    undecided: yield* filterInSteps(reached, (one) =>
+      isUndecided(reach, one.unit, dueOf(one), nowMs),
+    ),
+    isStopped: !isEnough(healthy.length, healthy.length + harmed.length, applied),
+    isOnTrial:
+      rolledBackAt !== undefined &&
+      healthy.length === 0 &&
+      reached.some(({ unit }) => isRecovering(unit, rolledBackAt)),
+    budget: Math.max(1, Math.floor(budget)),
+  }
+}
+
+function isHarmed(unit: KnownUnit, due: Revision): boolean {
+  const { problem, presence, isSettling } = unit
+  if (presence === 'left' || isHeldBack(unit, problem)) return false
+  const trouble = problem === undefined ? isSettling && unit.follows : unit.trouble
+  const taken = trouble?.turn?.state === 'taking' ? trouble.turn.revision : 0
+  return Math.max(taken, (trouble?.first ?? problem)?.revision ?? 0) >= due
+}
+
+/** A clean exit or a probe's stop looks like a deployment, until the next run in that place has lasted. */
+function isUndecided(reach: Reach, unit: KnownUnit, due: Revision, nowMs: Ms): boolean {
+  const ended = endedRunsOf(unit)
+  const last = ended.at(-1)?.trouble
+  const hasJustTaken = (run: KnownUnit): boolean =>
+    isTakingTurn(run)
+      ? (turnOf(run)?.revision ?? 0) >= due
+      : run.revision >= due && !hasRunWell(run) && reach.loggedAt(run.startedAt) < due
+  if (last === undefined || !ended.some(hasJustTaken)) return false
+  if (unit.presence === 'left') return nowMs - unit.heardAt < comesBackMs
+  return !isDown(unit) && !hasOutlived(unit, last)
+}
+
+function isRecovering(unit: KnownUnit, rolledBackAt: Revision): boolean {
+  if (unit.presence !== 'reporting' || unit.problem?.kind === 'silent') return false
+  if (!isDown(unit)) return unit.isSettling === true
+  return unit.revision < rolledBackAt || isTakingTurn(unit)
+}

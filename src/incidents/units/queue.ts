@@ -1,0 +1,128 @@
+/**
+ * Says whose turn it is to take new values (docs/rollout-rules.md#turns). Every node derives the same order from the
+ * reports, so the units need no lock, and the nodes no leader.
+ */
+import { turnOf, type Revision } from '../../approval/index.js'
+import { eachInSteps, filterInSteps } from '../../base/lists-in-steps.js'
+import type { Steps } from '../../base/steps.js'
+import { compareCodeUnits } from '../../signing/index.js'
+import { isDown } from './accidents.js'
+import { isTakingTurn } from './own-labels.js'
+import { progressOf, type Progress } from './progress.js'
+import type { Reach } from './reach.js'
+import { standingsOf } from './standing.js'
+import type { KnownUnit, Turn } from './types.js'
+
+/** A unit that takes turns has said so by then. Others, such as older builds, then hold nobody up. */
+export const announcedMs = 5000
+/** Healthy units wait this long to see whether a rollback helps the failing ones. */
+const trialMsMax = 60_000
+/** However long the queue is, its units ask a node about this many times a second. */
+const questionsPerSecond = 500
+
+export interface QueuedChange {
+  readonly reach: Reach
+  /** The percentage of the units with it that must be healthy. */
+  readonly applied: number
+}
+
+type Lacked = Progress & Pick<QueuedChange, 'reach'>
+
+interface Place {
+  readonly unit: KnownUnit
+  readonly lacks: Lacked[]
+  isStopped: boolean
+  /** The units before it, and those of them that have said that they wait. */
+  ahead: number
+  aheadWaiting: number
+}
+
+/** One queue serves all changes, because a unit takes all that it lacks at once. */
+export interface Queue {
+  readonly places: ReadonlyMap<string, Readonly<Place>>
+  /** The units that have had their turn, and no verdict yet. */
+  readonly busy: ReadonlySet<string>
+}
+
+export const queueKeyOf = ({ person, unit }: Pick<KnownUnit, 'person' | 'unit'>): string =>
+  `${person} ${unit}`
+
+/** `units` are those of one service. */
+export function* queueOf(
+  units: readonly KnownUnit[],
+  changes: readonly QueuedChange[],
+): Steps<Queue> {
+  const running = yield* filterInSteps(
+    units,
+    (unit) => unit.presence !== 'left' && unit.revision > 0 && !isDown(unit),
+  )
+  const oldest = running.reduce((least, { revision }) => Math.min(least, revision), Infinity)
+  const busy = new Set((yield* filterInSteps(running, isTakingTurn)).map(queueKeyOf))
+  const places = new Map<string, Place>()
+  for (const { reach, applied } of changes) {
+    if (!reach.mayDeliverAfter(oldest)) continue
+    const progress = yield* progressOf(reach, yield* standingsOf(reach, units), applied)
+    if (progress.lacking.length === 0) continue
+    const lacked = { ...progress, reach }
+    yield* eachInSteps(progress.undecided, ({ unit }) => busy.add(queueKeyOf(unit)))
+    yield* eachInSteps(progress.lacking, ({ unit }) => {
+      const key = queueKeyOf(unit)
+      const place = places.get(key) ?? {
+        unit,
+        lacks: [],
+        isStopped: false,
+        ahead: 0,
+        aheadWaiting: 0,
+      }
+      places.set(key, place)
+      place.lacks.push(lacked)
+    })
+  }
+  let [ahead, aheadWaiting] = [0, 0]
+  yield* eachInSteps([...places.values()].sort(longestBehindFirst), (place) => {
+    const isStopped = place.lacks.some((one) => one.isStopped && !isMended(one, place.lacks))
+    Object.assign(place, { isStopped, ahead, aheadWaiting })
+    if (isStopped || busy.has(queueKeyOf(place.unit))) return
+    ahead += 1
+    if (turnOf(place.unit) !== undefined) aheadWaiting += 1
+  })
+  return { places, busy }
+}
+
+function longestBehindFirst({ unit: a }: Place, { unit: b }: Place): number {
+  return (
+    a.revision - b.revision ||
+    compareCodeUnits(a.unit, b.unit) ||
+    compareCodeUnits(a.person, b.person)
+  )
+}
+
+const writtenAt = ({ change }: Reach): Revision =>
+  change.rolledBackAt ?? change.delivery.moves[0]?.index ?? 0
+
+/** True if a later change of the same paths has reached this unit and not the harmed ones. It may be the fix. */
+function isMended({ reach, harmed }: Lacked, lacks: readonly Lacked[]): boolean {
+  return lacks.some(
+    ({ reach: later }) =>
+      writtenAt(later) > writtenAt(reach) &&
+      later.isReadBy({ reads: reach.change.paths }) &&
+      harmed.every(
+        ({ state, unit }) => state === 'silent' || later.deliveredAt(unit) === undefined,
+      ),
+  )
+}
+
+export function turnAt({ places, busy }: Queue, key: string, waitedMs: number): Turn {
+  const place = places.get(key)
+  if (place === undefined) return { state: 'free', askAgainMs: 0 }
+  const paceMs = Math.ceil((1000 * places.size) / questionsPerSecond)
+  if (place.isStopped) return { state: 'stopped', askAgainMs: Math.max(1000, paceMs) }
+  const others = busy.size - (busy.has(key) ? 1 : 0)
+  const ahead = others + (waitedMs < announcedMs ? place.ahead : place.aheadWaiting)
+  const mayGo = place.lacks.every(
+    ({ budget, isOnTrial }) => ahead < budget && (!isOnTrial || waitedMs >= trialMsMax),
+  )
+  return mayGo
+    ? { state: 'go', askAgainMs: 0 }
+    : { state: 'wait', askAgainMs: Math.max(200, paceMs) }
+}

@@ -1,0 +1,170 @@
+/** Decides which failures of units are evidence against a change, and remembers why the others are not. */
+import type { Ms } from '../../approval/index.js'
+import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
+import type { Steps } from '../../base/steps.js'
+import {
+  allOf,
+  failsAlike,
+  firstHarmOf,
+  hasRunWell,
+  isControl,
+  isFailing,
+  isIsolatedLoss,
+  isLost,
+  recoveredWithinMs,
+  unitForgottenAfterMs,
+  reportedServiceOf,
+  serviceOf,
+  suspectsOf,
+  type Doubt,
+  type Failure,
+  type History,
+  type OutsideCause,
+  type Reach,
+  type Reporters,
+  type Standing,
+} from '../../incidents/index.js'
+
+/** Units that fail for one reason have all said so within this time: a check, its repeats, and a report. */
+const reportedWithinMs = 4000
+/** A failure this soon after a unit took the change is no coincidence. */
+const atOnceMs = 500
+/** Callers may fail for this long while a service restarts with a good change. */
+const restartMs = 10_000
+/** A service that lives this long has at least started with its first values. */
+const startedMs = 3000
+
+export interface Circumstances {
+  readonly nowMs: Ms
+  readonly listensSince: Ms
+  readonly history: History
+  readonly outsideCauses: ReadonlyMap<string, OutsideCause>
+}
+
+/** One change's doubts. */
+export class Doubts {
+  /** Why the latest failures were not counted. */
+  current: readonly Doubt[] = []
+  /** For each service, when a shared cause of its failures was last seen. */
+  readonly #shared = new Map<string, { readonly doubt: Doubt; readonly atMs: Ms }>();
+
+  /** Returns the failure without the units that something else explains, or null if none is left. */
+  *weigh(
+    reach: Reach,
+    failure: Failure | null,
+    reporters: Reporters,
+    circumstances: Circumstances,
+  ): Steps<Failure | null> {
+    const { nowMs } = circumstances
+    for (const [key, { atMs }] of this.#shared)
+      if (nowMs > atMs + 2 * unitForgottenAfterMs) this.#shared.delete(key)
+    if (failure === null) {
+      this.current = []
+      return null
+    }
+    const keyOf = ({ unit }: Standing): string => serviceOf(unit)
+    const readers = yield* filterInSteps(allOf(reporters), ({ state }) => state !== 'elsewhere')
+    const services = yield* groupInSteps(readers, keyOf)
+    const doubts: Doubt[] = []
+    const blamed: (readonly Standing[])[] = []
+    for (const [key, failed] of yield* groupInSteps(failure.failed, keyOf)) {
+      const service = services.get(key) ?? []
+      const doubt = yield* this.#doubtOf(key, { reach, service, failed }, circumstances)
+      if (doubt !== undefined) doubts.push(doubt)
+      else if (!isTooEarly(service, failed, nowMs)) blamed.push(failed)
+    }
+    this.current = doubts
+    return blamed.length === 0 ? null : { ...failure, failed: allOf(blamed) }
+  }
+
+  *#doubtOf(key: string, seen: Seen, circumstances: Circumstances): Steps<Doubt | undefined> {
+    const { reach, service, failed } = seen
+    const { nowMs, history } = circumstances
+    // A unit that fails again after another change's rollback is asked about each of its suspects in turn.
+    const [first] = failed
+    if (first === undefined || suspectsOf(first.unit, history).length > 0) return undefined
+    const doubt = yield* sharedCauseOf(seen, circumstances)
+    if (doubt !== undefined) this.#shared.set(key, { doubt, atMs: nowMs })
+    const shared = this.#shared.get(key)
+    if (shared !== undefined && firstHarmOf(failed) <= shared.atMs) {
+      // Only a unit that goes on failing after the others have recovered does worse than they.
+      if (failed.every(({ unit }) => unit.heardAt <= shared.atMs + recoveredWithinMs))
+        return shared.doubt
+    }
+    const { moves, stages } = reach.change.delivery
+    const isEverywhere = moves.length >= (stages?.length ?? 1)
+    if (isEverywhere && isIsolatedLoss(service, failed)) return { kind: 'lost', changeIds: [] }
+    return hasNoBefore(failed, circumstances) ? { kind: 'new', changeIds: [] } : undefined
+  }
+}
+
+interface Seen {
+  readonly reach: Reach
+  readonly service: readonly Standing[]
+  readonly failed: readonly Standing[]
+}
+
+function* sharedCauseOf(
+  { reach, service, failed }: Seen,
+  { outsideCauses }: Circumstances,
+): Steps<Doubt | undefined> {
+  const cause = failed[0] && outsideCauses.get(reportedServiceOf(failed[0].unit))
+  const others = (cause?.changes ?? []).filter((one) => one !== reach)
+  const changeIds = others.map(({ change }) => change.delivery.changeId)
+  if (yield* failsAlike(service, failed)) return { kind: 'alike', changeIds }
+  const isCompared = service.some((one) => isControl(one) && !isFailing(one.unit))
+  if (isCompared || !failed.every(({ unit }) => hasRunWell(unit))) return undefined
+  if (changeIds.length > 0) return { kind: 'later-change', changeIds }
+  return cause?.isCalleeDown === true ? { kind: 'callee', changeIds } : undefined
+}
+
+/** A unit that was healthy with the change may only be the first to notice an accident. */
+function isTooEarly(service: readonly Standing[], failed: readonly Standing[], nowMs: Ms): boolean {
+  if (nowMs >= firstHarmOf(failed) + reportedWithinMs) return false
+  if (failed.some(({ unit }) => (unit.trouble?.healthyMs ?? 0) < atOnceMs)) return false
+  return service.some(isControl) || failed.every(({ unit }) => hasRunWell(unit) && !isLost(unit))
+}
+
+/** True for a service that has started well with the change, and that never ran without it while this node listened. */
+function hasNoBefore(
+  failed: readonly Standing[],
+  { history, listensSince }: Circumstances,
+): boolean {
+  const unheardUpTo = history.revisionAt(listensSince)
+  return failed.every(({ at = 0, unit: { trouble } }) => {
+    if (trouble === undefined || at <= unheardUpTo || trouble.earliestRevision < at) return false
+    return trouble.healthyMs >= startedMs
+  })
+}
+
+/** Returns the services that do not read the change, and of which half have failed since just after it went out. */
+export function callersHarmedBy(
+  reach: Reach,
+  { outsideCauses }: Pick<Circumstances, 'outsideCauses'>,
+): readonly OutsideCause[] {
+  return [...outsideCauses.values()].filter(
+    ({ failed, units, changes }) =>
+      changes.includes(reach) &&
+      2 * failed.filter((one) => !isLost(one)).length >= units &&
+      !failed.some((one) => reach.isReadBy(one)),
+  )
+}
+
+/** Only an approved document makes one service a witness against another's change, and only against a sole suspect. */
+export function failureOfCallers(
+  callers: readonly OutsideCause[],
+  reporters: Reporters,
+  nowMs: Ms,
+): Failure | null {
+  const caller = callers.find(({ changes, called }) => changes.length === 1 && called.length === 1)
+  if (caller === undefined) return null
+  const isRestarting = ({ state, unit, at }: Standing): boolean =>
+    at !== undefined && (state === 'pending' || nowMs < unit.revisionSince + restartMs)
+  if (nowMs < caller.since + restartMs || allOf(reporters).some(isRestarting)) return null
+  const failed = caller.failed.map((unit) => ({
+    unit,
+    at: undefined,
+    state: unit.problem?.kind ?? 'failing',
+  }))
+  return { failed, reached: caller.units, restsOnSilence: false, isOfCallers: true }
+}

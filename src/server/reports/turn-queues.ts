@@ -1,0 +1,189 @@
+/** Answers the units that ask for their turn. Many ask at once, so they share one list of units and one queue. */
+import { turnOf, type Id, type Revision } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
+import { minOf } from '../../base/lists.js'
+import { paced } from '../../base/pacing.js'
+import type { Steps } from '../../base/steps.js'
+import type { Turns } from '../../base/turns.js'
+import {
+  announcedMs,
+  countingReporters,
+  distinctReporters,
+  lastStepOf,
+  queueKeyOf,
+  queueOf,
+  Reach,
+  serviceOf,
+  turnAt,
+  usualApplied,
+  type KnownUnit,
+  type Queue,
+  type QueuedChange,
+  type Turn,
+  type TurnQuestion,
+} from '../../incidents/index.js'
+import type { PresentState } from '../../node/ports/index.js'
+import type { DeliveredChange } from '../../queries/index.js'
+import { reachOf, type Fleet } from './adoptions.js'
+
+/** A list of units is used for this long, or for this many times as long as it took to make. */
+const kept = { msMin: 50, times: 4 }
+/** Units with other keys may lie, so each of the first few can hold a unit up only for this long. */
+const strangers = { eachMs: 30_000, countMax: 4 }
+/** A node that lacks the unit's values for longer than this sends it to another. */
+const laggingMs = 500
+
+interface TurnQueuesOptions {
+  readonly fleet: Pick<Fleet, 'units' | 'isComplete' | 'listensSince' | 'deliveries'>
+  readonly present: Pick<PresentState, 'get' | 'revision'>
+  readonly clock: { wallMs(): number }
+  readonly turns: Pick<Turns, 'run'>
+}
+
+type Change = QueuedChange & Pick<DeliveredChange, 'reports'>
+
+interface Listed {
+  readonly byName: ReadonlyMap<string, readonly KnownUnit[]>
+  readonly byService: ReadonlyMap<string, readonly KnownUnit[]>
+  readonly queues: Map<string, Promise<Queue & { readonly isOwn: boolean }>>
+  readonly atMs: number
+  readonly tookMs: number
+}
+
+const soon: Turn = { state: 'wait', askAgainMs: 100 }
+
+export class TurnQueues {
+  readonly #options: TurnQueuesOptions
+  #changes: { readonly revision: Revision; readonly all: Promise<readonly Change[]> } | undefined
+  #listed: Listed | undefined
+  #listing: Promise<Listed> | undefined
+
+  constructor(options: TurnQueuesOptions) {
+    this.#options = options
+  }
+
+  /** `caller` is the person who asks: the unit's own, or its edge's. */
+  async turn(question: TurnQuestion, caller: Id | null): Promise<Turn> {
+    const { fleet, present, turns } = this.#options
+    const { reads, running, waitedMs } = question
+    const revision = present.revision()
+    if (revision < question.revision) {
+      if (waitedMs < laggingMs) return soon
+      throw new CountersignError(
+        'NODE_STARTING',
+        `This node has not reached index ${question.revision}. Ask another one.`,
+      )
+    }
+    const changes = (await this.#changesAt(revision)).filter(({ reach }) =>
+      reach.isReadBy(question),
+    )
+    const isGradual = ({ reach }: Change): boolean =>
+      reach.mayDeliverAfter(running) &&
+      (reach.change.delivery.stages ?? reach.change.rolledBackAt) !== undefined
+    if (question.isInPlace && !changes.some(isGradual)) return { state: 'free', askAgainMs: 0 }
+    if (!fleet.isComplete()) return { state: 'wait', askAgainMs: 500 }
+    const listed = await this.#list()
+    const key = queueKeyOf(question)
+    const named = (listed.byName.get(key) ?? []).filter(
+      (one) => one.presence === 'reporting' && one.reads.join() === reads.join(),
+    )
+    const own = named.find(({ signer, person }) => signer === person || signer === caller)
+    // Until its latest report arrives, a unit has no place, or the one that it has just used.
+    if (own === undefined || own.revision < running || own.problem?.kind === 'silent') {
+      return waitedMs < announcedMs ? soon : { state: 'unknown', askAgainMs: 1000 }
+    }
+    const queueKey = `${revision} ${own.signer} ${serviceOf(own)} ${changes.map(idOf).join()}`
+    const making = listed.queues.get(queueKey) ?? turns.run(this.#queueOf(own, listed, changes))
+    listed.queues.set(queueKey, making)
+    const queue = await making
+    const places = Math.min(strangers.countMax, 1 + (queue.places.get(key)?.aheadWaiting ?? 0))
+    if (!queue.isOwn && waitedMs >= places * strangers.eachMs) return { state: 'go', askAgainMs: 0 }
+    return turnAt(queue, key, waitedMs)
+  }
+
+  #changesAt(revision: Revision): Promise<readonly Change[]> {
+    const { fleet, turns } = this.#options
+    function* read(): Steps<readonly Change[]> {
+      const changes: Change[] = []
+      for (const change of yield* paced(fleet.deliveries)) {
+        const { reports } = change
+        const applied = reports?.applied ?? usualApplied
+        changes.push({ reach: reachOf(fleet, change), applied, ...(reports && { reports }) })
+        yield 0
+      }
+      return changes
+    }
+    if (this.#changes?.revision !== revision) this.#changes = { revision, all: turns.run(read()) }
+    return this.#changes.all
+  }
+
+  async #list(): Promise<Listed> {
+    const { fleet, clock, turns } = this.#options
+    const [listed, beganMs] = [this.#listed, clock.wallMs()]
+    const keptMs = Math.max(kept.msMin, kept.times * (listed?.tookMs ?? 0))
+    if (listed !== undefined && Math.abs(beganMs - listed.atMs) < keptMs) return listed
+    function* list(): Steps<Listed> {
+      const all = yield* fleet.units()
+      const units = yield* filterInSteps(all, ({ presence }) => presence !== 'unreporting')
+      const byName = yield* groupInSteps(units, queueKeyOf)
+      const byService = yield* groupInSteps(units, serviceOf)
+      const atMs = clock.wallMs()
+      return { byName, byService, queues: new Map(), atMs, tookMs: atMs - beganMs }
+    }
+    this.#listing ??= turns.run(list()).finally(() => (this.#listing = undefined))
+    return (this.#listed = await this.#listing)
+  }
+
+  /** A unit that is alone under its key queues with others like it, because each replica may have a key of its own. */
+  *#queueOf(
+    own: KnownUnit,
+    { byService }: Listed,
+    changes: readonly Change[],
+  ): Steps<Queue & { readonly isOwn: boolean }> {
+    const claimed = byService.get(serviceOf(own)) ?? []
+    const service = yield* this.#believed(claimed, own, changes)
+    if (service.length > 1) {
+      const all = [...(yield* this.#forgotten(service)), ...changes]
+      return { ...(yield* queueOf(service, all)), isOwn: true }
+    }
+    const alike = yield* filterInSteps(
+      byService.values(),
+      (units) =>
+        units === claimed || (units.length === 1 && units[0]?.reads.join() === own.reads.join()),
+    )
+    const units = alike.flat()
+    return { ...(yield* queueOf(units, units.length > 1 ? changes : [])), isOwn: false }
+  }
+
+  /** Any key can claim to be a relay, so only the unit's own and those that a rule names can hold it for good. */
+  *#believed(
+    units: readonly KnownUnit[],
+    own: KnownUnit,
+    changes: readonly Change[],
+  ): Steps<readonly KnownUnit[]> {
+    const terms = changes.at(-1)?.reports
+    const counts = terms ? countingReporters(this.#options.present, terms) : () => false
+    const relays = (yield* distinctReporters(units)).filter(counts).map(({ signer }) => signer)
+    const signers = new Set([own.person, own.signer, ...relays])
+    return yield* filterInSteps(units, ({ signer }) => signers.has(signer))
+  }
+
+  /** Returns a stand-in for a change that units still wait for, although it is no longer among the latest. */
+  *#forgotten(service: readonly KnownUnit[]): Steps<readonly QueuedChange[]> {
+    const finished = (yield* paced(this.#options.fleet.deliveries)).filter(
+      ({ delivery: { moves, stages }, rollback }) =>
+        !rollback && moves.length >= (stages?.length ?? 1),
+    )
+    const oldest = finished.length === 0 ? 0 : minOf(finished.map(lastStepOf))
+    const [waiting] = yield* filterInSteps(
+      service,
+      (unit) => (turnOf(unit)?.revision ?? oldest) < oldest,
+    )
+    if (waiting === undefined) return []
+    const delivery = { changeId: '', moves: [{ index: turnOf(waiting)?.revision ?? 0 }] }
+    return [{ reach: new Reach({ delivery, paths: waiting.reads }), applied: usualApplied }]
+  }
+}
+
+const idOf = ({ reach }: Change): number => reach.change.delivery.moves[0]?.index ?? 0
