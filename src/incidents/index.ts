@@ -31,6 +31,7 @@ export {
   allOf,
   countsOf,
   failureOf,
+  filterEach,
   hasLasted,
   lackOf,
   lacksUnit,

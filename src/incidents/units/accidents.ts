@@ -78,7 +78,10 @@ export function* failsAlike(
   if (!failed.every(({ unit }) => isDown(unit))) return false
   const from = firstHarmOf(failed) - togetherMs
   const without = yield* filterInSteps(service, isControl)
-  const controls = without.filter(({ unit }) => harmedAtOf(unit) >= from)
+  // A unit that is still starting has shown nothing yet.
+  const controls = without.filter(({ unit }) =>
+    isFailing(unit) ? harmedAtOf(unit) >= from : unit.revision > 0,
+  )
   const { length: alike } = controls.filter(({ unit }) => isFailing(unit))
   const having = service.length - without.length
   return alike > 0 && 2 * alike * having >= failed.length * controls.length

@@ -84,7 +84,7 @@ export class Service {
     if (state === 'left' || state === 'unreporting') return
     if (isNew) run.stops = this.#takePlace(entry)
     else if (before.report.revision !== report.revision) {
-      run.hasTakenChange ||= before.report.revision > 0
+      run.hasTakenChange ||= before.report.revision > 0 && report.revision > 0
     }
     this.#noteRevision(entry)
     this.#noteHealth(entry, before)

@@ -159,7 +159,7 @@ function isTelling(
   if (lost.length === 0) return () => true
   // A network failure also silences the reporter's other services.
   const own = reporters.filter((service) => keysOf(service).join() === keysOf(lost).join())
-  const others = allOf(own).filter(({ at }) => at === undefined)
+  const others = allOf(own).filter(({ at, unit }) => at === undefined && !unit.isReplaced)
   // A unit that has not been heard since then may be about to pass its own limit of silence.
   const alike = others.filter((one) => isLost(one) || one.unit.heardAt < since)
   const isCommon = alike.length > 0 && 2 * alike.length * reached >= lost.length * others.length

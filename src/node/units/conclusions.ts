@@ -8,6 +8,7 @@ import {
   countsAgainst,
   countsOf,
   failureOf,
+  filterEach,
   firstHarmOf,
   lackOf,
   lacksUnit,
@@ -22,7 +23,9 @@ import {
   type Criteria,
   type Failure,
   type Doubt,
- curedAfterMs, isCure, namesForServices,
+  curedAfterMs,
+  isCure,
+  namesForServices,
   type KnownUnit,
   type Reporters,
   type Standing,
@@ -31,7 +34,10 @@ import type { MachineReads } from '../../queries/index.js'
 import { callersHarmedBy, Doubts, failureOfCallers, type Circumstances } from './doubts.js'
 import type { RecentChange } from './recent-changes.js'
 
-export type Tally = Pick<TallyBody, 'verdict' | 'selection' | 'counts' | 'since' | 'harmedAt' | 'cured'>
+export type Tally = Pick<
+  TallyBody,
+  'verdict' | 'selection' | 'counts' | 'since' | 'harmedAt' | 'cured'
+>
 
 export type Conclusion =
   | { readonly kind: 'failure'; readonly failure: Failure }
@@ -74,7 +80,13 @@ export class Conclusions {
   /** Forgets all other changes. */
   keep(changes: readonly RecentChange[]): void {
     const ids = new Set(changes.map(({ changeId }) => changeId))
-    for (const memory of [this.#good, this.#emptySince, this.#harmedAt, this.#silenceCountsAt, this.#doubts]) {
+    for (const memory of [
+      this.#good,
+      this.#emptySince,
+      this.#harmedAt,
+      this.#silenceCountsAt,
+      this.#doubts,
+    ]) {
       for (const id of memory.keys()) if (!ids.has(id)) memory.delete(id)
     }
   }
@@ -111,7 +123,9 @@ export class Conclusions {
     if (!isAnySilent) this.#silenceCountsAt.delete(changeId)
     const doubts = this.#doubts.get(changeId) ?? new Doubts()
     this.#doubts.set(changeId, doubts)
-    const callers = callersHarmedBy(reach, situation).filter(({ failed: [one] }) => one && counts(one))
+    const callers = callersHarmedBy(reach, situation).filter(
+      ({ failed: [one] }) => one && counts(one),
+    )
     if (!isWatched) {
       if (reports === undefined || blamed.length + callers.length === 0) {
         doubts.current = []
@@ -121,7 +135,9 @@ export class Conclusions {
     }
     if (isRecovering) return yield* this.#recovery(change, reporters, criteria, nowMs)
     const suspected = yield* failureOf(reporters, criteria)
-    const failure = (yield* doubts.weigh(reach, suspected, reporters, situation)) ?? failureOfCallers(callers, reporters, nowMs)
+    const failure =
+      (yield* doubts.weigh(reach, suspected, reporters, situation)) ??
+      failureOfCallers(callers, reporters, nowMs)
     if (failure !== null) {
       this.#good.delete(changeId)
       return this.#isCertain(changeId, failure, nowMs) ? { kind: 'failure', failure } : null
@@ -132,6 +148,9 @@ export class Conclusions {
       this.#good.delete(changeId)
       return null
     }
+    // A unit that an accident has ended, and that has been replaced, will never come back.
+    if (doubts.current.length > 0)
+      reporters = yield* filterEach(reporters, ({ unit }) => !unit.isReplaced)
     if (yield* hasUnheardPlaces(some, counts, delivery, situation.listensSince)) return null
     return isRollingOut ? yield* this.#stage(change, reporters, criteria, situation) : null
   }
@@ -193,13 +212,16 @@ export class Conclusions {
     const { moves, stages = [], selections = [] } = delivery
     const [stage, next] = stages.slice(moves.length - 1)
     if (stage === undefined) return null
-    const untried = wants.includes('select') ? yield* namesForServices(reach, reporters, { named: [], isGuarded: true }) : []
+    const untried = wants.includes('select')
+      ? yield* namesForServices(reach, reporters, { named: [], isGuarded: true })
+      : []
     const isEmpty = untried.length > 0 || (yield* lacksUnit(reporters, delivery))
     const emptySinceMs = this.#emptySince.get(changeId) ?? nowMs
     if (isEmpty) this.#emptySince.set(changeId, emptySinceMs)
     else this.#emptySince.delete(changeId)
-    if (untried.length > 0 || (yield* lackOf(reporters, criteria)) !== null || !watch.every(isSignalGood)) {
-      this.#good.delete(changeId)
+    const isGood = (yield* lackOf(reporters, criteria)) === null && watch.every(isSignalGood)
+    if (!isGood) this.#good.delete(changeId)
+    if (!isGood || untried.length > 0) {
       if (!isEmpty || !wants.includes('select') || !('share' in stage)) return null
       const hasSelected = (selections.at(-1)?.index ?? 0) >= (moves.at(-1)?.index ?? 0)
       if (hasSelected && nowMs < emptySinceMs + selectAgainAfterMs) return null
@@ -210,7 +232,8 @@ export class Conclusions {
     }
     const sinceMs = this.#goodSince(changeId, moves.length + selections.length, nowMs)
     const isEarly = mayPassEarly === true && nowMs < sinceMs + durationMs(stage.bake)
-    const cured = isEarly && nowMs >= sinceMs + curedAfterMs && (yield* isCure(reporters, criteria.applied))
+    const cured =
+      isEarly && nowMs >= sinceMs + curedAfterMs && (yield* isCure(reporters, criteria.applied))
     const bakeMs = cured ? curedAfterMs : durationMs(stage.bake)
     const dueMs = sinceMs + bakeMs
     // Units must be heard after the stage's time, so that one that has just died cannot pass it.
@@ -219,7 +242,11 @@ export class Conclusions {
     if (!(yield* hasLasted(reporters, delivery, nowMs - bakeMs))) return null
     const selects = next !== undefined && 'share' in next && next !== stages.at(-1)
     const selection = selects ? yield* selectionOf(reach, reporters, next.share) : null
-    const tally = { ...tallyOf('pass', reporters, sinceMs), ...(selection && { selection }), ...(cured && { cured }) }
+    const tally = {
+      ...tallyOf('pass', reporters, sinceMs),
+      ...(selection && { selection }),
+      ...(cured && { cured }),
+    }
     return { kind: 'tally', tally }
   }
 }

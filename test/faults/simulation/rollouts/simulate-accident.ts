@@ -167,11 +167,15 @@ export interface AccidentScenario extends ShopScenario {
 
 export function accidentOf(seed: number): AccidentScenario {
   const random = new SeededRandom(seed)
+  const story = random.pick(Object.keys(stories) as AccidentScenario['story'][])
+  const size = random.pick([2, 3, 4, 4, 10, 20])
+  const names = random.pick(['last', 'last', 'change'] as const)
   return {
     seed,
-    story: random.pick(Object.keys(stories) as AccidentScenario['story'][]),
-    size: random.pick([2, 3, 4, 4, 10, 20]),
-    names: random.pick(['last', 'last', 'change']),
+    story,
+    size,
+    // A stage selects by name, so it cannot reach units that all die at once and never come back under their names.
+    names: story.includes('cures') ? 'last' : names,
     symptom: random.pick([...symptoms, 'is unwell', 'is unwell']),
     // A turn can only contain harm that shows before the program counts as healthy.
     failsAfterMs: 0,
