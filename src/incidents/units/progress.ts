@@ -57,7 +57,10 @@ export function* progressOf(
   // The units of an earlier stage may have been the small ones, so each stage begins slowly.
   const begunAt = rolledBackAt === undefined ? (delivery.moves.at(-1)?.index ?? 0) : 0
   const { length: proven } = healthy.filter(({ at = 0 }) => at >= begunAt)
-  const { length: size } = service.filter(({ state }) => state !== 'elsewhere' && state !== 'left')
+  const { length: size } = service.filter(
+    ({ state, unit }) =>
+      state !== 'elsewhere' && unit.presence === 'reporting' && unit.problem?.kind !== 'silent',
+  )
   const budget = Math.min(size * share.most, Math.max(size * share.first, 2 * proven))
   return {
     // A unit that never took the change has nothing to roll back.

@@ -4,6 +4,7 @@ import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import {
   allOf,
+  countsAgainst,
   failsAlike,
   firstHarmOf,
   hasRunWell,
@@ -55,26 +56,26 @@ export class Doubts {
     reporters: Reporters,
     circumstances: Circumstances,
   ): Steps<Failure | null> {
-    const { nowMs } = circumstances
+    const { nowMs, history } = circumstances
     for (const [key, { atMs }] of this.#shared)
       if (nowMs > atMs + 2 * unitForgottenAfterMs) this.#shared.delete(key)
-    if (failure === null) {
-      this.current = []
-      return null
-    }
-    const keyOf = ({ unit }: Standing): string => serviceOf(unit)
     const readers = yield* filterInSteps(allOf(reporters), ({ state }) => state !== 'elsewhere')
-    const services = yield* groupInSteps(readers, keyOf)
+    // Units that are too few for a rollback are looked at too, because people want to know of them.
+    const suspected = yield* filterInSteps(readers, (one) => countsAgainst(one, history))
+    const keyOf = ({ unit }: Standing): string => serviceOf(unit)
+    const services = yield* groupInSteps(suspected.length === 0 ? [] : readers, keyOf)
     const doubts: Doubt[] = []
-    const blamed: (readonly Standing[])[] = []
-    for (const [key, failed] of yield* groupInSteps(failure.failed, keyOf)) {
+    const certain = new Set<string>()
+    for (const [key, failed] of yield* groupInSteps(suspected, keyOf)) {
       const service = services.get(key) ?? []
       const doubt = yield* this.#doubtOf(key, { reach, service, failed }, circumstances)
       if (doubt !== undefined) doubts.push(doubt)
-      else if (!isTooEarly(service, failed, nowMs)) blamed.push(failed)
+      else if (!isTooEarly(service, failed, nowMs)) certain.add(key)
+      yield 0
     }
     this.current = doubts
-    return blamed.length === 0 ? null : { ...failure, failed: allOf(blamed) }
+    const failed = yield* filterInSteps(failure?.failed ?? [], (one) => certain.has(keyOf(one)))
+    return failure === null || failed.length === 0 ? null : { ...failure, failed }
   }
 
   *#doubtOf(key: string, seen: Seen, circumstances: Circumstances): Steps<Doubt | undefined> {

@@ -42,6 +42,34 @@ export const problem = (kind: UnitProblemKind, revision: number, since = revisio
   problem: { kind, revision, since },
 })
 
+/** The same, for a unit that had been healthy with that revision for some time. */
+export function trouble(
+  kind: UnitProblemKind,
+  revision: number,
+  healthyMs: number,
+  since = 50_000,
+): Partial<KnownUnit> {
+  const { problem: first } = problem(kind, revision, since)
+  return {
+    revision,
+    problem: first,
+    trouble: {
+      first,
+      revisions: [revision],
+      lastAt: since,
+      isRepeated: false,
+      lifeMs: healthyMs,
+      healthyMs,
+      wellRevision: 5,
+      earliestRevision: 5,
+    },
+  }
+}
+
+export const inTurn = (state: 'waiting' | 'taking', revision: number) => ({
+  labels: [{ name: 'countersign/turn', value: `${state} ${revision}` }],
+})
+
 /** A change in the first of the stages 10 % and 100 %, with nobody selected. */
 export function rollout(fields: Partial<Delivery> = {}, rolledBackAt?: number): Reach {
   const delivery = {

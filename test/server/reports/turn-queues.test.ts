@@ -1,0 +1,153 @@
+/** Whose turn it is. The change is delivered at revision 10, and its rollback at 20. */
+import t from 'tap'
+import { atOnce } from '../../../src/base/steps.js'
+import type { KnownUnit, Turn, TurnQuestion } from '../../../src/incidents/index.js'
+import type { DeliveredChange } from '../../../src/queries/index.js'
+import { TurnQueues } from '../../../src/server/reports/turn-queues.js'
+import { inTurn, listed, trouble, unit } from '../../incidents/units/fleet.js'
+
+function changeAt(index: number, fields: Partial<DeliveredChange> = {}): DeliveredChange {
+  const changeId = String(index).padStart(32, '0')
+  return {
+    changeId,
+    contentDigest: '',
+    title: '',
+    paths: ['/prod/a'],
+    at: 0,
+    delivery: { changeId, moves: [{ index }] },
+    triggers: [],
+    mayFreeze: false,
+    watch: [],
+    wants: [],
+    tallies: [],
+    ...fields,
+  }
+}
+
+const change = changeAt(10)
+const undone = changeAt(10, { rollback: { index: 20, at: 0, paths: ['/prod/a'] } })
+
+const kinds = (old: number, next: number): Readonly<Record<string, Partial<KnownUnit>>> => ({
+  waits: { revision: old, ...inTurn('waiting', next) },
+  takes: { revision: old, ...inTurn('taking', next) },
+  idles: { revision: old },
+  well: { revision: next },
+  harmed: trouble('failing', next, 0),
+  fails: trouble('failing', old, 0),
+  unhelped: { ...trouble('failing', old, 0), revision: next },
+  lost: trouble('silent', next, 20_000),
+  stranger: { ...trouble('failing', next, 0), person: 'liar', signer: 'liar' },
+  posed: { ...trouble('failing', next, 0), signer: 'liar' },
+})
+
+function ask(
+  changes: readonly DeliveredChange[],
+  units: readonly KnownUnit[],
+  question: Partial<TurnQuestion>,
+): Promise<Turn> {
+  const queues = new TurnQueues({
+    fleet: {
+      units: () => listed(units),
+      isComplete: () => true,
+      listensSince: () => 0,
+      deliveries: () => changes,
+    },
+    present: { get: () => undefined, revision: () => 100 },
+    clock: { wallMs: () => 0 },
+    turns: { run: (steps) => Promise.resolve(atOnce(steps)) },
+  })
+  const usual = {
+    person: 'shop',
+    unit: 'shop-0',
+    reads: ['/prod/'],
+    running: 5,
+    revision: 10,
+    waitedMs: 0,
+    isInPlace: false,
+  }
+  return queues.turn({ ...usual, ...question }, 'shop')
+}
+
+/** Returns the answers to the units that wait. */
+async function answers(
+  changes: readonly DeliveredChange[],
+  fleet: string,
+  question: Partial<TurnQuestion> = {},
+): Promise<string> {
+  const fields = changes.includes(undone) ? kinds(10, 20) : kinds(5, 10)
+  const words = fleet.split(' ')
+  const units = words.map((word, at) => unit(`shop-${at}`, fields[word]))
+  const asking = units.filter((_unit, at) => words[at] === 'waits')
+  const turns = await Promise.all(
+    asking.map((one) => ask(changes, units, { unit: one.unit, ...question })),
+  )
+  return turns.map(({ state }) => state).join(' ')
+}
+
+const hour = 3_600_000
+
+for (const [what, changes, fleet, waitedMs, expected] of [
+  ['one goes first', [change], 'waits waits waits', 0, 'go wait wait'],
+  ['it keeps its turn however long that takes', [change], 'waits takes', hour, 'wait'],
+  ['then a quarter goes', [change], 'well well well well well waits waits waits', 0, 'go go wait'],
+  ['harm stops the others', [change], 'well harmed waits waits', hour, 'stopped stopped'],
+  ['an older failure does not', [change], 'unhelped waits waits', 0, 'go wait'],
+  ['nor does the loss of a unit that ran it well', [change], 'lost well waits', 0, 'go'],
+  ['a unit that has not spoken yet keeps its place', [change], 'idles waits', 0, 'wait'],
+  ['but not for long', [change], 'idles waits', 5000, 'go'],
+  ['two changes share one queue', [change, changeAt(12)], 'well waits waits', 0, 'go wait'],
+  ['a rollback is tried on the failing first', [undone], 'waits waits fails', 0, 'wait wait'],
+  ['it goes on when it has helped', [undone], 'waits waits well fails', 0, 'go wait'],
+  ['one healthy unit tries it if it has not', [undone], 'waits waits unhelped', 0, 'go wait'],
+  ['or if the failing never take it', [undone], 'waits waits fails', hour, 'go wait'],
+  ['it stops if it harms', [undone], 'harmed waits waits', hour, 'stopped stopped'],
+  ['also beside a later change', [undone, changeAt(30)], 'harmed waits', hour, 'stopped'],
+  [
+    'a stop outlasts the list of latest changes',
+    [changeAt(90, { paths: ['/other/a'] })],
+    'harmed waits',
+    hour,
+    'stopped',
+  ],
+  ['no other key stops a service', [undone], 'stranger posed waits waits', 0, 'go wait'],
+  [
+    'single units with their own keys wait for each other',
+    [change],
+    'stranger waits',
+    0,
+    'stopped',
+  ],
+  ['but not for good', [change], 'stranger waits', 30_000, 'go'],
+  ['a unit that is alone needs no turn', [change], 'waits', 0, 'free'],
+] as const) {
+  t.equal(await answers(changes, fleet, { waitedMs }), expected, what)
+}
+
+await t.test(
+  'the first stage of a fix passes a stop, and that of another change does not',
+  async (t) => {
+    const stages = [10, 100].map((share) => ({ share, bake: '1m' }))
+    const delivery = {
+      ...changeAt(30).delivery,
+      stages,
+      selections: [{ cutPpm: 0, units: ['shop-2'], index: 31 }],
+    }
+    const fleet = 'harmed waits waits'
+    t.equal(await answers([undone, changeAt(30, { delivery })], fleet), 'stopped go')
+    t.equal(
+      await answers([undone, changeAt(30, { delivery, paths: ['/prod/b'] })], fleet),
+      'stopped stopped',
+    )
+  },
+)
+
+await t.test('a unit that needs no restart takes a change without stages at once', async (t) => {
+  t.equal(await answers([change], 'waits waits', { isInPlace: true }), 'free free')
+  t.equal(await answers([undone], 'waits waits', { isInPlace: true }), 'go wait')
+})
+
+await t.test('a node that knows too little gives no turn', async (t) => {
+  t.match(await ask([change], [], {}), { state: 'wait' })
+  t.match(await ask([change], [], { waitedMs: 5000 }), { state: 'unknown' })
+  await t.rejects(ask([change], [], { revision: 101, waitedMs: 5000 }), { code: 'NODE_STARTING' })
+})
