@@ -16,7 +16,16 @@ export { decodeBody, type SignedBody } from './bodies/decode-body.js'
 export { validateCheckReport } from './bodies/check.js'
 export { decodeReadToken, decodeReport, decodeSamples } from './bodies/unlogged.js'
 export { decodePlainReport, reasonOf, textBytesOf } from './bodies/report.js'
-export { gapsIn, restartDueLabel, turnOf, waitingLabel, withGaps, withLabel, withTurn, type ReportedTurn } from './report-labels.js'
+export {
+  gapsIn,
+  restartDueLabel,
+  turnOf,
+  waitingLabel,
+  withGaps,
+  withLabel,
+  withTurn,
+  type ReportedTurn,
+} from './report-labels.js'
 export {
   clockPath,
   featureLevelMax,
@@ -232,3 +241,4 @@ export { nameOfSegment, pathOfName, segmentsOfName } from './layouts/names.js'
 export { votersOf } from './documents/node.js'
 export { flattenPath } from './forms/flat-name.js'
 export { pathsAlong, pathsNamedBy, Readership } from './readership.js'
+export { replacedAt, replacedBy, replacesPath } from './replaced-change.js'

@@ -212,7 +212,7 @@ const rows = {
     'The field `seen` is not accepted. Read the change again and sign its `challenge`, or the genesis head if it has none (docs/signing.md).',
   ),
   STALE_BASE: conflict(
-    'Somebody changed one of the paths first. Propose again on the current values: `countersign propose --like CHANGE`.',
+    'Somebody changed one of the paths first. Propose it again on the current values. A change that was closed for this can be copied: `countersign propose --like CHANGE`.',
   ),
   ORIGIN_INVALID: conflict(
     'The proof from the other cluster does not match this change. Compare /sys/federation/NAME with the nodes and people of that cluster, or propose the change without `origin`.',
@@ -607,7 +607,7 @@ const rows = {
     { exit: 13 },
   ),
   CHANGE_ROLLED_BACK: conflict(
-    'The change that `--wait` followed was rolled back. See why with `countersign incident show`.',
+    'The change that `--wait` followed was rolled back. See why with `countersign incident show CHANGE`.',
     { exit: 17 },
   ),
   NOT_LIVE: conflict(

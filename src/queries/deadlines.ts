@@ -28,6 +28,7 @@ import { stageBakeMs } from '../state-machine/stages/rollout.js'
 import { selectsBarredUntil, selectsUnits } from '../state-machine/stages/tallies.js'
 import { isRollingOut } from '../state-machine/state/change-index.js'
 import type { ChangeRow, Staged } from '../state-machine/state/records.js'
+import { findReplaced } from '../state-machine/stages/replacement.js'
 
 /**
  * Reports whether a Tick may have an effect before any deadline, given whether it might before these events. What
@@ -80,6 +81,7 @@ export function timedPendingOf(context: ReadContext): TimedPending {
     if (change === undefined) continue
     consider(deadlineOf(change))
     if (change.state === 'APPROVED') consider(mayActivateAt(context, change))
+    if (followsRollback(context, change)) consider(logTime + 1)
     for (const ms of standingTimesOf(context, change, promotions)) consider(refreshAt(logTime, ms))
     for (const at of turningPointsOf(context, change)) consider(at)
   }
@@ -95,6 +97,13 @@ export function timedPendingOf(context: ReadContext): TimedPending {
     ...(pending && !waits && waitsForPeopleOnly(context) && { isUnhurried: true }),
     ...definedFields({ next, raiseAt }),
   }
+}
+
+/** An approved replacement needs one Tick after the rollback of its rollout. */
+export function followsRollback({ state, reader }: ReadContext, change: ChangeRow): boolean {
+  if (change.state !== 'APPROVED' || reader.body(change).activate === 'manual') return false
+  const closed = findReplaced(state, reader.body(change))?.closed
+  return closed !== undefined && closed.index >= state.stored.lastTickIndex
 }
 
 /**

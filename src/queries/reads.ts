@@ -85,6 +85,7 @@ import type {
   Viewer,
 } from './views.js'
 import type { BlameRecord } from '../incidents/index.js'
+import { rolloutWaits, steerableChanges, type RolloutWait } from './changes/waiting-rollouts.js'
 
 export interface ScannedPaths {
   /** In code-unit order. A short or empty page does not mean the end; only `next` does. */
@@ -139,6 +140,9 @@ export interface MachineReads {
   search(query: ChangeSearch): FoundChanges
   /** Returns open changes and unratified emergency changes, oldest first. */
   waiting(query: WaitingQuery): WaitingPage
+  /** Returns the active changes that may wait for people. */
+  steerable(): readonly Hex16[]
+  rolloutWaits(changeId: Hex16): readonly RolloutWait[]
   /** Newest first. */
   rollbacks(query: RollbackQuery): readonly RolledBack[]
   /** Lists the activations, stages and rollbacks of a period. */
@@ -221,6 +225,8 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
     changes: (filter) => listChanges(current(), filter),
     scanChanges: (filter) => scanChanges(current().state, filter),
     search: (query) => searchChanges(current(), query),
+    steerable: () => steerableChanges(current()),
+    rolloutWaits: (changeId) => rolloutWaits(current(), changeId),
     waiting: (query) => waitingChanges(current(), query),
     rollbacks: (query) => latestRollbacks(current(), query),
     timeline: (query) => timelineOf(current, query),

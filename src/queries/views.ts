@@ -328,7 +328,16 @@ export interface WaitingListed extends ChangeListed {
   readonly askedBy: readonly Id[]
 }
 
+/** What an active change needs from a person. `waiver`: a signature that lets its stage pass without reports. */
+export type RolloutNeed = 'rollback' | 'pause' | 'resume' | 'waiver'
+
+export interface WaitingRollout extends ChangeListed {
+  readonly needs: RolloutNeed
+}
+
 export interface WaitingFor {
+  /** The active changes that wait for the person. They are not part of `count`. Absent if there are none. */
+  readonly rollouts?: readonly WaitingRollout[]
   /** The most urgent first. */
   readonly changes: readonly WaitingListed[]
   /** The number of all changes that wait for the person. */
@@ -383,6 +392,8 @@ export interface RollbackView {
   readonly until?: Ms
   /** Later changes that build on this one and must be rolled back first, newest first. */
   readonly first: readonly Hex16[]
+  /** The open changes that the rollback would make stale. Absent if there are none. */
+  readonly closes?: readonly Hex16[]
   /** The 90th percentile of earlier rollbacks' durations. Absent if there were none. */
   readonly expectedMs?: Ms
 }

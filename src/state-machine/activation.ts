@@ -11,18 +11,19 @@ import { later } from '../approval/forms/duration.js'
 import { rulesText } from '../approval/rules/effective.js'
 import { ratifyWithinMs } from '../approval/rules/quorum.js'
 import type { ChangeKind, Hex16, Hex32, Id, Op, Revision } from '../approval/types.js'
+import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { compareCodeUnits } from '../signing/json.js'
 import { isWeakening, setsClock } from './after-state.js'
 import type { ApplyContext } from './apply-context.js'
 import { closeKeys, openKeys } from './audit/log-keys.js'
-import { write, type LaterAuthority } from './authority.js'
+import { write, type LaterAuthority, type UndoAuthority } from './authority.js'
 import { outdateChecks } from './checks/outdating.js'
 import { passedChecks } from './checks/standing.js'
 import { setBack } from './set-log-time.js'
 import { changesGovernance } from './state/config-tree.js'
 import type { Activation, WrittenPath } from './events.js'
-import { checkBase, firstObstacle } from './guard.js'
+import { checkBase, firstOwnObstacle } from './guard.js'
 import { noteIsolatedByPeople } from './healing/autopilot.js'
 import { markRolledBack, reevaluate, transition } from './lifecycle.js'
 import { evaluateApprovals } from './counted-approvals.js'
@@ -30,6 +31,7 @@ import { activationRowId, takenRowId, type ChangeRow } from './state/records.js'
 import { decideGrant } from './rollback/plan.js'
 import { pauseOverwritten, beginRollout } from './stages/rollout.js'
 import type { State } from './state/state.js'
+import { approvalsAsRequests, findReplaced } from './stages/replacement.js'
 
 type WriteScope = Pick<ChangeRow, 'changeId' | 'kind' | 'paths'>
 
@@ -51,12 +53,37 @@ export function activateReady(
       if (now?.state !== 'APPROVED') continue
       // A Tick (the entry that advances log time) must not activate a change that sets the time back.
       if (mode === 'tick' && setsClock(now)) continue
-      if (firstObstacle(context, now) !== null) continue
+      if (firstOwnObstacle(context, now) !== null || !makeWayFor(context, now)) continue
       activate(context, now, mode)
       for (const id of waitingFor(context, now)) followers.add(id)
     }
     ids = [...followers]
   }
+}
+
+/**
+ * Rolls back the rollout that a ready change replaces, and reports whether the change can be activated at this index.
+ * A path is written at most once at an index, so a replacement follows the rollback at the next Tick.
+ */
+function makeWayFor(context: ApplyContext, change: ChangeRow): boolean {
+  const replaced = findReplaced(context.state, context.reader.body(change))
+  if (replaced === undefined) return true
+  if (replaced.closed !== undefined) return replaced.closed.index < context.index
+  const by = approvalsAsRequests(context, change, replaced)
+  if (by === null) return false
+  const { changeId } = change
+  const reason = refusal('CHANGE_ROLLED_BACK', `Change ${changeId} replaces it.`, { changeId })
+  undo(context, { kind: 'rollback', change: replaced, by }, reason)
+  return false
+}
+
+/** Writes the rollback of a change, and closes it. */
+export function undo(context: ApplyContext, authority: UndoAuthority, reason?: Refusal): void {
+  const { change } = authority
+  const counted = authority.kind === 'rollback' ? authority.by : []
+  const done = writeFor(context, authority, { mode: 'rollback', counted })
+  markRolledBack(context, change, done.id, reason)
+  emitLaterWrites(context, change.kind, done)
 }
 
 /** Activates a change on request, and then the changes that waited for it. */
@@ -223,7 +250,9 @@ function recheckOpenChanges(context: ApplyContext, written: WriteScope): void {
     const change = state.changes.get(changeId)
     if (change === undefined || !isOpen(change)) continue
     if (overlapping.has(changeId)) {
-      const reason = checkBase(context, reader.body(change))
+      const body = reader.body(change)
+      const reason = checkBase(context, body)
+      if (reason === null && findReplaced(state, body) !== undefined) continue
       invariant(reason !== null, 'An open change overlaps an activation and is not stale.')
       transition(context, change, 'STALE', { reason })
     } else {

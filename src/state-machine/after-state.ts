@@ -19,7 +19,7 @@ import { globMatchesSegments, splitPath, parsedGlobs } from '../approval/forms/p
 import { limits } from '../approval/limits.js'
 import { removedBy } from '../approval/rules/lost-rights.js'
 import { checkRulesSatisfiable } from '../approval/rules/satisfiable.js'
-import type { Op, Path, ProposeBody } from '../approval/types.js'
+import type { Path, ProposeBody } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../signing/json.js'
@@ -88,11 +88,11 @@ export function checkAfterState(
  */
 export function checkDeletions(
   { state }: Pick<ReadContext, 'state'>,
-  ops: readonly Op[],
+  { ops, base }: ProposeBody,
 ): Refusal | null {
   if (!hasFeature(state.governance, 'strictDeletes')) return null
   const missing = ops
-    .filter(({ action, path }) => action === 'delete' && !state.entries.has(path))
+    .filter(({ action }, at) => action === 'delete' && base[at]?.modRevision === 0)
     .map(({ path }) => path)
   if (missing.length === 0) return null
   return refusal('NOTHING_TO_DELETE', `There is nothing to delete at ${missing.join(', ')}.`, {

@@ -151,9 +151,13 @@ function findApproved(context: ReadContext, change: ChangeRow): Covered {
   const { state, reader } = context
   const obstacle = firstObstacle(context, change)
   if (obstacle !== null) return refuse(obstacle)
-  const { ops, target } = reader.body(change)
+  const { ops, base, target } = reader.body(change)
   const parts = reader.parts(change)
-  const writes = ops.map((op) => ({ op, content: contentAfter(op, parts) }))
+  const writes = ops.map((op, at) => ({
+    op,
+    content: contentAfter(op, parts),
+    base: base[at]?.modRevision,
+  }))
   const undone = target && state.activationOf(state.changes.get(target.changeId))
   return { kind: 'covered', writes: undone ? withWhatTheyRestOn(state, undone, writes) : writes }
 }
@@ -200,7 +204,7 @@ const notCovered = refusal('NOT_APPROVED', 'The authority does not cover these w
 /** The log index becomes the path's `modRevision`. A path that is created again gets a new `createRevision`. */
 function writeOp(
   state: State,
-  { op, content, restsOn, skips }: Write,
+  { op, content, base, restsOn, skips }: Write,
   index: Revision,
   changeId: Hex16 | '',
 ): WrittenPath {
@@ -216,7 +220,7 @@ function writeOp(
   const written = {
     path,
     modRevision: index,
-    previousModRevision: before?.modRevision ?? 0,
+    previousModRevision: base ?? before?.modRevision ?? 0,
     createRevision,
     content: content ?? ({ kind: 'deleted' } as const),
   }

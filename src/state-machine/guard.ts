@@ -5,7 +5,7 @@
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
-import type { Ms } from '../approval/types.js'
+import type { Ms, PathRevision, ProposeBody } from '../approval/types.js'
 import { later } from '../approval/forms/duration.js'
 import { ticketRefusal } from '../approval/rules/tickets.js'
 import { nextOpening } from '../approval/rules/windows.js'
@@ -23,9 +23,20 @@ import { isRollingOut } from './state/change-index.js'
 import { namePaths } from '../approval/forms/path-list.js'
 import { inOwnTurn, loadValues } from './state/large-change.js'
 import { checkReaders } from './readers/same-readers.js'
+import {
+  baseRevisions,
+  checkReplacement,
+  findReplaced,
+  replacedObstacle,
+} from './stages/replacement.js'
 
 /** Returns an obstacle, or null if the change can be activated at this index. */
 export function firstObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
+  return firstOwnObstacle(context, change) ?? replacedObstacle(context, change)
+}
+
+/** The same, apart from a rollout that the change replaces. */
+export function firstOwnObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   // Cheap checks come first. Here it matters only whether there is an obstacle, not which.
   const waits = setsClock(change)
     ? null
@@ -58,6 +69,7 @@ export function allObstacles(context: ReadContext, change: ChangeRow): readonly 
     failedCheckObstacle,
     pendingCheckObstacle,
     ...(setsClock(change) ? [] : timed),
+    replacedObstacle,
     deadlineObstacle,
   ]
   const found: Refusal[] = []
@@ -107,8 +119,9 @@ export function bakesUnder(
   change: ChangeRow,
 ): readonly RunningBake[] {
   if (change.kind === 'emergency' || isRemoval(state, reader.body(change))) return []
-  // A rollback does not wait for the bake of its target.
-  const target = change.kind === 'rollback' ? reader.body(change).target?.changeId : undefined
+  // A rollback does not wait for the bake of its target, nor a replacement for that of its rollout.
+  const body = reader.body(change)
+  const target = (body.target ?? findReplaced(state, body))?.changeId
   return runningBakes(state, change).filter((bake) => bake.change !== target)
 }
 
@@ -133,19 +146,15 @@ function baseObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
 /** Checks the base revisions and asserts, at proposal (check 13) and before activation. */
 export function checkBase(
   { state }: Pick<ReadContext, 'state'>,
-  body: {
-    readonly base: readonly { readonly path: string; readonly modRevision: number }[]
-    readonly asserts?: readonly { readonly path: string; readonly modRevision: number }[]
-  },
+  body: ProposeBody,
 ): Refusal | null {
-  const moved = (expected: readonly { readonly path: string; readonly modRevision: number }[]) =>
+  const unfit = checkReplacement(state, body)
+  if (unfit !== null) return unfit
+  const revisionAt = baseRevisions(state, body)
+  const moved = (expected: readonly PathRevision[]) =>
     expected
-      .filter(({ path, modRevision }) => modRevision !== state.modRevision(path))
-      .map(({ path, modRevision }) => ({
-        path,
-        expected: modRevision,
-        actual: state.modRevision(path),
-      }))
+      .filter(({ path, modRevision }) => modRevision !== revisionAt(path))
+      .map(({ path, modRevision }) => ({ path, expected: modRevision, actual: revisionAt(path) }))
   loadValues(state, body.base)
   const base = inOwnTurn(state, 'base', body.base, () => moved(body.base))
   if (base.length > 0) {

@@ -53,7 +53,7 @@ export function propose(
     checkDependencies(context, body) ??
     checkEpoch(context, body) ??
     checkBase(context, body) ??
-    checkDeletions(context, body.ops) ??
+    checkDeletions(context, body) ??
     inOwnTurn(context.state, 'target', body.ops, () =>
       checkTarget(context, body, admitted.parts),
     ) ??

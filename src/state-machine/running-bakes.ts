@@ -12,6 +12,7 @@ import type { ChangeRow } from './state/records.js'
 import type { State } from './state/state.js'
 import { atPath } from '../approval/forms/path-list.js'
 import { inOwnTurn } from './state/large-change.js'
+import { replacedAt } from '../approval/replaced-change.js'
 
 export interface RunningBake {
   readonly change: Hex16
@@ -29,12 +30,13 @@ interface Bakes {
 
 /**
  * Keyed by the paths of an open change. Their last writers cannot change, because a write there makes the change STALE.
+ * A replacement outlasts such a write, so it is not cached.
  */
 const known = caches.byObject<readonly Path[], Bakes>()
 
 /** Returns the bakes in the order of the paths. */
 export function runningBakes(state: State, change: ChangeRow): readonly RunningBake[] {
-  const isLasting = change.kind === 'config' && isOpen(change)
+  const isLasting = change.kind === 'config' && isOpen(change) && !change.asserted?.some(replacedAt)
   const before = isLasting ? known.get(change.paths) : undefined
   const { logTime } = state
   if (before !== undefined && logTime >= before.overBy) return []

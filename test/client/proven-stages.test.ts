@@ -8,6 +8,7 @@ import type { WatchResponse } from '../../src/wire/index.js'
 import { activeEmergency, withEmergencies } from '../support/state-machine/emergencies.js'
 import { minute } from '../support/state-machine/harness.js'
 import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'
+import { approvedBy, replacing } from '../support/state-machine/replacements.js'
 
 type Batch = Extract<WatchResponse, { kind: 'batch' }>
 
@@ -21,8 +22,8 @@ const stages: readonly Stage[] = [
   { share: 100, bake: '5m' },
 ]
 
-function harnessOf(): ReceiptHarness {
-  const harness = new ReceiptHarness({ ...withEmergencies, prod }, 7)
+function harnessOf(level = 7): ReceiptHarness {
+  const harness = new ReceiptHarness({ ...withEmergencies, prod }, level)
   harness.tick(minute)
   harness.activated({ '/prod/a': 1, '/prod/b': 1 })
   harness.tick(minute)
@@ -82,6 +83,25 @@ for (const [story, tell] of Object.entries(stories)) {
     }
   })
 }
+
+await t.test('a replacement and its rollback are proven like any other change', async (t) => {
+  const harness = harnessOf(16)
+  const rollout = harness.activated({ '/prod/a': 2 }, { stages })
+  const fix = approvedBy(harness, { ...replacing(harness, rollout), stages }, ['bob', 'carol'])
+  harness.tick(minute)
+  harness.askRollback('alice', fix)
+  harness.certify()
+  for (const [reader, values] of [
+    [early, [1, 2, 1, 3, 1]],
+    [undefined, [1, 1, 1]],
+  ] as const) {
+    const [cursor, told] = [cursorOf(harness), await toldTo(harness, reader)]
+    t.same(
+      told.map((batch) => [cursor.takes(batch), batch.written[0]?.content]),
+      values.map((value) => [true, { kind: 'value', value }]),
+    )
+  }
+})
 
 await t.test('a node that leaves out a part of what a stage brings is not believed', async (t) => {
   const harness = harnessOf()

@@ -117,10 +117,11 @@ await t.test('values are written only in the ways that docs/core.md lists', asyn
     'state/genesis-state.ts',
   ])
   t.same(findCalls(/(?<!function )\bwriteFor\(/g), [
+    'activation.ts',
     'healing/act.ts',
     'rollback/detect.ts',
-    'rollback/roll-back.ts',
   ])
+  t.same(findCalls(/(?<!function )\bundo\(context/g), ['activation.ts', 'rollback/roll-back.ts'])
   t.same(findCalls(/(?<!function )\brollBack\(context/g), [
     'emergency.ts',
     'epoch/begin-epoch.ts',

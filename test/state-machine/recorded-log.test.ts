@@ -19,6 +19,7 @@ import { otherClientData } from '../signing/client-data-forms.js'
 import { recordLevelFourteen, recordZoned } from './record-level-14.js'
 import { recordLevelFifteen } from './record-level-15.js'
 import { recordLevelSixteen } from './record-level-16.js'
+import { recordReplaced } from './record-replaced-at-16.js'
 import { bytesOf, linesOf, replayed, textOf } from './recorded-logs.js'
 
 const logs = {
@@ -45,6 +46,7 @@ const logs = {
   'level-15': recordLevelFifteen,
   'level-16': recordLevelSixteen,
   'refused-at-9': recordRefusedAtNine,
+  'replaced-at-16': recordReplaced,
 } as const
 
 for (const [name, record] of Object.entries(logs)) {

@@ -99,6 +99,8 @@ export const features = {
   scopedServices: 15,
   /** All that a change shows has the same readers, and no restriction or scope splits a change that readers need. */
   sameReaders: 16,
+  /** A change can replace a running rollout, and keeps its approvals when that is rolled back. */
+  replacements: 16,
   /** A stage that has cured failing units passes without the rest of its time. */
   cures: 16,
 } as const

@@ -63,6 +63,7 @@ export interface ChangeOptions extends TextOptions, SealOptions, PromoteOptions 
   readonly reasonFile?: string
   readonly assert?: readonly string[]
   readonly dependsOn?: readonly string[]
+  readonly replace?: string
   readonly deploy?: string
   readonly range?: string
   readonly artifact?: string
@@ -129,6 +130,7 @@ export function addChangeOptions(command: Command): Command {
     .option(...ticketOption)
     .option('--assert <path[@index]>', 'activate only if this path has not changed', gather)
     .option('--depends-on <change>', 'activate only after that change is active', gather)
+    .option('--replace <change>', 'take the place of that running rollout, which is rolled back')
     .option('--deploy <clone>', 'a local git clone of the code to deploy; needs --range')
     .option('--range <A..B>', 'A is the commit that runs now, B is the one to deploy')
     .option('--artifact <file>', 'the build artifact; its SHA-256 is signed')
@@ -263,7 +265,7 @@ async function fromOptions(
     ...definedFields({ notSecret: options.notSecret?.map((at) => ({ path: at })) }),
     asserts: (options.assert ?? []).map(parseAssert),
     dependsOn: options.dependsOn ?? [],
-    ...definedFields({ deployment, notBefore }),
+    ...definedFields({ deployment, notBefore, replaces: options.replace }),
     ...(options.stage !== undefined && { stages: options.stage.map(parseStage) }),
     ...(options.manual === true && { activate: 'manual' as const }),
     ...(options.open !== undefined && { open: parseDurationText(options.open) }),

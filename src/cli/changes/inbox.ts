@@ -5,7 +5,8 @@ import { usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText } from '../../base/time-text.js'
 import { addCommand, asksText, type JoinRequestRow } from '../../client/invitations/index.js'
-import type { WaitingListed } from '../../queries/index.js'
+import { rolloutAdvice, rolloutCommand } from '../../client/review/index.js'
+import type { RolloutNeed, WaitingListed } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { changeRowLines } from '../present/change-rows.js'
 import { plainJson } from '../present/plain-json.js'
@@ -40,24 +41,41 @@ export async function showWaiting(session: Session, { limit, local }: ListOption
     client.listWaiting(query),
     waitingRequests(session, person),
   ])
-  const { changes, count, others, pendingKeys } = value
+  const { changes, count, others, pendingKeys, rollouts = [] } = value
+  const commanded = rollouts.map((one) => ({
+    ...one,
+    command: rolloutCommand(one.needs, one.changeId),
+  }))
   const { style } = output
   const nowMs = environment.wallMs()
   output.result(
-    { person, changes: plainJson(changes), count, others, pendingKeys, requests, revision },
+    {
+      person,
+      changes: plainJson(changes),
+      rollouts: plainJson(commanded),
+      count,
+      others,
+      pendingKeys,
+      requests,
+      revision,
+    },
     () => [
       ...changeRowLines(
         session,
         ['CHANGE', 'TO DO', 'DUE', 'AUTHOR'],
-        changes.map((change) => ({
+        [...rollouts, ...changes].map((change) => ({
           ...change,
           cells: [
             shortId(change.changeId),
             style.bold(verbs[change.needs]),
-            dueText(change, nowMs, style),
+            'isUrgent' in change ? dueText(change, nowMs, style) : '-',
             escapeLine(change.author),
           ],
         })),
+      ),
+      ...rollouts.map(
+        ({ needs, changeId }) =>
+          `${shortId(changeId)} ${situations[needs]}. ${rolloutAdvice(needs, changeId)}${dirOption}`,
       ),
       ...changes.flatMap((change) => markLines(change, style)),
       ...requestLines(requests, style, dirOption),
@@ -65,7 +83,7 @@ export async function showWaiting(session: Session, { limit, local }: ListOption
   )
   const name = escapeLine(person)
   output.note(
-    count + requests.length === 0 && `Nothing waits for ${name}.`,
+    count + rollouts.length + requests.length === 0 && `Nothing waits for ${name}.`,
     count > changes.length && `${count - changes.length} more are less urgent.`,
     others !== 0 &&
       `${others === 1 ? '1 change waits' : `${others} changes wait`} for others: countersign changes --open${dirOption}`,
@@ -91,7 +109,18 @@ async function personOf(session: Session, local: boolean): Promise<string> {
   return named
 }
 
-const verbs: Readonly<Record<WaitingListed['needs'], string>> = {
+const situations: Readonly<Record<RolloutNeed, string>> = {
+  rollback: 'waits for its rollback',
+  pause: 'has a request to pause',
+  resume: 'is paused',
+  waiver: 'lacks reports of its units',
+}
+
+const verbs: Readonly<Record<WaitingListed['needs'] | RolloutNeed, string>> = {
+  rollback: 'roll back',
+  pause: 'pause',
+  resume: 'resume',
+  waiver: 'pass stage',
   approval: 'approve',
   activation: 'activate',
   ratification: 'ratify',

@@ -4,7 +4,13 @@ import { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import type { CountersignClient, SubmitResult } from '../../client/index.js'
-import { movedSince, plainWords, isRollbackFrozen } from '../../client/review/index.js'
+import {
+  blockedUndoAdvice,
+  movedSince,
+  plainWords,
+  isRollbackFrozen,
+  undoAdvice,
+} from '../../client/review/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import type { OpenChange } from '../../client/changes/index.js'
@@ -43,9 +49,9 @@ export async function reportSubmitted(
       nowMs: environment.wallMs(),
     }
     output.note(
-      explanationLines(change, options),
       ratificationLines(change, options),
       rolloutLines(change, options),
+      explanationLines(change, options),
       undoLines(change),
     )
   }
@@ -204,22 +210,19 @@ export function explainClosed(
 }
 
 function nextStep(found: OpenChange, word: DecisionWord): string {
-  const { changeId, state, activatedIndex } = found.change
-  const id = shortId(changeId)
+  const { state, activatedIndex } = found.change
   if (activatedIndex === undefined || state === 'ROLLED_BACK') {
     return `${staleText(found) ?? ''} ${proposeAgainText(found.change)}`.trim()
   }
   const since = `It has been active since index ${activatedIndex}.`
   return word === 'approve' || word === 'activate'
     ? `${since} There is nothing left to do.`
-    : `${since} To undo it: countersign rollback ${id}`
+    : `${since} ${undoAdvice(found.change)}`
 }
 
 /** Refuses a rollback that the nodes would refuse, before it is signed. The error names who can roll back. */
-export function refuseRollback(
-  { changeId, state, wayBack: rollback }: ChangeView,
-  person: string,
-): void {
+export function refuseRollback(change: ChangeView, person: string): void {
+  const { changeId, state, wayBack: rollback } = change
   const id = shortId(changeId)
   if (rollback?.state !== 'open') {
     if (state !== 'ACTIVE') return
@@ -230,7 +233,7 @@ export function refuseRollback(
     throw failure(
       'NO_GRANT',
       `To undo this, a new change has to be approved. ${plainWords(rollback?.why ?? '')}`.trim(),
-      `countersign rollback ${id} --propose`,
+      blockedUndoAdvice(change) ?? `countersign rollback ${id} --propose`,
       { changeId },
     )
   }

@@ -1,11 +1,12 @@
 import type { Command } from 'commander'
-import { isOpen } from '../../approval/index.js'
+import { isOpen, replacedBy } from '../../approval/index.js'
 import { nextRevisionOf, requestOf } from '../../client/index.js'
 import { addChangeOptions, readRequest, type ChangeOptions } from './change-options.js'
 import {
   composeChange,
   earlierTierOf,
   findChangeId,
+  isReplaceable,
   mergeRequests,
   readChange,
   type ComposedChange,
@@ -47,7 +48,9 @@ export function define(command: Command, open: OpenSession): void {
           )
         }
         checkCodes([found], options.code ?? [])
+        const replaces = replacedBy(opened.body)
         const merged = {
+          ...(replaces !== undefined && (await isReplaceable(client, replaces)) && { replaces }),
           ...mergeRequests(requestOf(opened, requested.ops.length > 0), requested),
           ...earlierTierOf(change),
           ...(change.kind === 'emergency' && { emergency: true as const }),

@@ -9,6 +9,7 @@ import { parseTime, timeText } from '../../base/time-text.js'
 import { adoptionIfKnown } from '../../client/changes/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import {
+  steeringAdvice,
   isExplainedByUnits,
   nextStepTexts,
   plainWords,
@@ -226,8 +227,8 @@ class Wait {
 
   #nextStep({ change, adoption }: Standing): string {
     const isRollback = this.#awaited.of === 'rollback'
-    if (!isRollback && change.rollout?.state === 'paused')
-      return `To let it go on: countersign stage resume ${this.#id}`
+    const steering = isRollback ? undefined : steeringAdvice(change)
+    if (steering !== undefined) return steering
     const steps = nextStepTexts(adoption)
     if (steps.length > 0) return steps.map((step) => step.replace(/\.$/, '')).join('. ')
     return adoption?.units === 0

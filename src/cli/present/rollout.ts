@@ -183,11 +183,18 @@ export function ungrantedPlanLines(
 }
 
 /** True if the rollback simply undoes the whole change, nothing is in its way, and nobody has asked for it. */
-export function isPlainRollback({ state, steps, stays, first, asked }: RollbackView): boolean {
+export function isPlainRollback({
+  state,
+  steps,
+  stays,
+  first,
+  asked,
+  closes = [],
+}: RollbackView): boolean {
   return (
     (state === 'planned' || state === 'open') &&
     steps.every(({ does }) => does !== 'writes') &&
-    stays.length + first.length + asked.length === 0
+    stays.length + first.length + asked.length + closes.length === 0
   )
 }
 

@@ -11,6 +11,8 @@ import {
   plainWords,
   rejectersOf,
   shownChecks,
+  steeringAdvice,
+  undoAdvice,
   whyRulesApply,
 } from '../../client/review/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
@@ -32,7 +34,7 @@ export function explanationLines(
 ): string[] {
   const { style, closedText } = options
   const { changeId, explanation, state } = change
-  if (state === 'ACTIVE') return []
+  if (state === 'ACTIVE') return flatLines([steeringAdvice(change)])
   if (!isOpen(state)) {
     const reason = change.closed?.reason
     return [
@@ -101,6 +103,10 @@ const worthAnotherTry: ReadonlySet<ChangeState> = new Set([
 ] as const)
 
 export function proposeAgainText(change: ChangeView): string {
+  // Its target was undone or overwritten, so a copy would be refused.
+  if (change.kind === 'rollback' && change.state === 'STALE') {
+    return 'If the values are still wrong, propose a new change with the ones that you want.'
+  }
   return `Propose it again: ${likeCommand(change)}`
 }
 
@@ -160,13 +166,24 @@ function obstacleLines(change: ChangeView, obstacle: Refusal, { nowMs }: Options
     const waitsFor = (Array.isArray(changes) ? changes : []) as readonly Dependency[]
     return waitsFor.map(({ changeId, state }) => {
       const id = escapeLine(shortId(changeId))
-      return `  Change ${id} is ${escapeLine(state)}. See: countersign show ${id}`
+      return ['OPEN', 'APPROVED', 'ACTIVE'].includes(state)
+        ? `  Change ${id} is ${escapeLine(state)}. See: countersign show ${id}`
+        : `  Change ${id} is ${escapeLine(state)}, so this one can never take effect. Propose a new one, and withdraw this: countersign withdraw ${shortId(change.changeId)}`
     })
   }
   if (code === 'STAGES_REQUIRED' && change.kind === 'rollback') {
     return [`  To withdraw this one: countersign withdraw ${shortId(change.changeId)}`]
   }
-  return [`  To correct the change: countersign revise ${shortId(change.changeId)}`]
+  // Their messages say what to do elsewhere. A revision would be refused for the same reason.
+  if (code === 'NOT_PROMOTED' || code === 'SPLITS_CHANGE') return []
+  const options = correctingOptions[code] ?? ''
+  return [`  To correct the change: countersign revise ${shortId(change.changeId)}${options}`]
+}
+
+const correctingOptions: Readonly<Partial<Record<Refusal['code'], string>>> = {
+  TICKET_REQUIRED: ' --ticket URL',
+  SCHEMA_INVALID: ' --set PATH=VALUE',
+  READERS_DIFFER: ' --set PATH=VALUE',
 }
 
 function endWords({ code, message }: Refusal): string {
@@ -267,7 +284,8 @@ export function ratificationText(
   }
 }
 
-export function ratificationLines({ changeId, review }: ChangeView, options: Options): string[] {
+export function ratificationLines(change: ChangeView, options: Options): string[] {
+  const { changeId, review } = change
   if (review === undefined) return []
   const { state, why, floor: minimum } = review
   const head = `Emergency: ${ratificationText(review, options)}`
@@ -277,6 +295,7 @@ export function ratificationLines({ changeId, review }: ChangeView, options: Opt
     head,
     ...(why === '' ? [] : [`  ${escapeLine(plainWords(why))}`]),
     ...approvalLines(review, options.style, 'ratify'),
-    `  next: countersign ratify ${id}, or countersign rollback ${id} --propose`,
+    `  next: countersign ratify ${id}`,
+    `  ${undoAdvice(change)}`,
   ]
 }

@@ -6,6 +6,8 @@ import type { DeploymentAssessment } from '../../risk/models/index.js'
 
 export interface ChangeRequest extends ProposalRequest {
   readonly deployment?: Deployment
+  /** The running rollout whose place it takes: an id, or a prefix of one. */
+  readonly replaces?: string
   /** From the changes that it promotes: a default title, and paragraphs to add to the reason. */
   readonly promoted?: { readonly title: string; readonly reasons: readonly string[] }
 }

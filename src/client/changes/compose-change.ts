@@ -16,6 +16,7 @@ import { badInput, failure, usage } from '../../base/failures.js'
 import { momentText } from '../../formats/index.js'
 import type { Reviewed } from './verified-diff.js'
 import { findChangeIds } from './read-change.js'
+import { asReplacement, refuseMereRollback } from './replacement.js'
 
 export interface ComposedChange {
   readonly message: Composed<ProposeBody>
@@ -58,12 +59,14 @@ export async function composeChange(
     )
   }
   const dependsOn = await findChangeIds(client, request.dependsOn)
+  const based = await asReplacement(client, { ...request, dependsOn }, author.clusterId)
   const { message, diff, rollbackDiff, writers, rationale } = await composeProposal(
-    client,
-    { ...request, title, dependsOn, ...definedFields({ reason }) },
+    based.source,
+    { ...based.request, title, ...definedFields({ reason }) },
     { ...author, ...next },
   )
   refusePassed(request, message.body.notAfter - messageLifeMs)
+  refuseMereRollback(message.body, diff)
   const { deployment } = request
   const reviewed: Reviewed = {
     body: message.body,

@@ -2,6 +2,7 @@
 import {
   epochPath,
   limits,
+  replacedAt,
   type Hex16,
   type Ms,
   type ProposeBody,
@@ -112,7 +113,10 @@ export function requestOf(opened: OpenedRevision, opsAreReplaced: boolean): Prop
     ...definedFields({ reason: withoutFalseAlarms(rationale) }),
     ...(notSecret.length > 0 && { notSecret }),
     // Drop the asserted revisions, so that they are read again. The restore epoch is asserted automatically.
-    asserts: (body.asserts ?? []).flatMap(({ path }) => (path === epochPath ? [] : { path })),
+    // A copy is based on the current values, so it replaces no rollout.
+    asserts: (body.asserts ?? []).flatMap(({ path }) =>
+      path === epochPath || replacedAt(path) !== undefined ? [] : { path },
+    ),
     dependsOn: body.dependsOn ?? [],
     ...(body.deploy !== undefined && { deployment: { body: body.deploy } }),
     ...(body.schedule !== undefined && { notBefore: body.schedule.notBefore }),

@@ -182,3 +182,10 @@ export {
   type FindingPlace,
   type ReportedFinding,
 } from './check-findings.js'
+export {
+  blockedUndoAdvice,
+  rolloutAdvice,
+  rolloutCommand,
+  steeringAdvice,
+  undoAdvice,
+} from './next-commands.js'

@@ -2,7 +2,7 @@
  * Opens a change for review, the same way for the terminal, the page and MCP. The node sends the signed bytes and its
  * own summary of them. What a person sees and signs is computed from the bytes, and a summary that differs is refused.
  */
-import { isOpen, type Hex16, type Hex32, type Path } from '../../approval/index.js'
+import { isOpen, replacedBy, type Hex16, type Hex32, type Path } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { ChangeView, EntryView } from '../../queries/index.js'
 import { openReport, openRevision, openRisk, type OpenedRisk } from '../raw.js'
@@ -64,6 +64,7 @@ export function compareWithCurrent(
   )
   return {
     claimed: { diff: diffOps({ ops, values }, { entries }), base, writers },
-    moved: isOpen(change) ? moved.map(({ path }) => path) : [],
+    // The base of a replacement is meant to be older than the current values.
+    moved: isOpen(change) && replacedBy(body) === undefined ? moved.map(({ path }) => path) : [],
   }
 }

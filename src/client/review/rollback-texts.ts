@@ -40,8 +40,18 @@ export function describeRollback(
       ? []
       : [`recent rollbacks usually took up to ${lengthText(expectedMs / 1000)}`]),
     ...before,
+    ...closingPhrases(rollback),
   ]
   return { head: windowPhrase(rollback, options), details }
+}
+
+function closingPhrases({ closes = [] }: RollbackView): readonly Phrase[] {
+  if (closes.length === 0) return []
+  const verb: Phrase = { as: 'warning', text: 'closes' }
+  const ids = joinPhrases(closes.map((id) => changeMark(id)))
+  return [
+    phrase`${verb} these open changes, which must then be proposed and approved again: ${ids}`,
+  ]
 }
 
 /** Unlike other obstacles, a freeze ends, and may stop a proposed rollback too. */

@@ -2,7 +2,13 @@
  * Words each signed field of a proposal, for the terminal, the page and MCP. The types demand a row for every field, so
  * that nobody signs one that nothing shows.
  */
-import { clockPath, isSealedJson, kindOfPath } from '../../approval/index.js'
+import {
+  clockPath,
+  isSealedJson,
+  kindOfPath,
+  replacedAt,
+  replacedBy,
+} from '../../approval/index.js'
 import type { Op, ProposeBody } from '../../approval/index.js'
 import { membersOf } from '../../base/unknown-json.js'
 import { canonicalText, sha256OfText, type Json } from '../../signing/index.js'
@@ -52,6 +58,9 @@ const withAuthor = 'It is in the line of the author.'
 const neverChanges = 'A change keeps it in every revision.'
 const inRevisionSentence = 'The sentence about a new revision says it.'
 const followsFromId = 'The nodes take only that of the change with this id, which is shown.'
+
+const replacementText =
+  'An approval also asks to roll that change back first. The old values below are those from before it: units have them until this change reaches them, and after its rollback.'
 
 function exempt(why: Exemption): Row<unknown> {
   return { shown: why, compared: why }
@@ -145,12 +154,16 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
   },
   asserts: {
     shown: (asserts) =>
-      asserts.flatMap((asserted) =>
-        term(
+      asserts.flatMap((asserted) => {
+        const replaced = replacedAt(asserted.path)
+        if (replaced !== undefined && replaced === replacedBy({ asserts })) {
+          return term('replaces', phrase`${wholeId(replaced)}. ${replacementText}`)
+        }
+        return term(
           'relies on',
           wordFields(asserted, { path: code, modRevision: (index) => ` at index ${index}` }),
-        ),
-      ),
+        )
+      }),
     compared: ['relies on', json],
   },
   ops: {

@@ -9,6 +9,8 @@ import { definedFields } from '../../base/defined-fields.js'
 import { shortId } from '../../base/short-id.js'
 import { openReport } from '../../client/index.js'
 import {
+  rolloutAdvice,
+  steeringAdvice,
   adoptionText,
   isExplainedByUnits,
   checkAdvice,
@@ -319,6 +321,8 @@ function nextStepOf(change: ChangeView, adoption: Adoption | undefined): string 
   if (isOpen(change) && checks.some(({ state }) => state === 'failed')) {
     return 'A check has failed. Read its text in checks, then correct the change in a new revision.'
   }
+  const steering = steeringAdvice(change) ?? (change.waiver && rolloutAdvice('waiver', id))
+  if (steering !== undefined) return `It waits for people. ${steering}`
   switch (change.state) {
     case 'OPEN': {
       const people = [...new Set(requiredApprovals.flatMap(({ candidates }) => candidates))]

@@ -70,6 +70,8 @@ export interface ConfigReads extends Pick<
   | 'scanChanges'
   | 'search'
   | 'waiting'
+  | 'steerable'
+  | 'rolloutWaits'
   | 'rollbacks'
   | 'timeline'
   | 'freezes'

@@ -21,7 +21,6 @@ import {
 import { definedFields } from '../../base/defined-fields.js'
 import type { Refusal } from '../../base/errors.js'
 import { maxOf, minOf } from '../../base/lists.js'
-import { shortId } from '../../base/short-id.js'
 import { utcText } from '../../risk/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import {
@@ -35,9 +34,9 @@ import { standing } from '../../state-machine/checks/standing.js'
 import type { Command } from '../../state-machine/commands.js'
 import type { Activation } from '../../state-machine/events.js'
 import { freezesOver } from '../../state-machine/freezes.js'
-import { allObstacles, bakesUnder, deadlineOf } from '../../state-machine/guard.js'
+import { allObstacles, deadlineOf } from '../../state-machine/guard.js'
 import { filterFor } from '../access/state-filters.js'
-import { mayActivateAt } from '../deadlines.js'
+import { followsRollback, mayActivateAt } from '../deadlines.js'
 import {
   eligible,
   evaluateApprovals,
@@ -50,9 +49,15 @@ import { isRollingOut } from '../../state-machine/state/change-index.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
 import { withNeededLevel } from './needed-level.js'
 import type { Explanation, RequiredApprovalView } from '../views.js'
+import { withBakeAdvice } from './bake-advice.js'
 
 export function explain(context: ReadContext, change: ChangeRow): Explanation {
   return isOpen(change) ? explainOpen(context, change) : explainClosed(context, change)
+}
+
+const startsSoon: Refusal = {
+  code: 'OVERLAPS_BAKE',
+  message: 'The change that it replaces has been rolled back. It starts in a moment.',
 }
 
 function explainOpen(context: ReadContext, change: ChangeRow): Explanation {
@@ -61,12 +66,13 @@ function explainOpen(context: ReadContext, change: ChangeRow): Explanation {
   const left = { candidates, ...(cannotRead.length > 0 && { cannotRead }) }
   const next = nextOf(context, change)
   const hasNoVeto = personWithoutVeto(context, change)
+  const blocked = allObstacles(context, change).map((obstacle) =>
+    obstacle.code === 'NOT_APPROVED' && !approvals.reached
+      ? { ...obstacle, details: { ...obstacle.details, ...left } }
+      : withBlockers(context, change, obstacle),
+  )
   return {
-    blocked: allObstacles(context, change).map((obstacle) =>
-      obstacle.code === 'NOT_APPROVED' && !approvals.reached
-        ? { ...obstacle, details: { ...obstacle.details, ...left } }
-        : withBlockers(context, change, obstacle),
-    ),
+    blocked: blocked.length === 0 && followsRollback(context, change) ? [startsSoon] : blocked,
     seats: requiredApprovalViews(context, context.reader.binding(change), approvals, candidates),
     floor: approvals.floor,
     mayWithdraw: withdrawers(context, change),
@@ -93,16 +99,7 @@ function withBlockers(context: ReadContext, change: ChangeRow, obstacle: Refusal
       details: { ...obstacle.details, freezes },
     }
   }
-  if (obstacle.code === 'OVERLAPS_BAKE') {
-    const bakes = bakesUnder(context, change)
-    const which = bakes.map((bake) => `change ${shortId(bake.change)} wrote ${bake.path}`)
-    return {
-      ...obstacle,
-      message: `An earlier change is still in its bake time: ${which.join(', ')}. Wait until that is over, or roll it back (countersign rollback). Changes to other paths do not have to wait.`,
-      details: { ...obstacle.details, bakes },
-    }
-  }
-  return obstacle
+  return obstacle.code === 'OVERLAPS_BAKE' ? withBakeAdvice(context, change, obstacle) : obstacle
 }
 
 /**

@@ -16,6 +16,7 @@ import type { ChangeRow } from '../../state-machine/state/records.js'
 import { explain, explainRefusal } from './explain.js'
 import type { DiffView, PreviewView } from '../views.js'
 import { inOwnTurn, loadValues } from '../../state-machine/state/large-change.js'
+import { findReplaced } from '../../state-machine/stages/replacement.js'
 
 export type Attempt = <Seen>(
   command: Command,
@@ -73,7 +74,8 @@ export function proposalIn(context: ReadContext, command: Command): Proposal | u
     signed.body,
     context.reader.bindRules(signed.body, parts),
   )
-  return { changeId, title, author, ops, planOps, dependsOn, parts, safeguards }
+  const replaced = findReplaced(context.state, signed.body)
+  return { changeId, title, author, ops, planOps, dependsOn, replaced, parts, safeguards }
 }
 
 /** Returns undefined for a Tick or an undecodable message. The checks report the reason. */

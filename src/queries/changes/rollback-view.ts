@@ -1,5 +1,5 @@
 import type { Hex16, Id, Ms, Path } from '../../approval/index.js'
-import { isMember, isOpen, possibleApprovers } from '../../approval/index.js'
+import { isMember, isOpen, possibleApprovers, replacesPath } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { Grant } from '../../state-machine/events.js'
 import { findRollback } from '../../state-machine/rollback/covered.js'
@@ -13,6 +13,9 @@ import { decideGrant, overwrittenPaths } from '../../state-machine/rollback/plan
 import type { RollbackStep, RollbackView } from '../views.js'
 import { loadHistory } from '../../state-machine/state/large-change.js'
 import { actingTriggers } from './acting-triggers.js'
+import type { Write } from '../../state-machine/state/config-tree.js'
+import type { Refusal } from '../../base/errors.js'
+import { checkPreviousRolledOut } from '../../state-machine/rollback/rests-on.js'
 
 /** Returns undefined for a change that was closed before activation. */
 export function rollbackView(context: ReadContext, change: ChangeRow): RollbackView | undefined {
@@ -29,19 +32,42 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
   const first = change.state === 'ACTIVE' && over.length === 0 ? buildingOn(context, change) : []
   const ended = activation.grant && checkSameEpoch(context.state, change)
   const found = ended ? refuse(ended) : findRollback(context, change)
-  const why = found.kind === 'refused' ? found.refusal.message : ''
+  const why =
+    found.kind === 'refused' ? (overRollout(context, change) ?? found.refusal).message : ''
   const state = found.kind === 'covered' ? 'open' : 'closed'
   const { grant } = found.kind === 'covered' ? found : activation
   if (grant === undefined) return { ...nothing, state, why, first }
   const until = grantUntil(change, grant)
+  const closes = found.kind === 'covered' ? madeStale(context, change, found.writes) : []
   return {
     ...shown(context, change, { ...grant, stays: [...grant.stays, ...over] }),
     state,
     why,
     first,
+    ...(closes.length > 0 && { closes }),
     asked: [...validRequests(context, change.changeId).keys()].sort(compareCodeUnits),
     ...(until !== undefined && { until }),
   }
+}
+
+/** Unlike a missing grant, this also stops a proposed rollback, so it is the reason to show. */
+function overRollout({ state, reader }: ReadContext, change: ChangeRow): Refusal | null {
+  const activation = state.activationOf(change)
+  if (change.kind !== 'emergency' || change.state !== 'ACTIVE' || !activation) return null
+  const writes = reader.body(change).ops.map((op) => ({ op, content: undefined }))
+  return checkPreviousRolledOut(state, activation, writes)
+}
+
+function madeStale(
+  { state }: ReadContext,
+  { changeId }: ChangeRow,
+  writes: readonly Write[],
+): readonly Hex16[] {
+  const { changeIndex } = state
+  const replacements = changeIndex.openOn([replacesPath(changeId)])
+  return [...changeIndex.openOn(writes.map(({ op }) => op.path))]
+    .filter((id) => !replacements.has(id))
+    .sort(compareCodeUnits)
 }
 
 const nothing = {

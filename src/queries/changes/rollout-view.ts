@@ -25,6 +25,7 @@ import {
 import type { State } from '../../state-machine/state/state.js'
 import { deliveryAt, requireStagedActivation } from '../../state-machine/stages/rollout.js'
 import { countingTallies } from '../../state-machine/stages/tallies.js'
+import { revisionOutside } from '../../state-machine/state/config-tree.js'
 
 /** Returns undefined for a change that has no stages or was never active. */
 export function rolloutSummary(
@@ -113,7 +114,7 @@ export function entryFor(
   const delivery = deliveryAt(requireStagedActivation(state, change), change)
   const hasIt = viewer === 'tree' || deliveredAt(delivery, viewer) !== undefined
   if (hasIt) return entry && { ...entry, rollout }
-  const before = state.writes.get(writeRowId(path, write.previousModRevision))
+  const before = state.writes.get(writeRowId(path, revisionOutside(state, write)))
   if (before === undefined || before.content.kind === 'deleted') return undefined
   const { content, createRevision, modRevision, changeId } = before
   return { path, content, createRevision, modRevision, changeId, rollout }

@@ -118,10 +118,10 @@ function approversOf(context: ReadContext, change: ChangeRow, found: Approvals):
 }
 
 /** The candidates whose approval would help: all of them if the minimum needs more people than the rules do. */
-function helping(
+export function helping(
   candidates: readonly Id[],
   requiredApprovals: readonly RequiredApprovalView[],
-  { floor: minimum }: Approvals,
+  { floor: minimum }: Pick<Approvals, 'floor'>,
 ): readonly Id[] {
   const empty = requiredApprovals.filter(({ filledBy }) => filledBy === undefined)
   if (minimum.need - minimum.have > empty.length) return candidates

@@ -39,7 +39,7 @@ import {
   valueIn,
   type Parts,
 } from '../../state-machine/state/config-tree.js'
-import type { ChangeRow } from '../../state-machine/state/records.js'
+import { writeRowId, type ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
 import type { ReadFilter } from '../access/read-filter.js'
 import { filterForReadersOf, shownByOps } from '../access/state-filters.js'
@@ -50,6 +50,8 @@ import { hasOlderChanges, pastChanges } from './past-changes.js'
 import { surroundingsOf } from './surroundings.js'
 import { areFirstValues } from '../../state-machine/stages/first-values.js'
 import { actingTriggers } from '../changes/acting-triggers.js'
+import { findReplaced } from '../../state-machine/stages/replacement.js'
+import { atPath } from '../../approval/forms/path-list.js'
 
 /** A change that was proposed, or is about to be. */
 export interface Proposal {
@@ -60,6 +62,8 @@ export interface Proposal {
   /** The ops of its own rollback plan. */
   readonly planOps: readonly Op[]
   readonly dependsOn: readonly Hex16[]
+  /** The rollout that it replaces. Most units never get those values, so it is compared with the ones before. */
+  readonly replaced?: ChangeRow | undefined
   readonly parts: Parts
   readonly safeguards: Safeguards
 }
@@ -132,6 +136,7 @@ export function proposalOf({ state, reader }: ReadContext, change: ChangeRow): P
     ops,
     planOps,
     dependsOn,
+    replaced: findReplaced(state, body),
     parts: reader.parts(change),
     safeguards,
   }
@@ -170,7 +175,7 @@ function* subjectOf(
   const approvals = approvalsAfter(context, ops)
   // Every reader of the change gets its report, whose findings could quote any input or confirm a guess at it.
   const filter = filterForReadersOf(context, shownByOps([...ops, ...planOps], proposal.parts))
-  const own = { changeId, title, dependsOn, edits: yield* editsOf(state, ops, proposal.parts) }
+  const own = { changeId, title, dependsOn, edits: yield* editsOf(state, ops, proposal) }
   const plan = planOps.length > 0 ? yield* planOf(context, proposal) : undefined
   const written = [...(plan?.edits ?? []), ...own.edits]
   // A report on only the open part of a layout could rate the change too low.
@@ -180,6 +185,7 @@ function* subjectOf(
     filter.titled(withOpenEdits(other, filter)),
   )
   const baking = (yield* overlappingBaking(state, footprint))
+    .filter((other) => other.changeId !== proposal.replaced?.changeId)
     .map((other) => filter.titled({ ...other, paths: other.paths.filter(filter.sees) }))
     .filter(({ paths }) => paths.length > 0)
   const history: PastChange[] = []
@@ -231,22 +237,31 @@ function sealedAmong(ops: readonly Op[]): Pick<Subject, 'sealed'> {
   return sealed.length === 0 ? {} : { sealed }
 }
 
-function* planOf(context: ReadContext, { ops, planOps, parts }: Proposal): Steps<Plan> {
+function* planOf(context: ReadContext, proposal: Proposal): Steps<Plan> {
+  const { ops, planOps } = proposal
   // A path that the plan does not name keeps the change's value.
   const left = new Map([...ops, ...planOps].map((op) => [op.path, op]))
   return {
-    edits: yield* editsOf(context.state, planOps, parts),
+    edits: yield* editsOf(context.state, planOps, proposal),
     ...sealedAmong(planOps),
     ...approvalsAfter(context, [...left.values()]),
   }
 }
 
-function* editsOf(state: State, ops: readonly Op[], parts: Parts): Steps<readonly Edit[]> {
+function* editsOf(
+  state: State,
+  ops: readonly Op[],
+  { parts, replaced }: Proposal,
+): Steps<readonly Edit[]> {
+  const { written = [] } = state.activationOf(replaced) ?? {}
   const edits: Edit[] = []
   for (const op of ops) {
     // A sealed value cannot be analysed.
     if ('sealed' in op) continue
-    const before = valueIn(state.entries.get(op.path)?.content)
+    const base = atPath(written, op.path)?.previousModRevision
+    const row =
+      base === undefined ? state.entries.get(op.path) : state.writes.get(writeRowId(op.path, base))
+    const before = valueIn(row?.content)
     edits.push({ path: op.path, before, after: valueIn(contentAfter(op, parts)) })
     yield 0
   }

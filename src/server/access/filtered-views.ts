@@ -28,10 +28,13 @@ export function filteredObstacles<
 >(view: View, filter: ReadFilter): View {
   const { explanation, wayBack: rollback } = view
   const blocked = explanation?.blocked.map((refusal) => filter.refusal(refusal))
+  const closes = rollback?.closes?.filter(filter.seesChange)
   return {
     ...view,
     ...(explanation && { explanation: { ...explanation, blocked } }),
-    ...(rollback && { wayBack: { ...rollback, why: filter.reason(rollback.why) } }),
+    ...(rollback && {
+      wayBack: { ...rollback, why: filter.reason(rollback.why), ...(closes && { closes }) },
+    }),
   }
 }
 

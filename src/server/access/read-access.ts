@@ -222,6 +222,8 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
     scanChanges: (filter) => reads.scanChanges({ ...filter, access }),
     search: (query) => reads.search({ ...query, access }),
     waiting: (query) => reads.waiting({ ...query, access }),
+    steerable: () => reads.steerable().filter(isChangeVisible),
+    rolloutWaits: (changeId) => (isChangeVisible(changeId) ? reads.rolloutWaits(changeId) : []),
     rollbacks: (query) => reads.rollbacks({ ...query, access }),
     timeline: (query) => reads.timeline({ ...query, access }),
     freezes: (query) => reads.freezes(query),

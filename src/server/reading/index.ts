@@ -2,7 +2,7 @@
 export { differenceOf } from './differences.js'
 export { changesPage, entriesPage, incidentsPage, rowsOf, valueAt } from './lists.js'
 export type { Ranked } from './urgency.js'
-export { rankWaiting, type WaitingReader } from './waiting.js'
+export { isStop, rankWaiting, type WaitingReader } from './waiting.js'
 export {
   readFewAtOnce,
   readForAll,

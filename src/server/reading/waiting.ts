@@ -2,7 +2,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { pushAll } from '../../base/lists.js'
 import type { ConfigReads, NodePort } from '../../node/ports/index.js'
-import type { WaitingChange, WaitingPage } from '../../queries/index.js'
+import type { RolloutWait, WaitingChange, WaitingPage } from '../../queries/index.js'
 import { readForAll, readInTurns } from './read-in-turns.js'
 import { byUrgency, type Ranked } from './urgency.js'
 
@@ -13,6 +13,12 @@ export interface WaitingReader {
   readonly name: string
 }
 
+interface Scanned {
+  readonly changes: readonly WaitingChange[]
+  /** For each active change that waits, what it waits for. */
+  readonly rollouts: readonly (readonly RolloutWait[])[]
+}
+
 /** All ports of a node share its scans, and so their share of its time. */
 const scansOf = new WeakMap<NodePort['present'], WaitingScans>()
 
@@ -20,12 +26,17 @@ export async function rankWaiting(
   reader: WaitingReader,
   person: string | undefined,
   nowMs: number,
-): Promise<{ readonly own: readonly Ranked[]; readonly others: readonly Ranked[] }> {
+): Promise<{
+  readonly own: readonly Ranked[]
+  readonly others: readonly Ranked[]
+  readonly rollouts: readonly RolloutWait[]
+}> {
   const scans = scansOf.get(reader.node.present) ?? new WaitingScans()
   scansOf.set(reader.node.present, scans)
   const isAmong = (people: readonly string[]): boolean =>
     person !== undefined && people.includes(person)
-  const changes = (await scans.queueScan(reader)).map((change) =>
+  const scanned = await scans.queueScan(reader)
+  const changes = scanned.changes.map((change) =>
     isAmong(change.answerFrom)
       ? { ...change, needs: 'answer' as const, from: change.answerFrom }
       : change,
@@ -34,8 +45,14 @@ export async function rankWaiting(
   return {
     own: ranked.filter(({ change }) => isAmong(change.from)),
     others: ranked.filter(({ change }) => !isAmong(change.from)),
+    rollouts: scanned.rollouts
+      .flatMap((waits) => waits.find(({ from }) => isAmong(from)) ?? [])
+      .sort((a, b) => Number(isStop(b)) - Number(isStop(a)) || a.openedIndex - b.openedIndex),
   }
 }
+
+/** A request to stop a change is urgent, because the change goes on meanwhile. */
+export const isStop = ({ needs }: RolloutWait): boolean => needs === 'rollback' || needs === 'pause'
 
 const changesInStep = 2
 /** Scans of the waiting changes take at most this share of the node's time, however many pages are open. */
@@ -48,11 +65,11 @@ class WaitingScans {
    * Scans that have not started yet, by the reader's name. A request never joins a running scan, which may have missed
    * what the reader has just done.
    */
-  readonly #queued = new Map<string, Promise<readonly WaitingChange[]>>()
+  readonly #queued = new Map<string, Promise<Scanned>>()
   #latest: Promise<unknown> = Promise.resolve()
   #nextScanAtMs = -Infinity
 
-  queueScan({ node, name }: WaitingReader): Promise<readonly WaitingChange[]> {
+  queueScan({ node, name }: WaitingReader): Promise<Scanned> {
     const queued = this.#queued.get(name)
     if (queued !== undefined) return queued
     const scan = this.#latest.then(async () => {
@@ -68,9 +85,9 @@ class WaitingScans {
   }
 
   /** Scans all waiting changes. `limits.openChanges` in the genesis bounds their number. */
-  async #scan(node: WaitingReader['node']): Promise<readonly WaitingChange[]> {
+  async #scan(node: WaitingReader['node']): Promise<Scanned> {
     let workedMs = 0
-    const { value: changes } = await readInTurns(
+    const { value: scanned } = await readInTurns(
       node,
       readForAll,
       function* (now: () => ConfigReads) {
@@ -83,11 +100,19 @@ class WaitingScans {
           after = page.next
           yield 0
         }
-        return found
+        const rollouts: (readonly RolloutWait[])[] = []
+        for (const changeId of now().steerable()) {
+          const beganMs = performance.now()
+          const waits = now().rolloutWaits(changeId)
+          workedMs += performance.now() - beganMs
+          if (waits.length > 0) rollouts.push(waits)
+          yield 0
+        }
+        return { changes: found, rollouts }
       },
     )
     this.#nextScanAtMs =
       Math.max(this.#nextScanAtMs, performance.now() - savedMsMax) + workedMs / timeShare
-    return changes
+    return scanned
   }
 }

@@ -9,6 +9,7 @@ import {
   type Stage,
 } from '../../approval/index.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
+import { shortId } from '../../base/short-id.js'
 import type { Steps } from '../../base/steps.js'
 import { olderReadersText, whyOlderReadersStop } from '../../describe/index.js'
 import {
@@ -52,6 +53,7 @@ export function* warnedPreview(
   const warnings = [
     ...(yield* warnOfStages(now, port, { stages, paths: diff.map(({ path }) => path), rules })),
     ...warnOfOlderReaders(now(), port, envelope, rules),
+    ...(decodeProposal(envelope) === null ? [] : warnOfRollout(preview)),
   ]
   return warnings.length === 0 ? preview : { ...preview, warnings }
 }
@@ -64,6 +66,16 @@ export async function withServiceWarnings<View extends Pick<ChangeView, 'warning
 ): Promise<View> {
   const found = (await review?.warnings(of)) ?? []
   return found.length === 0 ? view : { ...view, warnings: [...found, ...(view.warnings ?? [])] }
+}
+
+/** The author has to choose before people approve, because a replacement is signed with other old values. */
+function warnOfRollout({ explanation }: PreviewView): readonly string[] {
+  return (explanation?.blocked ?? []).flatMap(({ details }) => {
+    const changeId = details?.['replaceable']
+    if (typeof changeId !== 'string') return []
+    const id = shortId(changeId)
+    return `This change will wait for the rollout of change ${id}, and goes stale if that is rolled back. To take its place instead, propose it with --replace ${id}`
+  })
 }
 
 function decodeProposal(envelope: Envelope): ProposeBody | null {

@@ -195,7 +195,7 @@ function compareWithSources(
     const write = last === undefined ? undefined : state.writes.get(writeRowId(source, last))
     const fault = isInPlan(body, path)
       ? 'Its rollback plan has a value of its own there. Leave out the plan.'
-      : (whyDifferent(state, promotion, op && contentAfter(op, parts)) ??
+      : (whyDifferent(state, body, promotion, op && contentAfter(op, parts)) ??
         whyAbandoned(state, write))
     if (fault !== undefined) return { ...promotion, fault }
     if (write === undefined) return promotion
@@ -215,13 +215,15 @@ function isInPlan({ rollback }: ProposeBody, path: Path): boolean {
 /** Nodes cannot compare sealed values, so a sealed value needs a newer sealed value than the one that it replaces. */
 function whyDifferent(
   state: State,
+  { base }: ProposeBody,
   { path, source }: Promotion,
   content: EntryContent | undefined,
 ): string | undefined {
   const there = state.entries.get(source)
   if (content === undefined) return there && `Delete ${source} first.`
   if (content.kind === 'sealed') {
-    const isNewer = there?.content.kind === 'sealed' && there.modRevision > state.modRevision(path)
+    const replaced = atPath(base, path)?.modRevision ?? state.modRevision(path)
+    const isNewer = there?.content.kind === 'sealed' && there.modRevision > replaced
     return isNewer ? undefined : `Set a new sealed value at ${source} first.`
   }
   if (isSame(content, there?.content)) return undefined

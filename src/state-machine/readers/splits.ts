@@ -19,7 +19,7 @@ import type { Activation } from '../events.js'
 import { grantInForce } from '../rollback/grant.js'
 import { stillRestsOn } from '../rollback/rests-on.js'
 import { isRollingOut, isUnderReview } from '../state/change-index.js'
-import { contentAfter, valueIn, type Parts } from '../state/config-tree.js'
+import { revisionOutside, contentAfter, valueIn, type Parts } from '../state/config-tree.js'
 import { loadHistory } from '../state/large-change.js'
 import {
   activationRowId,
@@ -80,9 +80,7 @@ export function findSplits(
   // The steps have not seen what the running entry has activated.
   const { harms } = atOnce(finder.scan(scanned))
   const outside = new Set(
-    stagedWrites(state).map(({ path, previousModRevision }) =>
-      writeRowId(path, previousModRevision),
-    ),
+    stagedWrites(state).map((write) => writeRowId(write.path, revisionOutside(state, write))),
   )
   const isNeeded = ({ path, modRevision }: Written): boolean =>
     outside.has(writeRowId(path, modRevision)) ||
@@ -196,7 +194,7 @@ class HarmFinder {
     const { state } = this.#context
     const { writeIndex, stageIndex, changeIndex } = state
     const unfinished = [...stageIndex.rollingOut, ...changeIndex.underReview]
-    const revisions = new Set(stagedWrites(state).map((write) => write.previousModRevision))
+    const revisions = new Set(stagedWrites(state).map((write) => revisionOutside(state, write)))
     yield* mapInSteps(writeIndex.writtenBelow(''), (path) => {
       // The state may move on between the steps, and the next scan takes what comes later.
       revisions.add(writeIndex.revisionBefore(path, index + 1) ?? 0)

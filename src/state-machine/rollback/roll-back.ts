@@ -4,7 +4,7 @@ import { whoLosesRights } from '../../approval/rules/lost-rights.js'
 import type { ActionBody, Id } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { compareCodeUnits } from '../../signing/json.js'
-import { activateReady, emitLaterWrites, waitingFor, writeFor } from '../activation.js'
+import { activateReady, undo, waitingFor } from '../activation.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import type { UndoAuthority } from '../authority.js'
 import {
@@ -14,7 +14,6 @@ import {
   recordDecision,
   markUpdated,
 } from '../decide.js'
-import { markRolledBack } from '../lifecycle.js'
 import type { Admitted } from '../admit.js'
 import { refuse, type Refused } from '../refused.js'
 import type { Accepted, ChangeRow } from '../state/records.js'
@@ -23,12 +22,8 @@ import { checkRequester, filledBy, validRequests } from './grant.js'
 
 /** `reason` explains a rollback that no request triggered. */
 export function rollBack(context: ApplyContext, authority: UndoAuthority, reason?: Refusal): void {
-  const { change } = authority
-  const counted = authority.kind === 'rollback' ? authority.by : []
-  const done = writeFor(context, authority, { mode: 'rollback', counted })
-  markRolledBack(context, change, done.id, reason)
-  emitLaterWrites(context, change.kind, done)
-  activateReady(context, waitingFor(context, change), 'auto')
+  undo(context, authority, reason)
+  activateReady(context, waitingFor(context, authority.change), 'auto')
 }
 
 /**

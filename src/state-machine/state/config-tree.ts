@@ -1,7 +1,7 @@
-import type { ChangeKind, Hex16, Hex32, Op } from '../../approval/types.js'
+import type { ChangeKind, Hex16, Hex32, Op, Revision } from '../../approval/types.js'
 import { invariant } from '../../base/invariant.js'
 import type { Json } from '../../signing/json.js'
-import type { EntryContent, WrittenPath } from '../events.js'
+import type { Activation, EntryContent, WrittenPath } from '../events.js'
 import { writeRowId, type WriteRow } from './records.js'
 import type { State } from './state.js'
 
@@ -11,6 +11,8 @@ export type Parts = ReadonlyMap<Hex32, Json>
 /** An op with the resulting content of its path, which is undefined for a deletion. */
 export interface Write extends Pick<WriteRow, 'restsOn' | 'skips'> {
   readonly op: Op
+  /** The signed base, which verifiers expect as the previous revision. For a replacement, a rollback has restored it since. */
+  readonly base?: Revision | undefined
   readonly content: EntryContent | undefined
 }
 
@@ -38,4 +40,12 @@ export function lastWriter(state: State, path: string): Hex16 | '' | undefined {
 /** Policies and identities decide who may approve, so such a change has all open changes evaluated again. */
 export function changesGovernance(kind: ChangeKind): boolean {
   return kind === 'policy' || kind === 'identity'
+}
+
+/** Returns the revision that readers outside the stages of a write have. Before a replacement, that is a rollback's. */
+export function revisionOutside(
+  { writeIndex }: State,
+  { path, modRevision, previousModRevision }: Activation['written'][number],
+): Revision {
+  return previousModRevision === 0 ? 0 : (writeIndex.revisionBefore(path, modRevision) ?? 0)
 }

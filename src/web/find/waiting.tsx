@@ -17,7 +17,7 @@ interface ListProps {
 }
 
 export function WaitingForYou({
-  answer: { own, keys },
+  answer: { own, rollouts, keys },
   person,
   openKeyId,
   isAll,
@@ -28,7 +28,7 @@ export function WaitingForYou({
 }) {
   const toAcknowledge = keys.filter(({ state }) => state === 'pending').length
   const requests = useJoinRequests(person)
-  const ownCount = own.count + toAcknowledge + requests.length
+  const ownCount = own.count + rollouts.count + toAcknowledge + requests.length
   return (
     <Panel title="Waiting for you" count={ownCount} class="overview-own">
       {keys.map((key) => (
@@ -37,6 +37,9 @@ export function WaitingForYou({
       {requests.map((row) => (
         <JoinRequest key={`${row.id} ${row.shortCode}`} row={row} />
       ))}
+      {rollouts.count > 0 && (
+        <List label="Rollouts waiting for you" list={rollouts} isOwn isAll={isAll} />
+      )}
       {own.count > 0 && <List label="Waiting for you" list={own} isOwn isAll={isAll} />}
       {ownCount === 0 && <Empty>No change needs an approval from {escapeLine(person)}.</Empty>}
     </Panel>
@@ -110,6 +113,10 @@ const asks = {
   activation: ['Activate', 'to be activated'],
   ratification: ['Ratify', 'to be ratified'],
   answer: ['Answer', null],
+  rollback: ['Roll back', null],
+  pause: ['Pause', null],
+  resume: ['Resume', null],
+  waiver: ['Pass stage', null],
   check: [null, 'blocked by a check'],
   time: [null, null],
 } as const

@@ -248,6 +248,7 @@ export const rollback = message(() => v1.WayBack, {
   forMs: uint64,
   until: optional(uint64),
   first: texts,
+  closes: optional(list(text)),
   expectedMs: named('expected_ms', explicit(uint64)),
 }) satisfies Converts<RollbackView>
 

@@ -1,7 +1,7 @@
 import { isErrorCode } from '../../base/error-table.js'
 import type { Refusal } from '../../base/errors.js'
 import { decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
-import type { DiffView, PreviewView, WaitingListed } from '../../queries/index.js'
+import type { DiffView, PreviewView, WaitingListed, WaitingRollout } from '../../queries/index.js'
 import type { MachineEvent } from '../../state-machine/index.js'
 import { countersign, malformed } from '../protobuf.js'
 import { change, changeSummary, explanation, rollback } from './change-view.js'
@@ -171,6 +171,11 @@ const waitingChange = message(() => v1.WaitingChange, {
   askedBy: texts,
 }) satisfies Converts<WaitingListed>
 
+const waitingRollout = message(() => v1.WaitingRollout, {
+  summary: spread(changeSummary),
+  needs: word('rollback', 'pause', 'resume', 'waiver'),
+}) satisfies Converts<WaitingRollout>
+
 export const changesMethods = {
   propose: submit('Propose'),
   proposeStream,
@@ -211,6 +216,7 @@ export const changesMethods = {
       count: number,
       others: number,
       pendingKeys: texts,
+      rollouts: optional(list(waitingRollout)),
       revision: uint64,
     }),
   ),

@@ -26,6 +26,7 @@ import {
 } from '../../support/state-machine/harness.js'
 import { StateMachineHarness } from '../../support/state-machine/harness.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
+import { stagedHarness, startRollout } from '../../support/state-machine/staged-changes.js'
 
 function portOf(t: Test, harness: StateMachineHarness) {
   const node = Object.assign(new FakeNode(), { machine: harness.machine })
@@ -272,3 +273,21 @@ await t.test(
     t.match(await get('/deployments', { via: 'proxy' }), { error: { code: 'CALLER_REFUSED' } })
   },
 )
+
+await t.test('a paused rollout is listed for who can resume it, unless it is hidden', async (t) => {
+  const harness = stagedHarness(16)
+  const changeId = startRollout(harness)
+  const { get } = portOf(t, harness)
+  const listed = async (person: string) =>
+    (await get<WaitingAnswer>(`/waiting?person=${person}`)).rollouts
+  t.equal((await listed('erin')).count, 0)
+  harness.steer('pause', 'dave', changeId)
+  t.match(await listed('erin'), { count: 1, changes: [{ changeId, needs: 'resume' }] })
+  t.equal((await listed('bob')).count, 0)
+  const readers = { paths: ['/prod/**'], people: [], groups: ['operators'] }
+  harness.carry({ by: 'alice', set: { '/sys/readers/prod': readers }, kind: 'policy' }, [
+    'bob',
+    'carol',
+  ])
+  t.same(await listed('erin'), { count: 0, changes: [] })
+})

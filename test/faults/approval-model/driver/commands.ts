@@ -89,15 +89,20 @@ function proposalFields(
     plan,
     target,
     dependsOn,
+    replaces,
     origin,
     isDetached,
     ...asSigned
   } = proposal
   const { state } = insideOf(cluster)
   const earlier = state.changes.get(idOf(change))
+  const replaced = state.activationOf(state.changes.get(idOf(replaces ?? 0)))
   const current = (path: string): object => ({
     path,
-    modRevision: cluster.machine.reads.get(path, 'tree')?.modRevision ?? 0,
+    modRevision:
+      replaced?.written.find((one) => one.path === path)?.previousModRevision ??
+      cluster.machine.reads.get(path, 'tree')?.modRevision ??
+      0,
   })
   const detach = isDetached === true ? attach : undefined
   const ops = opsOf(set, detach, 0)
@@ -106,6 +111,7 @@ function proposalFields(
   const asserts = [
     ...(state.entries.has(epochPath) ? [epochPath] : []),
     ...(origin ? ['/sys/federation/eu'] : []),
+    ...(replaces === undefined ? [] : [`/sys/replaces/${idOf(replaces)}`]),
   ]
   return {
     ...asSigned,

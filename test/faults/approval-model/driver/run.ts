@@ -139,7 +139,14 @@ export class Run {
     const { ledger } = this.model
     const proposal = ledger.changes.get(change)?.proposal
     if (word !== 'approve' || proposal === undefined) return () => false
-    const sheet = this.#sheets.get(proposal) ?? (await sheetFor(proposal, ledger.values('first')))
+    // A replacement is shown against the values from before its rollout.
+    const values = new Map(Object.entries(ledger.values('first')))
+    for (const [path, { previous }] of ledger.changes.get(proposal.replaces ?? 0)?.writes ?? []) {
+      if (previous?.content) values.set(path, previous.content)
+      else values.delete(path)
+    }
+    const sheet =
+      this.#sheets.get(proposal) ?? (await sheetFor(proposal, Object.fromEntries(values)))
     this.#sheets.set(proposal, sheet)
     return sheet
   }

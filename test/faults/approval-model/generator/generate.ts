@@ -153,6 +153,9 @@ export class Player {
       on(granted, weight('detectors', 5), ({ change }) =>
         this.#chorus('detect', dice.some(detectors), change),
       ),
+      on(active.filter(isRollingOut), ledger.government.level >= 16 ? 6 : 0, ({ change, set }) =>
+        this.#propose({ ...this.#values('config', Object.keys(set)), replaces: change }),
+      ),
       on(active.filter(isUnratified), 2, ({ change }) =>
         this.#chorus('ratify', dice.some(humans), change),
       ),

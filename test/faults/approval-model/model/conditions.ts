@@ -49,6 +49,9 @@ export function* checkConditions(it: Case): Objections {
     if (!first?.activated || first.isUndone === true || isRollingOut(first))
       yield ['dependency passed', `not all readers have #${dependsOn}`]
   }
+  const replaced = changes.get(change.proposal.replaces ?? 0)
+  if (replaced && replaced.isUndone !== true)
+    yield ['replacement over its rollout', `#${replaced.proposal.change} is not rolled back`]
   const rejecting = decisions(it, 'reject').map(({ by }) => by)
   for (const rule of rulesOver(government, kind, touches)) {
     const guarded = touches.filter(

@@ -52,6 +52,8 @@ export interface Proposal {
   readonly rollback?: { readonly plan: string; readonly until?: string }
   readonly target?: number
   readonly dependsOn?: number
+  /** The rollout whose place it takes. */
+  readonly replaces?: number
   readonly stages?: Stages
   readonly activate?: string
   readonly schedule?: { readonly notBefore: number }

@@ -4,7 +4,7 @@ import { rulesOver } from './effect.js'
 import type { Government } from './government.js'
 import { isRollingOut, isUnratified, replacedBy } from './ledger.js'
 import type { Case, Ledger, Signature } from './ledger.js'
-import { checkQuorum } from './quorum.js'
+import { checkQuorum, decisions } from './quorum.js'
 import { isSame, matches, ms, type Contents, type Lines, type Objections } from './terms.js'
 
 const agreementMs = ms('60s')
@@ -55,11 +55,19 @@ export function* checkGrant(it: Case): Objections {
     yield ['quorum passed by a rollback plan', why]
 }
 
+/** Anybody who approves the replacement of a running rollout asks for its rollback. */
+function replacers(it: Case): readonly string[] {
+  if (!isRollingOut(it.change)) return []
+  return [...it.ledger.changes.values()]
+    .filter(({ proposal }) => proposal.replaces === it.change.proposal.change)
+    .flatMap((change) => decisions({ ...it, change }, 'approve').map(({ by }) => by))
+}
+
 function* checkGrantBy(source: Government, it: Case): Objections {
   const { ledger, change, touches } = it
   const { government, now } = ledger
   const people = ledger.signers(change, ({ word }) => word === 'rollback')
-  const asking = [...people, ...detectorsFor(it, 'rollback')]
+  const asking = [...new Set([...people, ...replacers(it), ...detectorsFor(it, 'rollback')])]
   for (const path of new Set(touches.map((touch) => touch.path))) {
     const ofPath = touches.filter((touch) => touch.path === path)
     const rules = rulesOver(source, change.proposal.kind, ofPath)
