@@ -58,5 +58,7 @@ export function turnOf({ labels }: Pick<UnitReport, 'labels'>): ReportedTurn | u
   const label = labels?.find(({ name }) => name === turnLabel)
   if (label === undefined) return undefined
   const [state, revision] = label.value.split(' ')
-  return state === 'waiting' || state === 'taking' ? { state, revision: Number(revision) || 0 } : undefined
+  return state === 'waiting' || state === 'taking'
+    ? { state, revision: Number(revision) || 0 }
+    : undefined
 }

@@ -1,4 +1,4 @@
-/** What `filter` and `groupedBy` do, for lists that are too long for one step (steps.ts). */
+/** What `filter`, `toSorted` and `groupedBy` do, for lists that are too long for one step (steps.ts). */
 import type { Steps } from './steps.js'
 
 const itemsPerStep = 64
@@ -38,4 +38,25 @@ export function* groupInSteps<Key, Item>(
     else group.push(item)
   })
   return groups
+}
+
+const sortedPerStep = 2048
+
+export function* sortInSteps<Item extends object>(
+  items: readonly Item[],
+  compare: (a: Item, b: Item) => number,
+): Steps<Item[]> {
+  if (items.length <= sortedPerStep) return items.toSorted(compare)
+  const half = Math.floor(items.length / 2)
+  const left = yield* sortInSteps(items.slice(0, half), compare)
+  const right = yield* sortInSteps(items.slice(half), compare)
+  const merged: Item[] = []
+  for (let [l, r] = [0, 0]; ;) {
+    const [a, b] = [left[l], right[r]]
+    if (a === undefined || b === undefined) return merged.concat(left.slice(l), right.slice(r))
+    const isLeft = compare(a, b) <= 0
+    if (isLeft) l += 1
+    else r += 1
+    if (merged.push(isLeft ? a : b) % itemsPerStep === 0) yield 0
+  }
 }

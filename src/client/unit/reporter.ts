@@ -124,7 +124,7 @@ export class Reporter {
     { isInPlace, note }: { readonly isInPlace: boolean; readonly note: (text: string) => void },
   ): TurnTaker {
     const { reader, reads, key } = this.#options
-    const unit = { person: key?.person ?? '', unit: reader.unit, reads }
+    const unit = { person: key?.person ?? '', relay: '', unit: reader.unit, reads }
     return (this.#turns = new TurnTaker({
       ask: ({ wasStopped, ...question }, signal) =>
         client.turn(

@@ -59,8 +59,13 @@ export class EdgeReports {
       copy.replica.requireComplete()
       return present.get(...given)
     }
-    this.intake = new ReportIntake({ present: { ...present, get }, clock, relay: this.#relay,
- turn: (question) => copy.client.turn(question, { deadlineMs: answerMs, signal: this.#stop.signal }) })
+    this.intake = new ReportIntake({
+      present: { ...present, get },
+      clock,
+      relay: this.#relay,
+      turn: (question) =>
+        copy.client.turn(question, { deadlineMs: answerMs, signal: this.#stop.signal }),
+    })
   }
 
   start(): void {

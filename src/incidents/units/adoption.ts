@@ -54,7 +54,10 @@ export function* adoptionOf(
     present.length > 0 &&
     counts.applied === counts.reached &&
     (rolledBackAt === undefined || !present.some(isSettling))
-  const stage = isRollingOut && options.reports ? yield* explainWait({ delivery, history }, readers, options.reports) : {}
+  const stage =
+    isRollingOut && options.reports
+      ? yield* explainWait({ delivery, history }, readers, options.reports)
+      : {}
   const queues = yield* explainQueues(reach, readers, options.reports?.applied)
   const nextSteps = [...queues, ...(stage.nextSteps ?? [])]
   return {
@@ -66,7 +69,7 @@ export function* adoptionOf(
     stragglers: statesInOrder.flatMap((state) => firstOf(byState.get(state) ?? [])),
     isComplete: options.isViewComplete && !isRollingOut && isEverywhere,
     ...stage,
- ...(nextSteps.length > 0 && { nextSteps }),
+    ...(nextSteps.length > 0 && { nextSteps }),
   }
 }
 

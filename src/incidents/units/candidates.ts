@@ -43,4 +43,3 @@ export function isLive({ state, unit }: Standing): boolean {
 }
 
 export const nameOf = ({ unit }: Standing): string => unit.unit
-

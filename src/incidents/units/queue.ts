@@ -3,7 +3,7 @@
  * reports, so the units need no lock, and the nodes no leader.
  */
 import { turnOf, type Revision } from '../../approval/index.js'
-import { eachInSteps, filterInSteps } from '../../base/lists-in-steps.js'
+import { eachInSteps, filterInSteps, sortInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { isDown } from './accidents.js'
@@ -17,8 +17,8 @@ import type { KnownUnit, Turn } from './types.js'
 export const announcedMs = 5000
 /** Healthy units wait this long to see whether a rollback helps the failing ones. */
 const trialMsMax = 60_000
-/** However long the queue is, its units ask a node about this many times a second. */
-const questionsPerSecond = 500
+/** A unit waits this much longer for each unit before it, so that a long queue asks not much more than a short one. */
+const askAgainMsPerUnit = 4
 
 export interface QueuedChange {
   readonly reach: Reach
@@ -57,7 +57,8 @@ export function* queueOf(
     (unit) => unit.presence !== 'left' && unit.revision > 0 && !isDown(unit),
   )
   const oldest = running.reduce((least, { revision }) => Math.min(least, revision), Infinity)
-  const busy = new Set((yield* filterInSteps(running, isTakingTurn)).map(queueKeyOf))
+  const busy = new Set<string>()
+  yield* eachInSteps(running, (unit) => isTakingTurn(unit) && busy.add(queueKeyOf(unit)))
   const places = new Map<string, Place>()
   for (const { reach, applied } of changes) {
     if (!reach.mayDeliverAfter(oldest)) continue
@@ -79,7 +80,7 @@ export function* queueOf(
     })
   }
   let [ahead, aheadWaiting] = [0, 0]
-  yield* eachInSteps([...places.values()].sort(longestBehindFirst), (place) => {
+  yield* eachInSteps(yield* sortInSteps([...places.values()], longestBehindFirst), (place) => {
     const isStopped = place.lacks.some((one) => one.isStopped && !isMended(one, place.lacks))
     Object.assign(place, { isStopped, ahead, aheadWaiting })
     if (isStopped || busy.has(queueKeyOf(place.unit))) return
@@ -115,7 +116,7 @@ function isMended({ reach, harmed }: Lacked, lacks: readonly Lacked[]): boolean 
 export function turnAt({ places, busy }: Queue, key: string, waitedMs: number): Turn {
   const place = places.get(key)
   if (place === undefined) return { state: 'free', askAgainMs: 0 }
-  const paceMs = Math.ceil((1000 * places.size) / questionsPerSecond)
+  const paceMs = askAgainMsPerUnit * (place.isStopped ? places.size : place.ahead)
   if (place.isStopped) return { state: 'stopped', askAgainMs: Math.max(1000, paceMs) }
   const others = busy.size - (busy.has(key) ? 1 : 0)
   const ahead = others + (waitedMs < announcedMs ? place.ahead : place.aheadWaiting)

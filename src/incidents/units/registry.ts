@@ -1,7 +1,7 @@
 /** What a node or an edge knows of units, from verified reports. The time is passed in. */
 import {
   textBytesOf,
- turnOf,
+  turnOf,
   type Id,
   type Ms,
   type ReportBody,
@@ -371,7 +371,11 @@ function heard(
   const state = stateOf(report, relay)
   const problem = problemAfter(known?.problem, report, now)
   const isSameRevision = known?.report.revision === report.revision
-  const isSame = isSameRevision && known.state === state && known.problem === problem && turnOf(known.report)?.state === turnOf(report)?.state
+  const isSame =
+    isSameRevision &&
+    known.state === state &&
+    known.problem === problem &&
+    turnOf(known.report)?.state === turnOf(report)?.state
   const hasDied = problem?.kind === 'died' && problem.since !== known?.problem?.since
   const isBack =
     state === 'alive' && (hasDied || known?.state === 'silent' || known?.state === 'left')

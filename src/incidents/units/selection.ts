@@ -30,7 +30,10 @@ export function* selectionOf(
   const isGuarded = isOftenSelected(reach, live, share)
   const shared = isGuarded ? yield* sharedNamesOf(live) : new Set<string>()
   let standIns = isGuarded ? [] : yield* standInsOf(reach, reporters, share)
-  standIns = [...standIns, ...(yield* namesForServices(reach, reporters, { named: standIns, isGuarded }))]
+  standIns = [
+    ...standIns,
+    ...(yield* namesForServices(reach, reporters, { named: standIns, isGuarded })),
+  ]
   for (;;) {
     const selection = yield* selectionWith(standIns, { reach, reporters, share, placed })
     const isSelected = ({ unit: { unit } }: Standing): boolean =>

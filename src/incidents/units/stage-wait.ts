@@ -49,7 +49,7 @@ export function* explainWait(
     applied,
     counts,
     signals = [],
- doubts = [],
+    doubts = [],
     isHeld = false,
     isWaivable = false,
     listensSince = 0,
@@ -59,7 +59,9 @@ export function* explainWait(
   const reporters = yield* reportersOf(readers, counts, criteria)
   const reasons = [
     ...(isHeld ? [] : yield* reasonsOfUnits(readers, reporters, counts, criteria, listensSince)),
-    ...doubts.flatMap(({ kind }): Reason[] => kind === 'callers' ? [{ why: 'another service has failed since it went out' }] : []),
+    ...doubts.flatMap(({ kind }): Reason[] =>
+      kind === 'callers' ? [{ why: 'another service has failed since it went out' }] : [],
+    ),
     ...signals.map(({ name, problem }) => ({
       why: `the watched signal ${name} ${problem}`,
       remedy: 'To see the signals and their sources: countersign signal list',

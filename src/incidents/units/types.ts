@@ -1,5 +1,7 @@
 /** What a node knows of the units that read the configuration, and what that says about one change. */
-import type { Hex16, ReportedTurn,
+import type {
+  Hex16,
+  ReportedTurn,
   Id,
   Ms,
   Reader,
@@ -106,6 +108,8 @@ export interface Doubt {
 export interface TurnQuestion extends Pick<KnownUnit, 'unit' | 'reads'> {
   /** The person whose key it reports with. Empty for the caller's. */
   readonly person: string
+  /** The edge that signs its reports, which fills this in itself. Otherwise empty. */
+  readonly relay: string
   readonly running: Revision
   readonly revision: Revision
   readonly waitedMs: number

@@ -58,7 +58,8 @@ export function reportHandlers(
   }
 }
 
-const pathOrPrefix = (given: string): string => (given.endsWith('/') ? fields.prefix : fields.path)(given)
+const pathOrPrefix = (given: string): string =>
+  (given.endsWith('/') ? fields.prefix : fields.path)(given)
 
 function askANode(what: string): CountersignError {
   return new CountersignError('ASK_A_NODE', `This server ${what}.`)

@@ -125,7 +125,14 @@ function termsOf(
   if (reports === undefined) return {}
   const stage = { signals: port.signalProblems(watch), isHeld: !wants.includes('pass'), isWaivable }
   const heard = { counts: countingReporters(reads, reports), listensSince: port.listensSince() }
-  return { reports: { applied: reports.applied, doubts: port.doubts?.(changeId) ?? [], ...heard, ...stage } }
+  return {
+    reports: {
+      applied: reports.applied,
+      doubts: port.doubts?.(changeId) ?? [],
+      ...heard,
+      ...stage,
+    },
+  }
 }
 
 /** A reason may quote any value that its unit reads, also outside the change. */

@@ -10,8 +10,10 @@ const texts: Readonly<Record<Doubt['kind'], string>> = {
     'Units with and without this change fail alike, so it is not rolled back. Look at the services that they call.',
   lost: 'The units that are down had run this change well, so it is not rolled back. Look at their hosts.',
   new: 'The failing units started well with this change and never ran without it, so it is not rolled back.',
-  'later-change': 'The failing units had run this change well until another one went out, so it is not rolled back.',
-  callee: 'The failing units had run this change well until a service that they call failed, so it is not rolled back.',
+  'later-change':
+    'The failing units had run this change well until another one went out, so it is not rolled back.',
+  callee:
+    'The failing units had run this change well until a service that they call failed, so it is not rolled back.',
   callers:
     'Another service began to fail just after this change went out, so no further stage begins. If it calls this one, this change may be the cause.',
 }

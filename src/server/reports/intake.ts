@@ -17,7 +17,12 @@ import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { unlessRefused, failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
-import { reportClockSkewMsMax, type Taken, type Turn, type TurnQuestion } from '../../incidents/index.js'
+import {
+  reportClockSkewMsMax,
+  type Taken,
+  type Turn,
+  type TurnQuestion,
+} from '../../incidents/index.js'
 import type { PresentState } from '../../node/ports/index.js'
 import { decodePersonKey, verifyEnvelope, type Envelope, type Json } from '../../signing/index.js'
 import {
@@ -50,7 +55,7 @@ export interface IntakeOptions {
   /** Set on a node. An edge gives signed reports to its relay too, and takes plain ones from its machine without a token. */
   readonly node?: ReportSink
   /** A node answers by its own list of units, and an edge asks upstream. */
-  readonly turn: (question: TurnQuestion, caller: Id | null) => Promise<Turn>
+  readonly turn: (question: TurnQuestion) => Promise<Turn>
 }
 
 export interface PlainSender {
@@ -107,12 +112,14 @@ export class ReportIntake {
 
   /** The answer shows that something has changed under the unit's prefixes, so the caller must be their reader. */
   turn(question: TurnQuestion, { person }: ReaderIdentity): Promise<Turn> {
-    const { present, turn } = this.#options
+    const { present, relay, turn } = this.#options
     const { mayWatch } = present.filterFor(person)
     const path = question.reads.find((prefix) => !mayWatch(prefix))
-    if (path === undefined) return turn({ ...question, person: question.person || (person ?? '') }, person)
+    if (path === undefined) return turn(relay.asReported(question, person))
     if (person === null) throw tokenNeeded()
-    throw new CountersignError('NOT_A_READER', `${person} is not allowed to read ${path}.`, { details: { path } })
+    throw new CountersignError('NOT_A_READER', `${person} is not allowed to read ${path}.`, {
+      details: { path },
+    })
   }
 
   /** Notes a named reader that was served. Returns the function to call when the read is over. */

@@ -92,7 +92,13 @@ export class NodeReports implements Fleet {
     })
     const node = { signed: this.#keep.bind(this), missed: this.#missed.bind(this) }
     const queues = new TurnQueues({ fleet: this, present, clock, turns })
-    this.intake = new ReportIntake({ present, clock, relay: this.#relay, node, turn: queues.turn.bind(queues) })
+    this.intake = new ReportIntake({
+      present,
+      clock,
+      relay: this.#relay,
+      node,
+      turn: queues.turn.bind(queues),
+    })
     options.peers.listen(this.#received.bind(this))
   }
 

@@ -12,7 +12,7 @@ import {
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { atOnce } from '../../base/steps.js'
-import { relayCycleMs, type Taken } from '../../incidents/index.js'
+import { relayCycleMs, type Taken, type TurnQuestion } from '../../incidents/index.js'
 import {
   encodeCanonical,
   pae,
@@ -92,6 +92,12 @@ export class ReportRelay {
     }
     await this.#options.send(envelope)
     return 'taken'
+  }
+
+  /** Completes a unit's question with the names under which the nodes get its reports. */
+  asReported(question: TurnQuestion, caller: Id | null): TurnQuestion {
+    const relay = question.relay || (this.#options.signer()?.person ?? '')
+    return { ...question, relay, person: question.person || (caller ?? relay) }
   }
 
   /** Records that reports of this person were turned away, so that its units do not count as silent for that. */

@@ -1,5 +1,5 @@
 /** Answers the units that ask for their turn. Many ask at once, so they share one list of units and one queue. */
-import { turnOf, type Id, type Revision } from '../../approval/index.js'
+import { turnOf, type Revision } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { minOf } from '../../base/lists.js'
@@ -63,8 +63,7 @@ export class TurnQueues {
     this.#options = options
   }
 
-  /** `caller` is the person who asks: the unit's own, or its edge's. */
-  async turn(question: TurnQuestion, caller: Id | null): Promise<Turn> {
+  async turn(question: TurnQuestion): Promise<Turn> {
     const { fleet, present, turns } = this.#options
     const { reads, running, waitedMs } = question
     const revision = present.revision()
@@ -88,12 +87,14 @@ export class TurnQueues {
     const named = (listed.byName.get(key) ?? []).filter(
       (one) => one.presence === 'reporting' && one.reads.join() === reads.join(),
     )
-    const own = named.find(({ signer, person }) => signer === person || signer === caller)
+    const own = named.find(({ signer, person }) => signer === person || signer === question.relay)
     // Until its latest report arrives, a unit has no place, or the one that it has just used.
     if (own === undefined || own.revision < running || own.problem?.kind === 'silent') {
       return waitedMs < announcedMs ? soon : { state: 'unknown', askAgainMs: 1000 }
     }
-    const queueKey = `${revision} ${own.signer} ${serviceOf(own)} ${changes.map(idOf).join()}`
+    const isAlone = listed.byService.get(serviceOf(own))?.length === 1
+    const members = isAlone ? reads.join() : `${own.signer} ${serviceOf(own)}`
+    const queueKey = `${revision} ${members} ${changes.map(idOf).join()}`
     const making = listed.queues.get(queueKey) ?? turns.run(this.#queueOf(own, listed, changes))
     listed.queues.set(queueKey, making)
     const queue = await making
@@ -114,7 +115,11 @@ export class TurnQueues {
       }
       return changes
     }
-    if (this.#changes?.revision !== revision) this.#changes = { revision, all: turns.run(read()) }
+    if (this.#changes?.revision !== revision) {
+      this.#changes = { revision, all: turns.run(read()) }
+      // The next question tries again after a failed read.
+      this.#changes.all.catch(() => (this.#changes = undefined))
+    }
     return this.#changes.all
   }
 

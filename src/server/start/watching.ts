@@ -50,8 +50,9 @@ export async function startWatching(
     parts,
     engine,
     {
-signalProblems: (names) => findSignalProblems(names, signals, detector?.responder ?? null),
- doubts: (changeId) => detector?.unitResponder.doubtsAbout(changeId) ?? [] },
+      signalProblems: (names) => findSignalProblems(names, signals, detector?.responder ?? null),
+      doubts: (changeId) => detector?.unitResponder.doubtsAbout(changeId) ?? [],
+    },
     stopOrder,
   )
 
@@ -123,8 +124,8 @@ async function startUnits(
 }
 
 interface Detector {
- readonly responder: Responder
- readonly unitResponder: UnitResponder
+  readonly responder: Responder
+  readonly unitResponder: UnitResponder
 }
 
 async function startDetector(

@@ -105,8 +105,20 @@ export const reportMethods = {
   ),
   turn: unary(
     'Config/Turn',
-    request(() => v1.TurnRequest, { person: text, unit: text, reads: texts, running: uint64, revision: uint64, waitedMs: uint64, inPlace: as('isInPlace', flag) }),
-    answer(() => v1.TurnResponse, { state: word('go', 'free', 'wait', 'stopped', 'unknown'), askAgainMs: uint64 }),
+    request(() => v1.TurnRequest, {
+      person: text,
+      unit: text,
+      reads: texts,
+      running: uint64,
+      revision: uint64,
+      waitedMs: uint64,
+      relay: text,
+      inPlace: as('isInPlace', flag),
+    }),
+    answer(() => v1.TurnResponse, {
+      state: word('go', 'free', 'wait', 'stopped', 'unknown'),
+      askAgainMs: uint64,
+    }),
   ),
   adoption: unary(
     'Config/Adoption',

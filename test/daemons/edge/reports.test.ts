@@ -45,6 +45,7 @@ async function reporting(t: Test) {
   }
   return {
     older,
+    isComplete: () => units.isComplete(),
     as,
     start,
     edge: async (options: Partial<EdgeOptions> = {}): Promise<EdgeHarness> => {
@@ -104,6 +105,25 @@ await t.test('each edge of a chain signs for its own units, in its own name', as
   t.match((await lower.get('/status'))[1], { reports: { as: 'bob', units: 2, problem: null } })
   t.match(await metricsOf(lower), /^countersign_edge_reporting 1$[^]*^countersign_edge_units 2$/m)
   await t.rejects(clientOf(t, upper).adoption({ paths: ['/prod/a'] }), { code: 'ASK_A_NODE' })
+})
+
+await t.test('a node finds the unit that asks for its turn through a chain of edges', async (t) => {
+  const { edge, as, known, passUntil, isComplete } = await reporting(t)
+  const upper = await edge(as('alice'))
+  const lower = await edge({ join: [upper.edge.grpcAddress ?? ''], ...as('bob') })
+  await passUntil(isComplete)
+  await post(lower, unitOf('a'))
+  await until(() => known().length === 1)
+  const question = {
+    ...unitOf('a'),
+    person: '',
+    relay: '',
+    running: 1,
+    waitedMs: 9000,
+    isInPlace: false,
+  }
+  t.match(await clientOf(t, lower).turn(question), { state: 'free' })
+  t.match(await clientOf(t, upper).turn(question), { state: 'unknown' })
 })
 
 await t.test('an edge reports silence, and named readers that do not report', async (t) => {

@@ -64,8 +64,9 @@ function ask(
     revision: 10,
     waitedMs: 0,
     isInPlace: false,
+    relay: '',
   }
-  return queues.turn({ ...usual, ...question }, 'shop')
+  return queues.turn({ ...usual, ...question })
 }
 
 /** Returns the answers to the units that wait. */

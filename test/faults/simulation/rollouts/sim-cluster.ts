@@ -115,8 +115,8 @@ export class SimCluster {
   }
 
   /** Any node may answer. */
-  turn(question: TurnQuestion, caller: string): Promise<Turn> {
-    return this.#random.pick([...this.#running.values()]).queues.turn(question, caller)
+  turn(question: TurnQuestion): Promise<Turn> {
+    return this.#random.pick([...this.#running.values()]).queues.turn(question)
   }
 
   reachOf(changeId: string): Reach {

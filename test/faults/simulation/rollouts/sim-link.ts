@@ -24,10 +24,13 @@ export class SimLink {
     const { clock } = this.#cluster
     return new TurnTaker({
       ask: (question) =>
-        this.#cluster.turn(
-          { ...reportOf(), ...question, person, isInPlace: false },
-          this.#edge ? 'edge' : person,
-        ),
+        this.#cluster.turn({
+          ...reportOf(),
+          ...question,
+          person,
+          isInPlace: false,
+          relay: this.#edge ? 'edge' : '',
+        }),
       announce: () => {
         this.send(person, reportOf())
         return Promise.resolve()
