@@ -117,7 +117,7 @@ export const steps = [
   { name: 'Kubernetes', npm: 'run test:kubernetes', seconds: cost.long, cores: 0.5, tools: ['kubernetes'],
     paths: ['src/daemons/kubernetes/', 'src/daemons/file-agent/', 'src/client/deployments/', 'cluster/kubernetes/',
       'cluster/harness/kubernetes-api.ts', 'cluster/harness/admission-webhook.ts', 'test/system/kubernetes/',
-      'src/kubernetes/', 'src/cli/kubernetes/'] },
+      'src/kubernetes/', 'src/cli/kubernetes/', 'docs/releases.md'] },
   { name: 'Gitea', npm: 'run test:gitea', seconds: cost.short, cores: 1, tools: ['gitea'],
     paths: ['src/client/forge/', 'src/client/import/', 'src/cli/settings/pull-request', 'cluster/pipelines/',
       'cluster/harness/gitea.ts', 'test/system/gitea/'] },

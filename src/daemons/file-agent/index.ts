@@ -11,6 +11,15 @@ export {
   type Installer,
   type InstallerOptions,
 } from './installer.js'
-export type { Attempt, Configuration, Memory, Run } from './memory.js'
+export type { Attempt, Configuration, HelmRun, Memory, Run } from './memory.js'
 export { placeFile, writeFailure } from './place-file.js'
-export { readPlan, type EnginePlan, type Plan, type ReleasePlan, type Reload } from './read-plan.js'
+export {
+  engineNames,
+  readPlan,
+  type ArgoApplication,
+  type EngineName,
+  type EnginePlan,
+  type Plan,
+  type ReleasePlan,
+  type Reload,
+} from './read-plan.js'

@@ -17,6 +17,7 @@ import { keptValuesIn, type KeptValues } from '../../client/unit/index.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { placeOwnFile, statFile, writeFailure } from './place-file.js'
+import type { EngineName } from './read-plan.js'
 
 export interface Configuration {
   readonly revision: number
@@ -39,6 +40,14 @@ export interface Attempt {
   readonly occasion: Occasion
   /** The keys of its Jobs that were seen to complete. */
   readonly completed: readonly string[]
+  /** The engine that its file is written for, and a text that tells this attempt from the last. Absent after an older build. */
+  readonly form?: { readonly engine: EngineName | null; readonly stamp: string }
+}
+
+/** A Helm that the agent has started and has not seen finish, and the revision that it records in Kubernetes. */
+export interface HelmRun {
+  readonly pid: number
+  readonly revision: number
 }
 
 /** A Job or Pod that was seen to complete, and the release for which it ran. */
@@ -49,6 +58,7 @@ export interface Run {
 }
 
 export interface AppliedReleases {
+  readonly helm?: HelmRun | undefined
   /** The last run of each. Absent in the memory of an older build. */
   readonly runs?: readonly Run[]
   /** Absent in the memory of an older build. */

@@ -59,11 +59,22 @@ export interface ReleasePlan {
   readonly kubectl: Reload
   /** How long a rollout may take before the unit is failing. */
   readonly waitMs: number
-  /** If set, the team's deployment engine applies the release, and kubectl only reads. */
+  /** If set, the team's deployment engine applies the release. */
   readonly engine?: EnginePlan
 }
 
+export const engineNames = ['helm', 'argocd', 'flux'] as const
+export type EngineName = (typeof engineNames)[number]
+
+export interface ArgoApplication {
+  readonly namespace: string
+  readonly name: string
+}
+
 export interface EnginePlan {
+  readonly name: EngineName | undefined
+  /** Where the agent may end a sync that waits for an earlier release. */
+  readonly application: ArgoApplication | undefined
   /** The file from which the engine takes the objects. */
   readonly to: string
   readonly reload: Reload | undefined
@@ -227,16 +238,9 @@ function releaseOf(
   const target = fields.text('target')
   const [program = '', ...parameters] = wordsOf(fields, 'kubectl')
   const wait = fields.textOrNone('wait')
-  const to = fields.textOrNone('to')
-  const repeat = fields.textOrNone('repeat')
+  const engine = enginePlanOf(fields, how.folder, reload)
   fields.end()
-  if (repeat !== undefined && to === undefined) {
-    throw badInput(
-      'release.repeat needs release.to.',
-      'Name the file that your deployment engine reads, or leave repeat out.',
-    )
-  }
-  if (reload !== undefined && to === undefined) {
+  if (reload !== undefined && engine === undefined) {
     throw badInput(
       'A plan with release cannot have reload without release.to.',
       'Name the file that your deployment engine reads, or leave reload out.',
@@ -253,15 +257,55 @@ function releaseOf(
     throw notAList(fields, 'kubectl', '[kubectl, --context, prod-eu, --namespace, shop]')
   }
   const waitMs = wait === undefined ? usualRolloutWaitMs : parseTime(wait)
-  const repeatMs = repeat === undefined ? undefined : parseTime(repeat)
-  return {
-    target,
-    kubectl: { program, parameters, ...how },
-    waitMs,
-    ...(to !== undefined && {
-      engine: { to: resolvePath(how.folder, 'release.to', to), reload, repeatMs },
-    }),
+  return { target, kubectl: { program, parameters, ...how }, waitMs, ...(engine && { engine }) }
+}
+
+function enginePlanOf(
+  fields: Fields,
+  folder: string,
+  reload: Reload | undefined,
+): EnginePlan | undefined {
+  const to = fields.textOrNone('to')
+  if (to === undefined) {
+    const stray = ['engine', 'application', 'repeat'].find(
+      (one) => fields.textOrNone(one) !== undefined,
+    )
+    if (stray === undefined) return undefined
+    throw badInput(
+      `release.${stray} needs release.to.`,
+      `Name the file that your deployment engine reads, or leave ${stray} out.`,
+    )
   }
+  const [given, repeat] = [fields.textOrNone('engine'), fields.textOrNone('repeat')]
+  const name = engineNames.find((one) => one === given)
+  if (name !== given) throw badInput(`release.engine must be one of ${engineNames.join(', ')}.`)
+  if (name === 'helm' && (reload === undefined || repeat !== undefined)) {
+    throw badInput(
+      'A plan for Helm needs reload, and cannot have release.repeat.',
+      'Write reload: [helm, upgrade, --install, NAME, ./chart], and leave repeat out.',
+    )
+  }
+  return {
+    name,
+    application: applicationOf(fields.textOrNone('application'), name),
+    to: resolvePath(folder, 'release.to', to),
+    reload,
+    repeatMs: repeat === undefined ? undefined : parseTime(repeat),
+  }
+}
+
+function applicationOf(
+  text: string | undefined,
+  engine: EngineName | undefined,
+): ArgoApplication | undefined {
+  if (text === undefined) return undefined
+  const [, namespace, name] = /^([a-z\d-]+)\/([a-z\d.-]+)$/.exec(text) ?? []
+  if (engine === 'argocd' && namespace !== undefined && name !== undefined)
+    return { namespace, name }
+  throw badInput(
+    'release.application must name an Application of Argo CD, and needs engine: argocd.',
+    'Write its namespace and its name, such as argocd/shop-eu.',
+  )
 }
 
 /** Reads the fields about the running service. */

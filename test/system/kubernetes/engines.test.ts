@@ -2,143 +2,34 @@
  * The agent beside real Helm and git. `git pull` and `kubectl apply` under their field managers stand in for Argo CD and
  * Flux. No Job controller runs, so the tests say how each Job ends.
  */
-import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { promisify } from 'node:util'
-import t, { type Test } from 'tap'
-import { findProgram, KubernetesApi } from '../../../cluster/harness/kubernetes-api.js'
+import t from 'tap'
 import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
-import { standInForKubelet } from '../../../cluster/harness/stand-in-kubelet.js'
 import { releasePath } from '../../../src/kubernetes/index.js'
 import type { WatchEvent } from '../../../src/client/index.js'
 import { at } from '../../../src/daemons/kubernetes/apply/objects.js'
-import type { JsonObject } from '../../../src/signing/index.js'
 import { run as runCli } from '../../cli/terminal.js'
-import { imageOf } from '../../daemons/kubernetes/admission/objects.js'
 import {
   batchOf,
   listing,
   objectOf,
-  releaseAgents,
   releaseOf,
   target,
 } from '../../daemons/kubernetes/apply/release-agent.js'
+import {
+  absent,
+  job,
+  privileged,
+  service,
+  settings,
+  startPlatform,
+  succeeded,
+  web,
+} from './team.js'
 
-const api = await KubernetesApi.start()
-api.runControllers()
-const kubelet = standInForKubelet(api)
-t.teardown(() => kubelet.stop().finally(() => api.stop()))
-const agentIn = await releaseAgents(t.testdir())
-
-const rbac = '/apis/rbac.authorization.k8s.io/v1'
-const metadata = { name: 'watcher' }
-await api.create(`${rbac}/clusterroles`, {
-  metadata,
-  rules: [{ apiGroups: ['*'], resources: ['*'], verbs: ['get'] }],
-})
-await api.create(`${rbac}/clusterrolebindings`, {
-  metadata,
-  roleRef: { kind: 'ClusterRole', ...metadata },
-  subjects: [{ kind: 'User', ...metadata }],
-})
-
-/** No program gets the settings of the person who runs the tests. */
-const isolated = [
-  '/usr/bin/env',
-  '-i',
-  `PATH=${process.env['PATH'] ?? ''}`,
-  `HOME=${api.directory}`,
-]
-
-async function team(t: Test, namespace: string) {
-  const chart = { 'Chart.yaml': 'apiVersion: v2\nname: shop\nversion: 1.0.0\n', templates: {} }
-  const folder = t.testdir({ chart })
-  await api.create('/api/v1/namespaces', { metadata: { name: namespace } })
-  const where = ['--kubeconfig', api.kubeconfig, '--namespace', namespace]
-  const kubectl = [...isolated, findProgram('kubectl'), ...where]
-  const upgrade = [
-    ...isolated,
-    findProgram('helm'),
-    ...where,
-    'upgrade',
-    '--install',
-    'shop',
-    './chart',
-  ]
-  const run = (...[program = '', ...words]: string[]) =>
-    promisify(execFile)(program, words, { cwd: folder })
-  const routeOf = (name: string): string => {
-    const group = { deployments: 'apis/apps', jobs: 'apis/batch' }[path.dirname(name)] ?? 'api'
-    return `/${group}/v1/namespaces/${namespace}/${name}`
-  }
-  const read = async (name: string) => (await api.request('GET', routeOf(name))).body
-  return {
-    folder,
-    kubectl,
-    upgrade,
-    run,
-    routeOf,
-    read,
-    watching: [...kubectl, '--as', 'watcher'],
-    install: async (objects: readonly JsonObject[], ...flags: string[]) => {
-      const text = objects.map((one) => `---\n# An object\n${JSON.stringify(one)}\n`).join('')
-      await writeFile(path.join(folder, 'chart/templates/release.yaml'), text)
-      await run(...upgrade, ...flags)
-    },
-    endJob: async (type: 'Complete' | 'Failed') => {
-      await api.until('a new Job', async () => {
-        const job = await read('jobs/migrate')
-        return job['kind'] === 'Job' && at(job, 'status', 'conditions') === undefined
-      })
-      const now = new Date().toISOString()
-      const types = [type === 'Failed' ? 'FailureTarget' : 'SuccessCriteriaMet', type]
-      const conditions = types.map((type) => ({ type, status: 'True', message: 'It has ended' }))
-      const status = {
-        conditions,
-        startTime: now,
-        ...(type === 'Complete' && { completionTime: now }),
-      }
-      const answer = await api.request('PATCH', `${routeOf('jobs/migrate')}/status`, { status })
-      t.equal(answer.status, 200, answer.message)
-    },
-  }
-}
-
-const main = { name: 'main', image: imageOf(1) }
-const privileged = { securityContext: { privileged: true } }
-
-function web(container = {}, spec = {}, pod = {}): JsonObject {
-  const labels = { app: 'web' }
-  const template = {
-    metadata: { labels },
-    spec: { containers: [{ ...main, ...container }], ...pod },
-  }
-  return objectOf(
-    'Deployment.apps',
-    'web',
-    {},
-    { spec: { selector: { matchLabels: labels }, template, ...spec } },
-  )
-}
-
-function job(name: string, hook?: string): JsonObject {
-  const annotations = {
-    'helm.sh/hook': hook,
-    'helm.sh/hook-delete-policy': 'hook-succeeded,hook-failed',
-  }
-  const template = { spec: { restartPolicy: 'Never', containers: [main] } }
-  return objectOf('Job.batch', name, hook ? { annotations } : {}, {
-    spec: { ttlSecondsAfterFinished: 0, template },
-  })
-}
-
-const service = (more = {}) =>
-  objectOf('Service', 'web', {}, { spec: { ports: [{ port: 80 }], ...more } })
-const settings = (data: object) => objectOf('ConfigMap', 'settings', {}, { data })
-const succeeded = { exit: 0, stdout: /rolled out/ }
-const absent = { code: 404 }
+const { api, agentIn, isolated, team } = await startPlatform(t)
 
 // Helm 3 applies on the client's side, and Helm 4 on the server's.
 for (const isServerSide of [false, true]) {

@@ -6,6 +6,9 @@ import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
 import { standInForKubelet } from '../../../cluster/harness/stand-in-kubelet.js'
 import { releasePath } from '../../../src/kubernetes/index.js'
 import { listOf, membersOf, textOf } from '../../../src/base/unknown-json.js'
+import { forEngine } from '../../../src/daemons/kubernetes/apply/engines/for-engine.js'
+import { objectsIn } from '../../../src/daemons/kubernetes/apply/read-objects.js'
+import { engineNames } from '../../../src/daemons/file-agent/index.js'
 import { approvalsOf, imageOf, releaseOf } from '../../daemons/kubernetes/admission/objects.js'
 
 const api = await KubernetesApi.start({ serviceAccounts: true })
@@ -96,6 +99,10 @@ const indexed = { completionMode: 'Indexed', completions: 1 }
 const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1024Mi' } } }
 const web = (image: string) => app('Deployment', 'web', templateOf('web', image), { replicas: 2 })
 const settings = objectOf('v1', 'ConfigMap', 'settings', { data: { LEVEL: 'info', NONE: '' } })
+const hook = objectOf('batch/v1', 'Job', 'seed', {
+  metadata: { name: 'seed', annotations: { 'helm.sh/hook': 'pre-upgrade' } },
+  spec: { ttlSecondsAfterFinished: 0, template: once('seed') },
+})
 const others = [
   settings,
   app('StatefulSet', 'ledger', templateOf('ledger'), {
@@ -157,7 +164,7 @@ await api.until('the service account', async () => {
 })
 await stage.carry('Release the shop', {
   ...approvalsOf([1]),
-  [path]: releaseOf([web(good), ...others]),
+  [path]: releaseOf([web(good), hook, ...others]),
   '/admission/default': {
     format: 1,
     namespaces: { shop: 'prod/shop' },
@@ -165,6 +172,26 @@ await stage.carry('Release the shop', {
   },
 })
 await caughtUp()
+
+await t.test('what the agent writes for each engine is admitted', async (t) => {
+  const read = objectsIn(releaseOf([web(good), hook, ...others]), 'prod/shop')
+  if (typeof read === 'string') throw new Error(read)
+  for (const engine of [null, ...engineNames]) {
+    const form = { engine, stamp: '1' }
+    for (const object of forEngine(read.objects, {
+      digest: '',
+      occasion: 'upgrade',
+      completed: [],
+      form,
+    })) {
+      const route = routeOf(textOf(object['apiVersion']), textOf(object['kind']))
+      const isRun = engine === 'flux' && nameOf(object) === 'seed'
+      const answer = await api.request('POST', isRun ? route : `${route}?dryRun=All`, object)
+      t.equal(answer.status, 201, answer.message)
+    }
+  }
+  await untilPods('seed', 1)
+})
 
 await t.test('each kind of a release is admitted, and so are its pods', async (t) => {
   for (const object of [web(good), ...others]) {

@@ -3,11 +3,11 @@ import { existsSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 import { releasePath } from '../../../kubernetes/index.js'
 import { messageOf } from '../../../base/errors.js'
-import type { JsonObject } from '../../../signing/index.js'
 import type { Attempt, Configuration, Memory, ReleasePlan, Run } from '../../file-agent/index.js'
+import { engineOf } from './engines/helm-command.js'
 import { Kubectl } from './kubectl.js'
 import { findLeftovers, mustBeKept } from './leftovers.js'
-import { digestOf, keyOf, referenceTo } from './objects.js'
+import { digestOf, keyOf, referenceTo, union } from './objects.js'
 import { objectsIn, type ReleaseObjects } from './read-objects.js'
 import { Rollout, type Obstacle } from './rollout.js'
 import { findOccasion, routeOf } from './route.js'
@@ -23,6 +23,7 @@ export interface ApplyOptions {
   readonly memory: Memory
   readonly isOnce: boolean
   readonly variables: Readonly<NodeJS.ProcessEnv>
+  readonly wallMs: () => number
   /** Aborting ends the work at once, and `applyRelease` rejects. */
   readonly signal: AbortSignal
   /** Called with each obstacle that has lasted too long, and with null for one that has not. It may throw to give up. */
@@ -66,11 +67,22 @@ export async function applyRelease(
     return
   }
   const digest = digestOf(value)
-  const attempt =
+  const begun =
     before.attempt?.digest === digest ? before.attempt : await beginAttempt(work, digest, read)
   const isChanged = before.isChanged || before.rolledOut[0] !== digest
   const isRollback = isChanged && before.rolledOut.includes(digest)
-  const route = routeOf(read, { ...work, attempt, isRollback })
+  // A release that has rolled out keeps its form, because another form would make the engine run its hooks again.
+  const attempt = isChanged
+    ? withForm(begun, plan, isRollback ? `rollback-${revision}` : digest)
+    : begun
+  const route = routeOf(read, {
+    ...work,
+    attempt,
+    isRollback,
+    knownRuns: (before.runs ?? []).map(({ uid }) => uid),
+    lastRun: () => memory.release.helm,
+    keepRun: (helm) => keep(options, { helm }),
+  })
   const objects = route.current.map(referenceTo)
   // The objects are noted first, so that a rollback removes them even after a crash.
   await keep(options, { isChanged, attempt, objects: union(before.objects, objects) })
@@ -89,6 +101,14 @@ export async function applyRelease(
   await keep(options, { revision, isChanged: false, rolledOut, objects })
   done()
   if (route.onlyWatches && !options.isOnce) await watch(options, rollout)
+}
+
+function withForm(attempt: Attempt, { engine }: ReleasePlan, stamp: string): Attempt {
+  if (engine === undefined) return attempt
+  return {
+    ...attempt,
+    form: { engine: engineOf(engine) ?? null, stamp: attempt.form?.stamp ?? stamp },
+  }
 }
 
 async function beginAttempt(
@@ -181,10 +201,6 @@ async function keep(
   await memory.keep().catch((thrown: unknown) => {
     warn(messageOf(thrown))
   })
-}
-
-function union(...lists: readonly (readonly JsonObject[])[]): readonly JsonObject[] {
-  return [...new Map(lists.flat().map((one) => [keyOf(one), one])).values()]
 }
 
 function onceEach(warn: (text: string) => void): (text: string) => void {

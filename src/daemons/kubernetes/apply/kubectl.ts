@@ -42,6 +42,19 @@ export class Kubectl {
     this.#options = options
   }
 
+  /** For an engine's own records, which need not lie in the namespace of the release. The last option wins. */
+  inNamespace(namespace: string): Kubectl {
+    const { command } = this.#options
+    const parameters = [...command.parameters, `--namespace=${namespace}`]
+    return new Kubectl({ ...this.#options, command: { ...command, parameters } })
+  }
+
+  /** For winding up work that was aborted, so its calls get little time. */
+  withoutAbort(): Kubectl {
+    const command = { ...this.#options.command, timeoutMs: 10_000 }
+    return new Kubectl({ ...this.#options, command, signal: new AbortController().signal })
+  }
+
   /** An approved field wins over one that somebody has set by hand. */
   async apply(objects: readonly JsonObject[]): Promise<string | null> {
     const flags = ['--server-side', '--force-conflicts', `--field-manager=${fieldManager}`]

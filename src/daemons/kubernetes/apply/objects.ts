@@ -7,7 +7,7 @@ import {
   objectNameOf,
   type ObjectName,
 } from '../../../kubernetes/index.js'
-import { membersOf } from '../../../base/unknown-json.js'
+import { membersOf, textOf } from '../../../base/unknown-json.js'
 import { canonicalText, sha256Hex, type Json, type JsonObject } from '../../../signing/index.js'
 import type { LiveObject } from './kubectl.js'
 
@@ -41,6 +41,20 @@ export function referenceTo(object: LiveObject): JsonObject {
   const { kind, namespace, name } = nameOf(object)
   const metadata = { name, ...(namespace !== '' && { namespace }) }
   return { apiVersion: String(object['apiVersion']), kind, metadata }
+}
+
+export function annotationOf(object: LiveObject, name: string): string {
+  return textOf(at(object, 'metadata', 'annotations', name))
+}
+
+/** True if an engine has made the live object from one of these. */
+export function isVersionIn(objects: readonly JsonObject[], live: LiveObject): boolean {
+  const digest = annotationOf(live, digestAnnotation)
+  return objects.some((one) => annotationOf(one, digestAnnotation) === digest)
+}
+
+export function union(...lists: readonly (readonly JsonObject[])[]): readonly JsonObject[] {
+  return [...new Map(lists.flat().map((one) => [keyOf(one), one])).values()]
 }
 
 export function isAppliedFor(target: string, object: LiveObject): boolean {
@@ -82,10 +96,9 @@ export function annotated(object: JsonObject, more: Readonly<Record<string, stri
   return { ...object, metadata: { ...metadata, annotations } }
 }
 
-const firstKinds: ReadonlySet<string> = new Set([
-  'Namespace',
-  'CustomResourceDefinition.apiextensions.k8s.io',
-])
+export const definitionKind = 'CustomResourceDefinition.apiextensions.k8s.io'
+
+const firstKinds: ReadonlySet<string> = new Set(['Namespace', definitionKind])
 const supportingGroups: ReadonlySet<string> = new Set([
   '',
   'rbac.authorization.k8s.io',

@@ -100,7 +100,7 @@ export class ReleaseInstaller implements Installer {
   }
 
   async #apply(configuration: Configuration, signal: AbortSignal): Promise<void> {
-    const { release: plan, memory, variables, isOnce, report, warn } = this.#options
+    const { release: plan, memory, variables, isOnce, wallMs, report, warn } = this.#options
     const { revision } = configuration
     signal.throwIfAborted()
     this.#hold(null, revision)
@@ -112,6 +112,7 @@ export class ReleaseInstaller implements Installer {
       signal,
       variables,
       isOnce,
+      wallMs,
       warn,
       held: (obstacle) => {
         signal.throwIfAborted()

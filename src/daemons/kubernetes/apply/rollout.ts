@@ -1,11 +1,12 @@
 /** One release on its way into a Kubernetes cluster. It has rolled out when it is read back from there. */
-import { isHook } from '../../../kubernetes/index.js'
+import { hookEventsOf, isHook } from '../../../kubernetes/index.js'
 import { textOf } from '../../../base/unknown-json.js'
 import type { JsonObject } from '../../../signing/index.js'
+import { whyUnchangeable } from './engines/unchangeable.js'
 import type { Kubectl, LiveObject } from './kubectl.js'
 import { findLeftovers, mustBeKept, type Search } from './leftovers.js'
 import { liveDifference } from './live-difference.js'
-import { at, isHookRun, keyOf, liveOf, referenceTo } from './objects.js'
+import { at, isHookRun, keyOf, kindOf, liveOf, referenceTo } from './objects.js'
 import { failureOf, hasCompleted, lackOf } from './rollout-state.js'
 import { isStuck, podsToExamine } from './stuck-pods.js'
 
@@ -15,18 +16,32 @@ export interface Obstacle {
   readonly why: string
   /** True if waiting is not likely to help. */
   readonly isCertain?: boolean
+  /** True if it can keep an engine from applying the other objects. */
+  readonly blocksOthers?: boolean
 }
 
-/** Resolves to null when the objects are on their way. `goesOn` says that some may have arrived despite a failure. */
-export type Delivery = () => Promise<{ readonly why: string; readonly goesOn: boolean } | null>
+export interface Undelivered {
+  readonly why: string
+  /** True if some objects may have arrived all the same. */
+  readonly goesOn: boolean
+  /** True if nothing was refused, and the delivery waits for something to end. */
+  readonly isWaiting?: boolean
+}
+
+/** Resolves to null when the objects are on their way. */
+export type Delivery = () => Promise<Undelivered | null>
 
 export interface RolloutOptions extends Search {
   readonly kubectl: Kubectl
   readonly deliver: Delivery
   /** The objects that must be read back. */
   readonly awaited: readonly JsonObject[]
-  /** True if an engine applies and deletes. */
+  /** True if an engine applies the objects. */
   readonly onlyWatches: boolean
+  /** True if the agent deletes what earlier releases have left. */
+  readonly deletes: boolean
+  /** Called while the delivered objects are not in place. Resolves to what holds the engine up, or null. */
+  readonly unblock?: () => Promise<string | null>
   /** True if this release ran here before the last one. */
   readonly isRollback: boolean
   readonly repeatMs: number | undefined
@@ -35,6 +50,10 @@ export interface RolloutOptions extends Search {
   readonly completed: (key: string, uid: string) => Promise<void>
   readonly deleted: (key: string) => void
 }
+
+/** An engine applies the other objects only when such a hook has completed. */
+const runsFirst = (object: JsonObject): boolean =>
+  isHookRun(object) && hookEventsOf(object).some((event) => event.startsWith('pre'))
 
 export class Rollout {
   readonly #options: RolloutOptions
@@ -46,6 +65,7 @@ export class Rollout {
   /** Each pod is deleted once at most, in case its successor is no better. */
   readonly #deletedPods = new Set<string>()
   #isDelivered = false
+  #hasRedelivered = false
   #deliveredAt = -Infinity
 
   constructor(options: RolloutOptions) {
@@ -55,16 +75,33 @@ export class Rollout {
 
   /** Does what can be done now. Returns null when all is done, and otherwise must be called again. */
   async advance(): Promise<Obstacle | null> {
-    const { onlyWatches } = this.#options
+    const { onlyWatches, isRollback } = this.#options
     await this.repeatDelivery()
     const failure = this.#isDelivered ? null : await this.#deliver()
-    const refusal = failure && ({ kind: 'refused', why: failure.why } as const)
+    const refusal: Obstacle | null = failure && {
+      kind: failure.isWaiting ? 'failing' : 'refused',
+      why: failure.why,
+    }
     if (failure?.goesOn === false) return refusal
     const lack = await this.#examine()
+    const hasFailed = onlyWatches && lack?.isCertain === true
+    if (hasFailed && isRollback && !this.#hasRedelivered) {
+      // The engine now gets the rollback without the hook that has failed.
+      this.#hasRedelivered = true
+      this.#isDelivered = false
+      return this.advance()
+    }
     // Helm fails with its hook, and each further attempt would run a failed migration again.
-    this.#isDelivered = failure === null || (onlyWatches && lack?.isCertain === true)
+    this.#isDelivered = failure === null || (hasFailed && !isRollback)
+    if (!this.#isDelivered) return refusal
     // Old pods may need the old objects, so those go last.
-    return this.#isDelivered ? (lack ?? this.#removeLeftovers()) : refusal
+    return this.#explain(lack ?? (await this.#removeLeftovers()))
+  }
+
+  async #explain(obstacle: Obstacle | null): Promise<Obstacle | null> {
+    if (obstacle === null) return null
+    const more = await this.#options.unblock?.()
+    return more ? { ...obstacle, why: `${obstacle.why}. ${more}` } : obstacle
   }
 
   /** Undoes what others have written to the engine's source. An outage of the source must not roll a release back. */
@@ -100,34 +137,41 @@ export class Rollout {
   }
 
   async #examine(): Promise<Obstacle | null> {
-    const { kubectl, current } = this.#options
+    const { kubectl, current, onlyWatches } = this.#options
     const { found, failure } = await kubectl.get([...this.#awaited].map(referenceTo))
     if (failure !== null) return { kind: 'failing', why: failure }
     const obstacles: Obstacle[] = []
+    let ofHook: Obstacle | null = null
     for (const wanted of this.#awaited) {
-      const obstacle = await this.#examineOne(wanted, liveOf(wanted, current, found))
+      const live = liveOf(wanted, current, found)
+      const obstacle = await this.#examineOne(wanted, live)
+      if (onlyWatches && live !== undefined && runsFirst(wanted)) ofHook ??= obstacle
       if (obstacle !== null) obstacles.push(obstacle)
     }
-    return obstacles.find(({ isCertain }) => isCertain) ?? obstacles[0] ?? null
+    return (
+      obstacles.find(({ isCertain }) => isCertain) ??
+      obstacles.find(({ blocksOthers }) => blocksOthers) ??
+      ofHook ??
+      obstacles[0] ??
+      null
+    )
   }
 
   async #examineOne(wanted: JsonObject, live: LiveObject | undefined): Promise<Obstacle | null> {
-    const { onlyWatches, earlierRuns, completed, warn } = this.#options
+    const { earlierRuns, completed, warn } = this.#options
     const key = keyOf(wanted)
     const difference = liveDifference(wanted, live, warn)
     if (live === undefined || difference !== null) {
-      // An engine takes its time.
-      const why = [key, difference].join(' ')
-      return this.#failures.get(key) ?? { kind: 'failing', why, isCertain: !onlyWatches }
+      return this.#failures.get(key) ?? this.#differing(wanted, live, [key, difference].join(' '))
     }
     this.#failures.delete(key)
     const uid = textOf(at(live, 'metadata', 'uid'))
-    // An engine that knows no hooks, such as Flux, only puts the new annotations on the old run.
+    // An engine that knows no hooks may only put the new annotations on the old run.
     if (isHookRun(wanted) && earlierRuns.includes(uid)) {
-      return {
-        kind: 'failing',
-        why: `${key} has not run again. Delete it, so that your engine starts it`,
-      }
+      const why = `${key} has not run again. Delete it, so that your engine starts it`
+      // Nothing makes Flux replace an unchanged Pod, and a rollback cannot wait for a person.
+      if (!this.#options.isRollback || kindOf(wanted) !== 'Pod') return { kind: 'failing', why }
+      warn(`${why}.`)
     }
     if (hasCompleted(live)) {
       this.#awaited.delete(wanted)
@@ -143,6 +187,15 @@ export class Rollout {
     const obstacle = { kind: 'failing', why, isCertain: givenUp !== null } as const
     if (obstacle.isCertain) this.#failures.set(key, obstacle)
     return obstacle
+  }
+
+  #differing(wanted: JsonObject, live: LiveObject | undefined, why: string): Obstacle {
+    if (!this.#options.onlyWatches) return { kind: 'failing', why, isCertain: true }
+    // An engine takes its time.
+    const more = live && whyUnchangeable(wanted, live)
+    return more
+      ? { kind: 'failing', why: `${why}. ${more}`, blocksOthers: true }
+      : { kind: 'failing', why }
   }
 
   async #deleteStuckPods(set: LiveObject): Promise<string | null> {
@@ -170,12 +223,12 @@ export class Rollout {
   }
 
   async #delete(objects: readonly LiveObject[]): Promise<string | null> {
-    const { kubectl, onlyWatches, deleted } = this.#options
-    if (onlyWatches && objects.length > 0) {
-      return `${objects.map(keyOf).join(', ')} of an earlier release must be deleted, by your engine or by hand`
-    }
-    const failure = await kubectl.delete(objects.map(referenceTo))
-    if (failure === null) for (const object of objects) deleted(keyOf(object))
-    return failure
+    const { kubectl, onlyWatches, deletes, deleted } = this.#options
+    if (objects.length === 0) return null
+    const advice = `${objects.map(keyOf).join(', ')} of an earlier release must be deleted, by your engine or by hand`
+    const failure = deletes ? await kubectl.delete(objects.map(referenceTo)) : advice
+    if (failure !== null) return onlyWatches ? advice : failure
+    for (const object of objects) deleted(keyOf(object))
+    return null
   }
 }

@@ -7,8 +7,10 @@ import {
   type Occasion,
 } from '../../../kubernetes/index.js'
 import type { JsonObject } from '../../../signing/index.js'
-import type { Attempt, ReleasePlan } from '../../file-agent/index.js'
-import { forEngine, handOver, isTransient, type HandOver } from './hand-over.js'
+import { endOutdatedSync } from './engines/argo-sync.js'
+import { forEngine, isTransient } from './engines/for-engine.js'
+import { HandOver, type HandOverOptions } from './engines/hand-over.js'
+import { engineOf } from './engines/helm-command.js'
 import type { Kubectl } from './kubectl.js'
 import { mustBeKept } from './leftovers.js'
 import { isHookRun, keyOf, referenceTo } from './objects.js'
@@ -29,16 +31,10 @@ export async function findOccasion(
   return { occasion: 'install', failure: failure?.includes('no matches for kind') ? null : failure }
 }
 
-interface RouteOptions extends Omit<HandOver, 'secrets'> {
-  readonly plan: ReleasePlan
-  readonly attempt: Attempt
-  readonly isRollback: boolean
-}
-
 export function routeOf(
   { objects, secrets }: ReleaseObjects,
-  options: RouteOptions,
-): Pick<RolloutOptions, 'current' | 'awaited' | 'deliver' | 'onlyWatches'> {
+  options: Omit<HandOverOptions, 'current' | 'secrets'>,
+): Pick<RolloutOptions, 'current' | 'awaited' | 'deliver' | 'onlyWatches' | 'deletes' | 'unblock'> {
   const { plan, kubectl, attempt, isRollback, warn } = options
   // The agent itself runs the hooks for upgrades in a first release too, as Argo CD does.
   const isDue = (one: JsonObject): boolean =>
@@ -52,10 +48,21 @@ export function routeOf(
   if (plan.engine === undefined) {
     const awaited = sent.filter(isOpen)
     const deliver = ownApply(kubectl, awaited, isRollback)
-    return { current: sent, awaited, deliver, onlyWatches: false }
+    return { current: sent, awaited, deliver, onlyWatches: false, deletes: true }
   }
-  const current = sent.map(forEngine)
+  const current = forEngine(sent, attempt)
   const awaited = current.filter((one) => isOpen(one) && isDue(one) && !isTransient(one))
-  const deliver = handOver(plan.engine, current, { ...options, secrets })
-  return { current, awaited, deliver, onlyWatches: true }
+  const handOver = new HandOver(plan.engine, { ...options, current, secrets })
+  const { application } = plan.engine
+  return {
+    current,
+    awaited,
+    deliver: () => handOver.deliver(),
+    onlyWatches: true,
+    // Helm forgets the objects that a failed or interrupted upgrade has created.
+    deletes: engineOf(plan.engine) === 'helm',
+    ...(application && {
+      unblock: () => endOutdatedSync(kubectl, application, { target: plan.target, current, warn }),
+    }),
+  }
 }

@@ -2,6 +2,7 @@
 import path from 'node:path'
 import t from 'tap'
 import { readPlan } from '../../../../src/daemons/file-agent/read-plan.js'
+import { helmCommandOf } from '../../../../src/daemons/kubernetes/apply/engines/helm-command.js'
 import type { Kubectl } from '../../../../src/daemons/kubernetes/apply/kubectl.js'
 import { mustBeKept } from '../../../../src/daemons/kubernetes/apply/leftovers.js'
 import { statefulPodsMax } from '../../../../src/daemons/kubernetes/apply/stuck-pods.js'
@@ -23,6 +24,14 @@ await t.test('a plan for a release is checked', async (t) => {
     ['release: {target: prod/shop, kubectl: kubectl -n shop}', /release.kubectl must be a list/],
     ['release: {target: /prod, kubectl: [kubectl]}', /release.target is not a target/],
     ['release: {target: a, kubectl: [kubectl], namespace: b}', /release.namespace is not a known/],
+    ['release: {target: a, kubectl: [k], engine: flux}', /release.engine needs release.to/],
+    ['release: {target: a, kubectl: [k], to: f, engine: argo}', /one of helm, argocd, flux/],
+    ['release: {target: a, kubectl: [k], to: f, engine: helm}', /Helm needs reload/],
+    ['release: {target: a, kubectl: [k], to: f, application: a/b}', /needs engine: argocd/],
+    [
+      'release: {target: a, kubectl: [k], to: f, engine: argocd, application: b}',
+      /must name an App/,
+    ],
   ] as const
   const texts = [release, ...plans.map(([text]) => text)]
   const folder = t.testdir(
@@ -35,6 +44,19 @@ await t.test('a plan for a release is checked', async (t) => {
   for (const [n, [, message]] of plans.entries()) {
     await t.rejects(readPlan(path.join(folder, `${n + 1}.yaml`)), { message })
   }
+})
+
+await t.test("Helm's record is read from the cluster that its command names", async (t) => {
+  const queryOf = (line: string): string | undefined => {
+    const [program = '', ...parameters] = line.split(' ')
+    return helmCommandOf({ program, parameters, folder: '.', timeoutMs: 1 })?.query.join(' ')
+  }
+  t.equal(
+    queryOf('env A=1 /bin/helm -n eu upgrade -i --timeout 5m shop . --kube-context=prod'),
+    'A=1 /bin/helm -n eu --kube-context=prod get metadata shop --output=json',
+  )
+  for (const line of ['sh deploy.sh', 'helm push a b', 'helm upgrade --unknown value shop .'])
+    t.equal(queryOf(line), undefined, line)
 })
 
 await t.test('some values are never applied', async (t) => {

@@ -257,6 +257,35 @@ await t.test('a hook that an engine only annotates has not run again', async (t)
   t.equal((await team.once(second, '1ms')).exit, 0)
 })
 
+await t.test('a rollback does not wait for a Pod that no engine runs again', async (t) => {
+  const team = shop(t, {}, toFile)
+  const pod = { ...hook, apiVersion: 'v1', kind: 'Pod' }
+  const [first, second] = [releaseOf(pod), releaseOf(pod, settings('a'))]
+  for (const [release, uid] of [
+    [first, '1'],
+    [second, '2'],
+    [first, '2'],
+  ] as const) {
+    await team.once(release, '1ms')
+    await sync(team, uid, { status: { phase: 'Succeeded' } })
+    t.equal((await team.once(release, '1ms')).exit, 0)
+  }
+})
+
+await t.test('naming the engine leaves a release that has rolled out as it is', async (t) => {
+  const engine: Record<string, string> = { ...toFile }
+  const team = shop(t, {}, engine)
+  const release = releaseOf(hook, settings('a'))
+  await team.once(release, '1ms')
+  await sync(team, 'first', { status: { conditions: [{ type: 'Complete', status: 'True' }] } })
+  await team.once(release, '1ms')
+  const before = await team.read(toFile.to)
+  await rm(path.join(team.folder, toFile.to))
+  Object.assign(engine, { engine: 'argocd', repeat: '1m' })
+  t.equal((await team.once(release, '1ms')).exit, 0)
+  t.equal(await team.read(toFile.to), before)
+})
+
 await t.test('a Job that somebody suspends has not completed', async (t) => {
   const team = shop(t, {}, toFile)
   const release = releaseOf(objectOf('Job.batch', 'migrate'))
