@@ -378,6 +378,20 @@ export interface TallyBody extends Head {
   readonly since: Ms
   /** For `recovered`: when the first unit failed with the change, on the same clock. Absent if none did. */
   readonly harmedAt?: Ms
+  /** For `recovered`, if a unit had failed (feature level 16). */
+  readonly ending?: Ending
+}
+
+/** What ended an incident, as one node saw it. */
+export interface Ending {
+  /**
+   * `change`, `rollback`: the units recovered when `changeId`, or its rollback, reached them. `units`: they recovered
+   * at another time. `loss`: those that failed never came back.
+   */
+  readonly by: 'change' | 'rollback' | 'units' | 'loss'
+  readonly changeId?: Hex16
+  /** Whether units began to fail before they had the rollback, or afterwards. */
+  readonly failedWith: 'change' | 'rollback' | 'both'
 }
 
 /** A node's signed clock reading, from which log time is derived. It has `node` where other bodies have `person`. */

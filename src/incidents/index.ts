@@ -40,6 +40,7 @@ export {
   type Failure,
   type Reporters,
 } from './units/verdicts.js'
+export { HarmRecord } from './harm-record.js'
 export { compareSides, type Comparison } from './compare-sides.js'
 export { UnitComparison, type Round, type UnitsVerdict } from './unit-comparison.js'
 

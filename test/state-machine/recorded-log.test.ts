@@ -1,6 +1,7 @@
 import t from 'tap'
 import { features } from '../../src/approval/bodies/features.js'
 import { decodeGenesis } from '../../src/approval/index.js'
+import { recordEnded } from './record-ended-at-16.js'
 import { recordFederated } from './record-federated.js'
 import { recordFoundedAtFifteen } from './record-founded-at-15.js'
 import { recordLevelOne } from './record-level-1.js'
@@ -47,6 +48,7 @@ const logs = {
   'level-16': recordLevelSixteen,
   'refused-at-9': recordRefusedAtNine,
   'replaced-at-16': recordReplaced,
+  'ended-at-16': recordEnded,
 } as const
 
 for (const [name, record] of Object.entries(logs)) {

@@ -1,7 +1,9 @@
 /** Who runs a change, on the page. The test scripts the node's answer. */
 import t from 'tap'
+import { NodeReports } from '../../src/server/reports/index.js'
 import { checkedCluster } from '../cli/checked-cluster.js'
 import { adoption, straggler } from '../support/adoptions.js'
+import { IncidentScene } from '../support/incident-scene.js'
 import { FakeNode } from '../support/fake-admin-node.js'
 import { faultsOf, pageHarness, picture } from './browser.js'
 
@@ -34,3 +36,48 @@ await t.test('a change and its value show who runs it, as text, and keep up', as
   await status.getByText('applied by 3 of 3').waitFor()
   t.strictSame(complaints, [])
 })
+
+await t.test(
+  'an incident is on the first page while it lasts, and says what ended it',
+  async (t) => {
+    const scene = new IncidentScene()
+    const changeId = await scene.finished()
+    scene.rollBack(changeId)
+    scene.fail('a')
+    await scene.pass(10)
+    const node = new FakeNode()
+    node.machine = scene.harness.machine
+    const reports = new NodeReports({
+      ...scene.fleet,
+      present: node.present,
+      reads: scene.harness.machine.reads,
+      clock: scene.clock,
+      peers: { ids: () => [], send: () => true, listen: () => undefined },
+      key: null,
+    })
+    const units = Object.assign(reports, { incidents: scene.survey })
+    const { page } = await pageHarness(t, { node, status: { units } })
+    const json = adoption(3, [straggler('a', 'failing')], {
+      of: 'rollback',
+      nextSteps: ['It has stopped.'],
+    })
+    await page.route(`**/changes/${changeId}/adoption`, (route) => route.fulfill({ json }))
+    await page
+      .getByRole('listitem')
+      .filter({ hasText: 'was rolled back, but has 1 failing unit' })
+      .getByRole('link')
+      .click()
+    for (const text of [
+      'rolled back, not recovered',
+      'began to fail after the rollback',
+      'It has stopped.',
+    ]) {
+      await page.getByText(text).waitFor()
+    }
+    const fix = scene.emergency({ pool: 3 })
+    scene.run('a', 'b', 'c')
+    await scene.pass(3)
+    await page.getByText(`came back with the emergency change ${fix.slice(0, 8)}`).waitFor()
+    t.strictSame(await faultsOf(page), [])
+  },
+)

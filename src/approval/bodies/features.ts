@@ -101,6 +101,8 @@ export const features = {
   sameReaders: 16,
   /** A change can replace a running rollout, and keeps its approvals when that is rolled back. */
   replacements: 16,
+  /** The tally of a recovery says what ended the incident. The state machine only stores that. */
+  incidentEndings: 16,
   /** A stage that has cured failing units passes without the rest of its time. */
   cures: 16,
 } as const

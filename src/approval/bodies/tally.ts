@@ -15,7 +15,7 @@ import {
   type Check,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
-import type { Selection, TallyBody, UnitCounts } from '../types.js'
+import type { Ending, Selection, TallyBody, UnitCounts } from '../types.js'
 import type { UnitRecord } from '../unit-record.js'
 import { hasFeature } from './features.js'
 import { head } from './propose.js'
@@ -40,6 +40,12 @@ const record = object<UnitRecord>({
   unwellMs: required(integer()),
 })
 
+const ending = object<Ending>({
+  by: required(oneOf('change', 'rollback', 'units', 'loss')),
+  changeId: optional(hex16),
+  failedWith: required(oneOf('change', 'rollback', 'both')),
+})
+
 const fields = {
   ...head,
   person: required(id),
@@ -61,6 +67,9 @@ function checkVerdict(body: TallyBody): Refusal | null {
     return invalid('counts.applied', 'must be at least 1: no stage passes without a unit')
   }
   if (body.cured && body.verdict !== 'pass') return invalid('cured', 'is only for the verdict pass')
+  if (body.ending && body.verdict !== 'recovered') {
+    return invalid('ending', 'is only for the verdict recovered')
+  }
   if ((body.verdict === 'stood') === (body.record !== undefined)) return null
   return invalid('record', 'must be there for the verdict stood, and for no other')
 }
@@ -71,17 +80,20 @@ const withRecord = {
   record: optional(record),
 }
 
-const tallyWithoutRecord = object<Omit<TallyBody, 'record' | 'cured'>>(fields, checkVerdict)
-const tallyWithoutCure = object<Omit<TallyBody, 'cured'>>(withRecord, checkVerdict)
+const tallyWithoutRecord = object<Omit<TallyBody, 'record' | 'cured' | 'ending'>>(
+  fields,
+  checkVerdict,
+)
+const tallyWithoutCure = object<Omit<TallyBody, 'cured' | 'ending'>>(withRecord, checkVerdict)
 const onlyTrue: Check = (value, field) => (value === true ? null : invalid(field, 'must be true'))
 
 export const tallyBody = object<TallyBody>(
-  { ...withRecord, cured: optional(onlyTrue) },
+  { ...withRecord, cured: optional(onlyTrue), ending: optional(ending) },
   checkVerdict,
 )
 
 /** An earlier level refuses a later field as unknown, as its builds did. */
 export function tallyBodyAt(level: number): Check {
-  if (hasFeature(level, 'cures')) return tallyBody
+  if (hasFeature(level, 'cures') && hasFeature(level, 'incidentEndings')) return tallyBody
   return hasFeature(level, 'provenPromotions') ? tallyWithoutCure : tallyWithoutRecord
 }

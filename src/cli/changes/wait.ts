@@ -138,7 +138,7 @@ class Wait {
       const leftMs = endMs - performance.now()
       if (leftMs <= 0) throw isError ? found : this.#timedOut(found)
       this.#say(isError ? `${escapeLine(explain(found).message)} Trying again.` : this.#text(found))
-      if (!isError) this.#advise(found)
+      if (!isError) this.#advise(found.adoption)
       await delay(Math.min(pause, leftMs), undefined, { signal }).catch(() => undefined)
     }
   }
@@ -187,7 +187,7 @@ class Wait {
   }
 
   /** Says each way on once, so that nobody waits to the end for what only people can do. */
-  #advise({ adoption }: Standing): void {
+  #advise(adoption: Adoption | undefined): void {
     for (const step of nextStepTexts(adoption)) {
       if (!this.#advised.has(step)) this.#log.note(step)
       this.#advised.add(step)
@@ -201,6 +201,7 @@ class Wait {
         ? `Change ${this.#id} is live`
         : `The rollback of change ${this.#id} is finished${await this.#recovered()}`
     this.#log.note(`${this.#log.remarkStyle.green(head)}: ${sentence}`)
+    this.#advise(adoption)
     return adoption
   }
 
@@ -228,7 +229,10 @@ class Wait {
   #nextStep({ change, adoption }: Standing): string {
     const isRollback = this.#awaited.of === 'rollback'
     const steering = isRollback ? undefined : steeringAdvice(change)
-    if (steering !== undefined) return steering
+    if (steering !== undefined) {
+      this.#advise(adoption)
+      return steering
+    }
     const steps = nextStepTexts(adoption)
     if (steps.length > 0) return steps.map((step) => step.replace(/\.$/, '')).join('. ')
     return adoption?.units === 0
@@ -241,6 +245,7 @@ class Wait {
     const standing = { change, ...(adoption && { adoption }) }
     const now = adoption === undefined || adoption.units === 0 ? '.' : `: ${this.#text(standing)}`
     const message = `Change ${this.#id} was rolled back${now}`
+    this.#advise(adoption)
     const next = `See why: countersign incident show ${this.#id}`
     return this.#failure('CHANGE_ROLLED_BACK', message, next, standing)
   }

@@ -8,6 +8,7 @@ import {
   differentBuildsLines,
   groupByBuild,
   evaluateCluster,
+  ongoingIncidentsIn,
 } from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import type { CountersignError } from '../../base/errors.js'
@@ -19,6 +20,7 @@ import { lagText, promotionText, roleText, verdictLines } from '../present/node-
 import { badSignalsOf } from '../incidents/bad-signals.js'
 import { ratificationText } from '../present/state.js'
 import { rolloutText } from '../present/rollout.js'
+import { readIncidentLines } from './incident-lines.js'
 import { openLogWarning } from './open-log.js'
 import { plainJson } from '../present/plain-json.js'
 import { distanceText, timeText } from '../../base/time-text.js'
@@ -60,6 +62,10 @@ export function define(command: Command, open: OpenSession): void {
         .map(({ nodeId: id, version, commit = null }) => ({ id, version, commit })),
     )
     const [buildsHeading, ...buildLines] = differentBuildsLines(builds)
+    const ongoingIncidents = ongoingIncidentsIn(known)
+    const incidentLines = output.json
+      ? []
+      : await readIncidentLines(client, ongoingIncidents, environment.wallMs())
     output.result(
       {
         verdict,
@@ -71,12 +77,14 @@ export function define(command: Command, open: OpenSession): void {
         agreement: compareStates(known),
         builds,
         ...(badSignals.length > 0 && { badSignals }),
+        ...(ongoingIncidents.length > 0 && { ongoingIncidents }),
         ...(raise && { raise }),
       },
       () => [
         ...verdictLines(verdict, output.style),
         '',
         ...humanLines(answers, names, output.style, environment.wallMs()),
+        ...incidentLines,
         ...(buildsHeading === undefined ? [] : ['', output.style.yellow(buildsHeading)]),
         ...buildLines.map((line) => `  ${line}`),
         ...(raise ? levelGainLines(raise, known) : []),

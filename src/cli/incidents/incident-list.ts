@@ -7,7 +7,7 @@ import { incidentStateText } from './incident-report.js'
 import { countOption } from '../shared-options.js'
 import { plainJson } from '../present/plain-json.js'
 import { distanceText } from '../../base/time-text.js'
-import { recoveryTimeText, tookText } from '../../client/review/index.js'
+import { endedByText, recoveryTimeText, tookText } from '../../client/review/index.js'
 
 interface Options {
   readonly limit: number
@@ -24,7 +24,7 @@ export function define(command: Command, open: OpenSession): void {
         await client()
       ).listIncidents({ limit, local: local === true })
       const recoveries = value.map((incident) => recoveryTimeText(incident) ?? '-')
-      // Only clusters whose units report get the column.
+      // Only clusters whose units report get these columns.
       const ifUsed = (cell = ''): string[] => (recoveries.some((one) => one !== '-') ? [cell] : [])
       output.result({ incidents: plainJson(value), revision }, () =>
         table(
@@ -36,18 +36,23 @@ export function define(command: Command, open: OpenSession): void {
             'TO DETECT',
             'TO RESTORE',
             ...ifUsed('TO RECOVER'),
+            ...ifUsed('ENDED BY'),
             'TITLE',
           ],
           value.map((incident, at) => [
             shortId(incident.changeId),
-            incidentStateText(incident.state, output.style),
+            incidentStateText(incident, output.style),
             escapeLine(incident.trigger ?? '-'),
             distanceText(incident.detectedAt, Math.max(environment.wallMs(), incident.detectedAt)),
             tookText(incident.timeToDetectMs),
             tookText(incident.timeToRestoreMs),
             ...ifUsed(recoveries[at]),
+            ...ifUsed(endedByText(incident) ?? '-'),
             environment.stdout.isTerminal
-              ? cut(escapeLine(incident.title), Math.max(20, output.columns - 74))
+              ? cut(
+                  escapeLine(incident.title),
+                  Math.max(20, output.columns - 74 - 32 * ifUsed().length),
+                )
               : escapeLine(incident.title),
           ]),
         ),

@@ -3,6 +3,8 @@ import { maxOf, minOf } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
 import {
   adoptionText,
+  endedByText,
+  isCleanRollback,
   nextStepTexts,
   measuredText,
   plainWords,
@@ -22,7 +24,13 @@ import { valueText } from './signals.js'
 import { table } from '../columns.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText, lengthText, timeText } from '../../base/time-text.js'
-import { describeTimeline, type DetectionView, type IncidentView } from '../../queries/index.js'
+import {
+  describeTimeline,
+  rollbackHarmText,
+  type IncidentSummary,
+  type DetectionView,
+  type IncidentView,
+} from '../../queries/index.js'
 
 interface ReadDetection {
   readonly detection: DetectionView
@@ -36,13 +44,13 @@ export function incidentLines(
   detections: readonly ReadDetection[],
   { style, nowMs }: { readonly style: Style; readonly nowMs: number },
 ): string[] {
-  const { changeId, title, state, omitted } = incident
+  const { changeId, title, omitted } = incident
   const began = incident.firstBadAt ?? incident.detectedAt
   const missing = stragglerLines(incident.adoption?.stragglers ?? [])
   return [
     style.bold(escapeLine(title)),
     ...fact('change', changeId),
-    ...fact('state', incidentStateText(state, style)),
+    ...fact('state', incidentStateText(incident, style)),
     ...fact('began', `${timeText(began)} (${distanceText(began, nowMs)})`),
     ...progressFacts(incident).flatMap(([name, text]) => fact(name.toLowerCase(), text)),
     ...obstacleLines(incident),
@@ -55,9 +63,10 @@ export function incidentLines(
   ]
 }
 
-export function incidentStateText(state: IncidentView['state'], style: Style): string {
-  if (state === 'open') return style.red(state)
-  return state === 'rolled-back' ? style.green(state) : style.yellow(state)
+export function incidentStateText(incident: IncidentSummary, style: Style): string {
+  const { state, awaitsRecovery } = incident
+  if (state === 'open' || awaitsRecovery === true) return style.red(state)
+  return isCleanRollback(incident) ? style.green(state) : style.yellow(state)
 }
 
 /** Each step has its offset from `began`, such as `+25s` or `-1m`. The cells are escaped. */
@@ -81,7 +90,9 @@ function progressFacts(incident: ShownIncident): (readonly [name: string, text: 
   const facts = [
     ['Detected', after(timeToDetectMs)],
     ['Rolled back', after(timeToRestoreMs) ?? at],
+    ['Harm', rollbackHarmText(incident)],
     ['Recovered', awaitsRecovery === true ? 'not yet' : recoveredText(incident)],
+    ['Ended by', incident.endedBy === 'rollback' ? endedByText(incident) : undefined],
     ['Running', incident.keepsRunning],
     ['Units', adoption && adoptionText(adoption, timeText)],
     ...nextStepTexts(adoption).map((text) => ['Next', text] as const),
@@ -152,7 +163,8 @@ export function incidentPage(
     ['Began', timeText(began)],
     ...progressFacts(incident),
   ] as const
-  const marks = { activatedAt: incident.activatedAt, began, endedAt: endedAt ?? null }
+  const over = incident.awaitsRecovery === true ? undefined : (incident.recoveredAt ?? endedAt)
+  const marks = { activatedAt: incident.activatedAt, began, endedAt: over ?? null }
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">

@@ -33,7 +33,9 @@ export function define(command: Command, open: OpenSession): void {
       if (wait !== undefined) await waitFor(session, [{ changeId, of: 'rollback' }], wait)
       const { value, revision } = await client.getIncident(changeId, read)
       const found = await adoptionIfKnown(client, changeId, read)
-      const isShown = found !== undefined && (found.units > 0 || value.awaitsRecovery === true)
+      const isShown =
+        found !== undefined &&
+        (found.units > 0 || found.nextSteps !== undefined || value.awaitsRecovery === true)
       const units = isShown ? { adoption: found } : {}
       // The report stands without the paths, so an error of the cluster does not end it.
       const undone =

@@ -210,13 +210,15 @@ function changeLines(
 function incidentLines({ incidents }: ClusterSnapshot, { style, nowMs }: Viewport): string[] {
   return table(
     [],
-    incidents.map(({ changeId, state, trigger, detectedAt, timeToRestoreMs, title }) => [
-      `  ${shortId(changeId)}`,
-      incidentStateText(state, style),
-      escapeLine(trigger ?? '-'),
-      distanceText(detectedAt, Math.max(nowMs, detectedAt)),
-      `time to restore ${tookText(timeToRestoreMs)}`,
-      escapeLine(title),
+    incidents.map((incident) => [
+      `  ${shortId(incident.changeId)}`,
+      incidentStateText(incident, style),
+      escapeLine(incident.trigger ?? '-'),
+      distanceText(incident.detectedAt, Math.max(nowMs, incident.detectedAt)),
+      incident.awaitsRecovery === true
+        ? 'not recovered yet'
+        : `time to restore ${tookText(incident.timeToRestoreMs)}`,
+      escapeLine(incident.title),
     ]),
   )
 }

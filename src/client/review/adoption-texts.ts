@@ -50,12 +50,12 @@ function seemsComplete({ of, units, reached, applied, isComplete }: Adoption): b
   return !isComplete && units > 0 && applied === (of === 'change' ? units : reached)
 }
 
-function countText({ of, units, reached, applied }: Adoption): string {
+function countText({ of, units, reached, applied, isOverwritten }: Adoption): string {
   if (units === 0) return 'no unit reports'
   if (of === 'rollback') {
     return reached === 0
       ? 'no running unit had the change'
-      : `old values on ${applied} of ${reached}`
+      : `${isOverwritten === true ? 'restored or later' : 'old'} values on ${applied} of ${reached}`
   }
   const later = units > reached ? `; ${units - reached} not reached yet` : ''
   return `applied by ${applied} of ${units}${later}`
@@ -106,11 +106,11 @@ export function isExplainedByUnits({ details }: Refusal): boolean {
 
 /** Returns false if no unit is known and no rule asks for reports, so that clusters without them read nothing of them. */
 export function isWorthShowing(
-  { units, states, waitsFor }: Adoption,
+  { units, states, waitsFor, nextSteps = [] }: Adoption,
   rules: ChangeView['rules'] = [],
 ): boolean {
   if (units > 0 || (states.unreporting ?? 0) > 0 || waitsFor !== undefined) return true
-  return rules.some(({ rule }) => rule.bake?.reports !== undefined)
+  return nextSteps.length > 0 || rules.some(({ rule }) => rule.bake?.reports !== undefined)
 }
 
 /** `failing`: a unit has a problem. `under-way`: units are still to apply it. `unknown`: no unit reports. */

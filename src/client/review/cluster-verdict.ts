@@ -1,7 +1,8 @@
-/** Whether the cluster works, and if not, why. It names no change, path or value, so every reader may see it. */
+/** Whether the cluster works, and if not, why. It names no title, path or value, so every reader may see it. */
 import { features, hasFeature, noiseAcknowledgedPath } from '../../approval/index.js'
 import { lengthText } from '../../base/time-text.js'
 import type { StatusView } from '../../wire/index.js'
+import { describeIncident, ongoingIncidentsIn } from './ongoing-incidents.js'
 import { plainWords } from './plain-words.js'
 import { describeReaders, type Reason } from './reader-verdict.js'
 
@@ -11,7 +12,7 @@ export interface ClusterVerdict {
   readonly summary: string
   /** The most serious first. */
   readonly reasons: readonly Reason[]
-  /** What does not change the state: old readers, and stopped ones without a key. Absent if there is nothing. */
+  /** What does not change the state: incidents, old readers, and stopped ones without a key. Absent if there is nothing. */
   readonly notes?: readonly Reason[]
 }
 
@@ -50,15 +51,19 @@ export function evaluateCluster(answers: readonly (StatusView | null)[]): Cluste
   ]
   // Several nodes report the same trouble.
   const reasons = found.filter((one, at) => found.findIndex(({ text }) => text === one.text) === at)
-  if (outage !== null) return unavailable(outage, reasons)
+  // A service's trouble fails no check of the cluster: that could stop the pipeline which brings its fix.
+  const incidents = ongoingIncidentsIn(known).map(describeIncident)
+  if (outage !== null)
+    return { ...unavailable(outage, reasons), ...(incidents.length > 0 && { notes: incidents }) }
   const leads = `${leaderId ?? ''} leads, ${up} of ${voters.length} ${voters.length === 1 ? 'node' : 'nodes'}.`
   // Anybody can act like a stopped reader. That fails no check, and puts no stranger's words into the first line.
   const calm =
     readers.suspicion.length === 0
       ? 'Healthy.'
       : 'The nodes work, but a reader seems unable to follow.'
-  const notes = [...readers.suspicion, ...readers.older]
-  const summary = `${reasons[0]?.text ?? calm} ${leads}`
+  const notes = [...incidents, ...readers.suspicion, ...readers.older]
+  const working = incidents.length === 0 ? calm : 'The nodes work, but an incident is not over.'
+  const summary = `${reasons[0]?.text ?? working} ${leads}`
   return {
     state: reasons.length === 0 ? 'healthy' : 'degraded',
     summary,
@@ -213,6 +218,6 @@ export function compareStates(
   return digests.size < known.length ? 'agrees' : 'not comparable'
 }
 
-/** False if the state is `healthy` only because the reader that has stopped is not known by its key. */
+/** False if the state is `healthy` in spite of an incident, or of a stopped reader that is not known by its key. */
 export const isFullyHealthy = ({ state, notes = [] }: ClusterVerdict): boolean =>
   state === 'healthy' && notes.every(({ kind }) => kind === 'reader-older')

@@ -1,7 +1,8 @@
 /** The cause and the times of an incident in words, the same for the terminal, the page and MCP. */
 import { unitReportsTrigger } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import { lengthText } from '../../base/time-text.js'
-import type { IncidentSummary } from '../../queries/index.js'
+import { endingText, rollbackHarmText, type IncidentSummary } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 
 export function triggerText(trigger: string): string {
@@ -31,13 +32,34 @@ export function recoveryTimeText({
   return timeToRecoverMs === undefined ? undefined : tookText(timeToRecoverMs)
 }
 
-/** Returns a phrase such as `after 2.7s`, or undefined until a majority of the nodes has recorded the recovery. */
+/** Returns a phrase such as `after 2.7s`, with what ended it unless that is the rollback. Undefined until then. */
 export function recoveredText(incident: IncidentSummary): string | undefined {
   const { activatedAt, recoveredAt = 0, timeToRecoverMs } = incident
   if (timeToRecoverMs === undefined) return undefined
   const text = `after ${measuredText(timeToRecoverMs) ?? 'no measurable time'}`
   // Without a first harm, this is how long the change was out, and not the length of an outage.
-  return recoveredAt - timeToRecoverMs === activatedAt
-    ? `${text}, counted from the activation`
-    : text
+  const time =
+    recoveredAt - timeToRecoverMs === activatedAt ? `${text}, counted from the activation` : text
+  const ending = incident.endedBy === 'rollback' ? undefined : endingText(incident)
+  return ending === undefined ? time : `${time}: ${escapeLine(ending)}`
+}
+
+/** Names what ended the incident in a few words, for a table. */
+export function endedByText({ endedBy, endedByChange = '' }: IncidentSummary): string | undefined {
+  const id = escapeLine(shortId(endedByChange))
+  return new Map([
+    ['rollback', 'the rollback'],
+    ['change', `change ${id}`],
+    ['emergency', `emergency ${id}`],
+    ['other-rollback', `rollback of ${id}`],
+    ['units', 'no change'],
+    ['loss', 'loss of the units'],
+  ]).get(endedBy ?? '')
+}
+
+/** True if the change is rolled back, and nothing says that this did harm or was no help. */
+export function isCleanRollback(incident: IncidentSummary): boolean {
+  const { state, awaitsRecovery = false, endedBy = 'rollback' } = incident
+  const hasHelped = state === 'rolled-back' && !awaitsRecovery && endedBy === 'rollback'
+  return hasHelped && rollbackHarmText(incident) === undefined
 }

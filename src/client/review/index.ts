@@ -65,6 +65,8 @@ export {
 export { isProgressKnown, roleWord, silentAfterMs } from './node-texts.js'
 export {
   measuredText,
+  endedByText,
+  isCleanRollback,
   recoveredText,
   recoveryTimeText,
   tookText,
@@ -189,3 +191,4 @@ export {
   steeringAdvice,
   undoAdvice,
 } from './next-commands.js'
+export { ongoingIncidentsIn } from './ongoing-incidents.js'

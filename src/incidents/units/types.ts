@@ -91,6 +91,8 @@ export interface Adoption extends UnitCounts {
   readonly stragglers: readonly Straggler[]
   /** True if every stage has begun and every reporting unit has the values. False if no unit reports. */
   readonly isComplete: boolean
+  /** A later change has written over values that the rollback restored. Units that run that one count as applied. */
+  readonly isOverwritten?: boolean
   /** What the current stage lacks, as a sentence. Absent if it does not wait for reports. */
   readonly waitsFor?: string
   /** What people can do about a stage that waits, or about units that have not recovered. It holds no text of users. */

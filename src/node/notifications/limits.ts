@@ -7,6 +7,8 @@ export const noticeLifeMs = 60 * 60 * 1000
 export const deliveryTimeoutMs = 15_000
 /** Time after a change was blamed, with no action; or after its rollback, with no recovery. Exceeded: `incident.open`. */
 export const patienceMs = 60_000
+/** Time for which units of a recent change fail or are silent, while nothing is undone. Exceeded: `incident.open`. */
+export const unwellPatienceMs = 20_000
 /** Time that a change waits for approvals. Programs approve sooner, and need no notice. Exceeded: `approval.wanted`. */
 export const approvalPatienceMs = 5000
 /** Time that an approved change waits for a check. Exceeded: `check.overdue`. */

@@ -3,6 +3,7 @@ import type { Id } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { truncate } from '../../base/wording.js'
 import type { Adoption } from '../../incidents/index.js'
+import type { OngoingIncident } from '../../queries/index.js'
 import type { Json } from '../../signing/index.js'
 import type { WebhookEvent } from '../config/index.js'
 import type { ConfigReads } from '../ports/index.js'
@@ -40,11 +41,13 @@ export interface NoticeScan {
   readonly nowMs: number
   /** What this node has heard of the units of the changes in `overdueChanges`. */
   readonly adoptions?: ReadonlyMap<string, Adoption | undefined>
+  /** The changes whose units have been unwell for long enough to tell people. */
+  readonly unwell?: readonly OngoingIncident[]
   /** True if the notice still has to be sent. Other notices are not built. */
   readonly isNew: (id: string, type: NoticeType) => boolean
 }
 
-interface Event {
+export interface NoticeEvent {
   readonly type: NoticeType
   /** Index of the entry that caused the event, or that opened the change. */
   readonly index: number
@@ -68,7 +71,7 @@ export type Word = (name: Phrase, subject: Subject) => Wording
 
 export function nodeNotice(
   scan: NoticeScan,
-  event: Event,
+  event: NoticeEvent,
   { sentence, data }: Pick<Wording, 'sentence' | 'data'>,
 ): readonly Notice[] {
   const head = headOf(scan, event)
@@ -77,7 +80,7 @@ export function nodeNotice(
 
 export function changeNotice(
   scan: NoticeScan,
-  event: Event & { readonly changeId: string },
+  event: NoticeEvent & { readonly changeId: string },
   word: Word,
 ): readonly Notice[] {
   const { reads, sources } = scan
@@ -113,13 +116,18 @@ function printable({ escape }: NoticeSources, text: string, lengthMax: number): 
 /** Returns null if the event is too old, or needs no notice any more. */
 function headOf(
   { reads, sources, nowMs, isNew }: NoticeScan,
-  { type, index, key, at }: Event,
+  event: NoticeEvent,
 ): Pick<Notice, 'id' | 'type' | 'at' | 'clusterName' | 'data'> | null {
+  const { type, index, at } = event
   if (at < nowMs - noticeLifeMs) return null
   const { clusterId, clusterName } = reads.status()
-  // Dots separate the parts of the signed text, so the id must have none.
-  const id = [clusterId.slice(0, 16), index, key, type.replace('.', '-')].join('-')
+  const id = noticeIdOf(reads, event)
   if (!isNew(id, type)) return null
   const data = { clusterId, clusterName, index }
   return { id, type, at, clusterName: sources.escape(clusterName), data }
+}
+
+/** Dots separate the parts of the signed text, so the id must have none. */
+export function noticeIdOf(reads: ConfigReads, { type, index, key }: NoticeEvent): string {
+  return [reads.status().clusterId.slice(0, 16), index, key, type.replace('.', '-')].join('-')
 }

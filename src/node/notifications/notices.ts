@@ -7,7 +7,7 @@ import { ofConversation, type Conversations } from './events/conversation.js'
 import { ofIncident } from './events/incidents.js'
 import { ofUnhealthyNode } from './events/nodes.js'
 import { ofPause, ofStages } from './events/rollouts.js'
-import { ofMissingRecovery, ofMissingReports } from './events/units.js'
+import { ofMissingRecovery, ofMissingReports, ofUnwellUnits } from './events/units.js'
 import { scannedMax } from './limits.js'
 import type { Notice, NoticeScan } from './notice.js'
 
@@ -26,6 +26,7 @@ export function* noticesIn(scan: Scan): Steps<readonly Notice[]> {
   for (const incident of yield* paced(() => reads.incidents({ limit: scannedMax }))) {
     found.push(yield* inSteps(scan, incident, [ofIncident, ofMissingRecovery]))
   }
+  for (const one of scan.unwell ?? []) found.push(yield* inSteps(scan, one, [ofUnwellUnits]))
   for (const changeId of changeIdsIn(scan)) found.push(yield* inSteps(scan, changeId, [ofReview]))
   for (const episode of reads.healing().episodes) found.push(ofUnhealthyNode(scan, episode))
   for (const change of yield* paced(() => reads.live())) {

@@ -7,6 +7,7 @@ import { CountersignError } from '../../base/errors.js'
 import { pushAll } from '../../base/lists.js'
 import type { Turns } from '../../base/turns.js'
 import type { Adoption } from '../../incidents/index.js'
+import type { OngoingIncident } from '../../queries/index.js'
 import type { MachineEvent } from '../../state-machine/index.js'
 import type {
   Clock,
@@ -21,8 +22,8 @@ import type { ConfiguredWebhook } from './configured-webhooks.js'
 import { DeliveredMarks, type Marks } from './delivered.js'
 import { Delivery } from './delivery.js'
 import { Conversations } from './events/conversation.js'
-import { overdueChanges } from './events/units.js'
-import { expiryNoticeMsMax, noticesWaitingMax, touchedMax } from './limits.js'
+import { overdueChanges, untoldOf } from './events/units.js'
+import { expiryNoticeMsMax, noticesWaitingMax, touchedMax, unwellPatienceMs } from './limits.js'
 import type { Notice, NoticeType } from './notice.js'
 import { noticesIn } from './notices.js'
 
@@ -41,6 +42,10 @@ export interface NotifierOptions {
   readonly sources: NoticeSources
   /** Returns what everybody may know of the units of a change. */
   readonly adoption: (changeId: string) => Promise<Adoption | undefined>
+  readonly incidents: {
+    readonly ongoing: readonly OngoingIncident[]
+    unwellForMs(changeId: string): number
+  }
   readonly turns: Turns
   readonly clock: Clock
   readonly random: Random
@@ -51,6 +56,7 @@ export interface NotifierOptions {
 interface Due {
   readonly nowMs: number
   readonly changeIds: readonly string[]
+  readonly unwell: readonly OngoingIncident[]
   readonly adoptions: ReadonlyMap<string, Adoption | undefined>
 }
 
@@ -167,24 +173,35 @@ export class Notifier {
 
   /** Goes round all unfinished changes, a few in each scan, so that the oldest get their reminders too. */
   async #due(): Promise<Due> {
-    const { node, clock, adoption } = this.#options
+    const { node, clock, adoption, incidents } = this.#options
     const touched = [...this.#touched]
     const nowMs = clock.wallMs()
+    const lasting = incidents.ongoing.filter(
+      ({ changeId }) => incidents.unwellForMs(changeId) >= unwellPatienceMs,
+    )
     const { value } = await node.read('linearizable', (reads) => ({
       ...reads.waiting({ limit: changesOfOneRead, after: this.#waitingAfter }),
       overdue: overdueChanges(reads, nowMs),
+      unwell: untoldOf(lasting, { reads, nowMs, isNew: (id, type) => this.#isWanted(id, type) }),
     }))
     this.#waitingAfter = value.next ?? 0
     const nearDeadline = value.changes
       .filter(({ deadline = Infinity }) => deadline - nowMs <= expiryNoticeMsMax)
       .map(({ changeId }) => changeId)
     const adoptions = new Map<string, Adoption | undefined>()
-    for (const changeId of value.overdue) adoptions.set(changeId, await adoption(changeId))
-    return { nowMs, changeIds: [...touched, ...nearDeadline], adoptions }
+    const { overdue, unwell } = value
+    for (const changeId of new Set([...overdue, ...unwell.map((one) => one.changeId)])) {
+      adoptions.set(changeId, await adoption(changeId))
+    }
+    return { nowMs, changeIds: [...touched, ...nearDeadline], adoptions, unwell }
+  }
+
+  #isWanted(id: string, type: NoticeType): boolean {
+    return this.#deliveries.some((delivery) => delivery.wants(id, type))
   }
 
   /** Reads only a few whole changes at once, because a new leader may have hundreds of notices to build. */
-  async #newNotices({ nowMs, changeIds, adoptions }: Due): Promise<readonly Notice[]> {
+  async #newNotices({ nowMs, changeIds, adoptions, unwell }: Due): Promise<readonly Notice[]> {
     const { node, sources, turns } = this.#options
     const notices: Notice[] = []
     const taken = new Set<string>()
@@ -192,6 +209,7 @@ export class Notifier {
       sources,
       nowMs,
       adoptions,
+      unwell,
       others: new Set(changeIds),
       conversations: this.#conversations,
     }
@@ -201,7 +219,7 @@ export class Notifier {
       const mayRead = (): boolean => read < most && ++read > 0
       const isNew = (id: string, type: NoticeType): boolean => {
         if (read === most || taken.has(id)) return false
-        if (!this.#deliveries.some((delivery) => delivery.wants(id, type))) return false
+        if (!this.#isWanted(id, type)) return false
         taken.add(id)
         return mayRead()
       }

@@ -49,6 +49,8 @@ export interface Situation extends Circumstances {
   readonly troubled: readonly KnownUnit[]
   readonly reads: Pick<MachineReads, 'get'>
   readonly isSignalGood: (name: Id) => boolean
+  /** True if units of the change have failed lately. Its recovery is then followed however late it comes. */
+  readonly hasHarmed?: (changeId: Hex16) => boolean
 }
 
 /** After this time, a rollback has recovered if as many units as the rule asks for have the old values. */
@@ -101,7 +103,8 @@ export class Conclusions {
     const { changeId, reach, delivery, reports, rollback } = change
     const { nowMs, history } = situation
     const isRecovering = rollback !== undefined && change.wants.includes('recovered')
-    if (rollback !== undefined && (!isRecovering || nowMs > rollback.at + followRecoveryMs)) {
+    const followMs = situation.hasHarmed?.(changeId) === true ? Infinity : followRecoveryMs
+    if (rollback !== undefined && (!isRecovering || nowMs > rollback.at + followMs)) {
       return null
     }
     const terms = reports ?? anyReporter

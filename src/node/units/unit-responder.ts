@@ -3,7 +3,7 @@
  * and the detections that ask for a rollback. The state machine counts them.
  */
 import { randomBytes } from 'node:crypto'
-import { features, unitReportsTrigger, type Hex16 } from '../../approval/index.js'
+import { features, hasFeature, unitReportsTrigger, type Hex16 } from '../../approval/index.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import type { Turns } from '../../base/turns.js'
@@ -16,13 +16,14 @@ import {
   stragglerOf,
   type Failure,
 } from '../../incidents/index.js'
-import { encodeDetached, messageDigest } from '../../signing/index.js'
+import { encodeDetached, messageDigest, type JsonObject } from '../../signing/index.js'
 import type { MachineEvent } from '../../state-machine/index.js'
 import { inRounds } from '../clock.js'
 import { logTimeBehindMaxMs } from '../incidents/limits.js'
 import { OwnService, type DetectorOptions } from '../incidents/own-service.js'
 import type { Statement, Subscription, UnitsPort } from '../ports/index.js'
 import { Conclusions, type Situation, type Tally } from './conclusions.js'
+import { HarmRecords } from './harm-records.js'
 import { RecentChanges, type RecentChange } from './recent-changes.js'
 
 const checkEveryMs = 500
@@ -64,6 +65,7 @@ export class UnitResponder {
   readonly #service: OwnService
   readonly #recent: RecentChanges
   readonly #conclusions = new Conclusions()
+  readonly #harms = new HarmRecords()
   #said = new Map<Hex16, Said>()
   /** For each change, until when this node's detection counts. */
   readonly #quietUntil = new Map<Hex16, number>()
@@ -153,7 +155,9 @@ export class UnitResponder {
       outsideCauses,
       reads: machine.reads,
       isSignalGood,
+      hasHarmed: (changeId) => this.#harms.of(changeId) !== undefined,
     }
+    yield* this.#harms.observe(changes, situation)
     const wanted = new Map<Hex16, Said>()
     for (const change of changes) {
       const conclusion = yield* this.#conclusions.about(change, situation)
@@ -219,8 +223,17 @@ export class UnitResponder {
         counts: { ...counts },
         ...times,
         ...(selection && { selection: { ...selection } }),
+        ...(verdict === 'recovered' && this.#harmOf(changeId)),
       }),
     )
+  }
+
+  #harmOf(changeId: Hex16): JsonObject {
+    const found = this.#harms.of(changeId)
+    if (found === undefined) return {}
+    const { harmedAt, ending } = found
+    const isKnown = hasFeature(this.#options.machine.status(), 'incidentEndings')
+    return isKnown ? { harmedAt, ending: { ...ending } } : { harmedAt }
   }
 
   #isBackingOff(changeId: Hex16): boolean {

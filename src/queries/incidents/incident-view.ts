@@ -28,25 +28,34 @@ export interface IncidentSummary {
   readonly beganIndex: Revision
   /** All times are log time, except `firstBadAt`. */
   readonly activatedAt: Ms
-  /** The time of the earliest bad sample, by the detectors' clocks. */
+  /** The first harm, by the nodes' clocks: the earliest bad sample, or when the first unit began to fail. */
   readonly firstBadAt?: Ms
   /** The time of the first detection or rollback request. */
   readonly detectedAt: Ms
   /** When the change was rolled back, or the time for that ran out. */
   readonly endedAt?: Ms
-  /** Measured from the earliest bad sample. Absent without one. */
+  /** Measured from the first harm. Absent without one. */
   readonly timeToDetectMs?: Ms
   /**
-   * Measured from the earliest bad sample, or else from `detectedAt`, to the rollback in the log. It says nothing of the
+   * Measured from the first harm, or else from `detectedAt`, to the rollback in the log. It says nothing of the
    * units. Absent while the change is active, and from feature level 13 if no time was measured.
    */
   readonly timeToRestoreMs?: Ms
-  /** When a majority of the nodes saw the units well again with the old values, by their clocks. Absent if they knew none. */
+  /** When a majority of the nodes saw the units healthy again, by their clocks. Absent if they knew none. */
   readonly recoveredAt?: Ms
   /** Measured from the first harm, or else from the activation, to `recoveredAt`. */
   readonly timeToRecoverMs?: Ms
-  /** It is rolled back, its rules ask for reports of units, and they have not recovered yet. */
+  /** Its units still fail, or it is rolled back and the reports that its rules ask for show no recovery yet. */
   readonly awaitsRecovery?: boolean
+  /**
+   * `rollback`, `change`, `emergency`, `other-rollback`, `units` or `loss` (docs/rollback.md#what-ended-it). Absent if no
+   * unit failed, or the nodes cannot tell. Later versions may add words.
+   */
+  readonly endedBy?: string
+  /** The change that `change`, `emergency` and `other-rollback` refer to. */
+  readonly endedByChange?: Hex16
+  /** With which values units began to fail: `change`, `rollback` or `both`. */
+  readonly failedWith?: string
 }
 
 export interface IncidentStep {
@@ -98,7 +107,7 @@ export interface TimelineLine {
 /** The parts of an incident that the timeline needs, without the signed bytes. */
 export interface TimelineFacts extends Pick<
   IncidentView,
-  'timeline' | 'firstBadAt' | 'trigger' | 'recoveredAt'
+  'timeline' | 'firstBadAt' | 'trigger' | 'recoveredAt' | 'endedBy' | 'endedByChange' | 'failedWith'
 > {
   readonly detections: readonly Pick<
     DetectionView,
@@ -110,7 +119,7 @@ export interface TimelineFacts extends Pick<
 export const lagMsMax = 10_000
 
 export function describeTimeline(incident: TimelineFacts): readonly TimelineLine[] {
-  const { timeline, firstBadAt, trigger, recoveredAt } = incident
+  const { timeline, firstBadAt, trigger, recoveredAt, failedWith } = incident
   const lines: TimelineLine[] = timeline.map((step) => ({
     at: step.at,
     index: step.index,
@@ -118,13 +127,22 @@ export function describeTimeline(incident: TimelineFacts): readonly TimelineLine
     text: textOf(step, incident),
   }))
   if (recoveredAt !== undefined) {
-    lines.push({ at: recoveredAt, what: 'recovered', text: 'the units run the old values again' })
+    const text = endingText(incident) ?? 'the units are healthy without the change'
+    lines.push({ at: recoveredAt, what: 'recovered', text })
   }
   if (firstBadAt === undefined) return lines
-  // Log time may lag behind the detectors' clocks, but the signal must go bad before the first blame.
-  const after = lines.findIndex(({ at, what }) => at > firstBadAt || what === 'blamed')
-  const text =
-    trigger === unitReportsTrigger ? 'the first unit fails' : `${trigger ?? 'the signal'} goes bad`
+  // Log time may lag behind the nodes' clocks, but the harm must come before what answers it.
+  const isBeforeRollback = failedWith === 'change' || failedWith === 'both'
+  const after = lines.findIndex(
+    ({ at, what }) =>
+      at > firstBadAt ||
+      what === 'blamed' ||
+      (isBeforeRollback &&
+        (what === 'asked' || what === 'rolled-back') &&
+        at + lagMsMax >= firstBadAt),
+  )
+  const isOfUnits = trigger === undefined || trigger === unitReportsTrigger
+  const text = isOfUnits ? 'the first unit fails' : `${trigger} goes bad`
   const began = { at: firstBadAt, what: 'went-bad', text } as const
   if (after < 0) return [...lines, began]
   const later = lines.slice(after).map((line) => ({
@@ -132,6 +150,59 @@ export function describeTimeline(incident: TimelineFacts): readonly TimelineLine
     at: Math.min(Math.max(line.at, firstBadAt), line.at + lagMsMax),
   }))
   return [...lines.slice(0, after), began, ...later]
+}
+
+/** Says what ended the incident, as a clause. Returns undefined if that is not known. */
+export function endingText({
+  endedBy,
+  endedByChange = '',
+}: Pick<IncidentSummary, 'endedBy' | 'endedByChange'>): string | undefined {
+  const id = shortId(endedByChange)
+  switch (endedBy ?? '') {
+    case 'rollback':
+      return 'the units run the old values again'
+    case 'change':
+      return `the units came back with change ${id}`
+    case 'emergency':
+      return `the units came back with the emergency change ${id}`
+    case 'other-rollback':
+      return `the units came back when another change, ${id}, was rolled back`
+    case 'units':
+      return 'the units came back later, and no rollback or change is known to have helped'
+    case 'loss':
+      return 'the failed units did not come back, and the others are healthy'
+    default:
+      return undefined
+  }
+}
+
+export function rollbackHarmText({
+  failedWith,
+}: Pick<IncidentSummary, 'failedWith'>): string | undefined {
+  const hasHarmed = failedWith === 'rollback' || failedWith === 'both'
+  return hasHarmed ? 'healthy units began to fail after the rollback' : undefined
+}
+
+/** Returns the first harm, and the times that count from it. */
+export function timesFrom(
+  firstBadAt: Ms,
+  {
+    state,
+    trigger,
+    detectedAt,
+    endedAt = 0,
+    failedWith,
+  }: Pick<IncidentSummary, 'state' | 'trigger' | 'detectedAt' | 'endedAt' | 'failedWith'>,
+): Pick<IncidentSummary, 'firstBadAt' | 'timeToDetectMs' | 'timeToRestoreMs'> {
+  // A person's rollback that came before all harm has detected nothing.
+  if (trigger === undefined && failedWith === 'rollback') return { firstBadAt }
+  const isMeasured = trigger !== undefined || detectedAt > firstBadAt
+  return {
+    firstBadAt,
+    ...(isMeasured && { timeToDetectMs: Math.max(0, detectedAt - firstBadAt) }),
+    ...(state === 'rolled-back' &&
+      endedAt > firstBadAt && { timeToRestoreMs: endedAt - firstBadAt }),
+  }
 }
 
 function textOf(

@@ -21,8 +21,10 @@ import {
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import type { State } from '../../state-machine/state/state.js'
 import { rollbackView } from '../changes/rollback-view.js'
+import { agreedEnding } from './ending.js'
 import {
   lagMsMax,
+  timesFrom,
   type DetectionView,
   type IncidentState,
   type IncidentStep,
@@ -95,14 +97,14 @@ function summaryOf(
     ...(change.closed ? [change.closed] : []),
   ].sort((a, b) => a.index - b.index)
   const detectedAt = earliest === undefined ? activation.at : timeOf(earliest, words)
-  const firstBadAt = first === undefined ? undefined : minOf(words.map(({ from }) => from))
+  const firstBadAt = firstHarmOf(change, activation, words)
   const incidentState = stateOf(context, change)
   const { closed } = change
   const endedAt =
     incidentState === 'rolled-back'
       ? closed && timeOf(closed, words)
       : endOf(change, incidentState, activation)
-  return {
+  const summary = {
     changeId,
     title: change.title,
     state: incidentState,
@@ -110,16 +112,25 @@ function summaryOf(
     beganIndex,
     activatedAt: activation.at,
     detectedAt,
-    ...(firstBadAt !== undefined && {
-      firstBadAt,
-      timeToDetectMs: Math.max(0, detectedAt - firstBadAt),
-    }),
     ...(endedAt !== undefined && { endedAt }),
     ...(incidentState === 'rolled-back' &&
       endedAt !== undefined &&
       restorationOf(state, endedAt - (firstBadAt ?? detectedAt))),
     ...(incidentState === 'rolled-back' && recoveryOf(change, activation, { firstBadAt, endedAt })),
+    ...agreedEnding(context, change),
   }
+  return firstBadAt === undefined ? summary : { ...summary, ...timesFrom(firstBadAt, summary) }
+}
+
+/** If no detector blamed the change, only the tallies of the recovery tell when its units began to fail. */
+function firstHarmOf(
+  { recovery }: ChangeRow,
+  { at }: Activation,
+  words: readonly DetectionRow[],
+): Ms | undefined {
+  const harms = words.map(({ from }) => from)
+  if (recovery?.harmedAt !== undefined) harms.push(Math.max(at, recovery.harmedAt))
+  return harms.length === 0 ? undefined : minOf(harms)
 }
 
 /** Returns the time of an entry. Log time lags, but no entry is earlier than a sample that was reported before it. */
@@ -152,8 +163,7 @@ function recoveryOf(
   // The nodes knew no unit that had the change, so they saw none recover.
   if (recovery.counts.reached === 0) return {}
   const recoveredAt = Math.max(endedAt, Math.min(recovery.since, recovery.at + lagMsMax))
-  const harms = [firstBadAt, recovery.harmedAt].flatMap((harm) => harm ?? [])
-  const from = harms.length === 0 ? at : Math.max(at, minOf(harms))
+  const from = Math.max(at, firstBadAt ?? at)
   return { recoveredAt, timeToRecoverMs: Math.max(0, recoveredAt - from) }
 }
 

@@ -209,7 +209,9 @@ export class LiveUpdates {
         return {
           latest: newest && (yield* changeRows(now, newest.changeIds)),
           changes: yield* changeRows(now, [...touched]),
-          incidents: now().incidents({ limit: latestIncidents }),
+          incidents: now()
+            .incidents({ limit: latestIncidents })
+            .map((one) => units?.incidents.current(one) ?? one),
           // Reveal only that restricted paths exist, which is public, and not that a restricted change was modified.
           mayOmit: now().list('/sys/readers/', { limit: 1 }).length > 0,
         }

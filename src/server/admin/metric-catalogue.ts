@@ -1,5 +1,6 @@
 /** All of Countersign's own metrics, and how each gets its value. docs/metrics.md is generated from this list. */
 import { performance } from 'node:perf_hooks'
+import { maxOf } from '../../base/lists.js'
 import { commit } from '../../base/version.js'
 import { weightOf } from '../../client/review/index.js'
 import type { KnownUnit } from '../../incidents/index.js'
@@ -477,6 +478,11 @@ export const metricCatalogue = {
   countersign_unit_stragglers: gauge(
     'Reporting units that lack one of the latest 100 changes, or its rollback, although it has reached them.',
     ({ stragglers }) => stragglers,
+  ),
+  countersign_incident_age_seconds: gauge(
+    'Time since the first harm of the oldest incident that `status` names. 0 if it names none.',
+    ({ units }) =>
+      maxOf([0, ...(units?.incidents.ongoing ?? []).map(({ since }) => Date.now() - since)]) / 1000,
   ),
   countersign_readers_named: gauge(
     'Services and edges that the verdict names. `weight` is fault if they cannot follow, suspicion if that rests on anonymous calls, or older.',

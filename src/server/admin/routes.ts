@@ -241,7 +241,7 @@ export function addRoutes(server: FastifyInstance, parts: RouteParts): void {
         (now: () => ConfigReads) => incidentsPage(now, query),
       )
       const next = value.length < query.limit ? null : (value.at(-1)?.beganIndex ?? null)
-      return { incidents: value, revision, next }
+      return { incidents: value.map((one) => units?.incidents.current(one) ?? one), revision, next }
     },
   )
   addFindRoutes(server, readerOf, clock)
@@ -280,7 +280,7 @@ function explainNotReady({ node, verdict }: StatusView): CountersignError {
 
 function addIncidentRoutes(
   server: FastifyInstance,
-  { readerOf, signals, clock }: RouteParts,
+  { readerOf, signals, units, clock }: RouteParts,
 ): void {
   const schema = { params: changeParams }
   const found = <T>(changeId: string, answer: T | undefined): T => {
@@ -297,7 +297,8 @@ function addIncidentRoutes(
       const { value, revision } = await node.read('local', (reads) =>
         incidentAnswer(reads, changeId),
       )
-      return { incident: found(changeId, value), revision }
+      const logged = found(changeId, value)
+      return { incident: units?.incidents.current(logged) ?? logged, revision }
     },
   )
   server.get<{ Params: { changeId: string } }>(

@@ -8,6 +8,7 @@ import type {
   ResponseFacts,
   SignalFacts,
 } from '../../node/ports/index.js'
+import type { OngoingIncident } from '../../queries/index.js'
 import { reportStatus, shownHealth, type ViewClock, type Watching } from '../reading/index.js'
 
 type RaftStatus = NodeStatus['raft']
@@ -60,6 +61,7 @@ export interface StatusView extends PassedOn {
   /** The signals that this node collects, ordered by name. */
   readonly signals: readonly SignalFacts[]
   readonly badSignals: ReturnType<typeof reportStatus>['badSignals']
+  readonly ongoingIncidents: readonly OngoingIncident[]
   /** The state of automatic incident response. Null if this node runs no anomaly detector. */
   readonly response: ResponseFacts | null
   /** The offset of each node's clock from the majority's clock, or from this node's while no majority agrees. */
@@ -158,6 +160,7 @@ export function statusView(
     witnesses: status.witnesses,
     signals: signals?.list() ?? [],
     badSignals: reported.badSignals,
+    ongoingIncidents: reported.ongoingIncidents ?? [],
     response: response?.facts() ?? null,
     health: shownHealth(status),
     measuredLinks: status.measuredLinks,

@@ -147,7 +147,9 @@ export function startApi(options: ApiOptions): Promise<Api> {
     addService(clusterMethods, (reader) =>
       clusterService({ ...context, tickMs, signals, response, units }, nodeFor(node, reader)),
     )
-    addService(incidentsMethods, (reader) => incidentsService(context, nodeFor(node, reader)))
+    addService(incidentsMethods, (reader) =>
+      incidentsService({ ...context, units }, nodeFor(node, reader)),
+    )
     if (options.invitations !== undefined) {
       const service = invitationsService(context, options.invitations)
       addService(invitationsMethods, () => service)

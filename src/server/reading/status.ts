@@ -2,6 +2,7 @@
 import { commit } from '../../base/version.js'
 import { silentAfterMs } from '../../client/review/index.js'
 import type { NodeStatus, ResponsePort, SignalsPort } from '../../node/ports/index.js'
+import type { OngoingIncident } from '../../queries/index.js'
 import type { ReaderFinding, StatusView } from '../../wire/index.js'
 
 export interface ViewClock {
@@ -13,7 +14,12 @@ export interface ViewClock {
 export interface Watching {
   readonly signals?: Pick<SignalsPort, 'list'> | undefined
   readonly response?: ResponsePort | undefined
-  readonly units?: { readers(): readonly ReaderFinding[] } | undefined
+  readonly units?:
+    | {
+        readers(): readonly ReaderFinding[]
+        readonly incidents: { readonly ongoing: readonly OngoingIncident[] }
+      }
+    | undefined
 }
 
 export function reportStatus(status: NodeStatus, clock: ViewClock, watching: Watching): StatusView {
@@ -72,6 +78,7 @@ export function reportStatus(status: NodeStatus, clock: ViewClock, watching: Wat
     diskStalled: status.diskStalled,
     badSignals: findBadSignals(watching),
     readers: watching.units?.readers() ?? [],
+    ongoingIncidents: watching.units?.incidents.ongoing ?? [],
     isolated: status.isolated,
     misplaced: status.misplaced.map(({ id: nodeId, ...rest }) => ({ nodeId, ...rest })),
     setBack: status.setBack.map(({ node: nodeId, lastIndex: hadIndex, noticedMs: noticed }) => ({

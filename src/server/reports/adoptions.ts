@@ -18,6 +18,7 @@ import type { ConfigReads, ServiceReviewPort, UnitsPort } from '../../node/ports
 import type { DeliveredChange } from '../../queries/index.js'
 import type { ReaderFinding } from '../../wire/index.js'
 import { explainDoubts } from './doubt-texts.js'
+import { noIncidentNews, type IncidentNews } from './incident-news.js'
 import { adoptionsMax } from './limits.js'
 import { explainSuspects } from './suspects.js'
 
@@ -31,6 +32,7 @@ export interface AdoptionQuery {
 /** A node's units, and what else decides about their stages and rollbacks. */
 export interface Fleet extends UnitsPort {
   readonly review?: ServiceReviewPort | undefined
+  readonly incidents: IncidentNews
   /** Returns the running rollouts and the latest changes, restricted ones too. */
   readonly deliveries: () => readonly DeliveredChange[]
   /** Returns those of these signals that are not good. */
@@ -52,6 +54,7 @@ export const noUnits: Fleet = {
   signalProblems: () => [],
   olderReadersAt: () => [],
   readers: () => [],
+  incidents: noIncidentNews,
 }
 
 /** Remembered for the latest questions, since a `Reach` hashes the name of every unit. */
@@ -111,10 +114,29 @@ export function* adoptionsOf(
       ...(adoption.nextSteps ?? []),
       ...(yield* explainSuspects(now, port.deliveries, readers)),
     ]
-    adoptions.push(nextSteps.length === 0 ? adoption : { ...adoption, nextSteps })
+    const isOverwritten =
+      changeIds.includes(changeId) && (yield* isRollbackOverwritten(now, change))
+    adoptions.push({
+      ...adoption,
+      ...(nextSteps.length > 0 && { nextSteps }),
+      ...(isOverwritten && { isOverwritten }),
+    })
     yield 0
   }
   return adoptions
+}
+
+function* isRollbackOverwritten(
+  now: () => ConfigReads,
+  { rollback }: DeliveredChange,
+): Steps<boolean> {
+  if (rollback === undefined) return false
+  for (const path of rollback.paths) {
+    const entry = yield* paced(() => now().get(path, 'tree'))
+    if ((entry?.modRevision ?? 0) > rollback.index) return true
+    yield 0
+  }
+  return false
 }
 
 function termsOf(

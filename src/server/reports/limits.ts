@@ -20,6 +20,12 @@ export const unreportingMax = 10_000
 export const adoptionsMax = 100
 /** Time for which units lack a change while none of them takes it. Exceeded: the cluster is degraded. Unlisted. */
 export const behindMsMax = 60_000
+/** Time for which units of a recent change fail or are silent. Exceeded: `status` names the change. */
+export const unwellMsMax = 5000
+/** Time after a change's last stage or rollback, or its bake time if that is longer. Exceeded: new trouble is not listed under it. */
+export const recentChangeMsMax = 60 * 60 * 1000
+/** Incidents that `status` names. Exceeded: older ones are left out, first those with only silent units. */
+export const ongoingIncidentsMax = 20
 
 // Users do not meet the rest.
 /** Reports that wait to be passed to one node, or to be verified. */

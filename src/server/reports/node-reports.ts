@@ -10,6 +10,7 @@ import type { Envelope, Signer } from '../../signing/index.js'
 import type { ReaderFinding } from '../../wire/index.js'
 import { activeOwnerOf } from '../access/index.js'
 import { findStragglers, type Fleet } from './adoptions.js'
+import { IncidentSurvey, type SurveyReads } from './incident-survey.js'
 import { ReportIntake } from './intake.js'
 import { waitingReportBytesMax } from './limits.js'
 import { Listening, reportTickMs } from './listening.js'
@@ -24,6 +25,7 @@ export interface NodeReportsOptions extends Pick<
   'deliveries' | 'doubts' | 'review' | 'signalProblems'
 > {
   readonly present: PresentState
+  readonly reads: SurveyReads
   readonly clock: Pick<Clock, 'wallMs' | 'after'>
   readonly peers: PeerReports
   /** The detector's key, with which this node relays plain reports. */
@@ -52,6 +54,7 @@ export class NodeReports implements Fleet {
   readonly signalProblems: Fleet['signalProblems']
   readonly doubts: Fleet['doubts']
   readonly review: Fleet['review']
+  readonly incidents: IncidentSurvey
   readonly intake: ReportIntake
   readonly sightings: Sightings
   readonly #survey: ReaderSurvey
@@ -76,6 +79,7 @@ export class NodeReports implements Fleet {
     this.deliveries = options.deliveries
     this.signalProblems = options.signalProblems
     this.#survey = new ReaderSurvey(this, present, () => this.#listening.now())
+    this.incidents = new IncidentSurvey(this, options.reads)
     this.sightings = this.#survey.sightings
     this.#listening = new Listening(() => clock.wallMs(), { standsIn: standsInBy(present, clock) })
     this.#relay = new ReportRelay({
@@ -144,7 +148,7 @@ export class NodeReports implements Fleet {
     if (registry.size > 0 && Math.abs(nowMs - this.#sentAtMs) >= heartbeatMs) this.#flushSoon()
     if (Math.abs(nowMs - this.#surveyedAtMs) >= surveyEveryMs) {
       this.#surveyedAtMs = nowMs
-      this.#surveying ??= this.#surveyReaders().finally(() => (this.#surveying = null))
+      this.#surveying ??= this.#runSurveys().finally(() => (this.#surveying = null))
     }
     await Promise.all([this.#advancing, this.#surveying, this.#relay.tick()])
   }
@@ -154,8 +158,9 @@ export class NodeReports implements Fleet {
     this.#cancelFlush?.()
   }
 
-  async #surveyReaders(): Promise<void> {
-    // A node that cannot read its state keeps the last list.
+  async #runSurveys(): Promise<void> {
+    // A node that cannot read its state keeps the last lists.
+    await turns.run(this.incidents.update(this.#listening.now())).catch(() => undefined)
     await turns.run(this.#survey.update()).catch(() => undefined)
     const { own } = this.#survey
     if (own.length === 0) return

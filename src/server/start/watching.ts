@@ -67,6 +67,7 @@ export async function startWatching(
     },
     sources: noticeSources,
     adoption: (changeId) => publicAdoption(machine.reads, units, changeId),
+    incidents: units.incidents,
   })
   stopOrder.set('notifier', notifier)
   notifier.start()
@@ -111,6 +112,7 @@ async function startUnits(
   const known = caches.recent<number, ReturnType<Fleet['deliveries']>>(1)
   const units = new NodeReports({
     present: node.present,
+    reads: machine.reads,
     clock: node.clock,
     peers: node.peerReports,
     review: node.serviceReview,

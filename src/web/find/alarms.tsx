@@ -1,5 +1,6 @@
 /** Conditions that need an operator's attention now. Usually there are none. */
 import { triggerText } from '../../client/review/index.js'
+import { ongoingText } from '../../queries/index.js'
 import { Notice } from '../parts/layout.js'
 import { Time } from '../parts/time.js'
 import { TitleLink } from '../parts/user-text.js'
@@ -7,16 +8,21 @@ import { linkTo } from '../routes.js'
 import { useLive, type StatusView } from '../store.js'
 
 export function Alarms({ status }: { readonly status: StatusView }) {
-  const { verdict, badSignals: signals, unratified, rollouts } = status
+  const { verdict, badSignals: signals, unratified, rollouts, ongoingIncidents } = status
   const incidents = useLive(({ nodeState }) => nodeState?.incidents) ?? []
-  // Signals have rows of their own, with a link.
+  // Signals and incidents have rows of their own, with a link.
   const alarms = verdict.reasons.filter(({ kind }) => kind !== 'bad-signal')
-  const open = incidents.filter(({ state }) => state === 'open')
+  const open = incidents.filter(
+    ({ state, recoveredAt }) => state === 'open' && recoveredAt === undefined,
+  )
+  const ongoing = ongoingIncidents.filter((one) =>
+    open.every(({ changeId }) => changeId !== one.changeId),
+  )
   // An emergency change that can still be ratified in time is listed with the waiting changes instead.
   const overdue = unratified.filter(({ state }) => state === 'overdue')
   const held = rollouts.filter(({ state }) => state === 'held' || state === 'paused')
-  const { notes = [] } = verdict
-  const isCalm = [alarms, signals, open, overdue, held].every(({ length }) => length === 0)
+  const notes = (verdict.notes ?? []).filter(({ kind }) => kind !== 'incident')
+  const isCalm = [alarms, signals, open, ongoing, overdue, held].every(({ length }) => length === 0)
   if (isCalm && notes.length === 0) return null
   return (
     <Notice tone={isCalm ? 'warn' : 'bad'}>
@@ -36,6 +42,12 @@ export function Alarms({ status }: { readonly status: StatusView }) {
           <li key={changeId}>
             <TitleLink of={{ changeId, title }} to="incidents" /> is{' '}
             {trigger === undefined ? 'an open incident.' : `blamed for ${triggerText(trigger)}.`}
+          </li>
+        ))}
+        {ongoing.map((one) => (
+          <li key={one.changeId}>
+            <TitleLink of={one} to={one.state === 'unblamed' ? 'changes' : 'incidents'} />{' '}
+            {ongoingText(one)}. First harm: <Time ms={one.since} isShort />.
           </li>
         ))}
         {overdue.map(({ changeId, title }) => (

@@ -1,6 +1,8 @@
 import { unitReportsTrigger } from '../../approval/index.js'
 import {
+  endedByText,
   escapeLine,
+  isCleanRollback,
   plainWords,
   recoveryTimeText,
   tookText,
@@ -8,7 +10,7 @@ import {
 } from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
 import type { ChangesView, IncidentAnswer, IncidentSignals } from '../../server/admin/index.js'
-import { describeTimeline, type IncidentSummary } from '../../queries/index.js'
+import { describeTimeline, rollbackHarmText, type IncidentSummary } from '../../queries/index.js'
 import { useAnswer } from '../http.js'
 import { Answered, Empty, FailureNote } from '../parts/answered.js'
 import { Badge, Id, type Tone } from '../parts/badge.js'
@@ -62,7 +64,12 @@ export function Incident({ id }: { readonly id: string }) {
 /** A recovery updates an incident without updating its change. */
 export function useIncidentsVersion(): string {
   return useLive(({ nodeState }) => {
-    const recovered = nodeState?.incidents.map(({ recoveredAt }) => recoveredAt)
+    const recovered = nodeState?.incidents.map((one) => [
+      one.recoveredAt,
+      one.awaitsRecovery,
+      one.firstBadAt,
+      one.endedBy,
+    ])
     return [nodeState?.version, recovered].join()
   })
 }
@@ -78,6 +85,7 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
     incident.detections
       .map(({ evidence }) => readEvidence(evidence ?? undefined).stragglers)
       .find(({ length }) => length > 0) ?? []
+  const harm = rollbackHarmText(incident)
   const actions = (
     <>
       {state !== 'rolled-back' && (
@@ -96,13 +104,14 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
   return (
     <div class="incident">
       <PageHeader title={<UserText of={title} />} trail={trail} actions={actions}>
-        <IncidentBadge state={state} />{' '}
+        <IncidentBadge incident={incident} />{' '}
         <span>
           {states[state][2]} {incident.keepsRunning}
         </span>
       </PageHeader>
       <div class="stack">
         <Obstacle incident={incident} />
+        {harm !== undefined && <p class="failure">Note that {harm}.</p>}
         <Figures incident={incident} began={began} />
         <Units changeId={changeId} />
         <div class="incident-columns">
@@ -143,6 +152,7 @@ function Figures({
   readonly began: number
 }) {
   const recovery = recoveryTimeText(incident)
+  const endedBy = endedByText(incident)
   return (
     <Facts
       label="Figures"
@@ -153,6 +163,7 @@ function Figures({
         ['Time to detect', tookText(incident.timeToDetectMs)],
         ['Time to roll back', tookText(incident.timeToRestoreMs)],
         recovery === undefined ? null : ['Time to recover', recovery],
+        endedBy === undefined ? null : ['Ended by', endedBy],
       ]}
     />
   )
@@ -277,7 +288,7 @@ const requests = { rollback: 'a rollback', freeze: 'a freeze' } as const
 
 const states: Readonly<Record<IncidentSummary['state'], readonly [Tone, string, string]>> = {
   open: ['bad', 'open', 'The change was blamed and is still active. It can be rolled back.'],
-  'rolled-back': ['good', 'rolled back', 'The previous values are active again.'],
+  'rolled-back': ['good', 'rolled back', 'The previous values were restored.'],
   frozen: ['warn', 'frozen', 'The change could not be rolled back, so its paths are frozen.'],
   watched: [
     'plain',
@@ -286,10 +297,17 @@ const states: Readonly<Record<IncidentSummary['state'], readonly [Tone, string, 
   ],
 }
 
-export function IncidentBadge({ state }: { readonly state: IncidentSummary['state'] }) {
-  const [tone, word, hint] = states[state]
+export function IncidentBadge({ incident }: { readonly incident: IncidentSummary }) {
+  const [tone, word, hint] = states[incident.state]
+  if (incident.awaitsRecovery === true) {
+    return (
+      <Badge tone="bad" hint={hint}>
+        {word}, not recovered
+      </Badge>
+    )
+  }
   return (
-    <Badge tone={tone} hint={hint}>
+    <Badge tone={tone === 'good' && !isCleanRollback(incident) ? 'warn' : tone} hint={hint}>
       {word}
     </Badge>
   )

@@ -1,4 +1,4 @@
-import { recoveryTimeText, tookText, triggerText } from '../../client/review/index.js'
+import { endedByText, recoveryTimeText, tookText, triggerText } from '../../client/review/index.js'
 import type { IncidentSummary } from '../../queries/index.js'
 import { walk } from '../changes/change-table.js'
 import { Pages } from '../find/pages.js'
@@ -25,7 +25,7 @@ const columns: readonly Column<IncidentSummary>[] = [
       </span>
     ),
   },
-  { title: 'State', of: ({ state }) => <IncidentBadge state={state} /> },
+  { title: 'State', of: (incident) => <IncidentBadge incident={incident} /> },
   { title: 'Detected by', of: ({ trigger }) => triggerText(trigger ?? 'people') },
   { title: 'Started', of: ({ firstBadAt, detectedAt }) => <Age ms={firstBadAt ?? detectedAt} /> },
   { title: 'Time to detect', of: ({ timeToDetectMs }) => tookText(timeToDetectMs), isNumber: true },
@@ -36,12 +36,15 @@ const columns: readonly Column<IncidentSummary>[] = [
   },
 ]
 
-/** Only clusters whose units report get this column. */
-const recovery: Column<IncidentSummary> = {
-  title: 'Time to recover',
-  of: (incident) => recoveryTimeText(incident) ?? '-',
-  isNumber: true,
-}
+/** Only clusters whose units report get these columns. */
+const recovery: readonly Column<IncidentSummary>[] = [
+  {
+    title: 'Time to recover',
+    of: (incident) => recoveryTimeText(incident) ?? '-',
+    isNumber: true,
+  },
+  { title: 'Ended by', of: (incident) => endedByText(incident) ?? '-' },
+]
 
 export function Incidents({ query }: { readonly query: Query }) {
   const version = useIncidentsVersion()
@@ -64,7 +67,7 @@ export function Incidents({ query }: { readonly query: Query }) {
               ) : (
                 <Table
                   label="Incidents"
-                  columns={incidents.some(recoveryTimeText) ? [...columns, recovery] : columns}
+                  columns={incidents.some(recoveryTimeText) ? [...columns, ...recovery] : columns}
                   rows={incidents}
                   keyOf={({ changeId }) => changeId}
                 />

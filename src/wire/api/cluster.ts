@@ -24,6 +24,7 @@ import {
   type Converts,
   type Codec,
 } from './message.js'
+import { ongoingIncident } from './incidents.js'
 import { readerFinding } from './readers.js'
 import { runningRollout } from './rollout.js'
 import type { StatusView } from './types.js'
@@ -156,6 +157,7 @@ const status = answer(() => v1.StatusResponse, {
   clockProblem: orNull(text),
   olderReadersAt: optional(list(text)),
   readers: optional(list(readerFinding)),
+  ongoingIncidents: optional(list(ongoingIncident)),
   auditLog: orNull(auditLog),
   certificates: list(certificate),
 }) satisfies Codec<StatusView>

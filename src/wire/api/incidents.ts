@@ -3,6 +3,7 @@ import type {
   IncidentStep,
   IncidentSummary,
   IncidentView,
+  OngoingIncident,
 } from '../../queries/index.js'
 import { countersign } from '../protobuf.js'
 import {
@@ -42,6 +43,9 @@ const summary = message(() => v1.IncidentSummary, {
   recoveredAt: optional(uint64),
   timeToRecoverMs: explicit(uint64),
   awaitsRecovery: optional(flag),
+  endedBy: optional(text),
+  endedByChange: optional(text),
+  failedWith: optional(text),
 }) satisfies Converts<IncidentSummary>
 
 const step = message(() => v1.IncidentStep, {
@@ -90,6 +94,15 @@ const incident = message(() => v1.Incident, {
     }),
   ),
 }) satisfies Converts<IncidentView>
+
+export const ongoingIncident = message(() => v1.OngoingIncident, {
+  changeId: text,
+  title: text,
+  state: text,
+  since: uint64,
+  failing: number,
+  silent: number,
+}) satisfies Converts<OngoingIncident>
 
 export const incidentsMethods = {
   list: unary(

@@ -95,6 +95,7 @@ const adoption = message(() => v1.Adoption, {
   complete: as('isComplete', flag),
   waitsFor: optional(text),
   nextSteps: optional(list(text)),
+  isOverwritten: optional(flag),
 }) satisfies Converts<Adoption>
 
 export const reportMethods = {

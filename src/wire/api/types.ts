@@ -2,7 +2,7 @@
  * API types that are not views of the state machine. The package exports them, so they are written out here,
  * independent of generated code. The compiler checks the message declarations against them.
  */
-import type { RunningRollout, WaitingReview } from '../../queries/index.js'
+import type { OngoingIncident, RunningRollout, WaitingReview } from '../../queries/index.js'
 import type { ChangeState } from '../../approval/index.js'
 import type { Envelope } from '../../signing/index.js'
 
@@ -103,6 +103,8 @@ export interface StatusView {
   readonly olderReadersAt?: readonly string[]
   /** The readers that cannot follow, or are old. Absent if there are none. */
   readonly readers?: readonly ReaderFinding[]
+  /** The incidents that are not over. Absent if there are none. */
+  readonly ongoingIncidents?: readonly OngoingIncident[]
   /** Null below the feature level that adds the audit log. */
   readonly auditLog: AuditLogStatusView | null
   /** The certificates of this node, the CA, and the peers seen so far; empty from older builds. */

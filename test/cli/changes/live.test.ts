@@ -98,6 +98,20 @@ await t.test('show and a wait give the way on, once', async (t) => {
   t.match((await cs(`show ${id}`, stuck)).stdout, '  next        Start\\u{1b} a unit.\n')
   const { stderr } = await cs(`show ${id} --wait 1d`, stuck, stuck, adoption(3))
   t.equal(stderr.match(/ a unit/g)?.length, 1)
+  const live = adoption(3, [], { nextSteps: ['A host is lost.'] })
+  t.match(await cs(`show ${id} --wait 1d`, live), { exit: 0, stderr: /A host is lost/ })
+  t.match((await cs(`show ${id}`, { ...live, ...adoption(0) })).stdout, 'A host is lost.')
+  const undone = await activate('--set /prod/stopped=1')
+  const stopped = { ...partly, of: 'rollback', nextSteps: ['It has stopped.'] } as const
+  for (const line of [
+    `rollback ${undone} --as bob --wait 0`,
+    `show ${undone} --wait 1d`,
+    `show ${undone}`,
+    `incident show ${undone}`,
+  ]) {
+    const ran = await cs(line, stopped)
+    t.match(ran.stdout + ran.stderr, 'It has stopped', line)
+  }
 })
 
 await t.test('signing commands wait, and --json stays one line', async (t) => {

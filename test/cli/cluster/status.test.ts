@@ -13,6 +13,7 @@ const lone = await loneMachine(path.join(workingDirectory, '.countersign'))
 const addresses = [1, 2, 3].map((number) => `127.0.41.${number}:7200`)
 
 let options: readonly string[] = []
+let ongoingIncidents: StatusView['ongoingIncidents'] = []
 let joined: readonly string[] = []
 let featureLevel: number = featureLevelMax
 let builds: readonly Pick<StatusView, 'version' | 'commit'>[] = []
@@ -44,6 +45,7 @@ function statusWith(...roles: readonly StatusView['role'][]) {
       isolated: [],
       health: [],
       badSignals: [],
+      ongoingIncidents,
       timeHeldBack: null,
       clockProblem: null,
       setBack: [],
@@ -150,3 +152,34 @@ await t.test('nodes with different builds are named, and the cluster stays healt
     { version: '0.2.0', commit: null, nodes: ['node-2'] },
   ])
 })
+
+await t.test(
+  'an incident is named once, with a command that works, and fails no check',
+  async (t) => {
+    const cs = (line: string) => run(line.split(' '), { workingDirectory, client: lone })
+    const proposed = await cs('propose --as alice --title Pool --set /prod/pool=2 --yes --json')
+    const changeId = String(proposed.json.result['changeId'])
+    for (const by of ['bob', 'carol']) await cs(`approve ${changeId} --as ${by} --yes`)
+    ongoingIncidents = [
+      { changeId, title: 'Po\u001bol', state: 'unblamed', since: 1, failing: 2, silent: 1 },
+    ]
+    t.teardown(() => {
+      ongoingIncidents = []
+      options = []
+    })
+    options = ['--check']
+    const { exit, stdout } = await statusWith('leader', 'follower', 'follower')
+    t.equal(exit, 0)
+    t.match(stdout, /^The nodes work, but an incident is not over/)
+    t.equal(stdout.match(/has 2 failing units and 1 silent unit/g)?.length, 1)
+    t.match(stdout, 'Po\\u{1b}ol')
+    const [, advised = ''] = /`countersign\s([^`]+)`/.exec(stdout) ?? []
+    t.match(await cs(advised.replace(/\s+/g, ' ')), { exit: 0, stdout: /Pool/ })
+    options = ['--json']
+    const { result } = (await statusWith('leader', 'follower', 'follower')).json
+    t.match(result, {
+      ongoingIncidents,
+      verdict: { state: 'healthy', notes: [{ kind: 'incident' }] },
+    })
+  },
+)

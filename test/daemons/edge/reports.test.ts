@@ -27,6 +27,7 @@ async function reporting(t: Test) {
   let edges = 0
   const wallMs = (): number => harness.now + passedMs
   const units = new NodeReports({
+    reads: harness.machine.reads,
     present: node.present,
     clock: { wallMs, after: () => () => undefined },
     peers: { ids: () => [], send: () => true, listen: () => undefined },

@@ -13,6 +13,8 @@ import { Notifier, type NotifierOptions } from '../../../src/node/notifications/
 import { reportsPatienceMs } from '../../../src/node/notifications/limits.js'
 import { bodyOf } from '../../../src/node/notifications/formats/formats.js'
 import type { NoticeType } from '../../../src/node/notifications/notice.js'
+import { noUnits } from '../../../src/server/reports/index.js'
+import { IncidentScene } from '../../support/incident-scene.js'
 import { noticeSources } from '../../../src/server/start/notice-sources.js'
 import { webhookAt, type Webhook } from '../../../src/node/notifications/webhook.js'
 import type { AppliedListener, ConfigReads, PeerNotices } from '../../../src/node/ports/index.js'
@@ -60,6 +62,7 @@ class Told {
     types: readonly NoticeType[] = webhookEvents.filter((type) => !type.startsWith('change.')),
     peers = noPeers,
     disk: NotifierOptions['disk'] = { saved: [], save: () => Promise.resolve() },
+    incidents = noUnits.incidents,
   ) {
     this.harness = harness
     this.clock.skewMs = harness.machine.logTime - startMs
@@ -96,6 +99,7 @@ class Told {
     }
     this.notifier = new Notifier({
       turns,
+      incidents,
       adoption: () =>
         Promise.resolve(adoption(0, [], { waitsFor: 'the watched signal lag has no data' })),
       node: node as unknown as NotifierOptions['node'],
@@ -442,6 +446,54 @@ await t.test('a rollback for failed units names them, without their reasons', as
   ])
   await told.notifier.stop()
   hook.close()
+})
+
+async function unwellScene() {
+  const hook = await receiver((_, response) => ok(response))
+  const scene = new IncidentScene()
+  const changeId = await scene.finished()
+  const told = new Told(scene.harness, hook, ['incident.open'], noPeers, undefined, scene.survey)
+  /** Returns the texts of all notices so far. */
+  async function after(seconds: number): Promise<readonly string[]> {
+    for (let passed = 0; passed < seconds; passed++) {
+      await scene.pass(1)
+      await told.until(() => told.clock.wallMs() >= scene.now, 500)
+    }
+    return hook.received.map(({ body }) => body.text)
+  }
+  async function end(): Promise<void> {
+    await told.notifier.stop()
+    hook.close()
+  }
+  return { scene, changeId, after, end }
+}
+
+await t.test(
+  'a unit that is lost again and again is told once, and failing units once more',
+  async (t) => {
+    const { scene, after, end } = await unwellScene()
+    t.teardown(end)
+    scene.fail('a', 'silent')
+    t.same(await after(15), [])
+    for (let again = 0; again < 3; again++) {
+      t.match(await after(30), { length: 1, 0: /has 1 silent unit, and is still active/ })
+      scene.run('a')
+      await after(30)
+      scene.fail('a', 'silent')
+    }
+    scene.fail('b')
+    t.match(await after(60), { length: 2, 1: /has 1 failing unit and 1 silent unit/ })
+  },
+)
+
+await t.test('a rollback that harms is told once', async (t) => {
+  const { scene, changeId, after, end } = await unwellScene()
+  t.teardown(end)
+  scene.rollBack(changeId)
+  await after(2)
+  scene.fail('a')
+  t.match(await after(30), [/was rolled back, but has 1 failing unit/])
+  t.equal((await after(90)).length, 1)
 })
 
 /** What its author hears of each change: event and text, by the id of the change. */

@@ -49,6 +49,7 @@ function twoNodes() {
   const listeners = new Map<string, (from: string, passed: PassedReports) => void>()
   const start = (id: string, other: string): NodeReports =>
     new NodeReports({
+      reads: harness.machine.reads,
       present,
       clock,
       key: id === 'a' ? signerOf('alice') : null,

@@ -352,7 +352,7 @@ await t.test('failed units roll it back, and the incident lasts until they recov
 })
 
 await t.test('a rollback by one person claims only the times that were measured', async (t) => {
-  function incidentAfter(fields: JsonObject) {
+  function incidentAfter(fields: JsonObject, restoreMs?: number) {
     const { harness, changeId, say } = started()
     for (const node of [1, 2]) say(node, selecting(['shop-1']))
     harness.tick(2 * minute)
@@ -361,11 +361,11 @@ await t.test('a rollback by one person claims only the times that were measured'
       say(node, { verdict: 'recovered', since: harness.now + 700, ...fields })
     const incident = harness.machine.reads.incident(changeId)
     const { state, timeToRestoreMs, awaitsRecovery } = incident ?? {}
-    t.same([state, timeToRestoreMs, awaitsRecovery], ['rolled-back', undefined, undefined])
+    t.same([state, timeToRestoreMs, awaitsRecovery], ['rolled-back', restoreMs, undefined])
     return { rolledBackAt: harness.now, text: incident && recoveredText(incident) }
   }
   const { rolledBackAt, text } = incidentAfter({})
   t.match(text, /^after 2m.*, counted from the activation$/)
-  t.equal(incidentAfter({ harmedAt: rolledBackAt - 2000 }).text, 'after 2.7s')
+  t.equal(incidentAfter({ harmedAt: rolledBackAt - 2000 }, 2000).text, 'after 2.7s')
   t.equal(incidentAfter({ counts: { reached: 0, applied: 0, failed: 0 } }).text, undefined)
 })

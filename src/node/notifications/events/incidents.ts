@@ -2,11 +2,17 @@ import { unitReportsTrigger } from '../../../approval/index.js'
 import { keepsRunningText } from '../../../describe/index.js'
 import { shortId } from '../../../base/short-id.js'
 import { readEvidence } from '../../../incidents/index.js'
-import type { IncidentSummary, IncidentView } from '../../../queries/index.js'
+import {
+  endingText,
+  rollbackHarmText,
+  type IncidentSummary,
+  type IncidentView,
+} from '../../../queries/index.js'
 import { detachedIn, type ChangeFacts } from '../change-facts.js'
-import { noticeLifeMs, patienceMs, unitsNamedMax } from '../limits.js'
+import { noticeLifeMs, patienceMs } from '../limits.js'
 import { changeNotice, type Notice, type NoticeScan, type NoticeType } from '../notice.js'
-import { say, unquoted, type Phrase } from '../phrase.js'
+import { say, type Phrase } from '../phrase.js'
+import { someUnits } from './units.js'
 
 export function ofIncident(scan: NoticeScan, incident: IncidentSummary): readonly Notice[] {
   const { reads, nowMs } = scan
@@ -26,16 +32,12 @@ export function ofIncident(scan: NoticeScan, incident: IncidentSummary): readonl
       to: type === 'incident.recovered' ? [] : subject.authors,
     }))
   if (state === 'rolled-back') {
-    const { recoveredAt, timeToRecoverMs = 0 } = incident
-    const seconds = (timeToRecoverMs / 1000).toFixed(1)
+    const { recoveredAt } = incident
     const recovered =
       recoveredAt === undefined
         ? []
-        : noticeFor(
-            'incident.recovered',
-            { index: beganIndex, at: recoveredAt },
-            (name) =>
-              say`${name} is undone: its units run the old values again, after ${seconds} s.`,
+        : noticeFor('incident.recovered', { index: beganIndex, at: recoveredAt }, (name) =>
+            recoverySentence(name, incident),
           )
     if (endedAt === undefined || endedAt < nowMs - noticeLifeMs) return recovered
     const { timeline = [], detections = [] } = reads.incident(changeId) ?? {}
@@ -68,13 +70,17 @@ export function ofIncident(scan: NoticeScan, incident: IncidentSummary): readonl
   )
 }
 
-/** Leaves out the units' reasons, which may quote values, and names that a chat program could read as markup. */
+function recoverySentence(name: Phrase, incident: IncidentSummary): Phrase {
+  const { firstBadAt, timeToRecoverMs = 0 } = incident
+  const seconds = (timeToRecoverMs / 1000).toFixed(1)
+  const from = firstBadAt === undefined ? ', counted from the activation' : ''
+  const ending = endingText(incident) ?? 'its units are healthy without it'
+  const harm = rollbackHarmText(incident)
+  const remark = harm === undefined ? '' : ` Note that ${harm}.`
+  return say`${name} is undone. Its incident ended after ${seconds} s${from}: ${ending}.${remark}`
+}
+
 function failedUnits(detections: IncidentView['detections']): Phrase {
   const detection = detections.find(({ trigger }) => trigger === unitReportsTrigger)
-  if (detection === undefined) return []
-  const named = readEvidence(detachedIn(detection))
-    .stragglers.filter(({ unit }) => /^[\w.-]{1,64}$/.test(unit))
-    .slice(0, unitsNamedMax)
-    .map(({ unit, state }) => `${unit} (${state})`)
-  return named.length === 0 ? [] : say` Among the units: ${unquoted(named.join(', '))}.`
+  return detection === undefined ? [] : someUnits(readEvidence(detachedIn(detection)).stragglers)
 }
