@@ -93,6 +93,8 @@ export const steps = [
   slowTests('the command line', cost.medium, ['test/cli/'], { paths: under('src', 'cli/ client/ describe/ provisioning/') }),
   slowTests('daemons', cost.medium, ['test/daemons/', ...processes('edge exec witness deployments older-readers')], {
     paths: [...gate, ...under('src', 'daemons/ cli/daemons/ cli/kubernetes/ client/config/ client/follow/ client/unit/')] }),
+  slowTests('the file agent with real servers', cost.medium, processes('agent-servers'), {
+    tools: ['nginx', 'haproxy'], paths: under('src', 'daemons/file-agent/ client/unit/') }),
   slowTests('services', cost.medium, processes('service-record services-review stopped-readers'), {
     paths: under('src', 'cli/daemons/ cli/join/ node/analysis/services/ server/reports/') }),
   slowTests('the first week', cost.medium, processes('first-week'), { paths: ['docs/first-week.md', 'src/cli/join/'] }),

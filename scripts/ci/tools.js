@@ -12,6 +12,7 @@ export const tools = {
   systemd: { probe: 'command -v systemd-analyze', debian: 'systemd' },
   ssh: { probe: 'command -v ssh-agent', debian: 'openssh-client' },
   nginx: { probe: 'command -v nginx /usr/sbin/nginx', debian: 'nginx-light' },
+  haproxy: { probe: 'command -v haproxy /usr/sbin/haproxy', debian: 'haproxy' },
   java: { probe: 'command -v javac', debian: 'default-jdk-headless' },
   yaml: { probe: '/usr/bin/python3 -c "import yaml"', debian: 'python3-yaml' },
   protoc: { probe: 'command -v protoc', debian: 'protobuf-compiler' },

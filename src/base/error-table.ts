@@ -615,7 +615,7 @@ const rows = {
     { exit: 18, retryable: true },
   ),
   RELOAD_FAILED: conflict(
-    'A service rejected its new files, and keeps the old ones. Read the output of its command above, then correct the value or the template.',
+    'A service did not load its new files. Read the output of its command above, then correct the value or the template.',
   ),
   ROLLOUT_FAILED: conflict(
     'Kubernetes refused a release, or its workloads did not become ready. A part of it may be applied. Remove the cause that the message names, or roll the change back.',
@@ -624,7 +624,7 @@ const rows = {
     'A value does not have the type that a service expects, so the service uses its default. Correct the value, or the default in the service.',
   ),
   VALUES_REFUSED: conflict(
-    'The `validate` function of a service has refused new values. The service keeps its last good ones, or cannot start if it has none. Roll the change back, or correct the value.',
+    'The `validate` function of a service, or the check of its file agent, has refused new values. The service keeps its last good ones, or cannot start if it has none. Roll the change back, or correct the value.',
   ),
   VALUES_REVERTED: conflict(
     'A service lost the cluster right after it applied a change, and went back to the values before it. Check whether the change cuts the connection; if so, roll it back.',

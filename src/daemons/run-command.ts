@@ -8,6 +8,8 @@ export interface TimedCommand {
   readonly timeoutMs: number
 }
 
+export const isTimeout = (failure: string): boolean => failure.startsWith('timed out')
+
 /** Runs without a shell, by default with output to stderr. Returns null on success, or a description of the failure. */
 export function runCommand(
   { program, parameters, folder, timeoutMs }: TimedCommand,

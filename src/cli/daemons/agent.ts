@@ -129,9 +129,9 @@ function checkOption(flags: string, meaning: string): Option {
 }
 
 const remarks = `
-It writes only verified values. If a reload fails, it restores the previous
-files. With --json each event is one line; result.event is placed, kept, reverted,
-resuming or fresh. With --as it reports what it has applied or refused.
+It writes only verified values. If the plan's check or the service rejects them,
+the previous files stay. With --json each event is one line; result.event is placed,
+kept, failing, reverted, resuming or fresh. With --as it reports to the cluster.
 Plan and templates: docs/file-agent.md
 
 A plan with release applies a target's release with kubectl; result.event is

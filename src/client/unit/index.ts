@@ -5,8 +5,8 @@ export { Reporter, type DatedProblem } from './reporter.js'
 export { withinTime } from './time.js'
 export { keptValuesIn, type KeptValues, type Service } from './service.js'
 export { Uptake } from './uptake.js'
-export type { PastSource } from './past-writes.js'
-export { faultOf } from './hold-back.js'
+export { PastWrites, type PastSource } from './past-writes.js'
+export { faultOf, holdBack, type HoldBackOptions } from './hold-back.js'
 export {
   isUnset,
   Values,

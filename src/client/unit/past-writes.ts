@@ -6,6 +6,7 @@ import { deliveredAt, type Reader } from '../../approval/index.js'
 import { decodeReceiptFile, deliveryIn } from '../../audit/receipt/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
+import type { Json } from '../../signing/index.js'
 import { valueOf, type CountersignClient, type TrustOptions } from '../index.js'
 import { Proofs, type ProvenWrites } from '../proofs.js'
 import { lookUpMsMax } from './limits.js'
@@ -93,6 +94,20 @@ export class PastWrites {
     // An emergency can replace a write that is still in its stages.
     const isSkipped = undoes !== undefined || earlier.deliveredAt === undefined
     return isSkipped ? this.before(earlier) : this.#throughRollbacks(earlier)
+  }
+
+  /** Returns the rollback that last took this value from the path, or the last of several in a row. Undefined is no value. */
+  async rollbackOf(path: string, value: Json | undefined): Promise<PastWrite | undefined> {
+    const held = value === undefined ? null : { value, revision: 0 }
+    const history = (await this.#history(path, 0, newerWritesMax)) ?? []
+    const at = history.findIndex(({ content }) => isSame(versionOf(content, 0), held))
+    let rollback: PastWrite | undefined
+    for (const { changeId, modRevision } of history.slice(0, Math.max(0, at)).reverse()) {
+      const write = await this.#writeIn(changeId, path, modRevision)
+      if (typeof write === 'string' || write.undoes === undefined) break
+      rollback = write
+    }
+    return rollback
   }
 
   /** Reports whether, by a node's word, the path was written before this revision. */

@@ -5,6 +5,8 @@ import type { SettledEvent } from '../../client/follow/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import {
   faultOf,
+  holdBack,
+  type HoldBackOptions,
   reachOf,
   type PastSource,
   Uptake,
@@ -15,9 +17,16 @@ import {
 import { textsIn, Undeliverable } from '../../formats/settings/deliver.js'
 import { askHealth } from '../health.js'
 import { runCommand } from '../run-command.js'
+import { Fallback } from './fallback.js'
 import { createReporter, type Installer, type InstallerOptions } from './installer.js'
 import type { Configuration } from './memory.js'
-import { putInPlace, RefusedBefore } from './put-in-place.js'
+import {
+  putInPlace,
+  recover,
+  RefusedBefore,
+  restoreMissing,
+  type Unloaded,
+} from './put-in-place.js'
 import { readModeOf, type Plan, type Reload } from './read-plan.js'
 import {
   emptyRefusal,
@@ -27,6 +36,10 @@ import {
   type OpenedValues,
 } from './render-files.js'
 import { ServiceWatch } from './service-watch.js'
+import { Validator, type Objection } from './validator.js'
+
+/** A service that is down loses nothing by a reload, and its report should soon say that it is up again. */
+const reloadAgainMs = 5_000
 
 /** After a failed install the previous files stay, and the install is retried with backoff. */
 export class FileInstaller implements Installer {
@@ -34,12 +47,17 @@ export class FileInstaller implements Installer {
   readonly #reporter: Reporter | undefined
   readonly #uptake: Uptake
   readonly #watch: ServiceWatch
+  readonly #fallback: Fallback
+  readonly #validator: Validator | undefined
+  readonly #holdBack: HoldBackOptions | undefined
+  #unloaded: Unloaded | undefined
   #last: Configuration | null = null
   #isDue = false
   #isFailedRun = false
   #failure: CountersignError | null = null
   #secrets: readonly string[] = []
   #warnings: ReadonlySet<string> = new Set()
+  #installed: Promise<void> = Promise.resolve()
   #kept: Promise<void> = Promise.resolve()
   #pauseMs = 0
   #retryAtMs = Infinity
@@ -59,6 +77,13 @@ export class FileInstaller implements Installer {
       readMode: readModeOf(plan),
       secrets: () => this.#secrets,
     })
+    this.#fallback = new Fallback(plan, memory)
+    this.#validator = plan.check && new Validator(plan.check, options)
+    this.#holdBack = past && {
+      ...past,
+      isRead: (path) => isAtOrBelow(path, past.prefix),
+      findFault: (values) => faultOf(() => this.#tryRendering(configurationOf(values))),
+    }
     const afterMs = isOnce ? undefined : plan.revertAfterMs
     this.#uptake = new Uptake({
       kept: this.#isUnit() ? memory.accepted : null,
@@ -70,16 +95,13 @@ export class FileInstaller implements Installer {
         past && (plan.reload ?? plan.health)
           ? this.#reporter?.takeTurns(past.client, { isInPlace: false, note: warn })
           : undefined,
-      holdBack: past && {
-        ...past,
-        isRead: (path) => isAtOrBelow(path, past.prefix),
-        findFault: (values) => faultOf(() => this.#tryRendering(configurationOf(values))),
-      },
+      holdBack: this.#holdBack,
       revert: afterMs === undefined ? undefined : { afterMs, reach: reachOf(aside) },
     })
     const check = isOnce || this.#reporter === undefined ? undefined : plan.health
     this.#watch = new ServiceWatch({
       ask: check && (() => askHealth(check, variables)),
+      revision: this.#uptake.running.revision,
       startMs: plan.startMs,
       runsWith: (revision, failure) => {
         this.#uptake.runsWith(revision, failure)
@@ -91,6 +113,8 @@ export class FileInstaller implements Installer {
 
   async start(configuration: Configuration, isReached: boolean): Promise<void> {
     if (!this.#options.isOnce) this.#reporter?.start()
+    if (isReached) await this.#noteRollbacks(configuration)
+    await recover(this.#options.memory, this.#options.warn)
     this.#receive(configuration)
     this.#isDue = false
     await this.#uptake.start({ isReached })
@@ -98,13 +122,19 @@ export class FileInstaller implements Installer {
   }
 
   async use(configuration: Configuration, event: SettledEvent): Promise<void> {
-    if (configuration !== this.#last) this.#receive(configuration, event)
+    if (configuration !== this.#last) {
+      await this.#noteRollbacks(configuration, event)
+      this.#receive(configuration, event)
+    }
     if (!event.isSettled) return
     const again = this.#options.wallMs() >= this.#retryAtMs
     const isAttempt = again || this.#isDue
     this.#isDue = false
+    if (isAttempt) this.#validator?.forget()
     await this.#uptake.take({ again, isReached: event.kind !== 'resuming' })
-    if (isAttempt || this.#failure !== null) this.#planRetry()
+    // An attempt that has waited for its turn ends between two events.
+    const isUnplanned = this.#retryAtMs === Infinity
+    if (isAttempt || isUnplanned || this.#failure !== null) this.#planRetry()
   }
 
   async stop(): Promise<void> {
@@ -112,12 +142,22 @@ export class FileInstaller implements Installer {
     this.#watch.interrupt()
     await this.#kept
     // A single run that has only held a change back must leave, or later stages would wait for it.
-    const hasLeft = !this.#isFailedRun || this.#uptake.problem === undefined
+    const hasLeft = !this.#isFailedRun || (this.#uptake.problem ?? this.#unloaded) === undefined
     await this.#reporter?.stop({ hasLeft })
   }
 
   #isUnit(): boolean {
     return this.#reporter !== undefined || this.#options.plan.revertAfterMs !== undefined
+  }
+
+  async #noteRollbacks({ values }: Configuration, event?: SettledEvent): Promise<void> {
+    // Not every installation is begun by the watch, and one that runs now may be placing what is rolled back.
+    await this.#installed.catch(() => undefined)
+    if (event?.kind === 'batch') {
+      this.#fallback.noteRollback(event.rolledBack, this.#last?.values ?? values, values)
+    } else if (this.#holdBack) await this.#fallback.findMissedRollbacks(values, this.#holdBack)
+    const files = await this.#fallback.files()
+    if (files !== undefined) this.#options.memory.learnFallback(files)
   }
 
   #receive(configuration: Configuration, event?: SettledEvent): void {
@@ -144,17 +184,19 @@ export class FileInstaller implements Installer {
   /** Throws a failure that ends the agent, and otherwise plans the next attempt. */
   #planRetry(): void {
     const { memory, wallMs, isOnce, warn } = this.#options
-    const failure = this.#failure
+    const failure = this.#failure ?? this.#unloaded?.error ?? null
+    const isDown =
+      this.#failure === null && this.#unloaded?.isTimeout === false && !this.#watch.isRejecting
     this.#failure = null
     this.#isFailedRun = isOnce && failure !== null && !(failure instanceof RefusedBefore)
     if (isOnce && failure instanceof RefusedBefore) warn(failure)
     else if (failure !== null && (isOnce || failure.code === 'INTERNAL')) throw failure
-    if (failure === null && memory.isKept) {
+    if (failure === null && memory.isKept && this.#validator?.hasRefused !== true) {
       this.#retryAtMs = Infinity
       return
     }
     this.#pauseMs = Math.min(Math.max(10_000, this.#pauseMs * 2), 600_000)
-    this.#retryAtMs = wallMs() + this.#pauseMs
+    this.#retryAtMs = wallMs() + (isDown ? reloadAgainMs : this.#pauseMs)
   }
 
   #service(): Service {
@@ -162,14 +204,12 @@ export class FileInstaller implements Installer {
     return {
       isRepeatable: false,
       accept: (candidate) =>
-        this.#install(configurationOf(candidate)).catch((thrown: unknown) => {
+        (this.#installed = this.#install(candidate)).catch((thrown: unknown) => {
           this.#failure = CountersignError.from(thrown)
-          const { revision } = this.#uptake.running
-          if (revision > 0) this.#watch.follow(revision)
           throw this.#failure
         }),
       use: ({ revision }) => {
-        this.#watch.follow(revision)
+        this.#follow(revision)
         // The service has the values already, so its report does not wait for the disk.
         this.#kept = this.#keep()
         return Promise.resolve()
@@ -179,6 +219,9 @@ export class FileInstaller implements Installer {
         if (!isOnce) warn(text)
       },
       problem: (error) => {
+        // A failed attempt may have interrupted the health checks.
+        const { revision } = this.#uptake.running
+        if (revision > 0) this.#follow(revision)
         if (error.cause instanceof Undeliverable) {
           // Programs that read these events know the fault by its own code.
           const { message, details, cause } = error
@@ -193,13 +236,69 @@ export class FileInstaller implements Installer {
     }
   }
 
+  #follow(revision: number): void {
+    if (!this.#options.memory.isReloadDue) this.#unloaded = undefined
+    if (this.#unloaded === undefined) this.#watch.follow(revision)
+    else this.#watch.markUnloaded(revision, String(this.#unloaded.error.details['why']))
+  }
+
   /** Throws what an install of these values would, before it writes anything. */
   async #tryRendering(configuration: Configuration): Promise<void> {
     const { plan, memory } = this.#options
-    for (const file of renderFiles(plan, await openValues(plan, configuration))) {
+    const files = renderFiles(plan, await openValues(plan, configuration))
+    for (const file of files) {
       if (isEmptyByMistake(file) && (memory.taken(file.to)?.toString().trim() ?? '') !== '')
         throw new Undeliverable(emptyRefusal(file.to), { paths: file.template.reads })
     }
+    const objection = await this.#validator?.objectTo(files, configuration.values)
+    if (objection && objection.kind !== 'unusable') throw this.#blame(objection, configuration)
+  }
+
+  /** A rollback is never blamed, because holding it back would bring a still older value. */
+  #blame({ kind, error }: Objection, { values }: Configuration): Undeliverable {
+    const { plan, memory } = this.#options
+    const isFutile = kind === 'unconfirmed' && this.#validator?.isHopeless === true
+    const paths = isFutile ? [] : this.#fallback.changedIn(values)
+    return new Undeliverable(error, {
+      paths,
+      whole: memory.placed.size === 0 ? plan.prefix : undefined,
+    })
+  }
+
+  /** Throws if the plan's check refuses the files, unless the service would be left without any. */
+  async #validate(
+    candidate: ValuesView,
+    opened: OpenedValues,
+    warn: (text: string) => void,
+  ): Promise<void> {
+    if (this.#validator === undefined) return
+    const { plan, memory } = this.#options
+    const files = renderFiles(plan, opened)
+    const objection = await this.#validator.objectTo(files, opened.values)
+    if (objection === null) return
+    const { kind, error, text } = objection
+    if (kind === 'unusable' || (kind === 'unconfirmed' && !(await this.#canHoldBack(candidate)))) {
+      warn(`${text} Installing the files without it. See check in the plan.`)
+      return
+    }
+    warn(text)
+    const mayStart = (await restoreMissing(memory, files)) && plan.reload === undefined
+    throw mayStart
+      ? new RefusedBefore(error.code, error.message, { details: error.details })
+      : error
+  }
+
+  async #canHoldBack(candidate: ValuesView): Promise<boolean> {
+    if (this.#holdBack === undefined) return false
+    const held = await holdBack(this.#holdBack, candidate, undefined).catch(() => undefined)
+    return held !== undefined && held.changes.length > 0
+  }
+
+  /** The service may have ended since its last check. One that is known to be down is not asked, so no fix waits. */
+  async #isHealthy(): Promise<boolean> {
+    const { plan, variables } = this.#options
+    if (plan.health === undefined || this.#watch.isDown) return false
+    return (await askHealth(plan.health, variables, 'ignore')) === null
   }
 
   /** A warning is printed once for as long as it applies, and not with every change. */
@@ -226,30 +325,40 @@ export class FileInstaller implements Installer {
    * Writes the files and reloads, and remembers the configuration even if that fails. On a signal the agent first
    * finishes the reload, or restores the previous files. A second signal ends it at once; the next start restores them.
    */
-  async #install(configuration: Configuration): Promise<void> {
-    const { plan, memory, variables, onInterrupt, report, warn } = this.#options
+  async #install(candidate: ValuesView): Promise<void> {
+    const { revision, values: offered } = configurationOf(candidate)
+    const values = this.#fallback.withoutRolledBack(offered, this.#last?.values ?? offered)
+    const { plan, memory, variables, isOnce, onInterrupt, report, warn } = this.#options
     const run = (reload: Reload): Promise<string | null> => runCommand(reload, variables)
     const done = onInterrupt(() => {
       done()
       warn(`Stopping when ${plan.service} has its files. Interrupt again to stop now.`)
     })
     // After a start without the cluster, the watch must bring a change that is held back once more.
-    memory.learn({
-      ...configuration,
-      revision: Math.min(configuration.revision, this.#uptake.completeUpTo),
-    })
+    memory.learnCandidate({ values, revision: Math.min(revision, this.#uptake.completeUpTo) })
     this.#failure = null
     const beforeWrite = (): void => {
       this.#watch.interrupt()
     }
     try {
-      const opened = await openValues(plan, configuration)
+      const opened = await openValues(plan, { revision, values })
       this.#secrets = secretsIn(opened)
-      const files = await putInPlace({ plan, memory, run, beforeWrite }, opened, this.#newWarner())
+      const warnOnce = this.#newWarner()
+      await this.#validate(candidate, opened, warnOnce)
+      const fallback = await this.#fallback.files()
+      const how = { plan, memory, run, beforeWrite, fallback, isHealthy: () => this.#isHealthy() }
+      const { files, unloaded } = await putInPlace(how, opened, warnOnce)
+      memory.learnPlaced()
+      const isRepeated =
+        files.length === 0 && unloaded !== undefined && this.#unloaded !== undefined
+      this.#unloaded = unloaded
       await memory.keep().catch((thrown: unknown) => {
         warn(CountersignError.from(thrown))
       })
-      report({ event: 'placed', revision: configuration.revision, files })
+      // A single run ends with the failure.
+      if (isRepeated || (isOnce && unloaded !== undefined)) return
+      report({ event: 'placed', revision, files })
+      if (unloaded !== undefined) report({ event: 'failing', revision, error: unloaded.error })
     } catch (thrown) {
       // Ignore a failure to save the state: the original error is more useful.
       await memory.keep().catch(() => undefined)

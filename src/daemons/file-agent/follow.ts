@@ -14,7 +14,7 @@ import { FileInstaller } from './file-installer.js'
 import type { Installer, InstallerOptions } from './installer.js'
 import { prefixWithLayout, rememberedPrefix } from './layouts-above.js'
 import { Memory, type Configuration } from './memory.js'
-import { putBack } from './put-in-place.js'
+import { recover } from './put-in-place.js'
 import { readModeOf, type Plan } from './read-plan.js'
 
 interface AgentOptions extends InstallerOptions {
@@ -27,7 +27,6 @@ interface AgentOptions extends InstallerOptions {
   readonly createInstaller?: ((options: InstallerOptions, end: () => void) => Installer) | undefined
 }
 
-/** Also restores the files of an interrupted update. If that fails, it is retried before the next write. */
 export async function openMemory(
   plan: Plan,
   clusterId: string,
@@ -35,15 +34,8 @@ export async function openMemory(
 ): Promise<Memory> {
   const memory = await Memory.open(plan.memory, [clusterId, plan.prefix])
   if (memory.loss !== null) warn(`${plan.memory} ${memory.loss}. Starting without it.`)
-  if (memory.former.length === 0) return memory
-  const why = 'The last run stopped in the middle of an update'
-  try {
-    await putBack(memory)
-    warn(`${why}. Restored the previous files.`)
-  } catch (thrown) {
-    const { code, message, details } = CountersignError.from(thrown)
-    warn(new CountersignError(code, `${why}. ${message}`, { details }))
-  }
+  // The last run may have reloaded the service with files that will now be replaced.
+  if (memory.former.length > 0) memory.learnReloadDue(true)
   return memory
 }
 
@@ -139,7 +131,10 @@ async function readConfiguration(options: AgentOptions): Promise<Start> {
     const { configuration } = memory
     const isPassing =
       errorTable[code].retryable || code === 'UNPROVEN' || code === 'CERTIFICATE_MISFIT'
-    if (configuration === null || !isPassing) throw thrown
+    if (configuration === null || !isPassing) {
+      await recover(memory, options.warn)
+      throw thrown
+    }
     await memory.checkWritable()
     return { prefix: rememberedPrefix(plan, configuration.values), configuration, outage }
   }

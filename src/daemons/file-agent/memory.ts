@@ -3,6 +3,7 @@
  * - the last verified configuration, for a start without the cluster;
  * - the files that the service last accepted, in case they are gone when a reload fails;
  * - the previous files while new ones are tried, for a start after a crash;
+ * - the values of the files in place, and what rollbacks have made of them since;
  * - the values that the service last accepted, if the agent reports or may go back;
  * - what it has applied to Kubernetes, if its plan names a release.
  */
@@ -78,6 +79,12 @@ interface Stored {
   readonly of: string
   readonly revision: number
   readonly values: Readonly<Record<string, Json>>
+  /** The values of the files in place. Absent if they are `values`. */
+  readonly placed?: Stored['values'] | undefined
+  /** What rollbacks have written over those: one value, or none for a deletion. */
+  readonly undone?: Readonly<Record<string, readonly Json[]>> | undefined
+  /** True if the service may not have loaded the files in place. */
+  readonly isReloadDue?: boolean
   /** The text of each file as the service last accepted it. */
   readonly taken: Readonly<Record<string, string>>
   /** The same for binary files, in base64. */
@@ -106,9 +113,11 @@ interface TakenFile {
   readonly hasSecret: boolean
 }
 
-const valuesIn = ({ values, accepted }: Stored): readonly Json[] => [
+const valuesIn = ({ values, placed = {}, undone = {}, accepted }: Stored): readonly Json[] => [
   ...Object.values(values),
   ...(accepted ? keptValuesIn(accepted) : []),
+  ...Object.values(placed),
+  ...Object.values(undone).flat(),
 ]
 
 export class Memory {
@@ -139,7 +148,9 @@ export class Memory {
     if (stored !== null) {
       return new Memory(
         file,
-        stored.of === of ? stored : { ...stored, of, revision: 0, accepted: null, release: null },
+        stored.of === of
+          ? stored
+          : { ...stored, of, revision: 0, placed: {}, undone: {}, accepted: null, release: null },
         null,
       )
     }
@@ -155,6 +166,18 @@ export class Memory {
 
   get accepted(): KeptValues | null {
     return this.#stored.accepted ?? null
+  }
+
+  get placed(): Configuration['values'] {
+    return new Map(Object.entries(this.#stored.placed ?? this.#stored.values))
+  }
+
+  get undone(): ReadonlyMap<string, Json | undefined> {
+    return new Map(Object.entries(this.#stored.undone ?? {}).map(([at, [value]]) => [at, value]))
+  }
+
+  get isReloadDue(): boolean {
+    return this.#stored.isReloadDue === true
   }
 
   get refused(): string | undefined {
@@ -208,6 +231,40 @@ export class Memory {
   /** Remembers a configuration without writing it yet, so that the service gets its files one write sooner. */
   learn({ revision, values }: Configuration): void {
     this.#remember({ revision, values: Object.fromEntries(values) })
+  }
+
+  /** The same for a configuration that may not reach the files. */
+  learnCandidate(configuration: Configuration): void {
+    this.#remember({ placed: this.#stored.placed ?? this.#stored.values })
+    this.learn(configuration)
+  }
+
+  /** The files in place now have the values of the candidate. */
+  learnPlaced(): void {
+    this.#remember({ placed: undefined, undone: undefined })
+  }
+
+  learnUndone(writes: readonly (readonly [string, Json | undefined])[]): void {
+    if (writes.length === 0) return
+    const news = writes.map(([at, value]) => [at, value === undefined ? [] : [value]] as const)
+    this.#remember({ undone: { ...this.#stored.undone, ...Object.fromEntries(news) } })
+  }
+
+  learnReloadDue(isReloadDue: boolean): void {
+    this.#remember({ isReloadDue })
+  }
+
+  /** Replaces every copy from which a file could be restored. */
+  learnFallback(files: readonly TakenFile[]): void {
+    const { refused } = this.#stored
+    const former = this.#stored.former.flatMap((one) => {
+      const file = files.find(({ to }) => to === one.to)
+      return file
+        ? [{ ...one, bytes: Buffer.from(file.bytes ?? file.text).toString('base64') }]
+        : []
+    })
+    this.learnTaken(files)
+    this.#remember({ former, refused })
   }
 
   /**
@@ -308,6 +365,8 @@ function storedIn(text: string): Stored | null {
     typeof of === 'string' &&
     Number.isSafeInteger(revision) &&
     isObject(values) &&
+    isObject(stored.placed ?? {}) &&
+    Object.values(stored.undone ?? {}).every(Array.isArray) &&
     isObject(taken) &&
     Object.values({ ...taken, ...stored.takenBytes }).every((each) => typeof each === 'string') &&
     Array.isArray(takenSecret) &&

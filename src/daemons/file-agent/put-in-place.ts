@@ -1,10 +1,11 @@
-/** Replaces all files of a service together. If the reload fails, the previous files are restored. */
+/** Replaces all files of a service together. If the service rejects them, the previous files are restored. */
 import { mkdir, readFile, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { CountersignError } from '../../base/errors.js'
 import { readFailure } from '../../base/failures.js'
 import { followLinks, removeDrafts } from '../../base/replace-file.js'
 import { sha256Hex, sha256OfText } from '../../signing/index.js'
+import { isTimeout } from '../run-command.js'
 import type { FormerFile, Memory } from './memory.js'
 import { placeFile, statFile, writeFailure } from './place-file.js'
 import type { Plan, Reload } from './read-plan.js'
@@ -24,19 +25,83 @@ export interface InstallOptions {
   readonly run: (reload: Reload) => Promise<string | null>
   /** Called before the first file is replaced. */
   readonly beforeWrite?: () => void
+  /** Resolves to true only if a health check passes. */
+  readonly isHealthy?: () => Promise<boolean>
+  /** Set if the files in place were rolled back: what may be restored instead. */
+  readonly fallback?: readonly RenderedFile[] | undefined
 }
 
-/** Renders and installs the files, and returns those that changed. The caller must then call `memory.keep()`. */
+export interface Placement {
+  /** The files that have changed. */
+  readonly files: readonly string[]
+  /** Set if the files stay although the reload has failed. The next call reloads again. */
+  readonly unloaded?: Unloaded
+}
+
+export interface Unloaded {
+  readonly error: CountersignError
+  readonly isTimeout: boolean
+}
+
+type ChangedFile = RenderedFile & { readonly former: FormerFile }
+
+/** Renders and installs the files. The caller must then call `memory.keep()`. */
 export async function putInPlace(
-  { plan, memory, run, beforeWrite }: InstallOptions,
+  options: InstallOptions,
   values: OpenedValues,
   warn: (text: string) => void = () => undefined,
-): Promise<readonly string[]> {
+): Promise<Placement> {
+  const { plan, memory, run, fallback } = options
+  const { reload } = plan
   const rendered = renderFiles(plan, values, warn)
   // Restore first, or the leftovers of a failed attempt would count as the previous files.
   await putBack(memory)
-  if (plan.reload === undefined && memory.refused !== undefined) await refuseAgain(memory, rendered)
-  const changed: (RenderedFile & { readonly former: FormerFile })[] = []
+  const isRollback =
+    fallback?.length === 0 || (fallback && digestOf(fallback) === digestOf(rendered))
+  const wasRefused =
+    isRollback !== true && memory.refused !== undefined && memory.refused === digestOf(rendered)
+  // Before the service starts, no reload can tell that it refuses these files.
+  if (reload === undefined && wasRefused && (await restoreMissing(memory, rendered)))
+    throw refusedBefore()
+  const changed = await findChanged(options, rendered, warn)
+  const files = changed.map(({ to }) => to)
+  if (files.length === 0 && (reload === undefined || !memory.isReloadDue)) return { files }
+
+  const mayRestore = reload !== undefined && files.length > 0 && isRollback !== true
+  const wasHealthy = mayRestore && (await options.isHealthy?.()) === true
+  if (reload !== undefined && fallback !== undefined) memory.learnReloadDue(true)
+  options.beforeWrite?.()
+  await write(memory, changed)
+  const failure = reload === undefined ? null : await run(reload)
+  if (mayRestore && failure !== null) {
+    await putBack(memory)
+    const second = await run(reload)
+    if (second === null) memory.learnReloadDue(false)
+    const isRejected = second === null || wasHealthy || wasRefused
+    if (isRejected) memory.learnRefused(digestOf(rendered))
+    if (isRejected || isTimeout(failure))
+      throw reloadFailed(plan, failure, restoredText(plan, second))
+    // The service is down, maybe because of the previous files. It must find the new ones when it starts.
+    await write(memory, changed)
+  }
+  memory.learnTaken(rendered)
+  if (reload !== undefined) memory.learnReloadDue(failure !== null)
+  if (failure === null) return { files }
+  const why = isRollback === true ? 'were rolled back' : 'are no better'
+  const now = `The new files stay, because the previous ones ${why}.`
+  const next = `Start ${plan.service} if it is down. Otherwise read the output of the command above.`
+  return {
+    files,
+    unloaded: { error: reloadFailed(plan, failure, now, next), isTimeout: isTimeout(failure) },
+  }
+}
+
+async function findChanged(
+  { plan, memory, fallback }: InstallOptions,
+  rendered: readonly RenderedFile[],
+  warn: (text: string) => void,
+): Promise<readonly ChangedFile[]> {
+  const changed: ChangedFile[] = []
   for (const file of rendered) {
     const { to, hasSecret } = file
     const found = await readFormer(to)
@@ -59,12 +124,18 @@ export async function putInPlace(
       warn(`${to} is empty. If that is intended, add allowEmpty: true to its entry in the plan.`)
     }
     const mode = found === null ? newMode(file, hasSecret) : undefined
-    changed.push({ ...file, ...(mode !== undefined && { mode }), former: { to, ...former } })
+    const bytes = fallback ? contentOf(fallback.find((one) => one.to === to) ?? file) : former.bytes
+    changed.push({
+      ...file,
+      ...(mode !== undefined && { mode }),
+      former: { to, bytes, mode: former.mode },
+    })
   }
-  if (changed.length === 0) return []
+  return changed
+}
 
+async function write(memory: Memory, changed: readonly ChangedFile[]): Promise<void> {
   await memory.keepFormer(changed.map(({ former }) => former))
-  beforeWrite?.()
   for (const file of changed) {
     try {
       await placeInFolder(file.to, contentOf(file), file.mode)
@@ -73,15 +144,6 @@ export async function putInPlace(
       throw writeFailure(file.to, thrown)
     }
   }
-  const failure = plan.reload === undefined ? null : await run(plan.reload)
-  if (plan.reload !== undefined && failure !== null) {
-    await putBack(memory)
-    const second = await run(plan.reload)
-    if (second === null) memory.learnRefused(digestOf(rendered))
-    throw reloadFailed(plan, failure, second)
-  }
-  memory.learnTaken(rendered)
-  return changed.map(({ to }) => to)
 }
 
 /** The service has its last good files, so this failure must not keep it from starting. */
@@ -90,22 +152,28 @@ export class RefusedBefore extends CountersignError {}
 const digestOf = (files: readonly RenderedFile[]): string =>
   sha256OfText(files.map((file) => `${file.to} ${sha256Hex(contentOf(file))}`).join('\n'))
 
-/** Before the service starts, no reload can tell that it refuses these files. So it gets those that it last accepted. */
-async function refuseAgain(memory: Memory, files: readonly RenderedFile[]): Promise<void> {
-  if (memory.refused !== digestOf(files)) return
+/** Writes the last accepted files where there are none, as under /run after a reboot. Returns false if it lacks one. */
+export async function restoreMissing(
+  memory: Memory,
+  files: readonly RenderedFile[],
+): Promise<boolean> {
   const missing: FormerFile[] = []
   for (const file of files) {
     const { to, hasSecret } = file
     if ((await readFormer(to)) !== null) continue
     const bytes = memory.taken(to)
-    if (bytes === null) return
+    if (bytes === null) return false
     missing.push({ to, bytes, mode: newMode(file, memory.hasTakenSecret(to) ?? hasSecret) })
   }
-  await memory.keepFormer(missing)
+  await memory.keepFormer([...memory.former, ...missing])
   await putBack(memory)
+  return true
+}
+
+function refusedBefore(): RefusedBefore {
   const message = 'The last reload failed with these values, so the previous files stay.'
   const next = 'Correct the values. An agent that reloads the service tries them again.'
-  throw new RefusedBefore('RELOAD_FAILED', message, { details: { next } })
+  return new RefusedBefore('RELOAD_FAILED', message, { details: { next } })
 }
 
 /** The mode of a file that does not exist. Undefined is the default. */
@@ -171,13 +239,36 @@ export async function putBack(memory: Memory): Promise<void> {
   if (failure !== undefined) throw failure
 }
 
-function reloadFailed({ service, reload }: Plan, first: string, second: string | null): Error {
+/** Restores the files of an interrupted update. If that fails, it is retried before the next write. */
+export async function recover(
+  memory: Memory,
+  warn: (problem: string | CountersignError) => void,
+): Promise<void> {
+  if (memory.former.length === 0) return
+  const why = 'The last run stopped in the middle of an update'
+  try {
+    await putBack(memory)
+    warn(`${why}. Restored the previous files.`)
+  } catch (thrown) {
+    const { code, message, details } = CountersignError.from(thrown)
+    warn(new CountersignError(code, `${why}. ${message}`, { details }))
+  }
+}
+
+function restoredText({ service }: Plan, second: string | null): string {
+  return second === null
+    ? `Restored the previous files and reloaded ${service}.`
+    : `Restored the previous files, but the second reload also ${second}. Check ${service}.`
+}
+
+function reloadFailed(
+  { reload }: Plan,
+  first: string,
+  now: string,
+  next?: string,
+): CountersignError {
   const command = [reload?.program, ...(reload?.parameters ?? [])].join(' ')
-  const now =
-    second === null
-      ? `Restored the previous files and reloaded ${service}.`
-      : `Restored the previous files, but the second reload also ${second}. Check ${service}.`
   // A report has only `why`, because the command's arguments may be secret.
-  const details = { why: `the reload command ${first}` }
+  const details = { why: `the reload command ${first}`, ...(next !== undefined && { next }) }
   return new CountersignError('RELOAD_FAILED', `\`${command}\` ${first}. ${now}`, { details })
 }

@@ -5,6 +5,8 @@ import { Health } from '../health.js'
 interface Options {
   /** Without a health check, the service has taken its files when the reload has ended. */
   readonly ask: (() => Promise<string | null>) | undefined
+  /** The revision of the files that the agent has found at its start, or 0. */
+  readonly revision: number
   readonly startMs: number | undefined
   readonly runsWith: (revision: number, failure: DatedProblem | undefined) => void
   readonly warn: (text: string) => void
@@ -16,16 +18,33 @@ export class ServiceWatch {
   #watching: AbortController | undefined
   #revision = 0
   #isStarting = false
+  /** The revision that the service last had a verdict with. */
+  #reported: number
+  /** True if its last check had passed when the checks were interrupted. */
+  #wasHealthy = false
+  #isUnloaded = false
   /** It outlasts a reload, until the service is healthy. */
   #problem: DatedProblem | undefined
 
   constructor(options: Options) {
     this.#options = options
+    this.#reported = options.revision
     this.#health = new Health(options.startMs)
+  }
+
+  /** True unless the last check has passed. Without checks, nothing is known and it is false. */
+  get isDown(): boolean {
+    return this.#options.ask !== undefined && this.#health.downSince !== undefined
+  }
+
+  /** True if the service was healthy, and yet its reload fails. */
+  get isRejecting(): boolean {
+    return this.#isUnloaded && this.#wasHealthy
   }
 
   /** Ends the checks, because a service may be down while its files are replaced and it reloads. */
   interrupt(): void {
+    if (this.#watching !== undefined) this.#wasHealthy = !this.isDown
     this.#watching?.abort()
     this.#watching = undefined
     this.#health.interrupt()
@@ -33,14 +52,34 @@ export class ServiceWatch {
 
   /** The files in place are those of this revision. It does not wait for the checks, so a rollback can come meanwhile. */
   follow(revision: number): void {
-    const { ask, runsWith } = this.#options
     this.#revision = revision
-    if (ask !== undefined && this.#watching === undefined) void this.#watch()
-    else if (!this.#isStarting) runsWith(revision, this.#problem)
+    this.#isUnloaded = false
+    if (this.#options.ask === undefined) {
+      this.#health.clear()
+      this.#report(undefined)
+    } else if (this.#watching === undefined) void this.#watch()
+    else if (!this.#isStarting) this.#report(this.#problem)
+  }
+
+  /** The files of this revision are in place, and the reload has failed. They are not to blame if the service was down. */
+  markUnloaded(revision: number, why: string): void {
+    this.interrupt()
+    this.#isUnloaded = true
+    const blamed = this.#problem?.revision ?? (this.#reported > 0 ? this.#reported : revision)
+    this.#problem = this.#wasHealthy
+      ? { kind: 'refused', revision, why }
+      : { kind: 'failing', revision: blamed, why, since: this.#health.downSince }
+    this.#options.runsWith(this.#reported, this.#problem)
+  }
+
+  #report(problem: DatedProblem | undefined): void {
+    this.#problem = problem
+    this.#reported = this.#revision
+    this.#options.runsWith(this.#revision, problem)
   }
 
   async #watch(): Promise<void> {
-    const { ask, runsWith, warn } = this.#options
+    const { ask, warn } = this.#options
     const { signal } = (this.#watching = new AbortController())
     const revision = (): number => this.#revision
     this.#isStarting = true
@@ -48,8 +87,7 @@ export class ServiceWatch {
       if (problem !== undefined) warn(`The service is unhealthy: ${problem.why ?? ''}.`)
       else if (this.#problem !== undefined) warn('The service is healthy again.')
       this.#isStarting = false
-      this.#problem = problem
-      runsWith(this.#revision, problem)
+      this.#report(problem)
     }
   }
 }

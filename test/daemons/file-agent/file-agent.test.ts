@@ -206,7 +206,8 @@ await t.test('a new mode is applied to a file that says the same', async (t) => 
   t.equal((await calls()).length, 2, 'once')
 
   await writeFile(at('shop.yaml'), plan.replace('to: a.conf', 'to: a.conf, mode: "0640"'))
-  await writeFile(at('service.mjs'), 'process.exitCode = 3')
+  const strict = "process.exitCode = (await import('node:fs')).statSync('a.conf').mode & 0o040"
+  await writeFile(at('service.mjs'), strict)
   t.match((await agent(standing(1), '--once')).stderr, /RELOAD_FAILED/)
   t.equal(await modeNow(), 0o600, 'the service did not take it')
 })
@@ -433,10 +434,12 @@ await t.test('with a key it reports a refusal, its end, and that it has left', a
 await t.test('new files count once the service is healthy, and a fix does not wait', async (t) => {
   let failedChecks = 0
   const server = createServer((_, response) => {
-    void read().then((text) => {
-      if (text.includes('sick')) failedChecks += 1
-      response.writeHead(text.includes('sick') ? 503 : 200).end()
-    })
+    void read()
+      .catch(() => '')
+      .then((text) => {
+        if (text.includes('sick')) failedChecks += 1
+        response.writeHead(text.includes('sick') ? 503 : 200).end()
+      })
   }).listen(0, '127.0.0.1')
   t.teardown(() => server.close())
   await once(server, 'listening')
@@ -453,6 +456,62 @@ await t.test('new files count once the service is healthy, and a fix does not wa
   await agent({ ...client, watch }, '--as', 'alice')
   t.same([...new Set(reports.map((one) => one.revision))], [0, revision - 2, revision])
   t.notOk(reports.some(({ problem }) => problem))
+})
+
+const rollbackTo = (value: Json): WatchEvent =>
+  ({ ...batchOf(value), isRollback: true }) as WatchEvent
+
+await t.test('a rejected change that comes with a rollback leaves the rollback', async (t) => {
+  const { agent, calls } = await shop(t)
+  async function* watch(): AsyncGenerator<WatchEvent, void> {
+    yield await Promise.resolve({ kind: 'started', revision, address: '' } as const)
+    yield* [rollbackTo('old'), batchOf('bad'), { kind: 'progress', revision }]
+  }
+  await agent({ ...standing('harmful'), watch })
+  t.same(await calls(), ['a = harmful\n', 'a = bad\n', 'a = old\n'])
+})
+
+await t.test('the rollback of a value that it never took leaves its good file', async (t) => {
+  const { agent, read } = await shop(t)
+  async function* watch(): AsyncGenerator<WatchEvent, void> {
+    yield* await Promise.resolve([batchOf('bad'), batchOf('bad too'), rollbackTo('bad')])
+  }
+  await agent({ ...standing('good'), watch })
+  t.equal(await read(), 'a = good\n')
+})
+
+await t.test('files that end a healthy service do not stay, also at a retry', async (t) => {
+  const { agent, at, read } = await shop(t, "health: [test, '!', -e, dead]")
+  await agent(standing(1), '--once')
+  await writeFile(
+    at('service.mjs'),
+    "(await import('node:fs')).writeFileSync('dead', ''); process.exit(1)",
+  )
+  for (const attempt of ['first', 'second']) {
+    await agent(standing(2), '--once')
+    t.equal(await read(), 'a = 1\n', attempt)
+  }
+})
+
+await t.test('a check that does not work here keeps no files from the service', async (t) => {
+  for (const check of ['run: [./missing]', "run: ['false']", "run: ['true'], copy: [missing]"]) {
+    await t.test(check, async (t) => {
+      const { agent, read } = await shop(t, `check: {name: lint, ${check}}`)
+      for (const value of [1, 2]) {
+        t.match(await agent(standing(value), '--once'), { exit: 0, stderr: 'files without it' })
+        t.equal(await read(), `a = ${value}\n`)
+      }
+    })
+  }
+})
+
+await t.test('after a refusal by the check, a service starts with its last files', async (t) => {
+  const { agent, at, read, calls } = await shop(t, 'check: {name: lint, run: [grep, good, a.conf]}')
+  await agent(standing('good'), '--once')
+  t.match(await agent(standing(2), '--once'), { exit: 4, stderr: 'The check lint failed' })
+  await rm(at('a.conf'))
+  t.equal((await agent(away, '--once', '--no-reload')).exit, 0)
+  t.same([await read(), await calls()], ['a = good\n', ['a = good\n']])
 })
 
 await t.test('a single update leaves its refusal behind', async (t) => {

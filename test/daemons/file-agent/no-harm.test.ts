@@ -1,10 +1,12 @@
 /** What the agent refuses to do to a service's files, and who can read them. */
-import { chmod, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { chmod, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { Memory } from '../../../src/daemons/file-agent/memory.js'
 import { putInPlace } from '../../../src/daemons/file-agent/put-in-place.js'
 import { readPlan } from '../../../src/daemons/file-agent/read-plan.js'
+import { renderFiles } from '../../../src/daemons/file-agent/render-files.js'
+import { Validator } from '../../../src/daemons/file-agent/validator.js'
 import type { Json } from '../../../src/signing/index.js'
 
 async function agentOf(t: Test, files: string) {
@@ -27,7 +29,8 @@ async function agentOf(t: Test, files: string) {
     ) => {
       const warnings: string[] = []
       const values = new Map(Object.entries(given))
-      const options = { plan, memory, run: () => Promise.resolve(failure) }
+      const failures = [failure]
+      const options = { plan, memory, run: () => Promise.resolve(failures.pop() ?? null) }
       const secrets = new Map(opened.map((path) => [path, { kind: 'opened' } as const]))
       await putInPlace(options, { values, secrets }, (text) => warnings.push(text))
       return warnings.join('\n')
@@ -73,6 +76,24 @@ await t.test('only its owner can read a new file with an opened secret', async (
   await chmod(at('k'), 0o644)
   t.match(await install(values, ['/app/key']), /k holds an opened secret, and every user can read/)
   t.equal(await modeOf('k'), 0o644, 'the service may need that')
+})
+
+await t.test('the check gets the real secret, which stays in no message or folder', async (t) => {
+  const folder = t.testdir({
+    key: 'old',
+    lint: 'pwd >"$0.folder"; od -c key; ! grep tiger key',
+    'plan.yaml': `service: app\nfiles: [{from: /app/key, to: key}]\ncheck: {name: lint, run: [sh, ${t.testdirName}/lint]}`,
+  })
+  const plan = await readPlan(path.join(folder, 'plan.yaml'))
+  const options = { plan, memory: await Memory.open(plan.memory, ['x']), variables: process.env }
+  const values = new Map([['/app/key', 'tiger']])
+  const files = renderFiles(plan, { values, secrets: new Map([['/app/key', { kind: 'opened' }]]) })
+  t.has(plan.check && (await new Validator(plan.check, options).objectTo(files, values)), {
+    kind: 'refused',
+    text: 'The check lint failed with exit code 1 (its output is withheld, because it may quote secrets).',
+  })
+  const used = await readFile(path.join(folder, 'lint.folder'), 'utf8')
+  await t.rejects(readdir(used.trim()), { code: 'ENOENT' })
 })
 
 await t.test('a run without a reload does not write what the last reload refused', async (t) => {

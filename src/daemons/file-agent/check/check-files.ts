@@ -1,9 +1,7 @@
 /** Renders a service's files as a change would leave them, in a private folder, and runs the check's command there. */
-import { cp, mkdir, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { isAtOrBelow, type ProposeBody } from '../../../approval/index.js'
-import { CountersignError, messageOf } from '../../../base/errors.js'
+import { CountersignError } from '../../../base/errors.js'
 import { badInput } from '../../../base/failures.js'
 import { diffOps, valueOf, type OpenedRevision } from '../../../client/index.js'
 import type { ReportedFinding } from '../../../client/review/index.js'
@@ -17,6 +15,7 @@ import {
   renderFiles,
 } from '../render-files.js'
 import { chooseResults, publishResult } from './findings.js'
+import { inFolder, variablesFor } from './folder.js'
 import { namesOutsideFile, quotesKey } from './local-files.js'
 import { cleanLines, plainText } from './output-text.js'
 import { readSarif } from './read-sarif.js'
@@ -109,8 +108,12 @@ async function checkValues(
     return { passed: false, text, output: [], isConfidential: false }
   }
   const { program, parameters } = plan.check
-  const ran = await inFolder(plan, rendered.contents, async (folder) => {
-    const given = variablesFor(variables, folder, change.body)
+  const ran = await inFolder(plan.check, rendered.contents, async (folder) => {
+    const given = {
+      ...variablesFor(variables, folder),
+      CHECK_CHANGE: change.body.changeId,
+      CHECK_REVISION: String(change.body.revision),
+    }
     const run = await runCommand(plan.check, { folder, variables: given, signal })
     const results = readSarif(run.stdout ?? '', folder)
     const total = run.ending === 'trouble' ? 0 : (results?.length ?? 0)
@@ -191,53 +194,5 @@ async function render(plan: Plan, sealed: Values): Promise<Rendered | string> {
     if (thrown instanceof RangeError) return 'a file would be too large.'
     if (thrown instanceof CountersignError) return thrown.message
     throw thrown
-  }
-}
-
-/** Only the runner's user can enter the folder, and it is gone afterwards. All names in it come from the plan. */
-async function inFolder<Result>(
-  { check }: CheckPlan,
-  contents: readonly Uint8Array[],
-  use: (folder: string) => Promise<Result>,
-): Promise<Result> {
-  const cannotWrite = (thrown: unknown): never => {
-    const next = 'Check check.copy in the plan, and the free space in $TMPDIR.'
-    throw badInput(`The temporary files cannot be written: ${messageOf(thrown)}`, next)
-  }
-  const folder = await mkdtemp(path.join(tmpdir(), 'countersign-check-')).catch(cannotWrite)
-  const fill = async (): Promise<string> => {
-    for (const from of check.copies) {
-      // Links are followed, or a rendered file could be written through one into the live file.
-      await cp(from, path.join(folder, path.basename(from)), { recursive: true, dereference: true })
-    }
-    for (const [at, name] of check.names.entries()) {
-      const file = path.join(folder, name)
-      await mkdir(path.dirname(file), { recursive: true })
-      await rm(file, { force: true })
-      await writeFile(file, contents[at] ?? '', { mode: 0o600, flag: 'wx' })
-    }
-    return realpath(folder)
-  }
-  try {
-    return await use(await fill().catch(cannotWrite))
-  } finally {
-    await rm(folder, { recursive: true, force: true, maxRetries: 3 })
-  }
-}
-
-/** Nothing else is passed on, so the command learns of no key, passphrase, ssh-agent or token. */
-const inherited = ['PATH', 'LANG', 'LC_ALL', 'TZ', 'SystemRoot']
-
-function variablesFor(
-  own: Readonly<NodeJS.ProcessEnv>,
-  folder: string,
-  { changeId, revision }: ProposeBody,
-): NodeJS.ProcessEnv {
-  return {
-    ...Object.fromEntries(inherited.map((name) => [name, own[name]])),
-    HOME: folder,
-    TMPDIR: folder,
-    CHECK_CHANGE: changeId,
-    CHECK_REVISION: String(revision),
   }
 }

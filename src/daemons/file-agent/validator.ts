@@ -1,0 +1,114 @@
+/**
+ * Runs the plan's check on files before they are installed. The plan may be shared with a runner on another machine, so a
+ * refusal counts only if the command shows that it works here, by passing other files.
+ */
+import { readFile } from 'node:fs/promises'
+import path from 'node:path'
+import { CountersignError, messageOf } from '../../base/errors.js'
+import { sha256Hex } from '../../signing/index.js'
+import { inFolder, variablesFor } from './check/folder.js'
+import { quotesKey } from './check/local-files.js'
+import { cleanLines, shortened } from './check/output-text.js'
+import { runCommand, type CommandRun } from './check/run-command.js'
+import type { InstallerOptions } from './installer.js'
+import type { Configuration } from './memory.js'
+import type { Check } from './read-plan.js'
+import { contentOf, type RenderedFile } from './render-files.js'
+
+/** A command that refuses everything must not keep a first start searching through the whole history. */
+const searchRunsMax = 32
+const outputBytesMax = 600
+
+type Options = Pick<InstallerOptions, 'plan' | 'memory' | 'variables'>
+
+export interface Objection {
+  /** `unusable` says nothing about the files. `unconfirmed` is a refusal with no files in place to compare. */
+  readonly kind: 'refused' | 'unconfirmed' | 'unusable'
+  /** It goes into reports, so it has nothing of the command's output. */
+  readonly error: CountersignError
+  /** For the agent's own log. */
+  readonly text: string
+}
+
+export class Validator {
+  readonly #check: Check
+  readonly #options: Options
+  readonly #runs = new Map<string, CommandRun>()
+  #spentMs = 0
+  #hasRefused = false
+
+  constructor(check: Check, options: Options) {
+    this.#check = check
+    this.#options = options
+  }
+
+  get hasRefused(): boolean {
+    return this.#hasRefused
+  }
+
+  /** True if it has passed nothing in many runs, or in as much time as one run may take. */
+  get isHopeless(): boolean {
+    if ([...this.#runs.values()].some(({ ending }) => ending === 'passed')) return false
+    return this.#runs.size >= searchRunsMax || this.#spentMs >= this.#check.timeoutMs
+  }
+
+  /** Results hold for one attempt, because the command may also read other files, such as a certificate. */
+  forget(): void {
+    this.#runs.clear()
+    this.#spentMs = 0
+    this.#hasRefused = false
+  }
+
+  async objectTo(
+    files: readonly RenderedFile[],
+    values: Configuration['values'],
+  ): Promise<Objection | null> {
+    const { plan, memory } = this.#options
+    const contents = files.map(contentOf)
+    const found = await Promise.all(files.map(({ to }) => readFile(to).catch(() => null)))
+    if (contents.every((content, at) => found[at]?.equals(content) === true)) return null
+    const { ending, how, output } = await this.#run(contents)
+    if (ending === 'passed') return null
+
+    const said = `The check ${this.#check.name} ${how}`
+    const next = 'Correct the value or the template, or roll the change back.'
+    const error = new CountersignError('VALUES_REFUSED', `${said}.`, { details: { next } })
+    // Masking cannot make such output safe: a program may quote a secret in pieces, or encoded.
+    const quote =
+      files.some(({ hasSecret }) => hasSecret) || quotesKey(output, [plan.identities ?? ''])
+        ? 'its output is withheld, because it may quote secrets'
+        : shortened(cleanLines(output, values).join(' | '), outputBytesMax)
+    const text = quote === '' ? `${said}.` : `${said} (${quote}).`
+    if (ending === 'trouble') return { kind: 'unusable', error, text }
+
+    const former = files.flatMap(({ to }, at) => found[at] ?? memory.taken(to) ?? [])
+    const isFirst = former.length < files.length
+    if (!isFirst && (await this.#run(former)).ending !== 'passed') {
+      return {
+        kind: 'unusable',
+        error,
+        text: `${text} It does not pass the previous files either.`,
+      }
+    }
+    this.#hasRefused = true
+    return { kind: isFirst ? 'unconfirmed' : 'refused', error, text }
+  }
+
+  async #run(contents: readonly Buffer[]): Promise<CommandRun> {
+    const key = contents.map((content) => sha256Hex(content)).join()
+    const known = this.#runs.get(key)
+    if (known !== undefined) return known
+    const beganMs = performance.now()
+    const run = await inFolder(this.#check, contents, async (folder) => {
+      const variables = variablesFor(this.#options.variables, folder)
+      const { signal } = new AbortController()
+      const { ending, how, output } = await runCommand(this.#check, { folder, variables, signal })
+      return { ending, how, output: output.replaceAll(folder + path.sep, '') }
+    }).catch((thrown: unknown): CommandRun => {
+      return { ending: 'trouble', how: `could not run: ${messageOf(thrown)}`, output: '' }
+    })
+    this.#spentMs += performance.now() - beganMs
+    this.#runs.set(key, run)
+    return run
+  }
+}
