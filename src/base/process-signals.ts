@@ -12,9 +12,6 @@ export const stopSignals: readonly NodeJS.Signals[] = ['SIGTERM', 'SIGINT', 'SIG
 /** Log rotation sends these. By default SIGUSR1 opens Node's debugger, which asks nobody for a key. */
 const ignoredByAll: readonly NodeJS.Signals[] = ['SIGUSR1', 'SIGUSR2']
 
-/** A terminal sends these to its whole foreground process group. */
-export const terminalSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT', 'SIGWINCH']
-
 /** `exec` passes these on to its program. */
 export const forwardedSignals: readonly NodeJS.Signals[] = [
   ...stopSignals,

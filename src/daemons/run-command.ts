@@ -1,5 +1,7 @@
 /** Runs a reload or a health check within its time limit. */
 import { spawn } from 'node:child_process'
+import { messageOf } from '../base/errors.js'
+import { exactCommand } from './exact-command.js'
 
 export interface TimedCommand {
   readonly program: string
@@ -16,11 +18,12 @@ export function runCommand(
   env: Readonly<NodeJS.ProcessEnv>,
   output: 2 | 'ignore' = 2,
 ): Promise<string | null> {
-  return new Promise((resolve) => {
+  const { words, variables } = exactCommand({ words: [program, ...parameters], variables: env })
+  return new Promise<string | null>((resolve, reject) => {
     // In its own process group, the command does not get the agent's Ctrl-C, and a timeout kills its children too.
-    const child = spawn(program, parameters, {
+    const child = spawn(words[0] ?? program, words.slice(1), {
       cwd: folder,
-      env,
+      env: variables,
       detached: true,
       stdio: ['ignore', output, output],
     })
@@ -30,12 +33,12 @@ export function runCommand(
     }, timeoutMs)
     child.once('error', (error) => {
       clearTimeout(timer)
-      resolve(`could not be started: ${error.message}`)
+      reject(error)
     })
     // Wait for `exit`, not `close`: a service that the command leaves running keeps the streams open.
     child.once('exit', (code, signal) => {
       clearTimeout(timer)
       resolve(code === 0 ? null : `failed with ${signal ?? `exit code ${String(code)}`}`)
     })
-  })
+  }).catch((thrown: unknown) => `could not be started: ${messageOf(thrown)}`)
 }

@@ -9,6 +9,7 @@ import {
   findInheritedDescriptors,
   parseHealthUrl,
   runProgram,
+  shellWords,
   usualStopMs,
   type Ending,
   type RunOptions,
@@ -107,7 +108,7 @@ export function define(command: Command, open: OpenSession): void {
         stopMs: parseTime(options.stopTimeout),
         startMs: parseTimer(options.startTimeout),
         spreadMs: parseTimer(options.spread),
-        health: parseHealth(options, environment.workingDirectory),
+        health: parseHealth(options, environment),
         isJob: options.once === true,
         inherited: environment.variables,
         workingDirectory: environment.workingDirectory,
@@ -176,7 +177,10 @@ function parseTimer(text: string | undefined): number | undefined {
   return text === '0' ? 0 : Math.min(parseTime(text), 2 ** 31 - 1)
 }
 
-function parseHealth({ health, startTimeout }: Options, folder: string): RunOptions['health'] {
+function parseHealth(
+  { health, startTimeout }: Options,
+  { workingDirectory: folder, variables }: Session['environment'],
+): RunOptions['health'] {
   const next = 'Give a command or a URL, such as --health http://127.0.0.1:8080/healthz.'
   if (health === undefined) {
     if (startTimeout !== undefined) throw usage('--start-timeout needs --health.', next)
@@ -186,7 +190,8 @@ function parseHealth({ health, startTimeout }: Options, folder: string): RunOpti
   if (url !== undefined) return url
   // As a command, an empty text would always succeed, and `localhost:8080` never.
   if (/^\s*$|^[\w.-]*:[\d/]/.test(health)) throw usage('--health is no command or HTTP URL.', next)
-  return { program: '/bin/sh', parameters: ['-c', health], folder, timeoutMs: checkMsMax }
+  const [program = '', ...parameters] = shellWords(health, variables)
+  return { program, parameters, folder, timeoutMs: checkMsMax }
 }
 
 function actionOf(text: string): RunOptions['onChange'] {

@@ -12,6 +12,7 @@ export interface EnvironmentOptions {
   readonly prefix: string
   readonly command: readonly string[]
   readonly inherited: Readonly<Record<string, string | undefined>>
+  readonly systemBytesMax?: number | undefined
   /** The names that a setting may have although they can run code. */
   readonly allowed: readonly string[]
   /** The text of the identity file. */
@@ -48,7 +49,7 @@ export class Environments {
   }
 
   async #make(values: Values): Promise<Environment> {
-    const { prefix, allowed, command } = this.#options
+    const { prefix, allowed, command, systemBytesMax } = this.#options
     if (isUnset(values)) {
       throw badInput(`Nothing that this reader may read is set under ${prefix}.`)
     }
@@ -58,7 +59,14 @@ export class Environments {
       if (text !== undefined && name !== 'COUNTERSIGN_IDENTITY') inherited.set(name, text)
     }
     const opened = await this.#opener.open(values)
-    const reading = { from: prefix, as: 'environment', allowed, inherited, command } as const
+    const reading = {
+      from: prefix,
+      as: 'environment',
+      allowed,
+      inherited,
+      command,
+      systemBytesMax,
+    } as const
     return deliver(reading, opened.values, opened.secrets)
   }
 }

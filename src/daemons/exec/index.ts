@@ -1,5 +1,6 @@
 /** Runs a program with the values under a prefix as its environment. */
 export { runProgram, usualStopMs, type RunOptions } from './run-program.js'
+export { shellWords } from '../exact-command.js'
 export { checkMsMax, parseHealthUrl } from '../health.js'
 export type { Ending } from './program.js'
 export { findInheritedDescriptors } from './descriptors.js'

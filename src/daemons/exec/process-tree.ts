@@ -23,17 +23,22 @@ export class ProcessTree {
     this.variables = isSet ? {} : { COUNTERSIGN_EXEC: this.#mark }
   }
 
+  /** The processes that run now. */
+  list(root: number | undefined): readonly number[] {
+    return [...this.#find(root, []).keys()]
+  }
+
   /**
    * A parent may want to end its workers in its own order, so a process gets SIGTERM when its parent has gone, or after
-   * half of the time. `root` gives the program's id for as long as it runs.
+   * half of the time. `root` gives the program's id for as long as it runs. `asked` has those that have got SIGTERM.
    */
   async end(
     root: () => number | undefined,
+    asked: Set<number>,
     withinMs: number,
     note: (line: string) => void,
   ): Promise<void> {
     const beganMs = performance.now()
-    const asked = new Set<number>()
     const forbidden = new Set<number>()
     let members = this.#find(root(), [])
     if (members.size > 0 && root() === undefined) {

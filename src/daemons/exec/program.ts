@@ -1,12 +1,15 @@
 /** One run of the program. It shares our standard streams and process group, so it can use the terminal. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
 import { systemCodeOf } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { maxOf } from '../../base/lists.js'
+import { startBytesOf } from '../../formats/settings/deliver.js'
+import { exactCommand, type Command } from '../exact-command.js'
+import type { Bystanders } from './bystanders.js'
 import type { Environment } from './environments.js'
 import type { ProcessTree } from './process-tree.js'
+import { readProc } from './processes.js'
 
 export type Ending = { readonly code: number } | { readonly signal: NodeJS.Signals }
 
@@ -17,6 +20,7 @@ export interface Launch {
   readonly descriptors: readonly number[]
   readonly ignored: readonly NodeJS.Signals[]
   readonly tree: ProcessTree
+  readonly bystanders: Bystanders
   readonly stopMs: number
   readonly note: (line: string) => void
 }
@@ -25,6 +29,11 @@ export class Program {
   readonly ended: Promise<Ending>
   readonly #child: ChildProcess
   readonly #launch: Launch
+  /** The processes that have got SIGTERM. Many take a second one as the order to skip their graceful shutdown. */
+  readonly #asked = new Set<number>()
+  #passed: Promise<unknown> = Promise.resolve()
+  /** True from our own SIGTERM until the first that comes from outside, for which it stands. */
+  #isStopping = false
 
   private constructor(child: ChildProcess, launch: Launch) {
     this.#launch = launch
@@ -40,20 +49,27 @@ export class Program {
 
   /** Throws INPUT_INVALID. */
   static async start(launch: Launch, environment: Environment): Promise<Program> {
-    const { workingDirectory: cwd, descriptors, tree } = launch
-    const [name = '', ...parameters] = commandFor(launch, environment)
+    const { workingDirectory: cwd, descriptors, tree, command } = launch
+    const variables = { ...Object.fromEntries(environment), ...tree.variables }
+    const { words, variables: env } = exactCommand(
+      { words: command, variables },
+      stepsFor(launch, environment),
+    )
+    const [name = '', ...parameters] = words
     const stdio = Array.from({ length: maxOf([2, ...descriptors]) + 1 }, (_, one) =>
       one <= 2 || descriptors.includes(one) ? one : 'ignore',
     )
     try {
-      const env = { ...Object.fromEntries(environment), ...tree.variables }
       const program = new Program(spawn(name, parameters, { cwd, env, stdio }), launch)
       await once(program.#child, 'spawn')
       return program
     } catch (thrown) {
+      const cause = systemCodeOf(thrown) ?? 'unknown cause'
       throw badInput(
-        `The program "${name}" cannot be started (${systemCodeOf(thrown) ?? 'unknown cause'}).`,
-        'Check its name, and that it may be executed.',
+        `The program "${command[0] ?? ''}" cannot be started (${cause}).`,
+        cause === 'E2BIG'
+          ? 'Its environment is too large. Read a narrower prefix, or raise `ulimit -s`.'
+          : 'Check its name, and that it may be executed.',
       )
     }
   }
@@ -62,27 +78,58 @@ export class Program {
     this.#child.kill(signal)
   }
 
+  /** Sends a signal that we have just got, unless its sender has reached the program too. */
+  passOn(signal: NodeJS.Signals): void {
+    const { bystanders, tree } = this.#launch
+    const isSent = signal === 'SIGTERM' && this.#isStopping
+    if (isSent) this.#isStopping = false
+    this.#passed = Promise.all([bystanders.reachOf(signal), this.#passed]).then(([hasGot]) => {
+      const root = this.#root()
+      if (root !== undefined && !isSent && !hasGot(root)) this.signal(signal)
+      if (signal !== 'SIGTERM') return
+      for (const pid of tree.list(root)) if (pid === root || hasGot(pid)) this.#asked.add(pid)
+    })
+  }
+
   /** Ends the program, if it still runs, and all that it has started. */
   async stop(): Promise<Ending> {
     const { tree, stopMs, note } = this.#launch
-    const child = this.#child
-    const root = (): number | undefined =>
-      child.exitCode === null && child.signalCode === null ? child.pid : undefined
-    await tree.end(root, stopMs, note)
+    this.#isStopping = true
+    await this.#passed
+    await tree.end(() => this.#root(), this.#asked, stopMs, note)
     return this.ended
+  }
+
+  #root(): number | undefined {
+    const { exitCode, signalCode, pid } = this.#child
+    return exitCode === null && signalCode === null ? pid : undefined
   }
 }
 
+/** For the program's path, the interpreter of a script, and our mark. */
+const spareBytes = 4096
+
+/** Linux gives variables and arguments a quarter of the stack's limit, between 128 KiB and 6 MiB. See execve(2). */
+export function findStartBytesMax(
+  words: Command['words'],
+  variables: Command['variables'],
+): number | undefined {
+  const [, stack] = /^Max stack size\s+(\w+)/m.exec(readProc('self/limits')) ?? []
+  if (stack === undefined) return undefined
+  const quarter = stack === 'unlimited' ? Infinity : Math.floor(Number(stack) / 4)
+  const sizeOf = (one: Command): number => startBytesOf(one.words, Object.entries(one.variables))
+  const ofShell = sizeOf(exactCommand({ words, variables })) - sizeOf({ words, variables })
+  return Math.max(128 * 1024, Math.min(quarter, 6 * 1024 * 1024)) - ofShell - spareBytes
+}
+
 /** What Node cannot set for a child is set by a shell, which then becomes the program. */
-function commandFor({ command, ignored }: Launch, environment: Environment): readonly string[] {
+function stepsFor({ ignored }: Launch, environment: Environment): readonly string[] {
   // systemd names the process for which its sockets and its watchdog are meant.
   const ids = ['LISTEN_PID', 'WATCHDOG_PID'].filter(
     (name) => environment.get(name) === String(process.pid),
   )
-  const steps = [
+  return [
     ...ids.map((name) => `${name}=$$`),
     ...ignored.map((signal) => `trap '' ${signal.slice('SIG'.length)}`),
   ]
-  if (steps.length === 0 || !existsSync('/bin/sh')) return command
-  return ['/bin/sh', '-c', `${steps.join('; ')}; exec "$@"`, 'countersign', ...command]
 }

@@ -4,9 +4,10 @@ import { applyV8Settings } from '../../base/v8-settings.js'
 import { workDone } from '../../base/work-done.js'
 import { openUnit, type UnitOptions } from '../../client/config/open-config.js'
 import { freshText } from '../../client/follow/index.js'
+import { Bystanders } from './bystanders.js'
 import { Environments, type EnvironmentOptions } from './environments.js'
 import { ProcessTree } from './process-tree.js'
-import type { Ending } from './program.js'
+import { findStartBytesMax, type Ending } from './program.js'
 import { asksToEnd, findIgnoredSignals } from './signals.js'
 import { Supervisor, type SupervisorOptions } from './supervisor.js'
 
@@ -14,7 +15,9 @@ import { Supervisor, type SupervisorOptions } from './supervisor.js'
 export const usualStopMs = 10_000
 
 export interface RunOptions
-  extends EnvironmentOptions, Omit<SupervisorOptions, 'tree' | 'ignored' | 'reportsAs'> {
+  extends
+    EnvironmentOptions,
+    Omit<SupervisorOptions, 'tree' | 'bystanders' | 'ignored' | 'reportsAs'> {
   readonly reading: Omit<UnitOptions, 'prefix' | 'validate' | 'identity'>
   readonly problem: (error: CountersignError) => void
 }
@@ -29,7 +32,11 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
   }
   const ignored = findIgnoredSignals(options.inherited).filter((signal) => signal !== onChange)
   for (const signal of ignored) process.on(signal, () => undefined)
-  const environments = new Environments({ ...options, service: reading.service })
+  const environments = new Environments({
+    ...options,
+    service: reading.service,
+    systemBytesMax: findStartBytesMax(options.command, options.inherited),
+  })
   const isDelivered = onChange === 'restart' || onChange === 'SIGKILL' || asksToEnd(onChange)
   workDone('loading of exec')
   const restoreV8Settings = applyV8Settings('reader')
@@ -57,8 +64,12 @@ export async function runProgram(options: RunOptions): Promise<Ending> {
   config.on('problem', options.problem)
   if (isJob) await config.close()
   const reportsAs = reading.report === undefined ? undefined : reading.reader?.unit
+  // They start before the tree sets its mark, so that they do not end with a program.
+  const bystanders = new Bystanders()
   const tree = new ProcessTree()
-  return new Supervisor({ ...options, tree, ignored, reportsAs }, unit, environments)
+  await bystanders.catchUp()
+  return new Supervisor({ ...options, tree, bystanders, ignored, reportsAs }, unit, environments)
     .run()
+    .finally(() => bystanders.close())
     .finally(applyV8Settings('reader'))
 }

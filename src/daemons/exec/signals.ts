@@ -1,30 +1,9 @@
-/** Listens for the signals that are meant for the program. */
+/** Which signals end the program, and which it ignores from its start. */
 import { constants } from 'node:os'
-import {
-  forwardedSignals,
-  onSignals,
-  stopSignals,
-  terminalSignals,
-} from '../../base/process-signals.js'
-import { hasProc, isWriteOnly, readProc, readStat, targetOf } from './processes.js'
+import { stopSignals } from '../../base/process-signals.js'
+import { isWriteOnly, readProc, targetOf } from './processes.js'
 
 export const asksToEnd = (signal: NodeJS.Signals): boolean => stopSignals.includes(signal)
-
-/** `isShared` says that the program has the signal already. Returns a function that removes the listeners. */
-export function onProgramSignals(
-  heard: (signal: NodeJS.Signals, isShared: boolean) => void,
-): () => void {
-  return onSignals(forwardedSignals, (signal) => {
-    heard(signal, terminalSignals.includes(signal) && isInForeground())
-  })
-}
-
-/** Node does not say who sent a signal. In the foreground of a terminal, it is taken to be the terminal. */
-function isInForeground(): boolean {
-  if (!hasProc()) return process.stdout.isTTY || process.stderr.isTTY
-  const [, , group, , , foreground] = readStat('self')
-  return group === foreground
-}
 
 /**
  * Node resets ignored signals before any of our code runs. So they are taken from our parent, and from the traces of

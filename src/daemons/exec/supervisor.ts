@@ -2,14 +2,14 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { pause } from '../../base/backoff.js'
 import { messageOf } from '../../base/errors.js'
-import { asksToStop } from '../../base/process-signals.js'
+import { asksToStop, forwardedSignals, onSignals } from '../../base/process-signals.js'
 import type { Unit } from '../../client/config/open-config.js'
 import { isUnset, type DatedProblem, type TurnTaker } from '../../client/unit/index.js'
 import { askHealth, Health, type HealthCheck } from '../health.js'
 import { isSameEnvironment, type Environment, type Environments } from './environments.js'
 import { expectsMoreValues, selectionWaitMsMax } from './first-start.js'
 import { Program, type Ending, type Launch } from './program.js'
-import { asksToEnd, onProgramSignals } from './signals.js'
+import { asksToEnd } from './signals.js'
 
 // A signal to a whole group may end the program before we hear it.
 const lingerMs = 100
@@ -80,8 +80,8 @@ export class Supervisor {
   }
 
   async run(): Promise<Ending> {
-    const stopListening = onProgramSignals((signal, isShared) => {
-      this.#hear(signal, isShared)
+    const stopListening = onSignals(forwardedSignals, (signal) => {
+      this.#hear(signal)
     })
     this.#unit.onValues(() => {
       this.#wake()
@@ -115,8 +115,8 @@ export class Supervisor {
     }
   }
 
-  #hear(signal: NodeJS.Signals, isShared: boolean): void {
-    if (!isShared) this.#run?.program.signal(signal)
+  #hear(signal: NodeJS.Signals): void {
+    this.#run?.program.passOn(signal)
     if (this.#options.ignored.includes(signal)) return
     this.#sent.add(signal)
     const isWaiting = this.#run === undefined && this.#former === undefined

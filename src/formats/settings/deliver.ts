@@ -27,7 +27,7 @@ export { Undeliverable }
 
 /** One variable, with its name. Linux takes no more. Exceeded: the change is held back. See docs/limits.md#exec. */
 export const variableBytesMax = 128 * 1024
-/** All variables and arguments. macOS takes this much, and Linux usually twice as much. Exceeded: the same. */
+/** All variables, or less if `ulimit -s` is low. macOS takes this much, and Linux usually twice as much. Exceeded: the same. */
 const environmentBytesMax = 1024 * 1024
 
 export type Environment = ReadonlyMap<string, string>
@@ -44,6 +44,8 @@ export interface EnvironmentReading {
   /** The variables that the program has unless a setting replaces them. */
   readonly inherited?: Environment
   readonly command?: readonly string[]
+  /** What this system allows for all variables and arguments. If it is known, inherited ones count only towards it. */
+  readonly systemBytesMax?: number | undefined
 }
 
 export interface FileReading {
@@ -156,8 +158,17 @@ function fileOf(reading: FileReading, values: Values, opened: readonly string[])
 /** The system counts a zero byte and a pointer for each text. */
 const bytesPerText = 9
 
+/** The room that a program's arguments and variables take at its start. */
+export function startBytesOf(
+  command: readonly string[],
+  variables: Iterable<readonly [string, string | undefined]>,
+): number {
+  const texts = [...command, ...Array.from(variables, ([name, text = '']) => `${name}=${text}`)]
+  return texts.reduce((sum, text) => sum + Buffer.byteLength(text) + bytesPerText, 0)
+}
+
 function environmentOf(reading: EnvironmentReading, values: Values): Environment {
-  const { from, allowed = [], inherited = [], command = [] } = reading
+  const { from, allowed = [], inherited = [], command = [], systemBytesMax } = reading
   const environment = new Map(inherited)
   for (const { name, text, place } of placedVariablesOf(treeOf(from, values))) {
     if (canRunCode(name) && !allowed.includes(name)) {
@@ -170,9 +181,13 @@ function environmentOf(reading: EnvironmentReading, values: Values): Environment
     }
     environment.set(name, text)
   }
-  const texts = [...command, ...Array.from(environment, ([name, text]) => `${name}=${text}`)]
-  const bytes = texts.reduce((sum, text) => sum + Buffer.byteLength(text) + bytesPerText, 0)
-  if (bytes <= environmentBytesMax) return environment
-  const message = `The environment and the arguments have ${bytes} bytes, and the limit is ${environmentBytesMax}. Read a narrower prefix.`
+  const bytes = startBytesOf(command, environment)
+  const bytesMax =
+    systemBytesMax === undefined
+      ? environmentBytesMax
+      : Math.min(systemBytesMax, environmentBytesMax + startBytesOf(command, inherited))
+  if (bytes <= bytesMax) return environment
+  const other = bytesMax === systemBytesMax ? ', or raise `ulimit -s`' : ''
+  const message = `The environment and the arguments have ${bytes} bytes, and the limit is ${bytesMax}. Read a narrower prefix${other}.`
   throw new Undeliverable(badInput(message), { paths: [from] })
 }

@@ -165,8 +165,7 @@ await t.test('exec passes each signal on to its program, and ends like it', asyn
   const script = `for (const name of ${JSON.stringify(names)}) process.on('SIG' + name, console.log)
     process.stdin.resume(); console.log('up')`
   const words = ['exec', '/prod/shop/', '--', process.execPath, '-e', script]
-  // In the foreground of a terminal, exec would leave three of the signals to that terminal.
-  const program = startProgram(t, words, { cwd, nodeOptions, shell: 'exec setsid "$@"' })
+  const program = startProgram(t, words, { cwd, nodeOptions })
   await program.printed('up')
   for (const name of names) {
     program.child.kill(`SIG${name}` as NodeJS.Signals)
