@@ -51,6 +51,11 @@ export class Health {
     return this.#downSince
   }
 
+  /** True if a check has failed since the program was last healthy. */
+  get hasFailed(): boolean {
+    return this.#suspect !== undefined
+  }
+
   /** Call this before a stop or a reload. If the program does not become healthy again, the harm began here. */
   interrupt(): void {
     this.#downSince ??= this.#time.wallMs()

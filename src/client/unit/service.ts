@@ -31,6 +31,8 @@ export interface Service {
   use(change: ConfigChange, isStart: boolean): Promise<void>
   /** Writes {@link Uptake.kept} to the disk. It does not reject. */
   keep(): Promise<void>
+  /** True if it fails its checks since its last values, while it still has time to start. A fix then needs no turn. */
+  isFailingToStart?(): boolean
   problem(error: CountersignError): void
   /** Says why a reporting unit cannot start yet. */
   waiting?(text: string): void

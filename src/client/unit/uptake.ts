@@ -253,6 +253,7 @@ export class Uptake {
       isFailing: () =>
         this.#used.revision === 0 ||
         this.#used.failure !== undefined ||
+        this.#options.service.isFailingToStart?.() === true ||
         reporter?.isHealthy === false,
       wake: () => void this.take(),
     })

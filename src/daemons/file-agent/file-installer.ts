@@ -215,6 +215,7 @@ export class FileInstaller implements Installer {
         return Promise.resolve()
       },
       keep: () => this.#keep(),
+      isFailingToStart: () => this.#watch.isFailingToStart,
       waiting: (text) => {
         if (!isOnce) warn(text)
       },

@@ -37,6 +37,10 @@ export class ServiceWatch {
     return this.#options.ask !== undefined && this.#health.downSince !== undefined
   }
 
+  get isFailingToStart(): boolean {
+    return this.#isStarting && this.#health.hasFailed
+  }
+
   /** True if the service was healthy, and yet its reload fails. */
   get isRejecting(): boolean {
     return this.#isUnloaded && this.#wasHealthy

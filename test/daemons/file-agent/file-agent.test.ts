@@ -399,7 +399,8 @@ function hearing(client: CountersignClient) {
   async function until(isIt: (last: UnitReport) => boolean): Promise<void> {
     while (!reports.slice(-1).some(isIt)) await new Promise<void>((resolve) => (heard = resolve))
   }
-  return { reports, until, client: { ...client, report } }
+  const turn: CountersignClient['turn'] = () => Promise.resolve({ state: 'go', askAgainMs: 0 })
+  return { reports, until, client: { ...client, report, turn } }
 }
 
 function batchOf(value: Json): WatchEvent {
@@ -416,6 +417,7 @@ await t.test('with a key it reports a refusal, its end, and that it has left', a
   async function* watch(): AsyncGenerator<WatchEvent, void> {
     yield { kind: 'started', revision, address: '' }
     yield* [batchOf('bad, and rolled back'), batchOf(2), { kind: 'progress', revision }]
+    await until((last) => last.revision === revision)
     yield batchOf('bad')
     bad = revision
     await until(({ problem }) => problem !== undefined)
