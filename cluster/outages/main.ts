@@ -1,27 +1,34 @@
 /**
  * `npm run outages`: replays public outages on three nodes and twenty units of a shop, with stages and without,
- * and then rollouts on fleets of unmodified programs (docs/accuracy.md#replayed-outages).
+ * and then rollouts on fleets of unmodified programs, with harmful changes and with accidents
+ * (docs/accuracy.md#replayed-outages).
  *
  * Exits with 1 if a harmless change is stopped or does harm, or if an outage that `--only` names is not contained.
+ * Harm during an accident counts only if `--only` names that accident.
  * Times are printed, and never decide the exit code.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { ProcessCluster } from '../harness/process-cluster.js'
 import { harmlessChanges, outages } from './changes.js'
+import { accidents, harmfulChanges } from './debian/scenarios.js'
+import { accidentTable, harmfulTable, replayTable } from './debian/tables.js'
 import { Fleet } from './fleet.js'
 import { findMissingTool } from './programs/launchers.js'
 import { replayStory, type StoryResult } from './programs/replay-story.js'
 import { stories } from './programs/stories.js'
 import { Replay, type Replayed } from './replay.js'
 import { goodSettings } from './shop.js'
-import { prefixes, setUpShop } from './shop-cluster.js'
+import { closingAfter, prefixes, setUpShop } from './shop-cluster.js'
 import { harmText, hasEndedWell, isContained, storyCells, storyTableOf, tableOf } from './table.js'
 
 const usage = `Usage: npm run outages -- [options]
   --only NAME,...     of ${outages.map(({ name }) => name).join(', ')}
                       and, with unmodified programs, ${stories.map(({ name }) => name).join(', ')}
+                      and, with Debian's programs, ${harmfulChanges.map(({ name }) => name).join(', ')}
+                      and the accidents ${accidents.map(({ name }) => name).join(', ')}
   --programs          leave out the shop
+  --debian            only Debian's programs: their harmful changes, and the accidents
   --harmless N        harmless changes of the shop, up to ${harmlessChanges.length} (default: all)
   --staged-only       leave out the comparison without stages
   --heartbeat-ms N    how often the shop's units report, 1000 to 60000 (default: 2000); raise it on a busy machine`
@@ -35,16 +42,19 @@ function readOptions() {
       only: { type: 'string' },
       harmless: { type: 'string', default: String(harmlessChanges.length) },
       programs: { type: 'boolean', default: false },
+      debian: { type: 'boolean', default: false },
       'staged-only': { type: 'boolean', default: false },
       'heartbeat-ms': { type: 'string', default: '2000' },
     },
   })
   const names = values.only?.split(',')
   const isChosen = ({ name }: { readonly name: string }): boolean => names?.includes(name) ?? true
-  const chosen = values.programs ? [] : outages.filter(isChosen)
-  const told = stories.filter(isChosen)
+  const chosen = values.programs || values.debian ? [] : outages.filter(isChosen)
+  const told = values.debian ? [] : stories.filter(isChosen)
+  const harmful = harmfulChanges.filter(isChosen)
+  const accidental = accidents.filter(isChosen)
   const [count, everyMs] = [Number(values.harmless), Number(values['heartbeat-ms'])]
-  if (names !== undefined && chosen.length + told.length !== names.length)
+  if (names !== undefined && [chosen, told, harmful, accidental].flat().length !== names.length)
     throw new Error('Unknown outage.')
   if (!(count >= 0 && count <= harmlessChanges.length && everyMs >= 1000 && everyMs <= 60_000)) {
     throw new Error('A number is out of range.')
@@ -53,6 +63,8 @@ function readOptions() {
   return {
     chosen,
     told,
+    harmful,
+    accidental,
     harmless,
     everyMs,
     isNamed: names !== undefined,
@@ -73,7 +85,13 @@ try {
 }
 const { chosen, harmless, everyMs } = options
 
+interface Shop {
+  readonly harness: ProcessCluster
+  readonly keyFile: string
+}
+
 async function withFleet<T>(
+  { harness, keyFile }: Shop,
   prefix: string,
   work: (replay: Replay, fleet: Fleet) => Promise<T>,
 ): Promise<T> {
@@ -115,11 +133,11 @@ async function withStages(replay: Replay, fleet: Fleet) {
   return { results, harmed, through: rolledBack.filter((isSo) => !isSo).length }
 }
 
-async function replayShop(): Promise<boolean> {
-  const { results, harmed, through } = await withFleet(prefixes.staged, withStages)
+async function replayShop(shop: Shop): Promise<boolean> {
+  const { results, harmed, through } = await withFleet(shop, prefixes.staged, withStages)
   const atOnce = options.isAlone
     ? []
-    : await withFleet(prefixes.atOnce, (replay) => replayChosen(replay, 'at once'))
+    : await withFleet(shop, prefixes.atOnce, (replay) => replayChosen(replay, 'at once'))
   const rows = chosen.flatMap((outage, n) => {
     const staged = results[n]
     return staged ? [{ outage, staged, atOnce: atOnce[n] }] : []
@@ -135,7 +153,7 @@ async function replayShop(): Promise<boolean> {
   return isGood && (!options.isNamed || results.every((one) => isContained(one)))
 }
 
-async function replayPrograms(): Promise<boolean> {
+async function replayPrograms({ harness, keyFile }: Shop): Promise<boolean> {
   const results: StoryResult[] = []
   for (const story of options.told) {
     const missing = findMissingTool(story)
@@ -152,16 +170,17 @@ async function replayPrograms(): Promise<boolean> {
   return results.every((one) => hasEndedWell({ ...one, outage: undefined }))
 }
 
-const harness = await ProcessCluster.open()
-for (const signal of ['SIGINT', 'SIGTERM']) {
-  process.once(signal, () => void harness.close().finally(() => process.exit(130)))
+async function replayOnOneCluster(harness: ProcessCluster): Promise<boolean> {
+  const shop = { harness, keyFile: await setUpShop(harness) }
+  const isShopGood = chosen.length === 0 || (await replayShop(shop))
+  const areProgramsGood = options.told.length === 0 || (await replayPrograms(shop))
+  return isShopGood && areProgramsGood
 }
-let keyFile = ''
-try {
-  keyFile = await setUpShop(harness)
-  const isShopGood = chosen.length === 0 || (await replayShop())
-  const areProgramsGood = options.told.length === 0 || (await replayPrograms())
-  process.exitCode = isShopGood && areProgramsGood ? 0 : 1
-} finally {
-  await harness.close()
-}
+
+const verdicts = [
+  chosen.length + options.told.length === 0 ||
+    (await closingAfter(await ProcessCluster.open(), replayOnOneCluster)),
+  await replayTable(harmfulTable, options.harmful, options.isNamed),
+  await replayTable(accidentTable, options.accidental, options.isNamed),
+]
+process.exitCode = verdicts.every(Boolean) ? 0 : 1

@@ -47,6 +47,21 @@ const documents: Readonly<Record<string, Json>> = {
   },
 }
 
+/** Closes the cluster after the work, and also if this process is interrupted. */
+export async function closingAfter<T>(
+  harness: ProcessCluster,
+  work: (harness: ProcessCluster) => Promise<T>,
+): Promise<T> {
+  const interrupt = (): void => void harness.close().finally(() => process.exit(130))
+  process.once('SIGINT', interrupt).once('SIGTERM', interrupt)
+  try {
+    return await work(harness)
+  } finally {
+    await harness.close()
+    process.off('SIGINT', interrupt).off('SIGTERM', interrupt)
+  }
+}
+
 /** Runs a command and returns its result. Throws if it fails. */
 export async function run(
   harness: ProcessCluster,

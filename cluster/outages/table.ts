@@ -2,6 +2,7 @@
 import { markdownOf } from '../harness/markdown.js'
 import type { Outage } from './changes.js'
 import { fleetSize } from './fleet.js'
+import type { Harm } from './harm.js'
 import { programFleetSize } from './programs/program-fleet.js'
 import type { StoryResult } from './programs/replay-story.js'
 import type { Replayed } from './replay.js'
@@ -11,7 +12,7 @@ export function isContained({ noticed, units }: Replayed, size = fleetSize): boo
   return noticed !== null && units <= size / 10
 }
 
-export function harmText({ units, lastedMs }: Replayed): string {
+export function harmText({ units, lastedMs }: Harm): string {
   return units === 0 ? 'none' : `${units} for ${(lastedMs / 1000).toFixed(1)} s`
 }
 

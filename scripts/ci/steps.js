@@ -135,6 +135,8 @@ export const steps = [
   { name: 'outages', seconds: cost.long, ...stableLeader,
     npm: 'run outages -- --only blank-field,health-check,removed-minimum,crash-loop --harmless 2 --staged-only --heartbeat-ms 6000',
     paths: [...rollouts, 'src/state-machine/stages/', 'src/client/unit/', 'src/daemons/exec/', 'cluster/outages/'] },
+  { name: 'outage of haproxy', npm: 'run outages -- --only wrong-port', seconds: cost.short, ...stableLeader, tools: ['haproxy'],
+    paths: ['src/daemons/file-agent/', 'cluster/outages/'] },
   { name: 'attacks', npm: 'run attack', seconds: cost.long, ...stableLeader,
     paths: [...rules, 'src/client/proofs.ts', 'src/daemons/witness/', 'cluster/attack/'] },
 

@@ -52,6 +52,7 @@ await t.test('--all runs every suite, in its full size', async (t) => {
     'corruption-sweep',
     'scenario -- 18',
     'outages -- --only blank-field,health-check,removed-minimum,crash-loop --harmless 2 --staged-only --heartbeat-ms 6000',
+    'outages -- --only wrong-port',
     'formal -- --traces 200 --steps 40',
     'mutants -- --ten --seeds 0 --jobs 1',
     'search -- --exhaust --beginning rest,figure-3.7,vote-on-its-way --terms 1 --entries 1 --crashes 1 --messages 1',
