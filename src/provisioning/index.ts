@@ -153,3 +153,4 @@ export {
   withExampleRollouts,
   withReporter,
 } from './default-rollouts.js'
+export { emergencyPolicy, withExampleEmergencies } from './default-emergencies.js'

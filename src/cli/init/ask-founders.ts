@@ -18,6 +18,7 @@ import {
 } from '../../provisioning/index.js'
 import {
   defaults,
+  hasEmergencies,
   parseApprovals,
   parseCoolOff,
   parseName,
@@ -111,11 +112,6 @@ const extras = [
     text: 'a pipeline waits in `countersign gate` until people approve its release',
   },
   {
-    name: 'emergencies',
-    isPossible: (level: number) => hasFeature(level, 'emergencies'),
-    text: 'two people change a value at once; it is rolled back unless ratified in 24h',
-  },
-  {
     name: 'stages',
     isPossible: hasDefaultRollouts,
     text: 'a change reaches a tenth of your processes first, and waits for their reports',
@@ -124,19 +120,31 @@ const extras = [
 
 async function askExtras(session: Session, rules: Rules): Promise<Rules> {
   const offered = extras.filter((one) => !rules[one.name] && one.isPossible(rules.featureLevel))
+  const mayDecline = rules.emergencies === undefined && hasEmergencies(rules)
   if (offered.length === 0) return rules
   const names: readonly string[] = offered.map(({ name }) => name)
   session.output.note(
     '',
     'These rules are optional. An approved change can also add them later.',
     offered.map(({ name, text }) => `  ${name.padEnd(11)}  ${text}`),
+    mayDecline
+      ? [
+          'A rule for emergencies is included: two people change a value at once, and it is',
+          'rolled back unless ratified in 24h. To leave it out, write no-emergencies.',
+        ]
+      : [],
   )
   return ask(session, `Rules to add (${names.join(', ')}) [none]:`, (text) => {
     const words = isNone(text) ? [] : wordsIn(text.toLowerCase())
-    if (words.some((word) => !names.includes(word))) {
+    if (words.some((word) => ![...names, 'emergencies', 'no-emergencies'].includes(word))) {
       throw badInput(`Write one or more of ${names.join(', ')}, or press Enter for none.`)
     }
-    const chosen = { ...rules, ...Object.fromEntries(words.map((word) => [word, true])) }
+    const chosen = {
+      ...rules,
+      ...Object.fromEntries(
+        words.map((word) => [word.replace(/^no-/, ''), !word.startsWith('no-')]),
+      ),
+    }
     refuseUnfitRules(chosen)
     return chosen
   })

@@ -23,6 +23,7 @@ import {
   type InitSettings,
 } from './settings.js'
 import {
+  emergencyLines,
   initLines,
   nodeOptions,
   permanentLines,
@@ -39,7 +40,7 @@ export interface Choices {
   readonly lowRisk?: readonly string[]
   readonly stages?: true
   readonly pipelines?: true
-  readonly emergencies?: true
+  readonly emergencies?: boolean
   readonly featureLevel?: number
   readonly draft?: string
 }
@@ -71,8 +72,9 @@ export function addChoices(command: Command): Command {
     .option('--pipelines', 'add the rule that `countersign gate` needs, for /deployments/**')
     .option(
       '--emergencies',
-      'add a rule with which two people change a value at once, to be ratified later',
+      'add a rule with which two people change a value at once, to be ratified later (the default)',
     )
+    .option('--no-emergencies', 'leave that rule out')
     .option('--draft <file>', 'only write the answers to a genesis file that you can edit')
 }
 
@@ -108,7 +110,7 @@ export async function choose(
     output.note(summaryLines(chosen, session.directory), sameCommandLines(chosen))
     const isWanted = await ask(session, 'Create the cluster? [Y/n]', yesOrNo)
     if (!isWanted) throw cancelled('Cancelled. Nothing was created.')
-  } else output.note(permanentLines(chosen))
+  } else output.note(permanentLines(chosen), emergencyLines(chosen))
   return { document: genesisDocument(chosen), places: chosen.places }
 }
 

@@ -3,13 +3,21 @@ import { stringify } from 'yaml'
 import {
   deploymentFields,
   deploymentsRule,
+  emergencyPolicy,
   hasDefaultRollouts,
   noRollbackFields,
   rolloutFields,
   secretsFields,
 } from '../../provisioning/index.js'
 import { copyKeyDescription, type Json } from '../../signing/index.js'
-import { approvalsMin, mayReach, ordinaryPaths, type InitSettings, type Rules } from './settings.js'
+import {
+  approvalsMin,
+  hasEmergencies,
+  mayReach,
+  ordinaryPaths,
+  type InitSettings,
+  type Rules,
+} from './settings.js'
 
 export const foundersGroup = 'operators'
 
@@ -32,24 +40,18 @@ export function genesisDocument(settings: InitSettings): Json {
 }
 
 export function policiesOf(settings: Rules, nodes: number): Record<string, object> {
-  const { approvals, featureLevel, pipelines, emergencies } = settings
+  const { approvals, featureLevel, pipelines } = settings
   const secrets = secretsFields(featureLevel)
   const deployments = {
     ...deploymentsRule(approvals),
     ...deploymentFields({ featureLevel, nodes }),
     ...secrets,
   }
-  const emergency = {
-    ...rule('emergency', ordinaryPaths(settings), 1),
-    kind: 'emergency',
-    ttl: '2h',
-    ratify: { need: [{ count: approvals, group: foundersGroup }], within: '24h', else: 'inverse' },
-    ...secrets,
-  }
+  const emergencies = emergencyPolicy(ordinaryPaths(settings), approvals, featureLevel)
   return {
     config: { format: 1, rules: configRules(settings, nodes) },
     ...(pipelines && { deployments: { format: 1, rules: [deployments] } }),
-    ...(emergencies && { emergencies: { format: 1, rules: [emergency] } }),
+    ...(hasEmergencies(settings) && { emergencies }),
     governance: { format: 1, rules: [rule('governance', ['/sys/**'], approvals)] },
   }
 }

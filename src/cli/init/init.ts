@@ -1,6 +1,6 @@
 import path from 'node:path'
 import type { Command } from 'commander'
-import { featureLevelMax, features } from '../../approval/index.js'
+import { featureLevelMax, features, hasFeature } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../../base/failures.js'
@@ -27,6 +27,7 @@ import {
   warningsOf,
   withDeployments,
   withExampleAccounts,
+  withExampleEmergencies,
   withExampleRollouts,
   type CreatedCluster,
   type GenesisPlan,
@@ -334,6 +335,12 @@ async function planInit(
       'Use them with --draft to see what they write into a genesis file.',
     )
   }
+  if (options.emergencies === false && genesisFile !== undefined) {
+    throw usage(
+      '--no-emergencies does not apply to a genesis file.',
+      'Remove its rules of `kind: emergency` instead.',
+    )
+  }
   if (example && genesisFile !== undefined) {
     throw usage('Use --example or --genesis-file, not both.')
   }
@@ -369,5 +376,10 @@ async function planInit(
     withDeployments(withExampleAccounts(exampleGenesisPlan(keys), featureLevel), pipelineKey),
     { featureLevel, nodes: places.length, stages },
   )
-  return { founding, peopleKeys, places }
+  const hasRule = options.emergencies ?? hasFeature(featureLevel, 'emergencies')
+  return {
+    founding: hasRule ? withExampleEmergencies(founding, featureLevel) : founding,
+    peopleKeys,
+    places,
+  }
 }

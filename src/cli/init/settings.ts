@@ -51,8 +51,8 @@ export interface Rules {
   readonly stages: boolean
   /** Pipelines may propose under /deployments/, as `countersign gate` does. */
   readonly pipelines: boolean
-  /** Two people may change `paths` at once, and others ratify it later. */
-  readonly emergencies: boolean
+  /** Two people may change `paths` at once, and others ratify it later. If absent, see {@link hasEmergencies}. */
+  readonly emergencies?: boolean
   readonly featureLevel: number
 }
 
@@ -64,7 +64,6 @@ export const defaults = {
   lowRisk: [],
   stages: false,
   pipelines: false,
-  emergencies: false,
   featureLevel: featureLevelMax,
 } as const
 
@@ -156,7 +155,7 @@ export function refuseUnfitRules(rules: Rules): void {
   if (pipelines && !hasFeature(featureLevel, 'rollback')) {
     throw usage(`--pipelines needs feature level ${features.rollback}.`)
   }
-  if (paths.length === 0 && (emergencies || rules.stages)) {
+  if (paths.length === 0 && (emergencies === true || rules.stages)) {
     throw badInput(
       'Stages and emergencies are for the paths that need several approvals, and there are none.',
       'Name such paths too, e.g. /prod/**.',
@@ -168,6 +167,14 @@ export function refuseUnfitRules(rules: Rules): void {
 /** Returns the paths that need the usual approvals. A path that is also named as low-risk is low-risk. */
 export function ordinaryPaths({ paths, lowRisk }: Rules): readonly string[] {
   return paths.filter((glob) => !lowRisk.includes(glob))
+}
+
+/** Unless the founders say otherwise, a cluster gets the rule wherever it can have one. */
+export function hasEmergencies(rules: Rules): boolean {
+  return (
+    rules.emergencies ??
+    (hasFeature(rules.featureLevel, 'emergencies') && ordinaryPaths(rules).length > 0)
+  )
 }
 
 function overlap(one: string, other: string): boolean {

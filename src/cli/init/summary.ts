@@ -13,6 +13,7 @@ import { genesisLines, personLines } from '../present/genesis-sheet.js'
 import { escapeLine, flatLines, shellWord } from '../terminal-text.js'
 import {
   approvalsMin,
+  hasEmergencies,
   ordinaryPaths,
   type Founder,
   type InitSettings,
@@ -87,13 +88,13 @@ export function briefGenesisLines(genesis: Genesis): string[] {
 }
 
 function ruleLines(rules: Rules): string[] {
-  const { approvals, lowRisk, stages, pipelines, emergencies } = rules
+  const { approvals, lowRisk, stages, pipelines } = rules
   const paths = ordinaryPaths(rules).join(' ')
   const others = `${approvals} approvals, not counting the author`
   return [
     paths !== '' && `${paths}  ${others}`,
     stages && '  it reaches 10 % of the units for 5m, and then all of them',
-    emergencies &&
+    hasEmergencies(rules) &&
       `  in an emergency 1 approval; it is rolled back unless ${approvals} ratify it within 24h`,
     lowRisk.length > 0 && `${lowRisk.join(' ')}  1 approval, not counting the author`,
     hasDefaultRollouts(rules.featureLevel) &&
@@ -112,6 +113,14 @@ export function permanentLines({ name, lowRisk, coolOff }: Rules): string[] {
       ? `  at least ${approvalsMin} approvals on every path, except in an emergency (--low-risk names paths where 1 is enough)`
       : `  1 approval can be enough on ${lowRisk.join(' ')}; elsewhere at least ${approvalsMin}, except in an emergency`,
     `  a key that is added later can approve after ${coolOff}`,
+  ]
+}
+
+/** Founders who see no summary must still learn of a rule that they did not ask for. */
+export function emergencyLines(rules: Rules): string[] {
+  if (rules.emergencies !== undefined || !hasEmergencies(rules)) return []
+  return [
+    'In an emergency, an author and 1 approver can change a value at once (--no-emergencies leaves that rule out).',
   ]
 }
 
@@ -142,6 +151,7 @@ function optionsOf(chosen: InitSettings): string[] {
     ...(['stages', 'pipelines', 'emergencies'] as const).flatMap((name) =>
       chosen[name] ? [`--${name}`] : [],
     ),
+    ...(chosen.emergencies === false ? ['--no-emergencies'] : []),
     ...nodeOptions(chosen),
     '--yes',
   ]

@@ -44,7 +44,7 @@ async function found(t: Test, options: string) {
     return id
   }
   const undo = async (line: string) => as('bob', `rollback ${await activate(line)}`)
-  return { ran, client, directory, activate, undo }
+  return { ran, client, directory, activate, undo, as }
 }
 
 await t.test('init says which safe defaults a cluster lacks', async (t) => {
@@ -145,3 +145,34 @@ await t.test('a genesis file with stages cannot found a cluster below their leve
     stderr: /rule config\/\S+ has `\S+`, and needs feature level 13/,
   })
 })
+
+const emergency = 'propose --emergency --reason Down --set /prod/a=2'
+
+for (const options of ['--example --stages', `${people} --stages`, `${people} --path /**`]) {
+  await t.test(`three people can push and ratify an emergency: init ${options}`, async (t) => {
+    const { client, activate, as } = await found(t, options)
+    await activate('--set /prod/a=1')
+    const { result } = await as('alice', emergency)
+    const id = String(result['changeId'])
+    t.equal(result['state'], 'OPEN')
+    t.match(await as('alice', `approve ${id}`), { error: { code: 'SELF_APPROVAL' } })
+    t.match(await as('bob', `approve ${id}`), { result: { state: 'ACTIVE' } })
+    t.match((await client.get('/prod/a')).value.content, { value: 2 })
+    for (const by of ['bob', 'carol']) await as(by, `ratify ${id}`)
+    t.equal((await client.getChange(id)).value.review?.state, 'ratified')
+    t.match(await as('alice', `propose --emergency --reason Down ${group}`), { ok: false })
+  })
+}
+
+for (const options of [
+  '--example --no-emergencies',
+  '--example --feature-level 5',
+  `${people} --no-emergencies`,
+  `${people} --feature-level 5`,
+  `${people} --low-risk /prod/**`,
+]) {
+  await t.test(`no emergency rule: init ${options}`, async (t) => {
+    const { client } = await found(t, options)
+    await t.rejects(client.get('/sys/policies/emergencies'), { code: 'UNKNOWN_PATH' })
+  })
+}

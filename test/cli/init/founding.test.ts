@@ -64,7 +64,7 @@ await t.test('it asks for what it needs, and checks each answer at once', async 
     [/^Paths where one/, '/staging/**'],
     [/^Cool-off: how long .*\[24h\]/, 'a day'],
     [/^Cool-off: how long/, '12h'],
-    [/^Rules to add \(pipelines, emergencies, stages\) \[none\]/, 'y'],
+    [/^Rules to add \(pipelines, stages\) \[none\]/, 'y'],
     [/^Rules to add/, 'emergencies'],
     [/^Create the cluster\? \[Y\/n\]/, 'y'],
   ]

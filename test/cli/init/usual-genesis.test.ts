@@ -29,6 +29,7 @@ async function founded(folder: string, options: string): Promise<Genesis> {
 
 const usual = await founded(
   'all',
+  '--no-emergencies',
   '--stages --pipelines --emergencies --low-risk /staging/** --low-risk /dev/**',
 )
 
