@@ -174,7 +174,9 @@ export { checkRulesSatisfiable } from './rules/satisfiable.js'
 export {
   appliedByDefault,
   combineReports,
+  abortOnlyPlan,
   decideGrantTerms,
+  isAbortOnly,
   type GrantRule,
   type ReportTerms,
 } from './rules/terms.js'

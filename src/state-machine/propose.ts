@@ -66,7 +66,7 @@ export function propose(
     checkPlan(context, body, admitted.parts) ??
     checkReaders(context, body, admitted.messageDigest, () => admitted.parts) ??
     ticketRefusal(binding.rules, body) ??
-    checkRequiredStages(context, body, binding, 'low') ??
+    checkRequiredStages(context, body, binding, { tier: 'low', partsOf: () => admitted.parts }) ??
     inOwnTurn(context.state, 'stages', body.ops, () => checkStaged(context, body, binding)) ??
     checkPromotion(context, body, binding, admitted.parts)
   if (refused !== null) return refuse(refused)

@@ -21,6 +21,7 @@ import { recordLevelFourteen, recordZoned } from './record-level-14.js'
 import { recordLevelFifteen } from './record-level-15.js'
 import { recordLevelSixteen } from './record-level-16.js'
 import { recordReplaced } from './record-replaced-at-16.js'
+import { recordUndoneAtSixteen } from './record-undone-at-16.js'
 import { bytesOf, linesOf, replayed, textOf } from './recorded-logs.js'
 
 const logs = {
@@ -46,6 +47,7 @@ const logs = {
   'founded-at-15': recordFoundedAtFifteen,
   'level-15': recordLevelFifteen,
   'level-16': recordLevelSixteen,
+  'undone-at-16': recordUndoneAtSixteen,
   'refused-at-9': recordRefusedAtNine,
   'replaced-at-16': recordReplaced,
   'ended-at-16': recordEnded,

@@ -7,6 +7,7 @@ import { encodeDetached, shortCode, type Json } from '../../src/signing/index.js
 import { AuditHarness } from '../support/state-machine/audit-harness.js'
 import { badChange, watchedHarness } from '../support/state-machine/watched-changes.js'
 import { json, minute, StateMachineHarness } from '../support/state-machine/harness.js'
+import { approved, stages, withRollouts } from '../support/state-machine/required-rollouts.js'
 import { looksRight } from './lists.js'
 import { oncall, openKey, plain, pageHarnessOf } from './signing-harness.js'
 
@@ -307,3 +308,23 @@ await t.test(
     )
   },
 )
+
+for (const [level, kind] of [
+  [15, 'config'],
+  [16, 'rollback'],
+] as const) {
+  await t.test(
+    `a late rollback under required stages is of kind ${kind} at level ${level}`,
+    async (t) => {
+      const harness = new AuditHarness(withRollouts(), level)
+      const changeId = approved(harness, { set: { '/prod/a': 1 }, stages })
+      for (const minutes of [1, 5, 20]) harness.tick(minutes * minute)
+      const { page } = await signedIn(t, harness, `/rollback?change=${changeId}`)
+      await preview(page)
+      if (kind === 'config')
+        await page.getByText('proposed as an ordinary change').first().waitFor()
+      const back = await propose(page, harness)
+      t.same([back.kind, back.rollout?.plan], [kind, kind === 'config' ? stages : undefined])
+    },
+  )
+}

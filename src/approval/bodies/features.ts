@@ -105,6 +105,10 @@ export const features = {
   incidentEndings: 16,
   /** A stage that has cured failing units passes without the rest of its time. */
   cures: 16,
+  /** The exact inverse of a change or of a rollback needs neither stages nor a promotion, however late. */
+  lateRollbacks: 16,
+  /** A change with stages can give up its rollback from the last stage on. */
+  rotations: 16,
 } as const
 
 export type Feature = keyof typeof features

@@ -110,7 +110,7 @@ export interface GrantRule {
 export interface GrantTerms {
   /** `inverse` restores the previous values. `ops` writes the values that the change names. */
   readonly plan: 'inverse' | 'ops'
-  /** How long the grant lasts, from the start of the bake time. */
+  /** How long the grant lasts, from the start of the bake time. With 0, it ends when the last stage begins. */
   readonly forMs: Ms
   readonly by: readonly GrantRule[]
   /** The signals that may trigger the rollback, sorted. */
@@ -126,6 +126,20 @@ export type WhyNoGrant = 'rules' | 'paths' | 'bake' | 'author' | 'node'
 type GrantVerdict =
   | { readonly kind: 'granted'; readonly terms: GrantTerms }
   | { readonly kind: 'none'; readonly why: WhyNoGrant }
+
+/**
+ * The plan of a change that can be aborted until its last stage begins, and never after. It is the shortest time that
+ * can be signed. With `none` or `0s`, every released verifier would refuse the abort, and its readers would stop.
+ */
+export const abortOnlyPlan = { plan: 'inverse', until: '1s' } as const
+
+export function isAbortOnly({
+  rollback,
+  stages,
+}: Pick<ProposeBody, 'rollback' | 'stages'>): boolean {
+  const { plan, until } = abortOnlyPlan
+  return stages !== undefined && rollback?.plan === plan && rollback.until === until
+}
 
 /** A grant does not depend on the deadlines. */
 const noDeadlines = { open: '0s', use: '0s' }

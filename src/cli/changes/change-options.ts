@@ -149,7 +149,7 @@ export function addChangeOptions(command: Command): Command {
     .addOption(
       new Option(
         '--rollback <plan>',
-        'inverse restores the previous values; none allows no rollback',
+        'inverse restores the previous values; none allows no rollback once all units have the change',
       ).choices(['inverse', 'none']),
     )
     .option('--rollback-for <duration>', 'how long a rollback is possible; at most the bake time')

@@ -39,6 +39,7 @@ import type { Session } from '../session.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 import { reportSubmitted } from './outcome.js'
+import { rotationLines } from './rotation-hint.js'
 import type { Awaited } from './wait.js'
 
 /** `compose` is called again to detect concurrent writes. It must reuse the input that was read the first time. */
@@ -56,6 +57,7 @@ export async function proposeChange(
     .catch((thrown: unknown) => throwConflict(client, thrown, agreed, compose))
   const change = await reportSubmitted(session, client, result, reviewed.contentDigest, json)
   if (!agreed.isPreviewed) session.output.note(nodeWarningLines(change, session.output.remarkStyle))
+  session.output.note(await rotationLines(client, message.body))
   return [{ changeId: message.body.changeId, of: 'change' }]
 }
 

@@ -1,24 +1,35 @@
 import { Option, type Command } from 'commander'
+import { hasFeature, isAbortOnly } from '../../approval/index.js'
+import type { Refusal } from '../../base/errors.js'
+import type { ChangeView } from '../../queries/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { checkCodes, codeOption } from './short-codes.js'
 import {
   adoptionIfKnown,
   composeChange,
   findChangeId,
+  previewMessage,
   readChange,
+  type ComposedChange,
 } from '../../client/changes/index.js'
 import type { OpenSession } from '../command-module.js'
 import { decide, type DecideOptions } from './decide.js'
 import { proposeChange } from './propose-change.js'
 import { recoveryWaitOption, thenWait, type Awaited } from './wait.js'
 import { shortId } from '../../base/short-id.js'
-import { requestOfInverse } from '../../client/index.js'
+import {
+  ordinaryInstead,
+  ordinaryInsteadText,
+  readLevel,
+  requestOfInverse,
+  requestOfUndoneRollback,
+} from '../../client/index.js'
 import { adoptionLine } from '../present/adoption.js'
 import type { Session } from '../session.js'
 import { ticketOption, type TextOptions } from '../shared-options.js'
 import { usage } from '../../base/failures.js'
 
-type Options = DecideOptions & TextOptions & { readonly propose?: true }
+type Options = DecideOptions & TextOptions & { readonly propose?: true; readonly undo?: true }
 
 export function define(command: Command, open: OpenSession): void {
   command
@@ -27,13 +38,14 @@ export function define(command: Command, open: OpenSession): void {
     .addOption(new Option('--reason <text>', 'the same as --comment').conflicts('comment'))
     .option(...codeOption)
     .option('--propose', 'propose the rollback as a new change that needs approvals')
-    .option('--title <text>', 'with --propose: the title of the new change')
-    .option(ticketOption[0], 'with --propose: the https link of its ticket')
+    .option('--undo', 'the rollback did harm: propose the values that it took away')
+    .option('--title <text>', 'with --propose or --undo: the title of the new change')
+    .option(ticketOption[0], 'with --propose or --undo: the https link of its ticket')
     .option(...recoveryWaitOption)
     .addHelpText('after', remarks)
     .action(async (text: string, options: Options) => {
       await thenWait(open(), options, (session) =>
-        (options.propose === true ? proposeInverse : rollBack)(session, text, options),
+        ((options.propose ?? options.undo) ? proposeInverse : rollBack)(session, text, options),
       )
     })
 }
@@ -66,21 +78,58 @@ async function rollBack(
 async function proposeInverse(
   session: Session,
   text: string,
-  { comment, reason = comment, title, ticket, code = [] }: Options,
+  { comment, reason = comment, title, ticket, code = [], undo }: Options,
 ): Promise<readonly Awaited[]> {
   const author = await session.author()
   const client = await session.client()
   const changeId = await findChangeId(client, text)
+  // The change is composed again after the prompt, and a hardware key should not need another touch for that.
+  let asked: Promise<Refusal | undefined> | undefined
   return proposeChange(session, async () => {
     const found = await readChange(session, client, changeId, { showsDiff: false })
     checkCodes([found], code)
+    const { change, opened } = found
+    const isFirst = asked === undefined
     const request = {
-      ...(await requestOfInverse(client, found.change)),
+      ...(await (undo ? requestOfUndoneRollback : requestOfInverse)(client, change)),
       ...definedFields({ title, ticket, reason }),
     }
+    if (undo && change.rollout?.state === 'ended') {
+      if (isFirst)
+        session.output.note('It never reached its last stage, so it goes through its stages again.')
+      asked = Promise.resolve(undefined)
+      const { isUnstaged: _unstaged, rollback: _rollback, ...values } = request
+      const plan = definedFields(opened.body, ['stages', 'rollback'])
+      return composeChange(client, { ...values, ...plan, isPlanCopied: true }, author)
+    }
+    if (isFirst && !undo && isAbortOnly(opened.body) && change.rollout?.state === 'everywhere') {
+      session.output.warn('This change gave up its rollback. Check that the old values still work.')
+    }
     const composed = await composeChange(client, request, author)
-    return { ...composed, reviewed: { ...composed.reviewed, targetTitle: found.opened.body.title } }
+    const refusal = await (asked ??= previewRefusal(session, composed, change))
+    const ordinary = refusal && ordinaryInstead(request, refusal)
+    if (ordinary === undefined) {
+      return { ...composed, reviewed: { ...composed.reviewed, targetTitle: opened.body.title } }
+    }
+    if (isFirst) session.output.warn(ordinaryInsteadText)
+    return composeChange(client, ordinary, author)
   })
+}
+
+/** Only the nodes know whether the values may go back at once. They are asked only where that is in doubt. */
+async function previewRefusal(
+  session: Session,
+  { message }: ComposedChange,
+  { kind }: ChangeView,
+): Promise<Refusal | undefined> {
+  const client = await session.client()
+  if (kind === 'config' && hasFeature(await readLevel(client), 'lateRollbacks')) return undefined
+  const { signer } = await session.signer()
+  if (signer.description !== undefined) {
+    session.output.note('Touch your key to have the rollback checked. Nothing is proposed yet.')
+  }
+  const preview = await previewMessage(client, message, signer).catch(() => undefined)
+  return preview?.result.kind === 'refused' ? preview.result.refusal : undefined
 }
 
 const remarks = `

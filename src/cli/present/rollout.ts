@@ -206,7 +206,7 @@ export function rollbackLines(
 ): string[] {
   // Below feature level 5 there are no pre-approved rollbacks, so print nothing.
   if (rollback === undefined || rollback.why === 'level') return []
-  const { state, forMs } = rollback
+  const { state, by } = rollback
   const { head, details } = describeRollback(rollback, {
     nowMs,
     isStaged,
@@ -217,7 +217,7 @@ export function rollbackLines(
   }
   const lines = details.map((line) => `  ${colouredText(line, style)}`)
   // Most changes never had a rollback window, which is not worth a line.
-  if (state === 'closed' && forMs === 0) return lines
+  if (state === 'closed' && by.length === 0) return lines
   const name = state === 'planned' || state === 'open' ? 'Rollback: ' : ''
   return [`${name}${plainText(head)}`, ...lines]
 }

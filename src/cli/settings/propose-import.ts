@@ -28,6 +28,7 @@ import {
   type ImportProgress,
   type ProposedChange,
 } from './import-report.js'
+import { rotationLines } from '../changes/rotation-hint.js'
 import type { ImportTask } from './import-task.js'
 import type { PreparedChange } from './prepare-changes.js'
 import { prepareImport } from './prepare-import.js'
@@ -84,6 +85,7 @@ export async function proposeImport(
   }
   output.result(result(), () => [done.changes.length === 0 && nothing, doneLines(done)])
   output.note(approvalLines(done))
+  for (const { message } of prepared) output.note(await rotationLines(client, message.body))
   return plan
 }
 

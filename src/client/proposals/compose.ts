@@ -1,5 +1,12 @@
 /** Turns a request into a message that is ready to be signed, based on the current values. */
-import { hasFeature, isId, isPath, type ProposeBody, type Tier } from '../../approval/index.js'
+import {
+  abortOnlyPlan,
+  hasFeature,
+  isId,
+  isPath,
+  type ProposeBody,
+  type Tier,
+} from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
@@ -72,6 +79,13 @@ export async function composeProposal(
   ])
   const { title, dependsOn } = request
   const rationale = signedReason(request)
+  // Until the last stage, other units still run the old values. So even a change without a rollback can be aborted.
+  const isRotation = rollback?.plan === 'none' && hasFeature(await readLevel(client), 'rotations')
+  const rolloutOf = (stages: ProposeBody['stages']): Pick<ProposeBody, 'stages' | 'rollback'> =>
+    definedFields({
+      stages,
+      rollback: isRotation && stages ? { ...rollback, ...abortOnlyPlan } : rollback,
+    })
   const composeFor = (tier: Tier | undefined) =>
     composePropose({
       ...author,
@@ -83,7 +97,7 @@ export async function composeProposal(
       ...(dependsOn.length !== 0 && { dependsOn }),
       ...(request.deployment !== undefined && { deploy: request.deployment.body }),
       ...definedFields(request, ['notBefore', 'activate', 'open', 'use', 'ticket']),
-      ...definedFields({ rollback, stages: choosePlan(request, rules, tier) }),
+      ...rolloutOf(choosePlan(request, rules, tier)),
       ...(request.emergency === true && { kind: 'emergency' }),
       ...(request.target !== undefined && { kind: 'rollback', target: request.target }),
       ...definedFields({ rationale, requestedBy: request.requestedBy }),

@@ -1,6 +1,9 @@
-/** Builds a rollback as a new change, for a change that has no approved rollback plan or whose plan has expired. */
+/** Builds the new change that undoes an earlier change, or its rollback. */
+import { isLayoutPath } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
-import { CountersignError } from '../../base/errors.js'
+import { CountersignError, type Refusal } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
 import { shortId } from '../../base/short-id.js'
 import { canonicalText } from '../../signing/index.js'
 import type { ChangeView, HistoryView } from '../../queries/index.js'
@@ -30,14 +33,25 @@ export async function requestOfInverse(
   }
   const named = titleOf({ reason: `Roll back: ${title}` })
   const stays = new Set(change.wayBack?.stays)
-  const found = await mapInGroups(activation.written, async ({ path, previousModRevision }) => {
-    if (stays.has(path)) return []
-    const [before, { value: latest }] = await Promise.all([
-      contentAt(client, path, previousModRevision),
-      client.history(path, { limit: 1 }),
-    ])
-    return isSame(before, latest[0]?.content) ? [] : [opOf(path, before)]
-  })
+  const hasSettings = activation.written.some(({ path }) => !isLayoutPath(path))
+  const found = await mapInGroups(
+    activation.written,
+    async ({ path, modRevision, previousModRevision }) => {
+      if (stays.has(path)) return []
+      const [before, { value: latest }] = await Promise.all([
+        contentAt(client, path, previousModRevision),
+        client.history(path, { limit: 1 }),
+      ])
+      // A later import has written the layout that all settings of the file share.
+      if (
+        hasSettings &&
+        isLayoutPath(path) &&
+        !isSame(await contentAt(client, path, modRevision), latest[0]?.content)
+      )
+        return []
+      return isSame(before, latest[0]?.content) ? [] : [opOf(path, before)]
+    },
+  )
   const ops = found.flat()
   if (ops.length === 0) {
     throw new CountersignError(
@@ -55,6 +69,65 @@ export async function requestOfInverse(
     dependsOn: [],
     target: { changeId, contentDigest },
   }
+}
+
+/** Returns the change that brings back what a rollback took away. It has no rollback, which would repeat that one. */
+export async function requestOfUndoneRollback(
+  client: Pick<CountersignClient, 'history'>,
+  { changeId, title, state, closed, activation }: ChangeView,
+): Promise<ProposalRequest> {
+  const id = shortId(changeId)
+  if (state !== 'ROLLED_BACK' || closed === undefined || activation === undefined) {
+    const next = 'Name the change that was rolled back: `countersign changes --state rolled_back`.'
+    throw failure('TRANSITION_NOT_ALLOWED', `Change ${id} was not rolled back.`, next, { changeId })
+  }
+  const found = await mapInGroups(activation.written, async ({ path }) => {
+    const [
+      {
+        value: [back],
+      },
+      {
+        value: [latest],
+      },
+    ] = await Promise.all([
+      client.history(path, { limit: 1, before: closed.index + 1 }),
+      client.history(path, { limit: 1 }),
+    ])
+    if (back?.modRevision !== closed.index) return []
+    if (latest?.modRevision !== closed.index) {
+      const next = `See \`countersign history ${path}\`, and propose the values that you want.`
+      throw failure('ROLLBACK_CONFLICT', `${path} was written after the rollback.`, next, {
+        changeId,
+      })
+    }
+    return [opOf(path, await contentAt(client, path, back.previousModRevision))]
+  })
+  return {
+    ops: found.flat(),
+    ...definedFields({ title: titleOf({ reason: `Undo the rollback of ${id}: ${title}` }) }),
+    asserts: [],
+    dependsOn: [],
+    isUnstaged: true,
+    rollback: { plan: 'none' },
+  }
+}
+
+export const ordinaryInsteadText =
+  'These values cannot go back at once. They are proposed as an ordinary change, with the stages and the promotion that the rules require.'
+
+/** Returns the same values as an ordinary change, if the nodes refuse only that they go back at once. */
+export function ordinaryInstead(
+  request: ProposalRequest,
+  { code, message, details }: Refusal,
+): ProposalRequest | undefined {
+  const { target, isUnstaged, rollback: _rollback, ...ordinary } = request
+  if (target === undefined && isUnstaged !== true) return undefined
+  const path = details?.['path']
+  const lacksLayout = code === 'BODY_INVALID' && typeof path === 'string' && isLayoutPath(path)
+  const paths = (Array.isArray(details?.['paths']) ? details['paths'] : []) as { path: string }[]
+  const list = paths.map((each) => each.path).join(', ')
+  const wasPartial = message === machineText.previousNotRolledOut({ list })
+  return code === 'STAGES_REQUIRED' || lacksLayout || wasPartial ? ordinary : undefined
 }
 
 type Content = HistoryView['content']
@@ -86,5 +159,8 @@ function opOf(path: string, content: Content): ProposedOp {
 }
 
 function isSame(a: Content, b: Content | undefined): boolean {
+  // Each write of a detached value has its own salt, and so its own digest.
+  if ('value' in a && b !== undefined && 'value' in b)
+    return canonicalText(a.value) === canonicalText(b.value)
   return canonicalText(a) === canonicalText(b ?? null)
 }

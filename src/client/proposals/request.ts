@@ -32,7 +32,7 @@ export interface ProposalRequest {
   readonly notBefore?: Ms
   /** The stages of a rollout. Default: those that the rules require. Without any, all readers get the change at once. */
   readonly stages?: NonNullable<ProposeBody['stages']>
-  /** Fills in no stages. The nodes accept that for the first values of a service. */
+  /** Fills in no stages. The nodes accept that for a service's first values, and to undo a rollback. */
   readonly isUnstaged?: boolean
   /** The stages are those of an earlier revision. If the rules require more, they are extended instead of refused. */
   readonly isPlanCopied?: boolean

@@ -18,13 +18,13 @@ export function describeRollback(
   rollback: RollbackView,
   options: Options,
 ): { readonly head: Phrase; readonly details: readonly Phrase[] } {
-  const { state, why, steps, stays, triggers, forMs, asked, first, expectedMs = 0 } = rollback
+  const { state, why, steps, stays, triggers, by, asked, first, expectedMs = 0 } = rollback
   if (state === 'none') return { head: `${byAnotherChange}${whyNoRollback(why)}`, details: [] }
   const later = joinPhrases(first.map((id) => changeMark(id)))
   const before = first.length === 0 ? [] : [phrase`roll back these later changes first: ${later}`]
   if (isRollbackFrozen(rollback)) return { head: 'A freeze stops its rollback.', details: before }
   if (state === 'closed') {
-    const ended = forMs === 0 ? '' : ` ${escapeLine(plainWords(why))}`
+    const ended = by.length === 0 ? '' : ` ${escapeLine(plainWords(why))}`
     return { head: `${byAnotherChange}${ended}`, details: before }
   }
   const notRestored: Phrase = { as: 'warning', text: 'does not restore' }
@@ -60,6 +60,9 @@ export const isRollbackFrozen = ({ why }: RollbackView): boolean => why === mach
 const byAnotherChange = 'To undo this, a new change has to be approved.'
 
 function windowPhrase({ state, until, forMs }: RollbackView, { nowMs, isStaged }: Options): Phrase {
+  if (forMs === 0) {
+    return `${state === 'planned' ? 'pre-approved' : 'available'} only until the last stage begins; after that, the old values need new approvals`
+  }
   const length = lengthText(forMs / 1000)
   const afterRollout = `until ${length} after the change reaches all units`
   if (state === 'planned') {

@@ -4,6 +4,7 @@
  */
 import {
   clockPath,
+  isAbortOnly,
   isSealedJson,
   kindOfPath,
   replacedAt,
@@ -136,12 +137,15 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
     compared: ['usable for', String],
   },
   rollback: {
-    shown: (rollback) =>
+    shown: (rollback, { body }) =>
       term(
         'rollback',
         wordFields(rollback, {
           plan: String,
-          until: (until) => `, for ${until} at most`,
+          until: (until) =>
+            isAbortOnly(body)
+              ? ', only until the last stage begins; after that, none'
+              : `, for ${until} at most`,
           triggers: (signals) => `, also by the signals ${signals.map(escapeLine).join(', ')}`,
           ops: 'They are shown and compared like those of the change.',
         }),

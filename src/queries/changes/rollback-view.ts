@@ -140,7 +140,7 @@ const laterMax = 200
  * them back in this order clears the way.
  */
 function buildingOn(
-  { state }: ReadContext,
+  { state, reader }: ReadContext,
   { changeId, activation = '' }: ChangeRow,
 ): readonly Hex16[] {
   const { index = 0, written = [] } = state.activations.get(activation) ?? {}
@@ -148,6 +148,7 @@ function buildingOn(
   if (written.every(({ path }) => isLast(path))) return []
   const paths = new Set(written.map(({ path }) => path))
   const found = new Set<Hex16>()
+  const undone = new Set<Hex16>()
   let looked = 0
   for (const id of state.writeIndex.activationsFrom(activation)) {
     if (id === activation) continue
@@ -155,8 +156,15 @@ function buildingOn(
     const later = state.activations.get(id)
     if (later?.written.some(({ path }) => paths.has(path)) !== true) continue
     for (const { path } of later.written) paths.add(path)
-    const isActive = state.changes.get(later.changeId)?.state === 'ACTIVE'
-    if (isActive && later.changeId !== changeId) found.add(later.changeId)
+    const row = state.changes.get(later.changeId)
+    if (row === undefined || row.changeId === changeId) continue
+    if (row.state !== 'ACTIVE') {
+      if (row.kind !== 'rollback') undone.add(row.changeId)
+      continue
+    }
+    // A later change and its rollback cancel out.
+    const target = row.kind === 'rollback' ? reader.body(row).target : undefined
+    if (target === undefined || !undone.has(target.changeId)) found.add(row.changeId)
   }
   return [...found].reverse()
 }

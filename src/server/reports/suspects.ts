@@ -59,22 +59,19 @@ function suspectText(reads: ConfigReads, changeId: Hex16): string {
   return `Change ${shortId(changeId)} is still a suspect: the units have never run it well. ${how}`
 }
 
-function undoingText(
-  { changeId, wayBack: rollbackPlan, rules }: ChangeView,
-  logTime: number,
-): string {
+function undoingText({ changeId, wayBack: rollbackPlan }: ChangeView, logTime: number): string {
   const id = shortId(changeId)
-  const { state, why, by = [], until = Infinity } = rollbackPlan ?? {}
+  const { state, why, by = [], forMs, until = Infinity } = rollbackPlan ?? {}
   if (state === 'open') return `To undo it: countersign rollback ${id}`
   if (why === machineText.frozen) {
     return `A freeze stops its rollback. Lift that (countersign freeze list), then: countersign rollback ${id}`
+  }
+  if (forMs === 0 && by.length > 0) {
+    return `It gave up its rollback, so the old values may no longer work. If they do, with new approvals: countersign rollback ${id} --propose`
   }
   const isExpired = until <= logTime
   const ended = isExpired ? 'has expired' : 'no longer fits the current values or rules'
   const reason =
     by.length === 0 ? 'No rollback was approved with it.' : `Its approved rollback ${ended}.`
-  // After the bake time, required stages and promotions apply to the old values too, and a rollback has neither.
-  return isExpired && rules.some(({ rule }) => (rule.stages ?? rule.promote) !== undefined)
-    ? `${reason} Propose the old values as an ordinary change. To see them: countersign history PATH`
-    : `${reason} With new approvals: countersign rollback ${id} --propose`
+  return `${reason} With new approvals: countersign rollback ${id} --propose`
 }

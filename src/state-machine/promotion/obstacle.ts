@@ -19,7 +19,7 @@ import { maxOf } from '../../base/lists.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'
 import type { EntryContent } from '../events.js'
 import { isSame } from '../rollback/plan.js'
-import { undoesRecentChange } from '../stages/required.js'
+import { onlyGoesBack } from '../rollback/exemption.js'
 import { contentAfter, type Parts } from '../state/config-tree.js'
 import { inOwnTurn, loadValues } from '../state/large-change.js'
 import { writeRowId, type ChangeRow, type WriteRow } from '../state/records.js'
@@ -155,7 +155,7 @@ function isPromoted(
 ): boolean {
   return (
     rules.some(({ rule }) => rule.promote !== undefined) &&
-    !undoesRecentChange(state, body) &&
+    !onlyGoesBack(state, body, partsOf) &&
     !isRewrite(state, body, partsOf)
   )
 }

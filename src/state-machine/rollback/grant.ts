@@ -12,6 +12,7 @@ import type { ReadContext } from '../apply-context.js'
 import { checkMayWrite } from '../epoch/earlier-changes.js'
 import type { Activation, Grant, CountedApproval } from '../events.js'
 import { refuse, type Refused } from '../refused.js'
+import { isUnfinished } from '../state/change-index.js'
 import type { ChangeRow, DecisionRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { activationToUndo, mustBeWhole } from './plan.js'
@@ -59,6 +60,11 @@ export function usableGrant(context: ReadContext, change: ChangeRow): FoundGrant
 }
 
 function checkNotExpired({ logTime }: State, change: ChangeRow, grant: Grant): Refusal | null {
+  if (grant.forMs === 0 && !isUnfinished(change)) {
+    const message =
+      'The change gave up its rollback when its last stage began, so the old values may no longer work.'
+    return refusal('NO_GRANT', message, { changeId: change.changeId })
+  }
   const until = grantUntil(change, grant)
   if (until === undefined || logTime < until) return null
   return refusal('NO_GRANT', machineText.grantExpired, { until, logTime })

@@ -6,8 +6,15 @@ import { hasFeature } from '../../approval/bodies/features.js'
 import { isDeploymentPath } from '../../approval/deployment-path.js'
 import { decodeDocuments, kindWritten } from '../../approval/documents/registry.js'
 import { isSystemPath } from '../../approval/forms/path.js'
+import { isLayoutPath } from '../../approval/layout-path.js'
 import { whoLosesRights } from '../../approval/rules/lost-rights.js'
-import { decideGrantTerms, decideGrantByPath, type WhyNoGrant } from '../../approval/rules/terms.js'
+import {
+  abortOnlyPlan,
+  decideGrantTerms,
+  decideGrantByPath,
+  isAbortOnly,
+  type WhyNoGrant,
+} from '../../approval/rules/terms.js'
 import type { Op, Path, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
@@ -74,7 +81,12 @@ function grantFor(context: ReadContext, body: ProposeBody, binding: BindingRules
   const isByPath = hasFeature(state.governance, 'authorities')
   if (isByPath && kind === 'emergency' && stays.length > 0) return { kind: 'none', why: 'paths' }
   const granted = isByPath ? decideGrantByPath(binding, body, stays) : verdict
-  return granted.kind === 'none' ? granted : { kind: 'granted', grant: { ...granted.terms, stays } }
+  if (granted.kind === 'none') return granted
+  const endsWithStages = hasFeature(state.governance, 'rotations') && isAbortOnly(body)
+  return {
+    kind: 'granted',
+    grant: { ...granted.terms, ...(endsWithStages && { forMs: 0 }), stays },
+  }
 }
 
 /**
@@ -190,7 +202,11 @@ export function restoredByLapse(
 }
 
 /** Returns the content that a write left at its path, or undefined if it left none. */
-function contentAt({ writes }: State, path: Path, modRevision: number): EntryContent | undefined {
+export function contentAt(
+  { writes }: State,
+  path: Path,
+  modRevision: number,
+): EntryContent | undefined {
   const content = writes.get(writeRowId(path, modRevision))?.content
   return content?.kind === 'deleted' ? undefined : content
 }
@@ -227,6 +243,10 @@ export function checkStaged(
   if (hasOpenPlan && hasFeature(context.state.governance, 'authorities')) {
     const message =
       'The rollback of a change with stages must restore the previous values. Leave out the rollback plan.'
+    return refusal('BODY_INVALID', message, { field: 'rollback.plan' })
+  }
+  if (body.rollback?.plan === 'none' && hasFeature(context.state.governance, 'rotations')) {
+    const message = `A change with stages can always be aborted. To end its rollback when the last stage begins, sign ${canonicalText(abortOnlyPlan)}.`
     return refusal('BODY_INVALID', message, { field: 'rollback.plan' })
   }
   const found = grantFor(context, body, binding)
@@ -332,11 +352,14 @@ export function checkTarget(
   const stays = hasFeature(state.governance, 'safeguards')
     ? [...(activation.grant?.stays ?? []), ...overwrittenPaths(state, change)]
     : []
-  for (const { path, previousModRevision } of left.values()) {
+  for (const { path, modRevision, previousModRevision } of left.values()) {
     const now = state.entries.get(path)?.content
     const mustGo = mustBeWhole(state, change) && stillRestsOn(state, activation, path)
     if (!mustGo && (oneWay.includes(path) || stays.includes(path))) continue
     if (isSame(now, contentAt(state, path, previousModRevision))) continue
+    // All settings of a file share its layout, so a later import of other settings must not block the rollback.
+    const mayStay = isLayoutPath(path) && hasFeature(state.governance, 'lateRollbacks')
+    if (mayStay && !isSame(now, contentAt(state, path, modRevision))) continue
     return notInverse(machineText.pathLeftOut, path)
   }
   return null

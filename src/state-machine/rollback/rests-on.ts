@@ -31,7 +31,11 @@ function writeBefore(state: State, path: Path, index: Revision): WriteRow | unde
   return revision === undefined ? undefined : state.writes.get(writeRowId(path, revision))
 }
 
-function findUnratifiedBefore(state: State, path: Path, index: Revision): ChangeRow | undefined {
+export function findUnratifiedBefore(
+  state: State,
+  path: Path,
+  index: Revision,
+): ChangeRow | undefined {
   const write = writeBefore(state, path, index)
   const emergency = write && findUnratified(state, write)
   if (emergency?.closed === undefined || emergency.closed.index >= index) return emergency

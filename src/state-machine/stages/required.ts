@@ -1,4 +1,5 @@
 /** Holds a change to the stages that its rules require, when it is proposed and again before it is activated. */
+import { hasFeature } from '../../approval/bodies/features.js'
 import type { EffectiveRule } from '../../approval/documents/types.js'
 import { durationMs, durationText } from '../../approval/forms/duration.js'
 import { Effect } from '../../approval/rules/effect.js'
@@ -11,30 +12,22 @@ import {
   requiredPlan,
   stagingRules,
 } from '../../approval/rules/required-plan.js'
+import { isAbortOnly } from '../../approval/rules/terms.js'
 import type { Ms, Path, ProposeBody, Stage, Tier } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { oneWayAmong } from '../after-state.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'
 import { riskDeadline } from '../counted-approvals.js'
-import { isUnderReview } from '../state/change-index.js'
+import { onlyGoesBack } from '../rollback/exemption.js'
+import type { Parts } from '../state/config-tree.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { areFirstValues } from './first-values.js'
 import { isRewrite } from '../readers/rewrites.js'
 
-/**
- * Reports whether the change only ends a recent change, or an emergency that nobody has ratified. Readers had its values
- * a moment ago, so it needs neither stages nor a promotion. An older value may be as harmful as a new one.
- */
-export function undoesRecentChange(state: State, { target }: ProposeBody): boolean {
-  const change = target && state.changes.get(target.changeId)
-  if (change === undefined) return false
-  if (isUnderReview(change)) return true
-  return change.bake !== undefined && state.logTime < (change.bake.until ?? Infinity)
-}
-
-/** Returns when the bake of a proposed rollback's target ends, and with it the exemption. */
+/** Returns when the bake of a proposed rollback's target ends, and below feature level 16 the exemption with it. */
 export function exemptUntil({ state, reader }: ReadContext, change: ChangeRow): Ms | undefined {
+  if (hasFeature(state.governance, 'lateRollbacks')) return undefined
   const { target } = reader.body(change)
   const isBound = reader
     .binding(change)
@@ -48,18 +41,21 @@ export function stagesObstacle(context: ReadContext, change: ChangeRow): Refusal
   const isAwaited =
     change.risk === undefined && context.state.logTime < (riskDeadline(context, change) ?? Infinity)
   const tier = isAwaited ? 'low' : binding.tier
-  return checkRequiredStages(context, context.reader.body(change), binding, tier)
+  return checkRequiredStages(context, context.reader.body(change), binding, {
+    tier,
+    partsOf: () => context.reader.parts(change),
+  })
 }
 
 export function checkRequiredStages(
   { state }: ReadContext,
   body: ProposeBody,
   binding: BindingRules,
-  tier: Tier,
+  { tier, partsOf }: { readonly tier: Tier; readonly partsOf: () => Parts },
 ): Refusal | null {
   const rules = stagingRules(binding.rules, binding.effect)
   const stages = requiredPlan(rules, tier)
-  if (stages === undefined || undoesRecentChange(state, body)) return null
+  if (stages === undefined || onlyGoesBack(state, body, partsOf)) return null
   if (isRewrite(state, body)) return null
   const paths = body.ops.map(({ path }) => path)
   // Values in a rollback plan would reach the units later, all at once.
@@ -68,7 +64,7 @@ export function checkRequiredStages(
   const why =
     whyNoPlanFits(state, body, stages) ??
     (isPlanAllowed(body.stages, rules, tier)
-      ? whyRollbackIsWeak(body, binding)
+      ? whyRollbackIsWeak(state, body, binding)
       : `Give it these, or more careful ones: ${planText(stages)}`)
   if (why === undefined) return null
   const asking = rules.filter((one) => requiredPlan([one], tier) !== undefined).map(nameOf)
@@ -122,8 +118,16 @@ function whyNoPlanFits(
 }
 
 /** Stages protect nobody without a whole rollback, and values of its own would reach all readers at once. */
-function whyRollbackIsWeak({ rollback }: ProposeBody, { terms }: BindingRules): string | undefined {
+function whyRollbackIsWeak(
+  { governance }: State,
+  body: ProposeBody,
+  { terms }: BindingRules,
+): string | undefined {
+  const { rollback } = body
   if (rollback === undefined) return undefined
+  if (hasFeature(governance, 'rotations') && isAbortOnly(body)) return undefined
+  // `checkStaged` says what to sign instead.
+  if (hasFeature(governance, 'rotations') && rollback.plan === 'none') return undefined
   if (rollback.plan !== 'inverse') {
     return 'Its rollback must restore the previous values: leave out the rollback plan.'
   }

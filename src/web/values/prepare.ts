@@ -3,6 +3,8 @@ import { CountersignError } from '../../base/errors.js'
 import { pushAll } from '../../base/lists.js'
 import {
   composeProposal,
+  ordinaryInstead,
+  ordinaryInsteadText,
   nextRevisionOf,
   notAfterBy,
   type Proposal,
@@ -91,6 +93,13 @@ export async function prepare(
   const warnings = await Promise.all(moved.map(({ path }) => warningFor(path)))
   const diff = await verifyDiff({ ...proposal, base: proposal.message.body.base }, clusterId)
   const answer = valueIn(await preview(proposal.message, signer))
+  // A revision cannot change its kind.
+  const ordinary =
+    answer.result.kind === 'refused' && !revises && ordinaryInstead(fixed, answer.result.refusal)
+  if (ordinary) {
+    const staged = await prepare(draft, ordinary, { signer, logTimeMs, revises })
+    return { ...staged, warnings: [ordinaryInsteadText, ...staged.warnings] }
+  }
   pushAll(warnings, (answer.warnings ?? []).map(escapeLine))
   const diffs = await delivered({ ...proposal, diff }, clusterId)
   return { ...proposal, ...diffs, warnings, answer, rationale: proposal.rationale ?? '', replaced }

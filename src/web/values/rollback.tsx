@@ -238,7 +238,7 @@ function ByChange({ shown: { change } }: { readonly shown: OpenedChange }) {
       diff: await against(request.ops.map((op) => ({ path: op.path, after: contentOf(op) }))),
     }
   }, changeId)
-  const isOver = rollback?.state === 'closed' && rollback.forMs > 0
+  const isOver = rollback?.state === 'closed' && rollback.by.length > 0
   return (
     <Answered answer={inverse}>
       {({ request, diff }) => (

@@ -141,9 +141,9 @@ await t.test('a change outside its window says when the next one opens', async (
   t.match(shown, /\(OUTSIDE_WINDOW\)\n {2}The next window opens in /)
   t.notMatch(shown, 'before that', 'once approved, it waits for its window')
 
-  const urgent = 'propose --emergency --set /prod/w=1 --reason Down --as alice --yes'
+  const urgent = 'propose --emergency --set /admission/w=1 --reason Down --as alice --yes'
   const { stderr } = await cs(...urgent.split(' '))
-  t.match(stderr, /No emergency rule covers \/prod\/w\.\n.*next: Propose it without --emergency/)
+  t.match(stderr, /No emergency rule covers \/admission\/w\.\n.*next: Propose it without --emergency/)
 })
 
 await t.test('a change that expires during a freeze says so', async (t) => {

@@ -63,6 +63,7 @@ await t.test('init says which safe defaults a cluster lacks', async (t) => {
   await t.test('an older level', async (t) => {
     t.match(await lacking(t, `${people} --feature-level 9`), [
       /^under \/prod\/\*\*, a secret in plain text .* Raise the feature level to 13/,
+      /^under \/prod\/\*\*, an emergency may write a secret in plain text/,
       /^under \/prod\/\*\*, one person cannot roll/,
     ])
   })

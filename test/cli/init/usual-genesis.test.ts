@@ -34,7 +34,7 @@ const usual = await founded(
 )
 
 await t.test('what init makes is summed up on one screen', async (t) => {
-  for (const genesis of [usual, await founded('wide', '--path /** --approvals 3')]) {
+  for (const genesis of [usual, await founded('wide', '--path /** --approvals 3 --no-emergencies')]) {
     const lines = briefGenesisLines(genesis)
     t.match(lines[0], /^Rules /)
     t.ok(fitsOneScreen(lines), lines.join('\n'))

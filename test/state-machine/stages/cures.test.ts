@@ -28,7 +28,7 @@ function started(level = 16) {
     changeId,
     say,
     mayPassEarly: () => harness.machine.reads.delivered(changeId)?.mayPassEarly,
-    stageAfter(ms: number) {
+    stageAfter: (ms: number) => {
       harness.tick(ms)
       return harness.change(changeId).rollout?.stage
     },

@@ -138,7 +138,7 @@ function proposalFields(
 
 function statementFields(cluster: Cluster, statement: Statement, attach: Attach): object {
   const { word, by, change, action, tier, name, outcome, reads, verdict, node } = statement
-  const { withoutReports } = statement
+  const { withoutReports, cured } = statement
   const { machine, index } = cluster
   const { state, reader } = insideOf(cluster)
   const changeId = idOf(change)
@@ -201,6 +201,7 @@ function statementFields(cluster: Cluster, statement: Statement, attach: Attach)
         ...content,
         stage: (row?.rollout?.moves.length ?? 1) - 1,
         verdict,
+        ...(cured && { cured }),
         since: now,
         counts: { reached: 1, applied: 1, failed: 0 },
         ...(verdict === 'stood' && {

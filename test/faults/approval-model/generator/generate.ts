@@ -150,6 +150,13 @@ export class Player {
         this.#chorus('rollback', dice.sample(humans, dice.int(1, 2)), change),
       ),
       on(active, weight('rollbacks', 5), (_, change) => this.#propose(this.#inverseOf(change))),
+      on(
+        dice.level >= 16
+          ? [...this.#ledger.changes.values()].filter(({ isUndone }) => isUndone)
+          : [],
+        weight('rollbacks', 3),
+        ({ set }) => this.#propose({ kind: 'config', set, rollback: { plan: 'none' } }),
+      ),
       on(granted, weight('detectors', 5), ({ change }) =>
         this.#chorus('detect', dice.some(detectors), change),
       ),
@@ -202,7 +209,11 @@ export class Player {
     if (kind !== 'config') return draft
     const rollback = dice.pick([
       { plan: 'none' },
-      { plan: 'inverse', until: dice.pick(['5m', '20d']), triggers: ['errors'] },
+      {
+        plan: 'inverse',
+        until: dice.pick(dice.level >= 16 ? ['1s', '5m', '20d'] : ['5m', '20d']),
+        triggers: ['errors'],
+      },
     ])
     return {
       ...draft,
@@ -368,6 +379,8 @@ export class Player {
     if (word === 'stage') return { action: dice.pick(['pause', 'resume']) }
     if (word === 'risk') return { tier: dice.pick(['low', 'low', 'medium', 'high'] as const) }
     if (word === 'detect') return { action: dice.pick(['rollback', 'rollback', 'freeze']) }
+    if (word === 'tally' && dice.level >= 16 && dice.chance(0.3))
+      return { verdict: 'pass', cured: true }
     if (word === 'tally') return { verdict: dice.pick(['select', 'pass', 'pass']) }
     if (word !== 'check') return {}
     return {

@@ -1,6 +1,6 @@
 /** What must hold, besides the quorum, when a change takes effect or reaches more readers. */
 import { guards, routeTo, rulesOver, type Touch } from './effect.js'
-import { isRollingOut, isUnratified } from './ledger.js'
+import { hasStagesLeft, isRollingOut, isUnratified } from './ledger.js'
 import type { Case, Change, Ledger, Signature } from './ledger.js'
 import { decisions, checkQuorum, tiersOf } from './quorum.js'
 import { isSame, isSetting, matches, ms } from './terms.js'
@@ -57,7 +57,7 @@ export function* checkConditions(it: Case): Objections {
     const guarded = touches.filter(
       (touch) => isSetting(touch.path) && guards(government, rule.paths, touch),
     )
-    const isNew = guarded.length > 0 && !undoesRecentChange(ledger, change)
+    const isNew = guarded.length > 0 && !onlyGoesBack(ledger, change)
     const holds = {
       veto: !government.fillsOne(rule.veto, rejecting) || onlyTakesRights(it),
       window: isWindowOpen(rule, now),
@@ -162,9 +162,28 @@ function hasStood(
   return (areSealed || isSame(content, there.content)) && isSettled && isOldEnough
 }
 
-/** Readers had the old values a moment ago, so these need neither stages nor a promotion. */
-function undoesRecentChange({ changes, now }: Ledger, { proposal }: Change): boolean {
-  const target = changes.get(proposal.target ?? 0)
+/** It brings back what a rollback has just taken from all readers. */
+function undoesRollback({ writes }: Ledger, { proposal }: Change): boolean {
+  return (
+    proposal.rollback?.plan === 'none' &&
+    Object.entries(proposal.set).every(([path, content]) => {
+      const { isRollback, previous } = writes.get(path) ?? {}
+      const source = previous?.restsOn
+      return (
+        isRollback === true &&
+        isSame(content, previous?.content ?? null) &&
+        !(source && hasStagesLeft(source)) &&
+        !isUnratified(source)
+      )
+    })
+  )
+}
+
+/** All readers have had the old values, so these need neither stages nor a promotion. Below level 16, only a moment ago. */
+function onlyGoesBack(ledger: Ledger, change: Change): boolean {
+  const { changes, now, government } = ledger
+  const target = changes.get(change.proposal.target ?? 0)
+  if (government.level >= 16) return target !== undefined || undoesRollback(ledger, change)
   if (target?.activated === undefined) return false
   // The product may bind more rules than the effect demands, and the longest bake time of them counts.
   const rules = target.activated.under.everyRule
@@ -178,7 +197,7 @@ export function* checkWidening(it: Case, stage: number): Objections {
   const { government, now } = ledger
   const isNext = stage > change.stage
   const due = (change.stageBegan ?? now) + ms(change.proposal.stages?.[change.stage]?.bake)
-  if (!isRollingOut(change) || stage > change.stage + 1 || (isNext && now < due))
+  if (!isRollingOut(change) || stage > change.stage + 1 || (isNext && now < due && !hasCured(it)))
     yield ['stage out of turn', `stage ${stage} is not due`]
   for (const rule of rulesOver(government, 'config', touches)) {
     if (!isWindowOpen(rule, now))
@@ -191,6 +210,12 @@ export function* checkWidening(it: Case, stage: number): Objections {
   const voters = government.all('nodes').filter(({ role }) => role === 'voter')
   if (2 * ledger.signers(change, agrees).length <= voters.length && !(isNext && isWaived(it, due)))
     yield ['reports passed', 'most nodes have not agreed']
+}
+
+function hasCured({ ledger, government, change }: Case): boolean {
+  const voters = government.all('nodes').filter(({ role }) => role === 'voter')
+  const cures = ledger.signers(change, (one) => one.stage === change.stage && one.cured === true)
+  return government.level >= 16 && 2 * cures.length > voters.length
 }
 
 /** Those who signed for this very stage, after its time, would be enough to approve the change. */

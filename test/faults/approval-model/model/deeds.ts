@@ -54,7 +54,9 @@ function* activate(it: Case): Objections {
   }
   for (const [path, content] of Object.entries(written)) {
     const restsOn = undone ? replacedBy(undone, path)?.restsOn : change
-    change.writes.set(path, ledger.write(path, content, restsOn))
+    const write = ledger.write(path, content, restsOn)
+    write.isRollback = undone !== undefined
+    change.writes.set(path, write)
   }
 }
 
@@ -62,7 +64,8 @@ function* undo(it: Case, plan?: Contents): Objections {
   yield* undoing.checkRestored(it, plan)
   it.change.isUndone = true
   for (const [path, content] of Object.entries(it.written)) {
-    it.ledger.write(path, content, plan ? it.change : replacedBy(it.change, path)?.restsOn)
+    const restsOn = plan ? it.change : replacedBy(it.change, path)?.restsOn
+    it.ledger.write(path, content, restsOn).isRollback = true
   }
 }
 

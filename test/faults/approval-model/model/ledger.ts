@@ -51,6 +51,7 @@ export interface Write {
   readonly at: number
   /** The change that first set this content. A rollback passes it on, so it adds no authority. */
   restsOn?: Change | undefined
+  isRollback?: boolean
   readonly previous?: Write | undefined
 }
 
@@ -61,7 +62,7 @@ export interface ApprovalMinimum {
   readonly lowRisk: readonly string[]
 }
 
-const hasStagesLeft = ({ stage, proposal }: Change): boolean =>
+export const hasStagesLeft = ({ stage, proposal }: Change): boolean =>
   stage < (proposal.stages?.length ?? 1) - 1
 
 export const isRollingOut = (change: Change | undefined): boolean =>

@@ -88,6 +88,7 @@ export interface Statement {
   readonly outcome?: string
   readonly reads?: readonly string[]
   readonly verdict?: string
+  readonly cured?: true
   readonly withoutReports?: number
   readonly node?: string
 }

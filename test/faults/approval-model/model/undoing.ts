@@ -35,7 +35,9 @@ export function* checkGrant(it: Case): Objections {
   const then = change.activated?.under ?? government
   const isOver =
     rollback?.until !== undefined && now >= (change.bakingSince ?? now) + ms(rollback.until)
-  if (rollback?.plan === 'none' || isOver)
+  const isRotation =
+    then.level >= 16 && change.proposal.stages !== undefined && rollback?.until === '1s'
+  if (rollback?.plan === 'none' || isOver || (isRotation && !isRollingOut(change)))
     yield ['rollback not signed', 'the proposal rules it out']
   // A higher level does not judge again what a lower one has approved.
   const isSameLevel = then.level === government.level
