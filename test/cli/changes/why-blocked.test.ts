@@ -143,7 +143,10 @@ await t.test('a change outside its window says when the next one opens', async (
 
   const urgent = 'propose --emergency --set /admission/w=1 --reason Down --as alice --yes'
   const { stderr } = await cs(...urgent.split(' '))
-  t.match(stderr, /No emergency rule covers \/admission\/w\.\n.*next: Propose it without --emergency/)
+  t.match(
+    stderr,
+    /No emergency rule covers \/admission\/w\.\n.*next: Propose it without --emergency/,
+  )
 })
 
 await t.test('a change that expires during a freeze says so', async (t) => {

@@ -75,6 +75,7 @@ await t.test('genesis is the example, and passes its own judgement', async (t) =
     genesis.policies.map(({ name, document }) => [name, document.rules.map(({ need }) => need)]),
     [
       ['deployments', [[{ count: 2, group: 'operators' }], [{ count: 2, group: 'operators' }]]],
+      ['emergencies', [[{ count: 1, group: 'operators' }]]],
       ['governance', [[{ count: 2, group: 'operators' }]]],
       ['prod', [[{ count: 2, group: 'operators' }]]],
     ],

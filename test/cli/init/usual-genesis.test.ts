@@ -29,7 +29,6 @@ async function founded(folder: string, options: string): Promise<Genesis> {
 
 const usual = await founded(
   'all',
-  '--no-emergencies',
   '--stages --pipelines --emergencies --low-risk /staging/** --low-risk /dev/**',
 )
 
