@@ -33,7 +33,10 @@ const usual = await founded(
 )
 
 await t.test('what init makes is summed up on one screen', async (t) => {
-  for (const genesis of [usual, await founded('wide', '--path /** --approvals 3 --no-emergencies')]) {
+  for (const genesis of [
+    usual,
+    await founded('wide', '--path /** --approvals 3 --no-emergencies'),
+  ]) {
     const lines = briefGenesisLines(genesis)
     t.match(lines[0], /^Rules /)
     t.ok(fitsOneScreen(lines), lines.join('\n'))
