@@ -7,6 +7,7 @@ import { json, signerOf, StateMachineHarness } from '../support/state-machine/ha
 import { busyHarness } from './many-changes.js'
 import { looksRight, shows } from './lists.js'
 import { openKey, plain, pageHarnessOf } from './signing-harness.js'
+import { stagedHarness, startRollout } from '../support/state-machine/staged-changes.js'
 
 const titlesIn = (page: Page, name: string): Promise<string[]> =>
   page.getByRole('table', { name, exact: true }).locator('tbody th a').allInnerTexts()
@@ -157,4 +158,15 @@ await t.test('a search goes on in steps until it has found an old change', async
   await page.getByRole('searchbox').fill('carol')
   await shows(page, 'Changes', ['Change 200', 'Change 0'])
   t.ok(cursors.length > 1)
+})
+
+await t.test('a paused rollout waits for a person who can resume it', async (t) => {
+  const rollback = { plan: 'inverse', by: [{ count: 1, group: 'leads' }] } as const
+  const harness = stagedHarness(16, { bake: { for: '15m' }, rollback })
+  harness.steer('pause', 'alice', startRollout(harness))
+  const { page } = await pageHarnessOf(t, harness, '/key')
+  await openKey(page, plain)
+  await page.getByText('This browser signs as carol').waitFor()
+  await page.getByRole('link', { name: 'Overview' }).click()
+  t.match(await page.getByRole('table', { name: 'Rollouts waiting for you' }).innerText(), 'Resume')
 })

@@ -113,7 +113,7 @@ const situations: Readonly<Record<RolloutNeed, string>> = {
   rollback: 'waits for its rollback',
   pause: 'has a request to pause',
   resume: 'is paused',
-  waiver: 'lacks reports of its units',
+  waiver: 'lacks good reports of its units, which `show` explains',
 }
 
 const verbs: Readonly<Record<WaitingListed['needs'] | RolloutNeed, string>> = {

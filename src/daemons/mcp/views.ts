@@ -10,6 +10,7 @@ import { shortId } from '../../base/short-id.js'
 import { openReport } from '../../client/index.js'
 import {
   rolloutAdvice,
+  rolloutCommand,
   steeringAdvice,
   adoptionText,
   isExplainedByUnits,
@@ -321,7 +322,9 @@ function nextStepOf(change: ChangeView, adoption: Adoption | undefined): string 
   if (isOpen(change) && checks.some(({ state }) => state === 'failed')) {
     return 'A check has failed. Read its text in checks, then correct the change in a new revision.'
   }
-  const steering = steeringAdvice(change) ?? (change.waiver && rolloutAdvice('waiver', id))
+  // The nodes advise a waiver only if evidence is missing, and not if units show harm.
+  const waiving = adoption?.nextSteps?.find((step) => step.endsWith(rolloutCommand('waiver', id)))
+  const steering = steeringAdvice(change) ?? (waiving && rolloutAdvice('waiver', id))
   if (steering !== undefined) return `It waits for people. ${steering}`
   switch (change.state) {
     case 'OPEN': {

@@ -82,6 +82,8 @@ interface Situation {
   readonly text: string
   /** The state of each change that the advice is meant to affect. For a rollout, that may be its own state. */
   readonly states?: Readonly<Record<string, string>>
+  /** The refused command, which must work afterwards. */
+  readonly retry?: string
   /** What a person types for the words in capitals. */
   readonly fill?: Readonly<Record<string, string>>
 }
@@ -380,6 +382,39 @@ const rows: Readonly<Record<string, Row>> = {
     never: 'rollback',
     value: 3,
   },
+  'the later change has been undone by a proposal': {
+    rule: { bake: { for: '15m', overlap: 'allow' } },
+    async arrange({ set }) {
+      const id = await set(2)
+      await approve(await succeed(`rollback ${await set(3)} --propose`))
+      return { text: await printed(`rollback ${id}`), states: { [id]: 'ROLLED_BACK' } }
+    },
+    follow: 'rollback',
+    proposes: true,
+    value: 1,
+  },
+  'a freeze stops a rollback': {
+    async arrange({ name, set }) {
+      const id = await set(2)
+      const from = team.client.machine.logTime
+      await put(`/sys/freezes/${name}`, {
+        paths: [`/${name}/**`],
+        from,
+        until: from + 60 * minute,
+        reason: 'r',
+        stops: ['rollback'],
+      })
+      return {
+        text: await printed(`rollback ${id}`),
+        fill: { NAME: name },
+        retry: `rollback ${id}`,
+        states: { [id]: 'ROLLED_BACK' },
+      }
+    },
+    follow: 'freeze lift',
+    proposes: true,
+    value: 1,
+  },
   'a change was rolled back before its proposed rollback': {
     async arrange({ set }) {
       const id = await set(2)
@@ -519,6 +554,7 @@ for (const [at, [name, row]] of Object.entries(rows).entries()) {
 
     const id = await succeed(`${commandIn(situation, row.follow)} --as ${row.as ?? 'alice'}`)
     if (row.proposes) await approve(id)
+    if (situation.retry !== undefined) await succeed(situation.retry)
 
     t.same(reads.get(place.a, 'tree')?.content, { kind: 'value', value: row.value })
     for (const { changeId, state } of before) {

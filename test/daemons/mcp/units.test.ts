@@ -68,6 +68,18 @@ await t.test('a change that is not live names its stragglers, as data', async (t
   })
 })
 
+await t.test('a stage that waits for a waiver names the command for people', async (t) => {
+  const command = `countersign stage resume ${change.slice(0, 8)}`
+  const heard = adoption(0, [], {
+    waitsFor: 'reports',
+    nextSteps: [`Approvers can let it pass: ${command}`],
+  })
+  t.match(
+    (await call('explain_change', heard))['next'],
+    new RegExp(`waits for people.*${command}$`),
+  )
+})
+
 await t.test('without units, or on an older node, the answer says nothing of them', async (t) => {
   for (const heard of [adoption(0), undefined]) {
     const { units, next } = await call('explain_change', heard)
