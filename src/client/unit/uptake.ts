@@ -262,7 +262,7 @@ export class Uptake {
   async #endTurn(revision: number): Promise<void> {
     const { turns, reporter, isSupervised = false } = this.#options
     if (!isSupervised) await reporter?.tryValues()
-    if (revision === this.#running.revision) turns?.settle()
+    if (revision === this.#running.revision || this.#used.failure !== undefined) turns?.settle()
   }
 
   async #takePending(): Promise<CountersignError | null> {
@@ -279,8 +279,8 @@ export class Uptake {
       return refusal
     }
     // Values with which the service is unwell are nothing to go back to.
-    const isWell = reporter?.isHealthy !== false && this.#used.failure === undefined
-    if (this.#hasValues && isWell) this.#beginTrial(held)
+    const isHealthy = reporter?.isHealthy !== false && this.#used.failure === undefined
+    if (this.#hasValues && isHealthy) this.#beginTrial(held)
     const stillPending = [...held.edits].flatMap(([path, earlier]) => {
       const latest = newest.get(path) ?? null
       const pending = this.#pending.get(path) ?? {

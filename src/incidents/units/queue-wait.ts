@@ -1,19 +1,22 @@
 /** Says why healthy units do not take a change or a rollback that has reached them. */
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
+import { shortId } from '../../base/short-id.js'
 import type { Steps } from '../../base/steps.js'
 import { isAwaitingTurn, serviceOf } from './own-labels.js'
 import { progressOf, usualApplied } from './progress.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
 
-const stoppedTexts = {
-  change: [
-    'The change has harmed a unit that was healthy, so the others keep their values until that unit recovers. Roll it back, or propose a fix.',
-  ],
-  rollback: [
-    'The rollback has harmed a unit that was healthy, so the others keep the values of the change. The old values may have stopped working.',
-    'A unit that starts now gets the old values. Make them work again, or propose values that do.',
-  ],
+function stoppedTexts({ change: { delivery, rolledBackAt } }: Reach): readonly string[] {
+  if (rolledBackAt === undefined) {
+    return [
+      'The change has harmed a unit that was healthy, so the others keep their values until that unit recovers. Roll it back, or propose a fix.',
+    ]
+  }
+  return [
+    'The rollback has harmed a unit that was healthy, so the others keep the values of the change. A unit that starts now gets the old values.',
+    `If those have stopped working, bring the change back: countersign rollback ${shortId(delivery.changeId)} --undo`,
+  ]
 }
 
 export function* explainQueues(
@@ -27,7 +30,7 @@ export function* explainQueues(
   if ((yield* filterInSteps(readers, isQueued)).length === 0) return []
   for (const service of (yield* groupInSteps(readers, ({ unit }) => serviceOf(unit))).values()) {
     if (!service.some(isQueued) || !(yield* progressOf(reach, service, applied)).isStopped) continue
-    return stoppedTexts[rolledBackAt === undefined ? 'change' : 'rollback']
+    return stoppedTexts(reach)
   }
   return []
 }

@@ -81,7 +81,7 @@ export function* queueOf(
   }
   let [ahead, aheadWaiting] = [0, 0]
   yield* eachInSteps(yield* sortInSteps([...places.values()], longestBehindFirst), (place) => {
-    const isStopped = place.lacks.some((one) => one.isStopped && !isMended(one, place.lacks))
+    const isStopped = place.lacks.some((one) => one.isStopped && !isSuperseded(one, place.lacks))
     Object.assign(place, { isStopped, ahead, aheadWaiting })
     if (isStopped || busy.has(queueKeyOf(place.unit))) return
     ahead += 1
@@ -102,7 +102,7 @@ const writtenAt = ({ change }: Reach): Revision =>
   change.rolledBackAt ?? change.delivery.moves[0]?.index ?? 0
 
 /** True if a later change of the same paths has reached this unit and not the harmed ones. It may be the fix. */
-function isMended({ reach, harmed }: Lacked, lacks: readonly Lacked[]): boolean {
+function isSuperseded({ reach, harmed }: Lacked, lacks: readonly Lacked[]): boolean {
   return lacks.some(
     ({ reach: later }) =>
       writtenAt(later) > writtenAt(reach) &&

@@ -113,10 +113,11 @@ for (const [kind, startReplica] of Object.entries(readers)) {
     await shown(rotation, '"applied":3')
     writeFileSync(at(`${kind}.accepted`), 'new\n')
     await countersign('rollback', rotation, '--as=bob', '--yes')
-    await shown(rotation, 'The rollback has harmed a unit')
+    const said = await shown(rotation, 'The rollback has harmed a unit')
     t.same(units.map(read), ['old', 'new', 'new'])
 
-    await shown(await set('new'), '"isComplete":true')
-    t.same(units.map(read), ['new', 'new', 'new'], 'values that work end the harm')
+    const [, advice = ''] = /bring the change back: countersign ([^"]+)/.exec(said) ?? []
+    await shown(await approve(...advice.split(' ')), '"isComplete":true')
+    t.same(units.map(read), ['new', 'new', 'new'], 'the advised command ends the harm')
   })
 }

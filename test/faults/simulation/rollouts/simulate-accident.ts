@@ -18,8 +18,8 @@ function expectEverywhere(shop: SimShop, id: string, withinMs = 6 * minute): Pro
 }
 
 function expectServing(shop: SimShop): Promise<void> {
-  const isWell = (): boolean => shop.serving === shop.replicas.length
-  return shop.expectWithin(4 * minute, isWell, 'way back: the service did not recover')
+  const isHealthy = (): boolean => shop.serving === shop.replicas.length
+  return shop.expectWithin(4 * minute, isHealthy, 'way back: the service did not recover')
 }
 
 function expectNoBlame(shop: SimShop, but?: string): void {
