@@ -41,7 +41,7 @@ import { Validator, type Objection } from './validator.js'
 /** A service that is down loses nothing by a reload, and its report should soon say that it is up again. */
 const reloadAgainMs = 5_000
 
-/** After a failed install the previous files stay, and the install is retried with backoff. */
+/** A failed install is retried with backoff. */
 export class FileInstaller implements Installer {
   readonly #options: InstallerOptions
   readonly #reporter: Reporter | undefined

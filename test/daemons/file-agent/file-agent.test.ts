@@ -403,9 +403,9 @@ function hearing(client: CountersignClient) {
   return { reports, until, client: { ...client, report, turn } }
 }
 
-function batchOf(value: Json): WatchEvent {
+function batchOf(value: Json, path = '/shop/a'): WatchEvent {
   revision += 1
-  const written = [{ path: '/shop/a', content: { kind: 'value', value } }]
+  const written = [{ path, content: { kind: 'value', value } }]
   const batch = { kind: 'batch', revision, at: 0, changeId: '', written, more: false }
   return batch as unknown as WatchEvent
 }
@@ -554,6 +554,30 @@ await t.test('it goes back from a change after which the cluster is lost', async
     reports.at(-1)?.problem?.why,
     'the health check failed with exit code 7, 1 s after the start',
   )
+})
+
+await t.test('going back from one change does not undo the rollback of another', async (t) => {
+  const alive = setInterval(() => undefined, 60_000)
+  t.teardown(() => {
+    clearInterval(alive)
+  })
+  const { agent, at, read } = await shop(t, 'revertAfter: 1h')
+  await writeFile(at('a.template'), '{{ /shop/a }} {{ /shop/b or 0 }}')
+  const { client, until } = hearing(standing('harmful'))
+  let isLost = false
+  const status = () =>
+    Promise.reject(new CountersignError(isLost ? 'UNREACHABLE' : 'ASK_A_NODE', 'no'))
+  async function* watch(): AsyncGenerator<WatchEvent, void> {
+    yield batchOf('cut', '/shop/b')
+    await until((last) => last.revision === revision)
+    yield batchOf('bad', '/shop/b')
+    await until(({ problem }) => problem?.kind === 'refused')
+    yield rollbackTo('old')
+    isLost = true
+    await until((last) => last.revision === revision - 3)
+  }
+  await agent({ ...client, status, watch }, '--as', 'alice')
+  t.equal(await read(), 'old 0')
 })
 
 await t.test('it finds a layout above its values, also without the cluster', async (t) => {
