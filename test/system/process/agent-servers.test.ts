@@ -27,8 +27,10 @@ async function countersign(line: string) {
   return ran
 }
 
-async function change(edits: string): Promise<string> {
-  const { json } = await countersign(`propose ${edits} --title=Set --as=alice --yes`)
+const change = (edits: string): Promise<string> => approved(`propose ${edits} --title=Set`)
+
+async function approved(proposal: string): Promise<string> {
+  const { json } = await countersign(`${proposal} --as=alice --yes`)
   const id = String(json.result['changeId'])
   for (const who of ['bob', 'carol']) await countersign(`approve ${id} --as=${who} --yes`)
   return id
@@ -149,4 +151,9 @@ await t.test('a rolled-back file does not return after a missed rollback or a ki
   t.equal(await install('true', ' --no-reload'), 0)
   t.equal(await install('true'), 0)
   t.same([read('a'), read('loaded')], ['old', 'badoldoldold'])
+
+  const again = await change('--set=/prod/app/a=bad')
+  await install('true')
+  await approved(`rollback ${again} --propose`)
+  t.same([await install('grep -q bad a'), read('a')], [4, 'old'], 'a proposed rollback too')
 })
