@@ -49,6 +49,8 @@ export async function asReplacement(
   const { ops, notSecret = [] } = requestOf(opened, false)
   return {
     request: {
+      // The fix of a rotation must not make the retired secret restorable again.
+      ...(opened.body.rollback && { rollback: opened.body.rollback }),
       ...request,
       ops: [...request.ops, ...ops.filter(({ path }) => !own.has(path))],
       notSecret: [...(request.notSecret ?? []), ...notSecret],

@@ -590,3 +590,11 @@ await t.test(
     )
   },
 )
+
+await t.test('the replacement of a rotation gives up its rollback too', async (t) => {
+  const { rule, set } = folder('rotated')
+  await rule()
+  const fix = await set(2, `--replace ${await set(1, `--rollback none ${staged}`)}`)
+  await team.pass(5 * minute)
+  t.match(reads.change(fix), { rollout: { state: 'everywhere' }, wayBack: { state: 'closed' } })
+})
