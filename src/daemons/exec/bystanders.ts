@@ -6,7 +6,6 @@ import { spawn, type ChildProcessByStdio } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import type { Readable, Writable } from 'node:stream'
 import { setTimeout as delay } from 'node:timers/promises'
-import { isatty } from 'node:tty'
 import { forwardedSignals } from '../../base/process-signals.js'
 import { readStat } from './processes.js'
 
@@ -32,7 +31,7 @@ export class Bystanders {
     if (existsSync('/bin/sh')) {
       this.#inGroup = new Bystander('/bin/sh', ['-c', shellScript], false)
       this.#outside = new Bystander('/bin/sh', ['-c', shellScript], true)
-    } else if ([0, 1, 2].some(isatty)) {
+    } else if (mayHaveTerminal()) {
       // In a container without a shell, only a terminal is worth the memory of a second Node.
       this.#inGroup = new Bystander(process.execPath, ['-e', nodeScript], false)
     }
@@ -60,6 +59,7 @@ export class Bystanders {
 }
 
 const groupOf = (pid: string): string | undefined => readStat(pid)[2]
+const mayHaveTerminal = (): boolean => readStat('self')[4] !== '0'
 
 /** One that has ended hears nothing, so signals are then passed on rather than lost. */
 class Bystander {
