@@ -33,7 +33,9 @@ interface Episode {
   readonly change: ReachingChange
   /** As they were last seen. */
   readonly units: Unwell
+  /** As in the tally of a recovery, silence is the first harm only while no unit has reported a problem. */
   readonly since: Ms
+  readonly hasFailed: boolean
   readonly seenAt: Ms
   /** For how long this node has seen it. A unit's own word about that cannot hurry an alarm. */
   readonly seenMs: number
@@ -69,8 +71,8 @@ export class IncidentSurvey implements IncidentNews {
       return { ...logged, ...recovery, timeToRecoverMs }
     }
     if (episode === undefined || !this.#lasts(episode, logged)) return logged
-    const { failing, afterRollback } = episode.units
-    const isRelapse = failing > 0 && episode.units.since <= (recoveredAt ?? 0) + relapseMs
+    const { failing, failingSince, afterRollback } = episode.units
+    const isRelapse = failingSince <= (recoveredAt ?? 0) + relapseMs
     if (recoveredAt !== undefined && !isRelapse) return logged
     const {
       recoveredAt: _at,
@@ -80,7 +82,7 @@ export class IncidentSurvey implements IncidentNews {
       ...rest
     } = logged
     const since = Math.min(firstBadAt, episode.since)
-    const hadFailed = afterRollback < failing || since < episode.units.since
+    const hadFailed = afterRollback < failing || since < failingSince
     const failedWith = afterRollback === 0 ? 'change' : hadFailed ? 'both' : 'rollback'
     const lasting = {
       ...rest,
@@ -132,8 +134,10 @@ export class IncidentSurvey implements IncidentNews {
         if (known !== undefined) this.#episodes.set(changeId, { ...known, change })
       } else if (known !== undefined || this.#episodes.size < episodesMax) {
         const seenMs = known === undefined ? 0 : known.seenMs + passedMs
-        const since = known?.since ?? units.since
-        this.#episodes.set(changeId, { change, units, since, seenAt: nowMs, seenMs })
+        const hasFailed = known?.hasFailed === true || units.failing > 0
+        const first = hasFailed ? units.failingSince : units.since
+        const since = known?.hasFailed === hasFailed ? known.since : first
+        this.#episodes.set(changeId, { change, units, since, hasFailed, seenAt: nowMs, seenMs })
       }
     }
     this.#nowMs = nowMs

@@ -21,6 +21,8 @@ export interface Unwell {
   silent: number
   /** When the first of them began to fail, but not before the activation. */
   since: Ms
+  /** The same without the silent units. Infinity if all are silent. */
+  failingSince: Ms
   /** The failing units that were healthy until they had the rollback. */
   afterRollback: number
 }
@@ -79,12 +81,20 @@ export function* countByChange(
 function add(
   unit: KnownUnit,
   { change, isRollback, index }: Arrival,
-  sum: Unwell = { failing: 0, silent: 0, since: Infinity, afterRollback: 0 },
+  sum: Unwell = {
+    failing: 0,
+    silent: 0,
+    since: Infinity,
+    failingSince: Infinity,
+    afterRollback: 0,
+  },
 ): Unwell {
   const { since = 0, revision = 0 } = firstProblemOf(unit) ?? {}
   const isSilent = unit.problem?.kind === 'silent' || unit.presence === 'left'
   sum[isSilent ? 'silent' : 'failing'] += 1
-  sum.since = Math.min(sum.since, Math.max(change.at, Math.floor(since)))
+  const harmedAt = Math.max(change.at, Math.floor(since))
+  sum.since = Math.min(sum.since, harmedAt)
+  if (!isSilent) sum.failingSince = Math.min(sum.failingSince, harmedAt)
   if (isRollback && !isSilent && revision >= index) sum.afterRollback += 1
   return sum
 }

@@ -465,7 +465,7 @@ async function unwellScene() {
     await told.notifier.stop()
     hook.close()
   }
-  return { scene, changeId, after, end }
+  return { scene, changeId, told, after, end }
 }
 
 await t.test(
@@ -483,6 +483,24 @@ await t.test(
     }
     scene.fail('b')
     t.match(await after(60), { length: 2, 1: /has 1 failing unit and 1 silent unit/ })
+  },
+)
+
+await t.test(
+  'a rollback does not repeat the notice of a lost unit, and its harm has its own',
+  async (t) => {
+    const { scene, changeId, told, after, end } = await unwellScene()
+    t.teardown(end)
+    scene.fail('a', 'silent')
+    await after(30)
+    scene.rollBack(changeId)
+    // The notifier scans before the node has looked at its units again.
+    await told.until(() => told.clock.wallMs() >= scene.now + 6 * second)
+    t.equal((await after(10)).length, 1)
+    const harmedAt = scene.now
+    scene.fail('b')
+    t.match(await after(30), { length: 2, 1: /was rolled back, but has 1 failing unit/ })
+    t.equal(scene.incident(changeId).firstBadAt, harmedAt)
   },
 )
 

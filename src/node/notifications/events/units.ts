@@ -85,7 +85,9 @@ function unwellEvent(
   { changeId, state, since, failing }: OngoingIncident,
 ): NoticeEvent | null {
   const change = reads.delivered(changeId)
-  if (change === undefined) return null
+  // The list of incidents is up to two seconds older than the state.
+  if (change === undefined || (change.rollback !== undefined && state !== 'rolled-back'))
+    return null
   if (state !== 'unblamed') {
     const incident = reads.incident(changeId)
     if (incident === undefined || change.rollback === undefined) return null
