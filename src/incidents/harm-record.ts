@@ -100,8 +100,8 @@ class Harm {
       const before = gone.get(keyOf(unit))
       gone.delete(keyOf(unit))
       if (before !== undefined && state === 'applied') this.#recover(before, unit, round)
-      const isWell = state === 'applied' || unit.problem === undefined
-      if (isWell && unit.startedAt > (newest.get(serviceOf(unit))?.startedAt ?? 0)) {
+      const isHealthy = state === 'applied' || unit.problem === undefined
+      if (isHealthy && unit.startedAt > (newest.get(serviceOf(unit))?.startedAt ?? 0)) {
         newest.set(serviceOf(unit), unit)
       }
     })

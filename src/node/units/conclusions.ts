@@ -49,7 +49,7 @@ export interface Situation extends Circumstances {
   readonly troubled: readonly KnownUnit[]
   readonly reads: Pick<MachineReads, 'get'>
   readonly isSignalGood: (name: Id) => boolean
-  /** True if units of the change have failed lately. Its recovery is then followed however late it comes. */
+  /** True if units of the change have failed recently. Its recovery is then followed however late it comes. */
   readonly hasHarmed?: (changeId: Hex16) => boolean
 }
 
