@@ -371,6 +371,7 @@ export class FakeNode implements NodePort {
         const next = found.length > limit ? [page.at(-1)?.openedIndex ?? 0] : null
         return { changeIds: page.map(({ changeId }) => changeId), next, searched: page.length }
       },
+      steerable: () => [],
       waiting: () => ({
         changes: placed()
           .filter(isOpen)
