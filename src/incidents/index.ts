@@ -19,7 +19,12 @@ export { hasUnheardPlaces } from './units/places.js'
 export { lastStepOf, Reach } from './units/reach.js'
 export { selectionOf } from './units/selection.js'
 export type { StandsIn } from './units/entries.js'
-export { countingReporters, distinctReporters, membersOf } from './units/reporters.js'
+export {
+  countingReporters,
+  distinctReporters,
+  membersOf,
+  type Documents,
+} from './units/reporters.js'
 export { silenceMsOf, UnitRegistry, type RegistryOptions, type Taken } from './units/registry.js'
 export { relayCycleMs, reportClockSkewMsMax, unitForgottenAfterMs } from './units/limits.js'
 export { countsAgainst, suspectsOf, type History } from './units/blame.js'

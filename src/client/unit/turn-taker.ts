@@ -29,7 +29,7 @@ export interface Update {
   readonly running: number
   readonly revision: number
   readonly isRollback: boolean
-  /** A failing unit has nothing to lose, and does not wait. */
+  /** A failing unit does not wait, unless it knows that the values harm. */
   readonly isFailing: () => boolean
   /** How long a change waits if no node gives out turns. */
   readonly spreadMs?: number
@@ -41,6 +41,8 @@ interface Wait {
   update: Update
   /** `announcing`: it is the unit's turn, and the nodes are being told. */
   phase: 'waiting' | 'announcing' | 'over'
+  /** The update of which a node has said that it harms. */
+  harmful?: Update | undefined
   readonly cancelled: AbortController
 }
 
@@ -67,7 +69,7 @@ export class TurnTaker {
 
   /** Returns false if the unit has to wait. After true, it must take the values. */
   mayTake(update: Update): boolean {
-    if (update.isFailing() || (update.isRollback && this.isOnTrial)) {
+    if (isUrgent(update, this.#wait) || (update.isRollback && this.isOnTrial)) {
       this.cancel()
       void this.#announce('taking', update.revision)
       return true
@@ -105,7 +107,7 @@ export class TurnTaker {
 
   async #awaitTurn(wait: Wait): Promise<void> {
     const { signal } = wait.cancelled
-    const isWaiting = (): boolean => !signal.aborted && !wait.update.isFailing()
+    const isWaiting = (): boolean => !signal.aborted && !isUrgent(wait.update, wait)
     // A failure in its last turn would otherwise count against the next change.
     while (isWaiting() && this.#reported !== undefined)
       await this.#clock.pause(askAgainMs.min, signal)
@@ -145,6 +147,7 @@ export class TurnTaker {
           `Keeping the values of index ${running}, because newer ones have harmed another unit.`,
         )
       }
+      if (turn?.state === 'stopped') wait.harmful ??= wait.update
       if (turn !== undefined && told !== 'stopped') told = turn.state
       if (this.#reported === undefined) void this.#announce('waiting', revision)
       const { min, unanswered, max } = askAgainMs
@@ -152,6 +155,11 @@ export class TurnTaker {
     }
     return 'unknown'
   }
+}
+
+/** A failure may pass, but not with values that are known to harm. Only a rollback that has come since is worth a try. */
+function isUrgent({ isFailing, isRollback }: Update, wait: Wait | undefined): boolean {
+  return isFailing() && (wait?.harmful === undefined || (isRollback && !wait.harmful.isRollback))
 }
 
 /** Returns undefined if another attempt may get an answer. An older node or edge never gives one. */

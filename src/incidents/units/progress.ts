@@ -2,9 +2,17 @@
 import { turnOf, type Ms, type Revision } from '../../approval/index.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
-import { endedRunsOf, hasOutlived, hasRunWell, isDown, isIsolatedLoss } from './accidents.js'
+import {
+  endedRunsOf,
+  hasOutlived,
+  hasRunWell,
+  isDown,
+  isIsolatedLoss,
+  isLost,
+} from './accidents.js'
 import { isHeldBack } from './held-back.js'
-import { isTakingTurn } from './own-labels.js'
+import { unitForgottenAfterMs } from './limits.js'
+import { isAwaitingTurn, isTakingTurn } from './own-labels.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
 import type { KnownUnit } from './types.js'
@@ -19,10 +27,12 @@ const comesBackMs = 30_000
 export const usualApplied = 90
 
 export interface Progress {
-  /** The healthy units that have yet to take it. */
+  /** The units that have yet to take it, and were healthy when it came. */
   readonly lacking: readonly Standing[]
   /** The units that were healthy until they took it. */
   readonly harmed: readonly Standing[]
+  /** Those that it harmed, and that are healthy again. */
+  readonly recovered: readonly Standing[]
   /** The units that stopped soon after they took it, and have not shown yet why. */
   readonly undecided: readonly Standing[]
   /** True if so many are harmed that no other healthy unit may take it. */
@@ -43,17 +53,26 @@ export function* progressOf(
   const reached = yield* filterInSteps(service, ({ at }) => at !== undefined)
   const dueOf = ({ at = 0 }: Standing): Revision => rolledBackAt ?? at
   const isAnyUnsettled = service.some(({ unit }) => unit.isSettling)
+  const nowMs = service.reduce((latest, { unit }) => Math.max(latest, unit.heardAt), 0)
+  const isPresent = ({ isReplaced, heardAt }: KnownUnit): boolean =>
+    (!isReplaced || isAnyUnsettled) && nowMs - heardAt < unitForgottenAfterMs
   const failed = yield* filterInSteps(
     reached,
-    (one) => (!one.unit.isReplaced || isAnyUnsettled) && isHarmed(one.unit, dueOf(one)),
+    (one) => isPresent(one.unit) && isHarmed(one.unit, dueOf(one)),
   )
+  // One host that is lost in its turn must not keep a rollback from the others.
+  const isHostLost =
+    rolledBackAt !== undefined &&
+    failed.length === 1 &&
+    failed.every(({ unit }) => isLost(unit) && nowMs - unit.heardAt > comesBackMs)
   const harmed =
-    failed.every(({ unit }) => hasRunWell(unit)) && isIsolatedLoss(reached, failed) ? [] : failed
+    isHostLost || (failed.every(({ unit }) => hasRunWell(unit)) && isIsolatedLoss(reached, failed))
+      ? []
+      : failed
   const healthy = yield* filterInSteps(
     reached,
     ({ state, unit }) => state === 'applied' && !unit.isSettling && !isTakingTurn(unit),
   )
-  const nowMs = service.reduce((latest, { unit }) => Math.max(latest, unit.heardAt), 0)
   // The units of an earlier stage may have been the small ones, so each stage begins slowly.
   const begunAt = rolledBackAt === undefined ? (delivery.moves.at(-1)?.index ?? 0) : 0
   const { length: proven } = healthy.filter(({ at = 0 }) => at >= begunAt)
@@ -66,9 +85,12 @@ export function* progressOf(
     // A unit that never took the change has nothing to roll back.
     lacking: reached.filter(
       ({ state, at = 0, unit }) =>
-        state === 'pending' && unit.revision >= (rolledBackAt === undefined ? 1 : at),
+        (state === 'pending' ||
+          (state === 'failing' && isAwaitingTurn(unit, rolledBackAt ?? at))) &&
+        unit.revision >= (rolledBackAt === undefined ? 1 : at),
     ),
     harmed,
+    recovered: healthy.filter((one) => (one.unit.cure?.failedWith ?? 0) >= dueOf(one)),
     undecided: yield* filterInSteps(reached, (one) =>
       isUndecided(reach, one.unit, dueOf(one), nowMs),
     ),
@@ -83,7 +105,8 @@ export function* progressOf(
 
 function isHarmed(unit: KnownUnit, due: Revision): boolean {
   const { problem, presence, isSettling } = unit
-  if (presence === 'left' || isHeldBack(unit, problem)) return false
+  if (isHeldBack(unit, problem)) return false
+  if (presence === 'left' && problem === undefined && !isSettling) return false
   const trouble = problem === undefined ? isSettling && unit.follows : unit.trouble
   const taken = trouble?.turn?.state === 'taking' ? trouble.turn.revision : 0
   return Math.max(taken, (trouble?.first ?? problem)?.revision ?? 0) >= due

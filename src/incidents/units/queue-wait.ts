@@ -1,7 +1,9 @@
 /** Says why healthy units do not take a change or a rollback that has reached them. */
+import { turnOf } from '../../approval/index.js'
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { shortId } from '../../base/short-id.js'
 import type { Steps } from '../../base/steps.js'
+import { isFailing } from './accidents.js'
 import { isAwaitingTurn, serviceOf } from './own-labels.js'
 import { progressOf, usualApplied } from './progress.js'
 import type { Reach } from './reach.js'
@@ -16,6 +18,7 @@ function stoppedTexts({ change: { delivery, rolledBackAt } }: Reach): readonly s
   return [
     'The rollback has harmed a unit that was healthy, so the others keep the values of the change. A unit that starts now gets the old values.',
     `If those have stopped working, bring the change back: countersign rollback ${shortId(delivery.changeId)} --undo`,
+    'If that unit fails for another reason, restart the others to give them the old values.',
   ]
 }
 
@@ -26,11 +29,20 @@ export function* explainQueues(
 ): Steps<readonly string[]> {
   const { rolledBackAt } = reach.change
   const isQueued = ({ state, unit, at = 0 }: Standing): boolean =>
-    state === 'pending' && isAwaitingTurn(unit, rolledBackAt ?? at)
+    (state === 'pending' || state === 'failing') && isAwaitingTurn(unit, rolledBackAt ?? at)
   if ((yield* filterInSteps(readers, isQueued)).length === 0) return []
   for (const service of (yield* groupInSteps(readers, ({ unit }) => serviceOf(unit))).values()) {
-    if (!service.some(isQueued) || !(yield* progressOf(reach, service, applied)).isStopped) continue
-    return stoppedTexts(reach)
+    const queued = service.filter(isQueued)
+    if (queued.length === 0) continue
+    if ((yield* progressOf(reach, service, applied)).isStopped) return stoppedTexts(reach)
+    const isBehindAnother = queued.some(
+      ({ unit, at = 0 }) => (turnOf(unit)?.revision ?? 0) < (rolledBackAt ?? at),
+    )
+    if (isBehindAnother && service.some(({ unit }) => isFailing(unit))) {
+      return [
+        'Some units take this only together with an earlier change or rollback, which waits while a unit fails. To see which: countersign status',
+      ]
+    }
   }
   return []
 }

@@ -26,7 +26,11 @@ export interface QueuedChange {
   readonly applied: number
 }
 
-type Lacked = Progress & Pick<QueuedChange, 'reach'>
+interface Lacked extends Progress {
+  readonly reach: Reach
+  /** The later changes with which the harmed units have recovered. Without those, it would harm the next one too. */
+  readonly fixes: readonly Reach[]
+}
 
 interface Place {
   readonly unit: KnownUnit
@@ -54,7 +58,10 @@ export function* queueOf(
 ): Steps<Queue> {
   const running = yield* filterInSteps(
     units,
-    (unit) => unit.presence !== 'left' && unit.revision > 0 && !isDown(unit),
+    (unit) =>
+      unit.presence !== 'left' &&
+      unit.revision > 0 &&
+      (!isDown(unit) || turnOf(unit)?.state === 'waiting'),
   )
   const oldest = running.reduce((least, { revision }) => Math.min(least, revision), Infinity)
   const busy = new Set<string>()
@@ -64,7 +71,7 @@ export function* queueOf(
     if (!reach.mayDeliverAfter(oldest)) continue
     const progress = yield* progressOf(reach, yield* standingsOf(reach, units), applied)
     if (progress.lacking.length === 0) continue
-    const lacked = { ...progress, reach }
+    const lacked = { ...progress, reach, fixes: fixesOf(reach, progress, changes) }
     yield* eachInSteps(progress.undecided, ({ unit }) => busy.add(queueKeyOf(unit)))
     yield* eachInSteps(progress.lacking, ({ unit }) => {
       const key = queueKeyOf(unit)
@@ -81,7 +88,11 @@ export function* queueOf(
   }
   let [ahead, aheadWaiting] = [0, 0]
   yield* eachInSteps(yield* sortInSteps([...places.values()], longestBehindFirst), (place) => {
-    const isStopped = place.lacks.some((one) => one.isStopped && !isSuperseded(one, place.lacks))
+    const isStopped = place.lacks.some(
+      (one) =>
+        (one.isStopped && !isSuperseded(one, place.lacks)) ||
+        one.fixes.some((fix) => fix.deliveredAt(place.unit) === undefined),
+    )
     Object.assign(place, { isStopped, ahead, aheadWaiting })
     if (isStopped || busy.has(queueKeyOf(place.unit))) return
     ahead += 1
@@ -101,14 +112,31 @@ function longestBehindFirst({ unit: a }: Place, { unit: b }: Place): number {
 const writtenAt = ({ change }: Reach): Revision =>
   change.rolledBackAt ?? change.delivery.moves[0]?.index ?? 0
 
+const overwrites = (later: Reach, earlier: Reach): boolean =>
+  writtenAt(later) > writtenAt(earlier) && later.isReadBy({ reads: earlier.change.paths })
+
+function fixesOf(
+  reach: Reach,
+  { recovered: [one] }: Progress,
+  changes: readonly QueuedChange[],
+): readonly Reach[] {
+  if (one?.unit.cure === undefined) return []
+  const { failedWith, revision } = one.unit.cure
+  return changes.flatMap(({ reach: later }) => {
+    const at = later.deliveredAt(one.unit) ?? 0
+    const isActive = later.change.rolledBackAt === undefined
+    return isActive && at > failedWith && at <= revision && overwrites(later, reach) ? later : []
+  })
+}
+
 /** True if a later change of the same paths has reached this unit and not the harmed ones. It may be the fix. */
 function isSuperseded({ reach, harmed }: Lacked, lacks: readonly Lacked[]): boolean {
   return lacks.some(
     ({ reach: later }) =>
-      writtenAt(later) > writtenAt(reach) &&
-      later.isReadBy({ reads: reach.change.paths }) &&
+      overwrites(later, reach) &&
       harmed.every(
-        ({ state, unit }) => state === 'silent' || later.deliveredAt(unit) === undefined,
+        ({ state, unit }) =>
+          state === 'silent' || state === 'left' || later.deliveredAt(unit) === undefined,
       ),
   )
 }
@@ -123,7 +151,7 @@ export function turnAt({ places, busy }: Queue, key: string, waitedMs: number): 
   const mayGo = place.lacks.every(
     ({ budget, isOnTrial }) => ahead < budget && (!isOnTrial || waitedMs >= trialMsMax),
   )
-  return mayGo
+  return mayGo || isDown(place.unit)
     ? { state: 'go', askAgainMs: 0 }
     : { state: 'wait', askAgainMs: Math.max(200, paceMs) }
 }

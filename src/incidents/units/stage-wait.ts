@@ -80,8 +80,7 @@ export function* explainWait(
     (yield* filterInSteps(allOf(reporters), isEvidence)).some(
       ({ state }) => state === 'failing' || state === 'refused' || state === 'died',
     )
-  const isExcused = doubts.some(({ kind }) => kind !== 'callers')
-  if (isHarmful && !isExcused) nextSteps.push(`To undo the change: countersign rollback ${id}`)
+  if (isHarmful) nextSteps.push(`To undo the change: countersign rollback ${id}`)
   if (!isHarmful && isWaivable && !isHeld) {
     nextSteps.push(
       `Approvers can let this stage pass without reports: countersign stage resume ${id}`,

@@ -1,6 +1,7 @@
 /** Decides which failures of units are evidence against a change, and remembers why the others are not. */
 import type { Ms } from '../../approval/index.js'
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
+import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import {
   allOf,
@@ -17,6 +18,7 @@ import {
   reportedServiceOf,
   serviceOf,
   suspectsOf,
+  type Documents,
   type Doubt,
   type Failure,
   type History,
@@ -34,11 +36,14 @@ const atOnceMs = 500
 const restartMs = 10_000
 /** A service that lives this long has at least started with its first values. */
 const startedMs = 3000
+/** A busy cluster always has a later change, so one that no document connects with the failure excuses it only this long. */
+const coincidenceMsMax = 60_000
 
 export interface Circumstances {
   readonly nowMs: Ms
   readonly listensSince: Ms
   readonly history: History
+  readonly reads: Documents
   readonly outsideCauses: ReadonlyMap<string, OutsideCause>
 }
 
@@ -95,6 +100,9 @@ export class Doubts {
     const { moves, stages } = reach.change.delivery
     const isEverywhere = moves.length >= (stages?.length ?? 1)
     if (isEverywhere && isIsolatedLoss(service, failed)) return { kind: 'lost', changeIds: [] }
+    const isProven = isEverywhere && failed.every(({ unit }) => hasRunWell(unit))
+    if (isProven && (yield* setsSecret(reach, circumstances)))
+      return { kind: 'secret', changeIds: [] }
     return hasNoBefore(failed, circumstances) ? { kind: 'new', changeIds: [] } : undefined
   }
 }
@@ -107,7 +115,7 @@ interface Seen {
 
 function* sharedCauseOf(
   { reach, service, failed }: Seen,
-  { outsideCauses }: Circumstances,
+  { outsideCauses, nowMs }: Circumstances,
 ): Steps<Doubt | undefined> {
   const cause = failed[0] && outsideCauses.get(reportedServiceOf(failed[0].unit))
   const others = (cause?.changes ?? []).filter((one) => one !== reach)
@@ -115,8 +123,21 @@ function* sharedCauseOf(
   if (yield* failsAlike(service, failed)) return { kind: 'alike', changeIds }
   const isCompared = service.some((one) => isControl(one) && !isFailing(one.unit))
   if (isCompared || !failed.every(({ unit }) => hasRunWell(unit))) return undefined
-  if (changeIds.length > 0) return { kind: 'later-change', changeIds }
+  const isLikely =
+    (cause?.called.length ?? 0) > 0 ||
+    others.some(({ change }) => change.rolledBackAt !== undefined) ||
+    nowMs < firstHarmOf(failed) + coincidenceMsMax
+  if (changeIds.length > 0 && isLikely) return { kind: 'later-change', changeIds }
   return cause?.isCalleeDown === true ? { kind: 'callee', changeIds } : undefined
+}
+
+/** A secret that has worked seldom stops working, but the one before it is retired soon. */
+function* setsSecret({ change }: Reach, { reads }: Circumstances): Steps<boolean> {
+  for (const path of change.paths) {
+    if ((yield* paced(() => reads.get(path, 'tree')))?.content.kind === 'sealed') return true
+    yield 0
+  }
+  return false
 }
 
 /** A unit that was healthy with the change may only be the first to notice an accident. */

@@ -7,15 +7,17 @@ const changesNamedMax = 3
 
 const texts: Readonly<Record<Doubt['kind'], string>> = {
   alike:
-    'Units with and without this change fail alike, so it is not rolled back. Look at the services that they call.',
+    'Units with and without this change fail alike, so it is not rolled back. Look at the services that they call, and whether the change overloads one.',
   lost: 'The units that are down had run this change well, so it is not rolled back. Look at their hosts.',
+  secret:
+    'The failing units had run well with the secret that this change sets. It is not rolled back, because the old one may no longer work.',
   new: 'The failing units started well with this change and never ran without it, so it is not rolled back.',
   'later-change':
-    'The failing units had run this change well until another one went out, so it is not rolled back.',
+    'The failing units had run this change well until another one went out, so it is not rolled back for now.',
   callee:
     'The failing units had run this change well until a service that they call failed, so it is not rolled back.',
   callers:
-    'Another service began to fail just after this change went out, so no further stage begins. If it calls this one, this change may be the cause.',
+    'Another service began to fail just after this change went out, so no further stage begins. If it calls this one, this change may be the cause. To see what fails: countersign status',
 }
 
 /** `reads` is the state as the asker may see it. */

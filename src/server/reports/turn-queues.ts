@@ -100,7 +100,8 @@ export class TurnQueues {
     const queue = await making
     const places = Math.min(strangers.countMax, 1 + (queue.places.get(key)?.aheadWaiting ?? 0))
     if (!queue.isOwn && waitedMs >= places * strangers.eachMs) return { state: 'go', askAgainMs: 0 }
-    return turnAt(queue, key, waitedMs)
+    const turn = turnAt(queue, key, waitedMs)
+    return !queue.isOwn && turn.state === 'stopped' ? { ...turn, state: 'wait' } : turn
   }
 
   #changesAt(revision: Revision): Promise<readonly Change[]> {

@@ -68,10 +68,18 @@ await t.test('without a turn, only a change is spread', async (t) => {
   t.equal(await unitThatHears(['unknown']).secondsFor({ spreadMs: 3000, isRollback: true }), 0)
 })
 
-await t.test('a unit stops waiting when it fails', async (t) => {
-  const { clock, secondsFor } = unitThatHears(['stopped'])
-  t.equal(await secondsFor({ isFailing: () => clock.nowMs >= 4000 }), 4)
-})
+await t.test(
+  'a unit stops waiting when it fails, unless the values are known to harm',
+  async (t) => {
+    for (const [answer, seconds] of [
+      ['wait', 4],
+      ['stopped', null],
+    ] as const) {
+      const { clock, secondsFor } = unitThatHears([answer])
+      t.equal(await secondsFor({ isFailing: () => clock.nowMs >= 4000 }), seconds)
+    }
+  },
+)
 
 await t.test('only a rollback interrupts a turn before its verdict', async (t) => {
   const { turns, secondsFor } = unitThatHears(['go'])

@@ -52,12 +52,12 @@ function verdictOn(reach: Reach, fleet: string, setting: Setting = {}): string {
       reads: [`/${name}/**`],
       calls: name === 'shop' && calls ? [{ service: calls }] : [],
     }
-    return { content: { kind: 'value', value } }
+    return { content: { kind: path.endsWith('password') ? 'sealed' : 'value', value } }
   }
   const outsideCauses = atOnce(
     findOutsideCauses({ units, troubled: units, nowMs }, history, { get }),
   )
-  const circumstances = { nowMs, listensSince: 0, history, outsideCauses }
+  const circumstances = { nowMs, listensSince: 0, history, outsideCauses, reads: { get } }
   const failure = atOnce(
     doubts.weigh(reach, atOnce(failureOf(reporters, criteria)), reporters, circumstances),
   )
@@ -87,6 +87,15 @@ const rows: readonly (readonly [Reach, string, string, Setting?])[] = [
   [everywhere, 'dies-early dies-early well well', 'blamed'],
   [everywhere, 'lost lost lost well', 'blamed'],
   [everywhere, 'fails-late', 'blamed'],
+  [plainChange(11, '/prod/password'), 'fails-late fails-late', 'secret'],
+  [plainChange(11, '/prod/password'), 'fails-at-once well', 'blamed'],
+  [everywhere, 'fails-late cache', 'blamed', { others: justBefore, nowMs: 111_000 }],
+  [
+    everywhere,
+    'fails-late cache',
+    'later-change',
+    { others: justBefore, nowMs: 111_000, calls: 'cache' },
+  ],
   [everywhere, 'fails-late cache', 'later-change', { others: justBefore }],
   [everywhere, 'fails-at-once cache', 'blamed', { others: justBefore }],
   [everywhere, 'fails-late', 'blamed', { others: justBefore }],

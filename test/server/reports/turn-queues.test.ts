@@ -35,6 +35,8 @@ const kinds = (old: number, next: number): Readonly<Record<string, Partial<Known
   harmed: trouble('failing', next, 0),
   fails: trouble('failing', old, 0),
   unhelped: { ...trouble('failing', old, 0), revision: next },
+  stopped: { ...trouble('failing', next, 0), presence: 'left', heardAt: 50_000 },
+  vanished: { ...trouble('silent', next, 0), heardAt: 50_000 },
   lost: trouble('silent', next, 20_000),
   stranger: { ...trouble('failing', next, 0), person: 'liar', signer: 'liar' },
   posed: { ...trouble('failing', next, 0), signer: 'liar' },
@@ -102,6 +104,9 @@ for (const [what, changes, fleet, waitedMs, expected] of [
   ['one healthy unit tries it if it has not', [undone], 'waits waits unhelped', 0, 'go wait'],
   ['or if the failing never take it', [undone], 'waits waits fails', hour, 'go wait'],
   ['it stops if it harms', [undone], 'harmed waits waits', hour, 'stopped stopped'],
+  ['also when the harmed unit is stopped', [undone], 'stopped waits', hour, 'stopped'],
+  ['one lost host does not stop it', [undone], 'vanished waits waits', hour, 'go wait'],
+  ['two do', [undone], 'vanished vanished waits', hour, 'stopped'],
   ['also beside a later change', [undone, changeAt(30)], 'harmed waits', hour, 'stopped'],
   [
     'a stop outlasts the list of latest changes',
@@ -111,13 +116,7 @@ for (const [what, changes, fleet, waitedMs, expected] of [
     'stopped',
   ],
   ['no other key stops a service', [undone], 'stranger posed waits waits', 0, 'go wait'],
-  [
-    'single units with their own keys wait for each other',
-    [change],
-    'stranger waits',
-    0,
-    'stopped',
-  ],
+  ['single units with their own keys wait for each other', [change], 'stranger waits', 0, 'wait'],
   ['but not for good', [change], 'stranger waits', 30_000, 'go'],
   ['a unit that is alone needs no turn', [change], 'waits', 0, 'free'],
 ] as const) {

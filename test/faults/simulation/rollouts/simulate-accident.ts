@@ -37,10 +37,11 @@ function expectDoubt(shop: SimShop, id: string): Promise<void> {
 async function moveCache(shop: SimShop): Promise<string> {
   await shop.open({ cache: 1 })
   await rollOut(shop)
-  const id = shop.change('cache', '2m')
+  const id = shop.change('cache', '1m')
   await shop.pass(minute, () => shop.fleets.cache.replicas.some((one) => shop.runs(one, id)))
   shop.setDependency('down')
-  await shop.pass(3 * minute, () => shop.undone.includes(id))
+  // Without a document, people have two minutes before the shop's own change is tried as the cause.
+  await shop.pass(100_000, () => shop.undone.includes(id))
   return id
 }
 
@@ -102,10 +103,21 @@ const stories = {
     shop.isBad = (changes) => !working.some((id) => changes.includes(id))
     for (const id of working) shop.cluster.rollBack(id)
     await shop.pass(3 * minute)
-    shop.expect(shop.harmed.size <= 1, 'rollback: it went on after it had harmed a unit')
+    // A program that ends during a blip starts with the values of the cluster.
+    if (shop.scenario.symptom === 'is unwell') {
+      for (const state of ['down', 'up'] as const) {
+        shop.setDependency(state)
+        await shop.pass(10_000)
+      }
+    }
+    const isSpared = (): boolean =>
+      shop.harmed.size <= 1 && shop.serving >= shop.replicas.length - 1
+    shop.expect(isSpared(), 'rollback: it went on after it had harmed a unit')
     expectNoBlame(shop, working[0])
-    working.push(shop.change('shop'))
+    working.push(shop.change('shop', shop.random.pick([undefined, '1m'])))
+    await shop.pass(2 * minute)
     await expectServing(shop)
+    shop.expect(isSpared(), 'rollback: it went on when a fix had reached the harmed unit')
   },
 
   async 'a value suits only the small units'(shop) {
