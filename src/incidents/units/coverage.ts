@@ -1,5 +1,5 @@
 /** Gives every service that reads a change a unit in its first stage, however small the service is. */
-import { limits, type Id } from '../../approval/index.js'
+import { limits, turnOf, type Id } from '../../approval/index.js'
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
@@ -42,7 +42,9 @@ export function* namesForServices(
     const healthy = live.filter(
       (one) => one.unit.problem === undefined && !one.hasOlderProblem && !needsCure(one),
     )
-    const failing = isOutage(service, usualApplied) ? live.filter(needsCure) : []
+    // Units that wait behind a failing one could not try the change until that one has it.
+    const isQueued = healthy.some(({ unit }) => turnOf(unit)?.state === 'waiting')
+    const failing = isQueued || isOutage(service, usualApplied) ? live.filter(needsCure) : []
     for (const candidates of [healthy, failing]) {
       const signer = candidates[0]?.unit.signer
       if (signer === undefined || names.size >= room || candidates.some(isNamed)) continue

@@ -122,10 +122,16 @@ function fixesOf(
 ): readonly Reach[] {
   if (one?.unit.cure === undefined) return []
   const { failedWith, revision } = one.unit.cure
+  const isSoleCause = failedWith === (reach.change.rolledBackAt ?? one.at)
   return changes.flatMap(({ reach: later }) => {
     const at = later.deliveredAt(one.unit) ?? 0
     const isActive = later.change.rolledBackAt === undefined
-    return isActive && at > failedWith && at <= revision && overwrites(later, reach) ? later : []
+    return isActive &&
+      at > failedWith &&
+      at <= revision &&
+      (isSoleCause || overwrites(later, reach))
+      ? later
+      : []
   })
 }
 

@@ -66,13 +66,15 @@ export class SimShop {
     await this.pass(60_000)
   }
 
-  /** Activates a change, with a first stage of this time if one is given. Returns its id. */
-  change(service: ServiceName, bake?: Stage['bake']): string {
+  /** Activates a change, with a first stage of this time if one is given, on a new path or that of `over`. Returns its id. */
+  change(service: ServiceName, bake?: Stage['bake'], over = ''): string {
     const number = this.#changes.size
     const changeId = `${this.scenario.seed}c${number}`.padStart(32, 'c')
     const stages = bake === undefined ? undefined : [10, 100].map((share) => ({ share, bake }))
+    const [path = `${prefixes[service]}value-${number}`] =
+      this.#changes.get(over)?.change.paths ?? []
     this.cluster.activate(changeId, {
-      set: { [`${prefixes[service]}value-${number}`]: 1 },
+      set: { [path]: number },
       ...(stages && { stages }),
     })
     this.#changes.set(changeId, this.cluster.reachOf(changeId))

@@ -114,7 +114,12 @@ const stories = {
       shop.harmed.size <= 1 && shop.serving >= shop.replicas.length - 1
     shop.expect(isSpared(), 'rollback: it went on after it had harmed a unit')
     expectNoBlame(shop, working[0])
-    working.push(shop.change('shop', shop.random.pick([undefined, '1m'])))
+    const isStaged = shop.random.chance(0.5)
+    // A fix elsewhere must be tried on the harmed unit, and a stage finds that one only by its name.
+    const isElsewhere = shop.scenario.names === 'last' && shop.random.chance(0.5)
+    working.push(
+      shop.change('shop', isStaged ? '1m' : undefined, isElsewhere ? undefined : working[0]),
+    )
     await shop.pass(2 * minute)
     await expectServing(shop)
     shop.expect(isSpared(), 'rollback: it went on when a fix had reached the harmed unit')
