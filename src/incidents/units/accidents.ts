@@ -8,7 +8,7 @@ import { keepsOldValues, type Standing } from './standing.js'
 import type { KnownUnit, Trouble } from './types.js'
 
 /** A unit has run its values well once it has been healthy with them for this long. */
-const provenMs = 10_000
+export const provenMs = 10_000
 /** Failures that begin further apart than this have different causes. */
 export const togetherMs = 30_000
 /** When a cause is gone, some units take this much longer to recover than others. */
@@ -27,7 +27,7 @@ export function hasOutlived(
 }
 
 /** Returns the trouble with which a loop of clean exits or of stops by a probe began, while the loop lasts. */
-function loopOf(unit: KnownUnit): Trouble | undefined {
+export function loopOf(unit: KnownUnit): Trouble | undefined {
   if (unit.stops === undefined) return undefined
   const [first, ...later] = endedRunsOf(unit)
   const last = later.at(-1)?.trouble
@@ -98,6 +98,7 @@ export function isIsolatedLoss(service: readonly Standing[], failed: readonly St
   )
   const { length: failing } = failed.filter(({ unit }) => !isLost(unit))
   const isProven = failed.every(({ unit }) => hasRunWell(unit))
-  if (failed.length > 1 || failing > 0) return isProven && failing <= 1 && healthy >= failed.length
-  return isProven || (healthy > 0 && service.every(({ state }) => state !== 'pending'))
+  if (failing > 0) return isProven && failing === 1 && healthy >= failed.length
+  if (healthy < failed.length) return isProven && failed.length === 1
+  return isProven || service.every(({ state }) => state !== 'pending')
 }

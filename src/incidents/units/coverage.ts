@@ -5,7 +5,7 @@ import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { firstOf, isLive, nameOf, sharedNamesOf } from './candidates.js'
 import { isOutage, needsCure } from './cure.js'
-import { roleOf, serviceOf } from './own-labels.js'
+import { isAwaitingTurn, roleOf, serviceOf } from './own-labels.js'
 import { usualApplied } from './progress.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
@@ -28,11 +28,11 @@ export function* namesForServices(
   { named, isGuarded }: Chosen,
 ): Steps<readonly string[]> {
   const names = new Set(named)
-  const isNamed = (one: Standing): boolean => names.has(nameOf(one))
+  const isNamed = (one: Standing): boolean => one.at !== undefined || names.has(nameOf(one))
   const { units: before = [] } = reach.change.delivery.selections?.at(-1) ?? {}
   const room = Math.min(limits.unitsAddedMax, limits.selectedUnitsMax - before.length)
   const untried = (yield* servicesOf(reporters)).filter((all) =>
-    all.every(({ at }) => at === undefined),
+    all.every(({ at, unit }) => at === undefined || isAwaitingTurn(unit, at)),
   )
   if (untried.length === 0) return []
   const shared = yield* sharedNamesOf(yield* filterInSteps(allOf(reporters), isLive))
@@ -44,7 +44,10 @@ export function* namesForServices(
     )
     // Units that wait behind a failing one could not try the change until that one has it.
     const isQueued = healthy.some(({ unit }) => turnOf(unit)?.state === 'waiting')
-    const failing = isQueued || isOutage(service, usualApplied) ? live.filter(needsCure) : []
+    const sick = service.filter((one) => needsCure(one) && !one.unit.isReplaced)
+    // One that is down between two restarts comes back under its name.
+    const isWanted = (one: Standing): boolean => isQueued || isLive(one)
+    const failing = isQueued || isOutage(service, usualApplied) ? sick.filter(isWanted) : []
     for (const candidates of [healthy, failing]) {
       const signer = candidates[0]?.unit.signer
       if (signer === undefined || names.size >= room || candidates.some(isNamed)) continue

@@ -1,5 +1,5 @@
 /** Looks beyond a service whose units fail with values that they had run well: at other changes, and at what it calls. */
-import { globMatches, type Id, type Ms, type Service } from '../../approval/index.js'
+import { globMatches, type Id, type Ms, type Person, type Service } from '../../approval/index.js'
 import { eachInSteps, filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import {
@@ -94,13 +94,20 @@ function* firstFailuresOf(down: readonly KnownUnit[]): Steps<ReadonlyMap<Id, Ms>
   return times
 }
 
-function calleesOf(documents: Documents, name: Id): readonly Service[] {
+type Callee = Pick<Service, 'name' | 'reads'>
+
+function calleesOf(documents: Documents, name: Id): readonly Callee[] {
   const documentOf = (id: Id): Service | undefined =>
     documents.get(`/sys/services/${id}`, 'tree')?.content.value as Service | undefined
-  return (documentOf(name)?.calls ?? []).flatMap(({ service }) => documentOf(service) ?? [])
+  return (documentOf(name)?.calls ?? []).map(({ service: id }) => {
+    // What an invited service reads is its scope.
+    const { scope = [] } = (documents.get(`/sys/people/${id}`, 'tree')?.content.value ??
+      {}) as Partial<Person>
+    return { name: id, reads: [...(documentOf(id)?.reads ?? []), ...scope] }
+  })
 }
 
-const isReadByAny = ({ change: { paths } }: Reach, services: readonly Service[]): boolean =>
+const isReadByAny = ({ change: { paths } }: Reach, services: readonly Callee[]): boolean =>
   services.some(({ reads }) => reads.some((glob) => paths.some((path) => globMatches(glob, path))))
 
 function* hasReachedAny(reach: Reach, units: readonly KnownUnit[]): Steps<boolean> {

@@ -9,11 +9,15 @@ import {
   isDown,
   isIsolatedLoss,
   isLost,
+  failedWithOf,
+  loopOf,
+  provenMs,
 } from './accidents.js'
 import { isHeldBack } from './held-back.js'
 import { unitForgottenAfterMs } from './limits.js'
 import { isAwaitingTurn, isTakingTurn } from './own-labels.js'
 import type { Reach } from './reach.js'
+import { triedRevisionOf } from './services.js'
 import type { Standing } from './standing.js'
 import type { KnownUnit } from './types.js'
 import { isEnough } from './verdicts.js'
@@ -37,7 +41,7 @@ export interface Progress {
   readonly undecided: readonly Standing[]
   /** True if so many are harmed that no other healthy unit may take it. */
   readonly isStopped: boolean
-  /** True while failing units try a rollback that nobody has run well yet. */
+  /** True while units try a rollback that has not helped, and that nobody has run well yet. */
   readonly isOnTrial: boolean
   /** How many units may be without a verdict at one time. */
   readonly budget: number
@@ -84,10 +88,9 @@ export function* progressOf(
   return {
     // A unit that never took the change has nothing to roll back.
     lacking: reached.filter(
-      ({ state, at = 0, unit }) =>
-        (state === 'pending' ||
-          (state === 'failing' && isAwaitingTurn(unit, rolledBackAt ?? at))) &&
-        unit.revision >= (rolledBackAt === undefined ? 1 : at),
+      (one) =>
+        isBehind(one, dueOf(one)) &&
+        one.unit.revision >= (rolledBackAt === undefined ? 1 : (one.at ?? 0)),
     ),
     harmed,
     recovered: healthy.filter((one) => (one.unit.cure?.failedWith ?? 0) >= dueOf(one)),
@@ -95,10 +98,7 @@ export function* progressOf(
       isUndecided(reach, one.unit, dueOf(one), nowMs),
     ),
     isStopped: !isEnough(healthy.length, healthy.length + harmed.length, applied),
-    isOnTrial:
-      rolledBackAt !== undefined &&
-      healthy.length === 0 &&
-      reached.some(({ unit }) => isRecovering(unit, rolledBackAt)),
+    isOnTrial: rolledBackAt !== undefined && isOnTrial(reached, healthy, rolledBackAt),
     budget: Math.max(1, Math.floor(budget)),
   }
 }
@@ -106,10 +106,12 @@ export function* progressOf(
 function isHarmed(unit: KnownUnit, due: Revision): boolean {
   const { problem, presence, isSettling } = unit
   if (isHeldBack(unit, problem)) return false
+  // A job ends again and again too, but it takes no turn.
+  const loop = loopOf(unit)
+  if (loop?.turn?.state === 'taking') return triedRevisionOf(loop) >= due
   if (presence === 'left' && problem === undefined && !isSettling) return false
   const trouble = problem === undefined ? isSettling && unit.follows : unit.trouble
-  const taken = trouble?.turn?.state === 'taking' ? trouble.turn.revision : 0
-  return Math.max(taken, (trouble?.first ?? problem)?.revision ?? 0) >= due
+  return (trouble ? triedRevisionOf(trouble) : (problem?.revision ?? 0)) >= due
 }
 
 /** A clean exit or a probe's stop looks like a deployment, until the next run in that place has lasted. */
@@ -125,8 +127,24 @@ function isUndecided(reach: Reach, unit: KnownUnit, due: Revision, nowMs: Ms): b
   return !isDown(unit) && !hasOutlived(unit, last)
 }
 
-function isRecovering(unit: KnownUnit, rolledBackAt: Revision): boolean {
-  if (unit.presence !== 'reporting' || unit.problem?.kind === 'silent') return false
-  if (!isDown(unit)) return unit.isSettling === true
-  return unit.revision < rolledBackAt || isTakingTurn(unit)
+function isBehind({ state, unit }: Standing, due: Revision): boolean {
+  // A death shows for a while after the restart.
+  if (state === 'died') return unit.revision < due
+  return state === 'pending' || (state === 'failing' && isAwaitingTurn(unit, due))
+}
+
+function isOnTrial(
+  reached: readonly Standing[],
+  healthy: readonly Standing[],
+  rolledBackAt: Revision,
+): boolean {
+  const isProof = ({ unit: { cure, heardAt, revisionSince } }: Standing): boolean =>
+    (cure?.revision ?? 0) >= rolledBackAt || heardAt - revisionSince >= provenMs
+  if (healthy.length > 0) return !healthy.some(isProof)
+  return reached.some(({ unit, at = 0 }) => {
+    if (unit.presence !== 'reporting' || unit.problem?.kind === 'silent') return false
+    return isDown(unit)
+      ? failedWithOf(unit) >= at || unit.revision < rolledBackAt
+      : unit.isSettling === true
+  })
 }

@@ -12,7 +12,7 @@ import type { Standing } from './standing.js'
 function stoppedTexts({ change: { delivery, rolledBackAt } }: Reach): readonly string[] {
   if (rolledBackAt === undefined) {
     return [
-      'The change has harmed a unit that was healthy, so the others keep their values until that unit recovers. Roll it back, or propose a fix.',
+      'The change has harmed a unit that was healthy, so the others keep their values until that unit recovers. Roll it back, or propose a fix. If that unit fails for another reason, restart the others.',
     ]
   }
   return [

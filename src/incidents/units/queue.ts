@@ -10,7 +10,7 @@ import { isDown } from './accidents.js'
 import { isTakingTurn } from './own-labels.js'
 import { progressOf, type Progress } from './progress.js'
 import type { Reach } from './reach.js'
-import { standingsOf } from './standing.js'
+import { standingsOf, type Standing } from './standing.js'
 import type { KnownUnit, Turn } from './types.js'
 
 /** A unit that takes turns has said so by then. Others, such as older builds, then hold nobody up. */
@@ -36,9 +36,13 @@ interface Place {
   readonly unit: KnownUnit
   readonly lacks: Lacked[]
   isStopped: boolean
+  /** True while the units that stopped with something that it lacks use up the budget. */
+  isHeld: boolean
   /** The units before it, and those of them that have said that they wait. */
   ahead: number
   aheadWaiting: number
+  /** The same with those that cannot go. */
+  position: number
 }
 
 /** One queue serves all changes, because a unit takes all that it lacks at once. */
@@ -61,7 +65,7 @@ export function* queueOf(
     (unit) =>
       unit.presence !== 'left' &&
       unit.revision > 0 &&
-      (!isDown(unit) || turnOf(unit)?.state === 'waiting'),
+      (!isDown(unit) || unit.problem?.kind === 'died' || turnOf(unit)?.state === 'waiting'),
   )
   const oldest = running.reduce((least, { revision }) => Math.min(least, revision), Infinity)
   const busy = new Set<string>()
@@ -72,29 +76,33 @@ export function* queueOf(
     const progress = yield* progressOf(reach, yield* standingsOf(reach, units), applied)
     if (progress.lacking.length === 0) continue
     const lacked = { ...progress, reach, fixes: fixesOf(reach, progress, changes) }
-    yield* eachInSteps(progress.undecided, ({ unit }) => busy.add(queueKeyOf(unit)))
     yield* eachInSteps(progress.lacking, ({ unit }) => {
       const key = queueKeyOf(unit)
       const place = places.get(key) ?? {
         unit,
         lacks: [],
         isStopped: false,
+        isHeld: false,
         ahead: 0,
+        position: 0,
         aheadWaiting: 0,
       }
       places.set(key, place)
       place.lacks.push(lacked)
     })
   }
-  let [ahead, aheadWaiting] = [0, 0]
+  let [ahead, aheadWaiting, position] = [0, 0, 0]
   yield* eachInSteps(yield* sortInSteps([...places.values()], longestBehindFirst), (place) => {
     const isStopped = place.lacks.some(
       (one) =>
         (one.isStopped && !isSuperseded(one, place.lacks)) ||
         one.fixes.some((fix) => fix.deliveredAt(place.unit) === undefined),
     )
-    Object.assign(place, { isStopped, ahead, aheadWaiting })
-    if (isStopped || busy.has(queueKeyOf(place.unit))) return
+    const isHeld = place.lacks.some(
+      (one) => one.undecided.length >= one.budget && !isSuperseded(one, place.lacks),
+    )
+    Object.assign(place, { isStopped, isHeld, ahead, aheadWaiting, position: position++ })
+    if (isStopped || isHeld || busy.has(queueKeyOf(place.unit))) return
     ahead += 1
     if (turnOf(place.unit) !== undefined) aheadWaiting += 1
   })
@@ -135,16 +143,16 @@ function fixesOf(
   })
 }
 
-/** True if a later change of the same paths has reached this unit and not the harmed ones. It may be the fix. */
-function isSuperseded({ reach, harmed }: Lacked, lacks: readonly Lacked[]): boolean {
-  return lacks.some(
-    ({ reach: later }) =>
-      overwrites(later, reach) &&
-      harmed.every(
-        ({ state, unit }) =>
-          state === 'silent' || state === 'left' || later.deliveredAt(unit) === undefined,
-      ),
-  )
+/**
+ * True if a later change of the same paths has reached this unit, and no harmed one is still to try it. It may be the
+ * fix, or the harmed unit may be broken, so one more unit tries.
+ */
+function isSuperseded({ reach, harmed, undecided }: Lacked, lacks: readonly Lacked[]): boolean {
+  return lacks.some(({ reach: later }) => {
+    const isTrying = ({ state, unit }: Standing): boolean =>
+      state !== 'silent' && state !== 'left' && unit.revision < (later.deliveredAt(unit) ?? 0)
+    return overwrites(later, reach) && !harmed.some(isTrying) && !undecided.some(isTrying)
+  })
 }
 
 export function turnAt({ places, busy }: Queue, key: string, waitedMs: number): Turn {
@@ -154,10 +162,12 @@ export function turnAt({ places, busy }: Queue, key: string, waitedMs: number): 
   if (place.isStopped) return { state: 'stopped', askAgainMs: Math.max(1000, paceMs) }
   const others = busy.size - (busy.has(key) ? 1 : 0)
   const ahead = others + (waitedMs < announcedMs ? place.ahead : place.aheadWaiting)
-  const mayGo = place.lacks.every(
-    ({ budget, isOnTrial }) => ahead < budget && (!isOnTrial || waitedMs >= trialMsMax),
-  )
-  return mayGo || isDown(place.unit)
+  const mayGo =
+    !place.isHeld &&
+    place.lacks.every(
+      ({ budget, isOnTrial }) => ahead < budget && (!isOnTrial || waitedMs >= trialMsMax),
+    )
+  return mayGo || place.unit.problem?.kind === 'failing'
     ? { state: 'go', askAgainMs: 0 }
     : { state: 'wait', askAgainMs: Math.max(200, paceMs) }
 }

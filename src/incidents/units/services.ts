@@ -27,6 +27,10 @@ const noVacancies: readonly KnownUnit[] = []
 /** Returns how long a run must last to show that a trouble is over. */
 export const settleMsOf = ({ lifeMs }: Trouble): number => 1.5 * lifeMs + 2000
 
+/** Returns the revision with which the trouble began. A unit that dies in its turn has not reported that one yet. */
+export const triedRevisionOf = ({ first, turn }: Trouble): Revision =>
+  Math.max(first.revision, turn?.state === 'taking' ? turn.revision : 0)
+
 /** Returns the longest run that continues these stops. */
 export function briefMsAfter(stops: readonly KnownUnit[]): number {
   const last = stops.at(-1)
@@ -172,7 +176,7 @@ export class Service {
       const ended =
         run.trouble ?? (run.cure ? undefined : (loop ?? this.#unsettledTroubleOf(entry)))
       if (ended !== undefined && report.revision > 0) {
-        run.cure = { failedWith: ended.first.revision, revision: report.revision }
+        run.cure = { failedWith: triedRevisionOf(ended), revision: report.revision }
       }
       run.trouble = undefined
       if (report.revision > 0) run.wellMs = Math.max(run.wellMs, heardAt - revisionSince)

@@ -2,7 +2,7 @@
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import { shortId } from '../../base/short-id.js'
 import type { Steps } from '../../base/steps.js'
-import { isOnlySignalled } from './own-labels.js'
+import { isOnlySignalled, isTakingTurn } from './own-labels.js'
 import { hasUnheardPlaces } from './places.js'
 import { distinctReporters, type Reporter } from './reporters.js'
 import { someOf } from './stage-warnings.js'
@@ -81,7 +81,10 @@ export function* explainWait(
       ({ state }) => state === 'failing' || state === 'refused' || state === 'died',
     )
   if (isHarmful) nextSteps.push(`To undo the change: countersign rollback ${id}`)
-  if (!isHarmful && isWaivable && !isHeld) {
+  const isUndecided =
+    (yield* filterInSteps(readers, ({ state, unit }) => state === 'pending' && isTakingTurn(unit)))
+      .length > 0
+  if (!isHarmful && !isUndecided && isWaivable && !isHeld) {
     nextSteps.push(
       `Approvers can let this stage pass without reports: countersign stage resume ${id}`,
     )

@@ -98,8 +98,11 @@ export class TurnQueues {
     const making = listed.queues.get(queueKey) ?? turns.run(this.#queueOf(own, listed, changes))
     listed.queues.set(queueKey, making)
     const queue = await making
-    const places = Math.min(strangers.countMax, 1 + (queue.places.get(key)?.aheadWaiting ?? 0))
-    if (!queue.isOwn && waitedMs >= places * strangers.eachMs) return { state: 'go', askAgainMs: 0 }
+    // A unit that has gone ahead no longer has a place, so the harmed ones are counted too.
+    const { position = 0, lacks = [] } = queue.places.get(key) ?? {}
+    const ahead = position + queue.busy.size + (lacks[0]?.harmed.length ?? 0)
+    const patienceMs = strangers.eachMs * Math.min(strangers.countMax, Math.max(1, ahead))
+    if (!queue.isOwn && waitedMs >= patienceMs) return { state: 'go', askAgainMs: 0 }
     const turn = turnAt(queue, key, waitedMs)
     return !queue.isOwn && turn.state === 'stopped' ? { ...turn, state: 'wait' } : turn
   }

@@ -46,10 +46,11 @@ function verdictOn(reach: Reach, fleet: string, setting: Setting = {}): string {
     .map((kind, at) => unit(`shop-${at}`, { ...kinds[kind], heardAt: nowMs }))
   const { reporters, criteria, history } = evaluated(reach, units, ...others)
   const get = (path: string) => {
-    const name = path.slice('/sys/services/'.length)
+    const name = path.split('/')[3] ?? ''
     const value = {
       name,
-      reads: [`/${name}/**`],
+      reads: [],
+      scope: [`/${name}/**`],
       calls: name === 'shop' && calls ? [{ service: calls }] : [],
     }
     return { content: { kind: path.endsWith('password') ? 'sealed' : 'value', value } }
@@ -84,7 +85,8 @@ const rows: readonly (readonly [Reach, string, string, Setting?])[] = [
   [everywhere, 'lost', 'lost'],
   [everywhere, 'fails-at-once well well well', 'blamed'],
   [everywhere, 'fails-late fails-late well well', 'blamed'],
-  [everywhere, 'dies-early dies-early well well', 'blamed'],
+  [everywhere, 'dies-early dies-early well well', 'lost'],
+  [everywhere, 'dies-early well without', 'blamed'],
   [everywhere, 'lost lost lost well', 'blamed'],
   [everywhere, 'fails-late', 'blamed'],
   [plainChange(11, '/prod/password'), 'fails-late fails-late', 'secret'],

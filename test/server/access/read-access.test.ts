@@ -42,6 +42,19 @@ function readsOf(client: CountersignClient, changeIds: readonly string[], messag
     'config.history': () => each(paths, (path) => client.history(path)),
     'config.watch': () => each(['/', '/prod/', ...paths], (prefix) => firstOf(client, prefix)),
     'config.adoption': () => each(changeIds, (id) => client.adoption({ changeIds: [id] })),
+    'config.turn': () =>
+      each(paths, (path) =>
+        client.turn({
+          person: '',
+          relay: '',
+          unit: 'one',
+          reads: [path],
+          running: 1,
+          revision: 1,
+          waitedMs: 0,
+          isInPlace: false,
+        }),
+      ),
     'changes.get': () => each(changeIds, (id) => client.getChange(id)),
     'changes.list': () =>
       each(['/', ...paths], (prefix) => client.listChanges({ prefix, withDifference: true })),
