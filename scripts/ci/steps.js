@@ -72,7 +72,7 @@ export const steps = [
   { name: 'quick tests', npm: 'test', seconds: cost.longest, ...wholeMachine, tools: ['ssh', 'prometheus', 'tofu'],
     always: true, partOf: 'all tests' },
   { name: 'all tests', npm: 'run test:all', seconds: 3 * cost.longest, ...wholeMachine,
-    tools: ['ssh', 'prometheus', 'tofu', 'yaml', 'java', 'strace', 'systemd'] },
+    tools: ['ssh', 'prometheus', 'tofu', 'yaml', 'java', 'strace', 'systemd', 'nginx', 'haproxy'] },
   slowTests('rules and proofs', cost.short, under('test', 'signing/ audit/'), { ...background,
     paths: under('src', 'signing/ audit/') }),
   slowTests('the state machine', cost.medium, under('test', 'state-machine/ queries/'), { ...background,
@@ -95,7 +95,7 @@ export const steps = [
     paths: [...gate, ...under('src', 'daemons/ cli/daemons/ cli/kubernetes/ client/config/ client/follow/ client/unit/')] }),
   slowTests('the file agent with real servers', cost.medium, processes('agent-servers'), {
     tools: ['nginx', 'haproxy'], paths: under('src', 'daemons/file-agent/ client/unit/') }),
-  slowTests('services', cost.medium, processes('service-record services-review stopped-readers'), {
+  slowTests('services', cost.medium, processes('service-record services-review stopped-readers turns'), {
     paths: under('src', 'cli/daemons/ cli/join/ node/analysis/services/ server/reports/') }),
   slowTests('the first week', cost.medium, processes('first-week'), { paths: ['docs/first-week.md', 'src/cli/join/'] }),
   slowTests('founding', cost.long, processes('founding invitations certificates identity own-node-keys federation'), {

@@ -25,12 +25,7 @@ export type { ChangeSearch, FoundChanges } from './changes/search.js'
 export type { WaitingChange, WaitingPage } from './changes/waiting.js'
 export { mayTickMatter, type TimedPending } from './deadlines.js'
 export type { HealingView, IsolatedNodeView } from './incidents/healing-view.js'
-export {
-  describeTimeline,
-  endingText,
-  rollbackHarmText,
-  timesFrom,
-} from './incidents/incident-view.js'
+export { describeTimeline, timesFrom } from './incidents/incident-view.js'
 export type { RolledBack } from './incidents/rollbacks.js'
 export type { LiveChange } from './incidents/suspects.js'
 export type { FreezeSpan, Period, TimelineEvent, TimelineEvents } from './incidents/timeline.js'
@@ -47,4 +42,4 @@ export type { ChangeScene, ReaderRights, Writes } from './risk/change-scene.js'
 export { warnOfHidingRevision } from './access/hiding-revision.js'
 export type { RolloutWait } from './changes/waiting-rollouts.js'
 export { nameEnding } from './incidents/ending.js'
-export { ongoingText, type OngoingIncident } from './incidents/ongoing.js'
+export type { OngoingIncident } from './incidents/ongoing.js'

@@ -24,9 +24,9 @@ import { valueText } from './signals.js'
 import { table } from '../columns.js'
 import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText, lengthText, timeText } from '../../base/time-text.js'
+import { rollbackHarmText } from '../../describe/index.js'
 import {
   describeTimeline,
-  rollbackHarmText,
   type IncidentSummary,
   type DetectionView,
   type IncidentView,

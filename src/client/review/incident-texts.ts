@@ -2,7 +2,8 @@
 import { unitReportsTrigger } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { lengthText } from '../../base/time-text.js'
-import { endingText, rollbackHarmText, type IncidentSummary } from '../../queries/index.js'
+import { endingText, rollbackHarmText } from '../../describe/index.js'
+import type { IncidentSummary } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 
 export function triggerText(trigger: string): string {

@@ -1,7 +1,8 @@
 /** The part of the cluster's verdict that is about incidents (docs/rollback.md#while-it-lasts). */
 import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
-import { ongoingText, type OngoingIncident } from '../../queries/index.js'
+import { ongoingText } from '../../describe/index.js'
+import type { OngoingIncident } from '../../queries/index.js'
 import type { StatusView } from '../../wire/index.js'
 import type { Reason } from './reader-verdict.js'
 

@@ -44,10 +44,10 @@ export function* namesForServices(
     )
     // Units that wait behind a failing one could not try the change until that one has it.
     const isQueued = healthy.some(({ unit }) => turnOf(unit)?.state === 'waiting')
-    const sick = service.filter((one) => needsCure(one) && !one.unit.isReplaced)
+    const unhealthy = service.filter((one) => needsCure(one) && !one.unit.isReplaced)
     // One that is down between two restarts comes back under its name.
     const isWanted = (one: Standing): boolean => isQueued || isLive(one)
-    const failing = isQueued || isOutage(service, usualApplied) ? sick.filter(isWanted) : []
+    const failing = isQueued || isOutage(service, usualApplied) ? unhealthy.filter(isWanted) : []
     for (const candidates of [healthy, failing]) {
       const signer = candidates[0]?.unit.signer
       if (signer === undefined || names.size >= room || candidates.some(isNamed)) continue

@@ -1,4 +1,5 @@
 /** The view of an incident: an active change that detectors blamed, or that was rolled back. */
+import { endingText } from '../../describe/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
   epochStartIndex,
@@ -150,37 +151,6 @@ export function describeTimeline(incident: TimelineFacts): readonly TimelineLine
     at: Math.min(Math.max(line.at, firstBadAt), line.at + lagMsMax),
   }))
   return [...lines.slice(0, after), began, ...later]
-}
-
-/** Says what ended the incident, as a clause. Returns undefined if that is not known. */
-export function endingText({
-  endedBy,
-  endedByChange = '',
-}: Pick<IncidentSummary, 'endedBy' | 'endedByChange'>): string | undefined {
-  const id = shortId(endedByChange)
-  switch (endedBy ?? '') {
-    case 'rollback':
-      return 'the units run the old values again'
-    case 'change':
-      return `the units came back with change ${id}`
-    case 'emergency':
-      return `the units came back with the emergency change ${id}`
-    case 'other-rollback':
-      return `the units came back when another change, ${id}, was rolled back`
-    case 'units':
-      return 'the units came back later, and no rollback or change is known to have helped'
-    case 'loss':
-      return 'the failed units did not come back, and the others are healthy'
-    default:
-      return undefined
-  }
-}
-
-export function rollbackHarmText({
-  failedWith,
-}: Pick<IncidentSummary, 'failedWith'>): string | undefined {
-  const hasHarmed = failedWith === 'rollback' || failedWith === 'both'
-  return hasHarmed ? 'healthy units began to fail after the rollback' : undefined
 }
 
 /** Returns the first harm, and the times that count from it. */

@@ -13,15 +13,3 @@ export interface OngoingIncident {
   /** Those that have stopped reporting. */
   readonly silent: number
 }
-
-/** Returns the rest of a sentence whose subject is the change. */
-export function ongoingText({ state, failing, silent }: OngoingIncident): string {
-  const counted = (count: number, what: string): readonly string[] =>
-    count === 0 ? [] : [`${count} ${what} ${count === 1 ? 'unit' : 'units'}`]
-  const units = [...counted(failing, 'failing'), ...counted(silent, 'silent')].join(' and ')
-  if (state === 'unblamed') return `has ${units}, and is still active`
-  if (state === 'rolled-back') {
-    return `was rolled back, but ${units === '' ? 'the service has not recovered yet' : `has ${units}`}`
-  }
-  return `was blamed, ${units === '' ? '' : `has ${units}, `}and is still active`
-}

@@ -1,6 +1,6 @@
 /** Conditions that need an operator's attention now. Usually there are none. */
 import { triggerText } from '../../client/review/index.js'
-import { ongoingText } from '../../queries/index.js'
+import { ongoingText } from '../../describe/index.js'
 import { Notice } from '../parts/layout.js'
 import { Time } from '../parts/time.js'
 import { TitleLink } from '../parts/user-text.js'

@@ -74,7 +74,10 @@ await t.test('a value that fails a newer schema has to be revised', async (t) =>
   const { propose, put, show } = await cluster(t)
   const id = await propose('--set', '/prod/a=100')
   await put('/sys/schemas/small', { paths: ['/prod/a'], schema: { maximum: 10 } })
-  t.match(await show(id), `(SCHEMA_INVALID)\n  To correct the change: countersign revise ${id} --set PATH=VALUE\n`)
+  t.match(
+    await show(id),
+    `(SCHEMA_INVALID)\n  To correct the change: countersign revise ${id} --set PATH=VALUE\n`,
+  )
 })
 
 await t.test('a stale change names the change that came first', async (t) => {

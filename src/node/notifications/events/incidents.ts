@@ -1,13 +1,8 @@
 import { unitReportsTrigger } from '../../../approval/index.js'
-import { keepsRunningText } from '../../../describe/index.js'
+import { endingText, rollbackHarmText, keepsRunningText } from '../../../describe/index.js'
 import { shortId } from '../../../base/short-id.js'
 import { readEvidence } from '../../../incidents/index.js'
-import {
-  endingText,
-  rollbackHarmText,
-  type IncidentSummary,
-  type IncidentView,
-} from '../../../queries/index.js'
+import type { IncidentSummary, IncidentView } from '../../../queries/index.js'
 import { detachedIn, type ChangeFacts } from '../change-facts.js'
 import { noticeLifeMs, patienceMs } from '../limits.js'
 import { changeNotice, type Notice, type NoticeScan, type NoticeType } from '../notice.js'

@@ -2,12 +2,8 @@
 import { unitReportsTrigger } from '../../../approval/index.js'
 import { shortId } from '../../../base/short-id.js'
 import type { Adoption, Straggler } from '../../../incidents/index.js'
-import {
-  ongoingText,
-  type IncidentSummary,
-  type OngoingIncident,
-  type RunningRollout,
-} from '../../../queries/index.js'
+import { ongoingText } from '../../../describe/index.js'
+import type { IncidentSummary, OngoingIncident, RunningRollout } from '../../../queries/index.js'
 import type { ConfigReads } from '../../ports/index.js'
 import {
   noticeLifeMs,
