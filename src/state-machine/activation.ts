@@ -61,6 +61,19 @@ export function activateReady(
   }
 }
 
+/** Returns the rollouts that a ready replacement is about to end. They must not begin another stage first. */
+export function findAboutToBeReplaced(context: ApplyContext): ReadonlySet<Hex16> {
+  const { state, reader } = context
+  const found = new Set<Hex16>()
+  if (state.stageIndex.rollingOut.size === 0) return found
+  for (const change of inApprovalOrder(context, [...state.changeIndex.approved])) {
+    const replaced = findReplaced(state, reader.body(change))
+    if (replaced === undefined || firstOwnObstacle(context, change) !== null) continue
+    if (approvalsAsRequests(context, change, replaced) !== null) found.add(replaced.changeId)
+  }
+  return found
+}
+
 /**
  * Rolls back the rollout that a ready change replaces, and reports whether the change can be activated at this index.
  * A path is written at most once at an index, so a replacement follows the rollback at the next Tick.
@@ -69,6 +82,8 @@ function makeWayFor(context: ApplyContext, change: ChangeRow): boolean {
   const replaced = findReplaced(context.state, context.reader.body(change))
   if (replaced === undefined) return true
   if (replaced.closed !== undefined) return replaced.closed.index < context.index
+  // Verifiers take all writes of a change at the index of its rollback for that rollback.
+  if (replaced.rollout?.moves.at(-1)?.index === context.index) return false
   const by = approvalsAsRequests(context, change, replaced)
   if (by === null) return false
   const { changeId } = change

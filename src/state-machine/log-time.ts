@@ -14,7 +14,7 @@ import { machineText } from '../base/refusals/machine-texts.js'
 import { verifyEnvelope, type Envelope } from '../signing/envelope.js'
 import { compareCodeUnits } from '../signing/json.js'
 import { decodePublicKey, type Verify } from '../signing/verify.js'
-import { activateReady } from './activation.js'
+import { findAboutToBeReplaced, activateReady } from './activation.js'
 import { notAfterAheadMs, type ApplyContext, type ClusterConstants } from './apply-context.js'
 import { isRollingOut } from './state/change-index.js'
 import { endReviews } from './emergency.js'
@@ -68,7 +68,7 @@ export function advance(context: ApplyContext, ms: Ms): void {
   for (const id of state.seenIndex.expired(previous, ms)) state.seen.delete(id)
   startTimers(context)
   expire(context)
-  beginDueStages(context)
+  beginDueStages(context, findAboutToBeReplaced(context))
   endReviews(context)
   activateReady(context, state.changeIndex.approved, 'tick')
 }

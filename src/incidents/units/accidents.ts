@@ -89,7 +89,7 @@ export function* failsAlike(
 
 /**
  * True if the failed units had run the change well, and at least as many still do. Hosts can be lost together, but two
- * units that say that they fail are a pattern.
+ * units that fail or crash are a pattern.
  */
 export function isIsolatedLoss(service: readonly Standing[], failed: readonly Standing[]): boolean {
   if (!failed.every(({ at = 0, unit }) => failedWithOf(unit) >= at)) return false
@@ -97,6 +97,13 @@ export function isIsolatedLoss(service: readonly Standing[], failed: readonly St
     ({ state, unit }) => state === 'applied' && !isFailing(unit),
   )
   const { length: failing } = failed.filter(({ unit }) => !isLost(unit))
+  // A process that is back at once has not lost its host. Crashes add up, also if the first have been restarted.
+  const crashed = service.filter(({ at = 0, unit }) => {
+    const { kind = 'silent', revision = 0 } = (unit.trouble ?? unit.follows)?.first ?? {}
+    return kind !== 'silent' && revision >= at && unit.presence !== 'left'
+  })
+  if (crashed.length > 1 && failed.some(({ unit }) => unit.trouble?.first.kind !== 'silent'))
+    return false
   const isProven = failed.every(({ unit }) => hasRunWell(unit))
   if (failing > 0) return isProven && failing === 1 && healthy >= failed.length
   if (healthy < failed.length) return isProven && failed.length === 1

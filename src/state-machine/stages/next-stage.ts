@@ -92,9 +92,10 @@ export function nextStageAt(context: ReadContext, change: Staged): Ms | undefine
 }
 
 /** Begins due stages in changeId order, before any write of the Tick, so that readers get values in order. */
-export function beginDueStages(context: ApplyContext): void {
+export function beginDueStages(context: ApplyContext, except: ReadonlySet<string>): void {
   const { state } = context
   for (const changeId of [...state.stageIndex.rollingOut].sort(compareCodeUnits)) {
+    if (except.has(changeId)) continue
     const change = state.changes.get(changeId)
     if (isRollingOut(change) && isNextDue(context, change)) beginNext(context, change)
   }

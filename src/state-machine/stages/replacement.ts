@@ -30,13 +30,24 @@ export function checkReplacement(state: State, body: ProposeBody): Refusal | nul
   if (replacedId(state, body) === undefined) return null
   const invalid = (why: string): Refusal => refusal('BODY_INVALID', why, { field: 'asserts' })
   if (body.kind !== 'config') return invalid('Only an ordinary change can replace a rollout.')
-  const { grant, stages, written = [] } = state.activationOf(findReplaced(state, body)) ?? {}
+  const replaced = findReplaced(state, body)
+  const { grant, stages, index, written = [] } = state.activationOf(replaced) ?? {}
   if (stages === undefined || grant?.plan !== 'inverse') {
     return invalid('Only a rollout whose rollback restores the previous values can be replaced.')
   }
-  return written.every(({ path }) => atPath(body.ops, path))
-    ? null
-    : invalid('A replacement must write all paths of the rollout that it replaces.')
+  if (!written.every(({ path }) => atPath(body.ops, path))) {
+    return invalid('A replacement must write all paths of the rollout that it replaces.')
+  }
+  // No base stands for such a path: 0 would hide the deletion, and any other revision names a value.
+  const isDeletedSince = ({ path }: { readonly path: Path }): boolean =>
+    !state.entries.has(path) &&
+    state.writeIndex.lastRevision(path) !== (replaced?.closed?.index ?? index)
+  if (!written.some(isDeletedSince)) return null
+  return refusal(
+    'STALE_BASE',
+    'A path of the rollout has been deleted since. Roll the rollout back, and propose an ordinary change.',
+    { paths: [] },
+  )
 }
 
 /** Returns the revisions that the base must name now. For a replacement, the rollout and its rollback do not count. */

@@ -48,7 +48,7 @@ export function trouble(
   revision: number,
   healthyMs: number,
   since = 50_000,
-): Partial<KnownUnit> {
+): Required<Pick<KnownUnit, 'revision' | 'problem' | 'trouble'>> {
   const { problem: first } = problem(kind, revision, since)
   return {
     revision,

@@ -76,6 +76,29 @@ await t.test('a fix that cannot start yet leaves the rollout alone', async (t) =
   t.same([harness.state(rollout), harness.state(fix)], ['ROLLED_BACK', 'ACTIVE'])
 })
 
+await t.test('a rollout begins no stage at the Tick that makes its fix ready', async (t) => {
+  const { harness, rollout } = begun()
+  harness.tick(5 * minute)
+  const schedule = { notBefore: harness.now + 10 * minute }
+  const fix = approvedBy(harness, { ...replacing(harness, rollout), schedule }, approversOnCall)
+  harness.tick(10 * minute)
+  t.same(inFleet(harness), new Set([1]))
+  harness.tick()
+  t.equal(harness.state(fix), 'ACTIVE')
+})
+
+await t.test('no base fits a path that an emergency has deleted', async (t) => {
+  const { harness, rollout } = begun()
+  harness.carry(emergency({ '/prod/a': null }, 'dave'), ['erin'])
+  for (const modRevision of [harness.index, 0]) {
+    const fields = {
+      ...replacing(harness, rollout, { '/prod/a': null }),
+      base: [{ path: '/prod/a', modRevision }],
+    }
+    t.equal(outcome(harness.apply(harness.proposeCommand(fields))), 'STALE_BASE')
+  }
+})
+
 await t.test('a manual fix cannot be activated over its rollout', async (t) => {
   const { harness, rollout } = begun()
   const manual = { ...replacing(harness, rollout), activate: 'manual' } as const
