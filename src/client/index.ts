@@ -50,12 +50,7 @@ export { createWriteCheck, type WriteCheck } from './check-writes.js'
 export { verifyOldValues, type ClaimedWrite, type OldValueSource } from './old-values.js'
 export { composeProposal, type Proposal, type ProposalSource } from './proposals/compose.js'
 export { earlierObjections, type ObjectionSource } from './proposals/earlier-objections.js'
-export {
-  ordinaryInstead,
-  ordinaryInsteadText,
-  requestOfInverse,
-  requestOfUndoneRollback,
-} from './proposals/inverse.js'
+export { requestOfInverse } from './proposals/inverse.js'
 export { requestOf, titleOf, type ProposalRequest } from './proposals/request.js'
 export { fetchPublicFiles, type PublicFiles } from './public-files.js'
 export { composeReadToken, composeReadTokenAsync, type ReadAs } from './read-token.js'

@@ -8,7 +8,10 @@ import {
   adoptionIfKnown,
   composeChange,
   findChangeId,
+  ordinaryInstead,
+  ordinaryInsteadText,
   previewMessage,
+  requestOfUndoneRollback,
   readChange,
   type ComposedChange,
 } from '../../client/changes/index.js'
@@ -17,13 +20,7 @@ import { decide, type DecideOptions } from './decide.js'
 import { proposeChange } from './propose-change.js'
 import { recoveryWaitOption, thenWait, type Awaited } from './wait.js'
 import { shortId } from '../../base/short-id.js'
-import {
-  ordinaryInstead,
-  ordinaryInsteadText,
-  readLevel,
-  requestOfInverse,
-  requestOfUndoneRollback,
-} from '../../client/index.js'
+import { readLevel, requestOfInverse } from '../../client/index.js'
 import { adoptionLine } from '../present/adoption.js'
 import type { Session } from '../session.js'
 import { ticketOption, type TextOptions } from '../shared-options.js'

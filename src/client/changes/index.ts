@@ -32,3 +32,8 @@ export { Reasons } from '../proposals/reasons.js'
 export { mayQuote, readReadership, readRestrictions } from '../restrictions.js'
 export { quoteSources } from './promoted-reasons.js'
 export { isReplaceable } from './replacement.js'
+export {
+  ordinaryInstead,
+  ordinaryInsteadText,
+  requestOfUndoneRollback,
+} from '../proposals/inverse.js'

@@ -73,9 +73,13 @@ export function* progressOf(
     isHostLost || (failed.every(({ unit }) => hasRunWell(unit)) && isIsolatedLoss(reached, failed))
       ? []
       : failed
+  // To wait until a crashed unit has outlived its last run would give the others time to crash too.
+  const hasComeBack = (unit: KnownUnit): boolean =>
+    (unit.cure?.failedWith ?? Infinity) < (rolledBackAt ?? 0)
   const healthy = yield* filterInSteps(
     reached,
-    ({ state, unit }) => state === 'applied' && !unit.isSettling && !isTakingTurn(unit),
+    ({ state, unit }) =>
+      state === 'applied' && !isTakingTurn(unit) && (!unit.isSettling || hasComeBack(unit)),
   )
   // The units of an earlier stage may have been the small ones, so each stage begins slowly.
   const begunAt = rolledBackAt === undefined ? (delivery.moves.at(-1)?.index ?? 0) : 0
@@ -138,8 +142,10 @@ function isOnTrial(
   healthy: readonly Standing[],
   rolledBackAt: Revision,
 ): boolean {
-  const isProof = ({ unit: { cure, heardAt, revisionSince } }: Standing): boolean =>
-    (cure?.revision ?? 0) >= rolledBackAt || heardAt - revisionSince >= provenMs
+  const isProof = ({
+    unit: { cure, isSettling = false, heardAt, revisionSince },
+  }: Standing): boolean =>
+    isSettling || (cure?.revision ?? 0) >= rolledBackAt || heardAt - revisionSince >= provenMs
   if (healthy.length > 0) return !healthy.some(isProof)
   return reached.some(({ unit, at = 0 }) => {
     if (unit.presence !== 'reporting' || unit.problem?.kind === 'silent') return false

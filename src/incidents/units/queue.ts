@@ -167,7 +167,12 @@ export function turnAt({ places, busy }: Queue, key: string, waitedMs: number): 
     place.lacks.every(
       ({ budget, isOnTrial }) => ahead < budget && (!isOnTrial || waitedMs >= trialMsMax),
     )
-  return mayGo || place.unit.problem?.kind === 'failing'
+  // A unit that has crashed with a change does not know that at its next start.
+  const { problem, isSettling = false } = place.unit
+  const isUrgent =
+    problem?.kind === 'failing' ||
+    (isSettling && place.lacks.some(({ reach }) => reach.change.rolledBackAt !== undefined))
+  return mayGo || isUrgent
     ? { state: 'go', askAgainMs: 0 }
     : { state: 'wait', askAgainMs: Math.max(200, paceMs) }
 }
