@@ -151,7 +151,7 @@ await t.test(
         '  expected: 4',
         '  actual: 9',
         '  evil: \\u{202e}',
-        '  next: Propose again on the current values: `countersign propose --like CHANGE`.',
+        '  next: Propose it again on the current values. A change that was closed for this can be copied: `countersign propose --like CHANGE`.',
         '',
       ].join('\n'),
     )

@@ -150,7 +150,8 @@ function isOnTrial(
   return reached.some(({ unit, at = 0 }) => {
     if (unit.presence !== 'reporting' || unit.problem?.kind === 'silent') return false
     return isDown(unit)
-      ? failedWithOf(unit) >= at || unit.revision < rolledBackAt
+      ? (failedWithOf(unit) >= at && failedWithOf(unit) < rolledBackAt) ||
+          unit.revision < rolledBackAt
       : unit.isSettling === true
   })
 }

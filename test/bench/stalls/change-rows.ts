@@ -355,6 +355,7 @@ export const changeRows: readonly Row[] = [
       'Config.Report',
       'POST /reports',
       'Config.Adoption',
+      'Config.Turn',
       'GET /changes/:changeId/adoption',
       'units',
     ],
@@ -367,6 +368,8 @@ export const changeRows: readonly Row[] = [
       await driver.get('/reports', { method: 'POST', body })
       await driver.client.adoption({ changeIds: [driver.changeId] })
       await driver.get(`/changes/${driver.changeId}/adoption`)
+      const unit = { person: poster, relay: '', unit: 'u-1-1', reads: ['/prod/'] }
+      await driver.client.turn({ ...unit, running: 1, revision: 1, waitedMs: 0, isInPlace: false })
     },
   },
 ]
