@@ -142,10 +142,10 @@ function isOnTrial(
   healthy: readonly Standing[],
   rolledBackAt: Revision,
 ): boolean {
-  const isProof = ({
-    unit: { cure, isSettling = false, heardAt, revisionSince },
-  }: Standing): boolean =>
-    isSettling || (cure?.revision ?? 0) >= rolledBackAt || heardAt - revisionSince >= provenMs
+  const isProof = ({ unit: { cure, isSettling, heardAt, revisionSince } }: Standing): boolean =>
+    isSettling === true ||
+    (cure?.revision ?? 0) >= rolledBackAt ||
+    heardAt - revisionSince >= provenMs
   if (healthy.length > 0) return !healthy.some(isProof)
   return reached.some(({ unit, at = 0 }) => {
     if (unit.presence !== 'reporting' || unit.problem?.kind === 'silent') return false
