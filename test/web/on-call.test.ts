@@ -62,21 +62,6 @@ t.before(async () => {
         },
       ],
     },
-    '/sys/policies/break-glass': {
-      format: 1,
-      rules: [
-        {
-          id: 'break-glass',
-          kind: 'emergency',
-          paths,
-          propose: { groups: ['operators'] },
-
-          need: operators(1),
-          ttl: '2h',
-          ratify: { need: operators(2), within: '24h', else: 'inverse' },
-        },
-      ],
-    },
   })
   runShop().catch((error: unknown) => {
     if (!stopShop.signal.aborted) t.error(error)
