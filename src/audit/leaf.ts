@@ -43,6 +43,7 @@ export const leafTypes = [
   'acknowledged',
   'tick',
   'refused',
+  'root',
   'checkpoint',
 ] as const
 

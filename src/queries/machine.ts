@@ -22,6 +22,7 @@ import { createReads, type MachineReads } from './reads.js'
 import { stateFrom, openStoredState } from '../state-machine/state/restore.js'
 import type { MachineStatus } from './views.js'
 import { catchUp, type CatchUpStep } from './values/catch-up.js'
+import type { EntryRow } from '../state-machine/state/records.js'
 import type { Audience, WrittenBatch } from './values/watch.js'
 
 /** The public members of the class, so that a wrapper can stand in for it. */
@@ -117,6 +118,11 @@ class QueriedMachine extends StateMachine {
 
   retention(): Retention {
     return retentionOf(this.state)
+  }
+
+  /** Returns the record of a value as it is hashed, with its salt. Null if the path is not set. */
+  storedEntry(path: Path): EntryRow | null {
+    return this.state.entries.get(path) ?? null
   }
 
   /** Returns a record's Merkle proof against the state root (`post`) in the last leaf. Null without an audit log. */

@@ -17,6 +17,7 @@ import { compareCodeUnits } from '../signing/json.js'
 import { isWeakening, setsClock } from './after-state.js'
 import type { ApplyContext } from './apply-context.js'
 import { closeKeys, openKeys } from './audit/log-keys.js'
+import { saltOfChange } from './audit/salts.js'
 import { write, type LaterAuthority, type UndoAuthority } from './authority.js'
 import { outdateChecks } from './checks/outdating.js'
 import { passedChecks } from './checks/standing.js'
@@ -225,7 +226,8 @@ function withoutContent({
 function storeActivation(context: ApplyContext, activation: Activation): string {
   const id = activationRowId(context.index, context.activated)
   context.activated++
-  context.state.activations.put(id, activation)
+  const { state } = context
+  state.activations.put(id, { ...activation, ...saltOfChange(state, activation.changeId) })
   return id
 }
 

@@ -15,6 +15,7 @@ import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import type { ReadContext, ApplyContext } from './apply-context.js'
+import { saltOfChange, saltOfWrite } from './audit/salts.js'
 import type { CountedApproval, WrittenPath, Grant } from './events.js'
 import { freezeObstacle } from './freezes.js'
 import { firstObstacle } from './guard.js'
@@ -33,7 +34,7 @@ import { withWhatTheyRestOn, retryLapse, checkNotSkipped } from './rollback/rest
 import { writtenByStage, requireStagedActivation } from './stages/rollout.js'
 import { contentAfter, type Write } from './state/config-tree.js'
 import { encodeAhead } from './state/content-rows.js'
-import { writeRowId, type ChangeRow, type Staged } from './state/records.js'
+import { writeRowId, type ChangeRow, type Salted, type Staged } from './state/records.js'
 import type { State } from './state/state.js'
 
 export type Authority =
@@ -81,9 +82,10 @@ export function write(
   const writes = requireCovered(context, authority)
   const unsigned = authority.kind === 'genesis' ? '' : restoreId
   const changeId = 'change' in authority ? authority.change.changeId : unsigned
+  const writer = { changeId, ...('change' in authority && saltOfChange(context.state, changeId)) }
   return {
     ops: writes.map(({ op }) => op),
-    written: writes.map((one) => writeOp(context.state, one, context.index, changeId)),
+    written: writes.map((one) => writeOp(context.state, one, context.index, writer)),
   }
 }
 
@@ -206,15 +208,17 @@ function writeOp(
   state: State,
   { op, content, base, restsOn, skips }: Write,
   index: Revision,
-  changeId: Hex16 | '',
+  writer: Salted & { readonly changeId: Hex16 | '' },
 ): WrittenPath {
   const { path } = op
+  const { changeId } = writer
+  const salted = saltOfWrite(state, path, writer)
   const before = state.entries.get(path)
   encodeAhead(content)
   const createRevision = before?.createRevision ?? index
   if (content === undefined) state.entries.delete(path)
   else {
-    const row = { path, content, createRevision, modRevision: index, changeId }
+    const row = { path, content, createRevision, modRevision: index, changeId, ...salted }
     state.entries.put(path, row)
   }
   const written = {
@@ -228,6 +232,7 @@ function writeOp(
     at: state.logTime,
     changeId,
     ...written,
+    ...salted,
     ...definedFields({ restsOn, skips }),
   })
   if (restsOn !== undefined) retryLapse(state, restsOn, index)

@@ -16,6 +16,7 @@ import { epochPath } from '../approval/recovery.js'
 import { layoutRefusal, ruleAroundLayout } from '../approval/rules/layouts.js'
 import { ticketRefusal } from '../approval/rules/tickets.js'
 import { checkAfterState, checkDeletions, isRemoval } from './after-state.js'
+import { saltOfMessage } from './audit/salts.js'
 import { newChallenge } from './challenge.js'
 import { checkReviser } from './ownership.js'
 import { closingDetails } from './lifecycle.js'
@@ -228,6 +229,7 @@ function buildChangeRow(
     state: 'OPEN',
     revision: body.revision,
     contentDigest: messageDigest,
+    ...saltOfMessage(state, envelope),
     title: body.title,
     author: body.person,
     ...definedFields({ sponsor: body.sponsor }),

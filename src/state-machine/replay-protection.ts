@@ -11,6 +11,7 @@ import { clockPath, hasFeature } from '../approval/bodies/features.js'
 import { limits } from '../approval/limits.js'
 import type { Hex16, Id } from '../approval/types.js'
 import { notAfterAheadMs } from './apply-context.js'
+import { saltOfMessage } from './audit/salts.js'
 import type { CommandResult } from './events.js'
 import type { Admitted, Message } from './admit.js'
 import { checkRowId, revisionRowId, seenRowId, type FirstResult } from './state/records.js'
@@ -74,7 +75,7 @@ export function lastUsedSeq(state: State, changeId: Hex16, person: Id): number |
  */
 export function remember(
   state: State,
-  { message, messageDigest }: Pick<Admitted, 'message' | 'messageDigest'>,
+  { message, messageDigest, envelope }: Pick<Admitted, 'message' | 'messageDigest' | 'envelope'>,
   result: FirstResult,
 ): void {
   const { notAfter } = message.body
@@ -83,6 +84,7 @@ export function remember(
   state.seen.put(seenRowId(notAfter, messageDigest), {
     notAfter,
     result,
+    ...saltOfMessage(state, envelope),
     ...(isKept && { isKept }),
   })
   if (isKept) forgetOldest(state)
@@ -104,7 +106,7 @@ function forgetOldest({ seen, seenIndex, logTime }: State): void {
   const id = seenIndex.oldestKept(limits.keptMessagesMax)
   const row = id === undefined ? undefined : seen.get(id)
   if (id === undefined || row === undefined) return
-  const { notAfter, result } = row
-  if (notAfter < logTime) seen.delete(id)
-  else seen.put(id, { notAfter, result })
+  const { isKept: _isKept, ...expiring } = row
+  if (row.notAfter < logTime) seen.delete(id)
+  else seen.put(id, expiring)
 }

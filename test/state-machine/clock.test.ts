@@ -213,11 +213,12 @@ await t.test('however much is refused, only the latest are remembered longer', (
   const { logTime } = state
   const before = state.seen.size
   const refused = refusal('BODY_INVALID', 'No.')
+  const envelope = { type: '', body: new Uint8Array(), signature: new Uint8Array(), keyId: '' }
   const refuse = (index: number, notAfter: number) => {
     const message = { word: 'propose', body: { notAfter } } as unknown as Message
     remember(
       state,
-      { message, messageDigest: `m${index}` },
+      { message, messageDigest: `m${index}`, envelope },
       { kind: 'refused', refusal: refused, index },
     )
   }

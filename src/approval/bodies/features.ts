@@ -99,6 +99,8 @@ export const features = {
   scopedServices: 15,
   /** All that a change shows has the same readers, and no restriction or scope splits a change that readers need. */
   sameReaders: 16,
+  /** Rows and leaves that depend on a value are salted, and a receipt shows no leaf about another change. */
+  salts: 16,
   /** A change can replace a running rollout, and keeps its approvals when that is rolled back. */
   replacements: 16,
   /** The tally of a recovery says what ended the incident. The state machine only stores that. */

@@ -8,7 +8,6 @@ import {
   LogReplay,
   renderStateProof,
   type Difference,
-  type EntryView,
   type StateProof,
 } from '../../queries/index.js'
 import { plainReason } from '../review/index.js'
@@ -109,18 +108,11 @@ export async function proveState(
     const why = unchecked?.why ?? 'the replay has no state at that point'
     throw new CountersignError('REPLAY_UNDECIDED', `Leaf ${index} could not be verified: ${why}.`)
   }
-  const record = recordOf(machine.reads.get(path, 'tree'))
+  const record = machine.storedEntry(path)
   const { path: way } = await inclusionIn(mirror, index, mirror.checkpoint.size)
   const inclusion = renderProofFile({ index, path: way, note: mirror.note })
   const leaf = await mirror.tiles.entry(index)
   const text = renderStateProof({ path, record, map, leaf, inclusion })
   if (text.length <= documentBytesMax) return { record, text }
   throw badInput(`The value at ${path} is too large. A proof file can have at most 1 MiB.`)
-}
-
-/** Drops a key's status, which reads show with its document but which is not part of the stored record. */
-function recordOf(view: EntryView | undefined): StateProof['record'] {
-  if (view === undefined) return null
-  const { path, content, createRevision, modRevision, changeId } = view
-  return { path, content, createRevision, modRevision, changeId }
 }

@@ -25,7 +25,12 @@ import { rolloutSummary, rolloutView } from './rollout-view.js'
 import { sourceViews } from './sources.js'
 import { evaluateWaiver, isWaivable, waivingRules } from '../../state-machine/stages/waiver.js'
 import { isRollingOut, isUnderReview } from '../../state-machine/state/change-index.js'
-import { isAction, type ChangeRow, type DecisionRow } from '../../state-machine/state/records.js'
+import {
+  isAction,
+  type ChangeRow,
+  type DecisionRow,
+  type Salted,
+} from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
 import type {
   ActionView,
@@ -236,8 +241,9 @@ function shownActivation({
   grant: _grant,
   checks: _checks,
   reports: _reports,
+  salt: _salt,
   ...activation
-}: Activation): Activation {
+}: Activation & Salted): Activation {
   return activation
 }
 

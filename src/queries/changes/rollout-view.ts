@@ -106,7 +106,8 @@ export function entryFor(
   path: Path,
   viewer: Viewer | undefined,
 ): SeenEntry | undefined {
-  const entry = state.entries.get(path)
+  const row = state.entries.get(path)
+  const entry = row && withoutSalt(row)
   const found = stagedWriteAt(state, path)
   if (found === undefined) return entry
   const { change, write } = found
@@ -118,6 +119,12 @@ export function entryFor(
   if (before === undefined || before.content.kind === 'deleted') return undefined
   const { content, createRevision, modRevision, changeId } = before
   return { path, content, createRevision, modRevision, changeId, rollout }
+}
+
+/** With the salt, somebody who may read only a part of a layout could test guesses at the rest. */
+function withoutSalt(row: EntryRow): EntryRow {
+  const { path, content, createRevision, modRevision, changeId, salt } = row
+  return salt === undefined ? row : { path, content, createRevision, modRevision, changeId }
 }
 
 /** Returns the rollout of a write that has not reached all readers. */

@@ -18,6 +18,7 @@ import type { Activation, MachineEvent } from '../events.js'
 import type { SubjectRow, TreeRow } from '../state/records.js'
 import { isProven, type State } from '../state/state.js'
 import { logOriginOf, openKeys } from './log-keys.js'
+import { saltOfChange } from './salts.js'
 import type { StateWrite } from '../state/record-reader.js'
 import { encodeStateParts } from './state-parts.js'
 
@@ -44,7 +45,7 @@ export function initialStateLeaves(
 
 type Signed = Pick<LeafDraft, 'cmdHash' | 'sigs'>
 type LeafContent = Pick<LeafDraft, 'type' | 'subj' | 'body'> &
-  Partial<Pick<LeafDraft, 'rulesDigest'>>
+  Partial<Pick<LeafDraft, 'rulesDigest' | 'actor'> & Signed>
 
 const unsigned: Signed = { cmdHash: 'none', sigs: [] }
 
@@ -54,20 +55,48 @@ export function draftLeaves(context: ApplyContext, command: Command | null): rea
   const isSigned = command?.kind === 'submit' && signer !== undefined
   const signed = isSigned ? signatureFields(command, signer.messageDigest) : unsigned
   const carried = isSigned && commandFields(command, [...signer.parts.keys()], state)
-  return draftContents(context, command).map(({ type, subj, body, rulesDigest }, at) => ({
+  const contents = keepChangesApart(state, draftContents(context, command))
+  return contents.map(({ type, subj, body, rulesDigest, actor, cmdHash, sigs }, at) => ({
     ri: index,
     rt: term,
     type,
     // The leaf that sets time back still carries the previous time.
     ts: wentBackFrom ?? state.logTime,
-    actor: signer?.person ?? wholeCluster,
+    actor: actor ?? signer?.person ?? wholeCluster,
     subj,
     subjSeq: count(state, { subj, type }, state.tree.size + at),
-    cmdHash: signed.cmdHash,
-    sigs: signed.sigs,
+    cmdHash: cmdHash ?? signed.cmdHash,
+    sigs: sigs ?? signed.sigs,
     rulesDigest: rulesDigest ?? 'none',
     body: at === 0 && carried ? Object.assign({}, body, carried) : body,
   }))
+}
+
+/**
+ * A receipt shows leaves of its change and the last leaf of the log, and the hashes of all leaves are public. None of
+ * that may tell of a restricted change. So a leaf about another change than the command's has that change's salt in
+ * place of the signature. And while any path is restricted, an entry ends with a leaf that only names the state's root.
+ */
+function keepChangesApart(state: State, contents: readonly LeafContent[]): readonly LeafContent[] {
+  const [first] = contents
+  const { governance } = state
+  if (first === undefined || first.type === 'checkpoint' || !hasFeature(governance, 'salts'))
+    return contents
+  const apart = contents.map((content): LeafContent => {
+    const { subj, body } = content
+    const { changeId } = body
+    if (subj === first.subj || typeof changeId !== 'string') return content
+    return { ...content, ...unsigned, body: { ...body, ...saltOfChange(state, changeId) } }
+  })
+  return governance.readers.size === 0 ? apart : [...apart, rootLeaf]
+}
+
+const rootLeaf: LeafContent = {
+  type: 'root',
+  subj: wholeCluster,
+  actor: wholeCluster,
+  ...unsigned,
+  body: {},
 }
 
 /** Counts the first leaf of the log. Call it inside a journal transaction. */

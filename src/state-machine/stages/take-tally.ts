@@ -12,6 +12,7 @@ import { compareCodeUnits } from '../../signing/json.js'
 import { activateReady } from '../activation.js'
 import type { Admitted } from '../admit.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
+import { saltOfMessage } from '../audit/salts.js'
 import { deliverStage } from '../authority.js'
 import { checkContentDigest, findChange, markUpdated } from '../decide.js'
 import { checkSameEpoch } from '../epoch/earlier-changes.js'
@@ -207,6 +208,7 @@ function record(
     index,
     at: state.logTime,
     messageDigest: admitted.messageDigest,
+    ...saltOfMessage(state, admitted.envelope),
     result: { kind: 'accepted', changeId: body.changeId, index },
   }
   state.tallies.put(tallyRowId(row), row)

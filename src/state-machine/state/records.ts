@@ -45,8 +45,13 @@ export interface MetaRow {
   readonly lastNoiseIndex?: Revision
 }
 
+/** A row whose hash must not confirm a guess at a value (feature level 16, audit/salts.ts). Views leave the salt out. */
+export interface Salted {
+  readonly salt?: Hex16
+}
+
 /** `entry/<path>`: the config tree. */
-export interface EntryRow {
+export interface EntryRow extends Salted {
   readonly path: Path
   readonly content: EntryContent
   readonly createRevision: Revision
@@ -56,7 +61,7 @@ export interface EntryRow {
 }
 
 /** `write/<path>@<modRevision>`: one past write, kept for history and watches. */
-export interface WriteRow {
+export interface WriteRow extends Salted {
   readonly path: Path
   readonly modRevision: Revision
   readonly previousModRevision: Revision
@@ -71,7 +76,7 @@ export interface WriteRow {
 }
 
 /** `change/<changeId>`: the state of a change. Its signed bytes are in revision rows. */
-export interface ChangeRow {
+export interface ChangeRow extends Salted {
   readonly changeId: Hex16
   readonly kind: ChangeKind
   readonly state: ChangeState
@@ -309,10 +314,8 @@ export interface DetectionRow {
 }
 
 /** `tally/<changeId>@<node>@<verdict>`: a node's latest tally (feature level 13). The audit log has its bytes. */
-export interface TallyRow extends Omit<
-  TallyBody,
-  'v' | 'clusterId' | 'notAfter' | 'contentDigest'
-> {
+export interface TallyRow
+  extends Salted, Omit<TallyBody, 'v' | 'clusterId' | 'notAfter' | 'contentDigest'> {
   /** The node to which the detector is assigned. */
   readonly node: Id
   /** How many selections of this stage the node's tallies have completed. */
@@ -374,7 +377,7 @@ export interface ExperienceRow {
 }
 
 /** `seen/<messageDigest>`: the replay set. A row is deleted once log time passes `notAfter`. */
-export interface SeenRow {
+export interface SeenRow extends Salted {
   readonly notAfter: Ms
   readonly result: FirstResult
   /** The row outlives `notAfter`, until enough later ones are kept (feature level 9, replay-protection.ts). */

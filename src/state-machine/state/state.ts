@@ -49,6 +49,7 @@ import {
   type RevisionRow,
   type RiskRow,
   type RulesRow,
+  type Salted,
   type SeenRow,
   type SubjectRow,
   type TakenRow,
@@ -82,7 +83,7 @@ export class State {
   readonly meta: Table<MetaRow>
   readonly entries: Table<EntryRow>
   readonly writes: Table<WriteRow>
-  readonly activations: Table<Activation>
+  readonly activations: Table<Activation & Salted>
   readonly changes: Table<ChangeRow>
   readonly revisions: Table<RevisionRow>
   readonly decisions: Table<DecisionRow>

@@ -42,7 +42,7 @@ export interface LeafFilter {
   readonly type: string
 }
 
-const housekeeping: readonly LeafType[] = ['checkpoint', 'tick']
+const housekeeping: readonly LeafType[] = ['checkpoint', 'tick', 'root']
 
 export interface FoundLeaf {
   readonly index: number

@@ -132,6 +132,7 @@ const plainNames: Partial<Record<LeafType, string>> = {
   selected: 'units selected',
   node_judged: 'node health report',
   tick: 'time confirmed',
+  root: 'state hash',
 }
 
 /** The name of a leaf's type for people. The address and the exports keep the recorded name. */
