@@ -145,6 +145,7 @@ export {
   deliveredAt,
   makeDeliveryCheck,
   rolloutPosition,
+  seedOf,
   unitReportsTrigger,
   type Delivery,
 } from './stages.js'

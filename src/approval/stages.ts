@@ -4,7 +4,17 @@ import { fieldText } from '../base/refusals/approval-texts.js'
 import { sha256 } from '../signing/hash.js'
 import { invalid } from './forms/shape.js'
 import { limits } from './limits.js'
-import type { Hex16, Label, ProposeBody, Reader, Ms, Revision, Selection, Stage } from './types.js'
+import type {
+  Hex16,
+  Hex32,
+  Label,
+  ProposeBody,
+  Reader,
+  Ms,
+  Revision,
+  Selection,
+  Stage,
+} from './types.js'
 
 /** The trigger of a detector's report that units have failed. It takes the place of a signal's name. */
 export const unitReportsTrigger = 'unit-reports'
@@ -12,6 +22,8 @@ export const unitReportsTrigger = 'unit-reports'
 /** How far a change has been delivered. */
 export interface Delivery {
   readonly changeId: Hex16
+  /** Decides the positions of the units. A rollout that began below feature level 16 has none, and uses its id. */
+  readonly seed?: Hex32 | undefined
   /** Absent for a change that reaches everybody at once. */
   readonly stages?: readonly Stage[]
   /** The log index at which each stage so far began. The first is that of the activation. */
@@ -27,13 +39,11 @@ interface Step {
 }
 
 /** Returns the revision at which the reader got the change, or undefined if it has not. */
-export function deliveredAt(
-  { changeId, stages, moves, selections }: Delivery,
-  reader: Reader | undefined,
-): Revision | undefined {
+export function deliveredAt(delivery: Delivery, reader: Reader | undefined): Revision | undefined {
+  const { stages, moves, selections } = delivery
   if (stages === undefined) return moves[0]?.index
   if (selections === undefined || reader === undefined) {
-    return moves.find((_move, stage) => isReached(stages, stage, changeId, reader))?.index
+    return moves.find((_move, stage) => isReached(stages, stage, seedOf(delivery), reader))?.index
   }
   const moved = moves.find((_move, at) => {
     const stage = stages[at]
@@ -41,7 +51,7 @@ export function deliveredAt(
       ? hasAll(reader, stage.labels)
       : at === stages.length - 1
   })
-  const position = rolloutPosition(changeId, reader.unit)
+  const position = rolloutPosition(seedOf(delivery), reader.unit)
   const selected = selections.find(
     ({ cutPpm, units }) => position < cutPpm || units.includes(reader.unit),
   )
@@ -52,25 +62,29 @@ export function deliveredAt(
 export function isReached(
   stages: readonly Stage[],
   upTo: number,
-  changeId: Hex16,
+  seed: string,
   reader: Reader | undefined,
 ): boolean {
   if (upTo >= stages.length - 1) return true
   if (reader === undefined) return false
-  const percent = rolloutPosition(changeId, reader.unit) / ppmPerPercent
+  const percent = rolloutPosition(seed, reader.unit) / ppmPerPercent
   return stages
     .slice(0, upTo + 1)
     .some((stage) => ('share' in stage ? percent < stage.share : hasAll(reader, stage.labels)))
+}
+
+export function seedOf({ seed, changeId }: Pick<Delivery, 'seed' | 'changeId'>): string {
+  return seed ?? changeId
 }
 
 const ppmPerPercent = 10_000
 
 /**
  * Returns the unit's position in a rollout, 0 to 999,999. A share of s percent has the positions below s × 10,000. It
- * depends on the change, so that no unit is always first.
+ * depends on the rollout's seed, so that no unit is always first.
  */
-export function rolloutPosition(changeId: Hex16, unit: string): number {
-  const digest = sha256(new TextEncoder().encode(`${changeId}${unit}`))
+export function rolloutPosition(seed: string, unit: string): number {
+  const digest = sha256(new TextEncoder().encode(`${seed}${unit}`))
   const hash = new DataView(digest.buffer, digest.byteOffset).getUint32(0)
   return (hash % 100) * ppmPerPercent + (Math.floor(hash / 100) % ppmPerPercent)
 }

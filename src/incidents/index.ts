@@ -17,7 +17,7 @@ export type * from './units/types.js'
 export { adoptionOf, firstOf } from './units/adoption.js'
 export { hasUnheardPlaces } from './units/places.js'
 export { lastStepOf, Reach } from './units/reach.js'
-export { selectionOf } from './units/selection.js'
+export { selectionOf, selectionOfPending } from './units/selection.js'
 export type { StandsIn } from './units/entries.js'
 export {
   countingReporters,

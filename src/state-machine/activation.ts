@@ -31,6 +31,7 @@ import { evaluateApprovals } from './counted-approvals.js'
 import { activationRowId, takenRowId, type ChangeRow } from './state/records.js'
 import { decideGrant } from './rollback/plan.js'
 import { pauseOverwritten, beginRollout } from './stages/rollout.js'
+import { seedOfRollout } from './stages/seed.js'
 import type { State } from './state/state.js'
 import { approvalsAsRequests, findReplaced } from './stages/replacement.js'
 
@@ -62,13 +63,16 @@ export function activateReady(
   }
 }
 
-/** Returns the rollouts that a ready replacement is about to end. They must not begin another stage first. */
-export function findAboutToBeReplaced(context: ApplyContext): ReadonlySet<Hex16> {
+/** Returns the rollouts that a ready replacement or rollback is about to end. They must not begin another stage first. */
+export function findAboutToEnd(context: ApplyContext): ReadonlySet<Hex16> {
   const { state, reader } = context
   const found = new Set<Hex16>()
   if (state.stageIndex.rollingOut.size === 0) return found
   for (const change of inApprovalOrder(context, [...state.changeIndex.approved])) {
-    const replaced = findReplaced(state, reader.body(change))
+    const body = reader.body(change)
+    const target = hasFeature(state.governance, 'rollbacksBeforeStages') ? body.target : undefined
+    if (target && firstOwnObstacle(context, change) === null) found.add(target.changeId)
+    const replaced = findReplaced(state, body)
     if (replaced === undefined || firstOwnObstacle(context, change) !== null) continue
     if (approvalsAsRequests(context, change, replaced) !== null) found.add(replaced.changeId)
   }
@@ -118,6 +122,7 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
   const checks = passedChecks(context, change)
   const body = reader.body(change)
   const { stages } = body
+  const seed = stages && seedOfRollout(state, change)
   const kind = change.kind === 'emergency' ? 'emergency' : 'quorum'
   const { written } = write(context, { kind, change })
   noteIsolatedByPeople(context, body.ops)
@@ -138,6 +143,7 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     ...(rollback.kind === 'granted' && { grant: rollback.grant }),
     ...(checks.length > 0 && { checks }),
     ...(stages && { stages }),
+    ...(seed !== undefined && { seed }),
     ...(terms.reports && { reports: terms.reports }),
   }
   const id = storeActivation(context, activation)

@@ -93,6 +93,8 @@ export interface Activation {
   readonly node?: Id
   /** The signed stages of the rollout. Absent if all readers get the change at once. */
   readonly stages?: readonly Stage[]
+  /** Decides the positions of the units in those stages (feature level 16). */
+  readonly seed?: Hex32
   /** Whose reports count as evidence for this change. Absent if its rules ask for none. */
   readonly reports?: ReportTerms
 }

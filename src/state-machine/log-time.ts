@@ -14,7 +14,7 @@ import { machineText } from '../base/refusals/machine-texts.js'
 import { verifyEnvelope, type Envelope } from '../signing/envelope.js'
 import { compareCodeUnits } from '../signing/json.js'
 import { decodePublicKey, type Verify } from '../signing/verify.js'
-import { findAboutToBeReplaced, activateReady } from './activation.js'
+import { findAboutToEnd, activateReady } from './activation.js'
 import { notAfterAheadMs, type ApplyContext, type ClusterConstants } from './apply-context.js'
 import { isRollingOut } from './state/change-index.js'
 import { endReviews } from './emergency.js'
@@ -23,6 +23,7 @@ import { votersOf } from '../approval/documents/node.js'
 import { startUse, transition, withOpenDeadline } from './lifecycle.js'
 import type { ChangeRow } from './state/records.js'
 import { beginDueStages, startStageTime } from './stages/next-stage.js'
+import { drawFromStamps } from './stages/seed.js'
 import { refuse, type Refused } from './refused.js'
 import type { State } from './state/state.js'
 
@@ -60,7 +61,7 @@ export function checkStamps(
 }
 
 /** Starts waiting timers, expires changes, begins due stages, ends reviews, and then activates changes. */
-export function advance(context: ApplyContext, ms: Ms): void {
+export function advance(context: ApplyContext, ms: Ms, stamps: readonly Envelope[]): void {
   const { state } = context
   const previous = state.logTime
   state.setMeta({ logTime: ms, lastTickIndex: context.index })
@@ -68,7 +69,8 @@ export function advance(context: ApplyContext, ms: Ms): void {
   for (const id of state.seenIndex.expired(previous, ms)) state.seen.delete(id)
   startTimers(context)
   expire(context)
-  beginDueStages(context, findAboutToBeReplaced(context))
+  drawFromStamps(context, stamps)
+  beginDueStages(context, findAboutToEnd(context))
   endReviews(context)
   activateReady(context, state.changeIndex.approved, 'tick')
 }

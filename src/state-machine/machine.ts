@@ -103,7 +103,7 @@ export class StateMachine {
     state.setMeta({ appliedIndex: index - 1 })
     state.journal.commit()
     const run = (context: ApplyContext): null => {
-      if (ms > state.logTime) advance({ ...context, isTick: true }, ms)
+      if (ms > state.logTime) advance({ ...context, isTick: true }, ms, [])
       return null
     }
     return this.commit({ index, term: 0, command: null, run }, neverVerify)
@@ -312,7 +312,7 @@ export class StateMachine {
       case 'tick': {
         const verdict = checkStamps(this.constants, this.state, command.stamps, context.verify)
         if (verdict.kind === 'refused') return noise(context, verdict.refusal)
-        advance({ ...context, isTick: true }, verdict.ms)
+        advance({ ...context, isTick: true }, verdict.ms, command.stamps)
         return { kind: 'accepted', index: context.index, repeated: false }
       }
       case 'submit': {

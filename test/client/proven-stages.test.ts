@@ -9,6 +9,7 @@ import { activeEmergency, withEmergencies } from '../support/state-machine/emerg
 import { minute } from '../support/state-machine/harness.js'
 import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'
 import { approvedBy, replacing } from '../support/state-machine/replacements.js'
+import { undoing } from '../support/state-machine/required-rollouts.js'
 
 type Batch = Extract<WatchResponse, { kind: 'batch' }>
 
@@ -38,7 +39,7 @@ async function toldTo(harness: ReceiptHarness, reader: Reader | undefined): Prom
     const receipt = await harness.receiptBytes(batch.changeId)
     told.push({ kind: 'batch', more: false, ...batch, receipt })
   }
-  return told
+  return told.map((batch, at) => ({ ...batch, more: told[at + 1]?.revision === batch.revision }))
 }
 
 function cursorOf(harness: ReceiptHarness): ProvenCursor {
@@ -102,6 +103,32 @@ await t.test('a replacement and its rollback are proven like any other change', 
     )
   }
 })
+
+for (const [level, outcome, values] of [
+  [15, 'follows the stage, and readers verify both', [1, 2, 1]],
+  [16, 'keeps the stage from beginning', [1, 1]],
+] as const) {
+  await t.test(
+    `level ${level}: a proposed rollback that is due with a stage ${outcome}`,
+    async (t) => {
+      const harness = harnessOf(level)
+      const rollout = harness.activated({ '/prod/a': 2 }, { stages })
+      harness.tick()
+      const schedule = { notBefore: harness.now + 5 * minute }
+      approvedBy(harness, { ...undoing(harness, rollout, { '/prod/a': 1 }), schedule }, [
+        'bob',
+        'carol',
+      ])
+      harness.tick(5 * minute)
+      harness.certify()
+      const [cursor, told] = [cursorOf(harness), await toldTo(harness, undefined)]
+      t.same(
+        told.map((batch) => [cursor.takes(batch), batch.written[0]?.content]),
+        values.map((value) => [true, { kind: 'value', value }]),
+      )
+    },
+  )
+}
 
 await t.test('a node that leaves out a part of what a stage brings is not believed', async (t) => {
   const harness = harnessOf()

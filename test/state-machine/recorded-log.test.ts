@@ -1,6 +1,7 @@
 import t from 'tap'
 import { features } from '../../src/approval/bodies/features.js'
 import { decodeGenesis } from '../../src/approval/index.js'
+import { recordClaimed } from './record-claimed-at-16.js'
 import { recordEnded } from './record-ended-at-16.js'
 import { recordFederated } from './record-federated.js'
 import { recordFoundedAtFifteen } from './record-founded-at-15.js'
@@ -47,6 +48,7 @@ const logs = {
   'founded-at-15': recordFoundedAtFifteen,
   'level-15': recordLevelFifteen,
   'level-16': recordLevelSixteen,
+  'claimed-at-16': recordClaimed,
   'undone-at-16': recordUndoneAtSixteen,
   'refused-at-9': recordRefusedAtNine,
   'replaced-at-16': recordReplaced,

@@ -65,6 +65,7 @@ export interface InProcessOptions {
   readonly nodes?: number
   readonly clock?: Clock
   readonly admitForged?: boolean
+  readonly watchersMax?: number
   /** The number of applied entries between snapshots. By default none is saved. */
   readonly snapshotEntries?: number
   /** Entries kept behind a snapshot. */
@@ -219,7 +220,7 @@ export class InProcessCluster {
       auditKeys: this.#auditKeysOf(id),
       analyserKey: this.analyserKeys.get(id) ?? null,
       ticks,
-      limits: { commandsInFlightMax: 1000, watchersMax: 10 },
+      limits: { commandsInFlightMax: 1000, watchersMax: this.#options.watchersMax ?? 10 },
       admitForged: this.#options.admitForged ?? false,
       configuration: {},
       failed: (thrown) => this.failures.set(id, thrown),

@@ -103,6 +103,10 @@ export const features = {
   salts: 16,
   /** A change can replace a running rollout, and keeps its approvals when that is rolled back. */
   replacements: 16,
+  /** The units of a stage follow from a seed that the activation gives, and not from the change's id. */
+  seededRollouts: 16,
+  /** A rollout begins no stage at the Tick that activates its proposed rollback. */
+  rollbacksBeforeStages: 16,
   /** The tally of a recovery says what ended the incident. The state machine only stores that. */
   incidentEndings: 16,
   /** A stage that has cured failing units passes without the rest of its time. */

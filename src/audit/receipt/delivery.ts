@@ -13,6 +13,14 @@ export function deliveryIn({ state, revision }: Receipt, changeId: string): Deli
   const rollout = isObject(record) ? record['rollout'] : undefined
   if (!isObject(rollout)) return undefined
   const { stages } = JSON.parse(new TextDecoder().decode(revision.body)) as ProposeBody
-  const { moves, selections } = rollout as unknown as Delivery
-  return stages && { changeId, stages, moves, ...(selections && { selections }) }
+  const { seed, moves, selections } = rollout as unknown as Delivery
+  return (
+    stages && {
+      changeId,
+      stages,
+      moves,
+      ...(seed !== undefined && { seed }),
+      ...(selections && { selections }),
+    }
+  )
 }

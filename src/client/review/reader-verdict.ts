@@ -37,7 +37,12 @@ export function selectFindings(all: readonly ReaderFinding[]): readonly ReaderFi
         one,
       ]),
   )
-  const sorted = [...distinct].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, one]) => one)
+  // The nodes select the units of a stage differently while an older edge is listed, so those come first.
+  const rankOf = ({ kind, isEdge }: ReaderFinding): number =>
+    kind === 'older' && isEdge === true ? 0 : 1
+  const sorted = [...distinct]
+    .sort(([a, one], [b, other]) => rankOf(one) - rankOf(other) || (a < b ? -1 : 1))
+    .map(([, one]) => one)
   return weights.flatMap((weight) =>
     sorted.filter((one) => weightOf(one) === weight).slice(0, shownMax[weight] + 1),
   )

@@ -45,7 +45,16 @@ export function deliveryAfter(
   const selections = now.selections?.map((one, at) => before?.selections?.[at] ?? { ...one, index })
   return {
     ...now,
+    ...(before && hasUsedPositions(before) && { seed: before.seed }),
     moves: begun.map((_stage, at) => before?.moves[at] ?? { index }),
     ...(selections && { selections }),
   }
+}
+
+/**
+ * An edge that was upgraded during a rollout has stored its first steps without the seed. If positions changed now,
+ * some readers would count as served although they never got the change.
+ */
+function hasUsedPositions({ selections }: Delivery): boolean {
+  return selections?.some(({ cutPpm }) => cutPpm > 0) ?? true
 }

@@ -2,6 +2,7 @@
 import {
   deliveredAt,
   rolloutPosition,
+  seedOf,
   type Delivery,
   type Label,
   type Ms,
@@ -105,7 +106,7 @@ export class Reach {
   positionOf(unit: string): number {
     const known = this.#positions.get(unit)
     if (known !== undefined) return known
-    const position = rolloutPosition(this.change.delivery.changeId, unit)
+    const position = rolloutPosition(seedOf(this.change.delivery), unit)
     this.#positions.set(unit, position)
     this.#hashed += 1
     return position

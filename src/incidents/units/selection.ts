@@ -16,11 +16,14 @@ const ppmPerPercent = 10_000
  * Returns the selection that holds `share` percent of the live units, and at least one more than have the change. The
  * cut never exceeds the share, so invented units cannot widen it. The names are those to add to the earlier ones. They
  * include an independent unit if the others depend on one key. Returns null if it would reach no further unit.
+ *
+ * With `isByName` the cut does not grow, so a large share gets only as many units as can be named.
  */
 export function* selectionOf(
   reach: Reach,
   reporters: Reporters,
   share: number,
+  isByName = false,
 ): Steps<Selection | null> {
   const live = yield* filterInSteps(allOf(reporters), isLive)
   const heirs = begunAtOf(reach, share) === Infinity ? [] : live.filter(isHeir)
@@ -34,8 +37,9 @@ export function* selectionOf(
     ...standIns,
     ...(yield* namesForServices(reach, reporters, { named: standIns, isGuarded })),
   ]
+  const choice = { reach, reporters, share, placed, isByName }
   for (;;) {
-    const selection = yield* selectionWith(standIns, { reach, reporters, share, placed })
+    const selection = yield* selectionWith(standIns, choice)
     const isSelected = ({ unit: { unit } }: Standing): boolean =>
       selection !== null &&
       (selection.units.includes(unit) || reach.positionOf(unit) < selection.cutPpm)
@@ -45,7 +49,7 @@ export function* selectionOf(
       yield* independentOf(reporters, willHave),
       (one) => isLive(one) && !isSelected(one) && !shared.has(nameOf(one)),
     )
-    if (independent.length === 0) return selection && (yield* byNames(selection, reach, placed))
+    if (independent.length === 0) return selection && (yield* byNames(selection, choice))
     // It goes first, since a selection has room for few names.
     standIns = [...(yield* firstOf(reach, independent)), ...standIns]
   }
@@ -65,7 +69,7 @@ function* selectionOfHeirs(
 }
 
 /** Names the units of the cut if they are few, because a cut also reaches some of those that start later. */
-function* byNames(selection: Selection, reach: Reach, placed: Choice['placed']): Steps<Selection> {
+function* byNames(selection: Selection, { reach, placed, isByName }: Choice): Steps<Selection> {
   const { cutPpm = 0, units: before = [] } = reach.change.delivery.selections?.at(-1) ?? {}
   const added = yield* filterInSteps(
     placed,
@@ -73,15 +77,36 @@ function* byNames(selection: Selection, reach: Reach, placed: Choice['placed']):
       position >= cutPpm && position < selection.cutPpm && !before.includes(name),
   )
   const units = selection.units.concat(added.map(({ name }) => name))
-  // Half of the names are kept for heirs.
-  const room = Math.min(limits.unitsAddedMax, limits.selectedUnitsMax / 2 - before.length)
-  return units.length > room ? selection : { cutPpm, units: units.sort(compareCodeUnits) }
+  if (units.length > roomForNames(reach) && !isByName) return selection
+  return { cutPpm, units: units.slice(0, limits.unitsAddedMax).sort(compareCodeUnits) }
+}
+
+/** Half of the names are kept for heirs. */
+function roomForNames({ change }: Reach): number {
+  const named = change.delivery.selections?.at(-1)?.units.length ?? 0
+  return Math.max(0, Math.min(limits.unitsAddedMax, limits.selectedUnitsMax / 2 - named))
+}
+
+/**
+ * Names units that the cut includes, and that have not taken the change. They may read through an older edge that came
+ * after the cut. Returns null if there is none, or no room.
+ */
+export function* selectionOfPending(reach: Reach, reporters: Reporters): Steps<Selection | null> {
+  const { cutPpm = 0, units: named = [] } = reach.change.delivery.selections?.at(-1) ?? {}
+  const pending = yield* filterInSteps(
+    allOf(reporters),
+    ({ state, unit: { unit } }) =>
+      state === 'pending' && !named.includes(unit) && reach.positionOf(unit) < cutPpm,
+  )
+  const units = (yield* namesOf(pending)).sort(compareCodeUnits).slice(0, roomForNames(reach))
+  return units.length === 0 ? null : { cutPpm, units }
 }
 
 interface Choice {
   readonly reach: Reach
   readonly reporters: Reporters
   readonly share: number
+  readonly isByName: boolean
   /** The names of the live units, with their positions. */
   readonly placed: readonly { readonly name: string; readonly position: number }[]
 }
@@ -89,14 +114,16 @@ interface Choice {
 /** Returns the selection with these names, and with the cut that fills the rest of the share. */
 function* selectionWith(
   standIns: readonly string[],
-  { reach, reporters, share, placed }: Choice,
+  { reach, reporters, share, placed, isByName }: Choice,
 ): Steps<Selection | null> {
   const before = reach.change.delivery.selections?.at(-1)
   const named = new Set([...(before?.units ?? []), ...standIns])
   const others = yield* filterInSteps(placed, ({ name }) => !named.has(name))
   const positions = Float64Array.from(others.map(({ position }) => position)).sort()
   yield 0
-  const room = Math.max(0, shareOf(placed.length, share) - (placed.length - others.length))
+  const wanted = shareOf(placed.length, share) - (placed.length - others.length)
+  const most = isByName ? roomForNames(reach) - standIns.length : Infinity
+  const room = Math.max(0, Math.min(wanted, most))
   const cutPpm = Math.max(
     before?.cutPpm ?? 0,
     Math.min(share * ppmPerPercent, positions[room] ?? Infinity),

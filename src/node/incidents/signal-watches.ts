@@ -279,13 +279,13 @@ export class CanaryWatch {
   ): readonly UnitComparison[] {
     const { changeId, rollout } = change
     const { name: signal, direction } = facts
-    const { stages = [], selections } = rollout ?? {}
+    const { stages = [], seed, selections } = rollout ?? {}
     const compared = stages.slice(0, selections ? move.stage + 1 : -1)
     this.#begunWith += stages.length * before.reduce((sum, { values }) => sum + values.size, 0)
     return compared.map((_, stage) => {
       const moves = stages.slice(0, stage + 1).map((_stage, index) => ({ index }))
       const has = makeDeliveryCheck(
-        { changeId, stages, moves, ...(selections && { selections }) },
+        { changeId, seed, stages, moves, ...(selections && { selections }) },
         (unit) => this.#signals.readerOf(signal, source, unit),
       )
       return new UnitComparison({ direction, has, before })

@@ -15,6 +15,7 @@ import {
   recoveryOf,
   reportersOf,
   selectionOf,
+  selectionOfPending,
   standingsOf,
   hasLasted,
   hasUnheardPlaces,
@@ -49,6 +50,7 @@ export interface Situation extends Circumstances {
   readonly troubled: readonly KnownUnit[]
   readonly reads: Pick<MachineReads, 'get'>
   readonly isSignalGood: (name: Id) => boolean
+  readonly hasOlderEdge?: boolean | undefined
   /** True if units of the change have failed recently. Its recovery is then followed however late it comes. */
   readonly hasHarmed?: (changeId: Hex16) => boolean
 }
@@ -210,11 +212,13 @@ export class Conclusions {
     { changeId, reach, delivery, wants, watch, mayPassEarly }: RecentChange,
     reporters: Reporters,
     criteria: Criteria,
-    { nowMs, isSignalGood }: Situation,
+    { nowMs, isSignalGood, hasOlderEdge = false }: Situation,
   ): Steps<Conclusion | null> {
     const { moves, stages = [], selections = [] } = delivery
     const [stage, next] = stages.slice(moves.length - 1)
     if (stage === undefined) return null
+    // An older edge ignores the seed, so it would serve a cut to other units than those that the stage waits for.
+    const isByName = hasOlderEdge && delivery.seed !== undefined
     const untried = wants.includes('select')
       ? yield* namesForServices(reach, reporters, { named: [], isGuarded: true })
       : []
@@ -225,10 +229,12 @@ export class Conclusions {
     const isGood = (yield* lackOf(reporters, criteria)) === null && watch.every(isSignalGood)
     if (!isGood) this.#good.delete(changeId)
     if (!isGood || untried.length > 0) {
-      if (!isEmpty || !wants.includes('select') || !('share' in stage)) return null
+      if (!(isEmpty || isByName) || !wants.includes('select') || !('share' in stage)) return null
       const hasSelected = (selections.at(-1)?.index ?? 0) >= (moves.at(-1)?.index ?? 0)
-      if (hasSelected && nowMs < emptySinceMs + selectAgainAfterMs) return null
-      const selection = yield* selectionOf(reach, reporters, stage.share)
+      if (isEmpty && hasSelected && nowMs < emptySinceMs + selectAgainAfterMs) return null
+      const selection = yield* isEmpty
+        ? selectionOf(reach, reporters, stage.share, isByName)
+        : selectionOfPending(reach, reporters)
       return (
         selection && { kind: 'tally', tally: { ...tallyOf('select', reporters, nowMs), selection } }
       )
@@ -244,7 +250,7 @@ export class Conclusions {
     if ((yield* lackOf(reporters, criteria, dueMs)) !== null) return null
     if (!(yield* hasLasted(reporters, delivery, nowMs - bakeMs))) return null
     const selects = next !== undefined && 'share' in next && next !== stages.at(-1)
-    const selection = selects ? yield* selectionOf(reach, reporters, next.share) : null
+    const selection = selects ? yield* selectionOf(reach, reporters, next.share, isByName) : null
     const tally = {
       ...tallyOf('pass', reporters, sinceMs),
       ...(selection && { selection }),

@@ -155,6 +155,7 @@ export class UnitResponder {
       outsideCauses,
       reads: machine.reads,
       isSignalGood,
+      hasOlderEdge: units.hasOlderEdge?.(),
       hasHarmed: (changeId) => this.#harms.of(changeId) !== undefined,
     }
     yield* this.#harms.observe(changes, situation)

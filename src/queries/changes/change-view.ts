@@ -236,8 +236,9 @@ function withinBudget(view: ChangeView): ChangeView {
   }
 }
 
-/** The grant and the checks have views of their own, and the rules say whose reports count. */
+/** The grant and the checks have views of their own, the rules say whose reports count, and the receipt has the seed. */
 function shownActivation({
+  seed: _seed,
   grant: _grant,
   checks: _checks,
   reports: _reports,

@@ -48,6 +48,7 @@ export interface LiveChange {
   /** For a staged change: its stages, and when each began. */
   readonly rollout?: {
     readonly stages: readonly Stage[]
+    readonly seed?: Hex32
     readonly moves: readonly StageMove[]
     readonly selections?: readonly SelectionView[]
   }
@@ -74,6 +75,7 @@ export function liveChanges(context: ReadContext): readonly LiveChange[] {
     const rollout = change.rollout &&
       activation.stages && {
         stages: activation.stages,
+        ...(activation.seed !== undefined && { seed: activation.seed }),
         moves: change.rollout.moves.map((move, stage) => ({
           stage,
           index: move.index,

@@ -141,6 +141,7 @@ export function* signalsAround(
   if (incident === undefined || change === undefined) return undefined
   const window = windowOf(incident, nowMs)
   const blamed = new Set(incident.detections.map(({ trigger }) => trigger))
+  const seed = now().delivered(changeId)?.delivery.seed
   const watched = new Set([...blamed, ...(change.wayBack?.triggers ?? [])])
   const collected = signals?.list().filter(({ name }) => watched.has(name)) ?? []
   let left = seriesShownMax
@@ -151,7 +152,7 @@ export function* signalsAround(
       left -= sources.length
       return sources.length === 0 || signals === undefined
         ? []
-        : [signalAround({ facts, signals, change, window }, blamed.has(facts.name), sources)]
+        : [signalAround({ facts, signals, change, seed, window }, blamed.has(facts.name), sources)]
     })
   return { ...window, signals: shown, wentLive: yield* activationsIn(now, incident, window) }
 }
@@ -168,6 +169,7 @@ interface SignalContext {
   readonly facts: SignalFacts
   readonly signals: Pick<SignalsPort, 'samplesOf' | 'roundsOf' | 'readerOf'>
   readonly change: ChangeView
+  readonly seed: string | undefined
   readonly window: Window
 }
 
@@ -197,7 +199,7 @@ function signalAround(
 }
 
 /** Before the activation, units are grouped as in the first stage, to show that both groups behaved alike then. */
-function unitsAround({ facts, signals, change, window }: SignalContext, source: string) {
+function unitsAround({ facts, signals, change, seed, window }: SignalContext, source: string) {
   const { plan = [], moves = [], selections } = change.rollout ?? {}
   if (plan.length < 2 || moves.length === 0) return null
   const readerOf = (unit: string) => signals.readerOf(facts.name, source, unit)
@@ -206,7 +208,7 @@ function unitsAround({ facts, signals, change, window }: SignalContext, source: 
     const selected = selections && { selections: selections.filter(({ index }) => index < end) }
     const begun = moves.slice(0, stage + 1)
     return makeDeliveryCheck(
-      { changeId: change.changeId, stages: plan, moves: begun, ...selected },
+      { changeId: change.changeId, seed, stages: plan, moves: begun, ...selected },
       readerOf,
     )
   })

@@ -130,6 +130,10 @@ export class NodeReports implements Fleet {
     return [...this.#olderReaderSeenMs].flatMap(([id, atMs]) => (atMs > sinceMs ? id : [])).sort()
   }
 
+  hasOlderEdge(): boolean {
+    return this.#survey.hasOlderEdge
+  }
+
   readers(): readonly ReaderFinding[] {
     return this.#survey.all
   }

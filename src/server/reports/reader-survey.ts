@@ -1,4 +1,5 @@
 /** A node's list of the readers that cannot follow. It is made in the background, so that asking for it costs nothing. */
+import { hasFeature } from '../../approval/index.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
@@ -17,6 +18,8 @@ const peerListMs = 6000
 const unheardMsMax = 60_000
 /** More than an honest peer sends. */
 const peerListMax = 100
+/** An edge that restarts, or is cut off for a while, comes back with its units. */
+const olderEdgeMs = 10 * 60_000
 
 export class ReaderSurvey {
   readonly sightings: Sightings
@@ -33,6 +36,7 @@ export class ReaderSurvey {
     { readonly list: readonly ReaderFinding[]; readonly atMs: number }
   >()
   #trackedAtMs = Number.NEGATIVE_INFINITY
+  #olderEdgeAtMs = Number.NEGATIVE_INFINITY
 
   constructor(
     fleet: Fleet,
@@ -47,6 +51,10 @@ export class ReaderSurvey {
     this.sightings = new Sightings(nowMs)
   }
 
+  get hasOlderEdge(): boolean {
+    return this.#nowMs() - this.#olderEdgeAtMs < olderEdgeMs
+  }
+
   heard(peer: string, list: readonly ReaderFinding[]): void {
     this.#ofPeers.set(peer, { list: list.slice(0, peerListMax), atMs: this.#nowMs() })
   }
@@ -59,6 +67,7 @@ export class ReaderSurvey {
     this.own = this.sightings.current()
     const ofPeers = [...this.#ofPeers.values()].flatMap(({ list }) => list)
     this.all = selectFindings([...ofPeers, ...this.own, ...ofUnits])
+    if (this.all.some(isOlderEdge)) this.#olderEdgeAtMs = nowMs
   }
 
   *#findUnits(nowMs: number): Steps<readonly ReaderFinding[]> {
@@ -76,4 +85,8 @@ export class ReaderSurvey {
     }
     return yield* this.#units.find(units, this.#present.filterFor(null).seesAllOf, nowMs)
   }
+}
+
+function isOlderEdge({ isEdge, level }: ReaderFinding): boolean {
+  return isEdge === true && level !== undefined && !hasFeature(level, 'seededRollouts')
 }

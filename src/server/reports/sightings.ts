@@ -85,8 +85,8 @@ export class Sightings {
   #keep(from: Caller, finding: ReaderFinding, forMs: number): void {
     const { bySource } = this.#roomOf(from)
     const { kind, person, host, name, isEdge, isFault } = finding
-    // Old readers that follow may be many, and must not push out those that have stopped.
-    const source = kind === 'older' ? '' : (from.person ?? from.host ?? '')
+    // Old readers that follow may be many, and must not push out those that have stopped, or old edges.
+    const source = kind === 'older' ? `older ${isEdge === true}` : (from.person ?? from.host ?? '')
     const sightings = bySource.get(source) ?? new Map<string, Sighting>()
     const key = JSON.stringify([kind, person ?? host, name, isEdge, isFault])
     putLast(sightings, key, { finding, untilMs: this.#nowMs() + forMs }, sightingsPerSourceMax)

@@ -267,9 +267,18 @@ function draftContent(event: MachineEvent, state: State): LeafContent | null {
   }
 }
 
-/** Checks and the terms of reports stay out of this leaf, because clusters at older levels read it as proof. */
+/** Checks, the seed and the terms of reports stay out of this leaf, because clusters at older levels read it as proof. */
 function activated(
-  { rulesDigest, counted, grant, stages, checks: _checks, reports: _reports, ...facts }: Activation,
+  {
+    rulesDigest,
+    counted,
+    grant,
+    stages,
+    seed: _seed,
+    checks: _checks,
+    reports: _reports,
+    ...facts
+  }: Activation,
   { governance }: State,
 ): LeafContent {
   const changesNodes = facts.written.some(({ path }) => path.startsWith('/sys/nodes/'))

@@ -26,7 +26,7 @@ export function requireStagedActivation(
 
 /** Returns how far the change was delivered at the log index `upTo`. Without `rollout`, that is its activation. */
 export function deliveryAt(
-  { changeId, index, at, stages, reports }: Activation,
+  { changeId, index, at, stages, seed, reports }: Activation,
   { rollout }: Pick<ChangeRow, 'rollout'> = {},
   upTo: Revision = Infinity,
 ): Delivery {
@@ -36,6 +36,7 @@ export function deliveryAt(
     changeId,
     moves: soFar(rollout?.moves ?? [{ index, at }]),
     ...(stages && { stages }),
+    ...(seed !== undefined && { seed }),
     ...(stages && reports && { selections: soFar(rollout?.selections ?? []) }),
   }
 }
@@ -53,12 +54,13 @@ export function stageBakeMs(stages: readonly Stage[], stage: number): Ms {
 export function beginRollout(
   { state, index, isTick }: ApplyContext,
   stages: readonly Stage[],
-  { reports }: Activation,
+  { seed, reports }: Activation,
 ): Rollout {
   const at = state.logTime
   const isTimed = isTick && stages.length > 1
   return {
     stages: stages.length,
+    ...(seed !== undefined && { seed }),
     moves: [{ index, at }],
     ...(reports && { selections: [] }),
     wordsFrom: index,

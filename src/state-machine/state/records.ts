@@ -149,6 +149,8 @@ export type Staged = ChangeRow & { readonly rollout: Rollout }
 export interface Rollout {
   /** The number of stages. The activation has their signed definitions. */
   readonly stages: number
+  /** The activation's seed. Edges read it here, because a receipt proves this row (feature level 16). */
+  readonly seed?: Hex32
   /** When each stage so far began. The first begins with the activation. */
   readonly moves: readonly { readonly index: Revision; readonly at: Ms }[]
   /** Set if the stages wait for reports of units: whom the shares have reached, in log order (feature level 13). */
@@ -408,6 +410,11 @@ export type NodeRow = UsedNode
 export interface TakenRow {
   /** Its log index there. Older changes are refused, even if this cluster has rolled it back. */
   readonly index: Revision
+}
+
+/** `draw/latest`: a hash of the nodes' signatures in the last Tick at which a staged change was open (feature level 16). */
+export interface DrawRow {
+  readonly digest: Hex32
 }
 
 /** `quota/<agent>`: the proposals in one day of log time. */

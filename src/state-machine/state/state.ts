@@ -35,6 +35,7 @@ import {
   type CommentRow,
   type DecisionRow,
   type DetectionRow,
+  type DrawRow,
   type EntryRow,
   type EpisodeRow,
   type EpochRow,
@@ -107,6 +108,7 @@ export class State {
   readonly rules: Table<RulesRow>
   readonly epochs: Table<EpochRow>
   readonly taken: Table<TakenRow>
+  readonly draws: Table<DrawRow>
 
   readonly governance: GovernanceIndex
   readonly changeList: ChangeList
@@ -189,6 +191,7 @@ export class State {
     this.rules = table('rules')
     this.epochs = table('epoch')
     this.taken = table('taken')
+    this.draws = table('draw')
 
     // The map must be open first, because every row that is read is checked against it.
     if (head !== null && this.isAudited) this.followWith(GuardedMap.open(recordReader, head.digest))

@@ -59,6 +59,7 @@ const plan = '--stage 10%:5m --stage region=eu:10m --stage 100%:15m'
 const id = await activate(`--set /prod/pool=40 ${plan}`)
 const short = id.slice(0, 8)
 const units = Array.from({ length: 200 }, (_, n) => `shop-${n}`)
+const seed = client.machine.reads.delivered(id)?.delivery.seed ?? ''
 const isFirst = (unit: string) =>
   isReached(
     [
@@ -66,7 +67,7 @@ const isFirst = (unit: string) =>
       { share: 100, bake: '15m' },
     ],
     0,
-    id,
+    seed,
     { unit },
   )
 const first = units.find(isFirst) ?? ''

@@ -46,12 +46,14 @@ const verdicts = fc.oneof(
 /** With `says`, the stages wait for reports, and two nodes may sign a tally after each entry of the script. */
 const stories = fc.record({
   script: scripts,
+  isSeeded: fc.boolean(),
   says: fc.option(fc.infiniteStream(verdicts), { freq: 3 }),
 })
 type Story = typeof stories extends fc.Arbitrary<infer S> ? S : never
 
-function begin({ script, says }: Story) {
-  const harness = says === null ? stagedHarness() : stagedHarness(13, waiting)
+function begin({ script, isSeeded, says }: Story) {
+  const harness =
+    says === null ? stagedHarness(isSeeded ? 16 : 7) : stagedHarness(isSeeded ? 16 : 13, waiting)
   const tell = (after: (applied: Applied) => void): void => {
     play(harness, script, (applied) => {
       after(applied)

@@ -28,9 +28,11 @@ const prod = {
 }
 
 /** Ten, of whom the first stage reaches three. */
-function unitsOf(changeId: string): readonly Reader[] {
-  const all = Array.from({ length: 200 }, (_, n): Reader => ({ unit: `shop-${n}` }))
-  const isFirst = (unit: Reader): boolean => isReached(stages, 0, changeId, unit)
+function tenOf<Unit extends { readonly reader: Reader }>(
+  all: readonly Unit[],
+  seed: string,
+): readonly Unit[] {
+  const isFirst = ({ reader }: Unit): boolean => isReached(stages, 0, seed, reader)
   return [...all.filter(isFirst).slice(0, 3), ...all.filter((unit) => !isFirst(unit)).slice(0, 7)]
 }
 
@@ -40,7 +42,7 @@ await t.test(
     let aheadMs = 0
     const steady = steadyClock()
     const clock = { ...steady, wallMs: () => steady.wallMs() + aheadMs }
-    const cluster = new InProcessCluster({ clock })
+    const cluster = new InProcessCluster({ clock, watchersMax: 400 })
     t.teardown(() => cluster.stopAll())
     await cluster.startAll()
     await cluster.govern({ '/sys/policies/prod': prod })
@@ -65,11 +67,16 @@ await t.test(
 
     const nodes = [...cluster.running.values()]
     const nodeOf = (at: number) => nodes[at % nodes.length] ?? leader
-    const units = unitsOf(changeId).map((reader, at) => {
+    const watching = Array.from({ length: 400 }, (_, at) => {
+      const reader = { unit: `shop-${at}` }
       const got: WatchBatch[] = []
       nodeOf(at).watch({ prefix: '/prod/', reader }, (batch) => got.push(batch))
       return { reader, got, node: nodeOf(at) }
     })
+    await submit(await cluster.approve('bob', changeId, leader))
+    const { index } = await submit(await cluster.approve('carol', changeId, leader))
+    const { value: delivered } = await leader.read('local', (reads) => reads.delivered(changeId))
+    const units = tenOf(watching, delivered?.delivery.seed ?? '')
     const told = () => units.map(({ got }) => got.length)
     const reading = () =>
       Promise.all(
@@ -79,8 +86,6 @@ await t.test(
         }),
       )
 
-    await submit(await cluster.approve('bob', changeId, leader))
-    const { index } = await submit(await cluster.approve('carol', changeId, leader))
     // Watchers are told in a later turn than the one that applies the entry.
     await until(
       () =>

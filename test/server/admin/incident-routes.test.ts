@@ -117,16 +117,15 @@ await t.test('the signals around it, with what else went live', async (t) => {
 })
 
 await t.test('units that have the change beside those that have not', async (t) => {
-  const harness = stagedHarness()
+  const harness = stagedHarness(16)
   const changeId = startRollout(harness)
+  const seed = harness.machine.reads.delivered(changeId)?.delivery.seed ?? ''
   const at = harness.machine.logTime
   harness.tick(second)
   harness.askRollback('dave', changeId)
   const { plan = [], moves = [] } = harness.change(changeId).rollout ?? {}
   t.ok(plan.length > 1 && moves.length === 1)
-  const values = new Map(
-    units.map((unit) => [unit.unit, isReached(plan, 0, changeId, unit) ? 9 : 1]),
-  )
+  const values = new Map(units.map((unit) => [unit.unit, isReached(plan, 0, seed, unit) ? 9 : 1]))
   const readers = new Map(units.map((unit) => [unit.unit, unit]))
   const server = serverOf(t, harness, {
     list: () => [{ ...errors, sources: [{ ...source, units: units.length }] }],

@@ -167,3 +167,23 @@ await t.test('only attempts that follow each other soon are repeats', (t) => {
   t.equal(begin()(), 1)
   t.end()
 })
+
+await t.test(
+  'an older edge is noticed among many older readers, and remembered while it restarts',
+  async (t) => {
+    const { survey, after } = setup()
+    const noteReaders = (): void => {
+      for (let n = 0; n <= sightingsPerSourceMax; n++)
+        survey.sightings.note({ kind: 'older', level: 15, host: `127.0.0.${n}` })
+      after(1)
+    }
+    noteReaders()
+    t.equal(survey.hasOlderEdge, false)
+    survey.sightings.note({ kind: 'older', level: 15, host: '127.9.0.1', isEdge: true })
+    noteReaders()
+    after(2 * sightingMs)
+    t.equal(survey.hasOlderEdge, true)
+    after(10 * 60_000)
+    t.equal(survey.hasOlderEdge, false)
+  },
+)

@@ -95,6 +95,8 @@ export class SimCluster {
 
   activate(changeId: string, fields: Omit<ProposeFields, 'by'>): void {
     this.harness.tickTo(this.clock.wallMs() + 1)
+    // The index of the proposal goes into the positions of the units, which must vary between scenarios.
+    for (let left = Number.parseInt(changeId.slice(-2), 16); left > 0; left--) this.harness.skip()
     this.harness.carry({ by: 'alice', changeId, ...fields }, ['bob', 'carol'])
   }
 

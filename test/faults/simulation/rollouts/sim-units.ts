@@ -1,5 +1,6 @@
 /** The units of a simulated rollout: honest ones that a change may harm, and those that a lying reporter invents. */
-import { rolloutPosition, type Reader, type UnitReport } from '../../../../src/approval/index.js'
+import type { Reach } from '../../../../src/incidents/index.js'
+import { type Reader, type UnitReport } from '../../../../src/approval/index.js'
 import type { SeededRandom } from '../../../support/random.js'
 
 export type Harm = 'none' | 'refused' | 'failing' | 'hangs' | 'crashes'
@@ -74,14 +75,13 @@ export class SimUnit {
 /** Returns the units of the reporter `liar`. All but those of `accuses` claim to be healthy with any change. */
 export function inventedUnits(
   lie: Lie,
-  changeId: string,
   honest: readonly SimUnit[],
   random: SeededRandom,
 ): readonly SimUnit[] {
-  const invented = Array.from({ length: lie === 'crowds' ? 400 : 10 }, (_, n) => `ghost-${n}`)
+  const invented = Array.from({ length: 10 }, (_, n) => `ghost-${n}`)
   const names = {
     none: [],
-    crowds: invented.filter((name) => rolloutPosition(changeId, name) < 80_000),
+    crowds: [],
     borrows: random.sample(honest, 12).map(({ reader }) => reader.unit),
     accuses: invented,
     poses: [],
@@ -90,4 +90,14 @@ export function inventedUnits(
   return names.map((unit, n) => {
     return new SimUnit('liar', { unit, ...(n === 0 && { labels: canary }) }, harm, random)
   })
+}
+
+/** The units of the lie `crowds`. The liar can pick names with low positions only once the rollout has its seed. */
+export function crowdingUnits(reach: Reach, random: SeededRandom): readonly SimUnit[] {
+  return Array.from({ length: 400 }, (_, n) => `ghost-${n}`)
+    .filter((unit) => reach.positionOf(unit) < 80_000)
+    .map(
+      (unit, n) =>
+        new SimUnit('liar', { unit, ...(n === 0 && { labels: canary }) }, 'none', random),
+    )
 }

@@ -1,12 +1,21 @@
 /** Runs one staged change under faults that its seed chooses, and returns the invariants that it broke. */
-import { durationMs, rolloutPosition, type Stage } from '../../../../src/approval/index.js'
+import { durationMs, type Stage } from '../../../../src/approval/index.js'
 import { Reach } from '../../../../src/incidents/index.js'
 import { silenceMsOf, type HeardReport } from '../../../../src/incidents/units/registry.js'
 import type { DeliveredChange } from '../../../../src/queries/changes/deliveries.js'
 import { SeededRandom } from '../../../support/random.js'
 import { SimCluster, stepMs } from './sim-cluster.js'
 import { SimEdge } from './sim-edge.js'
-import { canary, everyMs, inventedUnits, reads, SimUnit, type Harm, type Lie } from './sim-units.js'
+import {
+  canary,
+  crowdingUnits,
+  everyMs,
+  inventedUnits,
+  reads,
+  SimUnit,
+  type Harm,
+  type Lie,
+} from './sim-units.js'
 
 export interface Scenario {
   readonly seed: number
@@ -44,7 +53,7 @@ class Run {
   readonly #changeId: string
   readonly #stages: readonly Stage[]
   readonly #honest: readonly SimUnit[]
-  readonly #units: readonly SimUnit[]
+  readonly #units: SimUnit[]
   #change: DeliveredChange | undefined
   #reach: Reach | undefined
   #stage = { begunMs: activationMs, tallies: 0 }
@@ -66,10 +75,11 @@ class Run {
     this.#honest = scenario.isSmall
       ? service('shop', random.int(2, 9))
       : [...service('shop', random.int(10, 20)), ...service('cart', random.int(0, 12))]
-    this.#units = [...this.#honest, ...inventedUnits(lie, this.#changeId, this.#honest, random)]
+    this.#units = [...this.#honest, ...inventedUnits(lie, this.#honest, random)]
     this.#cluster.harness.listeners.add(({ events }) => {
       this.#read()
       for (const { kind } of events) {
+        if (kind === 'activated' && lie === 'crowds') this.#crowd()
         if (kind === 'staged') this.#checkPass()
         if (kind === 'staged' || kind === 'selected') this.#checkReach()
         if (kind === 'tallied' && this.#change?.rollback === undefined) this.#countTally()
@@ -95,6 +105,11 @@ class Run {
       await cluster.step()
     }
     this.#checkEnd()
+  }
+
+  #crowd(): void {
+    if (this.#reach === undefined || this.#change?.rollback !== undefined) return
+    for (const unit of crowdingUnits(this.#reach, this.#random)) this.#units.push(unit)
   }
 
   #report(unit: SimUnit, nowMs: number): void {
@@ -164,7 +179,7 @@ class Run {
       .filter((reader) => this.#reach?.deliveredAt(reader) !== undefined)
       .filter(({ labels }) => labels === undefined || this.#stages === byShare)
     const named = reached.filter(
-      ({ unit }) => rolloutPosition(this.#changeId, unit) >= share * 10_000,
+      ({ unit }) => (this.#reach?.positionOf(unit) ?? 0) >= share * 10_000,
     )
     const { size } = new Set(this.#units.map(({ person }) => person))
     this.#expect(
