@@ -1,13 +1,13 @@
 /** The overview, the search and the notice of a rollback, in a real browser and of a real state machine. */
 import type { Page } from 'playwright-core'
 import t from 'tap'
-import { changesSearchedMax } from '../../src/server/admin/limits.js'
 import type { ChangeSearch, FoundChanges } from '../../src/queries/changes/search.js'
+import { changesSearchedMax } from '../../src/server/admin/limits.js'
 import { json, signerOf, StateMachineHarness } from '../support/state-machine/harness.js'
-import { busyHarness } from './many-changes.js'
-import { looksRight, shows } from './lists.js'
-import { openKey, plain, pageHarnessOf } from './signing-harness.js'
 import { stagedHarness, startRollout } from '../support/state-machine/staged-changes.js'
+import { looksRight, shows } from './lists.js'
+import { busyHarness } from './many-changes.js'
+import { openKey, plain, pageHarnessOf } from './signing-harness.js'
 
 const titlesIn = (page: Page, name: string): Promise<string[]> =>
   page.getByRole('table', { name, exact: true }).locator('tbody th a').allInnerTexts()
@@ -111,6 +111,21 @@ await t.test('Ctrl-K finds by title, path, person, id and day, by keyboard alone
   await page.waitForURL('**/#/changes?q=nothing+like+it')
   const search = page.getByRole('searchbox', { name: 'Search changes' })
   t.equal(await search.inputValue(), 'nothing like it')
+})
+
+await t.test('the shortcut works before the closed search has reported that', async (t) => {
+  const { page } = await pageHarnessOf(t, busyHarness().harness, '/incidents')
+  await page.getByRole('button', { name: 'Search' }).click()
+  const field = page.getByRole('combobox', { name: 'Search' })
+  await field.fill('earlier')
+  await page.evaluate(`new Promise((resolve) => {
+    const dialog = document.querySelector('dialog')
+    dialog.addEventListener('close', () => resolve())
+    dialog.close()
+    dispatchEvent(new KeyboardEvent('keydown', { key: '/' }))
+  })`)
+  t.equal(await page.locator('dialog[open]').count(), 1)
+  t.equal(await field.inputValue(), '')
 })
 
 await t.test('filters stand in the address', async (t) => {

@@ -10,13 +10,15 @@ import { typedLengthMax } from './search.js'
 const isApple = /Mac|iPhone|iPad/.test(navigator.userAgent)
 
 export function Find() {
-  const [isOpen, setOpen] = useState(false)
+  // A dialog reports its closing later, maybe after the next shortcut. So each opening gets a dialog of its own.
+  const [opening, setOpening] = useState<symbol | null>(null)
+  const close = (): void => setOpening((latest) => (latest === opening ? null : latest))
   useLayoutEffect(() => {
     const open = (event: KeyboardEvent): void => {
       if (!isShortcut(event)) return
       event.preventDefault()
       // Navigating away while another dialog is open would discard what is typed there.
-      if (document.querySelector('dialog[open]') === null) setOpen(true)
+      if (document.querySelector('dialog[open]') === null) setOpening(Symbol())
     }
     addEventListener('keydown', open)
     return () => removeEventListener('keydown', open)
@@ -27,13 +29,13 @@ export function Find() {
         type="button"
         aria-haspopup="dialog"
         aria-keyshortcuts="Control+K Meta+K"
-        onClick={() => setOpen(true)}
+        onClick={() => setOpening(Symbol())}
       >
         <Lens />
         <span>Search</span>
         <kbd aria-hidden="true">{isApple ? '⌘ K' : 'Ctrl K'}</kbd>
       </button>
-      {isOpen && <FindDialog onClose={() => setOpen(false)} />}
+      {opening !== null && <FindDialog key={opening} onClose={close} />}
     </div>
   )
 }
@@ -95,8 +97,7 @@ function FindDialog({ onClose }: { readonly onClose: () => void }) {
       ref={dialog}
       class="find-dialog"
       aria-label="Search"
-      // The event is asynchronous, so this dialog may already have been replaced by a new one.
-      onClose={() => dialog.current !== null && onClose()}
+      onClose={onClose}
       onClick={({ target }) => target === dialog.current && close()}
     >
       <div class="find-field">
