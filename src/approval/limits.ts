@@ -25,6 +25,8 @@ export const limits = {
   assertsMax: 256,
   /** Changes in `dependsOn`. */
   dependsOnMax: 64,
+  /** Later changes that may have depended on a change before its rollback always needs approvals. Exceeded: `DEPENDED_ON`. */
+  dependentsCheckedMax: 64,
   /** Names in `rollback.triggers`. */
   triggersMax: 32,
   /** Title of a change, UTF-8. */

@@ -272,6 +272,9 @@ const rows = {
   ROLLBACK_CONFLICT: conflict(
     'The old values cannot be restored, usually because of a later change. Propose a new change with the values that you want.',
   ),
+  DEPENDED_ON: conflict(
+    'An active change depends on this one. Roll that back first, or propose this rollback with `--propose`.',
+  ),
   GRANT_USED: conflict(
     'The change was already rolled back. Propose a new change with the values that you want.',
   ),

@@ -21,19 +21,20 @@ import { saltOfChange } from './audit/salts.js'
 import { write, type LaterAuthority, type UndoAuthority } from './authority.js'
 import { outdateChecks } from './checks/outdating.js'
 import { passedChecks } from './checks/standing.js'
-import { setBack } from './set-log-time.js'
-import { changesGovernance } from './state/config-tree.js'
+import { evaluateApprovals } from './counted-approvals.js'
+import { recordDependent } from './dependencies.js'
 import type { Activation, WrittenPath } from './events.js'
 import { checkBase, firstOwnObstacle } from './guard.js'
 import { noteIsolatedByPeople } from './healing/autopilot.js'
 import { markRolledBack, reevaluate, transition } from './lifecycle.js'
-import { evaluateApprovals } from './counted-approvals.js'
-import { activationRowId, takenRowId, type ChangeRow } from './state/records.js'
 import { decideGrant } from './rollback/plan.js'
 import { pauseOverwritten, beginRollout } from './stages/rollout.js'
 import { seedOfRollout } from './stages/seed.js'
 import type { State } from './state/state.js'
+import { setBack } from './set-log-time.js'
 import { approvalsAsRequests, findReplaced } from './stages/replacement.js'
+import { changesGovernance } from './state/config-tree.js'
+import { activationRowId, takenRowId, type ChangeRow } from './state/records.js'
 
 type WriteScope = Pick<ChangeRow, 'changeId' | 'kind' | 'paths'>
 
@@ -147,6 +148,7 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     ...(terms.reports && { reports: terms.reports }),
   }
   const id = storeActivation(context, activation)
+  recordDependent(context, body, id)
   if (state.isAudited) storeRules(context, rules, digest)
   const { bakeMs, overlap } = terms
   // With several stages, the bake starts only when the last stage is reached.

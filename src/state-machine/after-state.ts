@@ -26,9 +26,10 @@ import { compareCodeUnits } from '../signing/json.js'
 import type { Verify } from '../signing/verify.js'
 import type { ReadContext } from './apply-context.js'
 import { checkAuditFrom } from './audit/retention.js'
-import { changesGovernance } from './state/config-tree.js'
 import { isolatedMembers } from './healing/autopilot.js'
 import { checkAcknowledgement } from './noise-alarm.js'
+import { widenedBy } from './readers/widenings.js'
+import { changesGovernance } from './state/config-tree.js'
 import type { ChangeRow, NodeRow } from './state/records.js'
 import type { State } from './state/state.js'
 
@@ -116,13 +117,14 @@ export function weakens(
   if (!changesGovernance(written) && !(isMonitoringGuarded && written === 'node')) return false
   const decoded = decodeDocuments(ops, governance.featureLevel)
   if (decoded.kind === 'refused') return true
-  return documentsWeaken({
+  const isLooser = documentsWeaken({
     before: governance,
     documents: decoded.documents,
     defaults: constants.genesis.defaults,
     readers: governance.readers,
     ...(isMonitoringGuarded && { watch: governance }),
   })
+  return isLooser || (hasFeature(governance, 'accessEffects') && widenedBy(state, ops).length > 0)
 }
 
 /** The level can only rise, because every entry is evaluated at the level of its index for ever. */

@@ -3,6 +3,7 @@ import { featureLevelMax } from '../approval/bodies/features.js'
 import { isOpen } from '../approval/change-state.js'
 import type { EffectiveRule, Genesis } from '../approval/documents/types.js'
 import { durationMs } from '../approval/forms/duration.js'
+import { atPath } from '../approval/forms/path-list.js'
 import { limits } from '../approval/limits.js'
 import { Effect, findMembers, type Members } from '../approval/rules/effect.js'
 import {
@@ -32,15 +33,15 @@ import type { Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { compareCodeUnits, type Json } from '../signing/json.js'
 import type { Verify } from '../signing/verify.js'
+import { checkValues, writesSchemas, checkNotDisguised } from './check-values.js'
 import { decodePart } from './decode-part.js'
+import type { MachineEvent } from './events.js'
+import { findPassedRestrictions, writesAccess } from './readers/widenings.js'
 import { isRollingOut } from './state/change-index.js'
 import type { Parts } from './state/config-tree.js'
-import type { MachineEvent } from './events.js'
-import { revisionRowId, writeRowId, type ChangeRow, type RevisionRow } from './state/records.js'
-import { checkValues, writesSchemas, checkNotDisguised } from './check-values.js'
-import type { State } from './state/state.js'
-import { atPath } from '../approval/forms/path-list.js'
 import { inOwnTurn } from './state/large-change.js'
+import { revisionRowId, writeRowId, type ChangeRow, type RevisionRow } from './state/records.js'
+import type { State } from './state/state.js'
 
 export interface ApplyContext {
   readonly constants: ClusterConstants
@@ -115,6 +116,8 @@ interface CachedSchemaCheck {
 }
 
 interface CachedBinding {
+  /** Set for a change of documents that decide access, because its effect depends on the others. */
+  readonly accessVersion: number | undefined
   readonly policiesVersion: number
   readonly reported: Tier | undefined
   readonly matched: MatchedPolicies
@@ -131,7 +134,7 @@ export class ChangeReader {
   private readonly kept = caches.untilDeleted<Hex16, CachedRevision>()
   /** Large changes are too costly to read again for each question, even once they are active. */
   private readonly large = caches.recent<Hex32, CachedRevision>(8)
-  private readonly knownTerms = caches.bounded<Hex32, { policiesVersion: number; terms: Terms }>(
+  private readonly knownTerms = caches.bounded<Hex32, { version: number; terms: Terms }>(
     knownTermsMax,
   )
   /** Most changes fall under the same few rules, so they share a result. The key is {@link bindingKey}. */
@@ -174,7 +177,8 @@ export class ChangeReader {
 
   binding(change: ChangeRow): BindingRules {
     const kept = this.keep(change)
-    const { policiesVersion } = this.state.governance
+    const { policiesVersion, accessVersion } = this.state.governance
+    if ((kept.binding?.accessVersion ?? accessVersion) !== accessVersion) delete kept.binding
     const reported = change.risk?.tier
     const isSameTier = kept.binding?.reported === reported
     if (isSameTier && kept.binding?.policiesVersion === policiesVersion) return kept.binding.rules
@@ -185,17 +189,20 @@ export class ChangeReader {
       isSameTier && matched === kept.binding?.matched
         ? kept.binding.rules
         : { effect, ...this.bindMatched(kept.body, matched, reported) }
-    kept.binding = { policiesVersion, reported, matched, rules }
+    const version = writesAccess(kept.body.ops) ? accessVersion : undefined
+    kept.binding = { policiesVersion, accessVersion: version, reported, matched, rules }
     return rules
   }
 
   /** Returns the terms of {@link binding}, cached separately for active changes, which are queried repeatedly. */
   terms(change: ChangeRow): Terms {
-    const { policiesVersion } = this.state.governance
+    const { policiesVersion, accessVersion } = this.state.governance
+    // Both only grow, so their sum changes with either.
+    const version = policiesVersion + accessVersion
     const known = this.knownTerms.get(change.contentDigest)
-    if (known?.policiesVersion === policiesVersion) return known.terms
+    if (known?.version === version) return known.terms
     const { terms } = this.binding(change)
-    this.knownTerms.set(change.contentDigest, { policiesVersion, terms })
+    this.knownTerms.set(change.contentDigest, { version, terms })
     return terms
   }
 
@@ -225,7 +232,7 @@ export class ChangeReader {
     })
   }
 
-  /** The old values are those of the signed base, so the effect is the same before and after the activation. */
+  /** The old values are those of the signed base, so the effect on settings is the same before and after the activation. */
   private findEffect({ ops, base, rollback }: ProposeBody, partsOf: () => Parts): Effect {
     const { governance, writes } = this.state
     // The effect is cached, so it must not hold on to the large values themselves.
@@ -245,6 +252,7 @@ export class ChangeReader {
       ops.map(({ path }) => path),
       governance,
       membersAt,
+      findPassedRestrictions(this.state, ops),
     )
   }
 

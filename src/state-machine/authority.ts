@@ -24,12 +24,12 @@ import { refuse } from './refused.js'
 import {
   findRollback,
   findFreeze,
-  findLapse,
   findAbort,
   type Covered,
   type CoveredByGrant,
 } from './rollback/covered.js'
 import { usableGrant, filledBy } from './rollback/grant.js'
+import { findLapse } from './rollback/lapse.js'
 import { withWhatTheyRestOn, retryLapse, checkNotSkipped } from './rollback/rests-on.js'
 import { writtenByStage, requireStagedActivation } from './stages/rollout.js'
 import { contentAfter, type Write } from './state/config-tree.js'
@@ -63,7 +63,7 @@ export type UndoAuthority =
   | { readonly kind: 'rollback'; readonly change: ChangeRow; readonly by: Requests }
   /** An emergency was not ratified in time. */
   | { readonly kind: 'lapse'; readonly change: ChangeRow }
-  /** A restore ends an unfinished rollout. */
+  /** A restore ends an unfinished rollout, and so does the lapse of an emergency under it. */
   | { readonly kind: 'abort'; readonly change: ChangeRow }
 
 type Requests = readonly CountedApproval[]

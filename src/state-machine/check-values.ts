@@ -17,8 +17,8 @@ import { isObject, listOf, membersOf } from '../base/unknown-json.js'
 import { encodeCanonical } from '../signing/canonical-json.js'
 import { sha256Hex } from '../signing/hash.js'
 import type { Json } from '../signing/json.js'
-import { contentAfter, valueIn, type Parts } from './state/config-tree.js'
 import type { EntryContent } from './events.js'
+import { contentAfter, valueIn, type Parts, type Write } from './state/config-tree.js'
 import type { EntryRow } from './state/records.js'
 import type { State } from './state/state.js'
 
@@ -78,6 +78,17 @@ export function checkWritten(
     if (fault !== null) return fault
   }
   return null
+}
+
+/** Returns the paths whose values fail a schema. A value that is too costly to check counts as fitting. */
+export function findMisfits(state: State, writes: readonly Write[]): readonly Path[] {
+  const work = workOfEntry()
+  const { schemas } = state.governance
+  return writes.flatMap(({ op: { path }, content }) => {
+    const fault =
+      work.left < 0 ? null : checkAgainstSchemas(state, schemas, { path, content }, work)
+    return fault?.code === 'SCHEMA_INVALID' ? path : []
+  })
 }
 
 type NamedSchema = readonly [name: string, document: SchemaDocument]

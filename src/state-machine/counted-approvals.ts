@@ -22,6 +22,7 @@ import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../signing/json.js'
+import { oneWayAmong } from './after-state.js'
 import { atTopTier, type BindingRules, type ReadContext } from './apply-context.js'
 import type { CountedApproval } from './events.js'
 import { knownQuorum } from './quorum-cache.js'
@@ -287,9 +288,14 @@ export function matchQuorum(
 ): Quorum {
   const { governance } = context.state
   const author = governance.person(change.author)
+  // An emergency that cannot lapse is for good, so it needs the minimum of any other change.
+  const isForGood =
+    change.kind === 'emergency' &&
+    hasFeature(governance, 'lapseByPath') &&
+    oneWayAmong(context.state, change.paths).length > 0
   const approversMin = minimumApprovals(
     context.constants.genesis.floor,
-    change,
+    isForGood ? { ...change, kind: 'config' } : change,
     author?.kind ?? 'agent',
   )
   return knownQuorum(governance, binding, [...approvers], approversMin)

@@ -4,6 +4,7 @@
  */
 import { hasFeature } from '../approval/bodies/features.js'
 import { isOpen } from '../approval/change-state.js'
+import { namePaths } from '../approval/forms/path-list.js'
 import { globsOfAll } from '../approval/rules/effective.js'
 import {
   evaluateQuorum,
@@ -11,16 +12,15 @@ import {
   ratifyingRules,
   requiredGroups,
 } from '../approval/rules/quorum.js'
-import type { DecisionBody, Id, Ms } from '../approval/types.js'
+import type { DecisionBody, Hex16, Id, Ms } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../signing/json.js'
 import { storeRules } from './activation.js'
+import { activateReady, undo } from './activation.js'
+import type { Admitted } from './admit.js'
 import type { ApplyContext, BindingRules, ReadContext } from './apply-context.js'
 import { checkAuthority } from './authority.js'
-import { isUnderReview } from './state/change-index.js'
-import { findChange, storeResult, recordDecision, markUpdated } from './decide.js'
-import type { Admitted } from './admit.js'
 import {
   listCounted,
   eligible,
@@ -28,9 +28,18 @@ import {
   type Approvals,
   type DecisionDigests,
 } from './counted-approvals.js'
-import { writeRowId, type Accepted, type ChangeRow, type DecisionRow } from './state/records.js'
+import { findChange, storeResult, recordDecision, markUpdated } from './decide.js'
 import { refuse, type Refused } from './refused.js'
+import { findLeftByLapse, findRolloutsOver } from './rollback/lapse.js'
 import { rollBack } from './rollback/roll-back.js'
+import { isUnderReview } from './state/change-index.js'
+import {
+  writeRowId,
+  type Accepted,
+  type ChangeRow,
+  type DecisionRow,
+  type Staged,
+} from './state/records.js'
 
 export function ratify(
   context: ApplyContext,
@@ -57,6 +66,8 @@ export function ratify(
       storeRules(context, context.reader.binding(change).rules, rulesDigest)
     }
     events.push({ kind: 'ratified', changeId, by: by.map((each) => each.person) })
+    if (hasFeature(state.governance, 'dependents'))
+      activateReady(context, state.changeIndex.approved, 'auto')
   }
   return storeResult(context, row)
 }
@@ -128,9 +139,9 @@ export function mayRatify(
 }
 
 /**
- * Rolls back, whole or not at all, each emergency change that was not ratified in time. If the rollback is blocked, the
- * change stays and raises an alarm until people ratify it or roll it back. Runs at a Tick, in changeId order, each
- * against the state that the previous one left.
+ * Lets each emergency lapse that was not ratified in time. If nothing of it can be rolled back, it stays and raises an
+ * alarm until people ratify it or roll it back. Runs at a Tick, in changeId order, each against the state that the
+ * previous one left.
  */
 export function endReviews(context: ApplyContext): void {
   const { state, events } = context
@@ -146,10 +157,13 @@ export function endReviews(context: ApplyContext): void {
     )
       continue
     const lapse = { kind: 'lapse', change } as const
-    const conflict = checkAuthority(context, lapse)
+    const own = checkAuthority(context, lapse)
+    const rollouts = own === null ? findRolloutsOver(state, change) : []
+    const aborts = rollouts.map((rollout) => ({ kind: 'abort', change: rollout }) as const)
+    const conflict = own ?? aborts.map((one) => checkAuthority(context, one)).find(Boolean) ?? null
     if (conflict === null) {
-      const why = machineText.unratified
-      rollBack(context, lapse, refusal('UNRATIFIED', why, { until }))
+      for (const rollout of rollouts) abortOver(context, rollout, changeId)
+      if (rollouts.length === 0) letLapse(context, change, until)
     } else {
       const why = machineText.unratifiedAndBlocked({ why: conflict.message })
       const overdue = refusal('UNRATIFIED', why, { until, conflict: conflict.code })
@@ -161,6 +175,30 @@ export function endReviews(context: ApplyContext): void {
       events.push({ kind: 'unratified', changeId, refusal: overdue })
     }
   }
+}
+
+/**
+ * A change is rolled back only once, so a lapse cannot return later for the value that readers outside a rollout's
+ * stages still get. That rollout ends first, and the lapse follows at the next Tick.
+ */
+function abortOver(context: ApplyContext, rollout: Staged, emergency: Hex16): void {
+  // Verifiers take all writes of a change at the index of its rollback for that rollback.
+  if (rollout.rollout.moves.at(-1)?.index === context.index) return
+  const why = `It was rolling out over the emergency ${emergency}, which nobody ratified in time. Propose it again.`
+  undo(
+    context,
+    { kind: 'abort', change: rollout },
+    refusal('CHANGE_ROLLED_BACK', why, { changeId: emergency }),
+  )
+}
+
+function letLapse(context: ApplyContext, change: ChangeRow, until: Ms): void {
+  const left = findLeftByLapse(context, change)
+  const why =
+    left.length === 0
+      ? machineText.unratified
+      : `This emergency was not ratified in time, so it was rolled back, apart from ${namePaths(left)}: a schema or a one-way path now rules the earlier value out. Propose the value that you want there.`
+  rollBack(context, { kind: 'lapse', change }, refusal('UNRATIFIED', why, { until }))
 }
 
 /** Returns the deadline of the review. Undefined if there is none, or if it starts with the next Tick. */

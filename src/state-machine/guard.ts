@@ -2,33 +2,34 @@
  * The conditions for activating a change. All are evaluated at the index at which the activation would happen. Apply
  * stops at the first obstacle; `show` lists them all, in the order of docs/approval-model.md.
  */
+import { later } from '../approval/forms/duration.js'
+import { namePaths } from '../approval/forms/path-list.js'
+import { ticketRefusal } from '../approval/rules/tickets.js'
+import { nextOpening } from '../approval/rules/windows.js'
+import type { Ms, PathRevision, ProposeBody } from '../approval/types.js'
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
-import type { Ms, PathRevision, ProposeBody } from '../approval/types.js'
-import { later } from '../approval/forms/duration.js'
-import { ticketRefusal } from '../approval/rules/tickets.js'
-import { nextOpening } from '../approval/rules/windows.js'
 import { checkAfterState, isRemoval, isWeakening, setsClock } from './after-state.js'
-import { failedCheckObstacle, pendingCheckObstacle } from './checks/standing.js'
-import { freezeObstacle } from './freezes.js'
-import { runningBakes, type RunningBake } from './running-bakes.js'
-import { evaluateApprovals, missingApprovalsText, riskDeadline } from './counted-approvals.js'
-import type { ChangeRow } from './state/records.js'
 import type { ReadContext } from './apply-context.js'
-import { checkStaged, checkTarget } from './rollback/plan.js'
+import { failedCheckObstacle, pendingCheckObstacle } from './checks/standing.js'
+import { evaluateApprovals, missingApprovalsText, riskDeadline } from './counted-approvals.js'
+import { dependencyObstacle } from './dependencies.js'
+import { checkEmergencyReach } from './emergency-reach.js'
+import { freezeObstacle } from './freezes.js'
 import { promotedAt, promotionObstacle } from './promotion/obstacle.js'
-import { stagesObstacle } from './stages/required.js'
-import { isRollingOut } from './state/change-index.js'
-import { namePaths } from '../approval/forms/path-list.js'
-import { inOwnTurn, loadValues } from './state/large-change.js'
 import { checkReaders } from './readers/same-readers.js'
+import { checkStaged, checkTarget } from './rollback/plan.js'
+import { runningBakes, type RunningBake } from './running-bakes.js'
 import {
   baseRevisions,
   checkReplacement,
   findReplaced,
   replacedObstacle,
 } from './stages/replacement.js'
+import { stagesObstacle } from './stages/required.js'
+import { inOwnTurn, loadValues } from './state/large-change.js'
+import type { ChangeRow } from './state/records.js'
 
 /** Returns an obstacle, or null if the change can be activated at this index. */
 export function firstObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
@@ -173,6 +174,9 @@ function afterStateObstacle(context: ReadContext, change: ChangeRow): Refusal | 
   const body = context.reader.body(change)
   return (
     checkAfterState(context, body) ??
+    checkEmergencyReach(context.state, body, context.reader.binding(change), () =>
+      context.reader.parts(change),
+    ) ??
     context.reader.valueFault(change) ??
     checkReaders(context, body, change.contentDigest, () => context.reader.parts(change)) ??
     checkStaged(context, body, context.reader.binding(change))
@@ -220,23 +224,6 @@ export function timingObstacle(context: ReadContext, change: ChangeRow): Refusal
   return next === null
     ? refusal('OUTSIDE_WINDOW', machineText.windowsNeverMeet)
     : refusal('OUTSIDE_WINDOW', machineText.outsideWindow, { next })
-}
-
-/** Every dependency must be ACTIVE and fully rolled out. */
-function dependencyObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
-  const { changes } = context.state
-  const waitsFor = (context.reader.body(change).dependsOn ?? []).filter(
-    (id) => changes.get(id)?.state !== 'ACTIVE' || isRollingOut(changes.get(id)),
-  )
-  if (waitsFor.length === 0) return null
-  const isStaged = waitsFor.some((id) => isRollingOut(changes.get(id)))
-  const text = isStaged ? machineText.dependencyNotRolledOut : machineText.dependencyNotActive
-  return refusal('DEP_NOT_READY', text({ ids: waitsFor.join(', ') }), {
-    changes: waitsFor.map((id) => ({
-      changeId: id,
-      state: context.state.changes.get(id)?.state ?? 'unknown',
-    })),
-  })
 }
 
 function bakeObstacle(context: ReadContext, change: ChangeRow): Refusal | null {

@@ -2,11 +2,6 @@
  * Applies a proposal. Revision 1 opens a change, and a later revision supersedes the previous one. The checks are
  * numbered as in docs/approval-model.md.
  */
-import { definedFields } from '../base/defined-fields.js'
-import type { Refusal } from '../base/errors.js'
-import { refusal } from '../base/errors.js'
-import { machineText } from '../base/refusals/machine-texts.js'
-import type { ProposeBody } from '../approval/types.js'
 import { hasFeature } from '../approval/bodies/features.js'
 import { isOpen } from '../approval/change-state.js'
 import { later } from '../approval/forms/duration.js'
@@ -15,25 +10,31 @@ import { isLayoutPath } from '../approval/layout-path.js'
 import { epochPath } from '../approval/recovery.js'
 import { layoutRefusal, ruleAroundLayout } from '../approval/rules/layouts.js'
 import { ticketRefusal } from '../approval/rules/tickets.js'
+import type { ProposeBody } from '../approval/types.js'
+import { definedFields } from '../base/defined-fields.js'
+import type { Refusal } from '../base/errors.js'
+import { refusal } from '../base/errors.js'
+import { machineText } from '../base/refusals/machine-texts.js'
+import type { Admitted } from './admit.js'
 import { checkAfterState, checkDeletions, isRemoval } from './after-state.js'
+import { extendAuthorSet, type ApplyContext } from './apply-context.js'
 import { saltOfMessage } from './audit/salts.js'
 import { newChallenge } from './challenge.js'
-import { checkReviser } from './ownership.js'
-import { closingDetails } from './lifecycle.js'
-import { extendAuthorSet, type ApplyContext } from './apply-context.js'
+import { checkSealedValues, checkValues, checkSchemaAuthor } from './check-values.js'
+import { checkAuthor, checkReachable } from './counted-approvals.js'
+import { checkEmergencyReach } from './emergency-reach.js'
 import { checkForeignProof, type OriginCheck } from './federation/check-proven.js'
 import { checkBase } from './guard.js'
-import type { Admitted } from './admit.js'
-import { checkAuthor, checkReachable } from './counted-approvals.js'
-import { dayMs, dayOf, revisionRowId, type Accepted, type ChangeRow } from './state/records.js'
-import { refuse, type Refused } from './refused.js'
-import { checkSealedValues, checkValues, checkSchemaAuthor } from './check-values.js'
-import { checkPlan, checkStaged, checkTarget } from './rollback/plan.js'
+import { closingDetails } from './lifecycle.js'
 import { checkOpenBytes, largeBytesOf } from './open-bytes.js'
+import { checkReviser } from './ownership.js'
 import { checkPromotion } from './promotion/obstacle.js'
+import { checkReaders } from './readers/same-readers.js'
+import { refuse, type Refused } from './refused.js'
+import { checkPlan, checkStaged, checkTarget } from './rollback/plan.js'
 import { checkRequiredStages } from './stages/required.js'
 import { inOwnTurn } from './state/large-change.js'
-import { checkReaders } from './readers/same-readers.js'
+import { dayMs, dayOf, revisionRowId, type Accepted, type ChangeRow } from './state/records.js'
 
 /** Runs checks 9 to 15, then the effect. A refused proposal writes nothing here. */
 export function propose(
@@ -64,6 +65,7 @@ export function propose(
     inOwnTurn(context.state, 'schemas', body.ops, () =>
       checkValues(context, body.ops, () => admitted.parts),
     ) ??
+    checkEmergencyReach(state, body, binding, () => admitted.parts) ??
     checkPlan(context, body, admitted.parts) ??
     checkReaders(context, body, admitted.messageDigest, () => admitted.parts) ??
     ticketRefusal(binding.rules, body) ??

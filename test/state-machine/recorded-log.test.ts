@@ -2,10 +2,19 @@ import t from 'tap'
 import { features } from '../../src/approval/bodies/features.js'
 import { decodeGenesis } from '../../src/approval/index.js'
 import { recordClaimed } from './record-claimed-at-16.js'
+import { otherClientData } from '../signing/client-data-forms.js'
 import { recordEnded } from './record-ended-at-16.js'
 import { recordFederated } from './record-federated.js'
 import { recordFoundedAtFifteen } from './record-founded-at-15.js'
+import { recordGate } from './record-gate-at-16.js'
 import { recordLevelOne } from './record-level-1.js'
+import { recordLevelTen, recordRefusedAtNine } from './record-level-10.js'
+import { recordAcknowledged, recordLevelEleven } from './record-level-11.js'
+import { recordLevelTwelve } from './record-level-12.js'
+import { recordFiles, recordLevelThirteen } from './record-level-13.js'
+import { recordLevelFourteen, recordZoned } from './record-level-14.js'
+import { recordLevelFifteen } from './record-level-15.js'
+import { recordLevelSixteen } from './record-level-16.js'
 import { recordLevelTwo, recordRaised } from './record-level-2.js'
 import { recordLevelThree } from './record-level-3.js'
 import { recordLevelFour } from './record-level-4.js'
@@ -13,14 +22,6 @@ import { recordLevelFive } from './record-level-5.js'
 import { recordLevelSix } from './record-level-6.js'
 import { recordHealed, recordLevelSeven } from './record-level-7.js'
 import { recordLevelNine } from './record-level-9.js'
-import { recordLevelTen, recordRefusedAtNine } from './record-level-10.js'
-import { recordAcknowledged, recordLevelEleven } from './record-level-11.js'
-import { recordLevelTwelve } from './record-level-12.js'
-import { recordFiles, recordLevelThirteen } from './record-level-13.js'
-import { otherClientData } from '../signing/client-data-forms.js'
-import { recordLevelFourteen, recordZoned } from './record-level-14.js'
-import { recordLevelFifteen } from './record-level-15.js'
-import { recordLevelSixteen } from './record-level-16.js'
 import { recordReplaced } from './record-replaced-at-16.js'
 import { recordUndoneAtSixteen } from './record-undone-at-16.js'
 import { bytesOf, linesOf, replayed, textOf } from './recorded-logs.js'
@@ -47,6 +48,7 @@ const logs = {
   'zoned-at-14': recordZoned,
   'founded-at-15': recordFoundedAtFifteen,
   'level-15': recordLevelFifteen,
+  'gate-at-16': recordGate,
   'level-16': recordLevelSixteen,
   'claimed-at-16': recordClaimed,
   'undone-at-16': recordUndoneAtSixteen,

@@ -4,8 +4,8 @@
  * checks look for the names of later fields to answer FEATURE_LEVEL instead of "unknown field".
  */
 import { CountersignError, refusal, type Refusal } from '../../base/errors.js'
-import { isObject } from '../../base/unknown-json.js'
 import { approvalText } from '../../base/refusals/approval-texts.js'
+import { isObject } from '../../base/unknown-json.js'
 import { hasOtherClientData } from '../../signing/assertion.js'
 import type { PayloadWord, SignatureForms } from '../../signing/envelope.js'
 import type { Json, JsonObject } from '../../signing/json.js'
@@ -101,6 +101,12 @@ export const features = {
   sameReaders: 16,
   /** Rows and leaves that depend on a value are salted, and a receipt shows no leaf about another change. */
   salts: 16,
+  /** A change that widens access is bound by the rules for the restrictions that it passes. No grant widens access. */
+  accessEffects: 16,
+  /** An emergency lapses path by path, and changes no setting beyond its rules. */
+  lapseByPath: 16,
+  /** An active change holds up the pre-approved rollback of those that it depends on. */
+  dependents: 16,
   /** A change can replace a running rollout, and keeps its approvals when that is rolled back. */
   replacements: 16,
   /** The units of a stage follow from a seed that the activation gives, and not from the change's id. */

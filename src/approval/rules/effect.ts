@@ -6,6 +6,10 @@
  * or a grant, must *cover* the effect. Below feature level 15, the effect is the paths and nothing else.
  */
 import { caches } from '../../base/caches.js'
+import { aside } from '../../base/pacing.js'
+import { mapInSteps } from '../../base/steps.js'
+import { commonStart } from '../../base/text.js'
+import { sha256OfText } from '../../signing/hash.js'
 import { hasFeature } from '../bodies/features.js'
 import { deploymentsPrefix } from '../deployment-path.js'
 import type { Rule, PolicyDocument } from '../documents/types.js'
@@ -27,13 +31,9 @@ import {
 } from '../forms/path.js'
 import type { NamedPolicy } from '../governed.js'
 import { isLayoutPath } from '../layout-path.js'
+import { limits } from '../limits.js'
 import { holdsSealedJson } from '../sealed-json.js'
 import type { Glob, Path } from '../types.js'
-import { commonStart } from '../../base/text.js'
-import { aside } from '../../base/pacing.js'
-import { mapInSteps } from '../../base/steps.js'
-import { sha256OfText } from '../../signing/hash.js'
-import { limits } from '../limits.js'
 
 export interface PoliciesAtLevel {
   readonly featureLevel: number
@@ -72,17 +72,23 @@ export class Effect {
   readonly #commonStart: string
   readonly #governed: PoliciesAtLevel
   readonly #membersAt: (path: Path) => readonly Members[]
+  readonly #passed: ReadonlyMap<Path, readonly (readonly string[])[]>
 
-  /** `membersAt` applies {@link findMembers} to a path's old and new content. It is asked only if that matters. */
+  /**
+   * `membersAt` applies {@link findMembers} to a path's old and new content. It is asked only if that matters. `passed`
+   * has the read restrictions that a written document lets somebody past. It reaches them as if it wrote them too.
+   */
   constructor(
     paths: readonly Path[],
     governed: PoliciesAtLevel = pathsOnly,
     membersAt: (path: Path) => readonly Members[] = () => [],
+    passed: Iterable<readonly [Path, Iterable<Path>]> = [],
   ) {
     this.#written = describeWrites(paths, governed !== pathsOnly)
     this.#commonStart = commonStart(this.#written.flatMap(({ setting }) => setting?.name ?? []))
     this.#governed = governed
     this.#membersAt = membersAt
+    this.#passed = new Map([...passed].map(([path, others]) => [path, [...others].map(splitPath)]))
   }
 
   reaches(globs: readonly Glob[]): boolean {
@@ -112,6 +118,15 @@ export class Effect {
         (glob) => !matches(glob.segments) && this.#reachesIndirectly(written, glob),
       )
       if (reached.length === 0) return false
+      const passed = this.#passed.get(written.path)
+      if (passed !== undefined) {
+        const isUnder = (names: readonly string[]) => (glob: ParsedGlob) =>
+          globMatchesSegments(glob, names)
+        const demanding = reached.map(({ segments }) => segments)
+        return passed.some(
+          (names) => demanding.some(isUnder(names)) && !permitted.some(isUnder(names)),
+        )
+      }
       const hasPart = ({ segments }: PreparedGlob): boolean =>
         permitted.some((one) => globsOverlap(one, segments))
       return !includes(allUnder(written.segments.slice(0, -1))) || !reached.every(hasPart)
@@ -149,7 +164,8 @@ export class Effect {
   }
 
   #reachesIndirectly({ path, setting }: Written, { segments: glob, flat }: PreparedGlob): boolean {
-    if (setting === undefined) return false
+    if (setting === undefined)
+      return this.#passed.get(path)?.some((names) => globMatchesSegments(glob, names)) === true
     const { name, below, isForFolder } = setting
     const matched = matchBeginning(flat.whole, name)
     if (matched >= 0 && matched >= this.#ownNameLength(path)) return true

@@ -3,30 +3,31 @@ import type { ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { failure } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
+import { lengthText, timeText } from '../../base/time-text.js'
+import type { OpenChange } from '../../client/changes/index.js'
 import type { CountersignClient, SubmitResult } from '../../client/index.js'
 import {
   blockedUndoAdvice,
   movedSince,
   plainWords,
+  isDependedOn,
   isRollbackFrozen,
   undoAdvice,
 } from '../../client/review/index.js'
-import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../queries/index.js'
-import type { OpenChange } from '../../client/changes/index.js'
+import { shortCode } from '../../signing/index.js'
 import { failureJson } from '../output.js'
 import { staleText } from '../present/change-sheet.js'
+import type { DecisionWord } from '../present/review.js'
+import { rolloutLines } from '../present/rollout.js'
 import {
   explanationLines,
   proposeAgainText,
   ratificationLines,
   stateText,
 } from '../present/state.js'
-import type { DecisionWord } from '../present/review.js'
-import { rolloutLines } from '../present/rollout.js'
 import type { Session } from '../session.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import { lengthText, timeText } from '../../base/time-text.js'
 
 export async function reportSubmitted(
   session: Session,
@@ -230,10 +231,13 @@ export function refuseRollback(change: ChangeView, person: string): void {
       const next = 'See `countersign freeze list`. Wait, or propose `countersign freeze lift NAME`.'
       throw failure('FROZEN', 'A freeze stops this rollback.', next, { changeId })
     }
+    const next = blockedUndoAdvice(change) ?? `countersign rollback ${id} --propose`
+    if (rollback !== undefined && isDependedOn(rollback))
+      throw failure('DEPENDED_ON', rollback.why, next, { changeId })
     throw failure(
       'NO_GRANT',
       `To undo this, a new change has to be approved. ${plainWords(rollback?.why ?? '')}`.trim(),
-      blockedUndoAdvice(change) ?? `countersign rollback ${id} --propose`,
+      next,
       { changeId },
     )
   }

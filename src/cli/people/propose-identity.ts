@@ -8,7 +8,11 @@ import {
   durationMs,
   effectiveRules,
   featureLevelMax,
+  findWidenings,
+  hasFeature,
   isWeakening,
+  passedRestrictionsOf,
+  registerAfter,
   openStates,
   overlay,
   pathOf,
@@ -19,22 +23,22 @@ import {
   type Person,
   type PersonKey,
 } from '../../approval/index.js'
-import { findApprovalGaps } from '../../describe/index.js'
+import { failure, unlessRefused } from '../../base/failures.js'
 import { readLevel, type ProposedOp } from '../../client/index.js'
 import { plainWords } from '../../client/review/index.js'
+import { findApprovalGaps } from '../../describe/index.js'
 import type { GovernanceSnapshot } from '../../queries/index.js'
 import { findApprovalGaps as findingsOfGaps, type Finding } from '../../risk/index.js'
 import { proposeOps } from '../changes/propose-change.js'
 import { putDocument, readGovernance, type Governance } from '../governed-documents.js'
-import { failure, unlessRefused } from '../../base/failures.js'
-import type { Session } from '../session.js'
-import type { TextOptions } from '../shared-options.js'
 import {
   affectedJson,
   affectedRows,
   predictChanges,
   openWhatIf,
 } from '../policies/affected-changes.js'
+import type { Session } from '../session.js'
+import type { TextOptions } from '../shared-options.js'
 import { findLeftBehind, leftBehindLines } from './left-behind.js'
 
 export interface IdentityPlan {
@@ -68,14 +72,24 @@ export async function proposeIdentity(
   const openChanges = predicted.filter(({ effect }) => effect !== 'none')
   const leftBehind = await findLeftBehind(session, found.governed, after.governed, whatIf)
   const { output } = session
-  const delay = delayOf(found, documents, genesis)
+  const readers = documentsOf(
+    (await client.list('/sys/readers/')).value.flatMap(({ path, content }) =>
+      content.kind === 'value' ? { action: 'put', path, value: content.value } : [],
+    ),
+  )
+  const delay = delayOf(
+    found,
+    documents,
+    genesis,
+    hasFeature(after, 'accessEffects') ? readers : [],
+  )
   if (openChanges.length > 0) {
     output.note('Open changes that this affects:', affectedRows(openChanges, output.columns), '')
   }
   output.note(leftBehindLines(leftBehind))
   const approvals = approvalsAfter(session, found, documents, genesis)
   // The risk report has the same findings, but it is hidden from people who cannot read every path.
-  const isReported = (await client.list('/sys/readers/')).value.length === 0
+  const isReported = readers.length === 0
   const remarks = [
     ...(first.remarks ?? []),
     ...(isReported ? [] : approvals.flatMap(({ message, advice }) => [message, `  ${advice}`])),
@@ -132,9 +146,14 @@ export function delayOf(
   { governed }: Governance,
   documents: readonly GovernedDocument[],
   genesis: Genesis,
+  readers: readonly GovernedDocument[] = [],
 ): Duration | undefined {
   if (!isWeakening({ before: governed, documents, defaults: genesis.defaults })) return undefined
-  const paths = documents.map(pathOf)
+  const before = registerAfter({ ...governed, readers: new Map(), services: new Map() }, readers)
+  const passed = passedRestrictionsOf(
+    findWidenings(before, registerAfter(before, documents), documents),
+  )
+  const paths = [...documents.map(pathOf), ...[...passed.values()].flatMap((some) => [...some])]
   const delays = effectiveRules(governed, { kind: 'identity', paths }).flatMap(
     ({ rule }) => rule.weakeningDelay ?? [],
   )

@@ -97,6 +97,7 @@ export {
 } from './rollout-texts.js'
 export {
   describeRollback,
+  isDependedOn,
   isRollbackFrozen,
   rollbackNeedsText,
   ungrantedPlanText,

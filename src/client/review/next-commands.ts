@@ -2,7 +2,7 @@
 import { machineText } from '../../base/refusals/machine-texts.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeView, RolloutNeed } from '../../queries/index.js'
-import { isRollbackFrozen } from './rollback-texts.js'
+import { isDependedOn, isRollbackFrozen } from './rollback-texts.js'
 
 const commands: Readonly<Record<RolloutNeed, string>> = {
   rollback: 'rollback',
@@ -51,6 +51,9 @@ export function blockedUndoAdvice({
   if (isRollbackFrozen(rollback)) return 'A freeze stops its rollback. See: countersign freeze list'
   const instead = 'To undo it, propose a new change with the values that you want.'
   const [latest] = rollback.first
+  if (latest !== undefined && isDependedOn(rollback)) {
+    return `See the dependent change: countersign show ${shortId(latest)}`
+  }
   if (latest !== undefined) {
     return `${instead} Or first undo the later change: countersign show ${shortId(latest)}`
   }

@@ -23,6 +23,7 @@ export function describeRollback(
   const later = joinPhrases(first.map((id) => changeMark(id)))
   const before = first.length === 0 ? [] : [phrase`roll back these later changes first: ${later}`]
   if (isRollbackFrozen(rollback)) return { head: 'A freeze stops its rollback.', details: before }
+  if (isDependedOn(rollback)) return { head: escapeLine(why), details: [] }
   if (state === 'closed') {
     const ended = by.length === 0 ? '' : ` ${escapeLine(plainWords(why))}`
     return { head: `${byAnotherChange}${ended}`, details: before }
@@ -56,6 +57,9 @@ function closingPhrases({ closes = [] }: RollbackView): readonly Phrase[] {
 
 /** Unlike other obstacles, a freeze ends, and may stop a proposed rollback too. */
 export const isRollbackFrozen = ({ why }: RollbackView): boolean => why === machineText.frozen
+
+/** Unlike a later write, a dependent change does not stop a proposed rollback. */
+export const isDependedOn = ({ why }: RollbackView): boolean => why.endsWith(' --propose')
 
 const byAnotherChange = 'To undo this, a new change has to be approved.'
 

@@ -1,5 +1,11 @@
 /** Explains the rules that bind a change through its effect, although none of their paths matches it. */
-import { Effect, featureLevelMax, isLayoutPath, ruleMatches } from '../../approval/index.js'
+import {
+  Effect,
+  featureLevelMax,
+  isLayoutPath,
+  isSystemPath,
+  ruleMatches,
+} from '../../approval/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { escapeLine } from './escape.js'
 
@@ -11,6 +17,11 @@ export function whyRulesApply({
   const governed = { featureLevel: featureLevelMax, policies: () => [] }
   return rules.flatMap(({ policy, rule }) => {
     if (paths.some((path) => ruleMatches(rule, path))) return []
+    if (paths.some(isSystemPath)) {
+      return escapeLine(
+        `The rule ${policy}/${rule.id} applies because this change gives somebody access to restricted values.`,
+      )
+    }
     const [byName] = new Effect(paths, governed).pathsReaching(rule.paths)
     const path =
       byName ??

@@ -1,7 +1,13 @@
 import { isOpen, limits, type Id, type Ms, type EffectiveRule } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
+import { compareCodeUnits } from '../../signing/index.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
-import { checkMilestones, checkViews, skippedChecks } from './checks-view.js'
+import {
+  eligible,
+  evaluateApprovals,
+  whyDecisionFails,
+  type Approvals,
+} from '../../state-machine/counted-approvals.js'
 import {
   evaluateRatifications,
   mayRatify,
@@ -9,20 +15,8 @@ import {
   whyNoRatification,
 } from '../../state-machine/emergency.js'
 import type { Activation } from '../../state-machine/events.js'
-import { cachedExcerpts } from '../excerpts.js'
-import { commentViews } from './conversation.js'
-import { explain, requiredApprovalViews } from './explain.js'
 import { deadlineOf } from '../../state-machine/guard.js'
-import {
-  eligible,
-  evaluateApprovals,
-  whyDecisionFails,
-  type Approvals,
-} from '../../state-machine/counted-approvals.js'
 import { lastUsedSeq } from '../../state-machine/replay-protection.js'
-import { rollbackView } from './rollback-view.js'
-import { rolloutSummary, rolloutView } from './rollout-view.js'
-import { sourceViews } from './sources.js'
 import { evaluateWaiver, isWaivable, waivingRules } from '../../state-machine/stages/waiver.js'
 import { isRollingOut, isUnderReview } from '../../state-machine/state/change-index.js'
 import {
@@ -32,6 +26,7 @@ import {
   type Salted,
 } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
+import { cachedExcerpts } from '../excerpts.js'
 import type {
   ActionView,
   ChangeSummary,
@@ -44,7 +39,13 @@ import type {
   RiskReportView,
   WaitingReview,
 } from '../views.js'
-import { compareCodeUnits } from '../../signing/index.js'
+import { checkMilestones, checkViews, skippedChecks } from './checks-view.js'
+import { commentViews } from './conversation.js'
+import { explain, requiredApprovalViews } from './explain.js'
+import { rollbackView } from './rollback-view.js'
+import { rolloutSummary, rolloutView } from './rollout-view.js'
+import { warnOfSideEffects } from './side-effects.js'
+import { sourceViews } from './sources.js'
 
 export function summaryOf(context: ReadContext, change: ChangeRow): ChangeSummary {
   const activation = context.state.activationOf(change)
@@ -198,6 +199,7 @@ export function changeView(
     ...(checks.length > 0 && { checks }),
     ...(sources.length > 0 && { sources }),
     ...(revokedSigners.length > 0 && { revokedSigners }),
+    ...warnOfSideEffects(context, change),
     nextSeq: (lastSeq ?? 0) + 1,
     ...(change.challenge && { challenge: change.challenge }),
   })

@@ -9,14 +9,15 @@ import {
 } from '../../state-machine/apply-context.js'
 import type { Command } from '../../state-machine/commands.js'
 import type { CommandResult, EntryContent } from '../../state-machine/events.js'
-import { safeguardsOf, type Proposal } from '../risk/subject.js'
-import { rollbackView } from './rollback-view.js'
-import { contentAfter, type Parts } from '../../state-machine/state/config-tree.js'
-import type { ChangeRow } from '../../state-machine/state/records.js'
-import { explain, explainRefusal } from './explain.js'
-import type { DiffView, PreviewView } from '../views.js'
-import { inOwnTurn, loadValues } from '../../state-machine/state/large-change.js'
 import { findReplaced } from '../../state-machine/stages/replacement.js'
+import { contentAfter, type Parts } from '../../state-machine/state/config-tree.js'
+import { inOwnTurn, loadValues } from '../../state-machine/state/large-change.js'
+import type { ChangeRow } from '../../state-machine/state/records.js'
+import { safeguardsOf, type Proposal } from '../risk/subject.js'
+import type { DiffView, PreviewView } from '../views.js'
+import { explain, explainRefusal } from './explain.js'
+import { rollbackView } from './rollback-view.js'
+import { warnOfSideEffects } from './side-effects.js'
 
 export type Attempt = <Seen>(
   command: Command,
@@ -53,6 +54,7 @@ export function previewOf(context: ReadContext, command: Command, attempt: Attem
       rulesDigest: binding?.digest ?? '',
       ...(change !== undefined && { explanation: explain(step, change) }),
       ...definedFields({ wayBack: rollbackPlan }),
+      ...(change && result?.kind === 'accepted' && warnOfSideEffects(step, change)),
       events: step.events,
     }
   })

@@ -1,21 +1,22 @@
 import type { Hex16, Id, Ms, Path } from '../../approval/index.js'
 import { isMember, isOpen, possibleApprovers, replacesPath } from '../../approval/index.js'
+import type { Refusal } from '../../base/errors.js'
 import { compareCodeUnits } from '../../signing/index.js'
+import type { ReadContext } from '../../state-machine/apply-context.js'
+import { findDependents } from '../../state-machine/dependencies.js'
+import { checkSameEpoch } from '../../state-machine/epoch/earlier-changes.js'
 import type { Grant } from '../../state-machine/events.js'
+import { refuse } from '../../state-machine/refused.js'
 import { findRollback } from '../../state-machine/rollback/covered.js'
 import { validRequests, grantUntil, groupsOf } from '../../state-machine/rollback/grant.js'
+import { decideGrant, overwrittenPaths } from '../../state-machine/rollback/plan.js'
+import { checkPreviousRolledOut } from '../../state-machine/rollback/rests-on.js'
+import type { Write } from '../../state-machine/state/config-tree.js'
+import { loadHistory } from '../../state-machine/state/large-change.js'
 import { indexOfActivationRowId, type ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
-import type { ReadContext } from '../../state-machine/apply-context.js'
-import { checkSameEpoch } from '../../state-machine/epoch/earlier-changes.js'
-import { refuse } from '../../state-machine/refused.js'
-import { decideGrant, overwrittenPaths } from '../../state-machine/rollback/plan.js'
 import type { RollbackStep, RollbackView } from '../views.js'
-import { loadHistory } from '../../state-machine/state/large-change.js'
 import { actingTriggers } from './acting-triggers.js'
-import type { Write } from '../../state-machine/state/config-tree.js'
-import type { Refusal } from '../../base/errors.js'
-import { checkPreviousRolledOut } from '../../state-machine/rollback/rests-on.js'
 
 /** Returns undefined for a change that was closed before activation. */
 export function rollbackView(context: ReadContext, change: ChangeRow): RollbackView | undefined {
@@ -29,7 +30,10 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
   if (activation === undefined) return undefined
   loadHistory(context.state, change)
   const over = overwrittenPaths(context.state, change)
-  const first = change.state === 'ACTIVE' && over.length === 0 ? buildingOn(context, change) : []
+  const isActive = change.state === 'ACTIVE'
+  const dependents = isActive ? [...findDependents(context.state, change)] : []
+  const later = isActive && over.length === 0 ? buildingOn(context, change) : []
+  const first = [...new Set([...dependents.map(({ changeId }) => changeId), ...later])]
   const ended = activation.grant && checkSameEpoch(context.state, change)
   const found = ended ? refuse(ended) : findRollback(context, change)
   const why =

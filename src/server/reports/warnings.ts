@@ -34,6 +34,7 @@ export function* warnedChange(
   const stages = isOver ? [] : rollout.plan
   const open = state === 'OPEN' || state === 'APPROVED' ? revisions.at(-1) : undefined
   const warnings = [
+    ...(change.warnings ?? []),
     ...(yield* warnOfStages(now, port, { stages, paths, rules, isActive: state === 'ACTIVE' })),
     ...(open ? warnOfOlderReaders(now(), port, open.envelope, rules) : []),
     ...(open ? warnOfHidingRevision(now(), change) : []),
@@ -51,6 +52,7 @@ export function* warnedPreview(
   if (result.kind !== 'accepted') return preview
   const { stages = [] } = decodeProposal(envelope) ?? {}
   const warnings = [
+    ...(preview.warnings ?? []),
     ...(yield* warnOfStages(now, port, { stages, paths: diff.map(({ path }) => path), rules })),
     ...warnOfOlderReaders(now(), port, envelope, rules),
     ...(decodeProposal(envelope) === null ? [] : warnOfRollout(preview)),

@@ -1,4 +1,4 @@
-/** Keeps a path in `promote.except` from changing a promoted setting under another spelling (docs/effects.md). */
+/** Keeps a path in `promote.except`, or one of an emergency, from changing another setting under another spelling (docs/effects.md). */
 import type { RulePromotion } from '../../approval/documents/types.js'
 import { splitWords } from '../../approval/forms/flat-name.js'
 import { exceptsFolder, isExcepted } from '../../approval/rules/promotion.js'
@@ -23,6 +23,14 @@ const separators = [
 ]
 const ignored = ['~5d', '~5D', '~empty']
 
+interface Search {
+  /** A value with members also has all longer names. */
+  readonly hasMembers: boolean
+  readonly counts: (path: Path) => boolean
+  /** Reports whether no path under the prefix counts. */
+  readonly skipsFolder: (prefix: string) => boolean
+}
+
 /** Valid only while the state stays as it is. */
 export class Namesakes {
   readonly #state: State
@@ -33,35 +41,45 @@ export class Namesakes {
     this.#state = state
   }
 
-  /**
-   * Returns a promoted path, on either side, with the flat name of this one. A value with members also has all longer
-   * names. It follows only the spellings that exist, so its cost does not grow with the number of values.
-   */
+  /** Returns a promoted path, on either side, with the flat name of this one. */
   find(promote: RulePromotion, path: Path, hasMembers: boolean): Path | undefined {
     const { from, to } = promote
-    const name = `${splitWords(path.slice(to.length)).join('/')}/`
-    const search = (side: string, spelt: string, at: number): Path | undefined => {
-      if (spelt.endsWith('/') && exceptsFolder(promote, to + spelt)) return undefined
-      const isPromoted = (one: Path): boolean => !isExcepted(promote, to + one.slice(side.length))
+    const findOn = (side: string): Path | undefined =>
+      this.findUnder(side, path.slice(to.length), {
+        hasMembers,
+        counts: (one) => !isExcepted(promote, to + one.slice(side.length)),
+        skipsFolder: (prefix) => exceptsFolder(promote, to + prefix.slice(side.length)),
+      })
+    return findOn(to) ?? findOn(from)
+  }
+
+  /** Follows only the spellings that exist, so its cost does not grow with the number of values. */
+  findUnder(
+    side: string,
+    rest: string,
+    { hasMembers, counts, skipsFolder }: Search,
+  ): Path | undefined {
+    const name = `${splitWords(rest).join('/')}/`
+    const search = (spelt: string, at: number): Path | undefined => {
+      if (spelt.endsWith('/') && skipsFolder(side + spelt)) return undefined
       const letter = name[at]
       if (letter === undefined) {
-        for (const one of this.#state.writeIndex.paths(side + spelt))
-          if (isPromoted(one)) return one
+        for (const one of this.#state.writeIndex.paths(side + spelt)) if (counts(one)) return one
         return undefined
       }
       const first = this.#firstAt(side + spelt)
       if (first === undefined) return undefined
       const isWhole = at === name.length - 1
-      if (isWhole && first === side + spelt && isPromoted(first)) return first
+      if (isWhole && first === side + spelt && counts(first)) return first
       const spellings = letter === '/' ? separators : new Set([letter, letter.toUpperCase()])
       let found: Path | undefined
       for (const text of isWhole && !hasMembers ? [] : spellings) {
-        found ??= search(side, spelt + text, at + 1)
+        found ??= search(spelt + text, at + 1)
       }
-      for (const text of ignored) found ??= search(side, spelt + text, at)
+      for (const text of ignored) found ??= search(spelt + text, at)
       return found
     }
-    return search(to, '', 0) ?? search(from, '', 0)
+    return search('', 0)
   }
 
   #firstAt(start: string): Path | undefined {

@@ -2,34 +2,35 @@
 import { hasFeature } from '../../approval/bodies/features.js'
 import { kindWritten } from '../../approval/documents/registry.js'
 import { later } from '../../approval/forms/duration.js'
+import { atPath, namePaths } from '../../approval/forms/path-list.js'
 import { limits } from '../../approval/limits.js'
 import type { ChangeKind, Path, Hex16 } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../../signing/json.js'
-import { oneWayAmong, checkAfterState } from '../after-state.js'
+import { checkAfterState } from '../after-state.js'
 import type { ReadContext } from '../apply-context.js'
 import { checkWritten } from '../check-values.js'
-import { checkMayWrite } from '../epoch/earlier-changes.js'
+import { checkNoDependents } from '../dependencies.js'
 import type { Activation, Grant } from '../events.js'
 import { freezeObstacle } from '../freezes.js'
+import { checkRewriteUndoable, checkSplitsNothing } from '../readers/same-readers.js'
 import { refuse, type Refused } from '../refused.js'
-import { isUnderReview, isRollingOut } from '../state/change-index.js'
+import { isRollingOut } from '../state/change-index.js'
 import { lastWriter, type Write } from '../state/config-tree.js'
+import { inOwnTurn, loadHistory } from '../state/large-change.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { usableGrant, grantInForce } from './grant.js'
-import { overwrittenPaths, restoredBy, restoredByLapse, checkRestoresNoAccess } from './plan.js'
+import { overwrittenPaths, restoredBy } from './plan.js'
 import {
   checkPreviousRolledOut,
   checkNotLapsed,
   withWhatTheyRestOn,
   stillRestsOn,
 } from './rests-on.js'
-import { atPath, namePaths } from '../../approval/forms/path-list.js'
-import { inOwnTurn, loadHistory } from '../state/large-change.js'
-import { checkRewriteUndoable, checkSplitsNothing } from '../readers/same-readers.js'
+import { checkRestoresNoAccess } from './revocations.js'
 
 interface Writes {
   readonly kind: 'covered'
@@ -55,36 +56,16 @@ export function findRollback(context: ReadContext, change: ChangeRow): CoveredBy
     const obstacle =
       checkRestoresNoAccess(context, change, ops) ??
       checkRewriteUndoable(context, change) ??
-      freezeObstacle(context, change, { kinds, ops })
+      freezeObstacle(context, change, { kinds, ops }) ??
+      checkNoDependents(context.state, change)
     if (obstacle !== null) return refuse(obstacle)
   }
   return { ...undoing, activation, grant }
 }
 
-/**
- * The end of an emergency that was not ratified in time. No freeze stops it, or the emergency would outlast its approval.
- * It is whole, because no approver has reviewed the state that a part would leave.
- */
-export function findLapse(context: ReadContext, change: ChangeRow): Covered {
-  const { state } = context
-  const activation = state.activationOf(change)
-  const isDue = isUnderReview(change) && (change.review.until ?? Infinity) <= state.logTime
-  invariant(activation !== undefined && isDue, 'A change lapses whose review has not run out.')
-  const ended = checkMayWrite(state, change)
-  if (ended !== null) return refuse(ended)
-  const oneWay = oneWayAmong(state, change.paths)
-  if (oneWay.length > 0) {
-    const message = machineText.oneWay({ list: oneWay.join(', ') })
-    return refuse(refusal('ROLLBACK_CONFLICT', message, { paths: oneWay }))
-  }
-  loadHistory(state, change)
-  const restored = restoredByLapse(context, change, activation)
-  return coverRestored(context, change, activation, withWhatTheyRestOn(state, activation, restored))
-}
-
-/** The end of an unfinished rollout at a restore, whose signers sign the resulting state. */
+/** The end of an unfinished rollout at a restore, whose signers sign the resulting state, or before a lapse. */
 export function findAbort(context: ReadContext, change: ChangeRow): Covered {
-  invariant(isRollingOut(change), 'A restore undoes a change that has reached everybody.')
+  invariant(isRollingOut(change), 'An abort undoes a change that has reached everybody.')
   const found = grantInForce(context, change)
   return found.kind === 'refused'
     ? found
@@ -112,7 +93,7 @@ function findUndoing(
   )
 }
 
-function coverRestored(
+export function coverRestored(
   context: ReadContext,
   change: ChangeRow,
   activation: Activation,
@@ -132,9 +113,12 @@ function coverRestored(
       restored.map(({ op, content }) => ({ path: op.path, content })),
     )
   if (conflict !== null) return refuse(conflict)
-  // Skips deletions of paths that do not exist, which would be writes without a new revision.
-  const moving = restored.filter(({ op, content }) => content ?? state.entries.has(op.path))
-  return { kind: 'covered', writes: moving }
+  return { kind: 'covered', writes: withoutIdleDeletions(state, restored) }
+}
+
+/** Deleting a path that does not exist would be a write without a new revision. */
+export function withoutIdleDeletions(state: State, writes: readonly Write[]): readonly Write[] {
+  return writes.filter(({ op, content }) => content ?? state.entries.has(op.path))
 }
 
 /** Refuses if a path was written since, because the rollback would undo that write too. */

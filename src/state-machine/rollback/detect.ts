@@ -10,13 +10,10 @@ import type { DetectBody, Hex16, Id, Ms } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import { emitLaterWrites, writeFor } from '../activation.js'
+import type { Admitted } from '../admit.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import { checkContentDigest, findChange, markUpdated } from '../decide.js'
 import type { CountedApproval, Grant } from '../events.js'
-import type { Admitted } from '../admit.js'
-import { findRollback, findFreeze } from './covered.js'
-import { validRequests, filledBy, usableGrant, type FoundGrant } from './grant.js'
-import { rollBack } from './roll-back.js'
 import { refuse, type Refused } from '../refused.js'
 import {
   entryOfChangeRowId,
@@ -24,6 +21,9 @@ import {
   type ChangeRow,
   type DetectionRow,
 } from '../state/records.js'
+import { findRollback, findFreeze } from './covered.js'
+import { validRequests, filledBy, usableGrant, type FoundGrant } from './grant.js'
+import { rollBack } from './roll-back.js'
 
 type Granted = Extract<FoundGrant, { readonly kind: 'granted' }>
 
@@ -43,8 +43,9 @@ export function takeDetection(
   const fault = checkDetection(context, admitted, body, found) ?? checkNotRepeated(context, body)
   if (fault !== null) return refuse(fault)
   const covered = (body.action === 'rollback' ? findRollback : findFreeze)(context, change)
-  // During a freeze the report is still recorded, so that people learn of it.
-  if (covered.kind === 'refused' && covered.refusal.code !== 'FROZEN') return covered
+  // A freeze or a dependent change leaves the decision to people, so the report is still recorded for them.
+  if (covered.kind === 'refused' && !['FROZEN', 'DEPENDED_ON'].includes(covered.refusal.code))
+    return covered
   const row = record(context, admitted, body)
   const { changeId, trigger, action, person, node } = row
   context.events.push({ kind: 'detected', changeId, trigger, action, person, node })

@@ -3,11 +3,10 @@
  * twice. The history has the previous values, and the signed revision has those of the change's own plan.
  */
 import { hasFeature } from '../../approval/bodies/features.js'
-import { isDeploymentPath } from '../../approval/deployment-path.js'
 import { decodeDocuments, kindWritten } from '../../approval/documents/registry.js'
+import { atPath, namePaths } from '../../approval/forms/path-list.js'
 import { isSystemPath } from '../../approval/forms/path.js'
 import { isLayoutPath } from '../../approval/layout-path.js'
-import { whoLosesRights } from '../../approval/rules/lost-rights.js'
 import {
   abortOnlyPlan,
   decideGrantTerms,
@@ -27,6 +26,7 @@ import type { Activation, EntryContent, Grant } from '../events.js'
 import { refuse, type Refused } from '../refused.js'
 import { isUnfinished, isUnderReview } from '../state/change-index.js'
 import { contentAfter, lastWriter, type Parts, type Write } from '../state/config-tree.js'
+import { inOwnTurn, loadHistory } from '../state/large-change.js'
 import { writeRowId, type ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import {
@@ -34,10 +34,8 @@ import {
   checkNotLapsed,
   stillRestsOn,
   withWhatTheyRestOn,
-  findUnfinishedBefore,
 } from './rests-on.js'
-import { atPath, namePaths } from '../../approval/forms/path-list.js'
-import { inOwnTurn, loadHistory } from '../state/large-change.js'
+import { findRevocations, sealsForNewKey } from './revocations.js'
 
 /**
  * `one-way`: none of its paths can be rolled back. `delay`: its own plan weakens the rules, which needs a delay.
@@ -82,55 +80,15 @@ function grantFor(context: ReadContext, body: ProposeBody, binding: BindingRules
   if (isByPath && kind === 'emergency' && stays.length > 0) return { kind: 'none', why: 'paths' }
   const granted = isByPath ? decideGrantByPath(binding, body, stays) : verdict
   if (granted.kind === 'none') return granted
-  const endsWithStages = hasFeature(state.governance, 'rotations') && isAbortOnly(body)
+  // Rolling back only the other paths could leave a user with another's password.
+  const isResealed = sealsForNewKey(state, body)
+  if (isResealed && body.stages === undefined) return { kind: 'none', why: 'revocation' }
+  const endsWithStages =
+    isResealed || (hasFeature(state.governance, 'rotations') && isAbortOnly(body))
   return {
     kind: 'granted',
     grant: { ...granted.terms, ...(endsWithStages && { forMs: 0 }), stays },
   }
-}
-
-/**
- * Returns the paths that a grant leaves alone from feature level 11 on. One person can often use a grant, so it never
- * writes the approval of a deployment, and never restores rights that the change took away.
- */
-function findRevocations(context: ReadContext, { kind, ops, base, rollback }: ProposeBody): Path[] {
-  const { governance } = context.state
-  if (!hasFeature(governance, 'safeguards')) return []
-  const rewritten =
-    rollback?.ops?.filter(({ action }) => action === 'put') ??
-    base.filter(({ modRevision }) => modRevision > 0)
-  return [
-    ...rewritten.filter(({ path }) => isDeploymentPath(path)),
-    ...ops.filter((op) => whoLosesRights(governance, op).length > 0),
-    ...ops.filter(
-      (op) => grantsAccess(context.state, op.path) && !weakens(context, { kind, ops: [op] }),
-    ),
-  ].map(({ path }) => path)
-}
-
-/** A change that both gives and takes access has a grant, and only its use shows that it would give some back. */
-export function checkRestoresNoAccess(
-  context: ReadContext,
-  { kind, changeId }: ChangeRow,
-  ops: readonly Op[],
-): Refusal | null {
-  const op = ops.find(
-    (one) => grantsAccess(context.state, one.path) && weakens(context, { kind, ops: [one] }),
-  )
-  if (op === undefined) return null
-  return refusal(
-    'NO_GRANT',
-    `A rollback would restore access that the change took away at ${op.path}.`,
-    { changeId },
-  )
-}
-
-/** Reports whether the document controls who may read, which other cluster is trusted, or what an agent may propose. */
-function grantsAccess({ governance }: State, path: Path): boolean {
-  if (!isSystemPath(path)) return false
-  const [, , folder, name = ''] = path.split('/')
-  if (folder === 'people') return governance.person(name)?.kind === 'agent'
-  return folder === 'readers' || folder === 'federation'
 }
 
 /**
@@ -181,26 +139,6 @@ export function restoredBy(
     })
 }
 
-/**
- * Returns the writes that end an emergency. Where it has replaced a value that only some readers had, they all get the
- * one before that. Otherwise any unfinished rollout would let two people set a value for good.
- */
-export function restoredByLapse(
-  context: ReadContext,
-  change: ChangeRow,
-  activation: Activation,
-): readonly Write[] {
-  const { state } = context
-  const writes = restoredBy(context, change, { plan: 'inverse', stays: [] }, activation.written)
-  if (!hasFeature(state.governance, 'authorities')) return writes
-  return writes.map((write) => {
-    const staged = findUnfinishedBefore(state, activation, write.op.path)
-    if (staged === undefined) return write
-    const content = contentAt(state, staged.path, staged.previousModRevision)
-    return { op: restoringOp(staged.path, content), content, skips: staged.modRevision }
-  })
-}
-
 /** Returns the content that a write left at its path, or undefined if it left none. */
 export function contentAt(
   { writes }: State,
@@ -211,7 +149,7 @@ export function contentAt(
   return content?.kind === 'deleted' ? undefined : content
 }
 
-function restoringOp(path: Path, content: EntryContent | undefined): Op {
+export function restoringOp(path: Path, content: EntryContent | undefined): Op {
   switch (content?.kind) {
     case undefined:
       return { action: 'delete', path }

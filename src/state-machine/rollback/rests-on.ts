@@ -59,7 +59,7 @@ export function withWhatTheyRestOn(
 /** Returns the write that the activation replaced at this path, if its rollout never reached all readers. */
 export function findUnfinishedBefore(
   state: State,
-  { index }: Activation,
+  { index }: Pick<Activation, 'index'>,
   path: Path,
 ): WriteRow | undefined {
   const write = writeBefore(state, path, index)
@@ -135,7 +135,7 @@ export function checkNotSkipped(state: State, { paths, rollout }: Staged): Refus
       // A lapse writes nothing where the emergency has deleted what the rollout created.
       const undoneAt = write && findUnratified(state, write)?.closed?.index
       const isLeft = undoneAt !== undefined && !state.writes.has(writeRowId(path, undoneAt))
-      if (write?.skips !== index && !isLeft) continue
+      if ((write?.skips ?? Infinity) > index && !isLeft) continue
       const message = `An emergency has lapsed at ${path}, which has its earlier value again. Roll this change back, and propose it again.`
       return refusal('HELD', message)
     }

@@ -1,3 +1,4 @@
+import { decidesAccess } from '../../approval/access.js'
 import {
   locateDocument,
   type DocumentName,
@@ -43,6 +44,8 @@ export class GovernanceIndex implements Governed {
   schemasVersion = 0
   /** Like `policiesVersion`, for node documents. */
   nodesVersion = 0
+  /** Like `policiesVersion`, for the documents that decide access and for the feature level. */
+  accessVersion = 0
   /** The names of the latest written policies, newest last. */
   private recentPolicies: Id[] = []
   private readonly peopleById = this.documents('person')
@@ -145,6 +148,7 @@ export class GovernanceIndex implements Governed {
     const after = row === undefined ? undefined : requirePlainValue(row)
     if (after === undefined) documents.delete(name)
     else documents.set(name, after)
+    if (decidesAccess(path) || kind === 'featureLevel') this.accessVersion++
     if (kind === 'key') this.noteKey(name, before as PersonKey | undefined, this.key(name))
     else if (kind === 'policy') this.notePolicy(name)
     else if (kind === 'schema') this.schemasVersion++

@@ -71,7 +71,7 @@ export interface WriteRow extends Salted {
   readonly content: EntryContent | { readonly kind: 'deleted' }
   /** Set if a rollback has brought back what this emergency wrote, before its ratification (feature level 15). */
   readonly restsOn?: Hex16
-  /** Set if a lapse has restored the value from before the unfinished rollout at this revision (feature level 15). */
+  /** Set if a lapse has restored the value from before the unfinished rollout or lapsed emergency at this revision (feature level 15). */
   readonly skips?: Revision
 }
 
@@ -415,6 +415,11 @@ export interface TakenRow {
 /** `draw/latest`: a hash of the nodes' signatures in the last Tick at which a staged change was open (feature level 16). */
 export interface DrawRow {
   readonly digest: Hex32
+}
+
+/** `dependent/<changeId>@<activation>`: a change that was activated on top of this one (feature level 16). */
+export interface DependentRow {
+  readonly changeId: Hex16
 }
 
 /** `quota/<agent>`: the proposals in one day of log time. */

@@ -9,7 +9,7 @@ import { recordHashHex } from '../../audit/state-map-proof.js'
 import { invariant } from '../../base/invariant.js'
 import { spend } from '../../base/pacing.js'
 import type { Json } from '../../signing/json.js'
-import { RecordIndex } from './record-index.js'
+import type { Activation } from '../events.js'
 import {
   ChangeIndex,
   DecisionIndex,
@@ -19,13 +19,14 @@ import {
 } from './change-index.js'
 import { ChangeList } from './change-list.js'
 import { encodeContentRow } from './content-rows.js'
-import type { Activation } from '../events.js'
-import { byChange, byNotAfter, bySubject } from './key-layout.js'
 import { GovernanceIndex } from './governance-index.js'
 import { GuardedMap } from './guarded-map.js'
 import { encodeHead, type Head } from './head.js'
 import { Journal } from './journal.js'
+import { byChange, byNotAfter, bySubject } from './key-layout.js'
 import { PassedRanges } from './passed-ranges.js'
+import { RecordIndex } from './record-index.js'
+import { RecordReader, type Unsaved } from './record-reader.js'
 import {
   signedRows,
   treeRowId,
@@ -34,6 +35,7 @@ import {
   type CheckRow,
   type CommentRow,
   type DecisionRow,
+  type DependentRow,
   type DetectionRow,
   type DrawRow,
   type EntryRow,
@@ -59,7 +61,6 @@ import {
   type WriteRow,
 } from './records.js'
 import { SeenIndex } from './seen-index.js'
-import { RecordReader, type Unsaved } from './record-reader.js'
 import { Table, type TableOptions } from './table.js'
 import { WriteIndex } from './write-index.js'
 
@@ -109,6 +110,7 @@ export class State {
   readonly epochs: Table<EpochRow>
   readonly taken: Table<TakenRow>
   readonly draws: Table<DrawRow>
+  readonly dependents: Table<DependentRow>
 
   readonly governance: GovernanceIndex
   readonly changeList: ChangeList
@@ -192,6 +194,7 @@ export class State {
     this.epochs = table('epoch')
     this.taken = table('taken')
     this.draws = table('draw')
+    this.dependents = table('dependent', { layout: byChange('p') })
 
     // The map must be open first, because every row that is read is checked against it.
     if (head !== null && this.isAudited) this.followWith(GuardedMap.open(recordReader, head.digest))

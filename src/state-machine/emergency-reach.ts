@@ -1,0 +1,76 @@
+/** An emergency has few approvals because its rules bound it and because it lapses. These checks keep both true. */
+import { hasFeature } from '../approval/bodies/features.js'
+import { splitWords } from '../approval/forms/flat-name.js'
+import { globCovers, globMatches, parseGlob } from '../approval/forms/path.js'
+import { describeWrite, findMembers } from '../approval/rules/effect.js'
+import { globsOfAll } from '../approval/rules/effective.js'
+import type { Op, Path, ProposeBody } from '../approval/types.js'
+import { refusal, type Refusal } from '../base/errors.js'
+import { oneWayAmong } from './after-state.js'
+import type { BindingRules } from './apply-context.js'
+import { Namesakes } from './promotion/namesakes.js'
+import { contentAfter, type Parts } from './state/config-tree.js'
+import { inOwnTurn } from './state/large-change.js'
+import type { State } from './state/state.js'
+
+/** Runs at proposal and before activation. */
+export function checkEmergencyReach(
+  state: State,
+  { kind, ops, changeId }: ProposeBody,
+  binding: BindingRules,
+  partsOf: () => Parts,
+): Refusal | null {
+  if (kind !== 'emergency' || !hasFeature(state.governance, 'lapseByPath')) return null
+  return inOwnTurn(
+    state,
+    `reach of ${changeId} under ${binding.digest}`,
+    ops,
+    () => checkOneWayAlone(state, ops) ?? checkWithinRules(state, ops, binding, partsOf),
+  )
+}
+
+/** The lapse of the other paths would end the review, and with it the alarm about this one. */
+function checkOneWayAlone(state: State, ops: readonly Op[]): Refusal | null {
+  const paths = ops.map(({ path }) => path)
+  const oneWay = oneWayAmong(state, paths)
+  const [path] = oneWay
+  if (path === undefined || oneWay.length === ops.length) return null
+  const message = `${path} is one-way, so it cannot lapse with the rest of an emergency. Propose it in a change of its own.`
+  return refusal('BODY_INVALID', message, { field: 'ops', path })
+}
+
+/** The effect finds the settings that other rules name. This finds those that merely lie beyond the emergency's rules. */
+function checkWithinRules(
+  state: State,
+  ops: readonly Op[],
+  { rules }: BindingRules,
+  partsOf: () => Parts,
+): Refusal | null {
+  const globs = globsOfAll(rules)
+  const coversFolder = (prefix: string): boolean =>
+    globs.some((glob) => globCovers(glob, parseGlob(`${prefix}**`) ?? []))
+  const namesakes = new Namesakes(state)
+  let parts: Parts | undefined
+  const reachesBeyond = (op: Op): boolean => {
+    const { setting } = describeWrite(op.path)
+    if (setting?.isForFolder === true) return !globs.some((glob) => globCovers(glob, setting.below))
+    const folder = op.path.slice(0, op.path.lastIndexOf('/') + 1)
+    if (setting === undefined || op.action === 'delete' || coversFolder(folder)) return false
+    const members = findMembers(contentAfter(op, (parts ??= partsOf())))
+    const isMember = (word: string): boolean =>
+      typeof members === 'string' || members.has(word) || (/^\d+$/.test(word) && members.has('0'))
+    const { length } = splitWords(op.path)
+    const found = namesakes.findUnder(folder, op.path.slice(folder.length), {
+      hasMembers: typeof members === 'string' ? members === 'any' : members.size > 0,
+      skipsFolder: coversFolder,
+      counts: (other: Path) =>
+        !globs.some((glob) => globMatches(glob, other)) &&
+        (other.startsWith(`${op.path}/`) || splitWords(other).slice(length).every(isMember)),
+    })
+    return found !== undefined
+  }
+  const path = ops.find(reachesBeyond)?.path
+  if (path === undefined) return null
+  const message = `${path} can also change settings that the rules for emergencies do not cover. Propose it as an ordinary change.`
+  return refusal('AUTHOR_NOT_ALLOWED', message, { path })
+}
