@@ -17,6 +17,7 @@ import type { ChangeRow, DecisionRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { activationToUndo, mustBeWhole } from './plan.js'
 import { inOwnTurn } from '../state/large-change.js'
+import { withTwoForPolicies } from './revocations.js'
 
 export type FoundGrant =
   { readonly kind: 'granted'; readonly activation: Activation; readonly grant: Grant } | Refused
@@ -51,9 +52,8 @@ export function usableGrant(context: ReadContext, change: ChangeRow): FoundGrant
     const message = 'The rules in force do not grant a rollback of all its paths.'
     return refuse(refusal('NO_GRANT', message, { changeId: change.changeId }))
   }
-  const by = new Map(
-    [...signed.by, ...now.terms.by].map((one) => [canonicalText(one as unknown as Json), one]),
-  )
+  const both = withTwoForPolicies(state, change.paths, [...signed.by, ...now.terms.by])
+  const by = new Map(both.map((one) => [canonicalText(one as unknown as Json), one]))
   const grant = { ...signed, by: [...by.values()], forMs: Math.min(signed.forMs, now.terms.forMs) }
   const ended = checkNotExpired(state, change, grant)
   return ended === null ? { ...found, grant } : refuse(ended)

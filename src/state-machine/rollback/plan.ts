@@ -35,7 +35,7 @@ import {
   stillRestsOn,
   withWhatTheyRestOn,
 } from './rests-on.js'
-import { findRevocations, sealsForNewKey } from './revocations.js'
+import { findRevocations, sealsForNewKey, withTwoForPolicies } from './revocations.js'
 
 /**
  * `one-way`: none of its paths can be rolled back. `delay`: its own plan weakens the rules, which needs a delay.
@@ -87,7 +87,12 @@ function grantFor(context: ReadContext, body: ProposeBody, binding: BindingRules
     isResealed || (hasFeature(state.governance, 'rotations') && isAbortOnly(body))
   return {
     kind: 'granted',
-    grant: { ...granted.terms, ...(endsWithStages && { forMs: 0 }), stays },
+    grant: {
+      ...granted.terms,
+      by: withTwoForPolicies(state, paths, granted.terms.by),
+      ...(endsWithStages && { forMs: 0 }),
+      stays,
+    },
   }
 }
 

@@ -3,6 +3,7 @@ import { hasFeature } from '../../approval/bodies/features.js'
 import { isDeploymentPath } from '../../approval/deployment-path.js'
 import { isSystemPath } from '../../approval/forms/path.js'
 import { whoLosesRights } from '../../approval/rules/lost-rights.js'
+import type { GrantRule } from '../../approval/rules/terms.js'
 import type { Op, Path, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { weakens } from '../after-state.js'
@@ -69,6 +70,20 @@ export function sealsForNewKey(state: State, { ops, base, rollback }: ProposeBod
     const old = state.writes.get(writeRowId(op.path, base[at]?.modRevision ?? 0))?.content
     return old?.kind === 'sealed' && isForRetiredKey(state, { ...op, sealed: old })
   })
+}
+
+/** Undoing a policy can remove any safeguard, the rule for readers among them, so nobody does that alone. */
+export function withTwoForPolicies(
+  { governance }: State,
+  paths: readonly Path[],
+  by: readonly GrantRule[],
+): readonly GrantRule[] {
+  const isOfPolicy = paths.some((path) => path.startsWith('/sys/policies/'))
+  if (!isOfPolicy || !hasFeature(governance, 'accessEffects')) return by
+  return by.map((one) => ({
+    ...one,
+    lines: one.lines.map((line) => ({ ...line, count: Math.max(line.count, 2) })),
+  }))
 }
 
 /** Reports whether the document controls who may read, which other cluster is trusted, or what somebody may do. */

@@ -209,6 +209,15 @@ export const gateStories: readonly Story[] = [
     },
   ],
   [
+    'nobody undoes a policy alone',
+    ['ROLLED_BACK', 'GRANT_USED'],
+    ['ACTIVE', 'ROLLED_BACK'],
+    (scene) => {
+      const changeId = scene.document('policies', json(policy(rule('all', [scene.at('**')]))))
+      return withoutGuard.map((one) => scene.rollBack(changeId, one))
+    },
+  ],
+  [
     'a later write keeps only its own path from lapsing',
     [2, 3],
     [1, 3],
