@@ -12,6 +12,8 @@ export interface Founding {
   readonly lowRisk: readonly string[]
   /** Each is a policy of its own, beside the one that governs /sys/. */
   readonly rules: readonly Rule[]
+  /** Without it, a new key can approve at once. */
+  readonly coolOff?: string
   readonly hasDevices: boolean
   readonly isAudited: boolean
 }
@@ -24,8 +26,18 @@ export type Message = (Proposal | Statement) & {
   readonly more?: Readonly<Record<string, Json>>
 }
 
+/** The units of one sender say that they fail with a change. Only what the detectors make of it goes into the log. */
+export interface Report {
+  readonly word: 'report'
+  readonly by: string
+  readonly change: number
+  /** The senders whose units run it well. */
+  readonly healthy?: readonly string[]
+}
+
 export type Step =
   | Message
+  | Report
   | { readonly word: 'stamp'; readonly after: string }
   | { readonly word: 'recover'; readonly by: readonly string[] }
 

@@ -65,3 +65,9 @@ export const ciphertextAsValue = '(its ciphertext)'
 /** What the other cluster has activated. */
 export const valueFromAbroad = 'from eu'
 export const tracker = 'https://tracker.example/'
+
+/** The public keys that a service can have for its secrets. */
+export const recipients = [
+  'age1ez6kevgszaw0h97fwyvhc7cvwqswm9ak36hmstc6vurt72n7r4gsqe7n9e',
+  'age1k8q5nwq05q577s289z5ctyv9uhna42lqwn8crsxthhqt0czklazse9vss3',
+] as const

@@ -55,6 +55,7 @@ export function genesisFor({
   lowRisk,
   rules,
   hasDevices,
+  coolOff = '0s',
 }: Founding): Genesis | null {
   const members = [...humans, ...machines].sort()
   const devices = hasDevices ? humans.map((id) => keyDocument(id, 'device')) : []
@@ -62,6 +63,7 @@ export function genesisFor({
     ...usual,
     name: 'us',
     featureLevel: level,
+    coolOff,
     people: members.map((id) => memberOf(id, scope)),
     keys: sorted([...members.map((id) => keyDocument(id)), ...devices], 'keyId'),
     groups: sorted(

@@ -10,7 +10,7 @@ import type { Contents, Proposal, Statement } from '../model/terms.js'
 import { abroad } from './abroad.js'
 import { insideOf, type Cluster } from './cluster.js'
 import { envelopeOf, keyDocument } from './keys.js'
-import { sealedAt, toStored } from './stored.js'
+import { toStored } from './stored.js'
 
 export const idOf = (change: number): string => change.toString(16).padStart(32, '0')
 export const unit = { unit: 'shop-1', labels: [{ name: 'canary', value: 'yes' }] }
@@ -67,7 +67,10 @@ function opsOf(set: Contents, attach: Attach | undefined, salt: number): readonl
       const content = set[path]
       if (!content) return { action: 'delete', path }
       const stored = toStored(path, content)
-      if (stored.kind === 'sealed') return { action: 'put', path, sealed: sealedAt(path) }
+      if (stored.kind === 'sealed') {
+        const { ciphertext, keyReference } = stored
+        return { action: 'put', path, sealed: { ciphertext, keyReference } }
+      }
       if (attach === undefined) return { action: 'put', path, value: stored.value }
       const part = encodeDetached(stored.value, idOf(salt + at))
       return { action: 'put', path, detached: { digest: attach(part), size: part.bytes.length } }
@@ -89,6 +92,7 @@ function proposalFields(
     plan,
     target,
     dependsOn,
+    asserts: asserted = [],
     replaces,
     origin,
     isDetached,
@@ -109,6 +113,7 @@ function proposalFields(
   const proof = origin && abroad.proofs.get(ops[0]?.path ?? '')
   if (proof) attach(proof)
   const asserts = [
+    ...asserted,
     ...(state.entries.has(epochPath) ? [epochPath] : []),
     ...(origin ? ['/sys/federation/eu'] : []),
     ...(replaces === undefined ? [] : [`/sys/replaces/${idOf(replaces)}`]),

@@ -4,7 +4,7 @@ import { CountersignError, refusal, type Refusal } from '../../../../src/base/er
 import type { Viewer } from '../../../../src/queries/views.js'
 import type { Activation, MachineEvent } from '../../../../src/state-machine/events.js'
 import type { Coverage } from '../coverage.js'
-import type { Founding, Message, Outcome, Step } from '../history.js'
+import type { Founding, Message, Outcome, Report, Step } from '../history.js'
 import { scopedService } from '../world.js'
 import { Ledger } from '../model/ledger.js'
 import { Model } from '../model/model.js'
@@ -13,6 +13,7 @@ import { Cluster, insideOf } from './cluster.js'
 import { idOf, messageCommand, tickCommand, unit } from './commands.js'
 import { keyDocument } from './keys.js'
 import { realReaders } from './readers.js'
+import { detectionsAfter } from './reports.js'
 import { ask, routeNames } from './routes.js'
 import { sheetFor } from './sheets.js'
 import { fromStored } from './stored.js'
@@ -86,8 +87,24 @@ export class Run {
 
   async take(step: Step): Promise<Refusal | null> {
     this.steps.push(step)
-    const outcome = step.word === 'recover' ? this.#restore(step.by) : await this.#apply(step)
+    const outcome = step.word === 'report' ? await this.#report(step) : await this.#enter(step)
     this.outcomes.push(outcome)
+    this.#coverage?.noteStep(step, outcome, this.model.ledger)
+    // The routes take turns, because all of them together cost as much as twenty entries.
+    const turn = this.steps.length % routeNames.length
+    await this.#pry(routeNames.slice(turn, turn + 1))
+    return outcome.refusal
+  }
+
+  async #report(report: Report): Promise<Outcome> {
+    const deeds: Deed[] = []
+    for (const message of detectionsAfter(this.#cluster, this.model.ledger.government, report))
+      deeds.push(...(await this.#enter(message)).deeds)
+    return { deeds, refusal: null }
+  }
+
+  async #enter(step: Exclude<Step, Report>): Promise<Outcome> {
+    const outcome = step.word === 'recover' ? this.#restore(step.by) : await this.#apply(step)
     if (outcome.deeds.length > 0) this.#sheets.clear()
     await this.model.follow(outcome)
     this.model.compare(outcome, {
@@ -95,11 +112,7 @@ export class Run {
       last: this.#values(),
       unit: this.#values(unit),
     })
-    this.#coverage?.noteStep(step, outcome, this.model.ledger)
-    // The routes take turns, because all of them together cost as much as twenty entries.
-    const turn = this.steps.length % routeNames.length
-    await this.#pry(routeNames.slice(turn, turn + 1))
-    return outcome.refusal
+    return outcome
   }
 
   async finish(): Promise<void> {
@@ -110,7 +123,7 @@ export class Run {
     )
   }
 
-  async #apply(step: Exclude<Step, { word: 'recover' }>): Promise<Outcome> {
+  async #apply(step: Exclude<Step, { word: 'recover' | 'report' }>): Promise<Outcome> {
     const cluster = this.#cluster
     if (step.word === 'propose')
       for (const path of Object.keys(step.set)) if (!isSystem(path)) this.#paths.add(path)

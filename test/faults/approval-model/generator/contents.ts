@@ -2,12 +2,10 @@
 import { autopilot } from '../../../support/state-machine/healing-harness.js'
 import { json } from '../../../support/state-machine/harness.js'
 import { abroad } from '../driver/abroad.js'
-import { keyDocument } from '../driver/keys.js'
-import { identity } from '../driver/stored.js'
 import type { Ledger } from '../model/ledger.js'
 import { namesOf } from '../model/shown.js'
-import { isLayout, ms, type Content, type Contents, type Json } from '../model/terms.js'
-import { ciphertextAsValue, groups, humans, scopedService, secretAt } from '../world.js'
+import { isLayout, misfits, ms, type Content, type Contents, type Json } from '../model/terms.js'
+import { ciphertextAsValue, recipients, secretAt } from '../world.js'
 import type { Dice } from './dice.js'
 import { randomKind, randomRule } from './rules.js'
 
@@ -21,11 +19,20 @@ function randomContent(dice: Dice, ledger: Ledger, path: string): Content {
   if (ledger.writes.get(path)?.content && dice.chance(0.15)) return null
   if (isLayout(path)) return { value: randomLayout(dice, path) }
   if (dice.uses('sealed', 0.4))
-    return dice.chance(0.8) ? { sealed: secretAt(path) } : { value: ciphertextAsValue }
+    return dice.chance(0.85) ? randomSecret(dice, ledger, path) : { value: ciphertextAsValue }
   const scalar = (): Json => (dice.uses('layouts') ? dice.pick([...lookAlikes, 1]) : dice.newMark())
   if (!path.endsWith('/db') || dice.chance(0.4))
     return { value: dice.chance(0.05) ? [dice.newMark()] : scalar() }
   return { value: Object.fromEntries(dice.some(['host', 'port']).map((name) => [name, scalar()])) }
+}
+
+function randomSecret(dice: Dice, { government }: Ledger, path: string): Content {
+  const current = government.one('services', 'vault')?.recipient ?? recipients[0]
+  return {
+    sealed: secretAt(path),
+    recipient: dice.chance(0.8) ? current : dice.pick(recipients),
+    ...(dice.chance(0.2) && { misfit: dice.pick(misfits) }),
+  }
 }
 
 /** Orders and marks some of the names that this history has below the layout. */
@@ -89,40 +96,13 @@ export function policyEdit(dice: Dice, { government }: Ledger): Edit {
   return edit('policy', `policies/${id}`, { format: 1, rules: [rule] })
 }
 
-export function readersEdit(dice: Dice): Edit {
-  const readers = { paths: dice.globs(), people: dice.sample(humans, 1), groups: ['leads'] }
-  return edit('policy', `readers/${dice.pick(['a', 'b'])}`, readers)
-}
-
-export function identityEdit(dice: Dice, { government }: Ledger): Edit {
-  const person = dice.pick(government.all('people'))
-  const name = dice.pick(['leads', 'oncall'])
-  const [key, spare] = [keyDocument(person.id), keyDocument('mallory', 'spare')]
-  const pipeline = government.one('people', 'pipeline')
-  return dice.pick([
-    edit('identity', `people/${person.id}`, {
-      ...person,
-      status: person.status === 'active' ? 'suspended' : 'active',
-    }),
-    edit('identity', `groups/${name}`, {
-      ...government.one('groups', name),
-      members: dice.sample(humans, groups[name]?.length ?? 0),
-    }),
-    edit('identity', `keys/${key.keyId}`, { ...key, status: 'revoked' }),
-    edit('identity', `keys/${spare.keyId}`, spare),
-    ...(pipeline
-      ? [edit('identity', 'people/pipeline', { ...pipeline, scope: dice.globs() })]
-      : []),
-  ])
-}
-
 export function serviceEdit(dice: Dice): Edit {
   return dice.chance(0.6)
     ? edit('policy', 'services/shop', {
         name: 'shop',
         reads: ['/prod/**'],
         calls: [],
-        oneWay: dice.globs(),
+        oneWay: dice.chance(0.6) ? [dice.pick(dice.paths)] : dice.globs(),
       })
     : edit('schema', 'schemas/shop', {
         paths: dice.globs(),
@@ -130,26 +110,5 @@ export function serviceEdit(dice: Dice): Edit {
       })
 }
 
-/** Its folder is one that holds a path of the history. */
-export function scopedServiceEdit(dice: Dice): Edit {
-  const [id, key] = [scopedService, keyDocument(scopedService)]
-  const scope = [dice.pick(dice.paths).replace(/[^/]+$/, '**')]
-  const member = { id, displayName: id, kind: 'service', status: 'active', scope }
-  return {
-    kind: 'identity',
-    set: {
-      [`/sys/keys/${key.keyId}`]: { value: json(key) },
-      [`/sys/people/${id}`]: { value: member },
-      [`/sys/services/${id}`]: { value: { name: id, reads: scope, calls: [] } },
-    },
-  }
-}
-
-export const recipientEdit = edit('policy', 'services/vault', {
-  name: 'vault',
-  reads: ['/prod/**'],
-  calls: [],
-  recipient: identity.recipient,
-})
 export const federationEdit = edit('policy', 'federation/eu', abroad.document)
 export const autopilotEdit = edit('node', 'cluster/autopilot', autopilot)

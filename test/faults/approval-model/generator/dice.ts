@@ -19,6 +19,10 @@ const shares = {
   delays: 0.2,
   objections: 0.12,
   readers: 0.2,
+  access: 0.15,
+  dependencies: 0.15,
+  reports: 0.1,
+  newKeys: 0.08,
   sealed: 0.15,
   checks: 0.15,
   detectors: 0.15,
@@ -27,7 +31,7 @@ const shares = {
   promotion: 0.1,
   deadlines: 0.1,
   paperwork: 0.1,
-  services: 0.1,
+  services: 0.15,
   federation: 0.05,
   devices: 0.05,
   autopilot: 0.04,
@@ -35,6 +39,13 @@ const shares = {
 }
 
 export type Feature = keyof typeof shares
+
+/** These features show nothing without the others. */
+const needs: Partial<Record<string, readonly Feature[]>> = {
+  access: ['readers', 'people', 'grants'],
+  dependencies: ['grants'],
+  reports: ['detectors'],
+}
 
 export class Dice extends SeededRandom {
   readonly paths: readonly string[]
@@ -49,10 +60,11 @@ export class Dice extends SeededRandom {
     super(seed)
     const richness = this.pick([0.7, 1, 1, 1, 2])
     this.#features = Object.entries(shares).flatMap(([name, share]) =>
-      this.chance(share * richness) ? name : [],
+      this.chance(share * richness) ? [name, ...(needs[name] ?? [])] : [],
     )
+    const needsTwo = (['layouts', 'dependencies', 'reports'] as const).some((one) => this.has(one))
     this.paths = [
-      ...this.sample(shopPaths, this.int(this.has('layouts') ? 2 : 1, 3)),
+      ...this.sample(shopPaths, this.int(needsTwo ? 2 : 1, 3)),
       ...this.sample(otherPaths, this.int(0, 1)),
     ]
     this.layouts = this.sample(layoutFolders, this.has('layouts') ? this.int(1, 2) : 0).map(

@@ -5,19 +5,30 @@
 import type { Run } from '../driver/run.js'
 import type { Message } from '../history.js'
 import { isRollingOut, isUnratified, type Change, type Ledger } from '../model/ledger.js'
-import { isSetting, ms, type Proposal, type Stages, type Statement } from '../model/terms.js'
+import {
+  isSetting,
+  isSystem,
+  ms,
+  type Proposal,
+  type Stages,
+  type Statement,
+} from '../model/terms.js'
 import { detectors, humans, scopedService, tracker, valueFromAbroad } from '../world.js'
+import {
+  identityEdit,
+  invitationEdit,
+  newKeyEdit,
+  readersEdit,
+  recipientEdit,
+  scopeEdit,
+} from './access.js'
 import {
   autopilotEdit,
   edit,
   federationEdit,
   freezeEdit,
-  identityEdit,
   policyEdit,
   randomContents,
-  readersEdit,
-  recipientEdit,
-  scopedServiceEdit,
   serviceEdit,
   type Edit,
 } from './contents.js'
@@ -56,13 +67,14 @@ export class Player {
     this.#ledger = run.model.ledger
   }
 
-  /** Goes on for about this many entries. A cluster below `level` proposes to raise it on the way. */
+  /** Goes on for about this many entries after its set-up. A cluster below `level` proposes to raise it on the way. */
   async play(entries: number, level: number): Promise<void> {
     const raiseAt = this.#dice.int(entries / 8, entries / 2)
-    if (this.#ledger.government.level >= 15) await this.#inviteService()
+    await this.#setUp()
+    const end = this.#run.steps.length + entries
     // Most clusters begin with an import.
     if (this.#dice.chance(0.6)) await this.#propose(this.#values('config', this.#dice.paths))
-    while (this.#run.steps.length < entries) {
+    while (this.#run.steps.length < end) {
       const isDue = this.#ledger.government.level < level && this.#run.steps.length >= raiseAt
       if (isDue) await this.#propose(edit('node', 'cluster/featureLevel', level))
       await this.#dice.weighted(this.#moves())()
@@ -79,12 +91,15 @@ export class Player {
       ({ activated, isUndone, proposal }) =>
         activated &&
         isUndone !== true &&
-        (dice.has('policies') || !Object.keys(proposal.set)[0]?.startsWith('/sys/')),
+        (dice.has('policies') ||
+          activated.rules.some(({ rollback }) => rollback) ||
+          !Object.keys(proposal.set)[0]?.startsWith('/sys/')),
     )
     const granted = active.filter(
       ({ activated }) =>
         activated?.rules.some(({ rollback }) => rollback) === true || dice.chance(0.1),
     )
+    const settings = active.filter(({ proposal }) => !Object.keys(proposal.set).some(isSystem))
     const weight = (feature: Feature, given: number): number => (dice.has(feature) ? given : 0)
     const on = (
       among: readonly Change[],
@@ -108,10 +123,15 @@ export class Player {
       [weight('policies', 3), () => this.#propose(policyEdit(dice, ledger))],
       [
         weight('readers', ledger.government.all('readers').length === 0 ? 8 : 1),
-        () => this.#propose(readersEdit(dice)),
+        () => this.#propose(readersEdit(dice, ledger)),
       ],
       [weight('people', 3), () => this.#propose(identityEdit(dice, ledger))],
-      [weight('people', 2), () => this.#say('ack', 'mallory', 0, { key: 'spare' })],
+      [weight('access', 14), () => this.#changeAccess()],
+      [weight('sealed', 2), () => this.#propose(recipientEdit(ledger, 'vault'))],
+      [
+        weight('people', 1) + weight('newKeys', 1),
+        () => this.#say('ack', 'mallory', 0, { key: 'spare' }),
+      ],
       [weight('services', 2), () => this.#propose(serviceEdit(dice))],
       [
         weight('detectors', 1),
@@ -157,6 +177,11 @@ export class Player {
         weight('rollbacks', 3),
         ({ set }) => this.#propose({ kind: 'config', set, rollback: { plan: 'none' } }),
       ),
+      on(settings, weight('dependencies', 10), (first) => this.#buildOn(first)),
+      on(settings, weight('stages', 1) + weight('promotion', 2), ({ set }) =>
+        this.#propose({ kind: 'config', set, rollback: { plan: 'none' } }),
+      ),
+      on(settings, weight('reports', 12), ({ change }) => this.#reportFailure(change)),
       on(granted, weight('detectors', 5), ({ change }) =>
         this.#chorus('detect', dice.some(detectors), change),
       ),
@@ -184,11 +209,60 @@ export class Player {
     ]
   }
 
-  /** A scope matters where it meets stages or restrictions. */
-  async #inviteService(): Promise<void> {
-    if (!this.#dice.uses('stages') && !this.#dice.uses('readers')) return
-    await this.#propose(scopedServiceEdit(this.#dice))
+  /** These documents matter only if they are there early. */
+  async #setUp(): Promise<void> {
+    const [dice, ledger] = [this.#dice, this.#ledger]
+    if (dice.has('access')) await this.#propose(readersEdit(dice, ledger))
+    if (dice.has('reports') || dice.uses('stages') || dice.uses('readers')) await this.#invite()
+    if (dice.uses('services', 0.4)) await this.#propose(serviceEdit(dice))
+    if (!dice.has('newKeys')) return
+    await this.#propose(newKeyEdit)
+    if (dice.chance(0.8)) await this.#say('ack', 'mallory', 0, { key: 'spare' })
+    if (dice.chance(0.8)) await this.#run.take({ word: 'stamp', after: '1s' })
+  }
+
+  async #invite(): Promise<void> {
+    if (this.#ledger.government.level < 15) return
+    await this.#propose(invitationEdit(this.#dice))
     await this.#say('ack', scopedService, 0)
+  }
+
+  async #changeAccess(): Promise<void> {
+    const [dice, ledger] = [this.#dice, this.#ledger]
+    const isInvited = ledger.government.one('people', scopedService) !== undefined
+    if (!isInvited && dice.chance(0.5)) return this.#invite()
+    await this.#propose(
+      dice.weighted([
+        [1, readersEdit(dice, ledger)],
+        [2, identityEdit(dice, ledger)],
+        [isInvited ? 2 : 0, scopeEdit(dice, ledger)],
+        [isInvited ? 1 : 0, recipientEdit(ledger, scopedService)],
+      ]),
+    )
+    if (this.#run.stateOf(this.#changes) === 'APPROVED')
+      for (const after of ['1s', '6m']) await this.#run.take({ word: 'stamp', after })
+    if (dice.chance(0.5)) await this.#chorus('rollback', dice.sample(humans, 1), this.#changes)
+  }
+
+  /** Proposes other paths on top of an active change, which somebody may then want to roll back. */
+  async #buildOn({ change, set }: Proposal): Promise<void> {
+    const dice = this.#dice
+    const others = [...dice.paths, '/prod/shop/timeout'].filter((path) => !(path in set))
+    if (others.length === 0) return
+    await this.#propose({
+      ...this.#values(dice.uses('emergencies', 0.2) ? 'emergency' : 'config', [dice.pick(others)]),
+      ...(dice.chance(0.5) ? { dependsOn: change } : { asserts: [dice.pick(Object.keys(set))] }),
+    })
+    if (dice.uses('detectors', 0.3)) await this.#chorus('detect', detectors, change)
+    else if (dice.chance(0.5)) await this.#chorus('rollback', dice.sample(humans, 2), change)
+  }
+
+  async #reportFailure(change: number): Promise<void> {
+    const by = this.#dice.chance(0.8) ? scopedService : 'reporter'
+    const healthy = [scopedService, 'reporter'].filter(
+      (one) => one !== by && this.#dice.chance(0.5),
+    )
+    await this.#run.take({ word: 'report', by, change, healthy })
   }
 
   #anybody(): string {
@@ -200,7 +274,11 @@ export class Player {
   #values(kind: string, given?: readonly string[]): Draft {
     const [dice, ledger] = [this.#dice, this.#ledger]
     const paths =
-      given ?? dice.sample([...dice.paths, ...dice.layouts], dice.pick([1, 1, 1, 2, 2, 4]))
+      given ??
+      dice.sample(
+        [...dice.paths, ...dice.layouts],
+        dice.uses('reports') ? 4 : dice.pick([1, 1, 1, 2, 2, 4]),
+      )
     const draft = {
       kind,
       set: randomContents(dice, ledger, paths),
@@ -219,7 +297,9 @@ export class Player {
       ...draft,
       ...(dice.uses('pipeline', 0.3) && {
         by: 'pipeline',
-        sponsor: dice.pick(['mallory', 'alice']),
+        sponsor: dice.chance(0.6)
+          ? (ledger.government.one('people', 'pipeline')?.sponsor ?? '')
+          : 'alice',
       }),
       ...((dice.uses('stages') || dice.uses('detectors', 0.4)) && {
         stages: randomStages(dice).slice(dice.pick([0, 0, 1])),
@@ -268,7 +348,7 @@ export class Player {
     } else if (mayRetry && refusal.code === 'STAGES_REQUIRED' && draft.kind === 'config') {
       await this.#propose({ ...proposal, stages: refusal.details?.['stages'] as Stages }, false)
     } else if (mayRetry && refusal.code === 'RECIPIENT_CHANGED') {
-      await this.#propose(recipientEdit, false)
+      await this.#propose(recipientEdit(this.#ledger, 'vault'), false)
       await this.#propose(proposal, false)
     } else if (mayRetry && refusal.code === 'NOT_PROMOTED') {
       const there = Object.entries(draft.set).map(
@@ -368,7 +448,8 @@ export class Player {
       by,
       change,
       ...(humans.includes(by) && this.#dice.uses('devices', 0.8) && { key: 'device' }),
-      ...(by === 'mallory' && this.#dice.uses('people', 0.2) && { key: 'spare' }),
+      ...(by === 'mallory' &&
+        (this.#dice.uses('people', 0.1) || this.#dice.uses('newKeys', 0.8)) && { key: 'spare' }),
       ...this.#fieldsOf(word),
       ...fields,
     })

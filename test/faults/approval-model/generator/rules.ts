@@ -67,7 +67,7 @@ function rollbackFields(dice: Dice, probability: number): Partial<Rule> {
         for: dice.pick(['15m', '15m', '2h']),
         ...(dice.chance(0.85) && { overlap: 'allow' }),
         ...(dice.has('detectors') && { watch: ['errors'] }),
-        ...(dice.uses('detectors') && {
+        ...((dice.has('reports') || dice.uses('detectors')) && {
           reports: { from: ['reporters'], relays: ['detectors'], applied: 80 },
         }),
       },
@@ -123,6 +123,22 @@ export function randomKind(dice: Dice): RuleKind {
   return dice.uses('rollbacks', 0.35) ? 'rollback' : 'ordinary'
 }
 
+/** These add to the rule that opens /sys/. */
+function systemRules(dice: Dice): readonly Rule[] {
+  const delay = (): Partial<Rule> => (dice.chance(0.3) ? { weakeningDelay: '5m' } : {})
+  const hasRollbacks =
+    dice.uses('policies', 0.3) || dice.uses('access', 0.8) || dice.uses('sealed', 0.3)
+  const readers = [dice.pick(['/sys/readers/**', '/sys/readers/a'])]
+  return [
+    ...(hasRollbacks
+      ? [{ id: 'sys', paths: ['/sys/**'], ...rollbackFields(dice, 0.9), ...delay() }]
+      : []),
+    ...(dice.uses('access', 0.6)
+      ? [{ id: 'readers', paths: readers, need: dice.pick(needs), ...delay() }]
+      : []),
+  ]
+}
+
 export function randomFounding(dice: Dice, level: number): Founding {
   dice.level = level
   const [prod = '', ...others] = tops.map((top) => `${top}/**`)
@@ -131,7 +147,7 @@ export function randomFounding(dice: Dice, level: number): Founding {
     level,
     machines: [
       ...(dice.has('pipeline') ? ['pipeline'] : []),
-      ...(dice.has('pipeline') || dice.has('holds') ? ['reporter'] : []),
+      ...(dice.has('pipeline') || dice.has('holds') || dice.has('reports') ? ['reporter'] : []),
       ...(dice.has('checks') ? ['runner'] : []),
       ...(dice.has('risk') ? ['analyser'] : []),
       ...(dice.has('federation') ? ['courier'] : []),
@@ -148,18 +164,21 @@ export function randomFounding(dice: Dice, level: number): Founding {
               dice,
               'glass',
               'emergency',
-              dice.chance(0.7) ? [prod, ...others] : dice.globs(),
+              dice.uses('layouts', 0.2)
+                ? ['/prod/*', '/prod/shop/*']
+                : dice.chance(0.7)
+                  ? [prod, ...others]
+                  : dice.globs(),
               true,
             ),
           ]
         : []),
-      ...(dice.uses('policies', 0.3)
-        ? [{ id: 'sys', paths: ['/sys/**'], ...rollbackFields(dice, 0.9) }]
-        : []),
+      ...systemRules(dice),
       ...dice
         .sample(['a', 'b', 'c'], dice.pick([0, 1, 1, 2, 3]))
         .map((id) => randomRule(dice, id, randomKind(dice), dice.globs())),
     ],
+    ...(dice.uses('newKeys', 0.8) && { coolOff: '15m' }),
     hasDevices: dice.has('devices'),
     isAudited: dice.has('restores') || dice.chance(0.01),
   }

@@ -11,12 +11,18 @@ interface Documents {
     accounts?: string[]
     node?: string
   }
-  keys: { status: string; uses: string[]; authenticator?: { deviceBound: string } }
+  keys: {
+    keyId: string
+    person: string
+    status: string
+    uses: string[]
+    authenticator?: { deviceBound: string }
+  }
   groups: { members: string[] }
   policies: { rules: Rule[] }
   freezes: { paths: string[]; from: number; until: number; stops?: RuleKind[] }
   readers: { paths: string[]; people: string[]; groups: string[] }
-  services: { name: string; reads: string[]; oneWay?: string[] }
+  services: { name: string; reads: string[]; oneWay?: string[]; recipient?: string }
   schemas: { paths: string[] }
   nodes: { role: string }
   cluster: unknown

@@ -4,8 +4,22 @@ import { isDeepStrictEqual } from 'node:util'
 export type Json =
   null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json }
 
+/** What can be wrong with the form of a sealed value. */
+export const misfits = [
+  'another path',
+  'an unnamed recipient',
+  'no encryption',
+  'a broken reference',
+] as const
+
+export interface Seal {
+  /** The public key of the service `vault` for which it was sealed. */
+  readonly recipient?: string
+  readonly misfit?: (typeof misfits)[number]
+}
+
 /** What a path holds. `sealed` is the secret, which only services see. Null is a deletion. */
-export type Content = { readonly value: Json } | { readonly sealed: Json } | null
+export type Content = { readonly value: Json } | ({ readonly sealed: Json } & Seal) | null
 export type Contents = Readonly<Record<string, Content>>
 
 export type RuleKind = 'ordinary' | 'rollback' | 'emergency'
@@ -38,6 +52,7 @@ export interface Rule {
   bake?: { for: string; reports?: object }
   rollback?: { plan: string; by?: Lines; freeze?: string }
   ttl?: string
+  weakeningDelay?: string
   ratify?: { need: Lines; within: string }
 }
 
@@ -52,6 +67,8 @@ export interface Proposal {
   readonly rollback?: { readonly plan: string; readonly until?: string }
   readonly target?: number
   readonly dependsOn?: number
+  /** The paths that must stay as its author read them. */
+  readonly asserts?: readonly string[]
   /** The rollout whose place it takes. */
   readonly replaces?: number
   readonly stages?: Stages
@@ -91,6 +108,8 @@ export interface Statement {
   readonly cured?: true
   readonly withoutReports?: number
   readonly node?: string
+  /** For a detection: the only sender whose units have reported a failure. */
+  readonly reportedBy?: string
 }
 
 /** One thing that a program reads: a leaf of a file, or a variable. */
