@@ -170,7 +170,8 @@ export const steps = [
   // The quick tests run every scenario, so this step tests only the program.
   { name: 'one scenario', npm: 'run scenario -- 18', seconds: cost.tiny, ...background, paths: ['test/faults/scenarios/'] },
   { name: 'more approval histories', npm: 'run model -- --from 101 --histories 100', seconds: cost.tiny, ...background,
-    paths: ['test/faults/approval-model/main.ts'] },
+    paths: ['test/faults/approval-model/main.ts'], partOf: 'new approval histories' },
+  { name: 'new approval histories', npm: 'run model -- --from commit --histories 3000', seconds: cost.long, ...background },
   { name: 'state search', seconds: cost.tiny, ...background,
     npm: 'run search -- --exhaust --beginning rest,figure-3.7,vote-on-its-way --terms 1 --entries 1 --crashes 1 --messages 1',
     paths: ['src/raft/', 'test/faults/formal/'] },

@@ -4,6 +4,7 @@ import { proposeBody } from '../../../src/approval/bodies/propose.js'
 import { policyDocument } from '../../../src/approval/documents/policy.js'
 import { listLeafFields, type Check } from '../../../src/approval/forms/shape.js'
 import type { Outcome, Step } from './history.js'
+import { exceptions } from './model/exceptions.js'
 import type { Ledger } from './model/ledger.js'
 import type { Deed } from './model/terms.js'
 
@@ -39,6 +40,13 @@ export class Coverage {
     ),
   ])
 
+  /** The exceptions of the newest level that no history has needed yet. Some take thousands. */
+  readonly unneeded = new Set(
+    Object.entries(exceptions).flatMap(([name, { levels }]) =>
+      levels[1] === Infinity ? name : [],
+    ),
+  )
+
   noteProposal(body: Uint8Array): void {
     if (this.missing.size === 0) return
     for (const field of Object.keys(JSON.parse(Buffer.from(body).toString()) as object))
@@ -46,7 +54,8 @@ export class Coverage {
   }
 
   /** A kind of change or a field of a rule counts once a change has taken effect with it. */
-  noteStep({ word }: Step, outcome: Outcome, { changes }: Ledger): void {
+  noteStep({ word }: Step, outcome: Outcome, { changes, excuses }: Ledger): void {
+    for (const name of excuses.used) this.unneeded.delete(name)
     if (this.missing.size === 0) return
     if (outcome.refusal === null) this.missing.delete(`message ${word}`)
     for (const { what, change } of outcome.deeds) {

@@ -22,6 +22,8 @@ export interface Family {
   readonly entriesByDefault: number
   /** What no history has shown yet. */
   readonly missing?: ReadonlySet<string>
+  /** The exceptions that no history has needed yet. */
+  readonly unneeded?: ReadonlySet<string>
   play(seed: number, level: number, entries: number): Promise<Played>
 }
 
@@ -32,6 +34,7 @@ export const approvalHistories: Family = {
   historiesByDefault: 2000,
   entriesByDefault,
   missing: coverage.missing,
+  unneeded: coverage.unneeded,
   async play(seed, level, entries) {
     const run = await explore(seed, { level, entries, coverage })
     return {

@@ -1,14 +1,22 @@
 /** `npm run model`: plays many histories, and tells the first one of each kind of fault (docs/fault-testing.md). */
+import { createHash } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { featureLevelMax } from '../../../src/approval/index.js'
+import { commit } from '../../../src/base/version.js'
 import { approvalHistories, deliveryHistories } from './families.js'
 
 const family = process.argv.includes('--delivery') ? deliveryHistories : approvalHistories
-const { levelMin, historiesByDefault, entriesByDefault, missing = new Set() } = family
+const {
+  levelMin,
+  historiesByDefault,
+  entriesByDefault,
+  missing = new Set(),
+  unneeded = new Set(),
+} = family
 
 function failWithUsage(): never {
   console.error(
-    `Usage: npm run model -- [--delivery] [--histories N] [--from SEED] [--level ${levelMin}..${featureLevelMax}] [--entries N] [--no-stories]`,
+    `Usage: npm run model -- [--delivery] [--histories N] [--from SEED|commit] [--level ${levelMin}..${featureLevelMax}] [--entries N] [--no-stories]`,
   )
   process.exit(2)
 }
@@ -38,10 +46,31 @@ function numberOf(name: string, usual: number, min = 1, max = 2 ** 32): number {
   return Number.isInteger(value) && value >= min && value <= max ? value : failWithUsage()
 }
 
+/** Each commit plays other histories, and the same ones every time, also while its files are edited. */
+function seedOfCommit(): number {
+  const digest = createHash('sha256')
+    .update(commit().replace(/-dirty$/, ''))
+    .digest()
+  return 1 + (digest.readUInt32BE() >>> 1)
+}
+
+function commandFor(seed: number, count: number): string {
+  const given: typeof options = { ...options, from: String(seed), histories: String(count) }
+  const words = Object.entries(given).map(([name, value]) =>
+    typeof value === 'string' ? `--${name} ${value}` : `--${name}`,
+  )
+  return `npm run model -- ${words.join(' ')}`
+}
+
 const histories = numberOf('histories', historiesByDefault)
-const from = numberOf('from', 1)
+const from = options['from'] === 'commit' ? seedOfCommit() : numberOf('from', 1)
 const level = numberOf('level', featureLevelMax, levelMin, featureLevelMax)
 const entries = numberOf('entries', entriesByDefault)
+
+if (options['from'] === 'commit')
+  console.log(
+    `Commit ${commit()} gives the seed ${from}. Repeat this run: ${commandFor(from, histories)}`,
+  )
 
 const seedsByKind = new Map<string, number[]>()
 const excusedSeeds: number[] = []
@@ -58,7 +87,9 @@ for (let seed = from; seed < from + histories; seed++) {
     seedsByKind.set(kind, seeds)
     seeds.push(seed)
     if (seeds.length === 1 && options['no-stories'] !== true)
-      console.log(`Seed ${seed}: ${kind}\n${await played.storyOf(kind)}\n`)
+      console.log(
+        `Seed ${seed}: ${kind}\n${await played.storyOf(kind)}\nRepeat it: ${commandFor(seed, 1)}\n`,
+      )
   }
   if ((seed - from + 1) % 10_000 === 0)
     console.log(`${seed - from + 1} histories, ${seedsByKind.size} kinds of fault`)
@@ -69,6 +100,8 @@ console.log(
   `Level ${level}: ${histories} histories, ${totals.entries} entries (${totals.refused} refused), ${totals.deeds} deeds checked, ${((user + system) / 1e6).toFixed(0)} s of processor time.`,
 )
 if (missing.size > 0 && histories >= 500) console.log(`Never accepted: ${[...missing].join(', ')}`)
+if (unneeded.size > 0 && histories >= 500)
+  console.log(`Exceptions never needed: ${[...unneeded].join('; ')}`)
 if (excusedSeeds.length > 0)
   console.log(
     `A restriction hid an earlier value from a new replica: in ${excusedSeeds.length}, first with seeds ${excusedSeeds.slice(0, 3).join(', ')}`,

@@ -59,9 +59,6 @@ export const globs = [
 export const secretAt = (path: string): Json =>
   path.endsWith('/db') ? { port: 'secret' } : 'secret'
 
-/** As a value, this stands for the fields of the path's ciphertext. */
-export const ciphertextAsValue = '(its ciphertext)'
-
 /** What the other cluster has activated. */
 export const valueFromAbroad = 'from eu'
 export const tracker = 'https://tracker.example/'

@@ -7,6 +7,7 @@ import { treeOf, writeSettings } from '../../../../src/formats/index.js'
 import type { Readers } from '../model/effect.js'
 import { leavesOf } from '../model/shown.js'
 import {
+  ciphertextAsValue,
   isAtOrBelow,
   isLayout,
   isSetting,
@@ -15,7 +16,7 @@ import {
   type Json,
   type Setting,
 } from '../model/terms.js'
-import { shopPaths, ciphertextAsValue } from '../world.js'
+import { shopPaths } from '../world.js'
 import { identity, toStored } from './stored.js'
 
 type Values = readonly (readonly [path: string, content: NonNullable<Content>])[]

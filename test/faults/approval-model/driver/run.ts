@@ -5,7 +5,7 @@ import type { Viewer } from '../../../../src/queries/views.js'
 import type { Activation, MachineEvent } from '../../../../src/state-machine/events.js'
 import type { Coverage } from '../coverage.js'
 import type { Founding, Message, Outcome, Report, Step } from '../history.js'
-import { scopedService } from '../world.js'
+import { otherPaths, scopedService, shopPaths } from '../world.js'
 import { Ledger } from '../model/ledger.js'
 import { Model } from '../model/model.js'
 import { isSame, isSystem, ms, type Contents, type Deed, type Sheet } from '../model/terms.js'
@@ -72,7 +72,7 @@ export class Run {
     this.#coverage = coverage
     this.#cluster = new Cluster(genesis, founding.isAudited)
     this.model = new Model(
-      new Ledger(this.#everything(), genesis.floor, genesis.createdAt),
+      new Ledger(this.#everything(), genesis, [...shopPaths, ...otherPaths]),
       realReaders,
     )
   }

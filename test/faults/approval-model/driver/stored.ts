@@ -2,8 +2,14 @@
 import { writeSealedFor } from '../../../../src/approval/sealing.js'
 import { generateIdentity, sealJson } from '../../../../src/client/index.js'
 import type { EntryContent } from '../../../../src/state-machine/index.js'
-import { isSame, type Content, type Contents, type Seal } from '../model/terms.js'
-import { ciphertextAsValue, otherPaths, recipients, secretAt, shopPaths } from '../world.js'
+import {
+  ciphertextAsValue,
+  isSame,
+  type Content,
+  type Contents,
+  type Seal,
+} from '../model/terms.js'
+import { otherPaths, recipients, secretAt, shopPaths } from '../world.js'
 
 /** It opens every secret. The nodes cannot tell for whom one was encrypted, and go by its key reference. */
 export const identity = await generateIdentity()

@@ -1,6 +1,7 @@
 /** Random changes of who may sign, read and open what. */
 import { keyDocument } from '../driver/keys.js'
 import type { Ledger } from '../model/ledger.js'
+import { matches } from '../model/terms.js'
 import { humans, recipients, scopedService } from '../world.js'
 import { edit, type Edit } from './contents.js'
 import type { Dice } from './dice.js'
@@ -52,7 +53,11 @@ export function identityEdit(dice: Dice, { government }: Ledger): Edit {
 
 /** Its folders hold paths of the history. */
 function randomScope(dice: Dice): readonly string[] {
-  const paths = dice.sample(dice.paths, dice.pick([1, 1, 2]))
+  const apart = dice.paths.filter((path) => !matches(['/prod/shop/*'], path))
+  const paths = dice.sample(
+    apart.length > 0 && dice.chance(0.6) ? apart : dice.paths,
+    dice.pick([1, 1, 1, 2]),
+  )
   return [...new Set(paths.map((path) => path.replace(/[^/]+$/, '**')))].sort()
 }
 

@@ -4,8 +4,16 @@ import { json } from '../../../support/state-machine/harness.js'
 import { abroad } from '../driver/abroad.js'
 import type { Ledger } from '../model/ledger.js'
 import { namesOf } from '../model/shown.js'
-import { isLayout, misfits, ms, type Content, type Contents, type Json } from '../model/terms.js'
-import { ciphertextAsValue, recipients, secretAt } from '../world.js'
+import {
+  ciphertextAsValue,
+  isLayout,
+  misfits,
+  ms,
+  type Content,
+  type Contents,
+  type Json,
+} from '../model/terms.js'
+import { recipients, secretAt } from '../world.js'
 import type { Dice } from './dice.js'
 import { randomKind, randomRule } from './rules.js'
 
@@ -18,7 +26,7 @@ const lookAlikes = ['2.10', '1.10', 'no']
 function randomContent(dice: Dice, ledger: Ledger, path: string): Content {
   if (ledger.writes.get(path)?.content && dice.chance(0.15)) return null
   if (isLayout(path)) return { value: randomLayout(dice, path) }
-  if (dice.uses('sealed', 0.4))
+  if (dice.uses('sealed', dice.has('rotations') ? 0.9 : 0.4))
     return dice.chance(0.85) ? randomSecret(dice, ledger, path) : { value: ciphertextAsValue }
   const scalar = (): Json => (dice.uses('layouts') ? dice.pick([...lookAlikes, 1]) : dice.newMark())
   if (!path.endsWith('/db') || dice.chance(0.4))

@@ -2,7 +2,7 @@
 import { SeededRandom } from '../../../support/random.js'
 import { mark } from '../model/secrecy.js'
 import { matches } from '../model/terms.js'
-import { globs, layoutFolders, otherPaths, shopPaths } from '../world.js'
+import { deployment, globs, layoutFolders, otherPaths, shopPaths } from '../world.js'
 
 /** The share of histories that have each feature. */
 const shares = {
@@ -19,10 +19,16 @@ const shares = {
   delays: 0.2,
   objections: 0.12,
   readers: 0.2,
-  access: 0.15,
-  dependencies: 0.15,
-  reports: 0.1,
-  newKeys: 0.08,
+  access: 0.1,
+  dependencies: 0.1,
+  reports: 0.04,
+  newKeys: 0.05,
+  requiredStages: 0.03,
+  narrowRights: 0.02,
+  rotations: 0.02,
+  removals: 0.01,
+  deployments: 0.01,
+  oneWay: 0.02,
   sealed: 0.15,
   checks: 0.15,
   detectors: 0.15,
@@ -40,11 +46,18 @@ const shares = {
 
 export type Feature = keyof typeof shares
 
-/** These features show nothing without the others. */
+/** These features show nothing without the others. They take many steps, so some histories have one as their theme, and little else. */
 const needs: Partial<Record<string, readonly Feature[]>> = {
   access: ['readers', 'people', 'grants'],
   dependencies: ['grants'],
   reports: ['detectors'],
+  requiredStages: ['stages'],
+  narrowRights: ['emergencies', 'layouts', 'pipeline'],
+  newKeys: [],
+  removals: ['objections', 'people', 'grants'],
+  deployments: ['dependencies', 'grants'],
+  oneWay: ['emergencies', 'services'],
+  rotations: ['sealed', 'grants'],
 }
 
 export class Dice extends SeededRandom {
@@ -58,14 +71,17 @@ export class Dice extends SeededRandom {
 
   constructor(seed: number) {
     super(seed)
-    const richness = this.pick([0.7, 1, 1, 1, 2])
+    const theme = this.chance(0.35) ? this.pick(Object.keys(needs)) : undefined
+    const richness = theme !== undefined ? 0.25 : this.pick([0.7, 1, 1, 1, 2])
     this.#features = Object.entries(shares).flatMap(([name, share]) =>
-      this.chance(share * richness) ? [name, ...(needs[name] ?? [])] : [],
+      name === theme || this.chance(share * richness) ? [name, ...(needs[name] ?? [])] : [],
     )
-    const needsTwo = (['layouts', 'dependencies', 'reports'] as const).some((one) => this.has(one))
+    const needsTwo = (['layouts', 'dependencies', 'requiredStages'] as const).some((one) =>
+      this.has(one),
+    )
     this.paths = [
-      ...this.sample(shopPaths, this.int(needsTwo ? 2 : 1, 3)),
-      ...this.sample(otherPaths, this.int(0, 1)),
+      ...this.sample(shopPaths, this.has('reports') ? 4 : this.int(needsTwo ? 2 : 1, 3)),
+      ...(this.has('deployments') ? [deployment] : this.sample(otherPaths, this.int(0, 1))),
     ]
     this.layouts = this.sample(layoutFolders, this.has('layouts') ? this.int(1, 2) : 0).map(
       (folder) => `${folder}/~layout`,

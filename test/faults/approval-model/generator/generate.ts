@@ -8,12 +8,13 @@ import { isRollingOut, isUnratified, type Change, type Ledger } from '../model/l
 import {
   isSetting,
   isSystem,
+  matches,
   ms,
   type Proposal,
   type Stages,
   type Statement,
 } from '../model/terms.js'
-import { detectors, humans, scopedService, tracker, valueFromAbroad } from '../world.js'
+import { detectors, humans, scopedService, shopPaths, tracker, valueFromAbroad } from '../world.js'
 import {
   identityEdit,
   invitationEdit,
@@ -73,7 +74,8 @@ export class Player {
     await this.#setUp()
     const end = this.#run.steps.length + entries
     // Most clusters begin with an import.
-    if (this.#dice.chance(0.6)) await this.#propose(this.#values('config', this.#dice.paths))
+    if (this.#dice.chance(this.#dice.has('requiredStages') ? 0.2 : 0.6))
+      await this.#propose(this.#values('config', this.#dice.paths))
     while (this.#run.steps.length < end) {
       const isDue = this.#ledger.government.level < level && this.#run.steps.length >= raiseAt
       if (isDue) await this.#propose(edit('node', 'cluster/featureLevel', level))
@@ -117,7 +119,12 @@ export class Player {
       [weight('emergencies', 5), () => this.#propose(this.#values('emergency'))],
       [
         weight('layouts', 6),
-        () => this.#propose(this.#values('config', [dice.pick(dice.layouts)])),
+        () =>
+          this.#propose(
+            this.#values(dice.uses('narrowRights') ? 'emergency' : 'config', [
+              dice.pick(dice.layouts),
+            ]),
+          ),
       ],
       [weight('freezes', 5), () => this.#propose(freezeEdit(dice, ledger))],
       [weight('policies', 3), () => this.#propose(policyEdit(dice, ledger))],
@@ -125,9 +132,15 @@ export class Player {
         weight('readers', ledger.government.all('readers').length === 0 ? 8 : 1),
         () => this.#propose(readersEdit(dice, ledger)),
       ],
-      [weight('people', 3), () => this.#propose(identityEdit(dice, ledger))],
+      [
+        weight('people', 3) + weight('removals', 12),
+        () => this.#propose(identityEdit(dice, ledger)),
+      ],
       [weight('access', 14), () => this.#changeAccess()],
-      [weight('sealed', 2), () => this.#propose(recipientEdit(ledger, 'vault'))],
+      [
+        weight('sealed', 1) + weight('rotations', 3),
+        () => this.#propose(recipientEdit(ledger, 'vault')),
+      ],
       [
         weight('people', 1) + weight('newKeys', 1),
         () => this.#say('ack', 'mallory', 0, { key: 'spare' }),
@@ -178,10 +191,10 @@ export class Player {
         ({ set }) => this.#propose({ kind: 'config', set, rollback: { plan: 'none' } }),
       ),
       on(settings, weight('dependencies', 10), (first) => this.#buildOn(first)),
-      on(settings, weight('stages', 1) + weight('promotion', 2), ({ set }) =>
+      on(settings, weight('requiredStages', 3) + weight('promotion', 2), ({ set }) =>
         this.#propose({ kind: 'config', set, rollback: { plan: 'none' } }),
       ),
-      on(settings, weight('reports', 12), ({ change }) => this.#reportFailure(change)),
+      on(settings, weight('reports', 25), ({ change }) => this.#reportFailure(change)),
       on(granted, weight('detectors', 5), ({ change }) =>
         this.#chorus('detect', dice.some(detectors), change),
       ),
@@ -213,8 +226,16 @@ export class Player {
   async #setUp(): Promise<void> {
     const [dice, ledger] = [this.#dice, this.#ledger]
     if (dice.has('access')) await this.#propose(readersEdit(dice, ledger))
-    if (dice.has('reports') || dice.uses('stages') || dice.uses('readers')) await this.#invite()
-    if (dice.uses('services', 0.4)) await this.#propose(serviceEdit(dice))
+    if (
+      dice.has('reports') ||
+      dice.has('requiredStages') ||
+      dice.uses('stages') ||
+      dice.uses('readers')
+    )
+      await this.#invite()
+    if (dice.has('requiredStages')) await this.#giveFirstValues()
+    if (dice.has('rotations')) await this.#propose(recipientEdit(ledger, 'vault'))
+    if (dice.uses('oneWay', 0.7)) await this.#propose(serviceEdit(dice))
     if (!dice.has('newKeys')) return
     await this.#propose(newKeyEdit)
     if (dice.chance(0.8)) await this.#say('ack', 'mallory', 0, { key: 'spare' })
@@ -225,6 +246,20 @@ export class Player {
     if (this.#ledger.government.level < 15) return
     await this.#propose(invitationEdit(this.#dice))
     await this.#say('ack', scopedService, 0)
+  }
+
+  /** Another service may be running nearby. */
+  async #giveFirstValues(): Promise<void> {
+    const [dice, ledger] = [this.#dice, this.#ledger]
+    const { scope = [] } = ledger.government.one('people', scopedService) ?? {}
+    const isOwn = (path: string): boolean => matches(scope, path)
+    const nearby = dice.sample(
+      shopPaths.filter((path) => !isOwn(path)),
+      dice.pick([0, 1, 1]),
+    )
+    for (const paths of [nearby, dice.paths.filter(isOwn)])
+      if (paths.length > 0)
+        await this.#propose({ kind: 'config', set: randomContents(dice, ledger, paths) })
   }
 
   async #changeAccess(): Promise<void> {

@@ -8,6 +8,11 @@ import type { Dice } from './dice.js'
 
 const line = (count: number, group = 'operators'): Lines => [{ count, group }]
 const needs = [line(2), line(3), [...line(1, 'leads'), ...line(1, 'oncall')], line(2, 'leads')]
+/** These include a layout, but not all that is below it or spelled alike. */
+const narrowGlobs = [
+  ['/prod/*', '/prod/shop/*'],
+  ['/prod/*', '/prod/shop/**'],
+]
 
 export function randomStages(dice: Dice): readonly Stage[] {
   const first = dice.chance(0.5) ? { share: 50 } : { labels: [{ name: 'canary', value: 'yes' }] }
@@ -53,7 +58,7 @@ export function randomRule(
       ttl: '30m',
       ratify: { need: dice.pick(needs), within: dice.pick(['10m', '1h']), else: 'inverse' },
     }),
-    ...(kind === 'ordinary' && ordinaryFields(dice)),
+    ...(kind === 'ordinary' && ordinaryFields(dice, isBase)),
   }
 }
 
@@ -80,7 +85,7 @@ function rollbackFields(dice: Dice, probability: number): Partial<Rule> {
   }
 }
 
-function ordinaryFields(dice: Dice): Partial<Rule> {
+function ordinaryFields(dice: Dice, isBase: boolean): Partial<Rule> {
   const tier = (count: number): object => ({
     need: line(count),
     ...(dice.chance(0.4) && { stages: randomStages(dice) }),
@@ -91,7 +96,9 @@ function ordinaryFields(dice: Dice): Partial<Rule> {
     ...(dice.uses('checks') && {
       checks: [{ name: dice.chance(0.8) ? 'lint' : 'load', by: ['runner'] }],
     }),
-    ...(dice.uses('stages', 0.15) && { stages: randomStages(dice) }),
+    ...(((isBase && dice.has('requiredStages')) || dice.uses('stages', 0.15)) && {
+      stages: randomStages(dice),
+    }),
     ...(dice.uses('promotion') && {
       promote: {
         from: '/staging/',
@@ -127,11 +134,22 @@ export function randomKind(dice: Dice): RuleKind {
 function systemRules(dice: Dice): readonly Rule[] {
   const delay = (): Partial<Rule> => (dice.chance(0.3) ? { weakeningDelay: '5m' } : {})
   const hasRollbacks =
-    dice.uses('policies', 0.3) || dice.uses('access', 0.8) || dice.uses('sealed', 0.3)
+    dice.has('removals') ||
+    dice.uses('policies', 0.3) ||
+    dice.uses('access', 0.8) ||
+    dice.uses('sealed', 0.3)
   const readers = [dice.pick(['/sys/readers/**', '/sys/readers/a'])]
   return [
     ...(hasRollbacks
-      ? [{ id: 'sys', paths: ['/sys/**'], ...rollbackFields(dice, 0.9), ...delay() }]
+      ? [
+          {
+            id: 'sys',
+            paths: ['/sys/**'],
+            ...rollbackFields(dice, 0.9),
+            ...delay(),
+            ...(dice.has('objections') && { veto: line(1) }),
+          },
+        ]
       : []),
     ...(dice.uses('access', 0.6)
       ? [{ id: 'readers', paths: readers, need: dice.pick(needs), ...delay() }]
@@ -153,7 +171,11 @@ export function randomFounding(dice: Dice, level: number): Founding {
       ...(dice.has('federation') ? ['courier'] : []),
       ...(dice.has('detectors') || dice.has('autopilot') ? detectors : []),
     ],
-    scope: dice.globs(),
+    scope: dice.has('narrowRights')
+      ? dice.pick(narrowGlobs)
+      : dice.chance(0.4)
+        ? [prod]
+        : dice.globs(),
     lowRisk: dice.chance(0.2) ? dice.globs() : [],
     rules: [
       randomRule(dice, 'prod', 'ordinary', [prod], true),
@@ -164,8 +186,8 @@ export function randomFounding(dice: Dice, level: number): Founding {
               dice,
               'glass',
               'emergency',
-              dice.uses('layouts', 0.2)
-                ? ['/prod/*', '/prod/shop/*']
+              dice.has('narrowRights')
+                ? dice.pick(narrowGlobs)
                 : dice.chance(0.7)
                   ? [prod, ...others]
                   : dice.globs(),
@@ -174,6 +196,16 @@ export function randomFounding(dice: Dice, level: number): Founding {
           ]
         : []),
       ...systemRules(dice),
+      ...(dice.uses('pipeline', 0.25)
+        ? [
+            {
+              id: 'leads',
+              paths: dice.globs(),
+              propose: { groups: ['leads'], agents: 'sponsored' as const },
+              need: line(2),
+            },
+          ]
+        : []),
       ...dice
         .sample(['a', 'b', 'c'], dice.pick([0, 1, 1, 2, 3]))
         .map((id) => randomRule(dice, id, randomKind(dice), dice.globs())),

@@ -1,37 +1,54 @@
 /** What must hold, besides the quorum, when a change takes effect or reaches more readers. */
 import { guards, routeTo, rulesOver, type Touch } from './effect.js'
-import { hasStagesLeft, isRollingOut, isUnratified } from './ledger.js'
-import type { Case, Change, Ledger, Signature } from './ledger.js'
+import { isRollingOut, isUnratified } from './ledger.js'
+import type { Case, Change, Signature } from './ledger.js'
 import { decisions, checkQuorum, tiersOf } from './quorum.js'
+import { skipsPromotion, skipsStages } from './skipping.js'
 import { isSame, isSetting, matches, ms } from './terms.js'
 import type { Objections, Rule, RuleKind, Stages } from './terms.js'
 
-/** The second property: nothing changes under a freeze that stops its kind. */
+/** Nothing changes under a freeze that stops its kind. */
 export function* checkFreezes(it: Case, kind: RuleKind, route?: string): Objections {
   const { government, now } = it.ledger
-  // A freeze can always be lifted.
-  const stoppable = it.touches.filter(({ path }) => !path.startsWith('/sys/freezes/'))
   for (const { paths, from, until, stops = ['ordinary'] } of government.all('freezes')) {
     if (now < from || now >= until || !stops.includes(kind)) continue
-    const frozen = stoppable.find((touch) => guards(government, paths, touch))
-    const name = `freeze passed${route ?? routeTo(paths, stoppable)}`
-    if (frozen) yield [name, `${frozen.felt} changes while ${paths.join()} is frozen for ${kind}`]
+    const frozen = it.touches.find(
+      (touch) =>
+        guards(government, paths, touch) &&
+        !(touch.path.startsWith('/sys/freezes/') && government.excuses('a freeze can be lifted')),
+    )
+    if (frozen === undefined) continue
+    if (whoOnlyLoses(it).length > 0 && government.excuses('taking rights away passes a freeze'))
+      continue
+    const name = `freeze passed${route ?? routeTo(paths, it.touches)}`
+    yield [name, `${frozen.felt} changes while ${paths.join()} is frozen for ${kind}`]
   }
 }
 
-/** No freeze and no veto keeps a person or key in power. */
-export function onlyTakesRights({ government, change }: Case): boolean {
-  return Object.entries(change.proposal.set).every(([path, content]) => {
+/** Returns the people who lose rights by the writes, or nobody if the writes also do something else. */
+function whoOnlyLoses({ government: before, written }: Case): readonly string[] {
+  const after = before.with(written)
+  const dropped = (old: readonly string[] = [], now: readonly string[] = []): readonly string[] =>
+    now.every((one) => old.includes(one)) ? old.filter((one) => !now.includes(one)) : []
+  const losers = Object.keys(written).map((path) => {
     const [, top, folder, name = ''] = path.split('/')
-    if (top !== 'sys' || content === null || !('value' in content)) return false
-    const { status = 'active', members = [] } = content.value as {
-      status?: string
-      members?: string[]
-    }
-    return folder === 'groups'
-      ? members.every((member) => government.isIn(member, [name]))
-      : status !== 'active'
+    if (top !== 'sys') return []
+    if (folder === 'groups')
+      return dropped(before.one(folder, name)?.members, after.one(folder, name)?.members)
+    if (folder === 'people') return after.one(folder, name)?.status === 'active' ? [] : [name]
+    const key = folder === 'keys' ? after.one(folder, name) : undefined
+    const isCut = dropped(before.one('keys', name)?.uses, key?.uses).length > 0
+    return key && (isCut || key.status !== 'active') ? [key.person] : []
   })
+  return losers.every(({ length }) => length > 0) ? losers.flat() : []
+}
+
+function isVetoed(it: Case, { veto }: Rule): boolean {
+  const { government } = it
+  const rejecting = decisions(it, 'reject').map(({ by }) => by)
+  if (!government.fillsOne(veto, rejecting)) return false
+  const others = rejecting.filter((one) => !whoOnlyLoses(it).includes(one))
+  return government.fillsOne(veto, others) || !government.excuses('nobody vetoes their own removal')
 }
 
 export function* checkConditions(it: Case): Objections {
@@ -49,25 +66,36 @@ export function* checkConditions(it: Case): Objections {
     if (!first?.activated || first.isUndone === true || isRollingOut(first))
       yield ['dependency passed', `not all readers have #${dependsOn}`]
   }
+  for (const one of change.foundations) {
+    if (
+      'path' in one &&
+      !isSame(ledger.writes.get(one.path)?.content ?? null, one.write?.content ?? null)
+    )
+      yield ['assert passed', `${one.path} has another value`]
+  }
   const replaced = changes.get(change.proposal.replaces ?? 0)
   if (replaced && replaced.isUndone !== true)
     yield ['replacement over its rollout', `#${replaced.proposal.change} is not rolled back`]
-  const rejecting = decisions(it, 'reject').map(({ by }) => by)
   for (const rule of rulesOver(government, kind, touches)) {
     const guarded = touches.filter(
       (touch) => isSetting(touch.path) && guards(government, rule.paths, touch),
     )
-    const isNew = guarded.length > 0 && !onlyGoesBack(ledger, change)
+    const hasNoSetting = (): boolean =>
+      guarded.length === 0 && government.excuses('only settings have stages and checks')
+    const isRollback = (): boolean =>
+      kind === 'rollback' &&
+      rule.kind !== 'rollback' &&
+      government.excuses('a rollback needs no ticket or check')
     const holds = {
-      veto: !government.fillsOne(rule.veto, rejecting) || onlyTakesRights(it),
+      veto: !isVetoed(it, rule),
       window: isWindowOpen(rule, now),
       ttl: rule.ttl === undefined || now <= (change.openSince ?? now) + ms(rule.ttl),
-      ticket: hasTicket(rule, change),
-      check: kind !== 'config' || guarded.length === 0 || passesChecks(it, rule),
-      stages: !isNew || hasStages(rule, change) || areFirstValues(it, guarded),
+      ticket: hasTicket(rule, change) || isRollback(),
+      check: passesChecks(it, rule) || hasNoSetting() || isRollback(),
+      stages: hasStages(rule, change) || hasNoSetting() || skipsStages(it),
       promotion:
-        !isNew ||
-        guarded.every((touch) => isExcepted(it, rule, touch) || hasStood(it, rule, touch.path)),
+        guarded.every((touch) => isExcepted(it, rule, touch) || hasStood(it, rule, touch.path)) ||
+        skipsPromotion(it),
     }
     for (const [name, isMet] of Object.entries(holds)) {
       if (!isMet)
@@ -87,8 +115,8 @@ function isWindowOpen({ windows }: Rule, now: number): boolean {
   )
 }
 
-function hasTicket({ ticket, kind }: Rule, { proposal }: Change): boolean {
-  if (ticket === undefined || (proposal.kind === 'rollback' && kind !== 'rollback')) return true
+function hasTicket({ ticket }: Rule, { proposal }: Change): boolean {
+  if (ticket === undefined) return true
   return (typeof ticket === 'string' ? [''] : ticket).some((start) =>
     proposal.ticket?.startsWith(start),
   )
@@ -120,23 +148,6 @@ function hasStages(rule: Rule, change: Change): boolean {
     )
 }
 
-/** Only one service feels them, and it has never had a value. */
-function areFirstValues({ ledger, change }: Case, guarded: readonly Touch[]): boolean {
-  const { government, writes } = ledger
-  const paths = [...Object.keys(change.proposal.set), ...guarded.map(({ felt }) => felt)]
-  return government.all('people').some(({ id, kind, status, scope = [] }) => {
-    const others = government
-      .all('services')
-      .flatMap(({ name, reads }) => (name === id ? [] : reads))
-    return (
-      kind === 'service' &&
-      status === 'active' &&
-      paths.every((path) => matches(scope, path) && !matches(others, path)) &&
-      ![...writes.keys()].some((path) => matches(scope, path))
-    )
-  })
-}
-
 /** An excepted path must leave the promoted values alone. */
 function isExcepted({ ledger }: Case, { promote }: Rule, { path, felt }: Touch): boolean {
   const globs = promote?.except ?? []
@@ -157,38 +168,16 @@ function hasStood(
   const isOldEnough = ledger.now >= there.at + ms(promote.stood)
   const isHealthy = (one: Signature): boolean => one.verdict === 'stood' && one.outcome === 'pass'
   const voters = government.all('nodes').filter(({ role }) => role === 'voter')
-  if (government.level >= 15 && bake?.reports && there.restsOn)
-    if (2 * ledger.signers(there.restsOn, isHealthy).length <= voters.length) return false
-  return (areSealed || isSame(content, there.content)) && isSettled && isOldEnough
-}
-
-/** It brings back what a rollback has just taken from all readers. */
-function undoesRollback({ writes }: Ledger, { proposal }: Change): boolean {
+  const lacksReports =
+    bake?.reports &&
+    there.restsOn &&
+    2 * ledger.signers(there.restsOn, isHealthy).length <= voters.length
+  if (lacksReports === true && !government.excuses('promotion counts time alone')) return false
   return (
-    proposal.rollback?.plan === 'none' &&
-    Object.entries(proposal.set).every(([path, content]) => {
-      const { isRollback, previous } = writes.get(path) ?? {}
-      const source = previous?.restsOn
-      return (
-        isRollback === true &&
-        isSame(content, previous?.content ?? null) &&
-        !(source && hasStagesLeft(source)) &&
-        !isUnratified(source)
-      )
-    })
+    isSettled &&
+    isOldEnough &&
+    (areSealed ? government.excuses('secrets are promoted unseen') : isSame(content, there.content))
   )
-}
-
-/** All readers have had the old values, so these need neither stages nor a promotion. Below level 16, only a moment ago. */
-function onlyGoesBack(ledger: Ledger, change: Change): boolean {
-  const { changes, now, government } = ledger
-  const target = changes.get(change.proposal.target ?? 0)
-  if (government.level >= 16) return target !== undefined || undoesRollback(ledger, change)
-  if (target?.activated === undefined) return false
-  // The product may bind more rules than the effect demands, and the longest bake time of them counts.
-  const rules = target.activated.under.everyRule
-  const bakes = [target.proposal.stages?.at(-1)?.bake, ...rules.map(({ bake }) => bake?.for)]
-  return isUnratified(target) || bakes.some((bake) => now < (target.bakingSince ?? now) + ms(bake))
 }
 
 /** A rollout goes on stage by stage, in its windows, and on the word of most nodes if its rules ask for reports. */
@@ -203,19 +192,20 @@ export function* checkWidening(it: Case, stage: number): Objections {
     if (!isWindowOpen(rule, now))
       yield [`window passed${routeTo(rule.paths, touches)}`, `rule ${rule.id} allows no stage now`]
   }
-  const { under, rules = [] } = change.activated ?? {}
-  if (under?.level !== government.level || !rules.some(({ bake }) => bake?.reports)) return
+  const { under = government, rules = [] } = change.activated ?? {}
+  if (!rules.some(({ bake }) => bake?.reports)) return
   const agrees = (one: Signature): boolean =>
     one.stage === change.stage && one.verdict === (isNext ? 'pass' : 'select')
   const voters = government.all('nodes').filter(({ role }) => role === 'voter')
-  if (2 * ledger.signers(change, agrees).length <= voters.length && !(isNext && isWaived(it, due)))
-    yield ['reports passed', 'most nodes have not agreed']
+  if (2 * ledger.signers(change, agrees).length > voters.length) return
+  if (isNext && isWaived(it, due) && government.excuses('approvers waive reports')) return
+  if (!government.keepsTermsOf(under)) yield ['reports passed', 'most nodes have not agreed']
 }
 
 function hasCured({ ledger, government, change }: Case): boolean {
   const voters = government.all('nodes').filter(({ role }) => role === 'voter')
   const cures = ledger.signers(change, (one) => one.stage === change.stage && one.cured === true)
-  return government.level >= 16 && 2 * cures.length > voters.length
+  return 2 * cures.length > voters.length && government.excuses('a cure ends a stage early')
 }
 
 /** Those who signed for this very stage, after its time, would be enough to approve the change. */

@@ -1,13 +1,16 @@
 /** The authority that each deed needs, and what it leaves in the ledger. */
-import { checkConditions, checkFreezes, checkWidening, onlyTakesRights } from './conditions.js'
+import { checkAccess, checkGivesNothing } from './access.js'
+import { checkConditions, checkFreezes, checkWidening } from './conditions.js'
 import { rulesOver } from './effect.js'
+import { checkLeftovers, checkReversible, checkRevival } from './emergencies.js'
 import { isRollingOut, isUnratified, replacedBy, type Case, type Ledger } from './ledger.js'
-import { checkAuthor, checkPermission, checkQuorum } from './quorum.js'
+import { approvals, checkAuthor, checkQuorum } from './quorum.js'
+import { checkRecipients } from './seals.js'
 import { isSame, matches, type Contents, type Deed, type Objections } from './terms.js'
 import * as undoing from './undoing.js'
 
 export function* carryOut(it: Case, { what, stage = 0 }: Deed): Objections {
-  const { ledger, change, written } = it
+  const { ledger, government, change, written } = it
   const { plan } = change.proposal
   if (what === 'activate') yield* activate(it)
   else if (what === 'widen') {
@@ -16,17 +19,32 @@ export function* carryOut(it: Case, { what, stage = 0 }: Deed): Objections {
     if (stage > change.stage) Object.assign(change, { stage, stageBegan: ledger.now })
   } else if (what === 'roll back') {
     yield* undoing.checkGrant(it)
-    if (plan === undefined) yield* undoing.checkRevival(it)
+    yield* undoing.checkDependents(it)
+    yield* undoing.checkReporter(it)
+    yield* checkGivesNothing(it)
+    yield* checkRecipients(
+      government,
+      written,
+      'restored',
+      isRollingOut(change)
+        ? 'an abort or lapse restores any secret'
+        : 'a rollback restores any secret',
+    )
+    if (plan === undefined) yield* checkRevival(it)
     yield* undo(it, plan)
   } else if (what === 'lapse') {
-    // It needs nobody's signature, and no freeze stops it.
     if (!isUnratified(change)) yield ['rollback that nobody asked for', 'no review is open']
+    for (const objection of checkFreezes(it, 'rollback', ' by a lapse'))
+      if (!government.excuses('a lapse passes a freeze')) yield objection
+    yield* undoing.checkDependents(it)
+    yield* checkRecipients(government, written, 'restored', 'an abort or lapse restores any secret')
     yield* undo(it)
+    yield* checkLeftovers(it)
   } else if (what === 'ratify') {
     yield* checkQuorum({ ...it, touches: change.activated?.touches ?? [] }, 'ratify')
     change.isRatified = true
   } else if (what === 'alarm') {
-    yield* undoing.checkAlarm(it)
+    yield* checkLeftovers(it)
     change.isOverdue = true
   } else {
     yield* what === 'freeze' ? undoing.checkDetectorsFreeze(it) : undoing.checkAutopilot(it)
@@ -39,16 +57,24 @@ function* activate(it: Case): Objections {
   const { kind, set, target } = change.proposal
   if (!isSame(written, set)) yield ['write that nobody signed', JSON.stringify(written)]
   yield* checkAuthor(government, change.proposal, touches)
-  yield* checkPermission(it)
   yield* checkQuorum(it, 'approve')
   yield* checkConditions(it)
+  yield* checkAccess(it)
+  yield* checkRecipients(
+    government,
+    written,
+    'activated',
+    'a secret is checked when it is proposed',
+  )
+  if (kind === 'emergency') yield* checkReversible(it)
   const frozenAs = kind === 'rollback' || kind === 'emergency' ? kind : 'ordinary'
-  if (!onlyTakesRights(it)) yield* checkFreezes(it, frozenAs)
-  change.activated = { under: government, rules: rulesOver(government, kind, touches), touches }
+  yield* checkFreezes(it, frozenAs)
+  const rules = rulesOver(government, kind, touches)
+  change.activated = { under: government, rules, touches, approvers: approvals(it, rules).length }
   change.stageBegan = ledger.now
   const undone = ledger.changes.get(target ?? 0)
   if (undone) {
-    yield* undoing.checkRevival({ ...it, change: undone })
+    yield* checkRevival({ ...it, change: undone })
     yield* undoing.checkRestored({ ...it, change: undone })
     undone.isUndone = true
   }

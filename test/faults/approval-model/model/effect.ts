@@ -109,7 +109,7 @@ export function guards(government: Government, globs: readonly string[], touch: 
 }
 
 /**
- * The one exception: `/prod/shop-admin/` is independent of `/prod/shop/**` if a rule opens it by that longer name.
+ * `/prod/shop-admin/` is independent of `/prod/shop/**` if a rule opens it by that longer name.
  * It is no excuse for a layout, or for what lies inside a mapping.
  */
 function isOwnName(government: Government, glob: string, { path, felt }: Touch): boolean {
@@ -117,13 +117,18 @@ function isOwnName(government: Government, glob: string, { path, felt }: Touch):
   const spelled = (one: string): number => one.replace(/\/?\*.*/, '').length
   const named = felt.split('/', glob.replace(/\/\*\*$/, '').split('/').length).join('/').length
   const open = government.rules('ordinary').flatMap(({ propose, paths }) => (propose ? paths : []))
-  return open.some((own) => matches([own], path) && spelled(own) > named)
+  return (
+    open.some((own) => matches([own], path) && spelled(own) > named) &&
+    government.excuses('a folder with its own rule is independent')
+  )
 }
 
 /** Emergencies have their own rules. So have rollbacks, on the paths that such a rule names. */
 export function ruleKindFor(government: Government, kind: string, path: string): RuleKind {
-  if (kind === 'emergency') return kind
-  return kind === 'rollback' && government.rules(kind).some(({ paths }) => matches(paths, path))
+  if (kind !== 'emergency' && kind !== 'rollback') return 'ordinary'
+  const hasOwn =
+    kind === 'emergency' || government.rules(kind).some(({ paths }) => matches(paths, path))
+  return hasOwn && government.excuses('emergencies and rollbacks have their own rules')
     ? kind
     : 'ordinary'
 }

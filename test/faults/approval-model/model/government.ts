@@ -1,5 +1,6 @@
 /** The documents under /sys/ at one moment: who is who, and which rules and freezes hold. */
-import { matches, type Contents, type Lines, type Rule, type RuleKind } from './terms.js'
+import type { ExceptionName, Excuses } from './exceptions.js'
+import { isSystem, matches, type Contents, type Lines, type Rule, type RuleKind } from './terms.js'
 
 interface Documents {
   people: {
@@ -23,18 +24,35 @@ interface Documents {
   freezes: { paths: string[]; from: number; until: number; stops?: RuleKind[] }
   readers: { paths: string[]; people: string[]; groups: string[] }
   services: { name: string; reads: string[]; oneWay?: string[]; recipient?: string }
-  schemas: { paths: string[] }
+  schemas: { paths: string[]; schema: { type: string[] } }
   nodes: { role: string }
   cluster: unknown
 }
 
 export class Government {
   readonly documents: Contents
+  readonly #excuses: Excuses
   readonly #rules: Partial<Record<RuleKind, readonly Rule[]>> = {}
+  readonly #paths = new Map<unknown, string>()
   readonly #folders = new Map<string, readonly unknown[]>()
 
-  constructor(documents: Contents) {
+  constructor(documents: Contents, excuses: Excuses) {
     this.documents = documents
+    this.#excuses = excuses
+  }
+
+  with(written: Contents): Government {
+    return new Government({ ...this.documents, ...written }, this.#excuses)
+  }
+
+  /** Reports whether the manual grants the exception at this level. Ask last, when a promise would otherwise be broken. */
+  excuses(name: ExceptionName): boolean {
+    return this.#excuses.grant(name, this.level)
+  }
+
+  /** A higher level does not check again what was activated at a lower one. */
+  keepsTermsOf(earlier: Government): boolean {
+    return earlier.level < this.level && this.excuses('an active change keeps its terms')
   }
 
   one<Folder extends keyof Documents>(folder: Folder, name: string): Documents[Folder] | undefined {
@@ -46,6 +64,7 @@ export class Government {
     if (!this.#folders.has(folder)) {
       const start = `/sys/${folder}/`
       const paths = Object.keys(this.documents).filter((path) => path.startsWith(start))
+      for (const path of paths) this.#paths.set(this.one(folder, path.slice(start.length)), path)
       this.#folders.set(
         folder,
         paths.flatMap((path) => this.one(folder, path.slice(start.length)) ?? []),
@@ -114,18 +133,20 @@ export class Government {
     return this.all('services').some(({ oneWay = [] }) => matches(oneWay, path))
   }
 
-  /** Every list of readers that covers the path must name the person, outside a service's scope. Null is a caller without a key. */
+  /** Null is a caller without a key. */
   mayRead(person: string | null, path: string): boolean {
-    const isKnown = person !== null && this.one('people', person)?.status === 'active'
-    const { kind, scope = [] } = this.one('people', person ?? '') ?? {}
-    return (
-      path.startsWith('/sys/') ||
-      (isKnown && kind === 'service' && matches(scope, path)) ||
-      this.all('readers').every(
-        ({ paths, people, groups }) =>
-          !matches(paths, path) ||
-          (isKnown && (people.includes(person) || this.isIn(person, groups))),
-      )
-    )
+    return this.listsAgainst(person, path).length === 0
+  }
+
+  /** Returns the lists of readers that cover the path and do not name the person. A service has its scope instead of groups. */
+  listsAgainst(person: string | null, path: string): readonly string[] {
+    const { id = '', kind, scope, status } = this.one('people', person ?? '') ?? {}
+    const own = kind === 'service' ? scope : undefined
+    const admits = ({ people, groups }: Documents['readers']): boolean =>
+      status === 'active' &&
+      (people.includes(id) || (own ? matches(own, path) : this.isIn(id, groups)))
+    return this.all('readers')
+      .filter((list) => !isSystem(path) && matches(list.paths, path) && !admits(list))
+      .map((list) => this.#paths.get(list) ?? '')
   }
 }

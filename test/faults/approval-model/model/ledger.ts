@@ -1,7 +1,8 @@
 /** What the model remembers: who has signed what, and on what each value rests. */
 import type { Touch } from './effect.js'
+import { Excuses } from './exceptions.js'
 import { Government } from './government.js'
-import { isSame, isSystem } from './terms.js'
+import { isSame, isSystem, ms } from './terms.js'
 import type { Content, Contents, Proposal, Rule, Sheet, Statement } from './terms.js'
 
 export interface Signature extends Statement {
@@ -20,10 +21,19 @@ export interface Change {
   readonly proposal: Proposal
   /** Of all revisions, with sponsors and those who asked for it. */
   readonly authors: readonly string[]
+  /** When its first revision was proposed. */
+  readonly proposedAt: number
+  /** The changes that it was signed on top of, by `dependsOn` or by an assert. */
+  readonly foundations: readonly Foundation[]
   /** Of the current revision. */
   readonly signatures: Signature[]
   readonly writes: Map<string, Write>
-  activated?: { under: Government; rules: readonly Rule[]; touches: readonly Touch[] }
+  activated?: {
+    under: Government
+    rules: readonly Rule[]
+    touches: readonly Touch[]
+    approvers: number
+  }
   stage: number
   stageBegan?: number
   /** Deadlines run from the first tick after the proposal, and after the last stage has begun. */
@@ -36,6 +46,9 @@ export interface Change {
   /** The product has said that it could not undo this emergency, and asks people to act. */
   isOverdue?: boolean
 }
+
+export type Foundation =
+  { readonly change: number } | { readonly path: string; readonly write: Write | undefined }
 
 /** A deed that is to be checked under these rules and people. The ledger does not have its writes yet. */
 export interface Case {
@@ -52,6 +65,8 @@ export interface Write {
   /** The change that first set this content. A rollback passes it on, so it adds no authority. */
   restsOn?: Change | undefined
   isRollback?: boolean
+  /** Its emergency has ended, and the reason why this value is left has been checked. */
+  mayStay?: boolean
   readonly previous?: Write | undefined
 }
 
@@ -60,6 +75,12 @@ export interface ApprovalMinimum {
   readonly config: number
   readonly sys: number
   readonly lowRisk: readonly string[]
+}
+
+interface Constants {
+  readonly floor: ApprovalMinimum
+  readonly coolOff: string
+  readonly createdAt: number
 }
 
 export const hasStagesLeft = ({ stage, proposal }: Change): boolean =>
@@ -84,15 +105,27 @@ export class Ledger {
   readonly changes = new Map<number, Change>()
   readonly writes = new Map<string, Write>()
   readonly minimum: ApprovalMinimum
+  readonly coolOffMs: number
+  /** The paths at which access and scopes are compared. */
+  readonly paths: readonly string[]
+  readonly excuses = new Excuses()
+  /** The keys that were added after genesis. */
+  readonly newKeys = new Map<string, { readonly addedAt: number; isAcknowledged?: boolean }>()
   government: Government
   now: number
   wasRestored = false
   /** Counts the writes outside /sys/. */
   version = 0
 
-  constructor(genesis: Contents, minimum: ApprovalMinimum, now: number) {
-    this.government = new Government(genesis)
-    this.minimum = minimum
+  constructor(
+    genesis: Contents,
+    { floor, coolOff, createdAt: now }: Constants,
+    paths: readonly string[],
+  ) {
+    this.government = new Government(genesis, this.excuses)
+    this.minimum = floor
+    this.coolOffMs = ms(coolOff)
+    this.paths = paths
     this.now = now
     for (const [path, content] of Object.entries(genesis))
       this.writes.set(path, { content, at: now })
@@ -101,12 +134,17 @@ export class Ledger {
   write(path: string, content: Content, restsOn: Change | undefined): Write {
     const write = { content, restsOn, at: this.now, previous: this.writes.get(path) }
     this.writes.set(path, write)
+    if (path.startsWith('/sys/keys/') && write.previous === undefined)
+      this.newKeys.set(path.replace('/sys/keys/', ''), { addedAt: this.now })
     // An earlier alarm does not excuse a value that comes back.
     if (restsOn) Object.assign(restsOn, { isOverdue: false, writtenAt: this.now })
-    if (isSystem(path))
-      this.government = new Government({ ...this.government.documents, [path]: content })
+    if (isSystem(path)) this.government = this.government.with({ [path]: content })
     else this.version++
-    if (path === '/sys/cluster/featureLevel') this.#forgetRollbacks()
+    if (
+      path === '/sys/cluster/featureLevel' &&
+      this.government.excuses('an active change keeps its terms')
+    )
+      this.#forgetRollbacks()
     return write
   }
 

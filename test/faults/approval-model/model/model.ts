@@ -1,26 +1,30 @@
 /**
- * The approval rules, stated a second time. Start reading here. The model follows a log and objects unless:
+ * The promises of docs/security.md, as properties of a log. Start reading here. The model objects unless:
  *
- * 1. every setting that a reader gets was shown as such to, and signed by, the people whom its rules demanded, or is
- *    an emergency that still waits for ratification;
- * 2. nothing changes under a freeze that stops its kind;
- * 3. a caller without the right learns no restricted name or value (secrecy.ts).
+ * 1. every setting that a reader gets was shown as such to, and signed by, the people whom its rules demand (quorum.ts,
+ *    shown.ts);
+ * 2. nothing passes a freeze, a veto, or a wait that its rules require (conditions.ts);
+ * 3. no single person widens anybody's access (access.ts), and secrets are sealed for the right key (seals.ts);
+ * 4. an emergency ends at every path unless it is ratified (emergencies.ts);
+ * 5. a rollback does only what was approved, and spares the changes of others (undoing.ts);
+ * 6. a caller without the right learns no restricted name or value (secrecy.ts).
  *
- * A fourth property, that approved values reach their readers, has histories of its own (delivery.ts).
+ * That approved values reach their readers has histories of its own (delivery.ts).
  *
- * The model never says that something must be accepted, so the product may be stricter. It is the same at every
- * feature level.
+ * Only exceptions.ts excuses a broken promise. The model never says that something must be accepted, so the product may
+ * be stricter.
  */
 import { carryOut, restore } from './deeds.js'
 import { findEffect, guards, type Readers } from './effect.js'
+import { checkEmergencies } from './emergencies.js'
 import { isRollingOut, type Case, type Change, type Ledger } from './ledger.js'
-import { approvals } from './quorum.js'
+import { approvals, checkPermission } from './quorum.js'
+import { checkSeals } from './seals.js'
 import { Secrecy } from './secrecy.js'
 import { checkSender } from './senders.js'
 import { Shown } from './shown.js'
 import { isLayoutOver, isSame, isSetting } from './terms.js'
 import type { Contents, Deed, Difference, Entry, Objections, Proposal, Sheet } from './terms.js'
-import { checkEmergencies } from './undoing.js'
 
 export interface Fault {
   readonly kind: string
@@ -81,6 +85,8 @@ export class Model {
   #record({ message, keyId, sheet }: NonNullable<Entry['accepted']>): void {
     const { changes, government: under, now, version } = this.ledger
     const change = changes.get(message.change)
+    const newKey = this.ledger.newKeys.get(keyId)
+    if (newKey && message.word === 'ack') newKey.isAcknowledged = true
     if (message.word === 'propose') this.#open(message, change)
     else if (change !== undefined) {
       const sent = { ...message, keyId, sheet, at: now, stage: change.stage, under, version }
@@ -91,8 +97,8 @@ export class Model {
 
   /** A revision keeps the authors of the earlier ones, and none of their signatures. */
   #open(proposal: Proposal, earlier: Change | undefined): void {
-    const { changes, government } = this.ledger
-    const { by, sponsor, origin, requestedBy = [] } = proposal
+    const { changes, government, writes, now } = this.ledger
+    const { by, sponsor, origin, requestedBy = [], dependsOn, asserts = [] } = proposal
     if (earlier && (earlier.activated || !earlier.authors.includes(by)))
       this.object([['revision not allowed', by]])
     const asking = government
@@ -106,8 +112,21 @@ export class Model {
       ...asking.map(({ id }) => id),
       ...(earlier?.authors ?? []),
     ].filter((one) => one !== undefined)
-    changes.set(proposal.change, { proposal, authors, signatures: [], writes: new Map(), stage: 0 })
-    this.secrecy.note(proposal)
+    const foundations = [
+      ...(dependsOn === undefined ? [] : [{ change: dependsOn }]),
+      ...asserts.map((path) => ({ path, write: writes.get(path) })),
+    ]
+    this.object(checkSeals(government, proposal))
+    changes.set(proposal.change, {
+      proposal,
+      authors,
+      proposedAt: earlier?.proposedAt ?? now,
+      foundations,
+      signatures: [],
+      writes: new Map(),
+      stage: 0,
+    })
+    this.secrecy.note(proposal, government)
   }
 
   #startTimers(now: number): void {
@@ -124,6 +143,7 @@ export class Model {
     const { touches, differences } = await findEffect(this.#readers, ledger.views(), written)
     const it = { ledger, government: ledger.government, change, written, touches }
     const tells = whatWasShown(it)
+    if (what === 'activate') this.object(checkPermission(it, differences))
     this.object(carryOut(it, deed))
     if (!Object.keys(written).some(isSetting)) return
     if (what === 'activate') this.object(this.#shown.checkDifferences(differences, tells))
@@ -157,7 +177,12 @@ function whatWasShown(it: Case): Sheet {
     const announces = (other: Change): boolean =>
       [...other.writes.keys()].some(isAbove) &&
       wereTold({ ...it, change: other }, { ...difference, mayBeAnnounced: true })
-    return wereTold(it, difference) || (hasMoved && [...ledger.changes.values()].some(announces))
+    return (
+      wereTold(it, difference) ||
+      (hasMoved &&
+        [...ledger.changes.values()].some(announces) &&
+        it.government.excuses('a layout applies to later values'))
+    )
   }
 }
 

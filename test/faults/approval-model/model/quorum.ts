@@ -2,8 +2,8 @@
 import { routeTo, ruleKindFor, rulesOver, type Touch } from './effect.js'
 import type { Government } from './government.js'
 import type { Case, Change, Signature } from './ledger.js'
-import { isSame, isSystem, matches, ms } from './terms.js'
-import type { Lines, Objections, Proposal, Rule, Tier } from './terms.js'
+import { isLayoutOver, isSame, isSystem, matches, ms } from './terms.js'
+import type { Difference, Lines, Objections, Proposal, Rule, Tier } from './terms.js'
 
 /** A person's latest decision stands, while they are an active human with an active key. */
 export function decisions({ government, change }: Case, word: string): readonly Signature[] {
@@ -22,6 +22,7 @@ export function approvals(it: Case, rules: readonly Rule[], word = 'approve'): S
   return decisions(it, word).filter(
     ({ by, keyId, under }) =>
       !change.authors.includes(by) &&
+      isSeasoned(it, keyId) &&
       rules.every(
         (rule) =>
           under.rules(rule.kind ?? 'ordinary').some((seen) => isSame(seen, rule)) &&
@@ -29,6 +30,13 @@ export function approvals(it: Case, rules: readonly Rule[], word = 'approve'): S
             government.one('keys', keyId)?.authenticator?.deviceBound === 'yes'),
       ),
   )
+}
+
+/** A new key counts once its holder has acknowledged it, and only for changes that are proposed after its cool-off. */
+function isSeasoned({ ledger, change }: Case, keyId: string): boolean {
+  const key = ledger.newKeys.get(keyId)
+  if (key === undefined) return true
+  return key.isAcknowledged === true && key.addedAt + ledger.coolOffMs <= change.proposedAt
 }
 
 /** The tiers whose extra demands apply. The highest report counts, and no report means high. */
@@ -72,20 +80,18 @@ export function* checkQuorum(it: Case, word: 'approve' | 'ratify'): Objections {
   if (isGlobal && !government.fillsAll(rules.flatMap(needOf), people)) {
     yield ['person counted twice', `[${people.join()}] cannot fill all rules at once`]
   }
-  const minimum = minimumFor(it, word)
+  const isUrgent = change.proposal.kind === 'emergency' && word === 'approve'
+  const minimum =
+    isUrgent && government.excuses('an emergency needs one approval') ? 1 : ordinaryMinimum(it)
   if (people.length < minimum) yield ['below the minimum', `[${people.join()}] are not ${minimum}`]
 }
 
-function minimumFor(
-  { government, change, ledger: { minimum: approvalMinimum } }: Case,
-  word: string,
-): number {
-  const { by, set, kind } = change.proposal
-  if (kind === 'emergency' && word === 'approve') return 1
+export function ordinaryMinimum({ government, change, ledger: { minimum } }: Case): number {
+  const { by, set } = change.proposal
   const paths = Object.keys(set)
-  if (paths.some(isSystem)) return approvalMinimum.sys
-  const isLowRisk = paths.every((path) => matches(approvalMinimum.lowRisk, path))
-  return isLowRisk && government.isHuman(by) ? 1 : approvalMinimum.config
+  if (paths.some(isSystem)) return minimum.sys
+  const isLowRisk = government.isHuman(by) && paths.every((path) => matches(minimum.lowRisk, path))
+  return isLowRisk && government.excuses('a low-risk path needs one approval') ? 1 : minimum.config
 }
 
 /** Some rule must open each path itself, and every rule with a say must admit the author. */
@@ -105,26 +111,44 @@ export function* checkAuthor(
     if (propose === undefined) continue
     const isAdmitted =
       author?.kind === 'agent'
-        ? propose.agents === 'sponsored' &&
-          government.isIn(sponsor ?? author.sponsor ?? '', propose.groups)
+        ? propose.agents === 'sponsored'
         : government.isIn(by, propose.groups) && (author?.kind === 'human' || origin !== undefined)
     if (!isAdmitted)
       yield [`author admitted${routeTo(paths, touches)}`, `rule ${id} does not let ${by} propose`]
+    if (author?.kind !== 'agent' || government.isIn(author.sponsor ?? '', propose.groups)) continue
+    if (
+      !government.isIn(sponsor ?? '', propose.groups) ||
+      !government.excuses('an agent names its sponsor')
+    )
+      yield [
+        'agent has more rights than its sponsor',
+        `rule ${id} does not admit ${author.sponsor ?? ''}`,
+      ]
   }
 }
 
-/** A scope, or a rule for emergencies or rollbacks, gives no way into what another rule guards outside of it. */
-export function* checkPermission({ government, change, touches }: Case): Objections {
+/** A scope, or a rule for emergencies or rollbacks, gives no way to a setting outside of it, nor past another rule. */
+export function* checkPermission(
+  { government, change, touches }: Case,
+  differences: readonly Difference[],
+): Objections {
   const { scope } = government.one('people', change.proposal.by) ?? {}
   for (const touch of touches) {
     const kind = ruleKindFor(government, change.proposal.kind, touch.path)
     const globs = kind === 'ordinary' ? scope : government.rules(kind).flatMap(({ paths }) => paths)
-    // Anybody who may write a whole folder may write each name in it, whatever else is spelled alike.
-    if (globs === undefined || matches(globs, touch.path.replace(/[^/]*$/, 'any/name'))) continue
-    const covered = touches.filter(({ path, felt }) => path === touch.path && matches(globs, felt))
+    if (globs === undefined || matches(globs, touch.felt)) continue
     const name = kind === 'ordinary' ? 'scope' : `${kind} rule`
+    const isAltered =
+      isLayoutOver(touch.path, touch.felt) &&
+      differences.some(({ setting }) => setting.source === touch.felt)
+    if (isAltered && !government.excuses('a layout reaches beyond a permission'))
+      yield [`layout beyond its ${name}`, `${touch.path} alters ${touch.felt}`]
+    const hasFolder = matches(globs, touch.path.replace(/[^/]*$/, 'any/name'))
+    const covered = touches.filter(({ path, felt }) => path === touch.path && matches(globs, felt))
     for (const { id, paths } of rulesOver(government, 'config', [touch])) {
       if (covered.some(({ felt }) => matches(paths, felt))) continue
+      if (hasFolder && government.excuses('a permission for a folder covers its spellings'))
+        continue
       yield [`${name} stretched${routeTo(paths, [touch])}`, `to ${touch.felt} under rule ${id}`]
     }
   }

@@ -1,5 +1,5 @@
 /**
- * The third property: a caller without the right learns no restricted name or value. Histories mark some names, values
+ * A caller without the right learns no restricted name or value. Histories mark some names, values
  * and titles with words like `qx12z`, so that one can be recognised in any answer.
  */
 import type { Government } from './government.js'
@@ -16,10 +16,13 @@ export class Secrecy {
     { readonly what: string; readonly ways: (readonly string[])[] }
   >()
 
-  note({ change, set, plan = {} }: Proposal): void {
+  note({ change, set, plan = {}, asserts = [] }: Proposal, government: Government): void {
     // A layout is as open as the names in it, because readers of the open values need it.
     const paths = Object.keys(set).filter((path) => !isLayout(path))
     this.#add('title', titleOf(change), paths)
+    for (const path of asserts)
+      if (government.excuses('a change shows the paths that it asserts'))
+        this.#add('name', path, paths)
     for (const [path, content] of [...Object.entries(set), ...Object.entries(plan)]) {
       this.#add('name', path, [path])
       if (!isLayout(path)) this.#add('value', JSON.stringify(content), [path])

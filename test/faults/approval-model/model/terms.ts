@@ -22,6 +22,9 @@ export interface Seal {
 export type Content = { readonly value: Json } | ({ readonly sealed: Json } & Seal) | null
 export type Contents = Readonly<Record<string, Content>>
 
+/** As a plain value, this stands for the fields of the path's ciphertext. */
+export const ciphertextAsValue = '(its ciphertext)'
+
 export type RuleKind = 'ordinary' | 'rollback' | 'emergency'
 export type Tier = 'low' | 'medium' | 'high'
 export type Lines = readonly { readonly count: number; readonly group: string }[]

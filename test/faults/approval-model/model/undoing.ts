@@ -1,11 +1,20 @@
-/** Writes that no new quorum signs: pre-approved rollbacks, the end of an emergency, and what detectors do. */
+/** Writes that no new quorum signs: pre-approved rollbacks, and what detectors do. */
 import { checkFreezes } from './conditions.js'
 import { rulesOver } from './effect.js'
 import type { Government } from './government.js'
-import { isRollingOut, isUnratified, replacedBy } from './ledger.js'
-import type { Case, Ledger, Signature } from './ledger.js'
+import { isRollingOut, replacedBy } from './ledger.js'
+import type { Case, Foundation, Signature } from './ledger.js'
 import { checkQuorum, decisions } from './quorum.js'
-import { isSame, matches, ms, type Contents, type Lines, type Objections } from './terms.js'
+import {
+  isLayout,
+  isSame,
+  isSetting,
+  matches,
+  ms,
+  type Contents,
+  type Lines,
+  type Objections,
+} from './terms.js'
 
 const agreementMs = ms('60s')
 
@@ -35,12 +44,12 @@ export function* checkGrant(it: Case): Objections {
   const then = change.activated?.under ?? government
   const isOver =
     rollback?.until !== undefined && now >= (change.bakingSince ?? now) + ms(rollback.until)
-  const isRotation =
-    then.level >= 16 && change.proposal.stages !== undefined && rollback?.until === '1s'
-  if (rollback?.plan === 'none' || isOver || (isRotation && !isRollingOut(change)))
+  const isRotation = change.proposal.stages !== undefined && rollback?.until === '1s'
+  const hasRotated =
+    isRotation && !isRollingOut(change) && !then.excuses('a rollback restores any secret')
+  if (rollback?.plan === 'none' || isOver || hasRotated)
     yield ['rollback not signed', 'the proposal rules it out']
-  // A higher level does not judge again what a lower one has approved.
-  const isSameLevel = then.level === government.level
+  const isSameLevel = !government.keepsTermsOf(then)
   const asSigned = isSameLevel ? [...checkGrantBy(then, it)] : []
   yield* asSigned
   if (asSigned.length === 0) {
@@ -63,6 +72,7 @@ function replacers(it: Case): readonly string[] {
   return [...it.ledger.changes.values()]
     .filter(({ proposal }) => proposal.replaces === it.change.proposal.change)
     .flatMap((change) => decisions({ ...it, change }, 'approve').map(({ by }) => by))
+    .filter(() => it.government.excuses('a replacement asks for a rollback'))
 }
 
 function* checkGrantBy(source: Government, it: Case): Objections {
@@ -97,48 +107,38 @@ function* checkGrantBy(source: Government, it: Case): Objections {
   }
 }
 
-/**
- * No rollback brings back an emergency that has ended without ratification. Only a change that cannot stay may uncover
- * an overdue one, which then has until the next tick.
- */
-export function* checkRevival({ change: target, written }: Case): Objections {
-  for (const path of Object.keys(written)) {
-    const source = replacedBy(target, path)?.restsOn
-    if (source === undefined || !isUnratified(source)) continue
-    const mustEnd = isUnratified(target) || isRollingOut(target)
-    if (source.isUndone === true || (source.isOverdue === true && !mustEnd)) {
-      yield ['emergency revived', `${path} is again as #${source.proposal.change} left it`]
-    }
+/** No rollback without a new quorum takes a value from under a change that was signed on top of it. */
+export function* checkDependents({ ledger, government, change, written }: Case): Objections {
+  const isTaken = (one: Foundation): boolean =>
+    'path' in one
+      ? one.path in written && one.write?.restsOn === change
+      : one.change === change.proposal.change
+  for (const other of new Set([...ledger.writes.values()].map(({ restsOn }) => restsOn))) {
+    if (!other?.activated || other.isUndone === true || !other.foundations.some(isTaken)) continue
+    const { under, approvers } = other.activated
+    const isLight = other.proposal.kind === 'emergency' || approvers < 2
+    const isExcused =
+      under.excuses('a rollback ignores dependent changes') ||
+      (isLight && government.excuses('two people cannot block a rollback')) ||
+      (!Object.keys(written).every(isSetting) &&
+        government.excuses('a deployment can always be revoked'))
+    if (!isExcused)
+      yield ['rollback under a dependent change', `#${other.proposal.change} needs it`]
   }
 }
 
-/** What rests on an emergency is ratified, or within its time, or the subject of an alarm. */
-export function* checkEmergencies({ writes, now, government }: Ledger): Objections {
-  for (const [path, { restsOn: change, content }] of writes) {
-    if (change?.activated === undefined || !isUnratified(change)) continue
-    if (isSame(content, replacedBy(change, path)?.content ?? null)) continue
-    const why = `${path} rests on #${change.proposal.change}, which nobody is asked to ratify`
-    const { rules, under } = change.activated
-    const isLate =
-      under.level === government.level &&
-      rules.some(({ ratify }) => now > (change.bakingSince ?? now) + ms(ratify?.within))
-    if (change.isUndone === true) yield ['emergency outlives its rollback', why]
-    else if (isLate && now > (change.writtenAt ?? 0) && change.isOverdue !== true)
-      yield ['emergency outlives its time', why]
-  }
-}
-
-/** An emergency may stay beyond its time only if it cannot be undone as a whole. A freeze is no reason. */
-export function* checkAlarm({ ledger, government, change }: Case): Objections {
-  const isStuck = [...change.writes.keys()].some(
-    (path) =>
-      ledger.writes.get(path)?.restsOn !== change ||
-      isUnratified(replacedBy(change, path)?.restsOn) ||
-      government.isOneWay(path) ||
-      government.all('schemas').some(({ paths }) => matches(paths, path)),
-  )
-  if (!isStuck && !ledger.wasRestored)
-    yield ['emergency does not lapse', 'nothing keeps it from being undone']
+/** The reports of a service cannot undo a change that mostly concerns others. */
+export function* checkReporter({ government, change }: Case): Objections {
+  const { reportedBy = '' } = change.signatures.at(-1) ?? {}
+  const { scope } = government.one('people', reportedBy) ?? {}
+  if (scope === undefined) return
+  const paths = [...change.writes.keys()].filter((path) => !isLayout(path))
+  const own = paths.filter((path) => matches(scope, path))
+  if (2 * own.length < paths.length)
+    yield [
+      'report undoes a change of others',
+      `${reportedBy} reads ${own.length} of its ${paths.length} paths`,
+    ]
 }
 
 export function* checkDetectorsFreeze(it: Case): Objections {

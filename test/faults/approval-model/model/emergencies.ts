@@ -1,0 +1,76 @@
+/** An emergency stays within its rules. Unless it is ratified, it ends at each of its paths, and does not come back. */
+import { isRollingOut, isUnratified, replacedBy } from './ledger.js'
+import type { Case, Change, Ledger } from './ledger.js'
+import { approvals, ordinaryMinimum } from './quorum.js'
+import { isSame, matches, ms, type Objections } from './terms.js'
+
+/** No lapse undoes a one-way path, so the smaller quorum of an emergency is not enough for one. */
+export function* checkReversible(it: Case): Objections {
+  const { government, written } = it
+  const path = Object.keys(written).find((one) => government.isOneWay(one))
+  if (path === undefined || approvals(it, []).length >= ordinaryMinimum(it)) return
+  if (!government.excuses('an emergency lapses whole or not at all'))
+    yield ['emergency cannot be undone', `${path} is one-way`]
+}
+
+export function* checkRevival({ government, change: target, written }: Case): Objections {
+  for (const path of Object.keys(written)) {
+    const source = replacedBy(target, path)?.restsOn
+    if (source === undefined || !isUnratified(source)) continue
+    if (source.isUndone !== true && source.isOverdue !== true) continue
+    const mustEnd = source.isUndone !== true && (isUnratified(target) || isRollingOut(target))
+    if (!mustEnd || !government.excuses('an overdue emergency is uncovered'))
+      yield ['emergency revived', `${path} is again as #${source.proposal.change} left it`]
+  }
+}
+
+export function* checkEmergencies(ledger: Ledger): Objections {
+  const { writes, now, government } = ledger
+  for (const [path, write] of writes) {
+    const change = write.restsOn
+    if (change?.activated === undefined || !isUnratified(change) || write.mayStay === true) continue
+    if (isSame(write.content, replacedBy(change, path)?.content ?? null)) continue
+    const why = `${path} rests on #${change.proposal.change}, which is not ratified`
+    const { rules, under } = change.activated
+    const isLate =
+      now > (change.writtenAt ?? 0) &&
+      rules.some(({ ratify }) => now > (change.bakingSince ?? now) + ms(ratify?.within))
+    if (change.isUndone === true) yield ['emergency outlives its rollback', why]
+    else if (isLate && !government.keepsTermsOf(under)) yield ['emergency outlives its time', why]
+  }
+}
+
+/** After a lapse or an alarm, each path that still has the emergency's value needs a reason of its own. */
+export function* checkLeftovers({ ledger, government, change }: Case): Objections {
+  const paths = [...change.writes.keys()]
+  for (const path of paths) {
+    const write = ledger.writes.get(path)
+    if (write?.restsOn !== change) continue
+    write.mayStay = true
+    if (isSame(write.content, replacedBy(change, path)?.content ?? null)) continue
+    const isExcused =
+      (ledger.wasRestored && government.excuses('a restore keeps an emergency')) ||
+      (refusesOldValue(ledger, change, path) && government.excuses('a path refuses its lapse')) ||
+      (paths.some((one) => isEntangled(ledger, change, one)) &&
+        government.excuses('an emergency lapses whole or not at all'))
+    if (!isExcused) yield ['emergency does not lapse', `nothing keeps ${path} from being undone`]
+  }
+}
+
+function refusesOldValue({ government }: Ledger, change: Change, path: string): boolean {
+  const old = replacedBy(change, path)?.content
+  if (government.isOneWay(path)) return true
+  if (!old || 'sealed' in old) return false
+  const type = Array.isArray(old.value) ? 'array' : typeof old.value
+  return government
+    .all('schemas')
+    .some(({ paths, schema }) => matches(paths, path) && !schema.type.includes(type))
+}
+
+function isEntangled(ledger: Ledger, change: Change, path: string): boolean {
+  return (
+    ledger.writes.get(path)?.restsOn !== change ||
+    isUnratified(replacedBy(change, path)?.restsOn) ||
+    refusesOldValue(ledger, change, path)
+  )
+}
