@@ -38,6 +38,7 @@ export {
   failureOf,
   filterEach,
   hasLasted,
+  isEvidence,
   lackOf,
   lacksUnit,
   reportersOf,
@@ -93,9 +94,9 @@ export {
   recoveredWithinMs,
 } from './units/accidents.js'
 export { namesForServices } from './units/coverage.js'
-export { curedAfterMs, isCure } from './units/cure.js'
+export { curedAfterMs, isCure, isCured } from './units/cure.js'
 export { findOutsideCauses, reportedServiceOf, type OutsideCause } from './units/outside-causes.js'
-export { usualApplied } from './units/progress.js'
+export { isOutweighed, type Register } from './units/weight.js'
 export {
   announcedMs,
   queueKeyOf,
@@ -104,4 +105,4 @@ export {
   type Queue,
   type QueuedChange,
 } from './units/queue.js'
-export { isRestartDue, serviceOf } from './units/own-labels.js'
+export { isRestartDue, isWaiting, serviceOf } from './units/own-labels.js'

@@ -9,7 +9,9 @@ import {
   type Id,
   type LearnedAction,
   type Path,
+  type ProposeBody,
   type Revision,
+  type ServiceRecord,
 } from '../approval/index.js'
 import { definedFields } from '../base/defined-fields.js'
 import type { Refusal } from '../base/errors.js'
@@ -33,6 +35,8 @@ import { blockedByChecks } from './changes/checks-view.js'
 import type { Command } from '../state-machine/commands.js'
 import { lostRevisions } from './epoch-document.js'
 import { possibleSources, recordedSource, type RecordedSource } from './changes/sources.js'
+import { firstValuesIn, isInEmptyScope, type FirstValues } from './changes/first-values.js'
+import { listServices } from './services.js'
 import { deliveredChange, deliveredChanges, type DeliveredChange } from './changes/deliveries.js'
 import { explainRefusal } from './changes/explain.js'
 import { firstWrites, type FirstWrites } from './changes/first-writes.js'
@@ -182,6 +186,11 @@ export interface MachineReads {
   delivered(changeId: Hex16): DeliveredChange | undefined
   /** Returns the running rollouts and the changes last activated or rolled back, in order of activation. */
   deliveries(): readonly DeliveredChange[]
+  services(): readonly ServiceRecord[]
+  /** True if the path is in a folder of a service's scope in which nothing was ever written. */
+  isInEmptyScope(path: string): boolean
+  /** Returns undefined unless the proposal has no stages, and holds the first values of a service. */
+  firstValues(body: ProposeBody): FirstValues | undefined
   possibleSources(): ReadonlyMap<Hex16, Revision>
   recordedSource(changeId: Hex16): RecordedSource | undefined
   /** Returns the documents about services that are old enough for blame to rely on. */
@@ -261,6 +270,9 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
     live: () => liveChanges(current()),
     delivered: (changeId) => deliveredChange(current(), changeId),
     deliveries: () => deliveredChanges(current()),
+    services: () => listServices(current().state),
+    isInEmptyScope: (path) => isInEmptyScope(current().state, path),
+    firstValues: (body) => firstValuesIn(current().state, body),
     possibleSources: () => possibleSources(current()),
     recordedSource: (changeId) => recordedSource(current(), changeId),
     settledServices: () => settledServices(current()),

@@ -5,6 +5,7 @@ import { recordClaimed } from './record-claimed-at-16.js'
 import { otherClientData } from '../signing/client-data-forms.js'
 import { recordEnded } from './record-ended-at-16.js'
 import { recordFederated } from './record-federated.js'
+import { recordFirstValues } from './record-first-values-at-16.js'
 import { recordFoundedAtFifteen } from './record-founded-at-15.js'
 import { recordGate } from './record-gate-at-16.js'
 import { recordLevelOne } from './record-level-1.js'
@@ -47,6 +48,7 @@ const logs = {
   'level-14': recordLevelFourteen,
   'zoned-at-14': recordZoned,
   'founded-at-15': recordFoundedAtFifteen,
+  'first-values-at-16': recordFirstValues,
   'level-15': recordLevelFifteen,
   'gate-at-16': recordGate,
   'level-16': recordLevelSixteen,

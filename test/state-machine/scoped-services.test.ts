@@ -141,6 +141,34 @@ await t.test(
   },
 )
 
+await t.test('the values around its folder show whether others may read it', async (t) => {
+  const rows: readonly (readonly [earlier: string, first: string, isFirst: boolean])[] = [
+    ['/prod/web/limit', '/prod/web/DB/HOST', false],
+    ['/prod/web/http/limit', '/prod/web/DB/HOST', false],
+    ['/prod/region', '/prod/shop/a', false],
+    ['/prod/shop-db/port', '/prod/shop/db.port', false],
+    ['/prod/shop-db/port', '/prod/shop/DB', false],
+    ['/prod/shop/db', '/prod/shop-db/port', false],
+    ['/prod/web/limit', '/prod/DEFAULT/limit', false],
+    ['/prod/shop-db/port', '/prod/shop/port', true],
+    ['/prod/shop/port', '/prod/shop-db/port', true],
+    ['/prod/web/limit', '/prod/shop/limit', true],
+    ['/prod/eu/till/limit', '/prod/eu/shop/limit', true],
+    ['/staging/region', '/prod/shop/a', true],
+  ]
+  const till = json(person('till', { kind: 'service', scope: ['/prod/eu/till/**'] }))
+  for (const [earlier, first, isFirst] of rows) {
+    const outcomes = [15, 16].map((level) => {
+      const harness = cluster(level)
+      harness.carry({ by: 'alice', set: { '/sys/people/till': till } }, approvers)
+      harness.carry({ by: 'alice', set: { [earlier]: 1 }, stages }, approvers)
+      harness.carry(joiningShop(harness, { scope: [first.replace(/[^/]+$/, '**')] }), approvers)
+      return tried(harness, { [first]: 1 })
+    })
+    t.same(outcomes, ['OPEN', isFirst ? 'OPEN' : 'STAGES_REQUIRED'], `${first} after ${earlier}`)
+  }
+})
+
 await t.test('failing units roll back later values, but not the first', async (t) => {
   const bake = { for: '15m', reports: { from: ['operators'] } }
   const harness = withShop(cluster(15, withRollouts({ ...undoable, bake })))

@@ -121,6 +121,8 @@ export const features = {
   lateRollbacks: 16,
   /** A change with stages can give up its rollback from the last stage on. */
   rotations: 16,
+  /** Values are not the first of a service if the settings around its folder show that others may read them. */
+  unreadFirstValues: 16,
 } as const
 
 export type Feature = keyof typeof features

@@ -140,7 +140,7 @@ export async function proposeByReaders(
     const title = `${givenTitle ?? request.promoted?.title ?? ''}${place}`
     return composeChange(
       client,
-      { ...request, ops: some, ...(groups.length > 1 && { title }) },
+      { ...request, ops: some, ...(groups.length > 1 && { title, isOneOfSeveral: true }) },
       author,
     )
   })

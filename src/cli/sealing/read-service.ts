@@ -20,10 +20,7 @@ export async function readService(
 }
 
 /** Returns the services that were invited to read this path or prefix. A document that only lists it in `reads` gets no secrets. */
-export async function findOwners(
-  client: CountersignClient,
-  place: string,
-): Promise<readonly string[]> {
+async function findOwners(client: CountersignClient, place: string): Promise<readonly string[]> {
   const { value: entries } = await client.list('/sys/people/')
   return entries
     .map(({ content }) => valueOf(content) as unknown as Person)

@@ -54,8 +54,6 @@ interface PrepareOptions {
   readonly rolledBack: readonly RolledBack[]
   /** True if older changes will be withdrawn first. A preview may then exceed the quota. */
   readonly freesQuota: boolean
-  /** True if the prefix belongs to a service, and nothing is set there. */
-  readonly isFirstOfService: boolean
   /** The original writes, if the batches have placeholders for their secrets. */
   readonly masked: readonly PlainWrite[]
 }
@@ -100,7 +98,6 @@ export async function prepareChanges(
     rolledBack,
     single,
     freesQuota,
-    isFirstOfService,
     masked,
   }: PrepareOptions,
 ): Promise<readonly PreparedChange[]> {
@@ -124,6 +121,7 @@ export async function prepareChanges(
       asserts: [],
       dependsOn: [],
       requestedBy,
+      isOneOfSeveral: batches.length > 1,
       notSecret: notSecret.map((path) => ({ path })),
       ...(why !== '' && { reason: why }),
       ...(ticket !== undefined && { ticket }),
@@ -134,13 +132,7 @@ export async function prepareChanges(
       single?.next.changeId ??
       (await nextIdOf(client, written, { ...origin, person: author.person }))
     const next = changeId === undefined ? undefined : { ...single?.next, changeId }
-    let { message } = await composeChange(client, request, author, next)
-    if (message.body.stages !== undefined && batches.length === 1 && isFirstOfService) {
-      // The first values of a service need no stages. Only the nodes know whether it ever had any.
-      const plain = await composeChange(client, { ...request, isUnstaged: true }, author, next)
-      const tried = await previewMessage(client, plain.message, signer)
-      if (tried?.result.kind === 'accepted') message = plain.message
-    }
+    const { message } = await composeChange(client, request, author, next)
     const preview = await previewMessage(client, message, signer)
     if (preview?.result.kind === 'refused') {
       const { refusal } = preview.result

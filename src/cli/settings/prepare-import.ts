@@ -22,7 +22,6 @@ import { quotaUsedUp, readQuota, type Quota } from './import-quota.js'
 import { refuseRolledBack } from './import-retry.js'
 import type { ImportTask } from './import-task.js'
 import { onBaseOf, prepareChanges, type PreparedChange } from './prepare-changes.js'
-import { findOwners } from '../sealing/read-service.js'
 
 export interface PreparedImport {
   readonly plan: ImportPlan
@@ -101,7 +100,6 @@ export async function prepareImport(
     origin,
     single,
     freesQuota: freed > 0,
-    isFirstOfService: entries.length === 0 && (await findOwners(client, origin.below)).length > 0,
     masked: isRefused ? plain : [],
   })
   const differences = batches.slice(0, most).flat()

@@ -37,7 +37,7 @@ export interface Deployment {
   }
 }
 
-export interface Author extends Pick<ProposalAuthor, 'rate'> {
+export interface Author extends Pick<ProposalAuthor, 'rate' | 'isAccepted'> {
   readonly clusterId: string
   readonly person: string
   readonly keyId: string

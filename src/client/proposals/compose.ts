@@ -19,13 +19,13 @@ import { composePropose, type Composed, type ProposeInput } from '../messages.js
 import { diffRollbackPlan, readCurrent, readLevel } from '../raw.js'
 import { diffOps, type CurrentEntries } from '../signed-content.js'
 import type { CountersignClient } from '../types.js'
+import { mayBeFirstValues, type FolderSource } from './first-values.js'
 import { refusalOfSecrets } from './plain-secrets.js'
 import { choosePlan, dependsOnTier, readStagingRules } from './plan.js'
 import { signedReason, type ProposalRequest } from './request.js'
 
 /** With `list`, the policies are read and the stages that they require are filled in. */
-export type ProposalSource = Pick<CountersignClient, 'get' | 'notAfter'> &
-  Partial<Pick<CountersignClient, 'list'>>
+export type ProposalSource = Pick<CountersignClient, 'get' | 'notAfter'> & FolderSource
 
 export interface Proposal {
   readonly message: Composed<ProposeBody>
@@ -50,12 +50,17 @@ export interface ProposalAuthor extends Pick<
    * Without an answer, the stages for high risk are filled in.
    */
   readonly rate?: (draft: Composed<ProposeBody>) => Promise<Tier | undefined>
+  /**
+   * Returns whether a preview accepts a draft without stages. It is called only for what may be the first values of a
+   * service. Without it, they get stages.
+   */
+  readonly isAccepted?: (draft: Composed<ProposeBody>) => Promise<boolean>
 }
 
 export async function composeProposal(
   client: ProposalSource,
   request: ProposalRequest & { readonly title: string },
-  { rate, ...author }: ProposalAuthor,
+  { rate, isAccepted, ...author }: ProposalAuthor,
 ): Promise<Proposal> {
   const paths = request.ops.map((op) => op.path)
   const bad = [...paths, ...request.asserts.map((each) => each.path)].find(
@@ -86,7 +91,7 @@ export async function composeProposal(
       stages,
       rollback: isRotation && stages ? { ...rollback, ...abortOnlyPlan } : rollback,
     })
-  const composeFor = (tier: Tier | undefined) =>
+  const composeWith = (stages: ProposeBody['stages']) =>
     composePropose({
       ...author,
       notAfter,
@@ -97,19 +102,23 @@ export async function composeProposal(
       ...(dependsOn.length !== 0 && { dependsOn }),
       ...(request.deployment !== undefined && { deploy: request.deployment.body }),
       ...definedFields(request, ['notBefore', 'activate', 'open', 'use', 'ticket']),
-      ...rolloutOf(choosePlan(request, rules, tier)),
+      ...rolloutOf(stages),
       ...(request.emergency === true && { kind: 'emergency' }),
       ...(request.target !== undefined && { kind: 'rollback', target: request.target }),
       ...definedFields({ rationale, requestedBy: request.requestedBy }),
       ...accountable,
     })
-  const draft = composeFor(undefined)
+  const draft = composeWith(choosePlan(request, rules, undefined))
   // The writes of a rollback are in the log already.
   const fresh = request.target === undefined ? draft.body : { ...draft.body, ops: [] }
   const secret = await refusalOfSecrets(client, plainWritesOf(fresh, draft.detached))
   if (secret !== null) throw CountersignError.fromRefusal(secret)
   const tier = dependsOnTier(rules) ? await rate?.(draft) : undefined
-  const message = tier === undefined ? draft : composeFor(tier)
+  let message = tier === undefined ? draft : composeWith(choosePlan(request, rules, tier))
+  if (isAccepted && message.body.stages && (await mayBeFirstValues(client, request, current))) {
+    const plain = composeWith(undefined)
+    if (await isAccepted(plain)) message = plain
+  }
   return { message, ...definedFields({ rationale }), ...differencesOf(message, current) }
 }
 

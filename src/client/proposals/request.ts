@@ -32,8 +32,10 @@ export interface ProposalRequest {
   readonly notBefore?: Ms
   /** The stages of a rollout. Default: those that the rules require. Without any, all readers get the change at once. */
   readonly stages?: NonNullable<ProposeBody['stages']>
-  /** Fills in no stages. The nodes accept that for a service's first values, and to undo a rollback. */
+  /** Fills in no stages. The nodes accept that for a rewrite, and to undo a rollback. */
   readonly isUnstaged?: boolean
+  /** Other changes are proposed with it. Only one could hold a service's first values, so all get stages. */
+  readonly isOneOfSeveral?: boolean
   /** The stages are those of an earlier revision. If the rules require more, they are extended instead of refused. */
   readonly isPlanCopied?: boolean
   /** The risk tier of the revision that this one replaces. Stages are filled in for at least this tier. */

@@ -110,7 +110,7 @@ export const machineWordings: readonly Wordings[] = [
   [machine.notPaused, 'Change {id} is not paused.'],
   [machine.noStageInState, 'Change {id} is {state}, so it has no next stage.'],
   [machine.noStages, 'Change {id} has no stages.'],
-  [machine.rolledOutAlready, 'Change {id} is already fully rolled out.'],
+  [machine.rolledOutAlready, 'The last stage of change {id} has begun, so there is no stage to pause or resume. Units may still be taking it in turns, and only a rollback stops that.'],
   [machine.noAutopilot, 'No autopilot is set, so nothing is done automatically about unhealthy nodes.'],
   [machine.autopilotChanged, 'The autopilot has changed since this report was made.'],
   [machine.nothingToReview, 'No action on {node} is waiting for a review.'],

@@ -211,7 +211,7 @@ export function proposingTools(
 
   async function compose(given: ProposalArguments, caller: Caller) {
     const { clusterId } = await access.cluster()
-    const author = { clusterId, person, keyId: signer.keyId, rate }
+    const author = { clusterId, person, keyId: signer.keyId, rate, isAccepted }
     const request = requestOf(given, caller.name, model)
     if (given.revises === undefined) return composeChange(client, request, author)
     const { change, opened } = await readChange(access, client, given.revises, {
@@ -228,6 +228,10 @@ export function proposingTools(
 
   async function rate(draft: Composed<ProposeBody>) {
     return tierIn((await previewMessage(client, draft, signer))?.risk ?? null)
+  }
+
+  async function isAccepted(draft: Composed<ProposeBody>): Promise<boolean> {
+    return (await previewMessage(client, draft, signer))?.result.kind === 'accepted'
   }
 
   async function preview(given: ProposalArguments, caller: Caller): Promise<JsonObject> {

@@ -1,12 +1,11 @@
 /** Gives every service that reads a change a unit in its first stage, however small the service is. */
-import { limits, turnOf, type Id } from '../../approval/index.js'
+import { appliedByDefault, limits, turnOf, type Id } from '../../approval/index.js'
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { firstOf, isLive, nameOf, sharedNamesOf } from './candidates.js'
 import { isOutage, needsCure } from './cure.js'
 import { isAwaitingTurn, roleOf, serviceOf } from './own-labels.js'
-import { usualApplied } from './progress.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
 import { allOf, type Reporters } from './verdicts.js'
@@ -47,7 +46,8 @@ export function* namesForServices(
     const unhealthy = service.filter((one) => needsCure(one) && !one.unit.isReplaced)
     // One that is down between two restarts comes back under its name.
     const isWanted = (one: Standing): boolean => isQueued || isLive(one)
-    const failing = isQueued || isOutage(service, usualApplied) ? unhealthy.filter(isWanted) : []
+    const failing =
+      isQueued || isOutage(service, appliedByDefault) ? unhealthy.filter(isWanted) : []
     for (const candidates of [healthy, failing]) {
       const signer = candidates[0]?.unit.signer
       if (signer === undefined || names.size >= room || candidates.some(isNamed)) continue

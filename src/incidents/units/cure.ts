@@ -24,7 +24,7 @@ export function isOutage(service: readonly Standing[], applied: number): boolean
   return !isEnough(without - service.filter(needsCure).length, without, applied)
 }
 
-function isCured({ at = Infinity, state, unit }: Standing): boolean {
+export function isCured({ at = Infinity, state, unit }: Standing): boolean {
   return (
     state === 'applied' &&
     !unit.isSettling &&

@@ -27,9 +27,6 @@ const share = { first: 1 / 100, most: 1 / 4 }
 /** A supervisor that wants a unit has started it again by then. */
 const comesBackMs = 30_000
 
-/** The percentage of healthy units where no rule asks for one. */
-export const usualApplied = 90
-
 export interface Progress {
   /** The units that have yet to take it, and were healthy when it came. */
   readonly lacking: readonly Standing[]

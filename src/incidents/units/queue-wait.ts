@@ -1,11 +1,11 @@
 /** Says why healthy units do not take a change or a rollback that has reached them. */
-import { turnOf } from '../../approval/index.js'
+import { appliedByDefault, turnOf } from '../../approval/index.js'
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { shortId } from '../../base/short-id.js'
 import type { Steps } from '../../base/steps.js'
 import { isFailing } from './accidents.js'
 import { isAwaitingTurn, serviceOf } from './own-labels.js'
-import { progressOf, usualApplied } from './progress.js'
+import { progressOf } from './progress.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
 
@@ -25,7 +25,7 @@ function stoppedTexts({ change: { delivery, rolledBackAt } }: Reach): readonly s
 export function* explainQueues(
   reach: Reach,
   readers: readonly Standing[],
-  applied: number = usualApplied,
+  applied: number = appliedByDefault,
 ): Steps<readonly string[]> {
   const { rolledBackAt } = reach.change
   const isQueued = ({ state, unit, at = 0 }: Standing): boolean =>

@@ -8,6 +8,7 @@ import { turns } from '../../base/turns.js'
 import type { ChangeFilter, ConfigReads, NodePort } from '../../node/ports/index.js'
 import { isSignatureLength, payloadWord, type PayloadWord } from '../../signing/index.js'
 import type { PreviewView } from '../../queries/index.js'
+import { readReport } from '../../risk/index.js'
 import type { Command } from '../../state-machine/index.js'
 import {
   changesMethods,
@@ -45,11 +46,13 @@ export function changesService(
   reader: ReaderIdentity,
 ): UntypedServiceImplementation {
   const methods = changesMethods
+  const { firstValues } = context.units
+  const checkedNode = (): typeof node => firstValues?.before(node) ?? node
   const submitting = (name: keyof typeof typesOf): ReturnType<typeof unary> =>
     unary(
       context,
       methods[name],
-      async (message) => submit(node, context, commandOf(message, typesOf[name])),
+      async (message) => submit(checkedNode(), context, commandOf(message, typesOf[name])),
       ({ envelope }) => envelope,
     )
   return {
@@ -64,7 +67,7 @@ export function changesService(
     attachRisk: submitting('attachRisk'),
     reportCheck: submitting('reportCheck'),
     proposeStream: bidiStream(context, methods.proposeStream, (call) => {
-      serveSubmitStream(call, { ...context, node })
+      serveSubmitStream(call, { ...context, node: checkedNode() })
     }),
     get: unary(context, methods.get, async (request, caller) => {
       const id = fields.changeId(request.changeId)
@@ -129,7 +132,11 @@ export function changesService(
       const risk = isAccepted ? await reads.previewRisk(command) : null
       const warned = isAccepted ? await withServiceWarnings(context.units, value, command) : value
       const diff = await turns.run(encodeDiff(value))
-      const preview = { ...explainedPreview(warned, context.wallMs()), diff: [] }
+      const tier = readReport(risk)?.tier ?? 'low'
+      const refusal =
+        isAccepted && firstValues && (await turns.run(firstValues.refusalOf(command, tier)))
+      const result = refusal ? ({ kind: 'refused', refusal } as const) : warned.result
+      const preview = { ...explainedPreview({ ...warned, result }, context.wallMs()), diff: [] }
       return joined([...diff, methods.preview.response.encode({ preview, risk, revision })])
     }),
   }

@@ -18,6 +18,7 @@ import type { ConfigReads, ServiceReviewPort, UnitsPort } from '../../node/ports
 import type { DeliveredChange } from '../../queries/index.js'
 import type { ReaderFinding } from '../../wire/index.js'
 import { explainDoubts } from './doubt-texts.js'
+import type { FirstValuesCheck } from './first-values.js'
 import { noIncidentNews, type IncidentNews } from './incident-news.js'
 import { adoptionsMax } from './limits.js'
 import { explainSuspects } from './suspects.js'
@@ -32,6 +33,7 @@ export interface AdoptionQuery {
 /** A node's units, and what else decides about their stages and rollbacks. */
 export interface Fleet extends UnitsPort {
   readonly review?: ServiceReviewPort | undefined
+  readonly firstValues?: FirstValuesCheck
   readonly incidents: IncidentNews
   /** Returns the running rollouts and the latest changes, restricted ones too. */
   readonly deliveries: () => readonly DeliveredChange[]

@@ -10,6 +10,7 @@ import type { Envelope, Signer } from '../../signing/index.js'
 import type { ReaderFinding } from '../../wire/index.js'
 import { activeOwnerOf } from '../access/index.js'
 import { findStragglers, type Fleet } from './adoptions.js'
+import { FirstValuesCheck, type FirstValuesReads } from './first-values.js'
 import { IncidentSurvey, type SurveyReads } from './incident-survey.js'
 import { ReportIntake } from './intake.js'
 import { waitingReportBytesMax } from './limits.js'
@@ -25,7 +26,7 @@ export interface NodeReportsOptions extends Pick<
   'deliveries' | 'doubts' | 'review' | 'signalProblems'
 > {
   readonly present: PresentState
-  readonly reads: SurveyReads
+  readonly reads: SurveyReads & FirstValuesReads
   readonly clock: Pick<Clock, 'wallMs' | 'after'>
   readonly peers: PeerReports
   /** The detector's key, with which this node relays plain reports. */
@@ -55,6 +56,7 @@ export class NodeReports implements Fleet {
   readonly doubts: Fleet['doubts']
   readonly review: Fleet['review']
   readonly incidents: IncidentSurvey
+  readonly firstValues: FirstValuesCheck
   readonly intake: ReportIntake
   readonly sightings: Sightings
   readonly #survey: ReaderSurvey
@@ -80,6 +82,7 @@ export class NodeReports implements Fleet {
     this.signalProblems = options.signalProblems
     this.#survey = new ReaderSurvey(this, present, () => this.#listening.now())
     this.incidents = new IncidentSurvey(this, options.reads)
+    this.firstValues = new FirstValuesCheck(this, options.reads)
     this.sightings = this.#survey.sightings
     this.#listening = new Listening(() => clock.wallMs(), { standsIn: standsInBy(present, clock) })
     this.#relay = new ReportRelay({

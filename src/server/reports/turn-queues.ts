@@ -1,5 +1,5 @@
 /** Answers the units that ask for their turn. Many ask at once, so they share one list of units and one queue. */
-import { turnOf, type Revision } from '../../approval/index.js'
+import { appliedByDefault, turnOf, type Revision } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import { minOf } from '../../base/lists.js'
@@ -16,7 +16,6 @@ import {
   Reach,
   serviceOf,
   turnAt,
-  usualApplied,
   type KnownUnit,
   type Queue,
   type QueuedChange,
@@ -113,7 +112,7 @@ export class TurnQueues {
       const changes: Change[] = []
       for (const change of yield* paced(fleet.deliveries)) {
         const { reports } = change
-        const applied = reports?.applied ?? usualApplied
+        const applied = reports?.applied ?? appliedByDefault
         changes.push({ reach: reachOf(fleet, change), applied, ...(reports && { reports }) })
         yield 0
       }
@@ -191,7 +190,7 @@ export class TurnQueues {
     )
     if (waiting === undefined) return []
     const delivery = { changeId: '', moves: [{ index: turnOf(waiting)?.revision ?? 0 }] }
-    return [{ reach: new Reach({ delivery, paths: waiting.reads }), applied: usualApplied }]
+    return [{ reach: new Reach({ delivery, paths: waiting.reads }), applied: appliedByDefault }]
   }
 }
 

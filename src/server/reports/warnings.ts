@@ -1,13 +1,5 @@
 /** Adds what this node has heard of units and readers to the views that people read before they sign. */
-import {
-  combineReports,
-  decodeBody,
-  featureLevelMax,
-  type EffectiveRule,
-  type Path,
-  type ProposeBody,
-  type Stage,
-} from '../../approval/index.js'
+import { combineReports, type EffectiveRule, type Path, type Stage } from '../../approval/index.js'
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import { shortId } from '../../base/short-id.js'
 import type { Steps } from '../../base/steps.js'
@@ -23,6 +15,7 @@ import { warnOfHidingRevision, type ChangeView, type PreviewView } from '../../q
 import type { Envelope } from '../../signing/index.js'
 import type { Command } from '../../state-machine/index.js'
 import type { Fleet } from './adoptions.js'
+import { decodeProposal } from './decode-proposal.js'
 
 export function* warnedChange(
   now: () => ConfigReads,
@@ -36,6 +29,9 @@ export function* warnedChange(
   const warnings = [
     ...(change.warnings ?? []),
     ...(yield* warnOfStages(now, port, { stages, paths, rules, isActive: state === 'ACTIVE' })),
+    ...(open && port.firstValues
+      ? yield* port.firstValues.warningsAbout(open.envelope, change)
+      : []),
     ...(open ? warnOfOlderReaders(now(), port, open.envelope, rules) : []),
     ...(open ? warnOfHidingRevision(now(), change) : []),
   ]
@@ -78,11 +74,6 @@ function warnOfRollout({ explanation }: PreviewView): readonly string[] {
     const id = shortId(changeId)
     return `This change will wait for the rollout of change ${id}, and goes stale if that is rolled back. To take its place instead, propose it with --replace ${id}`
   })
-}
-
-function decodeProposal(envelope: Envelope): ProposeBody | null {
-  const decoded = decodeBody(envelope, featureLevelMax)
-  return decoded.kind === 'ok' && decoded.signed.word === 'propose' ? decoded.signed.body : null
 }
 
 function warnOfOlderReaders(

@@ -18,7 +18,7 @@ import { delivered, verifyDiff } from '../changes/old-values.js'
 import type { OpenedChange } from '../changes/open-answer.js'
 import { preview, type Signer } from '../keys/signer.js'
 import { opOf, type Edit } from './edits.js'
-import { listFolder, nodeValues, valueIn } from './node-values.js'
+import { firstEntries, listFolder, nodeValues, valueIn } from './node-values.js'
 import { stillCurrent } from './revising.js'
 
 export interface Draft {
@@ -73,12 +73,13 @@ export async function prepare(
   const notAfter = () => Promise.resolve(notAfterBy(Date.now(), logTimeMs))
   const list = (prefix: string) => listFolder(prefix)
   const { clusterId, person, keyId } = signer
-  const proposal = await composeProposal({ ...nodeValues, list, notAfter }, request, {
+  const proposal = await composeProposal({ ...nodeValues, list, firstEntries, notAfter }, request, {
     clusterId,
     person,
     keyId,
     ...(replaced && nextRevisionOf(replaced.change, { clusterId })),
     rate: async (first) => readReport(valueIn(await preview(first, signer)).risk)?.tier,
+    isAccepted: async (plain) => valueIn(await preview(plain, signer)).result.kind === 'accepted',
   })
   if (proposal.diff.every(({ before, after }) => isSameWritten(before, after))) {
     throw new CountersignError(

@@ -281,3 +281,32 @@ await t.test('a list that differs by environment is copied only on purpose', asy
   t.same(await pathsWith('--leave-out /prod/shop/own'), ['/prod/shop/same'])
   t.same(await pathsWith('--promote /prod/shop/own'), ['/prod/shop/own', '/prod/shop/same'])
 })
+
+await t.test(
+  'only the first values of a service get no stages, whoever composes them',
+  async (t) => {
+    const { propose, approve, bodyOf, mcp, workingDirectory } = await clusterWith(t, {
+      stages: usual,
+    })
+    const shop = {
+      id: 'shop',
+      displayName: 'shop',
+      kind: 'service',
+      status: 'active',
+      scope: ['/prod/shop/**'],
+    }
+    await writeFile(path.join(workingDirectory, 'shop.json'), JSON.stringify(shop))
+    await approve(await propose('--set-file /sys/people/shop=shop.json'))
+    const { stdout } = await mcp('preview_change', {
+      title: 'x',
+      reason: 'y',
+      set: { '/prod/shop/b': 1 },
+    })
+    t.match(stdout, '"needs"')
+    t.notMatch(stdout, 'of the units')
+    const typed = await propose('--set /prod/shop/a=1 --stage 10%:5m --stage 100%:15m')
+    t.same((await bodyOf(typed)).stages, usual, 'typed stages stay')
+    t.equal((await bodyOf(await approve(await propose('--set /prod/shop/a=1')))).stages, undefined)
+    t.same((await bodyOf(await propose('--set /prod/shop/b=1'))).stages, usual)
+  },
+)
