@@ -1,5 +1,12 @@
 /** Looks beyond a service whose units fail with values that they had run well: at other changes, and at what it calls. */
-import { globMatches, type Id, type Ms, type Person, type Service } from '../../approval/index.js'
+import {
+  globMatches,
+  serviceScopeOf,
+  type Id,
+  type Ms,
+  type Person,
+  type Service,
+} from '../../approval/index.js'
 import { eachInSteps, filterInSteps, groupInSteps } from '../../base/lists-in-steps.js'
 import type { Steps } from '../../base/steps.js'
 import {
@@ -57,7 +64,12 @@ export function* findOutsideCauses(
     yield 0
     const first = failed.reduce((a, b) => (harmedAtOf(b) < harmedAtOf(a) ? b : a))
     const since = harmedAtOf(first)
-    const callees = calleesOf(documents, declaredServiceOf(first) ?? first.person)
+    // A service with a scope cannot borrow the calls of another by giving its name.
+    const isScoped = serviceScopeOf(personOf(documents, first.person)) !== undefined
+    const callees = calleesOf(
+      documents,
+      (isScoped ? undefined : declaredServiceOf(first)) ?? first.person,
+    )
     const recent = changesJustBefore(first, history, nowMs)
     const called = recent.filter((reach) => !reach.isReadBy(first) && isReadByAny(reach, callees))
     const changes: Reach[] = []
@@ -94,6 +106,9 @@ function* firstFailuresOf(down: readonly KnownUnit[]): Steps<ReadonlyMap<Id, Ms>
   return times
 }
 
+const personOf = (documents: Documents, id: Id): Person | undefined =>
+  documents.get(`/sys/people/${id}`, 'tree')?.content.value as Person | undefined
+
 type Callee = Pick<Service, 'name' | 'reads'>
 
 function calleesOf(documents: Documents, name: Id): readonly Callee[] {
@@ -101,8 +116,7 @@ function calleesOf(documents: Documents, name: Id): readonly Callee[] {
     documents.get(`/sys/services/${id}`, 'tree')?.content.value as Service | undefined
   return (documentOf(name)?.calls ?? []).map(({ service: id }) => {
     // What an invited service reads is its scope.
-    const { scope = [] } = (documents.get(`/sys/people/${id}`, 'tree')?.content.value ??
-      {}) as Partial<Person>
+    const { scope = [] } = personOf(documents, id) ?? {}
     return { name: id, reads: [...(documentOf(id)?.reads ?? []), ...scope] }
   })
 }

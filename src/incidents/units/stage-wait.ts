@@ -42,6 +42,12 @@ interface Reason {
   readonly remedy?: string
 }
 
+const holdingDoubts: Readonly<Partial<Record<Doubt['kind'], Reason>>> = {
+  callers: { why: 'another service has failed since it went out' },
+  outweighed: { why: 'people must decide about the failures of one service' },
+  untried: { why: 'the services that it mostly concerns have not tried it' },
+}
+
 export function* explainWait(
   { delivery, history }: Pick<Criteria, 'delivery' | 'history'>,
   readers: readonly Standing[],
@@ -59,9 +65,7 @@ export function* explainWait(
   const reporters = yield* reportersOf(readers, counts, criteria)
   const reasons = [
     ...(isHeld ? [] : yield* reasonsOfUnits(readers, reporters, counts, criteria, listensSince)),
-    ...doubts.flatMap(({ kind }): Reason[] =>
-      kind === 'callers' ? [{ why: 'another service has failed since it went out' }] : [],
-    ),
+    ...doubts.flatMap(({ kind }) => holdingDoubts[kind] ?? []),
     ...signals.map(({ name, problem }) => ({
       why: `the watched signal ${name} ${problem}`,
       remedy: 'To see the signals and their sources: countersign signal list',
@@ -74,17 +78,18 @@ export function* explainWait(
   }
   const id = shortId(delivery.changeId)
   const nextSteps = [...new Set(reasons.flatMap(({ remedy }) => remedy ?? []))]
-  // A waiver is for evidence that is missing, not for evidence of harm.
+  // A waiver is for evidence that is missing, not for evidence of harm, unless that is the word of one service.
+  const isDisputed = doubts.some(({ kind }) => kind === 'outweighed')
   const isHarmful =
     signals.some(({ problem }) => problem === 'is bad') ||
     (yield* filterInSteps(allOf(reporters), isEvidence)).some(
       ({ state }) => state === 'failing' || state === 'refused' || state === 'died',
     )
-  if (isHarmful) nextSteps.push(`To undo the change: countersign rollback ${id}`)
+  if (isHarmful || isDisputed) nextSteps.push(`To undo the change: countersign rollback ${id}`)
   const isUndecided =
     (yield* filterInSteps(readers, ({ state, unit }) => state === 'pending' && isTakingTurn(unit)))
       .length > 0
-  if (!isHarmful && !isUndecided && isWaivable && !isHeld) {
+  if ((isDisputed || (!isHarmful && !isUndecided)) && isWaivable && !isHeld) {
     nextSteps.push(
       `Approvers can let this stage pass without reports: countersign stage resume ${id}`,
     )

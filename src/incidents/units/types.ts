@@ -101,7 +101,16 @@ export interface Adoption extends UnitCounts {
 
 /** Why a node does not blame a change although units fail. server/reports/doubt-texts.ts has each kind in words. */
 export interface Doubt {
-  readonly kind: 'alike' | 'lost' | 'new' | 'secret' | 'later-change' | 'callee' | 'callers'
+  readonly kind:
+    | 'alike'
+    | 'lost'
+    | 'new'
+    | 'secret'
+    | 'later-change'
+    | 'callee'
+    | 'callers'
+    | 'outweighed'
+    | 'untried'
   /** Other changes that went out just before the failure. */
   readonly changeIds: readonly Hex16[]
 }

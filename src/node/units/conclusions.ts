@@ -26,13 +26,22 @@ import {
   type Doubt,
   curedAfterMs,
   isCure,
+  isCured,
+  isEvidence,
+  isOutweighed,
   namesForServices,
   type KnownUnit,
   type Reporters,
   type Standing,
 } from '../../incidents/index.js'
 import type { MachineReads } from '../../queries/index.js'
-import { callersHarmedBy, Doubts, failureOfCallers, type Circumstances } from './doubts.js'
+import {
+  callersHarmedBy,
+  Doubts,
+  failureOfCallers,
+  isHeldBy,
+  type Circumstances,
+} from './doubts.js'
 import type { RecentChange } from './recent-changes.js'
 
 export type Tally = Pick<
@@ -48,7 +57,7 @@ export interface Situation extends Circumstances {
   readonly units: readonly KnownUnit[]
   /** The units that have a problem, or have been stopped more than once. */
   readonly troubled: readonly KnownUnit[]
-  readonly reads: Pick<MachineReads, 'get'>
+  readonly reads: Pick<MachineReads, 'get' | 'services'>
   readonly isSignalGood: (name: Id) => boolean
   readonly hasOlderEdge?: boolean | undefined
   /** True if units of the change have failed recently. Its recovery is then followed however late it comes. */
@@ -76,9 +85,11 @@ export class Conclusions {
   /** From when silence counts against each change. Infinity while it is no failure. */
   readonly #silenceCountsAt = new Map<Hex16, Ms>()
   readonly #doubts = new Map<Hex16, Doubts>()
+  /** The doubts of each change's last finished check. People may ask between two steps of the next. */
+  readonly #shown = new Map<Hex16, readonly Doubt[]>()
 
   doubtsAbout(changeId: Hex16): readonly Doubt[] {
-    return this.#doubts.get(changeId)?.current ?? []
+    return this.#shown.get(changeId) ?? []
   }
 
   /** Forgets all other changes. */
@@ -90,6 +101,7 @@ export class Conclusions {
       this.#harmedAt,
       this.#silenceCountsAt,
       this.#doubts,
+      this.#shown,
     ]) {
       for (const id of memory.keys()) if (!ids.has(id)) memory.delete(id)
     }
@@ -102,6 +114,12 @@ export class Conclusions {
   }
 
   *about(change: RecentChange, situation: Situation): Steps<Conclusion | null> {
+    const conclusion = yield* this.#conclude(change, situation)
+    this.#shown.set(change.changeId, this.#doubts.get(change.changeId)?.current ?? [])
+    return conclusion
+  }
+
+  *#conclude(change: RecentChange, situation: Situation): Steps<Conclusion | null> {
     const { changeId, reach, delivery, reports, rollback } = change
     const { nowMs, history } = situation
     const isRecovering = rollback !== undefined && change.wants.includes('recovered')
@@ -140,21 +158,27 @@ export class Conclusions {
     }
     if (isRecovering) return yield* this.#recovery(change, reporters, criteria, nowMs)
     const suspected = yield* failureOf(reporters, criteria)
-    const failure =
-      (yield* doubts.weigh(reach, suspected, reporters, situation)) ??
-      failureOfCallers(callers, reporters, nowMs)
-    if (failure !== null) {
+    const failures = [
+      yield* doubts.weigh(reach, suspected, reporters, situation),
+      failureOfCallers(callers, reporters, nowMs),
+    ].filter((one) => one !== null)
+    const [failure] = failures
+    if (failure !== undefined) {
       this.#good.delete(changeId)
-      return this.#isCertain(changeId, failure, nowMs) ? { kind: 'failure', failure } : null
+      const witnesses = allOf(failures.map(({ failed }) => failed))
+      if (!(yield* isOutweighed(witnesses, reach, reporters, situation.reads)))
+        return this.#isCertain(changeId, failure, nowMs) ? { kind: 'failure', failure } : null
+      // The stage cannot pass, but it still selects units of the other services, which may fail too.
+      doubts.add('outweighed')
     }
     if (isAnySilent) this.#silenceCountsAt.set(changeId, Infinity)
-    if (callers.length > 0) {
-      doubts.current = [...doubts.current, { kind: 'callers', changeIds: [] }]
+    if (yield* isHeldBy(callers, reach, reporters, situation)) {
+      doubts.add('callers')
       this.#good.delete(changeId)
       return null
     }
     // A unit that an accident has ended, and that has been replaced, will never come back.
-    if (doubts.current.length > 0)
+    if (failure === undefined && doubts.current.length > 0)
       reporters = yield* filterEach(reporters, ({ unit }) => !unit.isReplaced)
     if (yield* hasUnheardPlaces(some, counts, delivery, situation.listensSince)) return null
     return isRollingOut ? yield* this.#stage(change, reporters, criteria, situation) : null
@@ -212,7 +236,7 @@ export class Conclusions {
     { changeId, reach, delivery, wants, watch, mayPassEarly }: RecentChange,
     reporters: Reporters,
     criteria: Criteria,
-    { nowMs, isSignalGood, hasOlderEdge = false }: Situation,
+    { nowMs, isSignalGood, reads, hasOlderEdge = false }: Situation,
   ): Steps<Conclusion | null> {
     const { moves, stages = [], selections = [] } = delivery
     const [stage, next] = stages.slice(moves.length - 1)
@@ -239,10 +263,19 @@ export class Conclusions {
         selection && { kind: 'tally', tally: { ...tallyOf('select', reporters, nowMs), selection } }
       )
     }
+    const evidence = yield* filterInSteps(allOf(reporters), isEvidence)
+    if (yield* isOutweighed(evidence, reach, reporters, reads)) {
+      this.#good.delete(changeId)
+      this.#doubts.get(changeId)?.add('untried')
+      return null
+    }
     const sinceMs = this.#goodSince(changeId, moves.length + selections.length, nowMs)
     const isEarly = mayPassEarly === true && nowMs < sinceMs + durationMs(stage.bake)
     const cured =
-      isEarly && nowMs >= sinceMs + curedAfterMs && (yield* isCure(reporters, criteria.applied))
+      isEarly &&
+      nowMs >= sinceMs + curedAfterMs &&
+      (yield* isCure(reporters, criteria.applied)) &&
+      !(yield* isOutweighed(allOf(reporters).filter(isCured), reach, reporters, reads))
     const bakeMs = cured ? curedAfterMs : durationMs(stage.bake)
     const dueMs = sinceMs + bakeMs
     // Units must be heard after the stage's time, so that one that has just died cannot pass it.

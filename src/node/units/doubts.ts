@@ -13,6 +13,7 @@ import {
   isFailing,
   isIsolatedLoss,
   isLost,
+  isOutweighed,
   recoveredWithinMs,
   unitForgottenAfterMs,
   reportedServiceOf,
@@ -24,6 +25,7 @@ import {
   type History,
   type OutsideCause,
   type Reach,
+  type Register,
   type Reporters,
   type Standing,
 } from '../../incidents/index.js'
@@ -38,6 +40,8 @@ const restartMs = 10_000
 const startedMs = 3000
 /** A busy cluster always has a later change, so one that no document connects with the failure excuses it only this long. */
 const coincidenceMsMax = 60_000
+/** How long the failure of one unrelated service holds a stage. */
+const strangerMsMax = 120_000
 
 export interface Circumstances {
   readonly nowMs: Ms
@@ -52,7 +56,11 @@ export class Doubts {
   /** Why the latest failures were not counted. */
   current: readonly Doubt[] = []
   /** For each service, when a shared cause of its failures was last seen. */
-  readonly #shared = new Map<string, { readonly doubt: Doubt; readonly atMs: Ms }>();
+  readonly #shared = new Map<string, { readonly doubt: Doubt; readonly atMs: Ms }>()
+
+  add(kind: Doubt['kind']): void {
+    this.current = [...this.current, { kind, changeIds: [] }]
+  }
 
   /** Returns the failure without the units that something else explains, or null if none is left. */
   *weigh(
@@ -178,15 +186,33 @@ export function failureOfCallers(
   reporters: Reporters,
   nowMs: Ms,
 ): Failure | null {
-  const caller = callers.find(({ changes, called }) => changes.length === 1 && called.length === 1)
-  if (caller === undefined) return null
+  const witnesses = callers.filter(
+    ({ changes, called, since }) =>
+      changes.length === 1 && called.length === 1 && nowMs >= since + restartMs,
+  )
   const isRestarting = ({ state, unit, at }: Standing): boolean =>
     at !== undefined && (state === 'pending' || nowMs < unit.revisionSince + restartMs)
-  if (nowMs < caller.since + restartMs || allOf(reporters).some(isRestarting)) return null
-  const failed = caller.failed.map((unit) => ({
-    unit,
-    at: undefined,
-    state: unit.problem?.kind ?? 'failing',
-  }))
-  return { failed, reached: caller.units, restsOnSilence: false, isOfCallers: true }
+  if (witnesses.length === 0 || allOf(reporters).some(isRestarting)) return null
+  const reached = witnesses.reduce((sum, { units }) => sum + units, 0)
+  return { failed: failedOf(witnesses), reached, restsOnSilence: false, isOfCallers: true }
+}
+
+/** One service that no document connects with the change holds its stage only long enough for people to pause it. */
+export function* isHeldBy(
+  callers: readonly OutsideCause[],
+  reach: Reach,
+  reporters: Reporters,
+  { nowMs, reads }: { readonly nowMs: Ms; readonly reads: Register },
+): Steps<boolean> {
+  if (callers.some(({ called, since }) => called.includes(reach) || nowMs < since + strangerMsMax))
+    return true
+  return callers.length > 0 && !(yield* isOutweighed(failedOf(callers), reach, reporters, reads))
+}
+
+function failedOf(callers: readonly OutsideCause[]): readonly Standing[] {
+  return allOf(
+    callers.map(({ failed }) =>
+      failed.map((unit) => ({ unit, at: undefined, state: unit.problem?.kind ?? 'failing' })),
+    ),
+  )
 }

@@ -18,6 +18,10 @@ const texts: Readonly<Record<Doubt['kind'], string>> = {
     'The failing units had run this change well until a service that they call failed, so it is not rolled back.',
   callers:
     'Another service began to fail just after this change went out, so no further stage begins. If it calls this one, this change may be the cause. To see what fails: countersign status',
+  outweighed:
+    'Only one service reports failures, and this change mostly concerns others, so it is not rolled back. People must decide whether to undo it with `countersign rollback`.',
+  untried:
+    'Only one service has tried this change, and it mostly concerns others. The stage waits for a unit of another service, or for the approvers.',
 }
 
 /** `reads` is the state as the asker may see it. */

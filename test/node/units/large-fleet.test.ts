@@ -74,7 +74,7 @@ for (const [name, { expected, delivery, units: fields, rolledBackAt }] of Object
       outsideCauses: new Map(),
       isSignalGood: () => true,
       history: { changes: [reach], revisionAt: counted((time) => Math.floor(time / 1000)) },
-      reads: { get: () => person } as unknown as Situation['reads'],
+      reads: { get: () => person, services: () => [] } as unknown as Situation['reads'],
     })
     const inSteps: number[] = []
     let step

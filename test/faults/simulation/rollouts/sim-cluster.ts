@@ -23,6 +23,7 @@ import { ManualClock, startMs } from '../../../support/manual-clock.js'
 import type { SeededRandom } from '../../../support/random.js'
 import {
   group,
+  json,
   minute,
   person,
   signerOf,
@@ -45,24 +46,21 @@ class ObservedHarness extends StateMachineHarness {
   }
 }
 
-interface RunningNode {
-  readonly registry: UnitRegistry
-  readonly responder: UnitResponder
-  readonly queues: TurnQueues
-}
+/** The prefix of each reporter that has a scope. */
+type Scopes = Readonly<Record<string, string>>
 
-export class SimCluster {
-  readonly clock = new ManualClock()
-  readonly harness = new ObservedHarness({
+function found(scopes: Scopes): ObservedHarness {
+  const unscoped = reporters.filter((id) => !(id in scopes))
+  const harness = new ObservedHarness({
     genesis: { featureLevel: 16 },
     people: [
       ...['alice', 'bob', 'carol'].map((id) => person(id)),
-      ...[...reporters, 'edge'].map((id) => person(id, { kind: 'service' })),
+      ...[...unscoped, 'edge'].map((id) => person(id, { kind: 'service' })),
       ...nodeIds.map((node) => person(detectorOf(node), { kind: 'service', node })),
     ],
     groups: [
       group('detectors', nodeIds.map(detectorOf)),
-      group('reporters', reporters),
+      group('reporters', unscoped),
       group('edges', ['edge']),
     ],
     prod: {
@@ -76,6 +74,23 @@ export class SimCluster {
       },
     },
   })
+  for (const [id, prefix] of Object.entries(scopes)) {
+    const service = json(person(id, { kind: 'service', scope: [`${prefix}**`] }))
+    harness.tick()
+    harness.carry({ by: 'alice', set: { [`/sys/people/${id}`]: service } }, ['bob', 'carol'])
+  }
+  return harness
+}
+
+interface RunningNode {
+  readonly registry: UnitRegistry
+  readonly responder: UnitResponder
+  readonly queues: TurnQueues
+}
+
+export class SimCluster {
+  readonly clock = new ManualClock()
+  readonly harness: ObservedHarness
   readonly #random: SeededRandom
   readonly #running = new Map<string, RunningNode>()
   /** The senders whose last report each node has missed. */
@@ -84,7 +99,8 @@ export class SimCluster {
   #leaderlessUntilMs = 0
   #hasChanged = false
 
-  constructor(random: SeededRandom) {
+  constructor(random: SeededRandom, scopes: Scopes = {}) {
+    this.harness = found(scopes)
     this.#random = random
     this.clock.skewMs = this.harness.now - startMs
     this.harness.listeners.add(({ events }) => {
@@ -103,6 +119,13 @@ export class SimCluster {
   rollBack(changeId: string): void {
     this.harness.tickTo(this.clock.wallMs() + 1)
     this.harness.askRollback('bob', changeId)
+  }
+
+  /** The approvers let the first stage pass without reports. */
+  waive(changeId: string): void {
+    this.harness.tickTo(this.clock.wallMs() + 1)
+    for (const by of ['bob', 'carol'])
+      this.harness.steer('resume', by, changeId, { withoutReports: 0 })
   }
 
   /** Returns what the first node says of the change. */

@@ -12,6 +12,8 @@ export interface ShopScenario extends Habits {
   readonly hasEdge: boolean
   /** The cart reports with the shop's key. */
   readonly sharesKey: boolean
+  /** Each service has its prefix as its scope, as after an invitation. */
+  readonly isScoped?: boolean
 }
 
 type ServiceName = 'shop' | 'cart' | 'cache'
@@ -33,7 +35,7 @@ export class SimShop {
   constructor(scenario: ShopScenario) {
     this.scenario = scenario
     this.random = new SeededRandom(scenario.seed).fork()
-    this.cluster = new SimCluster(this.random.fork())
+    this.cluster = new SimCluster(this.random.fork(), scenario.isScoped ? prefixes : {})
     this.#link = new SimLink(this.cluster, scenario.hasEdge)
     const fleetOf = (service: ServiceName, person: string = service): SimFleet =>
       new SimFleet(scenario, this.random, this.#link, {
@@ -69,12 +71,18 @@ export class SimShop {
   /** Activates a change, with a first stage of this time if one is given, on a new path or that of `over`. Returns its id. */
   change(service: ServiceName, bake?: Stage['bake'], over = ''): string {
     const number = this.#changes.size
-    const changeId = `${this.scenario.seed}c${number}`.padStart(32, 'c')
     const stages = bake === undefined ? undefined : [10, 100].map((share) => ({ share, bake }))
     const [path = `${prefixes[service]}value-${number}`] =
       this.#changes.get(over)?.change.paths ?? []
+    return this.write([path], stages)
+  }
+
+  /** Activates a change of these paths, and returns its id. */
+  write(paths: readonly string[], stages?: readonly Stage[]): string {
+    const number = this.#changes.size
+    const changeId = `${this.scenario.seed}c${number}`.padStart(32, 'c')
     this.cluster.activate(changeId, {
-      set: { [path]: number },
+      set: Object.fromEntries(paths.map((path) => [path, number])),
       ...(stages && { stages }),
     })
     this.#changes.set(changeId, this.cluster.reachOf(changeId))
