@@ -35,6 +35,7 @@ import { setBack } from './set-log-time.js'
 import { approvalsAsRequests, findReplaced } from './stages/replacement.js'
 import { changesGovernance } from './state/config-tree.js'
 import { activationRowId, takenRowId, type ChangeRow } from './state/records.js'
+import { findPassedRestrictions } from './readers/widenings.js'
 
 type WriteScope = Pick<ChangeRow, 'changeId' | 'kind' | 'paths'>
 
@@ -125,6 +126,9 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
   const { stages } = body
   const seed = stages && seedOfRollout(state, change)
   const kind = change.kind === 'emergency' ? 'emergency' : 'quorum'
+  const passed = new Set(
+    [...findPassedRestrictions(state, body.ops).values()].flatMap((some) => [...some]),
+  )
   const { written } = write(context, { kind, change })
   noteIsolatedByPeople(context, body.ops)
   recordOriginIndex(context, change)
@@ -148,7 +152,7 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     ...(terms.reports && { reports: terms.reports }),
   }
   const id = storeActivation(context, activation)
-  recordDependent(context, body, id)
+  recordDependent(context, { ...change, activation: id }, kind === 'emergency' ? 0 : counted.length)
   if (state.isAudited) storeRules(context, rules, digest)
   const { bakeMs, overlap } = terms
   // With several stages, the bake starts only when the last stage is reached.
@@ -157,6 +161,7 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
   const withinMs = change.kind === 'emergency' ? ratifyWithinMs(rules) : undefined
   transition(context, change, 'ACTIVE', {
     activation: id,
+    ...(passed.size > 0 && { passed: [...passed].sort(compareCodeUnits) }),
     ...(bakeMs > 0 && {
       bake: { forMs: bakeMs, ...(overlap && { overlap }), ...(isForAll && untilOf(bakeMs)) },
     }),

@@ -183,7 +183,7 @@ export class ChangeReader {
     const isSameTier = kept.binding?.reported === reported
     if (isSameTier && kept.binding?.policiesVersion === policiesVersion) return kept.binding.rules
     const effect =
-      kept.binding?.rules.effect ?? this.findEffect(kept.body, () => this.parts(change))
+      kept.binding?.rules.effect ?? this.findEffect(kept.body, () => this.parts(change), change)
     const matched = this.matchAgain(kept, effect)
     const rules =
       isSameTier && matched === kept.binding?.matched
@@ -232,8 +232,12 @@ export class ChangeReader {
     })
   }
 
-  /** The old values are those of the signed base, so the effect on settings is the same before and after the activation. */
-  private findEffect({ ops, base, rollback }: ProposeBody, partsOf: () => Parts): Effect {
+  /** The old values are those of the signed base, so the effect is the same before and after the activation. */
+  private findEffect(
+    { ops, base, rollback }: ProposeBody,
+    partsOf: () => Parts,
+    change?: ChangeRow,
+  ): Effect {
     const { governance, writes } = this.state
     // The effect is cached, so it must not hold on to the large values themselves.
     let inParts: ReadonlyMap<Hex32, Members> | undefined
@@ -252,7 +256,7 @@ export class ChangeReader {
       ops.map(({ path }) => path),
       governance,
       membersAt,
-      findPassedRestrictions(this.state, ops),
+      change?.activation === undefined ? findPassedRestrictions(this.state, ops) : passedBy(change),
     )
   }
 
@@ -323,6 +327,10 @@ export class ChangeReader {
     return kept
   }
 }
+
+/** The documents that an active change has replaced are gone, so its row keeps the answer. */
+const passedBy = ({ paths, passed }: ChangeRow): (readonly [Path, readonly Path[]])[] =>
+  passed === undefined ? [] : paths.map((path) => [path, passed])
 
 const sharedMax = 64
 const knownTermsMax = 4096

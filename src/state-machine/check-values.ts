@@ -80,10 +80,16 @@ export function checkWritten(
   return null
 }
 
-/** Returns the paths whose values fail a schema. A value that is too costly to check counts as fitting. */
-export function findMisfits(state: State, writes: readonly Write[]): readonly Path[] {
+/** Returns the paths whose values fail a schema that is newer than `since`. A value that is too costly to check counts as fitting. */
+export function findMisfits(
+  state: State,
+  writes: readonly Write[],
+  since: number,
+): readonly Path[] {
   const work = workOfEntry()
-  const { schemas } = state.governance
+  const schemas = new Map(
+    [...state.governance.schemas].filter(([name]) => state.modRevision(folder + name) > since),
+  )
   return writes.flatMap(({ op: { path }, content }) => {
     const fault =
       work.left < 0 ? null : checkAgainstSchemas(state, schemas, { path, content }, work)

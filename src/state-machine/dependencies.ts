@@ -5,7 +5,6 @@
 import { hasFeature } from '../approval/bodies/features.js'
 import { isDeploymentPath } from '../approval/deployment-path.js'
 import { isSystemPath } from '../approval/forms/path.js'
-import { isLayoutPath } from '../approval/layout-path.js'
 import { limits } from '../approval/limits.js'
 import type { Hex16, Path, ProposeBody } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
@@ -14,21 +13,26 @@ import { shortId } from '../base/short-id.js'
 import type { ApplyContext, ReadContext } from './apply-context.js'
 import { signerBefore } from './readers/rewrites.js'
 import { isRollingOut, isUnderReview } from './state/change-index.js'
-import { loadHistory } from './state/large-change.js'
-import type { ChangeRow } from './state/records.js'
+import { indexOfActivationRowId, type ChangeRow } from './state/records.js'
 import type { State } from './state/state.js'
 
-function findDependencies(state: State, { dependsOn = [], asserts = [] }: ProposeBody): Hex16[] {
-  // Nothing may hold up the revocation of a right or of a deployment, which many changes assert as a matter of course.
+/** Nothing may hold up the revocation of a right or of a deployment. */
+const isRevocable = (path: Path): boolean => isSystemPath(path) || isDeploymentPath(path)
+
+function findDependencies(
+  state: State,
+  { dependsOn = [], asserts = [] }: ProposeBody,
+  index = Infinity,
+): Hex16[] {
   const asserted = asserts
-    .filter(({ path }) => !isSystemPath(path) && !isDeploymentPath(path))
-    .flatMap(({ path }) => findSigner(state, path) ?? [])
+    .filter(({ path }) => !isRevocable(path))
+    .flatMap(({ path }) => findSigner(state, path, index) ?? [])
     .filter((change) => change.state === 'ACTIVE')
   return [...new Set([...dependsOn, ...asserted.map(({ changeId }) => changeId)])]
 }
 
 /** Returns the change that approved what the path had before this index, also if a rollback has brought that back. */
-function findSigner(state: State, path: Path, index = Infinity): ChangeRow | undefined {
+function findSigner(state: State, path: Path, index: number): ChangeRow | undefined {
   const activation = state.activations.get(signerBefore(state, path, index))
   return activation && state.changes.get(activation.changeId)
 }
@@ -62,62 +66,49 @@ export function dependencyObstacle(
   })
 }
 
-/** Runs at the activation of a change. `activation` is the key of its row. */
+/** A weak dependent holds nothing up, or two people could take any rollback away by an emergency or a low-risk path. */
+type Weight = 'firm' | 'weak'
+
+/** Runs when a change is activated or ratified. `approvals` are those that make it last. */
 export function recordDependent(
-  { state }: ApplyContext,
-  body: ProposeBody,
-  activation: string,
+  { state, reader }: ApplyContext,
+  change: ChangeRow,
+  approvals: number,
 ): void {
   if (!hasFeature(state.governance, 'dependents')) return
-  for (const id of findDependencies(state, body)) {
-    state.dependents.put(`${id}@${activation}`, { changeId: body.changeId })
+  const { changeId, activation = '' } = change
+  const weight: Weight = approvals < 2 ? 'weak' : 'firm'
+  // A dependency can have been activated earlier in the same entry.
+  const index = indexOfActivationRowId(activation) + 1
+  for (const id of findDependencies(state, reader.body(change), index)) {
+    state.dependents.put(`${id}@${weight}@${activation}`, { changeId })
   }
 }
 
-/** Yields the active changes that depend on this one, and of which readers still get a value. The newest comes first. */
-export function* findDependents(
-  state: State,
+/** Returns the latest active changes that depend on this one, the newest of each weight first. */
+export function findDependents(
+  { dependents, changes }: State,
   { changeId }: Pick<ChangeRow, 'changeId'>,
-): Generator<ChangeRow> {
-  for (const id of state.dependents.lastIds(`${changeId}@`, limits.dependentsCheckedMax)) {
-    const dependent = state.changes.get(state.dependents.get(id)?.changeId ?? '')
-    if (dependent?.state === 'ACTIVE' && isInUse(state, dependent)) yield dependent
-  }
+  weights: readonly Weight[] = ['firm', 'weak'],
+): readonly Hex16[] {
+  const ids = weights
+    .flatMap((weight) => dependents.lastIds(`${changeId}@${weight}@`, limits.dependentsCheckedMax))
+    .flatMap((id) => dependents.get(id)?.changeId ?? [])
+  return [...new Set(ids)].filter((id) => changes.get(id)?.state === 'ACTIVE')
 }
 
-function isInUse(state: State, change: ChangeRow): boolean {
-  loadHistory(state, change)
-  const settings = change.paths.filter((path) => !isLayoutPath(path))
-  return (settings.length > 0 ? settings : change.paths).some((path) => {
-    let signer = findSigner(state, path)
-    // Under a rollout or an emergency, the earlier value is still in use, or may come back by itself.
-    while (signer !== undefined && signer.changeId !== change.changeId) {
-      const { index = 0 } = state.activationOf(signer) ?? {}
-      if (!isRollingOut(signer) && !isUnderReview(signer)) return false
-      signer = findSigner(state, path, index)
-    }
-    return signer !== undefined
-  })
-}
-
-/** Refuses the pre-approved rollback of a change that others depend on. */
+/** Refuses the pre-approved rollback of a change that others depend on. One that is overwritten counts, since it may come back. */
 export function checkNoDependents(state: State, change: ChangeRow): Refusal | null {
-  // A rollout or an emergency must be able to end, and a deployment to be revoked.
-  if (isRollingOut(change) || isUnderReview(change) || change.paths.every(isDeploymentPath))
-    return null
+  // A rollout or an emergency must be able to end.
+  if (isRollingOut(change) || isUnderReview(change) || change.paths.every(isRevocable)) return null
   const instead = `have the rollback approved: countersign rollback ${shortId(change.changeId)} --propose`
-  for (const dependent of findDependents(state, change)) {
-    // Otherwise two people could take the rollback away from any change, by an emergency or on a low-risk path.
-    const signers = dependent.review
-      ? dependent.review.ratified?.by
-      : state.activationOf(dependent)?.counted
-    if (signers === undefined || signers.length < 2) continue
-    const { changeId } = dependent
+  const [changeId] = findDependents(state, change, ['firm'])
+  if (changeId !== undefined) {
     const message = `Change ${shortId(changeId)} is active and depends on this one. Roll that back first, or ${instead}`
     return refusal('DEPENDED_ON', message, { changeId })
   }
   const most = limits.dependentsCheckedMax
-  if (state.dependents.lastIds(`${change.changeId}@`, most + 1).length <= most) return null
+  if (state.dependents.lastIds(`${change.changeId}@firm@`, most + 1).length <= most) return null
   return refusal(
     'DEPENDED_ON',
     `More than ${most} changes have depended on this one, so ${instead}`,

@@ -54,7 +54,8 @@ function checkWithinRules(
   const reachesBeyond = (op: Op): boolean => {
     const { setting } = describeWrite(op.path)
     if (setting?.isForFolder === true) return !globs.some((glob) => globCovers(glob, setting.below))
-    const folder = op.path.slice(0, op.path.lastIndexOf('/') + 1)
+    // A quorum has accepted an existing path beside its namesakes in other folders, such as those of another service.
+    const folder = state.entries.has(op.path) ? op.path.slice(0, op.path.lastIndexOf('/') + 1) : '/'
     if (setting === undefined || op.action === 'delete' || coversFolder(folder)) return false
     const members = findMembers(contentAfter(op, (parts ??= partsOf())))
     const isMember = (word: string): boolean =>

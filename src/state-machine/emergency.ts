@@ -30,16 +30,11 @@ import {
 } from './counted-approvals.js'
 import { findChange, storeResult, recordDecision, markUpdated } from './decide.js'
 import { refuse, type Refused } from './refused.js'
-import { findLeftByLapse, findRolloutsOver } from './rollback/lapse.js'
+import { findLeftByLapse, findUnsettledOver } from './rollback/lapse.js'
 import { rollBack } from './rollback/roll-back.js'
 import { isUnderReview } from './state/change-index.js'
-import {
-  writeRowId,
-  type Accepted,
-  type ChangeRow,
-  type DecisionRow,
-  type Staged,
-} from './state/records.js'
+import { writeRowId, type Accepted, type ChangeRow, type DecisionRow } from './state/records.js'
+import { recordDependent } from './dependencies.js'
 
 export function ratify(
   context: ApplyContext,
@@ -66,6 +61,7 @@ export function ratify(
       storeRules(context, context.reader.binding(change).rules, rulesDigest)
     }
     events.push({ kind: 'ratified', changeId, by: by.map((each) => each.person) })
+    recordDependent(context, change, by.length)
     if (hasFeature(state.governance, 'dependents'))
       activateReady(context, state.changeIndex.approved, 'auto')
   }
@@ -157,13 +153,12 @@ export function endReviews(context: ApplyContext): void {
     )
       continue
     const lapse = { kind: 'lapse', change } as const
-    const own = checkAuthority(context, lapse)
-    const rollouts = own === null ? findRolloutsOver(state, change) : []
-    const aborts = rollouts.map((rollout) => ({ kind: 'abort', change: rollout }) as const)
-    const conflict = own ?? aborts.map((one) => checkAuthority(context, one)).find(Boolean) ?? null
+    const conflict = checkAuthority(context, lapse)
     if (conflict === null) {
-      for (const rollout of rollouts) abortOver(context, rollout, changeId)
-      if (rollouts.length === 0) letLapse(context, change, until)
+      const ending = findUnsettledOver(state, change).filter((later) =>
+        endOver(context, later, changeId),
+      )
+      if (ending.length === 0) letLapse(context, change, until)
     } else {
       const why = machineText.unratifiedAndBlocked({ why: conflict.message })
       const overdue = refusal('UNRATIFIED', why, { until, conflict: conflict.code })
@@ -178,18 +173,25 @@ export function endReviews(context: ApplyContext): void {
 }
 
 /**
- * A change is rolled back only once, so a lapse cannot return later for the value that readers outside a rollout's
- * stages still get. That rollout ends first, and the lapse follows at the next Tick.
+ * A change is rolled back only once, so a lapse cannot return later for a value that lies under a rollout or another
+ * emergency. Those end first, and the lapse follows at a later Tick. Returns false if this one cannot be ended.
  */
-function abortOver(context: ApplyContext, rollout: Staged, emergency: Hex16): void {
+function endOver(context: ApplyContext, later: ChangeRow, emergency: Hex16): boolean {
+  const { state, index } = context
+  const { changeId, review, rollout } = later
+  if (review !== undefined) {
+    if (review.overdue !== undefined) return false
+    const until = Math.min(review.until ?? Infinity, state.logTime)
+    state.changes.put(changeId, { ...later, review: { ...review, until }, updatedIndex: index })
+    return true
+  }
+  const abort = { kind: 'abort', change: later } as const
+  if (checkAuthority(context, abort) !== null) return false
   // Verifiers take all writes of a change at the index of its rollback for that rollback.
-  if (rollout.rollout.moves.at(-1)?.index === context.index) return
+  if (rollout?.moves.at(-1)?.index === index) return true
   const why = `It was rolling out over the emergency ${emergency}, which nobody ratified in time. Propose it again.`
-  undo(
-    context,
-    { kind: 'abort', change: rollout },
-    refusal('CHANGE_ROLLED_BACK', why, { changeId: emergency }),
-  )
+  undo(context, abort, refusal('CHANGE_ROLLED_BACK', why, { changeId: emergency }))
+  return true
 }
 
 function letLapse(context: ApplyContext, change: ChangeRow, until: Ms): void {

@@ -18,6 +18,7 @@ import {
   withoutGuard,
 } from '../support/state-machine/gate-stories.js'
 import { hour, json, minute, outcome, policy, rule } from '../support/state-machine/harness.js'
+import { emergency } from '../support/state-machine/emergencies.js'
 
 for (const [title, at15, at16, play] of gateStories) {
   await t.test(title, async (t) => {
@@ -65,7 +66,8 @@ await t.test('the delay and the freezes of a restriction apply', (t) => {
   harness.tick(hour)
   t.equal(scene.standing(changeId), 'FROZEN')
   harness.tick(hour)
-  t.equal(harness.state(changeId), 'ACTIVE')
+  const { rulesDigest, activation } = harness.change(changeId)
+  t.equal(activation?.rulesDigest, rulesDigest, 'it is active, and still shows those rules')
   t.end()
 })
 
@@ -131,7 +133,7 @@ await t.test('a quorum that is told of a dependent change can roll back under it
     target,
     set: scene.under({ a: 1 }),
   })
-  t.match(harness.change(changeId).warnings, [`Change ${second.slice(0, 8)} depends on`])
+  t.match(harness.change(changeId).warnings, [`depend on: ${second.slice(0, 8)}.`])
   for (const one of withoutGuard) harness.approve(one, changeId)
   t.equal(scene.value('a'), 1)
   t.end()
@@ -141,11 +143,25 @@ await t.test('many dependent changes cannot crowd one out', (t) => {
   const scene = new Scene(gateHarness(16), 'shop')
   begin(scene)
   const first = scene.set({ a: 2 })
+  for (let n = 0; n <= limits.dependentsCheckedMax; n++) {
+    scene.harness.carry({ ...emergency(scene.under({ c: n })), dependsOn: [first] }, ['bob'])
+  }
   const cycle = (): string => scene.rollBack(scene.set({ b: 2 }, { dependsOn: [first] }))
   for (let n = 0; n < limits.dependentsCheckedMax; n++) cycle()
   t.equal(scene.harness.change(first).wayBack?.state, 'open')
   cycle()
   t.equal(scene.rollBack(first), 'DEPENDED_ON')
+  t.end()
+})
+
+await t.test('signers are told that a lapse would take their change with it', (t) => {
+  const scene = new Scene(gateHarness(16), 'shop')
+  begin(scene)
+  const first = scene.emergency({ a: 2, b: 2 })
+  const warningsOf = (values: Record<string, number>) =>
+    scene.harness.change(scene.harness.propose(emergency(scene.under(values))).changeId).warnings
+  t.match(warningsOf({ b: 3 }), [`a part of the emergency ${first.slice(0, 8)}`])
+  t.equal(warningsOf({ a: 3, b: 3 }), undefined)
   t.end()
 })
 

@@ -31,9 +31,9 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
   loadHistory(context.state, change)
   const over = overwrittenPaths(context.state, change)
   const isActive = change.state === 'ACTIVE'
-  const dependents = isActive ? [...findDependents(context.state, change)] : []
+  const dependents = isActive ? findDependents(context.state, change) : []
   const later = isActive && over.length === 0 ? buildingOn(context, change) : []
-  const first = [...new Set([...dependents.map(({ changeId }) => changeId), ...later])]
+  const first = [...new Set([...dependents, ...later])]
   const ended = activation.grant && checkSameEpoch(context.state, change)
   const found = ended ? refuse(ended) : findRollback(context, change)
   const why =

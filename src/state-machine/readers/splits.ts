@@ -3,8 +3,8 @@
  * shows. After a rollback, a receipt also shows the changes that approved the restored values.
  */
 import { featureLevelPath, hasFeature } from '../../approval/bodies/features.js'
-import { atPath } from '../../approval/forms/path-list.js'
 import { isSystemPath } from '../../approval/forms/path.js'
+import { atPath } from '../../approval/forms/path-list.js'
 import { isLayoutPath } from '../../approval/layout-path.js'
 import { overlapsSome } from '../../approval/read-rights.js'
 import { areAmong, pathsNamedBy, Readership, type PathReaders } from '../../approval/readership.js'
@@ -230,9 +230,14 @@ class HarmFinder {
     const positions = yield* mapInSteps(written, ({ path, modRevision, previousModRevision }) => {
       const isOwn = previousModRevision === 0 || isRepeated(state, path, modRevision)
       const signers = isOwn ? [] : [signerBefore(state, path, modRevision)]
-      return kind === 'emergency'
-        ? [...signers, ...skippableBefore(state, path, modRevision)]
-        : signers
+      if (kind !== 'emergency') return signers
+      // A lapse skips a rollout that has not finished.
+      const skipped = state.writeIndex.revisionBefore(path, modRevision) ?? 0
+      const writer = state.changes.get(state.writes.get(writeRowId(path, skipped))?.changeId ?? '')
+      if (writer?.rollout === undefined) return signers
+      const lastStage = writer.rollout.moves[writer.rollout.stages - 1]?.index ?? Infinity
+      if (lastStage < modRevision) return signers
+      return [...signers, writer.activation ?? '', signerBefore(state, path, skipped)]
     })
     return [...new Set(positions.flat())].flatMap((id) => state.activations.get(id) ?? [])
   }
@@ -313,27 +318,6 @@ class HarmFinder {
       found = path
     }
     return found
-  }
-}
-
-/** Returns the activations that a lapse may skip or go back to: around what was unfinished or unratified at `index`. */
-function skippableBefore(state: State, path: Path, index: Revision): readonly string[] {
-  const positions: string[] = []
-  for (let before = index; ;) {
-    const write = state.writes.get(
-      writeRowId(path, state.writeIndex.revisionBefore(path, before) ?? 0),
-    )
-    const writer = state.changes.get(write?.restsOn ?? write?.changeId ?? '')
-    const { rollout, review, activation = '' } = writer ?? {}
-    const settled = rollout
-      ? rollout.moves[rollout.stages - 1]
-      : review
-        ? review.ratified
-        : { index: 0 }
-    before = state.activations.get(activation)?.index ?? 0
-    const isItsValue = write?.restsOn !== undefined || write?.modRevision === before
-    if (!isItsValue || (settled?.index ?? Infinity) < index) return positions
-    positions.push(activation, signerBefore(state, path, before))
   }
 }
 

@@ -1,6 +1,6 @@
 /** The end of an emergency that was not ratified in time. No freeze stops it, or it would outlast its approval. */
 import { hasFeature } from '../../approval/bodies/features.js'
-import type { Path, Revision } from '../../approval/types.js'
+import type { Path } from '../../approval/types.js'
 import { refusal } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
@@ -11,16 +11,17 @@ import { findMisfits } from '../check-values.js'
 import { checkMayWrite } from '../epoch/earlier-changes.js'
 import type { Activation } from '../events.js'
 import { refuse } from '../refused.js'
-import { isRollingOut, isUnderReview } from '../state/change-index.js'
+import { isUnderReview } from '../state/change-index.js'
 import type { Write } from '../state/config-tree.js'
 import { loadHistory } from '../state/large-change.js'
-import { writeRowId, type ChangeRow, type Staged } from '../state/records.js'
+import { type ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { coverRestored, withoutIdleDeletions, type Covered } from './covered.js'
 import { contentAt, restoringOp } from './plan.js'
 import {
+  findLapsedUnder,
   findUnfinishedBefore,
-  findUnratifiedBefore,
+  unsettledBefore,
   stillRestsOn,
   withWhatTheyRestOn,
 } from './rests-on.js'
@@ -41,7 +42,7 @@ export function findLapse(context: ReadContext, change: ChangeRow): Covered {
   const restored = withWhatTheyRestOn(state, activation, restoredByLapse(state, activation))
   if (hasFeature(state.governance, 'lapseByPath')) {
     const held = restored.filter(({ op }) => stillRestsOn(state, activation, op.path))
-    const left = findRuledOut(state, held)
+    const left = findRuledOut(state, change, held)
     const writes = held.filter(({ op }) => !left.has(op.path))
     if (writes.length > 0) return { kind: 'covered', writes: withoutIdleDeletions(state, writes) }
   }
@@ -51,9 +52,18 @@ export function findLapse(context: ReadContext, change: ChangeRow): Covered {
 }
 
 /** Only a quorum can have made a path one-way since, or given it a schema that its old value fails. */
-function findRuledOut(state: State, writes: readonly Write[]): ReadonlySet<Path> {
+function findRuledOut(
+  state: State,
+  change: ChangeRow,
+  writes: readonly Write[],
+): ReadonlySet<Path> {
   const paths = writes.map(({ op }) => op.path)
-  return new Set([...oneWayAmong(state, paths), ...findMisfits(state, writes)])
+  return new Set([
+    ...oneWayAmong(state, paths),
+    ...findMisfits(state, writes, state.activationOf(change)?.index ?? 0),
+    // That emergency lapsed while one of these two reasons held.
+    ...paths.filter((path) => findLapsedUnder(state, path, change) !== undefined),
+  ])
 }
 
 /** Returns the paths that would keep the emergency's value. */
@@ -63,44 +73,33 @@ export function findLeftByLapse({ state }: ReadContext, change: ChangeRow): read
   const held = restoredByLapse(state, activation).filter(({ op }) =>
     stillRestsOn(state, activation, op.path),
   )
-  return [...findRuledOut(state, held)]
-}
-
-function restoredByLapse(state: State, activation: Activation): readonly Write[] {
-  return activation.written.map(({ path, previousModRevision }) => {
-    const skips = findSkipped(state, path, activation.index)
-    const skipped = skips === undefined ? undefined : state.writes.get(writeRowId(path, skips))
-    const content = contentAt(state, path, skipped?.previousModRevision ?? previousModRevision)
-    return { op: restoringOp(path, content), content, ...(skips !== undefined && { skips }) }
-  })
+  return [...findRuledOut(state, change, held)]
 }
 
 /**
- * Returns the earliest write before `index` that must not come back: a value that only some readers had, or that of an
- * emergency which has lapsed. Otherwise either would let two people set a value for good.
+ * Where the emergency has replaced a value that only some readers had, they all get the one before that. Otherwise any
+ * unfinished rollout would let two people set a value for good.
  */
-function findSkipped(state: State, path: Path, index: Revision): Revision | undefined {
-  const { governance } = state
-  if (!hasFeature(governance, 'authorities')) return undefined
-  for (let skipped: Revision | undefined; ;) {
-    const from: Revision = skipped ?? index
-    const staged = findUnfinishedBefore(state, { index: from }, path)?.modRevision
-    if (!hasFeature(governance, 'lapseByPath')) return staged
-    const emergency = findUnratifiedBefore(state, path, from)
-    const earlier = staged ?? (emergency?.closed && state.activationOf(emergency)?.index)
-    if (earlier === undefined) return skipped
-    skipped = earlier
-  }
+function restoredByLapse(state: State, activation: Activation): readonly Write[] {
+  const maySkip = hasFeature(state.governance, 'authorities')
+  return activation.written.map((own) => {
+    const staged = maySkip ? findUnfinishedBefore(state, activation, own.path) : undefined
+    const { path, previousModRevision } = staged ?? own
+    const content = contentAt(state, path, previousModRevision)
+    return { op: restoringOp(path, content), content, ...(staged && { skips: staged.modRevision }) }
+  })
 }
 
-/** Returns the running rollouts whose other readers still get a value of this emergency, in changeId order. */
-export function findRolloutsOver(state: State, { changeId, paths }: ChangeRow): readonly Staged[] {
-  const found = new Map<string, Staged>()
-  for (const path of state.stageIndex.rollingOut.size === 0 ? [] : paths) {
-    const last = state.writeIndex.lastRevision(path) ?? 0
-    const writer = state.changes.get(state.writes.get(writeRowId(path, last))?.changeId ?? '')
-    if (isRollingOut(writer) && findUnratifiedBefore(state, path, last)?.changeId === changeId)
-      found.set(writer.changeId, writer)
+/** Returns the topmost rollouts and emergencies under which a value of this one still lies, in changeId order. */
+export function findUnsettledOver(
+  state: State,
+  { changeId, paths }: ChangeRow,
+): readonly ChangeRow[] {
+  const found = new Map<string, ChangeRow>()
+  for (const path of hasFeature(state.governance, 'lapseByPath') ? paths : []) {
+    const [top, ...under] = unsettledBefore(state, path, Infinity)
+    if (top?.state === 'ACTIVE' && under.some((one) => one.changeId === changeId))
+      found.set(top.changeId, top)
   }
   return [...found.values()].sort((a, b) => compareCodeUnits(a.changeId, b.changeId))
 }

@@ -72,6 +72,30 @@ export function findUnfinishedBefore(
     : undefined
 }
 
+/** Yields the unfinished rollouts and unratified emergencies that lie on a path below this index, topmost first. */
+export function* unsettledBefore(state: State, path: Path, index: Revision): Generator<ChangeRow> {
+  for (let below = index; ;) {
+    const staged = findUnfinishedBefore(state, { index: below }, path)
+    const change = staged
+      ? state.changes.get(staged.changeId)
+      : findUnratifiedBefore(state, path, below)
+    if (change === undefined) return
+    yield change
+    below = state.activationOf(change)?.index ?? 0
+  }
+}
+
+/** Returns an emergency under this one that has lapsed at its other paths, and so cannot lapse here again. */
+export function findLapsedUnder(
+  state: State,
+  path: Path,
+  emergency: ChangeRow,
+): ChangeRow | undefined {
+  if (!hasFeature(state.governance, 'lapseByPath')) return undefined
+  const under = unsettledBefore(state, path, state.activationOf(emergency)?.index ?? 0)
+  return [...under].find(({ review, closed }) => review !== undefined && closed !== undefined)
+}
+
 /** The write that kept an overdue emergency from lapsing is undone, so the next Tick tries again. */
 export function retryLapse({ changes }: State, changeId: Hex16, index: Revision): void {
   const change = changes.get(changeId)
@@ -91,8 +115,9 @@ export function checkNotLapsed(
 ): Refusal | null {
   const mustEnd = isUnderReview(undone) || isUnfinished(undone)
   for (const { op, restsOn } of writes) {
-    const emergency = restsOn === undefined ? undefined : state.changes.get(restsOn)
-    if (emergency === undefined) continue
+    const top = restsOn === undefined ? undefined : state.changes.get(restsOn)
+    if (top === undefined) continue
+    const emergency = findLapsedUnder(state, op.path, top) ?? top
     if (isUnderReview(emergency) && (mustEnd || emergency.review.overdue === undefined)) continue
     const [path, by] = [op.path, emergency.changeId]
     const message = `That would bring back what the emergency ${by} did to ${path}, which nobody ratified. Propose it as an ordinary change.`
@@ -135,7 +160,7 @@ export function checkNotSkipped(state: State, { paths, rollout }: Staged): Refus
       // A lapse writes nothing where the emergency has deleted what the rollout created.
       const undoneAt = write && findUnratified(state, write)?.closed?.index
       const isLeft = undoneAt !== undefined && !state.writes.has(writeRowId(path, undoneAt))
-      if ((write?.skips ?? Infinity) > index && !isLeft) continue
+      if (write?.skips !== index && !isLeft) continue
       const message = `An emergency has lapsed at ${path}, which has its earlier value again. Roll this change back, and propose it again.`
       return refusal('HELD', message)
     }

@@ -71,7 +71,7 @@ export interface WriteRow extends Salted {
   readonly content: EntryContent | { readonly kind: 'deleted' }
   /** Set if a rollback has brought back what this emergency wrote, before its ratification (feature level 15). */
   readonly restsOn?: Hex16
-  /** Set if a lapse has restored the value from before the unfinished rollout or lapsed emergency at this revision (feature level 15). */
+  /** Set if a lapse has restored the value from before the unfinished rollout at this revision (feature level 15). */
   readonly skips?: Revision
 }
 
@@ -118,6 +118,8 @@ export interface ChangeRow extends Salted {
   readonly useFrom?: Ms
   readonly useDeadline?: Ms
   readonly closed?: { readonly at: Ms; readonly index: Revision; readonly reason?: Refusal }
+  /** Once it is active: the read restrictions that it has let somebody past, sorted (feature level 16). */
+  readonly passed?: readonly Path[]
   /** The key of its activation row. */
   readonly activation?: string
   /** With `overlap`, later changes to its paths wait only for its stages (feature level 13). */
@@ -417,7 +419,7 @@ export interface DrawRow {
   readonly digest: Hex32
 }
 
-/** `dependent/<changeId>@<activation>`: a change that was activated on top of this one (feature level 16). */
+/** `dependent/<changeId>@<firm or weak>@<activation>`: a change that was activated on top of this one (feature level 16). */
 export interface DependentRow {
   readonly changeId: Hex16
 }

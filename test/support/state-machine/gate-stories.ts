@@ -106,6 +106,9 @@ export const asserting = (scene: Scene, path: string): Omit<ProposeFields, 'by'>
   asserts: [{ path: scene.at(path), modRevision: scene.harness.modRevision(scene.at(path)) }],
 })
 
+const requireMinimum = (scene: Scene, minimum: number): string =>
+  scene.document('schemas', { paths: [scene.at('b')], schema: { minimum } }, { kind: 'schema' })
+
 type Story = readonly [title: string, at15: Json, at16: Json, play: (scene: Scene) => Json]
 
 export const gateStories: readonly Story[] = [
@@ -229,21 +232,64 @@ export const gateStories: readonly Story[] = [
     },
   ],
   [
-    'a second emergency keeps nothing of the first',
-    [
-      [2, 3],
-      [1, 1],
-    ],
-    [
-      [1, 3],
-      [1, 1],
-    ],
+    'a second emergency over one path lapses with the first',
+    [2, 3],
+    [1, null],
+    (scene) => {
+      begin(scene)
+      scene.set({ b: null })
+      scene.emergency({ a: 2, b: 2 })
+      scene.harness.tick(3 * minute)
+      scene.emergency({ b: 3 })
+      return valuesAfter(scene, 3 * minute)
+    },
+  ],
+  [
+    'no rollback uncovers an emergency that lies on a lapsed one',
+    'ROLLED_BACK',
+    'ROLLBACK_CONFLICT',
     (scene) => {
       begin(scene)
       scene.emergency({ a: 2, b: 2 })
       scene.harness.tick(3 * minute)
       scene.emergency({ b: 3 })
-      return [valuesAfter(scene, 3 * minute), valuesAfter(scene)]
+      const later = scene.set({ b: 4 })
+      valuesAfter(scene, 3 * minute)
+      return scene.rollBack(later)
+    },
+  ],
+  [
+    'a schema from before the emergency keeps nothing',
+    [9, 9],
+    [1, 1],
+    (scene) => {
+      begin(scene)
+      scene.set({ b: 2 }, { stages })
+      requireMinimum(scene, 2)
+      scene.emergency({ a: 9, b: 9 })
+      return valuesAfter(scene)
+    },
+  ],
+  [
+    'nor does a rollout that cannot be aborted',
+    [2, 2],
+    [1, 2],
+    (scene) => {
+      begin(scene)
+      scene.emergency({ a: 2, b: 2 })
+      scene.set({ b: 3 }, { stages })
+      requireMinimum(scene, 3)
+      return valuesAfter(scene)
+    },
+  ],
+  [
+    'an emergency adds no namesake of a setting above its folder',
+    'OPEN',
+    'AUTHOR_NOT_ALLOWED',
+    (scene) => {
+      begin(scene, 'db/**')
+      scene.set({ DB_HOST: 1 })
+      return tryEmergency(scene, { 'db/host': 2 })
     },
   ],
   [
@@ -288,11 +334,7 @@ export const gateStories: readonly Story[] = [
     (scene) => {
       begin(scene)
       scene.emergency({ a: 2, b: 2 })
-      scene.document(
-        'schemas',
-        { paths: [scene.at('b')], schema: { minimum: 2 } },
-        { kind: 'schema' },
-      )
+      requireMinimum(scene, 2)
       return valuesAfter(scene)
     },
   ],
@@ -343,19 +385,30 @@ export const gateStories: readonly Story[] = [
     },
   ],
   [
-    'an assert counts while its change is in use',
-    ['ROLLED_BACK', 'GRANT_USED', 'GRANT_USED'],
-    ['DEPENDED_ON', 'DEPENDED_ON', 'ROLLED_BACK'],
+    'an assert counts too, even under a later write',
+    'ROLLED_BACK',
+    'DEPENDED_ON',
     (scene) => {
       begin(scene)
       const first = scene.set({ a: 2 })
       scene.set({ b: 2 }, asserting(scene, 'a'))
-      scene.rollBack(scene.set({ b: 3 }))
-      const restored = scene.rollBack(first)
-      scene.set({ b: 4 }, { stages })
-      const staged = scene.rollBack(first)
-      scene.harness.tick(hour)
-      return [restored, staged, scene.rollBack(first)]
+      scene.set({ b: 3 })
+      return scene.rollBack(first)
+    },
+  ],
+  [
+    'so does a ratified emergency',
+    'ROLLED_BACK',
+    'DEPENDED_ON',
+    (scene) => {
+      begin(scene)
+      const first = scene.set({ a: 2 })
+      const { changeId } = scene.harness.carry(
+        { ...emergency(scene.under({ b: 2 })), ...asserting(scene, 'a') },
+        ['bob'],
+      )
+      for (const one of withoutGuard) scene.harness.decide('ratify', one, changeId)
+      return scene.rollBack(first)
     },
   ],
   [
