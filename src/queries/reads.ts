@@ -21,7 +21,7 @@ import type { Subject } from '../risk/index.js'
 import { compareCodeUnits, type Json } from '../signing/index.js'
 import type { ClusterConstants, ReadContext } from '../state-machine/apply-context.js'
 import type { ReadFilter } from './access/read-filter.js'
-import { filterFor, refusalForSigner } from './access/state-filters.js'
+import { filterFor, findHiddenInPreview, refusalForSigner } from './access/state-filters.js'
 import { evidenceOf, type FoundEvidence } from './audit/evidence.js'
 import {
   changeView,
@@ -30,6 +30,7 @@ import {
   waitingReviews,
   type ChangeOutline,
 } from './changes/change-view.js'
+import type { Unreadable } from '../state-machine/readers/right-to-read.js'
 import { pathsOfAll } from '../state-machine/paths-of-all.js'
 import { blockedByChecks } from './changes/checks-view.js'
 import type { Command } from '../state-machine/commands.js'
@@ -162,6 +163,8 @@ export interface MachineReads {
   /** Returns undefined if the change was neither blamed nor rolled back. */
   incident(changeId: Hex16): IncidentView | undefined
   preview(command: Command): PreviewView
+  /** Returns the values that a preview would be compared with, if the caller may not read them. */
+  hiddenInPreview(command: Command, caller: Id | null): Unreadable | null
   /** Returns the command's refusal with help for its sender added, and without what they may not read. */
   explained(command: Command, refusal: Refusal): Refusal
   /** Oldest first. */
@@ -249,6 +252,7 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
     incidents: (page) => listIncidents(current(), page),
     incident: (changeId) => incidentOf(current(), changeId),
     preview: (command) => previewOf(current(), command, attempt),
+    hiddenInPreview: (command, caller) => findHiddenInPreview(current(), command, caller),
     explained: (command, refusal) =>
       refusalForSigner(current(), command, explainRefusal(current(), command, refusal)),
     openChanges: () => listOpen(current().state),

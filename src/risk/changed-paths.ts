@@ -10,7 +10,7 @@ const veryManyPaths = 100
 
 /** These findings say that content goes unreviewed, which is no harm. They raise the tier, but not the rating. */
 export const isAboutUnseen = ({ ruleId }: Finding): boolean =>
-  ruleId === 'values.sealed' || ruleId === 'extent.many-paths'
+  ['values.sealed', 'values.unread', 'extent.many-paths'].includes(ruleId)
 
 /** Reports large changes and deletions. Size is the simplest predictor of risk, and hard to beat. */
 export function checkExtent({
@@ -57,6 +57,19 @@ export function findSealed({
     message: 'the value is sealed, so nothing can check it',
     advice: 'Ask the author what it holds. Put readable values into a separate change.',
   }))
+}
+
+/** The author sees how many approvals the change needs. A tier that followed from the old values would tell of them. */
+export function findUnread({ isBlind }: Pick<Subject, 'isBlind'>): readonly Finding[] {
+  if (isBlind === undefined) return []
+  return [
+    {
+      ruleId: 'values.unread',
+      severity: 'high',
+      message: 'Its author may not read the paths that it writes, so the highest tier applies.',
+      advice: 'Compare it with the current values. For the usual tier, let a reader propose it.',
+    },
+  ]
 }
 
 /** Reports, for each path, the latest earlier change that was rolled back or blamed. */

@@ -13,7 +13,13 @@ export function planSubjects({ plan, ...change }: Subject): readonly Subject[] {
     plan.edits.length === change.edits.length &&
     plan.edits.every(({ before, after }) => isSame(before, after))
   if (restores) return []
-  const { approvals: _approvals, sealed: _sealed, undeliverable: _undeliverable, ...rest } = change
+  const {
+    approvals: _approvals,
+    sealed: _sealed,
+    isBlind: _isBlind,
+    undeliverable: _undeliverable,
+    ...rest
+  } = change
   const today = { ...rest, ...plan }
   const written = new Map(change.edits.map(({ path, after }) => [path, after]))
   const { around } = change

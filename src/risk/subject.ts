@@ -112,6 +112,8 @@ export interface Subject extends OpenChange {
   readonly unitReports?: true
   /** Set if a rule demands more of a change at a higher tier. */
   readonly isTierCounted?: true
+  /** Set if a rule depends on the tier, and the author may not read the values that the change replaces. */
+  readonly isBlind?: true
   readonly limits?: readonly InputLimit[]
   /** In order of activation. */
   readonly history: readonly PastChange[]

@@ -1,10 +1,11 @@
 import { decodeBody } from '../approval/bodies/decode-body.js'
-import { featureLevelMax } from '../approval/bodies/features.js'
+import { featureLevelMax, hasFeature } from '../approval/bodies/features.js'
 import { isOpen } from '../approval/change-state.js'
 import type { EffectiveRule, Genesis } from '../approval/documents/types.js'
 import { durationMs } from '../approval/forms/duration.js'
 import { atPath } from '../approval/forms/path-list.js'
 import { limits } from '../approval/limits.js'
+import { isRestrictedBy, restrictionsAgainst } from '../approval/read-rights.js'
 import { Effect, findMembers, type Members } from '../approval/rules/effect.js'
 import {
   boundBy,
@@ -40,7 +41,13 @@ import { findPassedRestrictions, writesAccess } from './readers/widenings.js'
 import { isRollingOut } from './state/change-index.js'
 import type { Parts } from './state/config-tree.js'
 import { inOwnTurn } from './state/large-change.js'
-import { revisionRowId, writeRowId, type ChangeRow, type RevisionRow } from './state/records.js'
+import {
+  revisionRowId,
+  writeRowId,
+  type ChangeRow,
+  type RevisionRow,
+  type WriteRow,
+} from './state/records.js'
 import type { State } from './state/state.js'
 
 export interface ApplyContext {
@@ -233,11 +240,9 @@ export class ChangeReader {
   }
 
   /** The old values are those of the signed base, so the effect is the same before and after the activation. */
-  private findEffect(
-    { ops, base, rollback }: ProposeBody,
-    partsOf: () => Parts,
-    change?: ChangeRow,
-  ): Effect {
+  private findEffect(body: ProposeBody, partsOf: () => Parts, change?: ChangeRow): Effect {
+    const { ops, base, rollback, person } = body
+    const isBlind = change === undefined ? isBlindWrite(this.state, body) : change.isBlind === true
     const { governance, writes } = this.state
     // The effect is cached, so it must not hold on to the large values themselves.
     let inParts: ReadonlyMap<Hex32, Members> | undefined
@@ -250,7 +255,10 @@ export class ChangeReader {
       const { modRevision = 0 } = atPath(base, path) ?? {}
       const before = modRevision === 0 ? undefined : writes.get(writeRowId(path, modRevision))
       const own = [ops, rollback?.ops ?? []].flatMap((list) => atPath(list, path) ?? [])
-      return [findMembers(before?.content), ...own.map(membersAfter)]
+      const old = isBlind
+        ? membersKnownTo(this.state, person, before)
+        : findMembers(before?.content)
+      return [old, ...own.map(membersAfter)]
     }
     return new Effect(
       ops.map(({ path }) => path),
@@ -331,6 +339,22 @@ export class ChangeReader {
 /** The documents that an active change has replaced are gone, so its row keeps the answer. */
 const passedBy = ({ paths, passed }: ChangeRow): (readonly [Path, readonly Path[]])[] =>
   passed === undefined ? [] : paths.map((path) => [path, passed])
+
+/** Reports whether the author writes a path that they may not read. */
+export function isBlindWrite({ governance }: State, { person, ops }: ProposeBody): boolean {
+  if (governance.readers.size === 0 || !hasFeature(governance, 'rightToRead')) return false
+  const restrictions = restrictionsAgainst(governance, person)
+  return ops.some(({ path }) => isRestrictedBy(restrictions, path))
+}
+
+/** The rules of a change would tell its author the names in a hidden mapping. So one by somebody else can have any. */
+function membersKnownTo(state: State, person: Id, write: WriteRow | undefined): Members {
+  const members = findMembers(write?.content)
+  if (write === undefined || typeof members === 'string' || members.size === 0) return members
+  const writer = state.changes.get(write.changeId)
+  const isOwn = writer?.author === person && state.activationOf(writer)?.index === write.modRevision
+  return isOwn ? members : 'any'
+}
 
 const sharedMax = 64
 const knownTermsMax = 4096

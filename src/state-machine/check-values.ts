@@ -6,14 +6,13 @@ import { hasFeature } from '../approval/bodies/features.js'
 import type { SchemaDocument } from '../approval/documents/types.js'
 import { isLayoutPath } from '../approval/layout-path.js'
 import { limits } from '../approval/limits.js'
-import { overlapsSome, restrictionsAgainst } from '../approval/read-rights.js'
 import { tooMuchWork, validateEntry, workOfEntry } from '../approval/schemas/check-entry.js'
 import type { Work } from '../approval/schemas/work.js'
 import { checkSealed } from '../approval/sealing.js'
 import type { Glob, Op, Path, ProposeBody } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
-import { isObject, listOf, membersOf } from '../base/unknown-json.js'
+import { isObject } from '../base/unknown-json.js'
 import { encodeCanonical } from '../signing/canonical-json.js'
 import { sha256Hex } from '../signing/hash.js'
 import type { Json } from '../signing/json.js'
@@ -39,24 +38,6 @@ export function checkValues(
   const parts = ops.some((op) => 'detached' in op) ? partsOf() : noParts
   const written = ops.map((op) => ({ path: op.path, content: contentAfter(op, parts) }))
   return checkWritten({ state }, written)
-}
-
-/** Whether a schema is accepted tells its author something about each value that it covers, so they must be its reader. */
-export function checkSchemaAuthor(
-  { state: { governance } }: { readonly state: State },
-  { person, ops, rollback }: ProposeBody,
-): Refusal | null {
-  if (!writesSchemas(ops) || !hasFeature(governance, 'authorities')) return null
-  const restrictions = restrictionsAgainst(governance, person)
-  for (const op of [...ops, ...(rollback?.ops ?? [])]) {
-    // A plan's documents are validated only later.
-    const globs = 'value' in op ? listOf(membersOf(op.value)['paths']) : []
-    if (!globs.some((glob) => typeof glob === 'string' && overlapsSome(restrictions, glob)))
-      continue
-    const message = `${person} may not read all the values that ${op.path} would check. Let one of their readers propose it.`
-    return refusal('NOT_A_READER', message, { path: op.path })
-  }
-  return null
 }
 
 /** A change that writes a schema also triggers validation of the existing values. */

@@ -2,6 +2,7 @@
  * The conditions for activating a change. All are evaluated at the index at which the activation would happen. Apply
  * stops at the first obstacle; `show` lists them all, in the order of docs/approval-model.md.
  */
+import { hasFeature } from '../approval/bodies/features.js'
 import { later } from '../approval/forms/duration.js'
 import { namePaths } from '../approval/forms/path-list.js'
 import { ticketRefusal } from '../approval/rules/tickets.js'
@@ -18,6 +19,7 @@ import { dependencyObstacle } from './dependencies.js'
 import { checkEmergencyReach } from './emergency-reach.js'
 import { freezeObstacle } from './freezes.js'
 import { promotedAt, promotionObstacle } from './promotion/obstacle.js'
+import { checkSchemaAuthor } from './readers/right-to-read.js'
 import { checkReaders } from './readers/same-readers.js'
 import { checkStaged, checkTarget } from './rollback/plan.js'
 import { runningBakes, type RunningBake } from './running-bakes.js'
@@ -177,6 +179,9 @@ function afterStateObstacle(context: ReadContext, change: ChangeRow): Refusal | 
     checkEmergencyReach(context.state, body, context.reader.binding(change), () =>
       context.reader.parts(change),
     ) ??
+    (hasFeature(context.state.governance, 'rightToRead')
+      ? checkSchemaAuthor(context, body)
+      : null) ??
     context.reader.valueFault(change) ??
     checkReaders(context, body, change.contentDigest, () => context.reader.parts(change)) ??
     checkStaged(context, body, context.reader.binding(change))

@@ -4,7 +4,7 @@
  * transaction.
  */
 import { refusal, type Refusal } from '../base/errors.js'
-import { features } from '../approval/bodies/features.js'
+import { features, hasFeature } from '../approval/bodies/features.js'
 import type { Hex32, Ms, Revision } from '../approval/types.js'
 import type { LeafDraft } from '../audit/leaf.js'
 import { invariant } from '../base/invariant.js'
@@ -26,6 +26,7 @@ import { admit, ParseCache, type Message } from './admit.js'
 import { checkBuilds, type MemberBuild } from './check-builds.js'
 import { checkMessageLimits } from './message-limits.js'
 import { countNoise } from './noise-alarm.js'
+import { checkRightToRead } from './readers/right-to-read.js'
 import { findFirstResult, repeatedResult } from './replay-protection.js'
 import { checkTally } from './stages/take-tally.js'
 import { checkState, stateFrom, openStoredState } from './state/restore.js'
@@ -139,6 +140,12 @@ export class StateMachine {
         const fault = checkActive(admitted) ?? checkMessageLimits(this.state, admitted)
         if (fault !== null) return { kind: 'noise', refusal: fault }
         const { message } = admitted
+        // Below this level `apply` would compare a guess with the values, so the leader keeps it out of the log.
+        if (message.word === 'propose' && !hasFeature(this.state.governance, 'rightToRead')) {
+          const { constants, state, reader } = this
+          const hidden = checkRightToRead({ constants, state, reader }, admitted)
+          if (hidden !== null) return { kind: 'noise', refusal: hidden }
+        }
         if (message.word === 'tally') {
           const { constants, state, reader } = this
           const found = checkTally({ constants, state, reader }, admitted, message.body)

@@ -17,10 +17,10 @@ import { refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import type { Admitted } from './admit.js'
 import { checkAfterState, checkDeletions, isRemoval } from './after-state.js'
-import { extendAuthorSet, type ApplyContext } from './apply-context.js'
+import { extendAuthorSet, isBlindWrite, type ApplyContext } from './apply-context.js'
 import { saltOfMessage } from './audit/salts.js'
 import { newChallenge } from './challenge.js'
-import { checkSealedValues, checkValues, checkSchemaAuthor } from './check-values.js'
+import { checkSealedValues, checkValues } from './check-values.js'
 import { checkAuthor, checkReachable } from './counted-approvals.js'
 import { checkEmergencyReach } from './emergency-reach.js'
 import { checkForeignProof, type OriginCheck } from './federation/check-proven.js'
@@ -29,6 +29,7 @@ import { closingDetails } from './lifecycle.js'
 import { checkOpenBytes, largeBytesOf } from './open-bytes.js'
 import { checkReviser } from './ownership.js'
 import { checkPromotion } from './promotion/obstacle.js'
+import { checkSchemaAuthor } from './readers/right-to-read.js'
 import { checkReaders } from './readers/same-readers.js'
 import { refuse, type Refused } from './refused.js'
 import { checkPlan, checkStaged, checkTarget } from './rollback/plan.js'
@@ -238,6 +239,7 @@ function buildChangeRow(
     authorSet: extendAuthorSet(state, earlier, body.person, body.sponsor),
     ...(challenge && { challenge }),
     paths: body.ops.map((op) => op.path),
+    ...(isBlindWrite(state, body) && { isBlind: true }),
     ...largeBytesOf(envelope.body),
     ...(proven && { origin: proven.origin }),
     ...(body.asserts !== undefined && { asserted: body.asserts.map(({ path }) => path) }),

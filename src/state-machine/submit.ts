@@ -23,6 +23,7 @@ import { takeDetection } from './rollback/detect.js'
 import type { Admitted, Message } from './admit.js'
 import { checkMessageLimits } from './message-limits.js'
 import { propose } from './propose.js'
+import { checkRightToRead } from './readers/right-to-read.js'
 import type { Accepted, FirstResult } from './state/records.js'
 import { refuse, type Refused } from './refused.js'
 import { findFirstResult, lastUsedSeq, remember, repeatedResult } from './replay-protection.js'
@@ -35,8 +36,10 @@ import type { State } from './state/state.js'
 export function submit(context: ApplyContext, admitted: Admitted): CommandResult {
   const first = findFirstResult(context.state, admitted)
   if (first !== undefined) return repeatedResult(first)
+  const asksRight = hasFeature(context.state.governance, 'rightToRead')
   const fault =
     checkEntitled(context.state, admitted) ??
+    (asksRight ? checkRightToRead(context, admitted) : null) ??
     checkScope(context, admitted) ??
     checkAndTakeCounter(context.state, admitted)
   const outcome = fault === null ? dispatch(context, admitted) : refuse(fault)

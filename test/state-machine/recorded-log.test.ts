@@ -14,6 +14,7 @@ import { recordAcknowledged, recordLevelEleven } from './record-level-11.js'
 import { recordLevelTwelve } from './record-level-12.js'
 import { recordFiles, recordLevelThirteen } from './record-level-13.js'
 import { recordLevelFourteen, recordZoned } from './record-level-14.js'
+import { recordGuessed } from './record-guessed-at-16.js'
 import { recordLevelFifteen } from './record-level-15.js'
 import { recordLevelSixteen } from './record-level-16.js'
 import { recordLevelTwo, recordRaised } from './record-level-2.js'
@@ -51,6 +52,7 @@ const logs = {
   'first-values-at-16': recordFirstValues,
   'level-15': recordLevelFifteen,
   'gate-at-16': recordGate,
+  'guessed-at-16': recordGuessed,
   'level-16': recordLevelSixteen,
   'claimed-at-16': recordClaimed,
   'undone-at-16': recordUndoneAtSixteen,

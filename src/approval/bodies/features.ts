@@ -107,6 +107,8 @@ export const features = {
   lapseByPath: 16,
   /** An active change holds up the pre-approved rollback of those that it depends on. */
   dependents: 16,
+  /** No message is checked against a change or a value that its signer may not read. */
+  rightToRead: 16,
   /** A change can replace a running rollout, and keeps its approvals when that is rolled back. */
   replacements: 16,
   /** The units of a stage follow from a seed that the activation gives, and not from the change's id. */

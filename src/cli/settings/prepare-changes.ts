@@ -16,11 +16,12 @@ import { fieldTerms, needText, plainText } from '../../client/review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import {
-  nextIdOf,
+  ImportIds,
   opOf,
   pullRequestTool,
   withoutMaskFindings,
   type ImportOrigin,
+  type ImportPlan,
   type RolledBack,
 } from '../../client/import/index.js'
 import { momentText } from '../../formats/index.js'
@@ -51,6 +52,7 @@ interface PrepareOptions {
   readonly model?: string
   readonly requestedBy?: readonly string[]
   readonly origin: ImportOrigin
+  readonly plan: Pick<ImportPlan, 'entries' | 'readership'>
   readonly rolledBack: readonly RolledBack[]
   /** True if older changes will be withdrawn first. A preview may then exceed the quota. */
   readonly freesQuota: boolean
@@ -95,6 +97,7 @@ export async function prepareChanges(
     model,
     requestedBy = [],
     origin,
+    plan,
     rolledBack,
     single,
     freesQuota,
@@ -105,6 +108,13 @@ export async function prepareChanges(
   const { signer } = await session.signer()
   const author = await ratingAuthor(session)
   const tool = single === undefined ? 'countersign import' : pullRequestTool
+  const ids = new ImportIds(client, {
+    ...origin,
+    clusterId: author.clusterId,
+    person: author.person,
+    readership: plan.readership,
+    lastWrite: plan.entries.reduce((last, { modRevision }) => Math.max(last, modRevision), 0),
+  })
   const prepared: PreparedChange[] = []
   for (const [index, written] of batches.slice(0, most).entries()) {
     const ops = written.map(opOf)
@@ -128,9 +138,7 @@ export async function prepareChanges(
       ...(model !== undefined && { provenance: { model, tool } }),
       ...(single !== undefined && { activate: 'manual' as const }),
     }
-    const changeId =
-      single?.next.changeId ??
-      (await nextIdOf(client, written, { ...origin, person: author.person }))
+    const changeId = single?.next.changeId ?? (await ids.next(written))
     const next = changeId === undefined ? undefined : { ...single?.next, changeId }
     const { message } = await composeChange(client, request, author, next)
     const preview = await previewMessage(client, message, signer)

@@ -98,6 +98,7 @@ export async function prepareImport(
     most,
     rolledBack,
     origin,
+    plan,
     single,
     freesQuota: freed > 0,
     masked: isRefused ? plain : [],

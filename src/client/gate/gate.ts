@@ -11,7 +11,7 @@ import type { ChangeView } from '../../queries/index.js'
 import { verifyApproval, whyTooOld, type Trusted, type VerifiedApproval } from './approval.js'
 import { askMajority, proveVoters, type MajorityQuery } from './ask-majority.js'
 import { objectionFor } from './deployment-status.js'
-import { changeIdFor, type Proposal } from './proposal.js'
+import { changeIdFor, readRestrictedBasis, type IdBasis, type Proposal } from './proposal.js'
 import type { Approved, GateIdentity, Obstacle, Standing, Subject, Unrequested } from './subject.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { mayQuote, readRestrictions, Reasons } from '../changes/index.js'
@@ -99,8 +99,11 @@ export class Gate {
     const { client, clusterId } = this.#context
     const { subject } = this.#request
     while (this.#followed === null) {
+      // It is read first, so that a change which the status misses has taken the id.
+      const basis = await readRestrictedBasis(client, subject)
       const status = await subject.status(this.#context, this.#expired)
-      if (status.kind === 'unasked') await this.#propose(status)
+      if (status.kind === 'unasked')
+        await this.#propose(status, basis ?? { ...subject, newest: status.newest })
       else if (status.kind === 'asked') {
         const { changeId, title, author } = status.change
         await this.#follow(changeId, 'Found', ` by ${author}: ${escapeLine(title)}`)
@@ -146,7 +149,7 @@ export class Gate {
     return this.#request.again.some((prefix) => changeId.startsWith(prefix))
   }
 
-  async #propose(status: Unrequested): Promise<void> {
+  async #propose(status: Unrequested, basis: IdBasis): Promise<void> {
     const { obstacles } = status
     if (!obstacles.every((obstacle) => this.#isOverridden(obstacle)))
       throw await this.#refused(obstacles)
@@ -154,12 +157,7 @@ export class Gate {
       const message = 'Other changes keep taking the id or the path of this deployment.'
       throw this.#failure('DEPLOYMENT_STALE', message, 'See who proposes them: countersign changes')
     }
-    const changeId = changeIdFor(
-      this.#context.clusterId,
-      this.#request.subject,
-      status,
-      this.#racesLost,
-    )
+    const changeId = changeIdFor(this.#context.clusterId, basis, this.#racesLost)
     const explained = await this.#explained(
       obstacles,
       status.writes.map(({ path }) => path),

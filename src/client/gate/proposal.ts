@@ -1,12 +1,13 @@
 /** Composes and sends the change that asks for a deployment, in a race with other jobs that ask for the same. */
 import { randomUUID } from 'node:crypto'
-import { limits, type Hex16, type Hex32 } from '../../approval/index.js'
+import { isRestrictedBy, limits, type Hex16, type Hex32 } from '../../approval/index.js'
 import { errorTable, type ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { encodeCanonical, sha256Hex, type AsyncSigner } from '../../signing/index.js'
 import {
   composeChange,
+  readRestrictions,
   type Author,
   type ChangeRequest,
   type ComposedChange,
@@ -24,7 +25,12 @@ interface Terms extends Omit<ChangeRequest, 'ops' | 'asserts' | 'dependsOn' | 'r
 }
 
 /** Errors that mean that another proposal took this id or path first. */
-const conflictCodes: ReadonlySet<ErrorCode> = new Set(['WRONG_REVISION', 'NOT_OPEN', 'STALE_BASE'])
+const conflictCodes: ReadonlySet<ErrorCode> = new Set([
+  'WRONG_REVISION',
+  'NOT_OPEN',
+  'NOT_A_READER',
+  'STALE_BASE',
+])
 
 const derivedIdsMax = 4
 
@@ -35,13 +41,28 @@ const derivedIdsMax = 4
  */
 export function changeIdFor(
   clusterId: Hex32,
-  { path, name }: Pick<Subject, 'path' | 'name'>,
-  { newest }: Pick<Unrequested, 'newest'>,
+  { path, name, newest }: IdBasis,
   taken: number,
 ): Hex16 {
   const attempt = taken < derivedIdsMax ? taken : randomUUID()
   const named = ['countersign gate', clusterId, [path, name], newest, attempt]
   return sha256Hex(encodeCanonical(named)).slice(0, 32)
+}
+
+export type IdBasis = Pick<Subject, 'path' | 'name'> & Pick<Unrequested, 'newest'>
+
+/**
+ * Ids are public, and one that follows from a digest confirms a guess at it. So the id of a restricted deployment follows
+ * from its target alone. Returns null for an open one.
+ */
+export async function readRestrictedBasis(
+  client: Pick<CountersignClient, 'list' | 'listChanges'>,
+  { path }: Pick<Subject, 'path'>,
+): Promise<IdBasis | null> {
+  if (!isRestrictedBy(await readRestrictions(client), path)) return null
+  const target = path.slice(0, path.lastIndexOf('/') + 1)
+  const { value: changes } = await client.listChanges({ prefix: target, limit: 1 })
+  return { path: target, name: '', newest: changes[0]?.changeId ?? null }
 }
 
 /** Returns null if a path was written since the gate read it. */

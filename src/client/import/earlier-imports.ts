@@ -1,24 +1,11 @@
-/**
- * Finds the open changes that earlier imports proposed. An import derives a change's id from its content and source. So
- * it recognises its own changes and can withdraw those that no longer match the files. Of two concurrent runs only one
- * proposes, because an id can be used only once.
- */
+/** Finds the open changes that earlier imports proposed, so that those which no longer match the files can be withdrawn. */
 import path from 'node:path'
 import { existsSync } from 'node:fs'
 import { isOpen, openStates } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
-import { ignoring } from '../../base/failures.js'
-import { shortId } from '../../base/short-id.js'
-import { diffOps, openRevision, type CountersignClient, type OpenedRevision } from '../index.js'
-import { canonicalText, sha256OfText } from '../../signing/index.js'
-import type { ChangeView, DiffView } from '../../queries/index.js'
+import { openRevision, type CountersignClient, type OpenedRevision } from '../index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { contentLine } from '../review/index.js'
-
-/** Identifies an import: the same prefix and source mean the same import. */
-export interface ImportOrigin {
-  readonly below: string
-  readonly source: string
-}
+import { isMadeBy, writesIn, writtenBy, type ImportOrigin } from './change-ids.js'
 
 export interface EarlierChange {
   readonly change: ChangeView
@@ -27,10 +14,6 @@ export interface EarlierChange {
   readonly written: ReadonlyMap<string, string>
   /** True if this import proposed the change, and not a person or an import with another source or prefix. */
   readonly isOwn: boolean
-}
-
-export function writtenBy({ after }: Pick<DiffView, 'after'>): string {
-  return contentLine(after ?? { kind: 'deleted' })
 }
 
 /** Names the source relative to its Git repository, because pipelines check out into a different folder each time. */
@@ -63,14 +46,9 @@ export function openEarlier(
   origin: ImportOrigin,
 ): EarlierChange {
   const opened = openRevision(change, { clusterId })
-  const { body, values } = opened
-  const base = new Map(body.base.map((each) => [each.path, each.modRevision]))
-  const diff = diffOps({ ops: body.ops, values }, { entries: new Map() }).map((item) => ({
-    ...item,
-    modRevision: base.get(item.path) ?? 0,
-  }))
+  const diff = writesIn(opened)
   const written = new Map(diff.map((item) => [item.path, writtenBy(item)]))
-  return { change, opened, written, isOwn: isMadeBy(origin, change.changeId, diff) }
+  return { change, opened, written, isOwn: isMadeBy(origin, change, diff) }
 }
 
 export const pullRequestTool = 'countersign import --pull-request'
@@ -111,53 +89,3 @@ export function isSameOrSealed(line: string, wanted: string): boolean {
 export const isSealed = (line: string): boolean => line.startsWith('(sealed for ')
 
 const deleted = contentLine({ kind: 'deleted' })
-
-/** How often the same content can be withdrawn or rejected and then imported again on the same base. */
-const timesMax = 200
-
-/**
- * Returns the next unused change id. Of its 32 hex digits, half identify the content and half the import. Throws
- * WRONG_REVISION if another run by the same person has just proposed the same content.
- */
-export async function nextIdOf(
-  client: CountersignClient,
-  diff: readonly DiffView[],
-  { person, ...origin }: ImportOrigin & Record<'person', string>,
-): Promise<string | undefined> {
-  const content = digestOf(diff)
-  for (let time = 0; time < timesMax; time += 1) {
-    const changeId = idOf(content, origin, time)
-    const found = (await client.getChange(changeId).catch(ignoring('UNKNOWN_CHANGE')))?.value
-    if (found === undefined) return changeId
-    // Another person may import the same file, and a revised change has different content. Neither is a duplicate.
-    if (isOpen(found) && found.author === person && found.revision === 1) {
-      throw new CountersignError(
-        'WRONG_REVISION',
-        `Change ${shortId(changeId)} already has the same content.`,
-      )
-    }
-  }
-  return undefined
-}
-
-function isMadeBy(origin: ImportOrigin, changeId: string, diff: readonly DiffView[]): boolean {
-  const content = digestOf(diff)
-  for (let time = 0; time < timesMax; time += 1) {
-    if (idOf(content, origin, time) === changeId) return true
-  }
-  return false
-}
-
-function digestOf(diff: readonly DiffView[]): string {
-  const lines = diff.map((item) => [item.path, item.modRevision, writtenBy(item)])
-  return digest(lines.sort(([a = ''], [b = '']) => (a < b ? -1 : 1)))
-}
-
-function idOf(content: string, { below, source }: ImportOrigin, time: number): string {
-  const what = digest(['import', below, content, time]).slice(0, 16)
-  return what + digest([what, source]).slice(0, 16)
-}
-
-function digest(value: Parameters<typeof canonicalText>[0]): string {
-  return sha256OfText(canonicalText(value))
-}

@@ -1,13 +1,12 @@
 /** Compares settings files with the active configuration and plans their import. */
+export { ImportIds, type ImportOrigin } from './change-ids.js'
 export {
   earlierChanges,
   isUntouched,
-  nextIdOf,
   openEarlier,
   pullRequestTool,
   sourceOf,
   type EarlierChange,
-  type ImportOrigin,
 } from './earlier-imports.js'
 export { planImport, type ImportPlan, type ImportRequest } from './plan-import.js'
 export { leftOutLines, type LeftOut } from './read-folder.js'

@@ -4,6 +4,7 @@ import { readPolicies } from '../proposals/policies.js'
 import type { DiffView, EntryView } from '../../queries/index.js'
 import { editedSecretLines, sealSecrets, type Sealing } from './seal-secrets.js'
 import type { Author } from '../changes/index.js'
+import { writtenBy, type ImportOrigin } from './change-ids.js'
 import {
   earlierChanges,
   isOfPullRequest,
@@ -11,9 +12,7 @@ import {
   isSameOrSealed,
   isSealed,
   isUntouched,
-  writtenBy,
   type EarlierChange,
-  type ImportOrigin,
 } from './earlier-imports.js'
 import { mayHold, type LeftOut } from './read-folder.js'
 import { planLayouts, reshapedPaths, writesLayouts, type OrderChoice } from './plan-layouts.js'

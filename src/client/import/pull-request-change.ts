@@ -6,14 +6,8 @@ import { failure, ignoring } from '../../base/failures.js'
 import { canonicalText, sha256OfText } from '../../signing/index.js'
 import type { DiffView } from '../../queries/index.js'
 import type { CountersignClient } from '../index.js'
-import {
-  isSameOrSealed,
-  isSealed,
-  openEarlier,
-  writtenBy,
-  type EarlierChange,
-  type ImportOrigin,
-} from './earlier-imports.js'
+import { writtenBy, type ImportOrigin } from './change-ids.js'
+import { isSameOrSealed, isSealed, openEarlier, type EarlierChange } from './earlier-imports.js'
 
 export interface PipelineOrigin extends ImportOrigin {
   readonly clusterId: string

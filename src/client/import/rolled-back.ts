@@ -3,7 +3,7 @@ import { isLayoutPath } from '../../approval/index.js'
 import type { ChangeSummary, DiffView } from '../../queries/index.js'
 import type { CountersignClient } from '../index.js'
 import { contentLine } from '../review/index.js'
-import { writtenBy } from './earlier-imports.js'
+import { writtenBy } from './change-ids.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 
 export interface RolledBack {

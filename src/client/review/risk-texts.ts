@@ -39,7 +39,7 @@ export function verdictText({
     return isGrave ? undefined : 'this report does not say what it could evaluate'
   }
   if (basis.harm !== undefined)
-    return 'unseen content (sealed or long) counts as a higher tier for approvals'
+    return 'unseen content (sealed, long or hidden from its author) counts as a higher tier for approvals'
   const { paths, evaluated } = basis
   if (evaluated < paths) {
     const share = evaluated === 0 ? 'this change' : `${paths - evaluated} of its ${paths} paths`

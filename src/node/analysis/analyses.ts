@@ -5,6 +5,7 @@ import {
   findImpact,
   findPlanRisks,
   findSealed,
+  findUnread,
   findWeakenings,
   findOneWayPaths,
   checkExtent,
@@ -37,6 +38,7 @@ export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({
     findDeprecatedNames,
     findPlanRisks,
     findSealed,
+    findUnread,
     findWeakenings,
     (subject) => recallEarlierChanges(withoutImageApprovals(subject)),
     (subject) =>

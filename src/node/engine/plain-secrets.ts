@@ -47,6 +47,8 @@ export function refusalOfSecrets(
     writes,
     () => policiesOf(machine),
     (path) => {
+      // A secret that is active already passes, which would confirm a guess at it.
+      if (!machine.reads.filterFor(body.person).sees(path)) return undefined
       const content = machine.reads.get(path)?.content
       return content !== undefined && 'value' in content ? content.value : undefined
     },

@@ -33,6 +33,7 @@ const staleStateCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'FEATURE_LEVEL',
   'PERSON_INACTIVE',
   'QUOTA_EXCEEDED',
+  'NOT_A_READER',
 ])
 
 interface SubmissionsParts {

@@ -63,6 +63,7 @@ export interface ConfigReads extends Pick<
   | 'incident'
   | 'healing'
   | 'preview'
+  | 'hiddenInPreview'
   | 'touched'
   | 'change'
   | 'outline'

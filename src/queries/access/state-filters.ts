@@ -23,6 +23,7 @@ import { contentAfter, valueIn, type Parts } from '../../state-machine/state/con
 import { writeRowId, type ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
 import { ReadFilter, type FilteredState, type Shown } from './read-filter.js'
+import { findHiddenInput, type Unreadable } from '../../state-machine/readers/right-to-read.js'
 import { levelAt } from '../../state-machine/readers/splits.js'
 
 /** Null is an anonymous reader. `current` is called at each use, because a snapshot may replace the state. */
@@ -42,7 +43,32 @@ export function refusalForSigner(
   if (decoded.kind === 'refused') return refusal
   const { body } = decoded.signed
   const own = 'ops' in body ? body.ops.map(({ path }) => path) : []
-  return filterFor(() => context, 'person' in body ? body.person : null).refusal(refusal, own)
+  const person = 'person' in body ? body.person : null
+  const filter = filterFor(() => context, person)
+  const hidden = ['changeId' in body && body.changeId, 'ops' in body && body.target?.changeId]
+    .flatMap((id) => (id ? (context.state.changes.get(id) ?? []) : []))
+    .filter(({ author, changeId }) => author !== person && !filter.seesChange(changeId))
+  // The digest of a hidden change would let the signer test guesses at its values.
+  if (hidden.some(({ contentDigest }) => JSON.stringify(refusal).includes(contentDigest)))
+    return { code: refusal.code, message: 'The reason is in a change that you may not read.' }
+  return filter.refusal(refusal, own)
+}
+
+/** A preview needs no signature, so the rights of its caller count, whoever the proposal names as its author. */
+export function findHiddenInPreview(
+  context: ReadContext,
+  command: Command,
+  caller: Id | null,
+): Unreadable | null {
+  if (command.kind !== 'submit') return null
+  const decoded = decodeBody(command.envelope, context.state.governance.featureLevel)
+  if (decoded.kind === 'refused' || decoded.signed.word !== 'propose') return null
+  const { body } = decoded.signed
+  const parts = decodeParts(command.detached)
+  // The checks refuse a proposal that lacks a part before they look at any value.
+  const ops = [...body.ops, ...(body.rollback?.ops ?? [])]
+  const isWhole = ops.every((op) => !('detached' in op) || parts.has(op.detached.digest))
+  return isWhole ? findHiddenInput(context, caller, body, parts) : null
 }
 
 /** Returns the filter for what goes to every reader of a change: they need be named only where the change is hidden. */

@@ -32,7 +32,11 @@ import {
   type Plan,
   type Subject,
 } from '../../risk/index.js'
-import type { BindingRules, ReadContext } from '../../state-machine/apply-context.js'
+import {
+  isBlindWrite,
+  type BindingRules,
+  type ReadContext,
+} from '../../state-machine/apply-context.js'
 import {
   changesGovernance,
   contentAfter,
@@ -70,7 +74,7 @@ export interface Proposal {
 
 type Safeguards = Pick<
   Subject,
-  'signals' | 'checks' | 'stages' | 'unitReports' | 'sealsFirstValues' | 'isTierCounted'
+  'signals' | 'checks' | 'stages' | 'unitReports' | 'sealsFirstValues' | 'isTierCounted' | 'isBlind'
 >
 
 /** Detectors act only on the triggers of a rollback grant, and only on signals that are defined. */
@@ -92,6 +96,7 @@ export function safeguardsOf(
     // An author may name this trigger too, but only a rule makes the detectors act on it.
     ...(terms.reports && triggers.includes(unitReportsTrigger) && { unitReports: true }),
     ...(countsTier(rules) && { isTierCounted: true }),
+    ...(countsTier(rules) && isBlindWrite(state, body) && { isBlind: true }),
     ...(sealsFirstValues(state, body, rules) && { sealsFirstValues: true }),
   }
 }

@@ -5,11 +5,11 @@ import {
   type Id,
   type Path,
   type Person,
+  type SignedBody,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
-import { isObject } from '../../base/unknown-json.js'
 import type {
   ConfigPort,
   ConfigReads,
@@ -19,12 +19,7 @@ import type {
   WatchRequest,
   WatchSubscription,
 } from '../../node/ports/index.js'
-import {
-  shownByReceipt,
-  type DiffView,
-  type PreviewView,
-  type ReadFilter,
-} from '../../queries/index.js'
+import { shownByReceipt, type PreviewView, type ReadFilter } from '../../queries/index.js'
 import type { Command } from '../../state-machine/index.js'
 import { readWhenDue } from '../reading/index.js'
 import {
@@ -104,6 +99,8 @@ export interface NodeReads extends Omit<
 > {
   /** Returns a test for the prefixes and paths of a watch under which this reader may read every value. */
   seesAllOf(): (prefix: string) => boolean
+  /** Reports whether this reader may read all that the person may whom the message names as its signer. */
+  seesAsSignerOf(command: Command): boolean
 }
 
 export function nodeFor(node: NodePort, reader: ReaderIdentity): NodeReads {
@@ -124,6 +121,12 @@ export function nodeFor(node: NodePort, reader: ReaderIdentity): NodeReads {
     read: (consistency, query) =>
       readWhenDue(node, consistency, (reads: ConfigReads) => query(readsFor(reads, permissions()))),
     seesAllOf: () => permissions().filter.seesAllOf,
+    seesAsSignerOf(command) {
+      const { filter, person } = permissions()
+      if (filter.seesAll) return true
+      const body = bodyOf(command)
+      return body !== undefined && 'person' in body && body.person === person
+    },
     // A risk report quotes values at other paths, so only unrestricted readers get one.
     previewRisk: (command) =>
       permissions().filter.seesAll ? node.previewRisk(command) : Promise.resolve(null),
@@ -247,10 +250,12 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
       return incident && filteredIncident(incident, access)
     },
     healing: () => reads.healing(),
+    hiddenInPreview: (command, caller) => reads.hiddenInPreview(command, caller),
     preview(command) {
       // A preview reveals the state of the change that the message names, no matter who signed it.
-      const changeId = changeNamedIn(command)
-      if (changeId !== undefined) admitChange(changeId)
+      for (const changeId of changesNamedIn(command)) admitChange(changeId)
+      const hidden = reads.hiddenInPreview(command, permissions.person)
+      if (hidden !== null) throw permissions.denied(hidden.what, hidden.details)
       return admittedPreview(reads.preview(command), permissions)
     },
     status: () => filteredStatus(reads.status(), access),
@@ -268,15 +273,10 @@ function admittedPreview(preview: PreviewView, permissions: ReadPermissions): Pr
       paths.filter((path) => path.startsWith(to)).map((path) => from + path.slice(to.length)),
     )
   admit([...paths, ...sources])
-  for (const item of diff) {
-    const { path, before: content } = item
+  for (const { path, before: content } of diff) {
     // An author who replaces a layout that they know only in part would drop the rest without noticing.
     if (content !== undefined && filter.entry({ path, content }).content !== content) {
       throw denied(`all of ${path}`, { path })
-    }
-    // Previews leave no trace, and a few schemas in a row would find out any value.
-    if (schemaGlobsIn(item).some((glob) => filter.hidesSomeOf(glob))) {
-      throw denied(`all the values that ${path} would check`, { path })
     }
   }
   return {
@@ -286,17 +286,16 @@ function admittedPreview(preview: PreviewView, permissions: ReadPermissions): Pr
   }
 }
 
-function schemaGlobsIn({ path, after }: DiffView): readonly string[] {
-  if (!path.startsWith('/sys/schemas/') || after === undefined || after.kind === 'sealed') return []
-  const globs = isObject(after.value) ? after.value['paths'] : undefined
-  return Array.isArray(globs) ? globs.filter((glob) => typeof glob === 'string') : []
-}
-
-function changeNamedIn(command: Command): string | undefined {
+function bodyOf(command: Command): SignedBody['body'] | undefined {
   if (command.kind !== 'submit') return undefined
   const decoded = decodeBody(command.envelope, featureLevelMax)
-  if (decoded.kind === 'refused' || !('changeId' in decoded.signed.body)) return undefined
-  return decoded.signed.body.changeId
+  return decoded.kind === 'ok' ? decoded.signed.body : undefined
+}
+
+function changesNamedIn(command: Command): readonly string[] {
+  const body = bodyOf(command)
+  if (body === undefined || !('changeId' in body)) return []
+  return 'ops' in body && body.target ? [body.changeId, body.target.changeId] : [body.changeId]
 }
 
 /** Returns the prefix as a path without its trailing slash, because `/prod/**` also restricts `/prod`. */

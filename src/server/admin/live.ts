@@ -180,7 +180,7 @@ const latestChanges = 30
 const latestIncidents = 5
 
 export interface LiveUpdatesParts {
-  readonly node: Omit<NodeReads, 'seesAllOf'>
+  readonly node: Omit<NodeReads, 'seesAllOf' | 'seesAsSignerOf'>
   readonly signals: SignalsPort | undefined
   readonly units?: Fleet | undefined
   readonly response: ResponsePort | undefined

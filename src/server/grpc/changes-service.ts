@@ -130,7 +130,9 @@ export function changesService(
       // Risk analysis is expensive, so it runs only for a proposal that would be accepted.
       const isAccepted = value.result.kind === 'accepted'
       const risk = isAccepted ? await reads.previewRisk(command) : null
-      const warned = isAccepted ? await withServiceWarnings(context.units, value, command) : value
+      // The review of services uses all that the author may read, and a preview can name any author.
+      const isReviewed = isAccepted && reads.seesAsSignerOf(command)
+      const warned = isReviewed ? await withServiceWarnings(context.units, value, command) : value
       const diff = await turns.run(encodeDiff(value))
       const tier = readReport(risk)?.tier ?? 'low'
       const refusal =

@@ -10,8 +10,8 @@ import {
   type Promotion,
 } from '../../approval/rules/promotion.js'
 import { findMembers } from '../../approval/rules/effect.js'
-import { mayRead } from '../../approval/read-rights.js'
-import type { Ms, Path, ProposeBody } from '../../approval/types.js'
+import { isRestrictedBy, mayRead, restrictionsAgainst } from '../../approval/read-rights.js'
+import type { Id, Ms, Path, ProposeBody } from '../../approval/types.js'
 import { caches } from '../../base/caches.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { refusal, type Refusal } from '../../base/errors.js'
@@ -48,9 +48,7 @@ export function checkPromotion(
   const promotions = promotionsOf(state, body, binding, parts)
   // The answer would tell the author whether they have guessed a value that they may not read.
   const hidden = promotions.find(({ source }) => !mayRead(state.governance, body.person, source))
-  if (hidden !== undefined) {
-    return notPromoted([{ ...hidden, fault: `${body.person} may not read ${hidden.source}.` }])
-  }
+  if (hidden !== undefined) return notPromoted([hiddenFrom(body.person, hidden)])
   const coming = new Set(
     (body.dependsOn ?? []).flatMap((id) => {
       const change = state.changes.get(id)
@@ -63,6 +61,11 @@ export function checkPromotion(
   )
   return notPromoted(faults) ?? checkPromotable(state, body, binding, () => parts)
 }
+
+const hiddenFrom = (person: Id, promotion: Promotion): Compared => ({
+  ...promotion,
+  fault: `${person} may not read ${promotion.source}.`,
+})
 
 function checkPromotable(
   state: State,
@@ -116,10 +119,17 @@ const known = caches.byObject<
 >()
 
 export function standings(context: ReadContext, change: ChangeRow): readonly Standing[] {
+  const { governance } = context.state
+  // The rule or the restriction may have come after the proposal.
+  const restrictions = hasFeature(governance, 'rightToRead')
+    ? restrictionsAgainst(governance, change.author)
+    : []
   // The values of one change have stood equally long.
   const found = new Map<string, Stood>()
   const withTime = (one: Compared): Standing => {
-    const { write, fault, requiredMs } = one
+    const { write, fault, ...promotion } = one
+    const { source, requiredMs } = promotion
+    if (isRestrictedBy(restrictions, source)) return hiddenFrom(change.author, promotion)
     if (write === undefined) return fault === undefined ? { ...one, at: 0 } : one
     const key = [write.changeId, write.modRevision, write.restsOn, requiredMs].join()
     const stood = found.get(key) ?? hasStood(context, write, requiredMs, change.openedIndex)

@@ -95,6 +95,8 @@ export interface ChangeRow extends Salted {
   readonly paths: readonly Path[]
   /** Set for a change with proof from another cluster. `index` is its activation there (feature level 8). */
   readonly origin?: { readonly from: Id; readonly changeId: Hex16; readonly index: Revision }
+  /** Set if the author could not read these paths when they proposed this revision (feature level 16). */
+  readonly isBlind?: true
   /** The size of the signed body, if it is above `limits.bodyBytesMax` (feature level 15). */
   readonly largeBytes?: number
   /** The paths that it asserts without writing them. */

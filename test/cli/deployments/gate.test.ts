@@ -95,12 +95,7 @@ await t.test('jobs that start at once get one change', async (t) => {
 })
 
 await t.test('a change on another path that holds the id is passed over', async (t) => {
-  const changeId = changeIdFor(
-    clusterId,
-    { path: pathOf('c'), name: 'payments' },
-    { newest: null },
-    0,
-  )
+  const changeId = changeIdFor(clusterId, { path: pathOf('c'), name: 'payments', newest: null }, 0)
   const alice = await readKeyFile(path.join(directory, 'people', 'alice.key.pem'))
   const other = composePropose({
     clusterId,
