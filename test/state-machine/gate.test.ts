@@ -4,7 +4,7 @@ import type { Op } from '../../src/approval/index.js'
 import { limits } from '../../src/approval/limits.js'
 import { checkReceipt } from '../../src/audit/receipt/index.js'
 import { generateIdentity, sealValue } from '../../src/client/index.js'
-import { Scene } from '../support/state-machine/authority-stories.js'
+import { authorityHarness, Scene } from '../support/state-machine/authority-stories.js'
 import {
   asserting,
   begin,
@@ -136,6 +136,22 @@ await t.test('a quorum that is told of a dependent change can roll back under it
   t.match(harness.change(changeId).warnings, [`depend on: ${second.slice(0, 8)}.`])
   for (const one of withoutGuard) harness.approve(one, changeId)
   t.equal(scene.value('a'), 1)
+  t.end()
+})
+
+await t.test('detectors leave a rollback under a dependent change to people', (t) => {
+  const harness = authorityHarness(16)
+  const scene = new Scene(harness, 'shop')
+  const rollback = { plan: 'inverse', by: [{ count: 2, group: 'detectors' }] } as const
+  scene.rules(rule('all', ['**'], { bake: { for: '15m', watch: ['errors'] }, rollback }))
+  const first = scene.set({ a: 1 })
+  const second = scene.set({ b: 1 }, { dependsOn: [first] })
+  const blame = (id: string): string[] =>
+    ['detector-1', 'detector-2'].map((who) => outcome(harness.detect(who, id)))
+  t.strictSame(blame(first), ['ACTIVE', 'ACTIVE'], 'their reports are recorded')
+  t.strictSame(blame(second), ['ACTIVE', 'ROLLED_BACK'])
+  harness.tick(2 * minute)
+  t.strictSame(blame(first), ['ACTIVE', 'ROLLED_BACK'])
   t.end()
 })
 
