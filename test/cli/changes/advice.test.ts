@@ -382,6 +382,16 @@ const rows: Readonly<Record<string, Row>> = {
     never: 'rollback',
     value: 3,
   },
+  'an active change depends on the one to roll back': {
+    async arrange({ a, set }) {
+      const id = await set(2)
+      await carry(`--set ${a}2=1 --assert ${a}`)
+      return { text: await printed(`rollback ${id}`), states: { [id]: 'ROLLED_BACK' } }
+    },
+    follow: 'rollback',
+    proposes: true,
+    value: 1,
+  },
   'the later change has been undone by a proposal': {
     rule: { bake: { for: '15m', overlap: 'allow' } },
     async arrange({ set }) {
