@@ -72,5 +72,5 @@ function provenKey(person: string, name: string): PersonKey {
 function usesOf(person: string): PersonKey['uses'] {
   if (humans.includes(person)) return ['approve', 'propose']
   if (person.startsWith('detector')) return ['detect']
-  return [person === 'runner' ? 'check' : person === 'analyser' ? 'analyse' : 'propose']
+  return [person === 'runner' ? 'check' : person.startsWith('analyser') ? 'analyse' : 'propose']
 }

@@ -33,7 +33,7 @@ export function detectionsAfter(
         by,
         change: Number.parseInt(changeId, 16),
         action,
-        reportedBy: report.by,
+        report,
         more: { trigger, sources },
       }))
     })

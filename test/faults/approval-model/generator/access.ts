@@ -20,6 +20,15 @@ export function readersEdit(dice: Dice, { government }: Ledger): Edit {
 const spare = keyDocument('mallory', 'spare')
 export const newKeyEdit = edit('identity', `keys/${spare.keyId}`, spare)
 
+/** Ends what the person has signed, in one of the ways that there are. */
+export function removalEdit(dice: Dice, { government }: Ledger, id: string): Edit {
+  const key = keyDocument(id)
+  return dice.pick([
+    edit('identity', `keys/${key.keyId}`, { ...key, status: 'revoked' }),
+    edit('identity', `people/${id}`, { ...government.one('people', id), status: 'suspended' }),
+  ])
+}
+
 export function identityEdit(dice: Dice, { government }: Ledger): Edit {
   const person = dice.pick(government.all('people'))
   const name = dice.pick(['leads', 'oncall'])

@@ -21,7 +21,7 @@ export function randomContents(dice: Dice, ledger: Ledger, paths: readonly strin
   return Object.fromEntries(paths.map((path) => [path, randomContent(dice, ledger, path)]))
 }
 
-const lookAlikes = ['2.10', '1.10', 'no']
+export const lookAlikes = ['2.10', '1.10', 'no']
 
 function randomContent(dice: Dice, ledger: Ledger, path: string): Content {
   if (ledger.writes.get(path)?.content && dice.chance(0.15)) return null
@@ -65,7 +65,9 @@ function randomLayout(dice: Dice, path: string): Json {
     dice.chance(0.3) ? `${place}/=${dice.pick(lookAlikes)}` : place
   return {
     order,
-    ...(dice.chance(0.4) && { bare: dice.some(places).map(bound) }),
+    ...((dice.has('lateLayouts') || dice.has('narrowRights') || dice.chance(0.4)) && {
+      bare: dice.some(places).map(bound),
+    }),
     ...(dice.chance(0.15) && { float: dice.some(places) }),
   }
 }

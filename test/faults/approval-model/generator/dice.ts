@@ -29,6 +29,9 @@ const shares = {
   removals: 0.01,
   deployments: 0.01,
   oneWay: 0.02,
+  secondThoughts: 0.02,
+  overlaps: 0.01,
+  lateLayouts: 0.01,
   sealed: 0.15,
   checks: 0.15,
   detectors: 0.15,
@@ -56,6 +59,9 @@ const needs: Partial<Record<string, readonly Feature[]>> = {
   newKeys: [],
   removals: ['objections', 'people', 'grants'],
   deployments: ['dependencies', 'grants'],
+  secondThoughts: ['objections', 'risk'],
+  overlaps: ['emergencies', 'stages', 'rollbacks'],
+  lateLayouts: ['layouts', 'grants'],
   oneWay: ['emergencies', 'services'],
   rotations: ['sealed', 'grants'],
 }
@@ -71,16 +77,19 @@ export class Dice extends SeededRandom {
 
   constructor(seed: number) {
     super(seed)
-    const theme = this.chance(0.35) ? this.pick(Object.keys(needs)) : undefined
+    const theme = this.chance(0.4) ? this.pick(Object.keys(needs)) : undefined
     const richness = theme !== undefined ? 0.25 : this.pick([0.7, 1, 1, 1, 2])
     this.#features = Object.entries(shares).flatMap(([name, share]) =>
       name === theme || this.chance(share * richness) ? [name, ...(needs[name] ?? [])] : [],
     )
-    const needsTwo = (['layouts', 'dependencies', 'requiredStages'] as const).some((one) =>
-      this.has(one),
+    const needsTwo = (['layouts', 'dependencies', 'requiredStages', 'overlaps'] as const).some(
+      (one) => this.has(one),
     )
     this.paths = [
-      ...this.sample(shopPaths, this.has('reports') ? 4 : this.int(needsTwo ? 2 : 1, 3)),
+      ...this.sample(
+        shopPaths,
+        this.has('reports') || this.has('narrowRights') ? 4 : this.int(needsTwo ? 2 : 1, 3),
+      ),
       ...(this.has('deployments') ? [deployment] : this.sample(otherPaths, this.int(0, 1))),
     ]
     this.layouts = this.sample(layoutFolders, this.has('layouts') ? this.int(1, 2) : 0).map(

@@ -21,6 +21,7 @@ import {
   newKeyEdit,
   readersEdit,
   recipientEdit,
+  removalEdit,
   scopeEdit,
 } from './access.js'
 import {
@@ -28,6 +29,7 @@ import {
   edit,
   federationEdit,
   freezeEdit,
+  lookAlikes,
   policyEdit,
   randomContents,
   serviceEdit,
@@ -74,7 +76,10 @@ export class Player {
     await this.#setUp()
     const end = this.#run.steps.length + entries
     // Most clusters begin with an import.
-    if (this.#dice.chance(this.#dice.has('requiredStages') ? 0.2 : 0.6))
+    if (
+      this.#dice.has('narrowRights') ||
+      this.#dice.chance(this.#dice.has('requiredStages') ? 0.2 : 0.6)
+    )
       await this.#propose(this.#values('config', this.#dice.paths))
     while (this.#run.steps.length < end) {
       const isDue = this.#ledger.government.level < level && this.#run.steps.length >= raiseAt
@@ -118,7 +123,7 @@ export class Player {
       [8, () => this.#propose(this.#values('config'))],
       [weight('emergencies', 5), () => this.#propose(this.#values('emergency'))],
       [
-        weight('layouts', 6),
+        weight('layouts', 6) + weight('narrowRights', 12),
         () =>
           this.#propose(
             this.#values(dice.uses('narrowRights') ? 'emergency' : 'config', [
@@ -201,6 +206,13 @@ export class Player {
       on(active.filter(isRollingOut), ledger.government.level >= 16 ? 6 : 0, ({ change, set }) =>
         this.#propose({ ...this.#values('config', Object.keys(set)), replaces: change }),
       ),
+      on(active.filter(isRollingOut), weight('rollbacks', 4), (_, change) =>
+        this.#propose({
+          ...this.#inverseOf(change),
+          schedule: { notBefore: ledger.now + ms('5m') },
+        }),
+      ),
+      [weight('lateLayouts', 20), () => this.#rollBackUnderLayout()],
       on(active.filter(isUnratified), 2, ({ change }) =>
         this.#chorus('ratify', dice.some(humans), change),
       ),
@@ -269,6 +281,7 @@ export class Player {
     await this.#propose(
       dice.weighted([
         [1, readersEdit(dice, ledger)],
+        [1, policyEdit(dice, ledger)],
         [2, identityEdit(dice, ledger)],
         [isInvited ? 2 : 0, scopeEdit(dice, ledger)],
         [isInvited ? 1 : 0, recipientEdit(ledger, scopedService)],
@@ -292,10 +305,25 @@ export class Player {
     else if (dice.chance(0.5)) await this.#chorus('rollback', dice.sample(humans, 2), change)
   }
 
+  /** A value comes back under a layout that was approved without it. */
+  async #rollBackUnderLayout(): Promise<void> {
+    const dice = this.#dice
+    const put = (paths: readonly string[], value: string): Promise<void> =>
+      this.#propose({
+        kind: 'config',
+        set: Object.fromEntries(paths.map((path) => [path, { value }])),
+      })
+    await put(dice.paths, dice.pick(lookAlikes))
+    await put([dice.pick(dice.paths)], dice.newMark())
+    const change = this.#changes
+    await this.#propose(this.#values('config', [dice.pick(dice.layouts)]))
+    await this.#chorus('rollback', dice.sample(humans, 2), change)
+  }
+
   async #reportFailure(change: number): Promise<void> {
     const by = this.#dice.chance(0.8) ? scopedService : 'reporter'
     const healthy = [scopedService, 'reporter'].filter(
-      (one) => one !== by && this.#dice.chance(0.5),
+      (one) => one !== by && this.#dice.chance(0.8),
     )
     await this.#run.take({ word: 'report', by, change, healthy })
   }
@@ -413,6 +441,7 @@ export class Player {
     const dice = this.#dice
     if (dice.uses('risk', kind === 'config' ? 0.8 : 0.3))
       await this.#say('risk', 'analyser', change)
+    if (kind === 'config' && dice.uses('risk', 0.4)) await this.#say('risk', 'analyser-2', change)
     if (kind === 'config' && dice.uses('checks', 0.7)) await this.#say('check', 'runner', change)
     const { signatures = [] } = this.#ledger.changes.get(change) ?? {}
     for (const person of dice.shuffled(humans)) {
@@ -425,9 +454,24 @@ export class Player {
         person === by ||
         signatures.some((one) => one.by === person && one.under === this.#ledger.government)
       if (!hasSigned || dice.chance(0.08)) await this.#say('approve', person, change)
+      if (
+        this.#run.isOpen(change) &&
+        (dice.uses('secondThoughts', 0.4) || dice.uses('removals', 0.2))
+      )
+        await this.#interfere(change, person, kind)
     }
     if (activate === 'manual' && dice.chance(0.7))
       await this.#say('activate', this.#anybody(), change)
+  }
+
+  /** Something comes between two approvals. */
+  async #interfere(change: number, approver: string, kind: string): Promise<void> {
+    const dice = this.#dice
+    await dice.weighted<() => Promise<void>>([
+      [2, () => this.#say('reject', dice.pick(humans), change)],
+      [1, () => this.#say('revoke', approver, change)],
+      [kind === 'config' ? 2 : 0, () => this.#propose(removalEdit(dice, this.#ledger, approver))],
+    ])()
   }
 
   async #bringFromAbroad(): Promise<void> {

@@ -12,6 +12,7 @@ const needs = [line(2), line(3), [...line(1, 'leads'), ...line(1, 'oncall')], li
 const narrowGlobs = [
   ['/prod/*', '/prod/shop/*'],
   ['/prod/*', '/prod/shop/**'],
+  ['/prod/shop/db', '/prod/shop/db/*'],
 ]
 
 export function randomStages(dice: Dice): readonly Stage[] {
@@ -44,7 +45,9 @@ export function randomRule(
     ...((opens || dice.chance(0.7)) && {
       need: isBase ? line(kind === 'emergency' ? 1 : 2) : dice.pick(needs),
     }),
-    ...(dice.uses('objections') && { veto: line(1, dice.pick(['leads', 'oncall'])) }),
+    ...((dice.has('secondThoughts') || dice.uses('objections')) && {
+      veto: line(1, dice.pick(['leads', 'oncall'])),
+    }),
     ...(dice.uses('people', 0.15) && { distinct: dice.pick(['rule', 'global'] as const) }),
     ...(dice.uses('devices') && { keys: 'device-bound' }),
     ...(dice.uses('paperwork') && {
@@ -167,7 +170,7 @@ export function randomFounding(dice: Dice, level: number): Founding {
       ...(dice.has('pipeline') ? ['pipeline'] : []),
       ...(dice.has('pipeline') || dice.has('holds') || dice.has('reports') ? ['reporter'] : []),
       ...(dice.has('checks') ? ['runner'] : []),
-      ...(dice.has('risk') ? ['analyser'] : []),
+      ...(dice.has('risk') ? ['analyser', 'analyser-2'] : []),
       ...(dice.has('federation') ? ['courier'] : []),
       ...(dice.has('detectors') || dice.has('autopilot') ? detectors : []),
     ],

@@ -2,7 +2,7 @@
 import { checkAccess, checkGivesNothing } from './access.js'
 import { checkConditions, checkFreezes, checkWidening } from './conditions.js'
 import { rulesOver } from './effect.js'
-import { checkLeftovers, checkReversible, checkRevival } from './emergencies.js'
+import { checkLapse, checkLeftovers, checkReversible, checkRevival } from './emergencies.js'
 import { isRollingOut, isUnratified, replacedBy, type Case, type Ledger } from './ledger.js'
 import { approvals, checkAuthor, checkQuorum } from './quorum.js'
 import { checkRecipients } from './seals.js'
@@ -33,13 +33,13 @@ export function* carryOut(it: Case, { what, stage = 0 }: Deed): Objections {
     if (plan === undefined) yield* checkRevival(it)
     yield* undo(it, plan)
   } else if (what === 'lapse') {
-    if (!isUnratified(change)) yield ['rollback that nobody asked for', 'no review is open']
+    yield* checkLapse(it)
     for (const objection of checkFreezes(it, 'rollback', ' by a lapse'))
       if (!government.excuses('a lapse passes a freeze')) yield objection
     yield* undoing.checkDependents(it)
     yield* checkRecipients(government, written, 'restored', 'an abort or lapse restores any secret')
     yield* undo(it)
-    yield* checkLeftovers(it)
+    if (isUnratified(change)) yield* checkLeftovers(it)
   } else if (what === 'ratify') {
     yield* checkQuorum({ ...it, touches: change.activated?.touches ?? [] }, 'ratify')
     change.isRatified = true

@@ -13,20 +13,32 @@ export function* checkReversible(it: Case): Objections {
     yield ['emergency cannot be undone', `${path} is one-way`]
 }
 
+/** A lapse ends an emergency, or a rollout that keeps the value of one for the readers outside its stages. */
+export function* checkLapse({ government, change }: Case): Objections {
+  if (isUnratified(change)) return
+  const isInTheWay =
+    isRollingOut(change) &&
+    [...change.writes.values()].some(({ previous }) => isUnratified(previous?.restsOn))
+  if (!isInTheWay || !government.excuses('a lapse ends a rollout over it'))
+    yield ['rollback that nobody asked for', 'no review is open']
+}
+
 export function* checkRevival({ government, change: target, written }: Case): Objections {
   for (const path of Object.keys(written)) {
     const source = replacedBy(target, path)?.restsOn
     if (source === undefined || !isUnratified(source)) continue
     if (source.isUndone !== true && source.isOverdue !== true) continue
+    if (isSame(written[path], replacedBy(source, path)?.content ?? null)) continue
     const mustEnd = source.isUndone !== true && (isUnratified(target) || isRollingOut(target))
-    if (!mustEnd || !government.excuses('an overdue emergency is uncovered'))
+    if (!mustEnd || !government.excuses('an emergency stays under a later change'))
       yield ['emergency revived', `${path} is again as #${source.proposal.change} left it`]
   }
 }
 
 export function* checkEmergencies(ledger: Ledger): Objections {
   const { writes, now, government } = ledger
-  for (const [path, write] of writes) {
+  for (const [path, latest] of writes) {
+    const write = isRollingOut(latest.restsOn) ? (latest.previous ?? latest) : latest
     const change = write.restsOn
     if (change?.activated === undefined || !isUnratified(change) || write.mayStay === true) continue
     if (isSame(write.content, replacedBy(change, path)?.content ?? null)) continue
@@ -36,6 +48,12 @@ export function* checkEmergencies(ledger: Ledger): Objections {
       now > (change.writtenAt ?? 0) &&
       rules.some(({ ratify }) => now > (change.bakingSince ?? now) + ms(ratify?.within))
     if (change.isUndone === true) yield ['emergency outlives its rollback', why]
+    else if (
+      write !== latest &&
+      change.isOverdue === true &&
+      government.excuses('an emergency stays under a later change')
+    )
+      continue
     else if (isLate && !government.keepsTermsOf(under)) yield ['emergency outlives its time', why]
   }
 }

@@ -17,44 +17,138 @@ const always = (sentence: string): Exception => since(1, sentence)
 /** These are granted under "Feature levels" in docs/approval-features.md. */
 const below = (level: number, sentence: string): Exception => ({ levels: [1, level - 1], sentence })
 
+const noFreezeStops =
+  'No freeze stops the lifting of a freeze, the lapse of an emergency, or a change that only takes rights away.'
+
 export const exceptions = {
-  'a low-risk path needs one approval': always(''),
-  'an emergency needs one approval': always(''),
-  'emergencies and rollbacks have their own rules': always(''),
-  'a folder with its own rule is independent': always(''),
-  'a permission for a folder covers its spellings': always(''),
-  'a layout applies to later values': always(''),
-  'taking rights away passes a freeze': always(''),
-  'nobody vetoes their own removal': always(''),
-  'a freeze can be lifted': always(''),
-  'a lapse passes a freeze': always(''),
-  'a rollback needs no ticket or check': always(''),
-  'only settings have stages and checks': always(''),
-  'secrets are promoted unseen': always(''),
-  'a restore keeps an emergency': always(''),
-  'a path refuses its lapse': always(''),
-  'an overdue emergency is uncovered': always(''),
-  'a secret is checked when it is proposed': always(''),
-  'an abort or lapse restores any secret': always(''),
-  'an active change keeps its terms': always(''),
-  'first values skip stages': since(15, ''),
-  'approvers waive reports': since(15, ''),
-  'old values skip stages and promotion': since(16, ''),
-  'a rewrite skips stages and promotion': since(16, ''),
-  'a cure ends a stage early': since(16, ''),
-  'a replacement asks for a rollback': since(16, ''),
-  'two people cannot block a rollback': always(''),
-  'a deployment can always be revoked': always(''),
-  'a change shows the paths that it asserts': always(''),
-  'promotion counts time alone': below(15, ''),
-  'a prompt rollback skips stages and promotion': below(16, ''),
-  'access goes by the written path': below(16, ''),
-  'an emergency lapses whole or not at all': below(16, ''),
-  'a layout reaches beyond a permission': below(16, ''),
-  'a rollback ignores dependent changes': below(16, ''),
-  'a rollback restores any secret': below(16, ''),
-  'an agent names its sponsor': below(16, ''),
-  'first values go by the scope': below(16, ''),
+  // Approvals
+  'a low-risk path needs one approval': always(
+    "A human's change of a low-risk path needs only one approval",
+  ),
+  'an emergency needs one approval': always(
+    'needs only one approval, and so does an emergency that can lapse',
+  ),
+  'emergencies and rollbacks have their own rules': always(
+    'Rules for emergencies and for proposed rollbacks replace the ordinary ones.',
+  ),
+  'a rollback needs no ticket or check': always(
+    'A proposed rollback needs neither the ticket nor the checks of the ordinary rules.',
+  ),
+  'nobody vetoes their own removal': always('Nobody can veto their own removal.'),
+  'a replacement asks for a rollback': since(16, 'by a request or by approving its replacement'),
+  'an active change keeps its terms': always(
+    'A higher feature level does not check again what is active already.',
+  ),
+
+  // Effects
+  'a folder with its own rule is independent': always(
+    'A folder with a rule of its own is independent of those that are spelled alike.',
+  ),
+  'a permission for a folder covers its spellings': always(
+    'A permission for a whole folder includes the other spellings of its paths.',
+  ),
+  'an emergency reaches spellings in other folders': always(
+    'Unless a further rule guards them, an emergency can reach spellings in other folders',
+  ),
+  'a scope or rollback rule includes the effect': always(
+    'an agent or a rule for rollbacks can reach all settings in the effect of its paths',
+  ),
+  'a layout applies to later values': always('A layout also applies to later values'),
+
+  // Freezes
+  'a freeze can be lifted': always(noFreezeStops),
+  'a lapse passes a freeze': always(noFreezeStops),
+  'taking rights away passes a freeze': always(noFreezeStops),
+
+  // Stages, promotion and checks
+  'only settings have stages and checks': always(
+    'Stages, promotion and checks bind only ordinary changes of settings.',
+  ),
+  'old values skip stages and promotion': since(
+    16,
+    'Going back to values that all readers have had skips stages and promotion',
+  ),
+  'a rewrite skips stages and promotion': since(
+    16,
+    'and so does a rewrite that alters nothing. One that only takes names out of a layout skips the promotion.',
+  ),
+  'first values skip stages': since(
+    15,
+    'The first values of a service skip the stages where no unit reads them.',
+  ),
+  'approvers waive reports': since(15, 'Approvers can let a stage pass without reports'),
+  'a cure ends a stage early': since(16, 'a stage that cures units ends early'),
+
+  // Lapses
+  'a path refuses its lapse': always(
+    'An emergency keeps a path that is one-way, or whose old value fails a newer schema.',
+  ),
+  'a restore keeps an emergency': always('A restore keeps an emergency, and marks it as overdue.'),
+  'a lapse ends a rollout over it': since(16, 'A lapse ends a rollout over its paths.'),
+  'an emergency stays under a later change': always(
+    'If later changes cover all its paths, it waits until they are undone or have reached all readers.',
+  ),
+
+  // Dependent changes
+  'two people cannot block a rollback': always(
+    'Dependent changes hold up a rollback only if two people have approved them',
+  ),
+  'a deployment can always be revoked': always('never hold up the revocation of a deployment'),
+  'an emergency builds on what may end': always(
+    'A dependent emergency holds up neither a lapse nor the end of a rollout.',
+  ),
+
+  // Secrets
+  'secrets are promoted unseen': always('A promotion cannot compare sealed values.'),
+  'a secret is checked when it is proposed': always(
+    'The recipient of a secret is checked only when the secret is first proposed',
+  ),
+  'an abort or lapse restores any secret': always(
+    'a lapse or an aborted rollout can bring back one for a replaced identity',
+  ),
+  'a change shows the paths that it asserts': always(
+    'A change shows the names of the paths that it asserts, even restricted ones.',
+  ),
+
+  // Older levels
+  'promotion counts time alone': below(15, 'Promotion counts time alone.'),
+  'access goes by the written path': below(
+    16,
+    'A scope, a group or a key gives access without the rules for `/sys/readers/`. A pre-approved rollback can give back a scope, a replaced identity',
+  ),
+  'a rollback restores any secret': below(
+    16,
+    'a replaced identity, or a secret that is sealed for it',
+  ),
+  'one person rolls back a policy': below(
+    16,
+    'One person can roll back a policy, if its rule allows one.',
+  ),
+  'an emergency lapses whole or not at all': below(
+    16,
+    'An emergency lapses whole or not at all, so a one-way path or a later write keeps all its values.',
+  ),
+  'an emergency reaches beyond its rule': below(
+    16,
+    'Through a layout or another spelling, it can reach settings beyond its rule.',
+  ),
+  'a rollback ignores dependent changes': below(
+    16,
+    'A rollback ignores the changes that depend on its target.',
+  ),
+  'a prompt rollback skips stages and promotion': below(
+    16,
+    'A proposed rollback skips stages and promotion only during the bake time of its target.',
+  ),
+  'a stage comes before its rollback': below(
+    16,
+    'A stage can begin at the moment at which its rollback is due.',
+  ),
+  'an agent names its sponsor': below(16, 'An agent can name any person as its sponsor'),
+  'first values go by the scope': below(
+    16,
+    'First values skip stages even if the units of a surrounding service read them.',
+  ),
 } as const
 
 export type ExceptionName = keyof typeof exceptions

@@ -25,6 +25,7 @@ import { checkSender } from './senders.js'
 import { Shown } from './shown.js'
 import { isLayoutOver, isSame, isSetting } from './terms.js'
 import type { Contents, Deed, Difference, Entry, Objections, Proposal, Sheet } from './terms.js'
+import { checkOrder } from './undoing.js'
 
 export interface Fault {
   readonly kind: string
@@ -57,6 +58,7 @@ export class Model {
     const { ledger } = this
     if (accepted) this.#record(accepted)
     if (tickTo !== undefined) this.#startTimers(tickTo)
+    this.object(checkOrder(ledger, deeds))
     for (const deed of deeds) {
       const change = ledger.changes.get(deed.change)
       if (deed.what === 'restore') this.object(restore(ledger, deed.written, restoredBy ?? []))

@@ -2,7 +2,7 @@
 import { routeTo, ruleKindFor, rulesOver, type Touch } from './effect.js'
 import type { Government } from './government.js'
 import type { Case, Change, Signature } from './ledger.js'
-import { isLayoutOver, isSame, isSystem, matches, ms } from './terms.js'
+import { isLayout, isLayoutOver, isSame, isSystem, matches, ms } from './terms.js'
 import type { Difference, Lines, Objections, Proposal, Rule, Tier } from './terms.js'
 
 /** A person's latest decision stands, while they are an active human with an active key. */
@@ -129,7 +129,7 @@ export function* checkAuthor(
 
 /** A scope, or a rule for emergencies or rollbacks, gives no way to a setting outside of it, nor past another rule. */
 export function* checkPermission(
-  { government, change, touches }: Case,
+  { ledger, government, change, touches }: Case,
   differences: readonly Difference[],
 ): Objections {
   const { scope } = government.one('people', change.proposal.by) ?? {}
@@ -141,9 +141,17 @@ export function* checkPermission(
     const isAltered =
       isLayoutOver(touch.path, touch.felt) &&
       differences.some(({ setting }) => setting.source === touch.felt)
-    if (isAltered && !government.excuses('a layout reaches beyond a permission'))
-      yield [`layout beyond its ${name}`, `${touch.path} alters ${touch.felt}`]
     const hasFolder = matches(globs, touch.path.replace(/[^/]*$/, 'any/name'))
+    const isElsewhere = !touch.felt.startsWith(touch.path.replace(/[^/]*$/, ''))
+    const isSpelled = !isLayout(touch.path) && Boolean(ledger.writes.get(touch.felt)?.content)
+    const exception =
+      kind !== 'emergency'
+        ? 'a scope or rollback rule includes the effect'
+        : isElsewhere
+          ? 'an emergency reaches spellings in other folders'
+          : 'an emergency reaches beyond its rule'
+    if ((isAltered || isSpelled) && !government.excuses(exception))
+      yield [`setting beyond its ${name}`, `${touch.path} alters ${touch.felt}`]
     const covered = touches.filter(({ path, felt }) => path === touch.path && matches(globs, felt))
     for (const { id, paths } of rulesOver(government, 'config', [touch])) {
       if (covered.some(({ felt }) => matches(paths, felt))) continue

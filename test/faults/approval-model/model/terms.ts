@@ -111,8 +111,8 @@ export interface Statement {
   readonly cured?: true
   readonly withoutReports?: number
   readonly node?: string
-  /** For a detection: the only sender whose units have reported a failure. */
-  readonly reportedBy?: string
+  /** For a detection: whose units have reported a failure, and whose have run the change well. */
+  readonly report?: { readonly by: string; readonly healthy?: readonly string[] }
 }
 
 /** One thing that a program reads: a leaf of a file, or a variable. */

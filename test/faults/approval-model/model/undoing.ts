@@ -2,8 +2,8 @@
 import { checkFreezes } from './conditions.js'
 import { rulesOver } from './effect.js'
 import type { Government } from './government.js'
-import { isRollingOut, replacedBy } from './ledger.js'
-import type { Case, Foundation, Signature } from './ledger.js'
+import { isRollingOut, isUnratified, replacedBy } from './ledger.js'
+import type { Case, Foundation, Ledger, Signature } from './ledger.js'
 import { checkQuorum, decisions } from './quorum.js'
 import {
   isLayout,
@@ -12,6 +12,7 @@ import {
   matches,
   ms,
   type Contents,
+  type Deed,
   type Lines,
   type Objections,
 } from './terms.js'
@@ -45,9 +46,7 @@ export function* checkGrant(it: Case): Objections {
   const isOver =
     rollback?.until !== undefined && now >= (change.bakingSince ?? now) + ms(rollback.until)
   const isRotation = change.proposal.stages !== undefined && rollback?.until === '1s'
-  const hasRotated =
-    isRotation && !isRollingOut(change) && !then.excuses('a rollback restores any secret')
-  if (rollback?.plan === 'none' || isOver || hasRotated)
+  if (rollback?.plan === 'none' || isOver || (isRotation && !isRollingOut(change)))
     yield ['rollback not signed', 'the proposal rules it out']
   const isSameLevel = !government.keepsTermsOf(then)
   const asSigned = isSameLevel ? [...checkGrantBy(then, it)] : []
@@ -80,6 +79,10 @@ function* checkGrantBy(source: Government, it: Case): Objections {
   const { government, now } = ledger
   const people = ledger.signers(change, ({ word }) => word === 'rollback')
   const asking = [...new Set([...people, ...replacers(it), ...detectorsFor(it, 'rollback')])]
+  const isPolicy = touches.some(({ path }) => path.startsWith('/sys/policies/'))
+  const { under = government } = change.activated ?? {}
+  if (isPolicy && asking.length < 2 && !under.excuses('one person rolls back a policy'))
+    yield ['policy rolled back by one person', asking.join()]
   for (const path of new Set(touches.map((touch) => touch.path))) {
     const ofPath = touches.filter((touch) => touch.path === path)
     const rules = rulesOver(source, change.proposal.kind, ofPath)
@@ -113,15 +116,20 @@ export function* checkDependents({ ledger, government, change, written }: Case):
     'path' in one
       ? one.path in written && one.write?.restsOn === change
       : one.change === change.proposal.change
-  for (const other of new Set([...ledger.writes.values()].map(({ restsOn }) => restsOn))) {
-    if (!other?.activated || other.isUndone === true || !other.foundations.some(isTaken)) continue
+  const isNoSetting = (one: Foundation): boolean =>
+    !('path' in one ? [one.path] : Object.keys(written)).some(isSetting)
+  for (const other of ledger.changes.values()) {
+    const taken = other.foundations.filter(isTaken)
+    if (!other.activated || other.isUndone === true || taken.length === 0) continue
     const { under, approvers } = other.activated
-    const isLight = other.proposal.kind === 'emergency' || approvers < 2
+    const isEmergency = other.proposal.kind === 'emergency'
+    const isLight = isEmergency ? isUnratified(other) : approvers < 2
+    const mustEnd = isRollingOut(change) || isUnratified(change)
     const isExcused =
       under.excuses('a rollback ignores dependent changes') ||
       (isLight && government.excuses('two people cannot block a rollback')) ||
-      (!Object.keys(written).every(isSetting) &&
-        government.excuses('a deployment can always be revoked'))
+      (isEmergency && mustEnd && government.excuses('an emergency builds on what may end')) ||
+      (taken.every(isNoSetting) && government.excuses('a deployment can always be revoked'))
     if (!isExcused)
       yield ['rollback under a dependent change', `#${other.proposal.change} needs it`]
   }
@@ -129,16 +137,33 @@ export function* checkDependents({ ledger, government, change, written }: Case):
 
 /** The reports of a service cannot undo a change that mostly concerns others. */
 export function* checkReporter({ government, change }: Case): Objections {
-  const { reportedBy = '' } = change.signatures.at(-1) ?? {}
-  const { scope } = government.one('people', reportedBy) ?? {}
+  const { by = '', healthy = [] } = change.signatures.at(-1)?.report ?? {}
+  const { scope } = government.one('people', by) ?? {}
   if (scope === undefined) return
-  const paths = [...change.writes.keys()].filter((path) => !isLayout(path))
+  const ofOthers = [
+    ...government.all('services').flatMap(({ name, reads }) => (name === by ? [] : reads)),
+    // The units of a key without a scope read everything.
+    ...healthy.flatMap((id) => (government.one('people', id)?.status === 'active' ? '/**' : [])),
+  ]
+  const paths = [...change.writes.keys()]
   const own = paths.filter((path) => matches(scope, path))
-  if (2 * own.length < paths.length)
+  const foreign = paths.filter(
+    (path) => !own.includes(path) && !isLayout(path) && matches(ofOthers, path),
+  )
+  if (foreign.length > own.length)
     yield [
       'report undoes a change of others',
-      `${reportedBy} reads ${own.length} of its ${paths.length} paths`,
+      `${by} reads ${own.length} of its paths, and others ${foreign.length}`,
     ]
+}
+
+/** A rollout reaches no further readers at the moment at which its approved rollback is due. */
+export function* checkOrder({ changes, government }: Ledger, deeds: readonly Deed[]): Objections {
+  const [first, second] = deeds
+  if (first?.what !== 'widen' || second?.what !== 'activate') return
+  if (changes.get(second.change)?.proposal.target !== first.change) return
+  if (!government.excuses('a stage comes before its rollback'))
+    yield ['stage before its rollback', `#${second.change} was due`]
 }
 
 export function* checkDetectorsFreeze(it: Case): Objections {
