@@ -8,6 +8,7 @@ import { AuditHarness } from '../support/state-machine/audit-harness.js'
 import { badChange, watchedHarness } from '../support/state-machine/watched-changes.js'
 import { json, minute, StateMachineHarness } from '../support/state-machine/harness.js'
 import { approved, stages, withRollouts } from '../support/state-machine/required-rollouts.js'
+import { joiningShop } from '../support/state-machine/scoped-services.js'
 import { looksRight } from './lists.js'
 import { oncall, openKey, plain, pageHarnessOf } from './signing-harness.js'
 
@@ -123,6 +124,17 @@ await t.test('the stages that the rules require are filled in, and shown', async
   await preview(page)
   await page.getByText(/^First to\s*10 % of the units for 5m$/).waitFor()
   t.same((await propose(page, harness)).rollout?.plan, stages)
+})
+
+await t.test('the first values of a service get no stages', async (t) => {
+  const harness = new AuditHarness(withRollouts(), featureLevelMax)
+  harness.tick(minute)
+  approved(harness, joiningShop(harness))
+  const { page } = await signedIn(t, harness, '/propose?path=/prod/shop/pool')
+  await page.getByLabel('New value').fill('40')
+  await page.getByLabel('Title').fill('The first value')
+  await preview(page)
+  t.equal((await propose(page, harness)).rollout, undefined)
 })
 
 await t.test('what is signed is what the preview showed', async (t) => {
