@@ -20,6 +20,7 @@ import { checkAfterState, checkDeletions, isRemoval } from './after-state.js'
 import { extendAuthorSet, isBlindWrite, type ApplyContext } from './apply-context.js'
 import { saltOfMessage } from './audit/salts.js'
 import { newChallenge } from './challenge.js'
+import { checkMarks } from './check-marks.js'
 import { checkSealedValues, checkValues } from './check-values.js'
 import { checkAuthor, checkReachable } from './counted-approvals.js'
 import { checkEmergencyReach } from './emergency-reach.js'
@@ -69,6 +70,7 @@ export function propose(
     checkEmergencyReach(state, body, binding, () => admitted.parts) ??
     checkPlan(context, body, admitted.parts) ??
     checkReaders(context, body, admitted.messageDigest, () => admitted.parts) ??
+    checkMarks(context, body, admitted.parts) ??
     ticketRefusal(binding.rules, body) ??
     checkRequiredStages(context, body, binding, { tier: 'low', partsOf: () => admitted.parts }) ??
     inOwnTurn(context.state, 'stages', body.ops, () => checkStaged(context, body, binding)) ??

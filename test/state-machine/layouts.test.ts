@@ -2,7 +2,12 @@
 import t from 'tap'
 import type { Json } from '../../src/signing/index.js'
 import { AuditHarness } from '../support/state-machine/audit-harness.js'
-import { json, minute, outcome, policy, rule } from '../support/state-machine/harness.js'
+import { hour, json, minute, outcome, policy, rule } from '../support/state-machine/harness.js'
+import {
+  proposeLayout,
+  quorum as approvers,
+  withOpenRollback,
+} from '../support/state-machine/mark-stories.js'
 
 const layout = { order: { '/access': ['b', 'a'] } }
 
@@ -45,4 +50,30 @@ await t.test('a schema does not apply to a layout, new or active', async (t) => 
     withLayout.carry({ by: 'alice', set: { '/prod/app/~layout': layout } }, quorum)
     t.equal(proposed(withLayout, schema), expected)
   }
+})
+
+await t.test('no mark for any value is added where a rollback can bring one back', async (t) => {
+  const harness = withOpenRollback()
+  const plain = { bare: ['/geo/land'] }
+  for (const marks of [plain, { float: ['/geo/land/*/size'] }, { bare: ['/geo~1land'] }])
+    t.equal(proposeLayout(harness, marks), 'BODY_INVALID', JSON.stringify(marks))
+  t.equal(proposeLayout(harness, { bare: ['/geo/land', '/geo/land/=off'] }), 'OPEN', 'bound')
+  t.equal(proposeLayout(harness, plain, { '/prod/app/geo/land': 'se' }), 'OPEN', 'with its value')
+  t.equal(proposeLayout(harness, { bare: ['/tls', '/new'] }), 'OPEN', 'no earlier value')
+  t.equal(proposeLayout(withOpenRollback(15), plain), 'OPEN', 'at level 15')
+  const many = (length: number): Json => ({
+    bare: Array.from({ length }, (_, at) => `/${at.toString(36)}`),
+  })
+  t.equal(proposeLayout(harness, many(2499)), 'OPEN')
+  t.equal(proposeLayout(harness, many(2500)), 'TOO_LARGE')
+  harness.tick(hour)
+  t.equal(proposeLayout(harness, plain), 'OPEN', 'after the bake time')
+})
+
+await t.test('a plain mark that is active can be kept, also in an inner layout', async (t) => {
+  const harness = withOpenRollback()
+  const set = { '/prod/app/~layout': { bare: ['/geo/land'] }, '/prod/app/geo/land': 'off' }
+  harness.carry({ by: 'alice', set }, approvers)
+  t.equal(proposeLayout(harness, { bare: ['/geo/land'], order: { '': ['tls'] } }), 'OPEN')
+  t.equal(proposed(harness, { '/prod/app/geo/~layout': { bare: ['/land'] } }), 'OPEN')
 })

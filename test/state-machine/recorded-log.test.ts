@@ -25,6 +25,7 @@ import { recordLevelSix } from './record-level-6.js'
 import { recordHealed, recordLevelSeven } from './record-level-7.js'
 import { recordLevelNine } from './record-level-9.js'
 import { recordReplaced } from './record-replaced-at-16.js'
+import { recordMarked } from './record-marked-at-16.js'
 import { recordUndoneAtSixteen } from './record-undone-at-16.js'
 import { bytesOf, linesOf, replayed, textOf } from './recorded-logs.js'
 
@@ -57,6 +58,7 @@ const logs = {
   'claimed-at-16': recordClaimed,
   'undone-at-16': recordUndoneAtSixteen,
   'refused-at-9': recordRefusedAtNine,
+  'marked-at-16': recordMarked,
   'replaced-at-16': recordReplaced,
   'ended-at-16': recordEnded,
 } as const

@@ -99,6 +99,8 @@ export const features = {
   scopedServices: 15,
   /** All that a change shows has the same readers, and no restriction or scope splits a change that readers need. */
   sameReaders: 16,
+  /** A layout adds no mark for any value where a rollback can still bring one back. */
+  boundMarks: 16,
   /** Rows and leaves that depend on a value are salted, and a receipt shows no leaf about another change. */
   salts: 16,
   /** A change that widens access is bound by the rules for the restrictions that it passes. No grant widens access. */
