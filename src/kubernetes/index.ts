@@ -34,3 +34,4 @@ export {
   type Release,
 } from './release.js'
 export { holdsSecretData, withoutSecretData } from './secrets.js'
+export { isInertField } from './inert-fields.js'

@@ -42,7 +42,7 @@ await t.test('approvers see what differs, and the list has both releases', async
   )
   await page.getByText('This approves an image that the release does not use.').waitFor()
   await looksRight(t, page, 'release')
-  await page.getByRole('button', { name: 'Show 323 fields' }).click()
+  await page.getByRole('button', { name: 'Show 320 more fields' }).click()
   await page.getByText('field159.type').waitFor()
 
   await page.goto(new URL(`/#/changes/${single}`, page.url()).href)

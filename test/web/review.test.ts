@@ -312,11 +312,25 @@ await t.test('an emergency shows its deadline, and a rollout its stages', async 
   }
 })
 
-await t.test('of a long value the rest is announced, and comes on a click', async (t) => {
+await t.test('a long value is shown to its end, and highlighted on a click', async (t) => {
   const { page, harness, visit } = await reviewing(t)
   const set = { '/prod/blocked': Array.from({ length: 398 }, (_, at) => `host-${at}`) }
   await visit(harness.propose({ by: 'alice', title: 'Block them', set }).changeId, 'Block them')
   t.equal(await page.locator('.diff-line').count(), 300)
-  await page.getByRole('button', { name: '100 lines are not shown yet' }).click()
-  await page.getByText('"host-397"').waitFor()
+  t.match(await page.locator('.diff-plain').innerText(), /\+ +"host-397"/)
+  await page.getByRole('button', { name: '100 lines follow as plain text' }).click()
+  await page.locator('.diff-line', { hasText: '"host-397"' }).waitFor()
+})
+
+await t.test('padding pushes no write out of the dialog that signs', async (t) => {
+  const { page, harness, visit } = await reviewing(t)
+  const padding = Object.fromEntries(Array.from({ length: 9 }, (_, at) => [`/prod/a${at}`, at]))
+  for (const command of ['run-me', `${'wait; '.repeat(40)}run-me`]) {
+    const title = `Tidy ${command.length}`
+    await visit(harness.propose({ by: 'alice', title, set: { ...padding, '/prod/z': command } }).changeId, title)
+    await button(page, 'Approve').click()
+    await page.getByRole('dialog').getByText('run-me').waitFor()
+    t.match(await page.getByRole('dialog').innerText(), '/prod/a8')
+    await button(page.getByRole('dialog'), 'Cancel').click()
+  }
 })

@@ -4,11 +4,13 @@ import { escapeSentence } from '../review/index.js'
 
 const lineCharactersMax = 1000
 
-/** Puts lines into a code block of at most `bytesMax`. The last line says how many did not fit. */
+const cutText = '**This is not complete.** Do not approve from this comment.\n'
+
+/** Puts lines into a code block of at most `bytesMax`. If anything is cut, a warning comes first, where padding cannot bury it. */
 export function codeBlock(lines: readonly string[], bytesMax: number, language = 'text'): string {
   const kept: string[] = []
-  // The fences and the last line take the rest.
-  let room = bytesMax - 100
+  // The warning, the fences and the last line take the rest.
+  let room = bytesMax - 100 - cutText.length
   for (const line of lines) {
     const shown = inert(escapeSentence(truncate(line, lineCharactersMax, '…')))
     room -= Buffer.byteLength(shown) + 1
@@ -17,7 +19,8 @@ export function codeBlock(lines: readonly string[], bytesMax: number, language =
   }
   const more = lines.length - kept.length
   if (more > 0) kept.push(`and ${more} more lines, which do not fit into a comment`)
-  return ['```' + language, ...kept, '```'].join('\n')
+  const isCut = more > 0 || lines.some(({ length }) => length > lineCharactersMax)
+  return [...(isCut ? [cutText] : []), '```' + language, ...kept, '```'].join('\n')
 }
 
 /** A fence ends a block only within three columns of the margin, and GitLab's own syntax only at the margin. */

@@ -1,13 +1,7 @@
 /** Limits of what a reviewer sees at first. See docs/limits.md#reviewing-a-change. */
 export const reviewLimits = {
-  /** Lines of differing fields in a release. Exceeded: the largest objects are folded. */
-  // A large object must not bury a small one.
+  /** Lines of differing fields in a release. Exceeded: fields that run and grant nothing are only counted. */
   releaseLinesMax: 300,
-  /**
-   * Lines of a folded object. They say what it runs and with which rights. Exceeded: its other fields are counted.
-   * Unlisted.
-   */
-  foldedLinesMax: 16,
   /** Commits in the reason of a release, in each direction. Exceeded: the rest is counted. Unlisted. */
   commitsListedMax: 30,
 

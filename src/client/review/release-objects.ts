@@ -2,6 +2,7 @@
 import {
   compareFields,
   expandedObject,
+  isInertField,
   type FieldDifference,
   type Release,
 } from '../../kubernetes/index.js'
@@ -17,6 +18,8 @@ export interface ShownField {
   readonly before?: string
   readonly after?: string
   readonly lines?: ContentDifference
+  /** Set if the field is known to run and grant nothing. Only such a field may be folded. */
+  readonly isInert?: true
 }
 
 export interface ShownObject {
@@ -38,18 +41,20 @@ export function shownObjects(was: Objects, is: Objects): readonly ShownObject[] 
   const keys = [...new Set([...old.keys(), ...now.keys()])].sort(compareCodeUnits)
   const differing = keys.flatMap((key): ShownObject[] => {
     const [before, after] = [old.get(key), now.get(key)]
-    const fields = fieldsOf(before, after)
+    const fields = fieldsOf(key, before, after)
     if (before && after && fields.length === 0) return []
     const edit = before === undefined ? 'added' : after === undefined ? 'removed' : 'changed'
+    // A removed object is named. Its fields are no part of what is signed.
     return [{ key: escapeLine(key), edit, fields, first: edit === 'removed' ? [] : fields }]
   })
   return folded(differing).sort((a, b) => editOrder.indexOf(a.edit) - editOrder.indexOf(b.edit))
 }
 
-function fieldsOf(before: Side, after: Side): readonly ShownField[] {
+function fieldsOf(key: string, before: Side, after: Side): readonly ShownField[] {
+  const object = { key, isNew: before === undefined }
   const compare = (was: Side, is: Side): readonly ShownField[] =>
     (was && is ? compareFields(was, is) : compareFields(withoutName(was), withoutName(is))).map(
-      shownField,
+      (field) => ({ ...shownField(field), ...(isInertField(object, field) && { isInert: true }) }),
     )
   const [was, is] = [before, after].map((side) => side && expandedObject(side))
   if (was === before && is === after) return compare(before, after)
@@ -116,30 +121,10 @@ function folded(objects: readonly ShownObject[]): ShownObject[] {
     if (left < 0 && size > 0) tooLarge.add(object)
   }
   return objects.map((object) =>
-    tooLarge.has(object) ? { ...object, first: weightiest(object) } : object,
+    tooLarge.has(object)
+      ? { ...object, first: object.fields.filter(({ isInert }) => !isInert) }
+      : object,
   )
-}
-
-/** What a pod runs, and with which rights, in the order in which it gets the room. */
-const weighty = [
-  /\.image$/,
-  /\.(command|args)$/,
-  /\.(hostPath|host(PID|IPC|Network)|privileged|serviceAccountName)\b|^(rules|roleRef|subjects)\b/,
-  /^spec\.replicas$|\.(securityContext|volumes)\b/,
-]
-
-function weightiest({ key, fields }: ShownObject): readonly ShownField[] {
-  // A schema has such names too, but runs nothing.
-  if (key.startsWith('CustomResourceDefinition.apiextensions.k8s.io/')) return []
-  const kept = new Set<ShownField>()
-  let left: number = reviewLimits.foldedLinesMax
-  for (const field of weighty.flatMap((form) => fields.filter(({ place }) => form.test(place)))) {
-    const size = sizeOf([field])
-    if (size > left || kept.has(field)) continue
-    left -= size
-    kept.add(field)
-  }
-  return fields.filter((field) => kept.has(field))
 }
 
 /** Counts lines, and a long one as several. */

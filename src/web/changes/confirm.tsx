@@ -6,7 +6,6 @@ import {
   clockTerms,
   consequenceOf,
   escapeLine,
-  hasFields,
   isDescribed,
   isSpelledOut,
   movedSince,
@@ -41,7 +40,7 @@ import type { OpenedChange } from './open-answer.js'
 import { actionLabels, signShown } from './sign-shown.js'
 import { useSignatory, useSignatoryText } from './signatory.js'
 
-/** The page behind the dialog lists all paths. */
+/** A rollback of more paths is shown as a difference. */
 const pathsMax = 5
 
 const approves = (action: ChangeAction): boolean => action === 'approve' || action === 'ratify'
@@ -230,39 +229,26 @@ function AlsoSigned({ shown }: Pick<ConfirmProps, 'shown'>) {
   )
 }
 
-/**
- * Shows every document under `/sys/` in sentences, however many there are, so that no weakening is among the paths that
- * are left out. The same holds for a release, a file, and what layouts do. An object is shown field by field.
- */
+/** Shows every write, so that padding cannot push one out. Only short, plain values fit into a list. */
 function Written({ diff }: Pick<OpenedChange, 'diff'>) {
-  const isNeverCut =
-    splitIntoFiles(diff).files.length > 0 ||
-    diff.some(({ path, delivery }) => isDescribed(path) || delivery !== undefined)
-  const isInFull =
-    isNeverCut ||
-    diff.slice(0, pathsMax).some(({ before, after }) => hasFields(before) || hasFields(after))
-  if (!isInFull) return <Paths diff={diff} />
-  const isCut = diff.length > pathsMax && !isNeverCut
-  return (
-    <>
-      <Differences diff={isCut ? diff.slice(0, pathsMax) : diff} />
-      {isCut && <p class="quiet">and {diff.length - pathsMax} more</p>}
-    </>
-  )
+  const fitsList =
+    splitIntoFiles(diff).files.length === 0 &&
+    diff.every(
+      (item) => isSpelledOut(item) && !isDescribed(item.path) && item.delivery === undefined,
+    )
+  return fitsList ? <Paths diff={diff} /> : <Differences diff={diff} />
 }
 
 function Paths({ diff }: Pick<OpenedChange, 'diff'>) {
-  const more = diff.length - pathsMax
   return (
     <ul class="asked">
-      {diff.slice(0, pathsMax).map((item) => (
+      {diff.map((item) => (
         <li key={item.path}>
           <code>
             <Unbroken text={pathText(item)} />
           </code>
         </li>
       ))}
-      {more > 0 && <li class="quiet">and {more} more</li>}
     </ul>
   )
 }

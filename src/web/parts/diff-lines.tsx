@@ -27,7 +27,7 @@ export function Remarks({ form, remarks, isExact }: ContentDifference) {
   )
 }
 
-/** A value may have 100,000 lines. A button shows how many are left, and renders more. */
+/** A value may have 100,000 lines. Those after the first ones are plain text, which costs far less. */
 const rowsAtOnce = 300
 
 export function Lines({
@@ -69,6 +69,18 @@ function Rows({ rows }: Pick<PlacedFindings, 'rows'>) {
   )
 }
 
+function plainLine(row: PlacedFindings['rows'][number]): string {
+  if ('folded' in row) return `  ... ${foldText(row.folded)}`
+  return `${row.mark} ${row.parts.map(({ text }) => text).join('')}`
+}
+
+function foldText(lines: readonly DiffLine[]): string {
+  // A filter also folds lines that change.
+  const kind = lines.every(({ mark }) => mark === ' ') ? 'unchanged' : 'other'
+  return `${lines.length.toLocaleString('en')} ${kind} lines`
+}
+
+/** Shows every line without a click, so that padding cannot push one off the page. */
 export function MoreLines({
   later,
   show,
@@ -77,11 +89,22 @@ export function MoreLines({
   readonly show: () => void
 }) {
   if (later.length === 0) return null
+  const blocks = Array.from({ length: Math.ceil(later.length / rowsAtOnce) }, (_, at) =>
+    later
+      .slice(at * rowsAtOnce, (at + 1) * rowsAtOnce)
+      .map(plainLine)
+      .join('\n'),
+  )
   return (
     <>
       <button type="button" class="diff-more" onClick={show}>
-        Show more: {later.length.toLocaleString('en')} lines are not shown yet
+        Highlight more: {later.length.toLocaleString('en')} lines follow as plain text
       </button>
+      {blocks.map((text, at) => (
+        <div key={at} class="diff-plain">
+          {text}
+        </div>
+      ))}
       <RiskFindings findings={later.flatMap((row) => ('folded' in row ? [] : row.findings))} />
     </>
   )
@@ -97,8 +120,6 @@ export function Folded({
   readonly section?: string
   readonly children: ComponentChildren
 }) {
-  // A filter also folds lines that change.
-  const kind = lines.every(({ mark }) => mark === ' ') ? 'unchanged' : 'other'
   const [isOpen, setOpen] = useState(false)
   return (
     <>
@@ -108,7 +129,7 @@ export function Folded({
         aria-expanded={isOpen}
         onClick={() => setOpen(!isOpen)}
       >
-        {isOpen ? 'Hide' : 'Show'} {lines.length.toLocaleString('en')} {kind} lines
+        {isOpen ? 'Hide' : 'Show'} {foldText(lines)}
         {section !== '' && !isOpen && <code>{section}</code>}
       </button>
       {isOpen && children}

@@ -69,13 +69,14 @@ export function Source({ facts }: { readonly facts: readonly SourceFact[] }) {
   )
 }
 
-/** An object may have 50,000 fields. A button says how many are left, and renders more. */
+/** An object may have 50,000 folded fields. A button says how many are left, and renders more. */
 const fieldsAtOnce = 500
 
 function ObjectDiff({ object }: { readonly object: ShownObject }) {
   const { key, edit, fields, first } = object
   const [count, setCount] = useState(0)
-  const shown = count === 0 ? first : fields.slice(0, count)
+  const always = new Set(first)
+  const shown = fields.filter((field, at) => at < count || always.has(field))
   const folded = foldedText({ ...object, first: shown })
   return (
     <div class="release-object" role="group" aria-label={key}>

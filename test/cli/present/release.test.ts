@@ -132,29 +132,109 @@ await t.test('two different releases never look the same', async (t) => {
   t.pass('for any old value')
 })
 
-await t.test(
-  'a large object is folded, and buries neither a small one nor its own command',
-  async (t) => {
-    const env = Array.from({ length: 400 }, (_, at) => ({ name: `A${at}` }))
-    const padded = web({ container: { command: ['/bin/sh'], env } })
-    const item = between([web()], [definition(400), padded, legacy])
-    const text = folded(item).join('\n')
-    t.match(text, /command: .*\/bin\/sh.*\n +\.\.\. 402 more fields\n/)
-    t.match(text, /carts.shop.example\n +\.\.\. 803 fields\n +\+ Service\/legacy\n.*"port":80/s)
-    t.match(diffLines([item], plainStyle).join('\n'), /A399.*field399/s)
-  },
-)
+await t.test('a long schema is folded, and a long list of variables is not', async (t) => {
+  const env = Array.from({ length: 400 }, (_, at) => ({ name: `A${at}` }))
+  const item = between([web()], [definition(400), web({ container: { env } }), legacy])
+  t.match(folded(item).join('\n'), /A399.*served: true\n +\.\.\. 800 more fields\n +\+ Service/s)
+  t.match(diffLines([item], plainStyle).join('\n'), /field399/)
+  const loosened = between([definition(400)], [definition(400, 'object')])
+  t.notMatch(folded(loosened).join('\n'), /only counted/, 'an edited check is shown')
+})
+
+const numbered = (count: number, value: Json): JsonObject =>
+  Object.fromEntries(Array.from({ length: count }, (_, at) => [`a${at}`, value]))
 
 await t.test('folding starts above the limit', async (t) => {
-  const withKeys = (count: number): string => {
-    const map = (text: string): JsonObject[] => {
-      const entries = Array.from({ length: count }, (_, at) => [`k${at}`, text] as const)
-      return [objectOf('ConfigMap', 'web', { data: Object.fromEntries(entries) })]
-    }
-    return folded(between(map('a'), map('b'))).join('\n')
+  const withFields = (count: number): string => {
+    const described = (description: string): JsonObject[] => [
+      definitionWith({ openAPIV3Schema: { properties: numbered(count, { description }) } }),
+    ]
+    return folded(between(described('a'), described('b'))).join('\n')
   }
-  t.notMatch(withKeys(reviewLimits.releaseLinesMax), /only counted/)
-  t.match(withKeys(reviewLimits.releaseLinesMax + 1), /301 fields\n.*only counted/)
+  t.notMatch(withFields(reviewLimits.releaseLinesMax), /only counted/)
+  t.match(withFields(reviewLimits.releaseLinesMax + 1), /301 fields\n.*only counted/)
+})
+
+await t.test('no padding pushes a field that may run or grant out of a review', async (t) => {
+  const needle = 'NEEDLE'
+  type Padded = (name: string, text: string, count: number) => JsonObject
+  const inMetadata =
+    (field: string): Padded =>
+    (name, text, count) => ({
+      ...web(),
+      metadata: { name: 'web', [field]: { ...numbered(count, 'ok'), [name]: text } },
+    })
+  const inSchema =
+    (schemaOf: (name: string, text: string) => Json): Padded =>
+    (name, text, count) => {
+      const properties = { ...numbered(count, { description: 'ok' }), [name]: schemaOf(name, text) }
+      return definitionWith({ openAPIV3Schema: { properties } })
+    }
+  const namesOf = (count: number): string[] => Object.keys(numbered(count, 0))
+  const hidingPlaces: readonly Padded[] = [
+    inMetadata('annotations'),
+    inMetadata('labels'),
+    inSchema((_name, text) => ({ default: text })),
+    inSchema((name, text) => ({ items: { default: { [name]: text } } })),
+    (_name, text, count) => web({ container: { args: [...namesOf(count), text] } }),
+    (name, value, count) =>
+      web({
+        container: { env: [...namesOf(count).map((one) => ({ name: one })), { name, value }] },
+      }),
+    (name, text, count) =>
+      objectOf('ConfigMap', 'web', { data: { ...numbered(count, 'ok'), [name]: text } }),
+    (_name, text, count) =>
+      objectOf('Role.rbac.authorization.k8s.io', 'web', {
+        rules: [...namesOf(count), text].map((verb) => ({ verbs: [verb] })),
+      }),
+    (name, text, count) => ({
+      ...inSchema(() => ({ description: text }))(name, text, count),
+      kind: 'Script',
+    }),
+  ]
+  const sizes = fc.constantFrom(0, 17, 301, 600)
+  const names = fc.constantFrom('z', 'description', 'properties', 'a".description', 'x.io/snippet')
+  const starts = fc.constantFrom('', 'x'.repeat(4000), 'echo\n'.repeat(400))
+  for (const padded of hidingPlaces) {
+    const isShown = (
+      name: string,
+      start: string,
+      fields: number,
+      objects: number,
+      isNew: boolean,
+    ): boolean => {
+      const others = namesOf(objects / 2).map((one) => objectOf('ConfigMap', one, { data: {} }))
+      const item = between(isNew ? [] : [padded(name, 'old', 0)], [
+        ...others,
+        padded(name, start + needle, fields),
+      ])
+      const sheets = [folded(item).join('\n'), JSON.stringify(releaseView(item))]
+      return sheets.every((sheet) => sheet.includes(needle))
+    }
+    fc.assert(fc.property(names, starts, sizes, sizes, fc.boolean(), isShown), { numRuns: 15 })
+  }
+  t.pass('in the terminal and in MCP')
+})
+
+await t.test('no padding pushes a setting or a member out of the terminal', async (t) => {
+  const isShown = (count: number, at: number): boolean => {
+    const texts = Object.keys(numbered(count, 0)).toSpliced(at, 0, 'needle')
+    const group = (members: readonly string[]): Json => ({
+      name: 'ops',
+      members: members.toSorted(),
+    })
+    const diffs = [
+      texts.map((text, index) => itemOf('old', text, `/prod/app/k${index}`)),
+      ...[texts, texts.join(' '), texts.join('\n')].map((after) => [
+        itemOf('old', after, '/prod/a'),
+      ]),
+      [itemOf(group(['bob']), group(texts), '/sys/groups/ops')],
+    ]
+    const hints = { wholeHint: 'elsewhere', jsonHint: 'elsewhere' }
+    return diffs.every((diff) => diffLines(diff, plainStyle, hints).join().includes('needle'))
+  }
+  fc.assert(fc.property(fc.nat(700), fc.nat(700), isShown), { numRuns: 15 })
+  t.pass('among paths, items, words, lines and members')
 })
 
 await t.test('a schema that is stored as text is compared inside, whatever it holds', async (t) => {

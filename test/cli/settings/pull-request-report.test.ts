@@ -48,6 +48,10 @@ await t.test('a large difference is cut, and who must sign still follows it', (t
   const { comment } = reportOf(Array.from({ length: 256 }, (_, n) => [`/prod/a${n}`, 1, text]))
   t.ok(Buffer.byteLength(comment) <= forgeLimits.commentBytesMax)
   t.match(comment, /and \d+ more lines[^]*can approve: /)
+  const warning = /This is not complete.*\n\n```diff/
+  t.match(comment, warning)
+  t.match(reportOf([['/prod/a', 1, text.repeat(3)]]).comment, warning, 'a long line')
+  t.notMatch(reportOf([['/prod/a', 1, text]]).comment, warning)
   t.end()
 })
 
