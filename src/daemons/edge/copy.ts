@@ -135,6 +135,7 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
       genesis,
       clusterId,
       trust,
+      wallMs,
       recheckMs: pace.checkpointEveryMs,
       ...listeners,
     })

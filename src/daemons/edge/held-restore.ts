@@ -12,6 +12,7 @@ import {
   type Path,
 } from '../../approval/index.js'
 import { readRestore, type RestoreDocument } from '../../audit/receipt/index.js'
+import { clocksDifferMs } from '../../client/in-browser.js'
 import type { WatchBatch } from '../../node/ports/index.js'
 import { verifyStrict } from '../../signing/index.js'
 import { receiptIn } from './records.js'
@@ -31,6 +32,11 @@ const overlapMs = 24 * 60 * 60_000
 /** A restore was probably abandoned if the old cluster still signed checkpoints long after it was prepared. */
 export function isAbandoned({ body }: RestoreDocument, checkpointAtMs: number): boolean {
   return checkpointAtMs > body.at + overlapMs
+}
+
+/** A future `logTime` would end the cool-off of the keys that sign, and a future `at` would hide an abandoned restore. */
+export function isFromFuture({ body }: RestoreDocument, nowMs: number): boolean {
+  return Math.max(body.at, body.logTime) > nowMs + clocksDifferMs
 }
 
 /** The report to the operator when the copy switches to a restored cluster. */

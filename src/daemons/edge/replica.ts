@@ -29,6 +29,7 @@ import {
 import type { EdgeRecord, EdgeStore } from '../../storage/index.js'
 import {
   isAbandoned,
+  isFromFuture,
   isSignedByCurrentKeys,
   restoreIn,
   switchOf,
@@ -88,6 +89,7 @@ export interface ReplicaOptions {
   readonly genesis: Genesis
   readonly clusterId: string
   readonly trust: Trust
+  readonly wallMs: () => number
   /** The pause between two questions about skipped changes. */
   readonly recheckMs?: number
   /** Called when the replica first becomes complete. Not called if it was complete at the start. */
@@ -192,7 +194,9 @@ export class Replica {
   accepts(restore: RestoreDocument): boolean {
     if (restore.name === this.#restore || this.#options.trust.accepts?.(restore)) return true
     if (this.#confirmed === null) return false
-    if (isAbandoned(restore, seenAtMs(this.#confirmed.certified))) return false
+    const signedAtMs = seenAtMs(this.#confirmed.certified)
+    if (isAbandoned(restore, signedAtMs)) return false
+    if (isFromFuture(restore, Math.max(signedAtMs, this.#options.wallMs()))) return false
     return isSignedByCurrentKeys(this.view, this.#options, restore)
   }
 

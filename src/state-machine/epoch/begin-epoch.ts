@@ -137,7 +137,9 @@ export function beginEpoch(ended: EndedState, signed: JointEnvelope, verify: Ver
     body.origin === logOriginOf(constants, state) &&
     body.size === state.tree.size &&
     body.root === toHex(computeTreeRoot(state.tree)) &&
-    body.revision === state.stored.appliedIndex
+    body.revision === state.stored.appliedIndex &&
+    // The signers' keys have aged up to this time, so a later one would end their cool-off.
+    body.logTime <= state.stored.logTime
   if (!isThis || commitRestore(constants, state, body) !== body.post) {
     const message = 'The restore was signed for a different state than the one here.'
     throw new CountersignError('CONTENT_MISMATCH', message)

@@ -15,6 +15,7 @@ async function below(t: Test) {
   const store = await EdgeStore.open(t.testdir(), clusterId)
   t.teardown(() => store.close())
   const replica = await Replica.read({
+    wallMs: Date.now,
     store,
     genesis,
     clusterId,

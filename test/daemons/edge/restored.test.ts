@@ -107,6 +107,18 @@ async function refusing(t: Test, on: Upstream, directory: string) {
   return { ...below, why: below.edge.status().stuck?.message }
 }
 
+await t.test('an edge takes no restore that is dated in the future', async (t) => {
+  const { directory } = await before(t)
+  const ahead = backedUp()
+  ahead.tickTo(Math.max(ahead.now, Date.now()) + 7 * 24 * 3_600_000)
+  ahead.restore()
+  const on = await upstream(t, ahead)
+  const options = { join: [on.address], directory, pace: impatient, wallMs: Date.now }
+  const below = await edgeBelow(t, ahead, options)
+  await until(() => below.edge.status().stuck?.code === 'UNPROVEN')
+  t.same(await below.get('/config/prod/both'), [200, 2])
+})
+
 await t.test('an edge takes no drill, says so, and is ready again with production', async (t) => {
   const { directory, old } = await before(t)
   const drill = backedUp()

@@ -126,6 +126,11 @@ await t.test('it takes as many people as the floor, who may change the nodes', (
   t.equal(refusedTo(quorum, { ...planned(harness), clusterId: '00'.repeat(32) }), 'WRONG_CLUSTER')
   t.equal(refusedTo(quorum, { ...planned(harness), post: '00'.repeat(32) }), 'CONTENT_MISMATCH')
   const body = planned(harness)
+  t.equal(
+    refusedTo(quorum, { ...body, logTime: body.logTime + 1 }),
+    'CONTENT_MISMATCH',
+    'a later time would age the keys',
+  )
   harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
   t.equal(refusedTo(quorum, body), 'CONTENT_MISMATCH', 'the state has gone on since it was signed')
   t.end()
