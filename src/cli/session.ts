@@ -44,6 +44,8 @@ export interface Session {
   /** The nodes of a command that runs for long. The first call may name a file of its own to keep them in. */
   readonly upstreams: (file?: string) => Promise<Upstreams>
   readonly client: (how?: ClientNeeds) => Promise<CountersignClient>
+  /** A client for each node alone, by its address. Empty if there is only one node. */
+  readonly eachNode: () => Promise<ReadonlyMap<string, CountersignClient>>
   /** The acting person: `--as`, or else $COUNTERSIGN_AS. */
   readonly person: () => string | undefined
   /** Stands for `--as`. Call it before a key or a client is opened. */
@@ -117,6 +119,9 @@ export function createSession(
   const isTimeoutGiven = command.getOptionValueSourceWithGlobals('timeout') === 'cli'
   let cluster: Promise<ClusterDirectory> | undefined
   let client: Promise<CountersignClient> | undefined
+  let eachNode: ReturnType<Session['eachNode']> | undefined
+  /** How `client` reads. A second token could need a second touch of a hardware key. */
+  let reader: Pick<ConnectOptions, 'readAs'> = {}
   let key: Promise<OwnKey> | undefined
   let news: NodeNews | undefined
   let actor = options.as
@@ -145,6 +150,7 @@ export function createSession(
     clusterSource: async () => (await nodeNews()).source,
     upstreams: async (file) => (await nodeNews()).upstreams(file),
     client: (needs = { proven: false }) => (client ??= connect(needs)),
+    eachNode: () => (eachNode ??= dialEach()),
     person: () => actor ?? nonEmpty(environment.variables['COUNTERSIGN_AS']),
     actAs(person) {
       actor = person
@@ -192,6 +198,12 @@ export function createSession(
       if (closed) return
       closed = true
       news?.close()
+      eachNode?.then(
+        (all) => {
+          for (const open of all.values()) open.close()
+        },
+        () => undefined,
+      )
       client?.then(
         (open) => {
           open.close()
@@ -225,10 +237,10 @@ export function createSession(
     const person = session.person()
     if (person === undefined) return {}
     const { audience } = options
-    const reader = { clusterId, person, clockWrong, ...how }
+    const who = { clusterId, person, clockWrong, ...how }
     const readAs = await (
       await ownKey()
-    ).readAs({ ...reader, ...(audience !== undefined && { audience }) })
+    ).readAs({ ...who, ...(audience !== undefined && { audience }) })
     return readAs === undefined ? {} : { readAs }
   }
 
@@ -258,7 +270,7 @@ export function createSession(
   async function connect(needs: ClientNeeds): Promise<CountersignClient> {
     const { proven, local = false, requireIdentity = false, anonymous = false } = needs
     const known = await session.cluster()
-    const reader = anonymous
+    reader = anonymous
       ? {}
       : await readAs(known.clusterId, requireIdentity ? { isRequired: true } : { notCounted })
     const upstreams = learnsNodes === 'meanwhile' ? await session.upstreams() : undefined
@@ -266,6 +278,16 @@ export function createSession(
     const client = await dial({ local, ...upstreams?.place, ...reader, ...(proven && { trust }) })
     upstreams?.start({ client, trust })
     return client
+  }
+
+  async function dialEach(): ReturnType<Session['eachNode']> {
+    await session.client()
+    const { nodes } = await session.cluster()
+    const addresses = new Set(options.address ?? nodes.map((node) => node.client))
+    const all = new Map<string, CountersignClient>()
+    for (const address of addresses.size > 1 ? addresses : [])
+      all.set(address, await dial({ ...reader, addresses: [address] }))
+    return all
   }
 
   async function dial(how: Partial<ConnectOptions>): Promise<CountersignClient> {

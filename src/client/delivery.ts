@@ -1,6 +1,6 @@
 /**
  * Adds to a diff what layouts make of it for readers. It reads the layouts and settings around the change, and verifies
- * them like old values. No proof shows that a node has left none out (docs/files.md#what-approvers-see).
+ * them like old values. No proof shows that a node has left none out, so a majority is asked for the layouts.
  */
 import { isLayoutPath, type Path } from '../approval/index.js'
 import { CountersignError } from '../base/errors.js'
@@ -29,8 +29,15 @@ import { claimOf, type Neighbour } from './shown-diff.js'
 import type { CountersignClient } from './types.js'
 import { groupedBy } from '../base/grouped-by.js'
 
-export interface DeliverySource extends Pick<CountersignClient, 'get'> {
+export interface EntrySource extends Pick<CountersignClient, 'get'> {
   readonly first: (prefix: string, limit: number) => Promise<readonly EntryView[]>
+}
+
+export interface DeliverySource extends EntrySource {
+  /** Returns what most nodes answer. The page has only its own node. */
+  readonly byMajority?: (
+    ask: (node: EntrySource) => Promise<readonly EntryView[]>,
+  ) => Promise<readonly EntryView[]>
   readonly verify: (claimed: ClaimedDiff) => Promise<readonly ShownDiff[]>
   /** Also reads the rest of each file that the change touches, to show the lines around its own. */
   readonly readsFiles?: boolean
@@ -137,7 +144,9 @@ async function verifyNeighbours(
 
 async function answer(question: Question, source: DeliverySource): Promise<readonly EntryView[]> {
   if ('prefix' in question) return source.first(question.prefix, question.limit)
-  return readMany(source, '/', question.paths)
+  const ask = (node: EntrySource): Promise<readonly EntryView[]> =>
+    readMany(node, '/', question.paths)
+  return source.byMajority?.(ask) ?? ask(source)
 }
 
 /** Up to this many paths are read one by one. */
@@ -147,7 +156,7 @@ const listedPerPathMax = 8
 
 /** Every setting could have a layout of its own, and hardly any has. So one list saves thousands of reads. */
 async function readMany(
-  source: DeliverySource,
+  source: EntrySource,
   folder: string,
   paths: readonly Path[],
 ): Promise<readonly EntryView[]> {

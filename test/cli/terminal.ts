@@ -7,6 +7,8 @@ import type { CliEnvironment } from '../../src/cli/environment.js'
 import { repositoryRoot } from '../support/repository.js'
 
 export interface TerminalOptions {
+  /** Nodes that differ, by their addresses. */
+  readonly clients?: ReadonlyMap<string, CountersignClient>
   readonly workingDirectory: string
   readonly environment?: Readonly<Record<string, string>>
   /** Replaces the network client. */
@@ -94,7 +96,9 @@ export async function run(argv: readonly string[], options: TerminalOptions): Pr
     wallMs: () => options.wallMs ?? Date.now(),
     connect: (where) =>
       Promise.resolve(
-        options.client ?? connect({ ...where, plaintext: options.plaintext === true }),
+        options.clients?.get(where.addresses[0] ?? '') ??
+          options.client ??
+          connect({ ...where, plaintext: options.plaintext === true }),
       ),
     onInterrupt: (listener) => {
       if (options.isInterrupted === true || options.interrupt?.aborted === true)

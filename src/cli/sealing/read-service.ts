@@ -1,5 +1,5 @@
 import { ownsPlace, serviceRecordOf, type Service, type Person } from '../../approval/index.js'
-import { documentsForSealing, type ClusterAccess } from '../../client/changes/index.js'
+import { readByMajority, verifiedDiff } from '../../client/changes/index.js'
 import {
   readCurrent,
   recipientsOf,
@@ -7,6 +7,10 @@ import {
   type CountersignClient,
   type SealTarget,
 } from '../../client/index.js'
+import { verifiedDocuments } from '../../client/in-browser.js'
+import { CountersignError } from '../../base/errors.js'
+import type { EntryView } from '../../queries/index.js'
+import type { Session } from '../session.js'
 import { servicePath } from '../../client/invitations/index.js'
 
 /** Returns undefined if the service has no document. */
@@ -20,8 +24,7 @@ export async function readService(
 }
 
 /** Returns the services that were invited to read this path or prefix. A document that only lists it in `reads` gets no secrets. */
-async function findOwners(client: CountersignClient, place: string): Promise<readonly string[]> {
-  const { value: entries } = await client.list('/sys/people/')
+function ownersAmong(entries: readonly EntryView[], place: string): readonly string[] {
   return entries
     .map(({ content }) => valueOf(content) as unknown as Person)
     .filter((person) => isOwner(person, place))
@@ -31,16 +34,32 @@ async function findOwners(client: CountersignClient, place: string): Promise<rea
 const isOwner = (person: Person, place: string): boolean =>
   ownsPlace(serviceRecordOf(person), place)
 
-/** Returns the verified recipients of the named services, or else of those that own the place. */
+/** Returns the current, verified recipients of the named services, or else of those that own the place. */
 export async function findSealTargets(
-  access: ClusterAccess,
+  session: Session,
   place: string,
   named: readonly string[] = [],
 ): Promise<readonly SealTarget[]> {
-  const documents = await documentsForSealing(access)
+  const { entries, isUnconfirmed } = await readByMajority(session, async (node, how) => [
+    ...(named.length > 0 ? [] : (await node.list('/sys/people/', how)).value),
+    ...(await node.list('/sys/services/', how)).value,
+  ])
+  if (isUnconfirmed) {
+    session.output.warn(
+      'too few nodes answer to confirm which services get this secret, and with which keys. Check `countersign status`.',
+    )
+  }
+  const get: CountersignClient['get'] = (path) => {
+    const value = entries.find((entry) => entry.path === path)
+    return value === undefined
+      ? Promise.reject(new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`))
+      : Promise.resolve({ value, revision: value.modRevision })
+  }
+  const documents = verifiedDocuments({ get }, (claimed) => verifiedDiff(session, claimed))
   if (named.length > 0) return recipientsOf(documents, [...new Set(named)])
   const owners: string[] = []
-  for (const id of await findOwners(await access.client(), place)) {
+  const people = entries.filter(({ path }) => path.startsWith('/sys/people/'))
+  for (const id of ownersAmong(people, place)) {
     const { content } = (await documents.get(`/sys/people/${id}`)).value
     if (isOwner(valueOf(content) as unknown as Person, place)) owners.push(id)
   }

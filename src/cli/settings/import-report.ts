@@ -52,7 +52,11 @@ export async function reportOf(
   const writers = new Map(plan.entries.map(({ path, changeId }) => [path, changeId]))
   const verified = await verifiedDiff(session, { diff: differences, base: differences, writers })
   const client = onBaseOf(plan.entries, request.origin.below, await session.client())
-  const access = { cluster: session.cluster, client: () => Promise.resolve(client) }
+  const access = {
+    cluster: session.cluster,
+    eachNode: session.eachNode,
+    client: () => Promise.resolve(client),
+  }
   const shown = maskSecrets(await deliveredDiff(access, verified), secrets, request.notSecret)
   const warnings = prepared.flatMap((change) => change.warnings ?? [])
   const result = (): object => ({

@@ -18,7 +18,6 @@ export { findChangeId, findChangeIds, readChange, type OpenChange } from './read
 export { readUnits, type UnitsOfChange } from './read-units.js'
 export {
   deliveredDiff,
-  documentsForSealing,
   verifiedDiff,
   verifiedSheet,
   type ClusterAccess,
@@ -37,3 +36,4 @@ export {
   ordinaryInsteadText,
   requestOfUndoneRollback,
 } from '../proposals/inverse.js'
+export { readByMajority } from './majority-read.js'

@@ -1,6 +1,6 @@
 /** Verifies the old values of a diff against the trusted genesis. */
 import { knownValueOf } from '../../describe/index.js'
-import { withDelivery } from '../delivery.js'
+import { withDelivery, type EntrySource } from '../delivery.js'
 import {
   createWriteCheck,
   verifyOldValues,
@@ -10,18 +10,18 @@ import {
   type WriteCheck,
 } from '../index.js'
 import { withoutProof, type ClaimedDiff, type ShownDiff } from '../review/index.js'
-import { verifiedDocuments } from '../sealing.js'
 import { canonicalText, sha256Hex } from '../../signing/index.js'
 import type { Genesis, ProposeBody } from '../../approval/index.js'
+import { readByMajority, type NodeAccess } from './majority-read.js'
+import type { ReadOptions } from '../types.js'
 import type { Deployment } from './change-request.js'
 
 /** A node waits two seconds for cosignatures. A local read gives up sooner, because there may be no majority. */
 const deadlineMs = { usual: 5_000, local: 1_500 }
 
 /** A cluster's trusted files and a client for it. Both are loaded on first use and then reused. */
-export interface ClusterAccess {
+export interface ClusterAccess extends NodeAccess {
   readonly cluster: () => Promise<ClusterDirectory>
-  readonly client: () => Promise<CountersignClient>
 }
 
 interface Verified {
@@ -64,12 +64,6 @@ export async function verifiedDiff(
   })
 }
 
-export async function documentsForSealing(
-  access: ClusterAccess,
-): Promise<Pick<CountersignClient, 'get'>> {
-  return verifiedDocuments(await access.client(), (claimed) => verifiedDiff(access, claimed))
-}
-
 interface DeliveryOptions {
   readonly local?: boolean
   /** For the writes of a rollback plan: the diff of its change. */
@@ -84,11 +78,19 @@ export async function deliveredDiff(
 ): Promise<readonly ShownDiff[]> {
   const client = await access.client()
   const read = { local, reader: 'tree' } as const
+  const sourceOf = (node: CountersignClient, how: ReadOptions = {}): EntrySource => ({
+    get: (path) => node.get(path, { ...read, ...how }),
+    first: async (prefix, limit) => (await node.list(prefix, { ...read, ...how, limit })).value,
+  })
   return withDelivery(
     diff,
     {
-      get: (path) => client.get(path, read),
-      first: async (prefix, limit) => (await client.list(prefix, { ...read, limit })).value,
+      ...sourceOf(client),
+      // A local read is for the time when there is no majority.
+      ...(!local && {
+        byMajority: async (ask) =>
+          (await readByMajority(access, (node, how) => ask(sourceOf(node, how)))).entries,
+      }),
       verify: (claimed) => verifiedDiff(access, claimed, read),
       readsFiles: !isOneScalar(diff),
     },
