@@ -327,7 +327,10 @@ await t.test('padding pushes no write out of the dialog that signs', async (t) =
   const padding = Object.fromEntries(Array.from({ length: 9 }, (_, at) => [`/prod/a${at}`, at]))
   for (const command of ['run-me', `${'wait; '.repeat(40)}run-me`]) {
     const title = `Tidy ${command.length}`
-    await visit(harness.propose({ by: 'alice', title, set: { ...padding, '/prod/z': command } }).changeId, title)
+    await visit(
+      harness.propose({ by: 'alice', title, set: { ...padding, '/prod/z': command } }).changeId,
+      title,
+    )
     await button(page, 'Approve').click()
     await page.getByRole('dialog').getByText('run-me').waitFor()
     t.match(await page.getByRole('dialog').innerText(), '/prod/a8')

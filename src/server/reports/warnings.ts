@@ -11,7 +11,12 @@ import {
   Reach,
 } from '../../incidents/index.js'
 import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
-import { warnOfHidingRevision, type ChangeView, type PreviewView } from '../../queries/index.js'
+import {
+  warnOfHidingRevision,
+  warnOfOwnVeto,
+  type ChangeView,
+  type PreviewView,
+} from '../../queries/index.js'
 import type { Envelope } from '../../signing/index.js'
 import type { Command } from '../../state-machine/index.js'
 import type { Fleet } from './adoptions.js'
@@ -34,6 +39,9 @@ export function* warnedChange(
       : []),
     ...(open ? warnOfOlderReaders(now(), port, open.envelope, rules) : []),
     ...(open ? warnOfHidingRevision(now(), change) : []),
+    ...(open && change.kind !== 'config'
+      ? warnOfOwnVeto(now(), decodeProposal(open.envelope)?.ops ?? [], rules)
+      : []),
   ]
   return warnings.length === 0 ? change : { ...change, warnings }
 }
@@ -46,11 +54,12 @@ export function* warnedPreview(
 ): Steps<PreviewView> {
   const { result, diff, rules } = preview
   if (result.kind !== 'accepted') return preview
-  const { stages = [] } = decodeProposal(envelope) ?? {}
+  const { stages = [], ops = [] } = decodeProposal(envelope) ?? {}
   const warnings = [
     ...(preview.warnings ?? []),
     ...(yield* warnOfStages(now, port, { stages, paths: diff.map(({ path }) => path), rules })),
     ...warnOfOlderReaders(now(), port, envelope, rules),
+    ...warnOfOwnVeto(now(), ops, rules),
     ...(decodeProposal(envelope) === null ? [] : warnOfRollout(preview)),
   ]
   return warnings.length === 0 ? preview : { ...preview, warnings }
