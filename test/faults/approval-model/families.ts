@@ -1,10 +1,11 @@
-/** The two families of histories, as `npm run model` plays them. Each has seeds of its own. */
+/** The families of histories, as `npm run model` plays them. Each has seeds of its own. */
 import { Coverage } from './coverage.js'
 import * as delivery from './delivery/explore.js'
 import { levelMin as deliveryLevelMin } from './delivery/generate.js'
 import { tookEffect } from './delivery/run.js'
 import { entriesByDefault, explore, faultsAt, levelMin } from './explore.js'
 import { shrink, tell } from './story.js'
+import * as twins from './twins/explore.js'
 
 interface Played {
   readonly entries: number
@@ -60,6 +61,22 @@ export const deliveryHistories: Family = {
       wasExcused: run.wasExcused,
       faultKinds: run.faults.keys(),
       storyOf: async (kind) => delivery.tell(await delivery.shrink(run, kind), kind),
+    }
+  },
+}
+
+export const twinHistories: Family = {
+  levelMin: twins.levelMin,
+  historiesByDefault: 200,
+  entriesByDefault: twins.entriesByDefault,
+  async play(seed, level, entries) {
+    const run = await twins.explore(seed, level, entries)
+    return {
+      entries: run.outcomes.length,
+      refused: run.outcomes.filter((outcome) => outcome !== 'accepted').length,
+      deeds: run.answersCompared,
+      faultKinds: run.faults.keys(),
+      storyOf: async (kind) => twins.tell(await twins.shrink(run, kind), kind),
     }
   },
 }

@@ -3,9 +3,13 @@ import { createHash } from 'node:crypto'
 import { parseArgs } from 'node:util'
 import { featureLevelMax } from '../../../src/approval/index.js'
 import { commit } from '../../../src/base/version.js'
-import { approvalHistories, deliveryHistories } from './families.js'
+import { approvalHistories, deliveryHistories, twinHistories } from './families.js'
 
-const family = process.argv.includes('--delivery') ? deliveryHistories : approvalHistories
+const family = process.argv.includes('--delivery')
+  ? deliveryHistories
+  : process.argv.includes('--twins')
+    ? twinHistories
+    : approvalHistories
 const {
   levelMin,
   historiesByDefault,
@@ -16,7 +20,7 @@ const {
 
 function failWithUsage(): never {
   console.error(
-    `Usage: npm run model -- [--delivery] [--histories N] [--from SEED|commit] [--level ${levelMin}..${featureLevelMax}] [--entries N] [--no-stories]`,
+    `Usage: npm run model -- [--delivery | --twins] [--histories N] [--from SEED|commit] [--level ${levelMin}..${featureLevelMax}] [--entries N] [--no-stories]`,
   )
   process.exit(2)
 }
@@ -27,6 +31,7 @@ function readOptions(): Readonly<Record<string, string | boolean | undefined>> {
     return parseArgs({
       options: {
         delivery: { type: 'boolean' },
+        twins: { type: 'boolean' },
         histories: text,
         from: text,
         level: text,

@@ -10,8 +10,14 @@ import type {
 import { Conversations } from '../../../../src/node/notifications/events/conversation.js'
 import { noticesIn } from '../../../../src/node/notifications/notices.js'
 import { noticeSources } from '../../../../src/server/start/notice-sources.js'
-import { isActivePerson, nodeFor } from '../../../../src/server/access/read-access.js'
+import {
+  isActivePerson,
+  nodeFor,
+  type NodeReads,
+} from '../../../../src/server/access/read-access.js'
+import { signBody, type JsonObject } from '../../../../src/signing/index.js'
 import type { Command } from '../../../../src/state-machine/index.js'
+import { signerOf } from '../../../support/state-machine/harness.js'
 import { tops } from '../world.js'
 import type { Cluster } from './cluster.js'
 import { idOf, messageCommand, unit } from './commands.js'
@@ -20,6 +26,7 @@ import { idOf, messageCommand, unit } from './commands.js'
 export interface Guesses {
   readonly paths: readonly string[]
   readonly changes: readonly number[]
+  readonly words?: readonly string[]
 }
 
 type Route = (reads: ConfigReads, guesses: Guesses, cluster: Cluster) => unknown
@@ -70,11 +77,21 @@ function previews({ paths, changes }: Guesses, cluster: Cluster): readonly Comma
       kind: 'schema',
       set: { '/sys/schemas/any': { value: { paths: ['/prod/**'], schema: { type: 'null' } } } },
     },
-  ].map((message) => messageCommand(cluster, message))
+  ].map((message) => signedBy('mallory', messageCommand(cluster, message)))
 }
 
-/** These two describe the filter itself, and give no data. */
-type Method = Exclude<keyof ConfigReads, 'filterFor' | 'hidesValues'>
+export type Submit = Extract<Command, { kind: 'submit' }>
+
+/** A preview verifies the signature itself, so it needs a real one. */
+export function signedBy(name: string, command: Submit): Submit {
+  const { envelope } = command
+  const body = JSON.parse(Buffer.from(envelope.body).toString()) as JsonObject
+  const { signature } = signBody(envelope.type, body, signerOf(name))
+  return { ...command, envelope: { ...envelope, signature } }
+}
+
+/** These describe the filter itself, and give no data. */
+type Method = Exclude<keyof ConfigReads, 'filterFor' | 'hidesValues' | 'hiddenInPreview'>
 
 /** The type demands a row for each method. */
 const routes: Readonly<Record<Method | 'notices', Route>> = {
@@ -92,7 +109,8 @@ const routes: Readonly<Record<Method | 'notices', Route>> = {
   incident: byChange((reads, id) => reads.incident(id)),
   changes: (reads) => reads.changes(page),
   scanChanges: (reads) => reads.scanChanges(page),
-  search: (reads) => reads.search({ ...page, words: ['qx'] }),
+  search: (reads, { words = ['qx'] }) =>
+    words.map((word) => reads.search({ ...page, words: [word] })),
   waiting: (reads) => reads.waiting(page),
   steerable: (reads) => reads.steerable(),
   rolloutWaits: byChange((reads, id) => reads.rolloutWaits(id)),
@@ -124,14 +142,14 @@ const routes: Readonly<Record<Method | 'notices', Route>> = {
 
 export const routeNames = [...(Object.keys(routes) as (keyof typeof routes)[]), 'watch' as const]
 
-/** Returns all text in the answers, also that of signed bytes. */
-export async function ask(
-  cluster: Cluster,
+export type RouteName = (typeof routeNames)[number]
+
+/** The node as the handlers of this caller's requests get it. */
+export function nodeSeenBy(
+  { machine, index }: Cluster,
   caller: string | null,
-  route: (typeof routeNames)[number],
-  guesses: Guesses,
-): Promise<string> {
-  const { machine, index } = cluster
+  receipt?: NodePort['receipt'],
+): NodeReads {
   const port = {
     present: machine.reads,
     read: (_: unknown, query: (reads: ConfigReads) => unknown) =>
@@ -139,15 +157,30 @@ export async function ask(
     watch({ prefix }: WatchRequest, next: (batch: WatchBatch) => void): void {
       for (const batch of machine.writtenSince(1, prefix, unit)) next(batch)
     },
+    receipt,
   }
   // No token is checked here, and a server would not count that of a suspended person.
   const person = caller !== null && isActivePerson(machine.reads, caller) ? caller : null
-  const node = nodeFor(port as unknown as NodePort, { person, notCounted: () => null })
+  return nodeFor(port as unknown as NodePort, { person, notCounted: () => null })
+}
+
+export async function answersOn(
+  cluster: Cluster,
+  caller: string | null,
+  route: RouteName,
+  guesses: Guesses,
+): Promise<unknown> {
+  const node = nodeSeenBy(cluster, caller)
   if (route !== 'watch')
-    return textIn(await node.read('local', (reads) => routes[route](reads, guesses, cluster)))
+    return node.read('local', (reads) => routes[route](reads, guesses, cluster))
   const batches: WatchBatch[] = []
   node.watch({ prefix: '/' }, (batch) => batches.push(batch))
-  return textIn(batches)
+  return batches
+}
+
+/** Returns all text in the answers, also that of signed bytes. */
+export async function ask(...question: Parameters<typeof answersOn>): Promise<string> {
+  return textIn(await answersOn(...question))
 }
 
 function textIn(answer: unknown): string {
