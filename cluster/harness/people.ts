@@ -11,6 +11,7 @@ import {
 } from '../../src/client/index.js'
 import type { Json, Signer } from '../../src/signing/index.js'
 import { readKeyFile } from '../../src/signing/key-file.js'
+import { nextChangeId } from './change-ids.js'
 
 const names = ['alice', 'bob', 'carol'] as const
 export type PersonName = (typeof names)[number]
@@ -49,6 +50,7 @@ export class People {
     const signer = this.#signerOf(author)
     const { path: target, value, modRevision } = put
     const composed = composePropose({
+      changeId: nextChangeId(),
       clusterId: this.#clusterId,
       person: author,
       keyId: signer.keyId,
@@ -67,6 +69,7 @@ export class People {
   ): SignedMessage {
     const signer = this.#signerOf(author)
     const composed = composePropose({
+      changeId: nextChangeId(),
       clusterId: this.#clusterId,
       person: author,
       keyId: signer.keyId,

@@ -1,11 +1,12 @@
 /** The state machine as nodes and tools use it: `apply`, and every query of its state. */
-import type { Genesis, RecoverBody, Hex32, Path, Revision } from '../approval/index.js'
+import type { Genesis, RecoverBody, Hex16, Hex32, Path, Revision } from '../approval/index.js'
 import type { MapProof } from '../audit/index.js'
 import type { Json } from '../signing/index.js'
 import { auditFacts, type AuditFacts } from '../state-machine/audit/certify.js'
 import { retentionOf, type Retention } from './audit/evidence.js'
 import { logOriginOf } from '../state-machine/audit/log-keys.js'
 import { deriveConstants, type ReadContext } from '../state-machine/apply-context.js'
+import type { Command } from '../state-machine/index.js'
 import { StateMachine } from '../state-machine/machine.js'
 import type { RecordSource } from '../state-machine/state/record-reader.js'
 import {
@@ -65,6 +66,15 @@ class QueriedMachine extends StateMachine {
 
   private context(): ReadContext {
     return { constants: this.constants, state: this.state, reader: this.reader }
+  }
+
+  /** Returns the id of the change if the command proposes its first revision. */
+  idOpenedBy(command: Command): Hex16 | undefined {
+    if (command.kind !== 'submit') return undefined
+    const read = this.parseCache.take(command, this.featureLevel)
+    if (read.kind !== 'ok') return undefined
+    const { word, body } = read.parsed.message
+    return word === 'propose' && body.revision === 1 ? body.changeId : undefined
   }
 
   /**

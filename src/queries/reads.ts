@@ -61,6 +61,7 @@ import { gatherSubject, proposalOf } from './risk/subject.js'
 import { entryFor, leavingPaths, rolloutOfWrite, runningRollouts } from './changes/rollout-view.js'
 import {
   listChanges,
+  isShortIdTaken,
   scanChanges,
   type ChangeQuery,
   type ScannedChanges,
@@ -141,6 +142,8 @@ export interface MachineReads {
   changes(filter: ChangeQuery): readonly ChangeSummary[]
   /** Returns a bounded part of what `changes` would scan. It ignores `limit`. */
   scanChanges(filter: ChangeQuery & Restricted): ScannedChanges
+  /** True if no change has this id, and another has its short id. */
+  isShortIdTaken(changeId: Hex16): boolean
   /** Unlike `changes`, it stops after a bounded amount of work and returns where to continue. */
   search(query: ChangeSearch): FoundChanges
   /** Returns open changes and unratified emergency changes, oldest first. */
@@ -235,6 +238,7 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
       return change === undefined ? { writes: [], count: 0 } : firstWrites(current(), change)
     },
     changes: (filter) => listChanges(current(), filter),
+    isShortIdTaken: (changeId) => isShortIdTaken(current().state, changeId),
     scanChanges: (filter) => scanChanges(current().state, filter),
     search: (query) => searchChanges(current(), query),
     steerable: () => steerableChanges(current()),

@@ -60,7 +60,7 @@ export class StateMachine {
   protected readonly constants: ClusterConstants
   protected state: State
   protected reader: ChangeReader
-  private readonly parseCache = new ParseCache()
+  protected readonly parseCache = new ParseCache()
 
   constructor(constants: ClusterConstants, state: State) {
     this.constants = constants

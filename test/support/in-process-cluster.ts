@@ -47,6 +47,7 @@ import {
 } from './memory-stores.js'
 import { MemoryNetwork } from './memory-network.js'
 import { steadyClock } from './steady-clock.js'
+import { nextChangeId } from '../../cluster/harness/change-ids.js'
 
 export type PersonId = 'alice' | 'bob' | 'carol' | 'agent'
 
@@ -295,6 +296,7 @@ export class InProcessCluster {
   propose(person: PersonId, path: string, value: Json, modRevision = 0): Proposal {
     const signer = this.people[person]
     const composed = composePropose({
+      changeId: nextChangeId(),
       clusterId: this.clusterId,
       person,
       keyId: signer.keyId,
@@ -316,6 +318,7 @@ export class InProcessCluster {
       }),
     )
     const composed = composePropose({
+      changeId: nextChangeId(),
       clusterId: this.clusterId,
       person: 'alice',
       keyId: signer.keyId,

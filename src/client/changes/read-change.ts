@@ -176,9 +176,6 @@ function onlyOne(given: string, found: readonly string[]): string {
   }
   throw usage(
     `${found.length} change ids begin with ${given}.`,
-    `Give more digits: ${found
-      .slice(0, 5)
-      .map((id) => id.slice(0, 12))
-      .join(', ')}.`,
+    `Give more digits: ${found.slice(0, 5).join(', ')}.`,
   )
 }

@@ -1,11 +1,12 @@
 /** Compares a followed cluster's changes with their local proposals. The courier stores nothing itself. */
 import { durationMs, followedSince, isOpen, type ChangeState } from '../../approval/index.js'
 import type { Hex16, Path } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import type { ChangeSummary, ChangeView, HistoryView } from '../../queries/index.js'
 import { sha256OfText } from '../../signing/index.js'
 import { pathHere } from '../../state-machine/index.js'
+import { lookUpDerivedId } from '../derived-id.js'
+import { openRevision } from '../raw.js'
 import type { Followed, Route } from './followed.js'
 import { findStanding, isSameValue, replacedBy, type Standing } from './standing.js'
 import { isWrittenAfter } from './write-order.js'
@@ -121,12 +122,14 @@ async function proposalsOf(
   for (let attempt = 0; ; attempt += 1) {
     const text = `${clusterId} ${changeId} ${purpose} ${attempt}`
     const nextId = sha256OfText(text).slice(0, 32)
-    const change = await here.getChange(nextId).catch((thrown: unknown) => {
-      if (CountersignError.from(thrown).code !== 'UNKNOWN_CHANGE') throw thrown
-    })
-    if (change === undefined) return { nextId, last }
-    last = change.value
-    if (!mayProposeAgain(last.state) && !wasReplaced(change.value))
+    const change = await lookUpDerivedId(here, nextId)
+    if (change === 'free') return { nextId, last }
+    if (change === 'taken') continue
+    // The nodes have verified the origin, which an unrelated change under this id lacks.
+    const { origin, kind } = openRevision(change, { clusterId, revision: 1 }).body
+    if (origin?.changeId !== changeId || (kind === 'rollback') === (purpose === 'carry')) continue
+    last = change
+    if (!mayProposeAgain(last.state) && !wasReplaced(change))
       return { nextId, last, state: last.state }
   }
 }

@@ -2,9 +2,10 @@
  * Finds the change of a pull request, and compares it with the files. Its id follows from the pull request, so no job
  * has to remember it, and of two concurrent jobs only one can open it.
  */
-import { failure, ignoring } from '../../base/failures.js'
+import { failure } from '../../base/failures.js'
 import { canonicalText, sha256OfText } from '../../signing/index.js'
 import type { DiffView } from '../../queries/index.js'
+import { lookUpDerivedId } from '../derived-id.js'
 import type { CountersignClient } from '../index.js'
 import { writtenBy, type ImportOrigin } from './change-ids.js'
 import { isSameOrSealed, isSealed, openEarlier, type EarlierChange } from './earlier-imports.js'
@@ -34,13 +35,11 @@ export async function changeOfPullRequest(
   for (let time = 0; time < changesMax; time += 1) {
     const name = ['pull request', person, repository, number, below, source, time]
     const changeId = sha256OfText(canonicalText(name)).slice(0, 32)
-    const found = await client
-      .getChange(changeId, { asker: person })
-      .catch(ignoring('UNKNOWN_CHANGE'))
-    const change = found?.value
-    if (change === undefined) return { latest, unusedId: changeId }
+    const change = await lookUpDerivedId(client, changeId, { asker: person })
+    if (change === 'free') return { latest, unusedId: changeId }
     // Anybody can propose under any id, and a sponsor can take a change over.
-    if (change.author === person) latest = openEarlier(change, clusterId, origin)
+    if (change !== 'taken' && change.author === person)
+      latest = openEarlier(change, clusterId, origin)
   }
   throw failure(
     'QUOTA_EXCEEDED',

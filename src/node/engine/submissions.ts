@@ -25,6 +25,7 @@ import {
 } from './leadership.js'
 import type { LogClock } from './log-clock.js'
 import { findSuspects, refusalOfSecrets, type Suspects } from './plain-secrets.js'
+import { ShortIds } from './short-ids.js'
 import { paced } from '../../base/pacing.js'
 
 /** Refusals that a stale state can cause. Only a leader that has caught up returns them. */
@@ -62,6 +63,7 @@ export class Submissions {
   /** The commands that this node proposed, keyed by the payload object that the log keeps. */
   readonly #commands = new WeakMap<Uint8Array, Command>()
   readonly #budgets: KeyBudgets
+  readonly #shortIds: ShortIds
   readonly #gate = new AppendGate()
   /** Commands in flight that could make a later Tick or checkpoint invalid. */
   readonly #invalidating = new Set<Command>()
@@ -74,6 +76,7 @@ export class Submissions {
   constructor(parts: SubmissionsParts) {
     this.#parts = parts
     const { options } = parts
+    this.#shortIds = new ShortIds(options.machine)
     this.#budgets = new KeyBudgets(() => options.clock.monotonicMs(), options.limits.keyBytesPerDay)
   }
 
@@ -136,7 +139,7 @@ export class Submissions {
           this.#invalidating.add(command)
         }
         try {
-          return await this.propose(command)
+          return await this.#shortIds.appendUnlessTaken(command, this.propose)
         } finally {
           this.#invalidating.delete(command)
           this.#gate.recheck()

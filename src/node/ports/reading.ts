@@ -69,6 +69,7 @@ export interface ConfigReads extends Pick<
   | 'outline'
   | 'firstWrites'
   | 'scanChanges'
+  | 'isShortIdTaken'
   | 'search'
   | 'waiting'
   | 'steerable'

@@ -7,6 +7,7 @@ import type { ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
 import { summaryOf } from './change-view.js'
 import type { ChangeSummary, Restricted } from '../views.js'
+import { shortId } from '../../base/short-id.js'
 
 export interface ChangeQuery {
   readonly states?: readonly ChangeState[]
@@ -52,6 +53,11 @@ export function scanChanges(state: State, query: ChangeQuery & Restricted): Scan
     if (++looked === linesMax) return { found, next: openedIndex }
   }
   return { found, next: null }
+}
+
+export function isShortIdTaken({ changes }: State, changeId: Hex16): boolean {
+  const [holder] = changes.ids(shortId(changeId))
+  return holder !== undefined && !changes.has(changeId)
 }
 
 /** Returns null if there are many. Proposers choose the ids, so any prefix may be crowded. */

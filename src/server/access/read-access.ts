@@ -222,6 +222,7 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
         isVisible: ({ changeId }) => isChangeVisible(changeId),
       })
     },
+    isShortIdTaken: (changeId) => reads.isShortIdTaken(changeId),
     scanChanges: (filter) => reads.scanChanges({ ...filter, access }),
     search: (query) => reads.search({ ...query, access }),
     waiting: (query) => reads.waiting({ ...query, access }),

@@ -73,12 +73,15 @@ export function changesService(
       const id = fields.changeId(request.changeId)
       const asker = fields.optionalId(request.asker, 'asker')
       const how = { consistency: fields.consistency(request), caller }
-      const { value, revision } = await readPaced(reads, how, (state: ConfigReads) =>
-        state.change(id, asker),
+      const { value, revision } = await readPaced(
+        reads,
+        how,
+        (state: ConfigReads) =>
+          state.change(id, asker) ?? (state.isShortIdTaken(id) ? 'taken' : 'free'),
       )
-      if (value === undefined) {
+      if (typeof value === 'string') {
         throw new CountersignError('UNKNOWN_CHANGE', `There is no change ${id}.`, {
-          details: { changeId: id },
+          details: { changeId: id, ...(value === 'taken' && { isShortIdTaken: true }) },
         })
       }
       const warned = await readInTurns(

@@ -16,6 +16,7 @@ import { openStores, type AuditLeaf, type StateWrite } from '../../../src/storag
 import type { BenchPeople } from '../bench-cluster.js'
 import { freshPath, withdrawal } from '../messages.js'
 import { readPeople } from '../stalls/people.js'
+import { nextChangeId } from '../../../cluster/harness/change-ids.js'
 
 const changesPerTick = 200
 const ticksPerWrite = 5
@@ -84,6 +85,7 @@ function* commands(
     for (let change = 0; change < changesPerTick; change += 1) {
       const target = freshPath()
       const composed = composePropose({
+        changeId: nextChangeId(),
         clusterId,
         person: 'alice',
         keyId: signers.alice.keyId,

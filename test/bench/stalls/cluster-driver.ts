@@ -20,6 +20,7 @@ import type { StatusView } from '../../../src/server/admin/status-view.js'
 import type { Json } from '../../../src/signing/index.js'
 import type { BenchPeople, BenchPerson } from '../bench-cluster.js'
 import type { LargeCluster } from './large-cluster.js'
+import { nextChangeId } from '../../../cluster/harness/change-ids.js'
 
 /** One line of the table. */
 export interface Row {
@@ -124,7 +125,14 @@ export class ClusterDriver {
     const puts = Object.entries(values)
     const base = await Promise.all(puts.map(([path]) => this.#baseOf(path)))
     const ops = puts.map(([path, value]) => ({ action: 'put', path, value }) as const)
-    return composePropose({ ...this.head('alice'), title: 'Measured', ops, base, ...terms })
+    return composePropose({
+      changeId: nextChangeId(),
+      ...this.head('alice'),
+      title: 'Measured',
+      ops,
+      base,
+      ...terms,
+    })
   }
 
   async proposal(values: Values, terms: Terms = {}): Promise<SignedMessage> {
