@@ -101,6 +101,11 @@ export function checkAuthor(
     if (body[field] === undefined) {
       return refusal('BODY_INVALID', `The field \`${field}\` is mandatory for an agent.`, { field })
     }
+    // Another name cannot just be ignored, because verifiers of every version take the signed one for an author.
+    if (body.sponsor !== author.sponsor && hasFeature(governance, 'registeredSponsors')) {
+      const message = `The change does not name ${author.sponsor ?? ''}, who is the sponsor of ${author.id}. Propose it again with that sponsor.`
+      return refusal('AUTHOR_NOT_ALLOWED', message, { person: author.id, field: 'sponsor' })
+    }
   }
   const refused = checkAuthorByRules({
     rules,

@@ -51,7 +51,7 @@ export function propose(
     checkRevision(context, before, body) ??
     inOwnTurn(context.state, 'author', body.ops, () => checkAuthor(context, body, binding)) ??
     checkLayouts(context, body) ??
-    checkSponsor(context, body) ??
+    checkSponsor(context, before, body) ??
     checkAgentQuota(context, admitted, before, body) ??
     checkLimits(context, before, body) ??
     checkDependencies(context, body) ??
@@ -134,10 +134,22 @@ export function checkLayouts({ state }: ApplyContext, { kind, ops }: ProposeBody
   return null
 }
 
-/** Approvers are shown the sponsor, so even a human author must name a real one. */
-function checkSponsor({ state }: ApplyContext, { sponsor }: ProposeBody): Refusal | null {
+/**
+ * A named sponsor is shown to approvers, and cannot approve. Older clients keep the name when a human takes an agent's
+ * change over, so one who is an author anyway may be named.
+ */
+function checkSponsor(
+  { state }: ApplyContext,
+  before: ChangeRow | undefined,
+  { person, sponsor }: ProposeBody,
+): Refusal | null {
   const { governance } = state
   if (sponsor === undefined || !hasFeature(governance, 'safeguards')) return null
+  const authors = extendAuthorSet(state, before?.authorSet ?? [], person, undefined)
+  if (!authors.includes(sponsor) && hasFeature(governance, 'registeredSponsors')) {
+    const message = 'Only an AI agent has a sponsor. Name none, or yourself.'
+    return refusal('BODY_INVALID', message, { field: 'sponsor' })
+  }
   if (isActiveHuman(governance.person(sponsor))) return null
   return refusal('BODY_INVALID', `The sponsor ${sponsor} is not an active human.`, {
     field: 'sponsor',

@@ -24,6 +24,9 @@ export function recordClaimed(): string {
     approvers,
   )
   harness.tick(5 * minute)
+  const provenance = { model: 'example', promptDigest: 'none', tool: 'test' }
+  for (const by of ['agent', 'bob'])
+    harness.apply(harness.proposeCommand({ by, sponsor: 'carol', provenance }))
   harness.apply(harness.checkpointCommand())
   return textOfLog(harness)
 }

@@ -115,6 +115,8 @@ export const features = {
   replacements: 16,
   /** The units of a stage follow from a seed that the activation gives, and not from the change's id. */
   seededRollouts: 16,
+  /** An agent's proposal must name its registered sponsor, and no other author can name one. */
+  registeredSponsors: 16,
   /** A rollout begins no stage at the Tick that activates its proposed rollback. */
   rollbacksBeforeStages: 16,
   /** The tally of a recovery says what ended the incident. The state machine only stores that. */

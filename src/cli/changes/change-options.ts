@@ -155,7 +155,7 @@ export function addChangeOptions(command: Command): Command {
     .option('--rollback-for <duration>', 'how long a rollback is possible; at most the bake time')
     .option(
       '--sponsor <person>',
-      'AI agents: the human who asked (default: the registered sponsor)',
+      'AI agents: the human who asked; from feature level 16, only noted in the reason',
     )
     .option('--model <name>', 'AI agents: the model that wrote the change')
     .option('--tool <name>', 'AI agents: the tool that sends it')

@@ -74,16 +74,17 @@ export async function composeProposal(
     )
   }
   const reading = readCurrent(client, paths)
-  const [notAfter, current, asserts, accountable, rollback, rules] = await Promise.all([
-    client.notAfter(),
-    reading,
-    assertsOf(client, request),
-    accountability(client, request, author.person),
-    request.rollback ?? planOfRevocation(client, request),
-    readStagingRules(client, request, reading),
-  ])
+  const [notAfter, current, asserts, { askedBy, ...accountable }, rollback, rules] =
+    await Promise.all([
+      client.notAfter(),
+      reading,
+      assertsOf(client, request),
+      accountability(client, request, author.person),
+      request.rollback ?? planOfRevocation(client, request),
+      readStagingRules(client, request, reading),
+    ])
   const { title, dependsOn } = request
-  const rationale = signedReason(request)
+  const rationale = signedReason(askedBy === undefined ? request : withAsker(request, askedBy))
   // Until the last stage, other units still run the old values. So even a change without a rollback can be aborted.
   const isRotation = rollback?.plan === 'none' && hasFeature(await readLevel(client), 'rotations')
   const rolloutOf = (stages: ProposeBody['stages']): Pick<ProposeBody, 'stages' | 'rollback'> =>
@@ -181,20 +182,36 @@ async function planOfRevocation(
     : undefined
 }
 
-/** Returns the sponsor and provenance of a proposal. An agent must state both; a human need not. */
+function withAsker(request: ProposalRequest, asker: string): ProposalRequest {
+  const claim = `The author claims that ${asker} asked for this change.`
+  return {
+    ...request,
+    reason: request.reason === undefined ? claim : `${request.reason}\n${claim}`,
+  }
+}
+
+/**
+ * Returns the sponsor and provenance of a proposal. An agent must state both; a human need not. `askedBy` is a name that
+ * was given as the sponsor, and that the nodes would refuse as such.
+ */
 async function accountability(
   client: ProposalSource,
   request: ProposalRequest,
   person: string,
-): Promise<{ sponsor?: string; provenance?: NonNullable<ProposeBody['provenance']> }> {
+): Promise<Pick<ProposeBody, 'sponsor' | 'provenance'> & { readonly askedBy?: string }> {
   const document = await personDocument(client, person)
   const agent = document?.['kind'] === 'agent'
-  const registered = document?.['sponsor']
-  const sponsor =
-    request.sponsor ?? (agent && typeof registered === 'string' ? registered : undefined)
+  const registered = typeof document?.['sponsor'] === 'string' ? document['sponsor'] : undefined
+  const { sponsor = registered } = request
+  const isClaim =
+    sponsor !== registered && hasFeature(await readLevel(client), 'registeredSponsors')
+  const people = definedFields({
+    sponsor: isClaim ? registered : sponsor,
+    askedBy: isClaim && sponsor !== person ? sponsor : undefined,
+  })
   if (request.sponsor !== undefined) await refuseUnfitSponsor(client, request.sponsor)
   const { provenance } = request
-  if (!agent && provenance === undefined) return sponsor === undefined ? {} : { sponsor }
+  if (!agent && provenance === undefined) return people
   if (provenance?.model === undefined) {
     throw failure(
       'USAGE',
@@ -203,7 +220,7 @@ async function accountability(
     )
   }
   return {
-    ...definedFields({ sponsor }),
+    ...people,
     provenance: {
       model: provenance.model,
       promptDigest: provenance.promptDigest ?? 'none',

@@ -88,7 +88,8 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
     compared: ['reason', (digest, { rationale }) => rationale ?? digest],
   },
   ticket: {
-    shown: (ticket) => term('ticket', { as: 'ticket', text: escapeLine(ticket) }),
+    shown: (ticket, { body }) =>
+      term('ticket', [{ as: 'ticket', text: escapeLine(ticket) }, ` ${claimOf(body.person)}`]),
     compared: ['ticket', String],
   },
   sponsor: { shown: withAuthor, compared: ['asked by', String] },
@@ -176,14 +177,14 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
     compared: 'The writes are compared path by path.',
   },
   deploy: {
-    shown: (deploy, { deploymentNotes = [] }) => {
+    shown: (deploy, { body, deploymentNotes = [] }) => {
       const lines = wordFields(deploy, {
         repository: code,
         from: (commit) => phrase`${code(commit)} ..`,
         to: code,
         artifact: (digest) => phrase`artifact ${code(digest)}`,
       })
-      return [{ name: 'deploys', lines }, ...deploymentNotes]
+      return [{ name: 'deploys', lines: [...lines, claimOf(body.person)] }, ...deploymentNotes]
     },
     compared: ['deployment', json],
   },
@@ -277,7 +278,12 @@ function authorPhrase({ person, sponsor, provenance }: ProposeBody): Phrase {
       }),
     )
   }
-  return joinPhrases(parts)
+  return parts.length === 1 ? joinPhrases(parts) : [joinPhrases(parts), ` ${claimOf(person)}`]
+}
+
+/** Marks what only the author has signed, and nobody has verified. */
+function claimOf(person: string): string {
+  return `(as ${escapeLine(person)} claims)`
 }
 
 function freezeTerms({ body: { ops, rollback }, momentText }: TermContext): readonly Term[] {

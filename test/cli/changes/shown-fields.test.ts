@@ -265,7 +265,7 @@ await t.test('a sponsor whom nobody knows is refused before anything is shown', 
   t.match(
     (await cs(['propose', '--set', '/prod/a=1', '--title', 'A', '--yes', '--sponsor', 'bob']))
       .stderr,
-    'asked by bob',
+    'The author claims that bob asked',
   )
 })
 

@@ -72,7 +72,10 @@ await t.test('it proposes once, and says who has to approve and where', async (t
   t.match(first, { exit: 15, json: { error: { code: 'DEPLOYMENT_PENDING', retryable: true } } })
   t.equal(first.json.error.details['url'], `http://127.0.0.1:7301/#/changes/${changeId}`)
   t.match(first.stderr, /0 of 2 from operators .*can approve: bob, carol\n/, 'also beside --json')
-  t.match(first.stderr, /author +pipeline, sponsored by alice, through countersign gate\n/)
+  t.match(
+    first.stderr,
+    /author +pipeline, sponsored by alice, through countersign gate \(as pipeline claims\)\n/,
+  )
   t.same((await signedOf(changeId)).body.ops, [
     { action: 'put', path: pathOf('a'), value: valueOf('a') },
   ])
