@@ -25,12 +25,13 @@ class Node extends StateMachineHarness {
   readonly clock = new ManualClock()
   readonly changeId: string
   listensSince = 0
+  hasOlderEdge = false
   #listener: AppliedListener | undefined
   #units: readonly KnownUnit[] = []
   #sent: Statement[] = []
 
-  constructor() {
-    super({ ...withDetectors(), genesis: { featureLevel: 13 } })
+  constructor(featureLevel = 13) {
+    super({ ...withDetectors(), genesis: { featureLevel } })
     this.tick(minute)
     this.changeId = approved(this, { set: { '/prod/a': 2 }, stages })
     this.tick(second)
@@ -49,6 +50,7 @@ class Node extends StateMachineHarness {
         units: () => listed(this.#units),
         isComplete: () => true,
         listensSince: () => this.listensSince,
+        hasOlderEdge: () => this.hasOlderEdge,
       },
       node: {
         onApplied: (listener) => {
@@ -68,8 +70,11 @@ class Node extends StateMachineHarness {
     return applied
   }
 
-  /** Lets the node hear this unit alone for one round. Returns what it has sent. */
-  async hear(unit: string, fields: Partial<KnownUnit> = {}): Promise<readonly Command[]> {
+  /** Lets the node hear only these units for one round. Returns what it has sent. */
+  async hear(
+    names: string | readonly string[],
+    fields: Partial<KnownUnit> = {},
+  ): Promise<readonly Command[]> {
     const heardAt = this.clock.wallMs()
     const reporter = { signer: 'bob', person: 'bob', presence: 'reporting' } as const
     const running = {
@@ -79,7 +84,7 @@ class Node extends StateMachineHarness {
       revisionSince: heardAt,
       heardAt,
     }
-    this.#units = [{ unit, ...reporter, ...running, ...fields }]
+    this.#units = [names].flat().map((unit) => ({ unit, ...reporter, ...running, ...fields }))
     this.clock.pass(roundMs)
     // The next round begins only after the promise of this one has settled.
     await new Promise(setImmediate)
@@ -136,3 +141,21 @@ await t.test('a restarted node gives away no place whose unit it has never heard
   }
   t.same([await selectsAfter(false), await selectsAfter(true)], [true, false])
 })
+
+await t.test(
+  'a large stage is selected by name only while an older edge would miss its seed',
+  async (t) => {
+    const names = Array.from({ length: 400 }, (_, n) => `shop-${n}`)
+    for (const [level, hasOlderEdge, isByName] of [
+      [16, true, true],
+      [16, false, false],
+      [15, true, false],
+    ] as const) {
+      const node = new Node(level)
+      node.hasOlderEdge = hasOlderEdge
+      for (const command of await node.hear(names)) node.apply(command)
+      const [own] = node.change(node.changeId).rollout?.tallies ?? []
+      t.same([own?.verdict, own?.selection?.cutPpm === 0], ['select', isByName])
+    }
+  },
+)

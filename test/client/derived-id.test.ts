@@ -1,0 +1,48 @@
+/** Somebody who proposes first under a derived id, or under its short id, stops neither a pull request nor a courier. */
+import t from 'tap'
+import { shortId } from '../../src/base/short-id.js'
+import { survey, type Followed, type Route } from '../../src/client/federation/index.js'
+import { changeOfPullRequest } from '../../src/client/import/pull-request-change.js'
+import { grpcHarness } from '../support/grpc-harness.js'
+import { documentOf } from '../support/state-machine/federation.js'
+
+const squats: Readonly<Record<string, (changeId: string) => string>> = {
+  id: (changeId) => changeId,
+  'short id': (changeId) => shortId(changeId).padEnd(32, '0'),
+}
+
+for (const [what, squat] of Object.entries(squats)) {
+  await t.test(`a pull request whose ${what} is taken gets another`, async (t) => {
+    const {
+      client,
+      cluster: { harness },
+    } = await grpcHarness(t)
+    const origin = {
+      clusterId: harness.clusterId,
+      person: 'agent',
+      repository: 'shop/config',
+      number: 7,
+      below: '/prod/',
+      source: 'prod.env',
+    }
+    const { unusedId } = await changeOfPullRequest(client, origin)
+    harness.propose({ by: 'bob', changeId: squat(unusedId) })
+    const after = await changeOfPullRequest(client, origin)
+    t.equal(after.latest, undefined)
+    t.not(shortId(after.unusedId), shortId(unusedId))
+  })
+
+  await t.test(`a courier whose ${what} is taken still proposes the change`, async (t) => {
+    const [there, here] = [await grpcHarness(t), await grpcHarness(t)]
+    there.cluster.harness.carry({ by: 'alice', set: { '/prod/pool': 4 } }, ['bob', 'carol'])
+    const { harness } = here.cluster
+    const route = { clusterId: harness.clusterId, here: here.client, there: there.client } as Route
+    const cluster = documentOf(there.cluster.harness)
+    const followed: Followed = { cluster, versions: [cluster], modRevision: 1 }
+    const firstId = (await survey(route, followed))[0]?.here.nextId ?? ''
+    harness.propose({ by: 'bob', changeId: squat(firstId) })
+    const [after] = await survey(route, followed)
+    t.equal(after?.next, 'propose')
+    t.not(shortId(after?.here.nextId ?? firstId), shortId(firstId))
+  })
+}
