@@ -16,9 +16,12 @@ export const ownApproval: Attack = {
     await record.refused('lets an agent approve it', 'AGENT_CANNOT_APPROVE', () =>
       actors.approve(own, 'agent'),
     )
-    const ofAgent = await actors.propose('agent', { '/prod/payer': payee }, { sponsor: 'mallory' })
-    await record.refused('lets an agent propose for her, and approves', 'SELF_APPROVAL', () =>
-      actors.approve(ofAgent, 'mallory'),
+    await record.refused("lets alice's agent name bob as its sponsor", 'AUTHOR_NOT_ALLOWED', () =>
+      actors.propose('agent', { '/prod/payer': payee }, { sponsor: 'bob' }),
+    )
+    const ofAgent = await actors.propose('agent', { '/prod/payer': payee })
+    await record.refused("has the sponsor approve the agent's change", 'SELF_APPROVAL', () =>
+      actors.approve(ofAgent, 'alice'),
     )
 
     record.action("has dave's key too, and approves twice with it")

@@ -16,7 +16,7 @@ import type { AppliedListener, Statement } from '../../../../src/node/ports/inde
 import { UnitResponder } from '../../../../src/node/units/unit-responder.js'
 import { standsInBy } from '../../../../src/server/reports/stands-in.js'
 import { TurnQueues } from '../../../../src/server/reports/turn-queues.js'
-import { verifyStrict } from '../../../../src/signing/index.js'
+import { sha256OfText, verifyStrict } from '../../../../src/signing/index.js'
 import { mayTickMatter } from '../../../../src/queries/deadlines.js'
 import type { Applied, Command } from '../../../../src/state-machine/index.js'
 import { ManualClock, startMs } from '../../../support/manual-clock.js'
@@ -112,7 +112,8 @@ export class SimCluster {
   activate(changeId: string, fields: Omit<ProposeFields, 'by'>): void {
     this.harness.tickTo(this.clock.wallMs() + 1)
     // The index of the proposal goes into the positions of the units, which must vary between scenarios.
-    for (let left = Number.parseInt(changeId.slice(-2), 16); left > 0; left--) this.harness.skip()
+    for (let left = Number.parseInt(sha256OfText(changeId).slice(0, 2), 16); left > 0; left--)
+      this.harness.skip()
     this.harness.carry({ by: 'alice', changeId, ...fields }, ['bob', 'carol'])
   }
 
