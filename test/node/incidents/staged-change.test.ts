@@ -27,7 +27,7 @@ const stages: readonly Stage[] = [
 
 /** Each unit reads the setting by its own name, and does as it says. */
 class Shop {
-  readonly setup = new IncidentHarness({ signal: byUnit, genesis: { featureLevel: 7 } })
+  readonly setup = new IncidentHarness({ signal: byUnit, genesis: { featureLevel: 16 } })
   readonly #draw = noise(3)
   /** Something that has nothing to do with any change. */
   outage = 0
