@@ -1,7 +1,9 @@
-/** Somebody who proposes first under a derived id, or under its short id, stops neither a pull request nor a courier. */
+/** Somebody who proposes first under a derived id, or under its short id, stops no job. */
 import t from 'tap'
+import type { Readership } from '../../src/approval/index.js'
 import { shortId } from '../../src/base/short-id.js'
 import { survey, type Followed, type Route } from '../../src/client/federation/index.js'
+import { ImportIds } from '../../src/client/import/change-ids.js'
 import { changeOfPullRequest } from '../../src/client/import/pull-request-change.js'
 import { grpcHarness } from '../support/grpc-harness.js'
 import { documentOf } from '../support/state-machine/federation.js'
@@ -46,3 +48,22 @@ for (const [what, squat] of Object.entries(squats)) {
     t.not(shortId(after?.here.nextId ?? firstId), shortId(firstId))
   })
 }
+
+await t.test(
+  'an import of the same content from another source gets another short id',
+  async (t) => {
+    const { client, cluster } = await grpcHarness(t)
+    const run = {
+      clusterId: cluster.harness.clusterId,
+      person: 'alice',
+      below: '/prod/',
+      lastWrite: 0,
+    }
+    // Without paths, nobody asks who may read them.
+    const readership = {} as Readership
+    const idFor = async (source: string): Promise<string> =>
+      (await new ImportIds(client, { ...run, readership, source }).next([])) ?? ''
+    const { changeId } = cluster.harness.propose({ by: 'alice', changeId: await idFor('old.env') })
+    t.not(shortId(await idFor('new.env')), shortId(changeId))
+  },
+)

@@ -10,6 +10,7 @@ import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeView, DiffView } from '../../queries/index.js'
 import { canonicalText, sha256OfText, type Json } from '../../signing/index.js'
+import { lookUpDerivedId } from '../derived-id.js'
 import { diffOps, openRevision, type CountersignClient, type OpenedRevision } from '../index.js'
 import { contentLine } from '../review/index.js'
 
@@ -48,10 +49,10 @@ export class ImportIds {
     const content = digestOf(diff)
     for (let time = 0; time < timesMax; time += 1) {
       const changeId = isRestricted ? this.#nextNumbered() : idOfContent(content, this.#run, time)
-      const found = await this.#find(changeId)
-      if (found === 'unused') return changeId
+      const found = await lookUpDerivedId(this.#client, changeId)
+      if (found === 'free') return changeId
       // Another person may import the same file, and a revised change has different content. Neither is a duplicate.
-      if (found === 'hidden' || !isOpen(found) || found.author !== person || found.revision > 1)
+      if (found === 'taken' || !isOpen(found) || found.author !== person || found.revision > 1)
         continue
       if (isRestricted && digestOf(writesIn(openRevision(found, { clusterId }))) !== content)
         continue
@@ -67,17 +68,6 @@ export class ImportIds {
     const { below, source, person, lastWrite } = this.#run
     this.#numbered += 1
     return numberedId(halfId([below, source, person, lastWrite, this.#numbered]), this.#run)
-  }
-
-  async #find(changeId: string): Promise<ChangeView | 'unused' | 'hidden'> {
-    try {
-      return (await this.#client.getChange(changeId)).value
-    } catch (thrown) {
-      const { code } = CountersignError.from(thrown)
-      if (code === 'UNKNOWN_CHANGE') return 'unused'
-      if (code === 'NOT_A_READER') return 'hidden'
-      throw thrown
-    }
   }
 }
 
