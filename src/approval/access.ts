@@ -24,7 +24,7 @@ export interface ReadWidening {
   /** Null if the restriction no longer covers these paths at all. */
   readonly who: Id | null
   readonly globs: readonly Glob[]
-  /** The person could read already, and whoever holds their new key can too. */
+  /** The person could read already, and the holder of their new key can too. */
   readonly isByKey: boolean
   /** The written documents that bring it about. */
   readonly by: readonly Path[]

@@ -11,7 +11,7 @@ export function describeWidenings(widenings: readonly Widening[]): readonly stri
       const { who, globs } = one
       secrets.push(
         globs.length === 0
-          ? `Whoever holds the new identity of ${who} can open what is sealed for it from now on.`
+          ? `The holder of the new identity of ${who} can open what is sealed for it from now on.`
           : `Imports will seal the secrets under ${listed(globs)} for ${who} too.`,
       )
       continue
@@ -30,6 +30,6 @@ function readersText(
 ): string {
   const path = `/sys/readers/${restriction}`
   if (people.length === 0) return `${path} will no longer restrict all of ${listed(globs)}.`
-  const who = isByKey ? `whoever holds the new key of ${listed(people, 'or')}` : listed(people)
+  const who = isByKey ? `the holder of the new key of ${listed(people, 'or')}` : listed(people)
   return `This lets ${who} read what ${path} restricts under ${listed(globs)}.`
 }

@@ -142,7 +142,13 @@ await t.test('a quorum that is told of a dependent change can roll back under it
 await t.test('detectors leave a rollback under a dependent change to people', (t) => {
   const harness = authorityHarness(16)
   const scene = new Scene(harness, 'shop')
-  const rollback = { plan: 'inverse', by: [{ count: 2, group: 'detectors' }] } as const
+  const rollback = {
+    plan: 'inverse',
+    by: [
+      { count: 2, group: 'detectors' },
+      { count: 1, group: 'operators' },
+    ],
+  } as const
   scene.rules(rule('all', ['**'], { bake: { for: '15m', watch: ['errors'] }, rollback }))
   const first = scene.set({ a: 1 })
   const second = scene.set({ b: 1 }, { dependsOn: [first] })
