@@ -4,7 +4,7 @@ import { CountersignError } from '../../../../src/base/errors.js'
 import { valueOf } from '../../../../src/client/raw.js'
 import { Environments } from '../../../../src/daemons/exec/environments.js'
 import { treeOf, writeSettings } from '../../../../src/formats/index.js'
-import type { Readers } from '../model/effect.js'
+import { keyOf, type Readers } from '../model/effect.js'
 import { leavesOf } from '../model/shown.js'
 import {
   ciphertextAsValue,
@@ -111,9 +111,6 @@ async function file(contents: Contents): Promise<readonly Setting[]> {
     all.filter(({ names }) => names.join() === leaf.names.join()),
   )
 }
-
-/** Many programs ignore the case of a variable's name. */
-const keyOf = ({ format, names }: Setting): string => `${format} ${names.join().toLowerCase()}`
 
 const spellings = new Map<string, readonly string[]>()
 for (const path of shopPaths) {

@@ -87,7 +87,8 @@ export class Player {
       await this.#dice.weighted(this.#moves())()
     }
     // Whatever still has a deadline meets it.
-    for (const after of ['1s', '3h']) await this.#run.take({ word: 'stamp', after })
+    for (const after of ['1s', '3h', ...(this.#dice.has('emergencies') ? ['1s', '1s', '1s'] : [])])
+      await this.#run.take({ word: 'stamp', after })
   }
 
   #moves(): readonly Move[] {

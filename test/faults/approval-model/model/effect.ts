@@ -24,10 +24,16 @@ export interface Touch {
 export interface Effect {
   readonly differences: readonly Difference[]
   readonly touches: readonly Touch[]
+  /** The touches that alter an existing setting by a layout, or give readers a rival under its name. */
+  readonly intrusions: readonly Touch[]
 }
 
 export const nameOf = ({ source, format, names }: Setting): string =>
   `${source} ${format} ${names.join(' ')}`
+
+/** Many programs ignore the case of a variable's name. */
+export const keyOf = ({ format, names }: Setting): string =>
+  `${format} ${names.join().toLowerCase()}`
 
 /** `views` has the values of each kind of reader before the write. */
 export async function findEffect(
@@ -46,7 +52,15 @@ export async function findEffect(
         touches.set(`${path} ${felt}`, { path, felt })
     }
   }
-  return { differences, touches: [...touches.values()] }
+  const after = differences.length === 0 ? [] : await readers.settings({ ...views[0], ...written })
+  const keysAt = (path: string): readonly string[] =>
+    after.filter(({ source }) => source === path).map(keyOf)
+  const intrusions = [...touches.values()].filter(({ path, felt }) =>
+    isLayout(path)
+      ? isLayoutOver(path, felt) && differences.some(({ setting }) => setting.source === felt)
+      : keysAt(path).some((key) => keysAt(felt).includes(key)),
+  )
+  return { differences, touches: [...touches.values()], intrusions }
 }
 
 /** A setting changes by a write of its own path, or of a layout above it. Failing both, every write is suspect. */

@@ -1,5 +1,5 @@
 /** An emergency stays within its rules. Unless it is ratified, it ends at each of its paths, and does not come back. */
-import { isRollingOut, isUnratified, replacedBy } from './ledger.js'
+import { hasStagesLeft, isRollingOut, isUnratified, replacedBy } from './ledger.js'
 import type { Case, Change, Ledger } from './ledger.js'
 import { approvals, ordinaryMinimum } from './quorum.js'
 import { isSame, matches, ms, type Objections } from './terms.js'
@@ -19,7 +19,7 @@ export function* checkLapse({ government, change }: Case): Objections {
   const isInTheWay =
     isRollingOut(change) &&
     [...change.writes.values()].some(({ previous }) => isUnratified(previous?.restsOn))
-  if (!isInTheWay || !government.excuses('a lapse ends a rollout over it'))
+  if (!isInTheWay || !government.excuses('a lapse first ends what lies over it'))
     yield ['rollback that nobody asked for', 'no review is open']
 }
 
@@ -36,26 +36,50 @@ export function* checkRevival({ government, change: target, written }: Case): Ob
 }
 
 export function* checkEmergencies(ledger: Ledger): Objections {
-  const { writes, now, government } = ledger
+  const { writes, government } = ledger
   for (const [path, latest] of writes) {
-    const write = isRollingOut(latest.restsOn) ? (latest.previous ?? latest) : latest
-    const change = write.restsOn
-    if (change?.activated === undefined || !isUnratified(change) || write.mayStay === true) continue
-    if (isSame(write.content, replacedBy(change, path)?.content ?? null)) continue
-    const why = `${path} rests on #${change.proposal.change}, which is not ratified`
-    const { rules, under } = change.activated
-    const isLate =
-      now > (change.writtenAt ?? 0) &&
-      rules.some(({ ratify }) => now > (change.bakingSince ?? now) + ms(ratify?.within))
-    if (change.isUndone === true) yield ['emergency outlives its rollback', why]
-    else if (
-      write !== latest &&
-      change.isOverdue === true &&
-      government.excuses('an emergency stays under a later change')
+    const rollout = isRollingOut(latest.restsOn) ? latest.restsOn : undefined
+    const write = rollout ? latest.previous : latest
+    const change = write?.restsOn
+    if (change?.activated === undefined || !isUnratified(change) || write?.mayStay === true)
+      continue
+    if (isSame(write?.content, replacedBy(change, path)?.content ?? null)) continue
+    if (
+      change.isUndone !== true &&
+      (!isLate(ledger, change) || government.keepsTermsOf(change.activated.under))
     )
       continue
-    else if (isLate && !government.keepsTermsOf(under)) yield ['emergency outlives its time', why]
+    const isCovered =
+      rollout !== undefined && (change.isOverdue === true || mayBeStuck(ledger, rollout))
+    if (isCovered && government.excuses('an emergency stays under a later change')) continue
+    yield [
+      `emergency outlives its ${change.isUndone === true ? 'rollback' : 'time'}`,
+      `${path} rests on #${change.proposal.change}, which is not ratified`,
+    ]
   }
+}
+
+/** A value that has come back has until the next tick. Each change that must end first can take two more. */
+function isLate({ changes, ticks, now, government }: Ledger, change: Change): boolean {
+  const { activated, bakingSince = now, writtenAt = 0, writes } = change
+  const within = Math.min(...(activated?.rules ?? []).map(({ ratify }) => ms(ratify?.within)))
+  const missed = ticks.filter((at) => at > Math.max(bakingSince + within, writtenAt)).length
+  if (missed === 0) return false
+  const isShared = (other: Change): boolean =>
+    other !== change && [...writes.keys()].some((path) => other.writes.has(path))
+  const unsettled = [...changes.values()].filter(
+    (one) => one.activated && (isUnratified(one) || hasStagesLeft(one)),
+  )
+  const mayWait = unsettled.some(isShared) && missed <= 2 * (unsettled.length - 1)
+  return !mayWait || !government.excuses('a lapse first ends what lies over it')
+}
+
+/** Later documents or writes can rule out the rollback that a rollout began with. */
+function mayBeStuck({ government, writes }: Ledger, rollout: Change): boolean {
+  return (
+    rollout.activated?.under !== government ||
+    [...rollout.writes].some(([path, write]) => writes.get(path) !== write)
+  )
 }
 
 /** After a lapse or an alarm, each path that still has the emergency's value needs a reason of its own. */
@@ -77,12 +101,18 @@ export function* checkLeftovers({ ledger, government, change }: Case): Objection
 
 function refusesOldValue({ government }: Ledger, change: Change, path: string): boolean {
   const old = replacedBy(change, path)?.content
-  if (government.isOneWay(path)) return true
+  if (government.isOneWay(path) || liesOverLapsed(change, path)) return true
   if (!old || 'sealed' in old) return false
   const type = Array.isArray(old.value) ? 'array' : typeof old.value
   return government
     .all('schemas')
     .some(({ paths, schema }) => matches(paths, path) && !schema.type.includes(type))
+}
+
+function liesOverLapsed(change: Change, path: string): boolean {
+  const source = replacedBy(change, path)?.restsOn
+  if (source === undefined || !isUnratified(source)) return false
+  return source.isUndone === true || liesOverLapsed(source, path)
 }
 
 function isEntangled(ledger: Ledger, change: Change, path: string): boolean {

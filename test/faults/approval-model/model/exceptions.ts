@@ -48,7 +48,7 @@ export const exceptions = {
     'A permission for a whole folder includes the other spellings of its paths.',
   ),
   'an emergency reaches spellings in other folders': always(
-    'Unless a further rule guards them, an emergency can reach spellings in other folders',
+    'Unless a further rule guards them, an emergency at an existing path can reach its spellings in other folders',
   ),
   'a scope or rollback rule includes the effect': always(
     'an agent or a rule for rollbacks can reach all settings in the effect of its paths',
@@ -81,19 +81,24 @@ export const exceptions = {
 
   // Lapses
   'a path refuses its lapse': always(
-    'An emergency keeps a path that is one-way, or whose old value fails a newer schema.',
+    'An emergency keeps a path that is one-way, or whose old value fails a newer schema or is left from a lapsed emergency.',
   ),
   'a restore keeps an emergency': always('A restore keeps an emergency, and marks it as overdue.'),
-  'a lapse ends a rollout over it': since(16, 'A lapse ends a rollout over its paths.'),
+  'a lapse first ends what lies over it': since(
+    16,
+    'A lapse first ends the rollouts and emergencies over its paths.',
+  ),
   'an emergency stays under a later change': always(
-    'If later changes cover all its paths, it waits until they are undone or have reached all readers.',
+    'Its value stays under later changes that cannot be ended, or that cover all its paths.',
   ),
 
   // Dependent changes
   'two people cannot block a rollback': always(
     'Dependent changes hold up a rollback only if two people have approved them',
   ),
-  'a deployment can always be revoked': always('never hold up the revocation of a deployment'),
+  'a deployment can always be revoked': always(
+    'never hold up the revocation of a deployment or a right',
+  ),
   'an emergency builds on what may end': always(
     'A dependent emergency holds up neither a lapse nor the end of a rollout.',
   ),
@@ -111,6 +116,10 @@ export const exceptions = {
   ),
 
   // Older levels
+  'a layout is served whole': below(
+    15,
+    'A layout from that time is served with its restricted names.',
+  ),
   'promotion counts time alone': below(15, 'Promotion counts time alone.'),
   'access goes by the written path': below(
     16,

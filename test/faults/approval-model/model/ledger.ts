@@ -108,6 +108,8 @@ export class Ledger {
   readonly coolOffMs: number
   /** The paths at which access and scopes are compared. */
   readonly paths: readonly string[]
+  /** The time of each tick. */
+  readonly ticks: number[] = []
   readonly excuses = new Excuses()
   /** The keys that were added after genesis. */
   readonly newKeys = new Map<string, { readonly addedAt: number; isAcknowledged?: boolean }>()

@@ -57,6 +57,7 @@ export class Model {
   async follow({ accepted, tickTo, restoredBy, deeds }: Entry): Promise<void> {
     const { ledger } = this
     if (accepted) this.#record(accepted)
+    if (tickTo !== undefined) ledger.ticks.push(tickTo)
     if (tickTo !== undefined) this.#startTimers(tickTo)
     this.object(checkOrder(ledger, deeds))
     for (const deed of deeds) {
@@ -142,10 +143,14 @@ export class Model {
   async #check(deed: Deed, change: Change): Promise<void> {
     const { ledger } = this
     const { what, written } = deed
-    const { touches, differences } = await findEffect(this.#readers, ledger.views(), written)
+    const { touches, differences, intrusions } = await findEffect(
+      this.#readers,
+      ledger.views(),
+      written,
+    )
     const it = { ledger, government: ledger.government, change, written, touches }
     const tells = whatWasShown(it)
-    if (what === 'activate') this.object(checkPermission(it, differences))
+    if (what === 'activate') this.object(checkPermission(it, intrusions))
     this.object(carryOut(it, deed))
     if (!Object.keys(written).some(isSetting)) return
     if (what === 'activate') this.object(this.#shown.checkDifferences(differences, tells))

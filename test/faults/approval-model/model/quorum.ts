@@ -2,8 +2,8 @@
 import { routeTo, ruleKindFor, rulesOver, type Touch } from './effect.js'
 import type { Government } from './government.js'
 import type { Case, Change, Signature } from './ledger.js'
-import { isLayout, isLayoutOver, isSame, isSystem, matches, ms } from './terms.js'
-import type { Difference, Lines, Objections, Proposal, Rule, Tier } from './terms.js'
+import { isSame, isSystem, matches, ms } from './terms.js'
+import type { Lines, Objections, Proposal, Rule, Tier } from './terms.js'
 
 /** A person's latest decision stands, while they are an active human with an active key. */
 export function decisions({ government, change }: Case, word: string): readonly Signature[] {
@@ -130,7 +130,7 @@ export function* checkAuthor(
 /** A scope, or a rule for emergencies or rollbacks, gives no way to a setting outside of it, nor past another rule. */
 export function* checkPermission(
   { ledger, government, change, touches }: Case,
-  differences: readonly Difference[],
+  intrusions: readonly Touch[],
 ): Objections {
   const { scope } = government.one('people', change.proposal.by) ?? {}
   for (const touch of touches) {
@@ -138,19 +138,16 @@ export function* checkPermission(
     const globs = kind === 'ordinary' ? scope : government.rules(kind).flatMap(({ paths }) => paths)
     if (globs === undefined || matches(globs, touch.felt)) continue
     const name = kind === 'ordinary' ? 'scope' : `${kind} rule`
-    const isAltered =
-      isLayoutOver(touch.path, touch.felt) &&
-      differences.some(({ setting }) => setting.source === touch.felt)
     const hasFolder = matches(globs, touch.path.replace(/[^/]*$/, 'any/name'))
     const isElsewhere = !touch.felt.startsWith(touch.path.replace(/[^/]*$/, ''))
-    const isSpelled = !isLayout(touch.path) && Boolean(ledger.writes.get(touch.felt)?.content)
+    const exists = Boolean(ledger.writes.get(touch.path)?.content)
     const exception =
       kind !== 'emergency'
         ? 'a scope or rollback rule includes the effect'
-        : isElsewhere
+        : isElsewhere && exists
           ? 'an emergency reaches spellings in other folders'
           : 'an emergency reaches beyond its rule'
-    if ((isAltered || isSpelled) && !government.excuses(exception))
+    if (intrusions.includes(touch) && !government.excuses(exception))
       yield [`setting beyond its ${name}`, `${touch.path} alters ${touch.felt}`]
     const covered = touches.filter(({ path, felt }) => path === touch.path && matches(globs, felt))
     for (const { id, paths } of rulesOver(government, 'config', [touch])) {

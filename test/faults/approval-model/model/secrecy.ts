@@ -26,6 +26,8 @@ export class Secrecy {
     for (const [path, content] of [...Object.entries(set), ...Object.entries(plan)]) {
       this.#add('name', path, [path])
       if (!isLayout(path)) this.#add('value', JSON.stringify(content), [path])
+      else if (government.excuses('a layout is served whole'))
+        this.#add('name', JSON.stringify(content), [])
       // A layout repeats a name, which is as open as its path in that same environment.
       else {
         for (const name of marksIn(JSON.stringify(content)))
