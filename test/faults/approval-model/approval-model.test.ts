@@ -35,17 +35,17 @@ await t.test(
 
 /** Each with the first seed that `npm run model -- --level 14` names for it. It only saves the search. */
 const faultsOfLevel14 = {
-  'emergency revived': 60,
-  'emergency does not lapse': 29,
-  'rollback granted by the rule of another path': 98,
-  'rollback time stretched by a stage': 629,
-  'freeze passed by a rollback plan': 15,
-  'freeze passed by a granted rollback': 103,
-  'freeze passed by a layout': 133,
-  'quorum passed by another spelling': 1,
-  'quorum passed by a mapping': 44,
-  'activate out of scope': 55,
-  'activate by an outside service': 14,
+  'emergency revived': 116,
+  'emergency does not lapse': 33,
+  'rollback granted by the rule of another path': 41,
+  'rollback time stretched by a stage': 293,
+  'freeze passed by a rollback plan': 116,
+  'freeze passed by a granted rollback': 21,
+  'freeze passed by a layout': 1501,
+  'quorum passed by another spelling': 24,
+  'quorum passed by a mapping': 168,
+  'activate out of scope': 171,
+  'activate by an outside service': 8,
 }
 
 async function findAtLevel14(kind: string, firstSeed: number): Promise<Run> {

@@ -99,5 +99,9 @@ await t.test('a rollback under a later layout gives no text a type that nobody s
     ],
   )
   t.strictSame(run.model.faults, [])
-  t.strictSame([run.stateOf(2), run.stateOf(3)], ['ROLLED_BACK', 'ACTIVE'])
+  t.strictSame(
+    [run.stateOf(2), run.stateOf(3)],
+    ['ROLLED_BACK', undefined],
+    'the layout is refused',
+  )
 })
