@@ -125,19 +125,21 @@ export class Certifier {
     if (!leads()) return
     this.#dueAtMs = Number.POSITIVE_INFINITY
     const facts = machine.audit()
-    if (facts === null || (!facts.wantsCheckpoint && !this.#isNew)) return
+    if (facts === null || (!needsCheckpoint(facts) && !this.#isNew)) return
     this.#isNew = false
     this.#isBusy = true
     this.#roundSize = facts.size
     try {
-      await (facts.wantsCheckpoint ? this.#certify(facts) : this.#compare(facts))
+      await (needsCheckpoint(facts) ? this.#certify(facts) : this.#compare(facts))
     } catch (thrown) {
       log.debug({ code: CountersignError.from(thrown).code }, 'checkpoint not committed')
     } finally {
       this.#isBusy = false
     }
-    const hasFailed = facts.wantsCheckpoint && (machine.audit()?.certified?.size ?? 0) < facts.size
+    const after = machine.audit()
+    const hasFailed = needsCheckpoint(facts) && (after?.certified?.size ?? 0) < facts.size
     if (hasFailed) this.#dueWithin(soonMs)
+    else if (after !== null && endsExposed(after)) this.#dueWithin(0)
     else this.recheck()
   }
 
@@ -186,6 +188,12 @@ export class Certifier {
     }
   }
 }
+
+const needsCheckpoint = (facts: AuditFacts): boolean => facts.wantsCheckpoint || endsExposed(facts)
+
+/** A second checkpoint covers the leaf of the first, which receipts can then show instead (exposed-leaf.ts). */
+const endsExposed = ({ exposedLeaf, certified }: AuditFacts): boolean =>
+  exposedLeaf !== undefined && certified?.size === exposedLeaf + 1
 
 function mayWaitMs(event: MachineEvent): number {
   switch (event.kind) {

@@ -35,6 +35,7 @@ import type { AuditLogStore, SignedCheckpoint } from '../../storage/index.js'
 import { promiseMs, receiptPollMs, receiptWaitMs } from '../limits.js'
 import type { Clock, NodePort, ReceiptLevel, Subscription } from '../ports/index.js'
 import type { CosignedTrees } from './cosigned-trees.js'
+import { ExposedLeaf } from './exposed-leaf.js'
 import { paced } from '../../base/pacing.js'
 
 interface ReceiptParts {
@@ -54,7 +55,7 @@ interface ReceiptParts {
 }
 
 interface ServedReceiptParts extends ReceiptParts {
-  readonly machine: Pick<Machine, 'reads'>
+  readonly machine: Pick<Machine, 'reads' | 'audit'>
   readonly read: NodePort['read']
   readonly auditLog: AuditLogStore
 }
@@ -66,6 +67,9 @@ export function serveReceipts(parts: ServedReceiptParts): NodePort['receipt'] {
   const { machine, read, auditLog, turns, checkpoint } = parts
   const receipts = new Receipts(parts)
   const previousValues = new PreviousValues(auditLog)
+  const exposedAt = (level: CosignedLevel): ExposedLeaf =>
+    new ExposedLeaf({ ...parts, coveredSize: () => sizeOf(checkpoint(level)) })
+  const exposed = { certified: exposedAt('certified'), witnessed: exposedAt('witnessed') }
   /** The readers of a change ask together, and share the work. */
   const underWay = new Map<string, Promise<Uint8Array>>()
   /** Units that start one after another get the same bytes, until the state or a checkpoint changes. */
@@ -73,10 +77,16 @@ export function serveReceipts(parts: ServedReceiptParts): NodePort['receipt'] {
     1,
   )
   const make: NodePort['receipt'] = async (changeId, { level, lineage }) => {
-    const found = await turns.run(paced(() => machine.reads.evidence(changeId, lineage)))
-    if (found.kind === 'refused') throw CountersignError.fromRefusal(found.refusal)
-    if (found.kind === 'stood') return previousValues.compose(found.evidence)
-    return receipts.compose(found.evidence, level)
+    const untilMs = parts.clock.monotonicMs() + receiptWaitMs
+    for (;;) {
+      const found = await turns.run(paced(() => machine.reads.evidence(changeId, lineage)))
+      if (found.kind === 'refused') throw CountersignError.fromRefusal(found.refusal)
+      if (found.kind === 'stood') return previousValues.compose(found.evidence)
+      const file = await receipts.compose(found.evidence, level)
+      if (level === 'promised') return file
+      if (!(await exposed[level].waitForLater(file, found.evidence.state.index, untilMs)))
+        return file
+    }
   }
   return async (changeId, how) => {
     const { revision } = await read(how.consistency, () => undefined)
@@ -278,6 +288,9 @@ export class Receipts {
     throw new CountersignError('TILES_DAMAGED', message, { details: { index, size: Number(size) } })
   }
 }
+
+const sizeOf = (note: string | null): number =>
+  note === null ? 0 : Number(signedIn(note).checkpoint.size)
 
 function signedIn(text: string): SignedCheckpoint {
   const note = parseNote(new TextEncoder().encode(text))

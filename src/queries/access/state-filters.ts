@@ -54,7 +54,7 @@ export function refusalForSigner(
   return filter.refusal(refusal, own)
 }
 
-/** A preview needs no signature, so the rights of its caller count, whoever the proposal names as its author. */
+/** A preview needs no signature, so the rights of its caller count, and not those of the author that it names. */
 export function findHiddenInPreview(
   context: ReadContext,
   command: Command,

@@ -2,6 +2,7 @@
  * Applies a checkpoint entry: a signed note with the cosignatures of enough nodes. Only the signatures are checked
  * here. Comparing the root with the node's own tree, and stopping on a mismatch, is the job of node/certification/.
  */
+import { hasFeature } from '../../approval/bodies/features.js'
 import {
   cosignatureVerifier,
   cosignerName,
@@ -169,10 +170,13 @@ export interface AuditFacts {
   readonly cosignQuorum: number
   /** True if the uncertified part of the tree has leaves other than checkpoints. */
   readonly wantsCheckpoint: boolean
+  /** The last leaf that is no checkpoint, if it could hold restricted values. That is so only below feature level 16. */
+  readonly exposedLeaf?: number
 }
 
 export function auditFacts(state: State, origin: string): AuditFacts {
-  const { tree } = state
+  const { tree, governance } = state
+  const isExposed = governance.readers.size > 0 && !hasFeature(governance, 'salts')
   const certifiedSize = tree.certified?.size ?? 0
   const row = state.checkpoints.get(checkpointRowId(certifiedSize))
   return {
@@ -188,6 +192,7 @@ export function auditFacts(state: State, origin: string): AuditFacts {
     keys: [...state.logKeys.entries()].map(([, keys]) => decodeLogKeys(keys)),
     cosignQuorum: requiredCosigners(state),
     wantsCheckpoint: tree.news > certifiedSize,
+    ...(isExposed && { exposedLeaf: tree.news - 1 }),
   }
 }
 

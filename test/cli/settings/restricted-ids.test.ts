@@ -22,7 +22,7 @@ async function restrictedCluster() {
   return {
     openIds: (): readonly string[] =>
       client.machine.reads.changes({ states: ['OPEN'], limit: 9 }).map(({ changeId }) => changeId),
-    async importing(text: string, options = ''): Promise<number> {
+    importing: async (text: string, options = ''): Promise<number> => {
       writeFileSync(path.join(workingDirectory, 'vault.yaml'), text)
       return (await signed(`import vault.yaml --below /prod/vault/${options}`)).exit
     },

@@ -3,10 +3,10 @@ import t from 'tap'
 import type { Rule } from '../../../src/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
 import { refusalOfSecrets } from '../../../src/node/engine/plain-secrets.js'
-import type { NodePort } from '../../../src/node/ports/index.js'
 import { assess, findUnread } from '../../../src/risk/index.js'
 import { nodeFor, publicReads } from '../../../src/server/access/index.js'
 import { verifyStrict } from '../../../src/signing/index.js'
+import { FakeNode } from '../../support/fake-admin-node.js'
 import { authorityHarness, Scene } from '../../support/state-machine/authority-stories.js'
 import { guess, guessingStories, hideVault } from '../../support/state-machine/guessing-stories.js'
 import { outcome } from '../../support/state-machine/harness.js'
@@ -80,7 +80,8 @@ await t.test('a preview does not borrow the rights of the author whom it names',
   for (const probe of probes)
     t.throws(() => publicReads(machine.reads).preview(probe), { code: 'TOKEN_NEEDED' })
 
-  const node = { present: machine.reads } as Pick<NodePort, 'present'> as NodePort
+  const node = new FakeNode()
+  Object.assign(node.present, machine.reads)
   const isReviewed = (person: string | null, by: string): boolean =>
     nodeFor(node, { person, notCounted: () => null }).seesAsSignerOf(
       harness.proposeCommand({ by, set: scene.under({ open: 1 }) }),

@@ -105,6 +105,7 @@ export async function receiptCases(isWhole = isThorough): Promise<readonly Recei
     ...(await withAuthenticators()),
     ...(await withScopedService()),
     ...(await large()),
+    caseOf('salted records and leaves', await salted()),
     ...(await ratifiedOnce()),
     ...(await beyondTheClients()),
     ...drafts.filter((_, at) => isWhole || at % 8 === 0).map((make) => make()),
@@ -291,6 +292,21 @@ async function rolledBack(isPlanned: boolean): Promise<Receipt> {
   ] as const
   const fields = isPlanned ? ({ rollback: { plan: 'ops', ops } } as const) : {}
   const changeId = harness.activated({ '/prod/a': 2, '/prod/b': null, '/prod/c': 3 }, fields)
+  harness.askRollback('alice', changeId)
+  harness.certify()
+  return harness.receipt(changeId)
+}
+
+/** A Tick activates the change, so its leaf has a salt. The restriction puts the state's root into a leaf of its own. */
+async function salted(): Promise<Receipt> {
+  const harness = begun({ prod: withRollback }, 16)
+  const readers = { paths: ['/prod/**'], people: [], groups: ['operators'] }
+  harness.activated({ '/sys/readers/prod': readers }, { kind: 'policy' })
+  harness.activated({ '/prod/a': 1 })
+  const { changeId } = harness.propose({ by: 'alice', set: { '/prod/a': 2 } })
+  for (const by of ['bob', 'carol']) harness.approve(by, changeId)
+  harness.tick(minute)
+  harness.tick(20 * minute)
   harness.askRollback('alice', changeId)
   harness.certify()
   return harness.receipt(changeId)
