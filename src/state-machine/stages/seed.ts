@@ -20,7 +20,8 @@ export function drawFromStamps({ state, reader }: ApplyContext, stamps: readonly
     return change?.kind === 'config' && reader.body(change).stages !== undefined
   })
   if (!isNeeded) return
-  state.draws.put(drawRowId, { digest: sha256Hex(...stamps.map(({ signature }) => signature)) })
+  const signatures = Uint8Array.from(stamps.flatMap(({ signature }) => [...signature]))
+  state.draws.put(drawRowId, { digest: sha256Hex(signatures) })
 }
 
 /** The index of the proposal tells two rollouts of one Tick apart. That of the activation could be chosen afterwards. */
