@@ -41,7 +41,7 @@ const faultsOfLevel14 = {
   'rollback time stretched by a stage': 293,
   'freeze passed by a rollback plan': 116,
   'freeze passed by a granted rollback': 21,
-  'freeze passed by a layout': 1501,
+  'freeze passed by a layout': 2180,
   'quorum passed by another spelling': 24,
   'quorum passed by a mapping': 168,
   'activate out of scope': 171,
