@@ -66,7 +66,7 @@ function showsInFile({ prefix, syntax, lines }: ShownFile, { what, setting }: Di
 }
 
 /** Looks for the sentence about later settings, with the place of this one or, for names and order, of a section above. */
-function announces(text: string, { what, setting }: Difference): boolean {
+function announces(text: string, { what, setting, mayBeAnnounced }: Difference): boolean {
   const sentence =
     what === 'type'
       ? /^Also for settings.* get strings without/
@@ -74,11 +74,15 @@ function announces(text: string, { what, setting }: Difference): boolean {
   const address = `/${setting.names.join('/')}`
   return text.split(/^(?=\S)/m).some((row) => {
     const [heading = '', ...said] = row.split(/^ {2}\* /m)
-    const folder = /(\/\S*)\/~layout/.exec(heading)?.[1] ?? '?'
+    // The heading names the layout, or the folder of its file.
+    const folder = /(\/\S*)\/(?:~layout| +\()/.exec(heading)?.[1] ?? '?'
     const places = said
       .filter((one) => sentence.test(one))
       .flatMap((one) => one.split('As JSON')[0]?.match(/"(\/[^"]*)?"/g) ?? [])
     return places
+      .filter(
+        (place) => what !== 'type' || mayBeAnnounced === 'for any value' || place.includes('/='),
+      )
       .map((place) => folder + place.slice(1, -1).replace(/\/=.*/, ''))
       .some((place) => (what === 'type' ? place === address : isAtOrBelow(address, place)))
   })

@@ -153,6 +153,10 @@ export const exceptions = {
     16,
     'A stage can begin at the moment at which its rollback is due.',
   ),
+  'a mark applies to a value that comes back': below(
+    16,
+    'A new plain mark of a layout also changes the type of a value that an open rollback brings back.',
+  ),
   'an agent names its sponsor': below(16, 'An agent can name any person as its sponsor'),
   'first values go by the scope': below(
     16,

@@ -23,6 +23,8 @@ export interface Change {
   readonly authors: readonly string[]
   /** When its first revision was proposed. */
   readonly proposedAt: number
+  /** The writes that were current when this revision was proposed. */
+  readonly proposedOver: ReadonlySet<Write>
   /** The changes that it was signed on top of, by `dependsOn` or by an assert. */
   readonly foundations: readonly Foundation[]
   /** Of the current revision. */

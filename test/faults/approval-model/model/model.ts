@@ -23,7 +23,7 @@ import { checkSeals } from './seals.js'
 import { Secrecy } from './secrecy.js'
 import { checkSender } from './senders.js'
 import { Shown } from './shown.js'
-import { isLayoutOver, isSame, isSetting } from './terms.js'
+import { isLayout, isLayoutOver, isSame, isSetting } from './terms.js'
 import type { Contents, Deed, Difference, Entry, Objections, Proposal, Sheet } from './terms.js'
 import { checkOrder } from './undoing.js'
 
@@ -124,6 +124,7 @@ export class Model {
       proposal,
       authors,
       proposedAt: earlier?.proposedAt ?? now,
+      proposedOver: new Set(writes.values()),
       foundations,
       signatures: [],
       writes: new Map(),
@@ -183,7 +184,15 @@ function whatWasShown(it: Case): Sheet {
     const isAbove = (path: string): boolean => isLayoutOver(path, difference.setting.source)
     const announces = (other: Change): boolean =>
       [...other.writes.keys()].some(isAbove) &&
-      wereTold({ ...it, change: other }, { ...difference, mayBeAnnounced: true })
+      wereTold(
+        { ...it, change: other },
+        {
+          ...difference,
+          mayBeAnnounced: wasForeseeable(it, other, difference)
+            ? 'for a named value'
+            : 'for any value',
+        },
+      )
     return (
       wereTold(it, difference) ||
       (hasMoved &&
@@ -191,6 +200,27 @@ function whatWasShown(it: Case): Sheet {
         it.government.excuses('a layout applies to later values'))
     )
   }
+}
+
+/** The first layout of a history was proposed alone, while this very rollback could already bring the value back. */
+function wasForeseeable(
+  { ledger, government, change }: Case,
+  layout: Change,
+  { setting }: Difference,
+): boolean {
+  const undone = change.writes.get(setting.source)
+  const layouts = [...ledger.changes.values()].filter(({ writes }) =>
+    [...writes.keys()].some(isLayout),
+  )
+  return (
+    undone !== undefined &&
+    layout.proposedOver.has(undone) &&
+    change.isUndone === true &&
+    change.activated?.under === government &&
+    layouts.length === 1 &&
+    layout.writes.size === 1 &&
+    !government.excuses('a mark applies to a value that comes back')
+  )
 }
 
 function wereTold(it: Case, difference: Difference): boolean {

@@ -129,8 +129,8 @@ export interface Difference {
   /** `position` is that of an old setting, and `rank` that of a new one. */
   readonly what: 'value' | 'type' | 'name' | 'position' | 'rank'
   readonly setting: Setting
-  /** It is enough that a layout announced this for whatever would come to that place. */
-  readonly mayBeAnnounced?: true
+  /** It is enough that a layout announced this for what would come to that place. */
+  readonly mayBeAnnounced?: 'for any value' | 'for a named value'
 }
 
 /** Reports whether what a person saw before signing tells of this difference. */
