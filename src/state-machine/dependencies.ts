@@ -17,9 +17,9 @@ import { indexOfActivationRowId, type ChangeRow } from './state/records.js'
 import type { State } from './state/state.js'
 
 /** Nothing may hold up the revocation of a right or of a deployment. */
-const isRevocable = (path: Path): boolean => isSystemPath(path) || isDeploymentPath(path)
+export const isRevocable = (path: Path): boolean => isSystemPath(path) || isDeploymentPath(path)
 
-function findDependencies(
+export function findDependencies(
   state: State,
   { dependsOn = [], asserts = [] }: ProposeBody,
   index = Infinity,

@@ -154,11 +154,14 @@ export function endReviews(context: ApplyContext): void {
       continue
     const lapse = { kind: 'lapse', change } as const
     const conflict = checkAuthority(context, lapse)
+    // A fix of all its paths may finish its stages, but a pause would let one person prolong the emergency.
+    const isCovered = conflict?.code === 'ROLLBACK_CONFLICT'
+    const ending = findUnsettledOver(state, change)
+      .filter((later) => conflict === null || (isCovered && later.rollout?.paused !== undefined))
+      .filter((later) => endOver(context, later, changeId))
+    if (ending.length > 0) continue
     if (conflict === null) {
-      const ending = findUnsettledOver(state, change).filter((later) =>
-        endOver(context, later, changeId),
-      )
-      if (ending.length === 0) letLapse(context, change, until)
+      letLapse(context, change, until)
     } else {
       const why = machineText.unratifiedAndBlocked({ why: conflict.message })
       const overdue = refusal('UNRATIFIED', why, { until, conflict: conflict.code })
@@ -196,10 +199,18 @@ function endOver(context: ApplyContext, later: ChangeRow, emergency: Hex16): boo
 
 function letLapse(context: ApplyContext, change: ChangeRow, until: Ms): void {
   const left = findLeftByLapse(context, change)
-  const why =
+  const { at = 0 } = context.state.activationOf(change) ?? {}
+  const isEarly =
+    hasFeature(context.state.governance, 'lapseByPath') &&
+    until < at + (change.review?.withinMs ?? 0)
+  const how = isEarly
+    ? 'An earlier emergency on its paths was not ratified in time, so this one was rolled back too'
+    : 'This emergency was not ratified in time, so it was rolled back'
+  const rest =
     left.length === 0
-      ? machineText.unratified
-      : `This emergency was not ratified in time, so it was rolled back, apart from ${namePaths(left)}: a schema or a one-way path now rules the earlier value out. Propose the value that you want there.`
+      ? '.'
+      : `, apart from ${namePaths(left)}: a schema or a one-way path now rules the earlier value out. Propose the value that you want there.`
+  const why = isEarly || left.length > 0 ? how + rest : machineText.unratified
   rollBack(context, { kind: 'lapse', change }, refusal('UNRATIFIED', why, { until }))
 }
 

@@ -124,7 +124,9 @@ await t.test('a quorum that is told of a dependent change can roll back under it
   const scene = new Scene(harness, 'shop')
   begin(scene)
   const first = scene.set({ a: 2 })
-  const second = scene.set({ b: 2 }, asserting(scene, 'a'))
+  const second = scene.set({ b: 2 }, { ...asserting(scene, 'a'), activate: 'manual' })
+  t.match(harness.change(second).warnings, [`It depends on ${first.slice(0, 8)}`])
+  harness.activate('alice', second)
   t.match(harness.change(first).wayBack, { state: 'closed', first: [second] })
   const target = { changeId: first, contentDigest: harness.change(first).contentDigest }
   const { changeId } = harness.propose({

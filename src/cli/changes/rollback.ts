@@ -113,16 +113,16 @@ async function proposeInverse(
   })
 }
 
-/** Only the nodes know whether the values may go back at once. They are asked only where that is in doubt. */
+/** Only the nodes know whether the values may go back at once. A hardware key is asked only where that is in doubt. */
 async function previewRefusal(
   session: Session,
   { message }: ComposedChange,
   { kind }: ChangeView,
 ): Promise<Refusal | undefined> {
   const client = await session.client()
-  if (kind === 'config' && hasFeature(await readLevel(client), 'lateRollbacks')) return undefined
   const { signer } = await session.signer()
   if (signer.description !== undefined) {
+    if (kind === 'config' && hasFeature(await readLevel(client), 'lateRollbacks')) return undefined
     session.output.note('Touch your key to have the rollback checked. Nothing is proposed yet.')
   }
   const preview = await previewMessage(client, message, signer).catch(() => undefined)

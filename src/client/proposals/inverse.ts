@@ -127,7 +127,8 @@ export function ordinaryInstead(
   const paths = (Array.isArray(details?.['paths']) ? details['paths'] : []) as { path: string }[]
   const list = paths.map((each) => each.path).join(', ')
   const wasPartial = message === machineText.previousNotRolledOut({ list })
-  return code === 'STAGES_REQUIRED' || lacksLayout || wasPartial ? ordinary : undefined
+  const hasLapsed = code === 'ROLLBACK_CONFLICT' && message.includes('which nobody ratified')
+  return code === 'STAGES_REQUIRED' || lacksLayout || wasPartial || hasLapsed ? ordinary : undefined
 }
 
 type Content = HistoryView['content']

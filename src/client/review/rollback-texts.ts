@@ -104,7 +104,7 @@ export function rollbackNeedsText({ by, people }: Pick<RollbackView, 'by' | 'peo
 const reasons: Readonly<Record<string, string>> = {
   author: 'The author turned the rollback off.',
   delay: 'Its rollback plan weakens a rule, and that needs a delay.',
-  revocation: 'One person cannot undo a revocation.',
+  revocation: 'One person cannot undo a revocation, or give access back.',
   'one-way': 'All of its paths are one-way.',
   paths: 'Only some of its paths may be rolled back. Propose those on their own to get one.',
 }

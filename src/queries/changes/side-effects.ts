@@ -3,18 +3,21 @@ import { isOpen } from '../../approval/change-state.js'
 import { shortId } from '../../base/short-id.js'
 import { describeWidenings } from '../../describe/index.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
-import { findDependents } from '../../state-machine/dependencies.js'
+import { findDependencies, findDependents, isRevocable } from '../../state-machine/dependencies.js'
 import { widenedBy } from '../../state-machine/readers/widenings.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
 import { hasFeature } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
+import { stillRestsOn } from '../../state-machine/rollback/rests-on.js'
+import { grantInForce } from '../../state-machine/rollback/grant.js'
 
 export function warnOfSideEffects(
-  { state, reader }: ReadContext,
+  context: ReadContext,
   change: ChangeRow,
 ): { readonly warnings?: readonly string[] } {
   if (!isOpen(change)) return {}
+  const { state, reader } = context
   const { ops, target, stages } = reader.body(change)
   // Nothing is sealed yet for a service that the change adds, and its own sentences name its folders.
   const widenings = widenedBy(state, ops).filter(
@@ -28,21 +31,53 @@ export function warnOfSideEffects(
       : [
           `This rolls back what these active changes depend on: ${dependents.map(shortId).join(', ')}. Check with \`countersign show\` that each is safe without it.`,
         ]),
-    ...(change.kind === 'emergency' || (stages?.length ?? 0) > 1
-      ? warnOfLapses(state, change)
-      : []),
+    ...warnOfHeldRollbacks(context, change),
+    ...(target === undefined ? warnOfLapses(state, change, (stages?.length ?? 0) > 1) : []),
   ]
   return warnings.length === 0 ? {} : { warnings }
 }
 
-function warnOfLapses(state: State, { paths }: ChangeRow): readonly string[] {
-  if (!hasFeature(state.governance, 'lapseByPath')) return []
+function warnOfHeldRollbacks(context: ReadContext, change: ChangeRow): readonly string[] {
+  const { state, reader } = context
+  if (change.kind === 'emergency' || !hasFeature(state.governance, 'dependents')) return []
+  const held = findDependencies(state, reader.body(change)).filter((id) => {
+    const other = state.changes.get(id)
+    return (
+      other !== undefined &&
+      !other.paths.every(isRevocable) &&
+      grantInForce(context, other).kind === 'granted'
+    )
+  })
+  if (held.length === 0) return []
+  return [
+    `It depends on ${held.map(shortId).join(', ')}, whose pre-approved rollback may then have to wait for that of this change.`,
+  ]
+}
+
+/** The change shares a path with each of these emergencies, and so has their readers. */
+function warnOfLapses(
+  state: State,
+  { paths, kind }: ChangeRow,
+  isStaged: boolean,
+): readonly string[] {
+  const { underReview } = state.changeIndex
+  if (underReview.size === 0 || !hasFeature(state.governance, 'lapseByPath')) return []
   const own = new Set(paths)
-  return [...state.changeIndex.underReview].sort(compareCodeUnits).flatMap((changeId) => {
-    const emergency = state.changes.get(changeId)
-    const shared = emergency?.paths.filter((path) => own.has(path)).length
-    if (shared === 0 || shared === emergency?.paths.length || emergency?.review?.overdue) return []
+  return [...underReview].sort(compareCodeUnits).flatMap((changeId) => {
+    const activation = state.activationOf(state.changes.get(changeId))
+    const held =
+      activation?.written.filter(({ path }) => stillRestsOn(state, activation, path)) ?? []
+    const shared = held.filter(({ path }) => own.has(path)).length
+    const isPart = shared < held.length
+    if (shared === 0 || (kind === 'emergency' && !isPart)) return []
     const id = shortId(changeId)
-    return `It writes over a part of the emergency ${id}. If that lapses before this one is ratified or fully rolled out, both are rolled back. See its deadline: countersign show ${id}`
+    const end = kind === 'emergency' ? 'ratified' : 'fully rolled out'
+    const then =
+      isPart && (isStaged || kind === 'emergency')
+        ? `both are rolled back unless this one is ${end}`
+        : isStaged
+          ? 'a pause rolls both back, and after its last stage this change has no pre-approved rollback'
+          : 'this change has no pre-approved rollback'
+    return `It writes over ${isPart ? 'a part of ' : ''}the emergency ${id}. Once the time to ratify that has run out, ${then}. See: countersign show ${id}`
   })
 }

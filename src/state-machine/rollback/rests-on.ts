@@ -104,6 +104,17 @@ export function retryLapse({ changes }: State, changeId: Hex16, index: Revision)
   changes.put(changeId, { ...change, review, updatedIndex: index })
 }
 
+/** An overdue emergency waits for a rollout over its paths only while that goes on. */
+export function retryLapsesUnder(state: State, { paths, rollout }: Staged, index: Revision): void {
+  if (state.changeIndex.underReview.size === 0 || !hasFeature(state.governance, 'lapseByPath'))
+    return
+  for (const path of paths) {
+    const emergency = findUnratifiedBefore(state, path, rollout.moves[0]?.index ?? 0)
+    if (emergency !== undefined && isUnderReview(emergency))
+      retryLapse(state, emergency.changeId, index)
+  }
+}
+
 /**
  * Refuses to bring back what an emergency wrote whose time is over. A change that must end, because it is unratified
  * itself or half rolled out, may uncover an overdue emergency. That one then lapses in turn.

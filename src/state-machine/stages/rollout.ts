@@ -10,6 +10,7 @@ import { writeRowId, type ChangeRow, type Rollout, type Staged } from '../state/
 import type { State } from '../state/state.js'
 import { atPath } from '../../approval/forms/path-list.js'
 import { loadValues } from '../state/large-change.js'
+import { retryLapsesUnder } from '../rollback/rests-on.js'
 
 export function requireStagedActivation(
   state: State,
@@ -101,6 +102,7 @@ export function pause(
     rollout: { ...rollout, wordsFrom: index + 1, paused },
   })
   events.push({ kind: 'paused', changeId, ...who })
+  retryLapsesUnder(state, change, index)
 }
 
 export function resume(

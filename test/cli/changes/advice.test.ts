@@ -455,6 +455,17 @@ const rows: Readonly<Record<string, Row>> = {
     never: 'rollback',
     value: 3,
   },
+  'the emergency under a change has lapsed': {
+    async arrange({ a, set }) {
+      await set(2, `--set ${a}2=2 ${urgently}`)
+      const id = await set(3)
+      await team.pass(60 * minute)
+      return { text: await printed(`rollback ${id}`) }
+    },
+    follow: 'rollback',
+    proposes: true,
+    value: 2,
+  },
   'a rollout is paused': {
     async arrange({ set }) {
       const id = await set(2, staged)

@@ -317,6 +317,19 @@ export const gateStories: readonly Story[] = [
     },
   ],
   [
+    'unless somebody pauses it after the deadline',
+    [2, 1],
+    [1, 1],
+    (scene) => {
+      begin(scene)
+      scene.emergency({ a: 2 })
+      const fix = scene.set({ a: 3 }, { stages })
+      valuesAfter(scene)
+      scene.harness.steer('pause', 'alice', fix)
+      return valuesAfter(scene)
+    },
+  ],
+  [
     'a path that became one-way stays alone',
     [2, 2],
     [1, 2],
