@@ -121,7 +121,11 @@ await t.test('values are written only in the ways that docs/core.md lists', asyn
     'healing/act.ts',
     'rollback/detect.ts',
   ])
-  t.same(findCalls(/(?<!function )\bundo\(context/g), ['activation.ts', 'rollback/roll-back.ts'])
+  t.same(findCalls(/(?<!function )\bundo\(context/g), [
+    'activation.ts',
+    'emergency.ts',
+    'rollback/roll-back.ts',
+  ])
   t.same(findCalls(/(?<!function )\brollBack\(context/g), [
     'emergency.ts',
     'epoch/begin-epoch.ts',
