@@ -1,4 +1,5 @@
 /** The state machine as nodes and tools use it: `apply`, and every query of its state. */
+import { hasFeature } from '../approval/index.js'
 import type { Genesis, RecoverBody, Hex16, Hex32, Path, Revision } from '../approval/index.js'
 import type { MapProof } from '../audit/index.js'
 import type { Json } from '../signing/index.js'
@@ -68,9 +69,11 @@ class QueriedMachine extends StateMachine {
     return { constants: this.constants, state: this.state, reader: this.reader }
   }
 
-  /** Returns the id of the change if the command proposes its first revision. */
+  /** Returns the id of the change if the command proposes its first revision, and its short id must be new. */
   idOpenedBy(command: Command): Hex16 | undefined {
-    if (command.kind !== 'submit') return undefined
+    // Programs that count their ids up have to change, so this begins at the level that stops trusting an author's id.
+    if (command.kind !== 'submit' || !hasFeature(this.featureLevel, 'seededRollouts'))
+      return undefined
     const read = this.parseCache.take(command, this.featureLevel)
     if (read.kind !== 'ok') return undefined
     const { word, body } = read.parsed.message

@@ -1,6 +1,6 @@
 /**
  * Keeps a new change out of the log if another has its short id, by which people name changes. No approval depends on
- * this, so the leader checks it and not `apply`, and it holds at every feature level.
+ * this, so the leader checks it and not `apply`.
  */
 import type { Hex16 } from '../../approval/index.js'
 import { CountersignError, refusal } from '../../base/errors.js'
