@@ -123,11 +123,11 @@ export class Ledger {
 
   constructor(
     genesis: Contents,
-    { floor, coolOff, createdAt: now }: Constants,
+    { floor: minimum, coolOff, createdAt: now }: Constants,
     paths: readonly string[],
   ) {
     this.government = new Government(genesis, this.excuses)
-    this.minimum = floor
+    this.minimum = minimum
     this.coolOffMs = ms(coolOff)
     this.paths = paths
     this.now = now
