@@ -324,11 +324,16 @@ await t.test('a long value is shown to its end, and highlighted on a click', asy
 
 await t.test('padding pushes no write out of the dialog that signs', async (t) => {
   const { page, harness, visit } = await reviewing(t)
-  const padding = Object.fromEntries(Array.from({ length: 9 }, (_, at) => [`/prod/a${at}`, at]))
+  const padding = Object.fromEntries(Array.from({ length: 9 }, (_, at) => [`/prod/a${at}/n`, 1]))
   for (const command of ['run-me', `${'wait; '.repeat(40)}run-me`]) {
     const title = `Tidy ${command.length}`
+    // With an edit among them, the paths are not shown as one new file.
     await visit(
-      harness.propose({ by: 'alice', title, set: { ...padding, '/prod/z': command } }).changeId,
+      harness.propose({
+        by: 'alice',
+        title,
+        set: { ...padding, '/prod/payments/timeout_ms': 1, '/prod/z/run': command },
+      }).changeId,
       title,
     )
     await button(page, 'Approve').click()
