@@ -182,6 +182,8 @@ export const steps = [
   // These two give their own processes time limits, so they cannot wait in the background.
   { name: 'formal model', npm: 'run formal -- --traces 200 --steps 40', seconds: cost.medium, cores: 1,
     paths: ['src/raft/', 'test/faults/formal/'] },
+  { name: 'mutants of the approval rules', npm: 'run mutants:approval', seconds: cost.long, cores: 1,
+    paths: [...rules, ...under('test/faults', 'mutants/ approval-model/')] },
   { name: 'mutants', npm: 'run mutants -- --ten --seeds 0 --jobs 1', seconds: cost.short, cores: 1,
     paths: [...raft, 'test/faults/mutants/', 'test/faults/scenarios/'] },
 ]

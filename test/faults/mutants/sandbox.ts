@@ -47,12 +47,12 @@ export class Sandbox {
   }
 
   /** `root` is the repository. `close` removes the copy. */
-  static create(root: string): Sandbox {
+  static create(root: string, needed: readonly string[] = [...folders, ...helpers]): Sandbox {
     const folder = mkdtempSync(join(tmpdir(), 'countersign-mutants-'))
     const sandbox = new Sandbox(root, folder)
     symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'))
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }\n')
-    for (const folder of [...folders, ...helpers]) sandbox.copy(folder)
+    for (const folder of needed) sandbox.copy(folder)
     return sandbox
   }
 

@@ -3,6 +3,7 @@ import { SeededRandom } from '../../../support/random.js'
 import { inOneLine } from '../story.js'
 import { Player, randomFounding } from './generate.js'
 import type { History } from './history.js'
+import { checkOtherId } from './other-id.js'
 import { Run } from './run.js'
 
 /** Lower levels have no services with a scope. */
@@ -18,6 +19,7 @@ export async function explore(
   const run = new Run(randomFounding(random, level))
   await new Player(random, run).play(entries)
   await run.finish()
+  for (const [kind, why] of checkOtherId(random, run.founding)) run.faults.set(kind, why)
   return run
 }
 
