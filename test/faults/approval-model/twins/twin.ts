@@ -162,7 +162,7 @@ export class Twin {
   /** The voters cosign their tree and the leader appends the checkpoint, until one covers this many leaves. */
   async #certify(wanted: number): Promise<{ size: number; root: Uint8Array; note: string }> {
     const { machine } = this.cluster
-    const { origin, size, root } = factsOf(machine)
+    const { origin, size, root, exposedLeaf } = factsOf(machine)
     const text = renderCheckpoint({ origin, size: BigInt(size), root })
     const seconds = BigInt(Math.floor(machine.logTime / 1000))
     const voters = machine.membership().nodes.filter(({ role }) => role === 'voter')
@@ -175,7 +175,8 @@ export class Twin {
     })
     const result = this.#apply({ kind: 'checkpoint', note: Buffer.from(note) })
     await this.#store()
-    if (size >= wanted) return { size, root, note }
+    // Below level 16, the leader certifies once more if the last leaf is one that no receipt should show.
+    if (size >= wanted && exposedLeaf !== size - 1) return { size, root, note }
     if (result?.kind !== 'accepted') throw new Error(`No checkpoint covers ${wanted} leaves.`)
     return this.#certify(wanted)
   }
