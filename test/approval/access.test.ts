@@ -17,16 +17,14 @@ const document: fc.Arbitrary<GovernedDocument> = fc.oneof(
   status.map(
     (one) => ({ kind: 'person', name: 'ann', value: person('ann', { status: one }) }) as const,
   ),
-  fc
-    .record({ status, scope: fc.subarray(folders, { minLength: 1 }) })
-    .map(
-      (fields) =>
-        ({
-          kind: 'person',
-          name: 'shop',
-          value: person('shop', { kind: 'service', ...fields }),
-        }) as const,
-    ),
+  fc.record({ status, scope: fc.subarray(folders, { minLength: 1 }) }).map(
+    (fields) =>
+      ({
+        kind: 'person',
+        name: 'shop',
+        value: person('shop', { kind: 'service', ...fields }),
+      }) as const,
+  ),
   fc
     .subarray(ids)
     .map((members) => ({ kind: 'group', name: 'team', value: group('team', members) }) as const),
