@@ -1,6 +1,6 @@
 /** Somebody who proposes first under a derived id, or under its short id, stops no job. */
 import t from 'tap'
-import type { Readership } from '../../src/approval/index.js'
+import { Readership } from '../../src/approval/index.js'
 import { shortId } from '../../src/base/short-id.js'
 import { survey, type Followed, type Route } from '../../src/client/federation/index.js'
 import { ImportIds } from '../../src/client/import/change-ids.js'
@@ -59,8 +59,7 @@ await t.test(
       below: '/prod/',
       lastWrite: 0,
     }
-    // Without paths, nobody asks who may read them.
-    const readership = {} as Readership
+    const readership = new Readership([], [])
     const idFor = async (source: string): Promise<string> =>
       (await new ImportIds(client, { ...run, readership, source }).next([])) ?? ''
     const { changeId } = cluster.harness.propose({ by: 'alice', changeId: await idFor('old.env') })

@@ -391,6 +391,11 @@ await t.test('reads and watches ask for the lineage only if the policy requires 
     await watch.return?.()
   }
   for (const node of on.cluster.nodes) node.receipt = (changeId) => harness.receiptBytes(changeId)
-  const refused = on.trusting({ policy }).get('/prod/a', { deadlineMs: 500 })
-  t.equal(await codeOf(refused), 'UNPROVEN', 'older nodes cannot prove it')
+  const client = on.trusting({ policy })
+  // The client retries until its deadline, and on a busy machine no node may have answered by then.
+  let code = 'UNREACHABLE'
+  for (let deadlineMs = 500; code === 'UNREACHABLE'; deadlineMs *= 2) {
+    code = await codeOf(client.get('/prod/a', { deadlineMs }))
+  }
+  t.equal(code, 'UNPROVEN', 'older nodes cannot prove it')
 })

@@ -268,7 +268,8 @@ await t.test('a rollback does not wait for a Pod that no engine runs again', asy
   ] as const) {
     await team.once(release, '1ms')
     await sync(team, uid, { status: { phase: 'Succeeded' } })
-    t.equal((await team.once(release, '1ms')).exit, 0)
+    const { exit, stderr } = await team.once(release, '1ms')
+    t.equal(exit, 0, stderr)
   }
 })
 
