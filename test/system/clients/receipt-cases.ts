@@ -52,6 +52,14 @@ import { shortenIfLong } from '../../../src/signing/verify.js'
 import { manySettings } from '../../support/state-machine/many-settings.js'
 import { joiningShop } from '../../support/state-machine/scoped-services.js'
 import { berlin } from '../../support/berlin.js'
+import { Scene } from '../../support/state-machine/authority-stories.js'
+import {
+  begin,
+  gateHarness,
+  govern,
+  members,
+  restrict,
+} from '../../support/state-machine/gate-stories.js'
 
 /** A case that is built lazily, because most are skipped outside `npm run test:all`. */
 type Draft = () => ReceiptCase
@@ -106,6 +114,7 @@ export async function receiptCases(isWhole = isThorough): Promise<readonly Recei
     ...(await withScopedService()),
     ...(await large()),
     caseOf('salted records and leaves', await salted()),
+    ...(await widenedAndLapsed()),
     ...(await ratifiedOnce()),
     ...(await beyondTheClients()),
     ...drafts.filter((_, at) => isWhole || at % 8 === 0).map((make) => make()),
@@ -310,6 +319,33 @@ async function salted(): Promise<Receipt> {
   harness.askRollback('alice', changeId)
   harness.certify()
   return harness.receipt(changeId)
+}
+
+/** A rule for readers binds a change of a group, and a lapse ends a rollout and leaves a later write alone. */
+async function widenedAndLapsed(): Promise<readonly ReceiptCase[]> {
+  const harness = gateHarness(16)
+  const scene = new Scene(harness, 'shop')
+  restrict(scene)
+  const widened = govern(scene, members(scene, 'alice', 'bob'))
+  begin(scene)
+  const lapsed = scene.emergency({ a: 2, b: 2, c: 2 })
+  scene.set({ c: 3 })
+  const aborted = scene.set(
+    { b: 3 },
+    {
+      stages: [
+        { share: 10, bake: '1h' },
+        { share: 100, bake: '1h' },
+      ],
+    },
+  )
+  for (const ms of [6 * minute, minute]) harness.tick(ms)
+  harness.certify()
+  const cases: ReceiptCase[] = []
+  for (const [name, changeId] of Object.entries({ widened, lapsed, aborted })) {
+    cases.push(caseOf(`${name} at level 16`, await harness.receipt(changeId)))
+  }
+  return cases
 }
 
 /** The proposal is signed by its hash, as an ssh-agent does. The rollback's paths are only in its record. */
