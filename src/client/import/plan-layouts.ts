@@ -47,8 +47,20 @@ export interface LayoutPlan {
   readonly remarks: readonly string[]
 }
 
+/** The files as they were when they were last based on the cluster. */
+export interface LayoutBase {
+  /** Their paths, in their order. */
+  readonly order: readonly string[]
+  /** The paths whose written form, with quotes and inner order, is still the same. */
+  readonly unedited: ReadonlySet<string>
+}
+
 interface Comparing {
+  /** Without those whose value or deletion in the cluster is kept. */
   readonly settings: readonly Setting[]
+  /** With those, in the order of the files, since a new name may follow one of them. */
+  readonly allSettings?: readonly Setting[]
+  readonly base?: LayoutBase | undefined
   readonly entries: readonly EntryView[]
   /** What the import does to the settings. */
   readonly differences: readonly DiffView[]
