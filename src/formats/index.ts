@@ -26,7 +26,10 @@ export {
   type RawMap,
 } from './settings/raw-value.js'
 export { makeLayout, type Placed } from './settings/make-layout.js'
-export { spellingOf, type Spelling } from './settings/spelling.js'
+export { treeAsParsed } from './settings/flat-names.js'
+export { closedJson, closedText, readBack } from './settings/read-back.js'
+export { isPlaceholder, joinParts, listOfPart } from './settings/sealed-parts.js'
+export { setMember, spellingOf, type Spelling } from './settings/spelling.js'
 export { jsonOf, layoutPathsOver, treeAt, treeOf } from './settings/tree.js'
 export { formatOf, settingsFormats, type SettingsFormat } from './settings/formats.js'
 export { parseTyped, readValues, type Reading } from './settings/read-values.js'

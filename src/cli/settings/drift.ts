@@ -14,6 +14,7 @@ import {
   maskSecrets,
   planLayouts,
   readActive,
+  shapeSettings,
 } from '../../client/import/index.js'
 import { readLevel } from '../../client/index.js'
 import { deliveredEdits, withEffects, withSurroundings } from '../../client/review/index.js'
@@ -35,9 +36,10 @@ export function define(command: Command, open: OpenSession): void {
       const { output } = session
       const placing = placingOf(options)
       output.progress('reading the files and the active values ...')
-      const { settings, leftOut } = await readPlace(session, place, placing)
+      const { settings: read, leftOut } = await readPlace(session, place, placing)
       const client = await session.client({ proven: options.proven === true })
-      const { entries, revision } = await readActive(client, placing.below, settings)
+      const { entries, revision } = await readActive(client, placing.below, read)
+      const settings = shapeSettings(read, entries)
       const { differences: values, same, sealed } = compareSettings(settings, entries)
       const order = await orderOf(session, options)
       const [governed, level] = await Promise.all([readPolicies(client), readLevel(client)])

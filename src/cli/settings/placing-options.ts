@@ -30,7 +30,7 @@ export function addPlacingOptions(command: Command): Command {
         'how many levels of names become paths; deeper ones stay in the value',
       )
         .argParser(levelsOf)
-        .default(everyLevel, 'all'),
+        .default(Infinity, 'all, but an active mapping stays one value'),
     )
     .addOption(
       new Option('--format <format>', 'how to read the files (default: by extension)').choices(

@@ -38,6 +38,7 @@ export {
   secretLines,
   withoutMaskFindings,
 } from './secrets.js'
+export { shapeSettings } from './shape-settings.js'
 export { opOf, splitByReaders, splitImport } from './split-import.js'
 export { editedSecretLines } from './seal-secrets.js'
 export { findCarriedMarks } from './carried-marks.js'

@@ -17,6 +17,7 @@ import {
 import { mayHold, type LeftOut } from './read-folder.js'
 import { planLayouts, reshapedPaths, writesLayouts, type OrderChoice } from './plan-layouts.js'
 import { compareSettings, plainOf, readActive, type Setting } from './read-settings.js'
+import { shapeSettings } from './shape-settings.js'
 import type { Readership } from '../../approval/index.js'
 import { readReadership } from '../restrictions.js'
 
@@ -60,8 +61,9 @@ export async function planImport(
   client: CountersignClient,
   request: ImportRequest,
 ): Promise<ImportPlan> {
-  const { settings, leftOut, origin, prune, author, order } = request
-  const { entries } = await readActive(client, origin.below, settings)
+  const { leftOut, origin, prune, author, order } = request
+  const { entries } = await readActive(client, origin.below, request.settings)
+  const settings = shapeSettings(request.settings, entries)
   const compared = compareSettings(settings, entries)
   const isUnread = (path: string): boolean => leftOut.some((each) => mayHold(each, path))
   const gone = compared.differences.filter(({ after }) => after === undefined)

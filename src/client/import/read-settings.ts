@@ -43,12 +43,16 @@ export interface Setting {
   /** Whether quotes decide a type in the file's format. */
   readonly isTyped: boolean
   readonly format?: Placing['format']
+  /** Set if the author chose how many levels become paths, so that the active values do not decide it. */
+  readonly hasLevels?: boolean
+  /** Set for a secret that was taken out of the list or mapping at this path. It is always sealed. */
+  readonly partOf?: string
 }
 
 export interface Placing {
   /** The prefix for the settings. It ends in "/". */
   readonly below: string
-  /** How many levels of names become path segments. Deeper names stay in the value. With 0, a file is one value. */
+  /** How many levels of names become path segments. Deeper names stay in the value. With 0, a file is one value. Infinity if the author chose none. */
   readonly levels: number
   /** If absent, the extension decides. */
   readonly format?: SettingsFormat | undefined
@@ -158,10 +162,12 @@ function stemOf(name: string): string | undefined {
   return formatOf(name) === undefined ? undefined : name.slice(0, -extensionOf(name).length)
 }
 
-function settingsIn(
+/** `isOneValue` names the mappings that do not become folders. */
+export function settingsIn(
   document: RawValue,
   file: string,
   { below: prefix, levels, format }: Placing,
+  isOneValue: (path: string) => boolean = () => false,
 ): readonly Setting[] {
   const isWhole = format === 'text' || (levels === 0 && Array.isArray(document))
   if (!isWhole && !isBranch(document)) {
@@ -171,13 +177,16 @@ function settingsIn(
     )
   }
   const isTyped = format === 'json' || format === 'yaml' || format === 'toml'
+  const hasLevels = levels !== Infinity
   return flat(
     { path: prefix.slice(0, -1), names: [], spellings: [], written: document },
     levels,
+    isOneValue,
   ).map((leaf) => {
     const at = leaf.path
     const isRight: boolean = isPath(at)
-    if (isRight) return { ...leaf, value: valueAt(at, leaf.written), file, prefix, isTyped, format }
+    if (isRight)
+      return { ...leaf, value: valueAt(at, leaf.written), file, prefix, isTyped, format, hasLevels }
     throw badInput(
       `${file}: "${at}" is not a path.`,
       `A path has 1 to ${limits.pathSegmentsMax} segments and at most ${limits.pathBytesMax} bytes. Choose another --below, or use --levels 0 to make the whole file one value.`,
@@ -194,9 +203,9 @@ function extensionOf(name: string): string {
 type Leaf = Pick<Setting, 'path' | 'names' | 'spellings' | 'written'>
 
 /** A mapping below the top stays one value if a path would be too long or too deep for one of its names. */
-function flat(leaf: Leaf, levels: number): readonly Leaf[] {
+function flat(leaf: Leaf, levels: number, isOneValue: (path: string) => boolean): readonly Leaf[] {
   const mapping = leaf.written
-  if (levels === 0 || !isBranch(mapping)) return [leaf]
+  if (levels === 0 || !isBranch(mapping) || isOneValue(leaf.path)) return [leaf]
   const members = [...mapping].map(([name, written]) => ({
     path: pathOfName(leaf.path, name),
     names: [...leaf.names, name],
@@ -204,7 +213,7 @@ function flat(leaf: Leaf, levels: number): readonly Leaf[] {
     written,
   }))
   if (leaf.names.length > 0 && !members.every(({ path: at }) => isPath(at))) return [leaf]
-  return members.flatMap((member) => flat(member, levels - 1))
+  return members.flatMap((member) => flat(member, levels - 1, isOneValue))
 }
 
 const isBranch = (written: RawValue): written is ReadonlyMap<string, RawValue> =>

@@ -12,7 +12,7 @@ import {
   type Quote,
 } from '../../approval/index.js'
 import type { Json } from '../../signing/index.js'
-import { isRawMap, Plain, type RawValue } from './raw-value.js'
+import { isRawMap, Plain, Restored, type RawValue } from './raw-value.js'
 import { spellingOf, type Spelling } from './spelling.js'
 
 /** One value of a file. */
@@ -98,7 +98,7 @@ export function makeLayout(values: readonly Placed[], kept?: Layout, bindsMarks 
   }
 
   function visit(written: RawValue, value: Json, place: LayoutPlace, isTyped: boolean): void {
-    const text = isTyped && written instanceof Plain ? written.text : undefined
+    const text = written instanceof (isTyped ? Plain : Restored) ? written.text : undefined
     if (typeof value === 'string') {
       if (looksLikeOtherType(value)) noteMark(strings, place, value, text !== undefined)
     } else if (typeof value === 'number') {

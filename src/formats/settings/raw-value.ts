@@ -28,6 +28,9 @@ export class Plain {
   }
 }
 
+/** A bare word that is spelled as the layout says, in whatever format the file is. */
+export class Restored extends Plain {}
+
 /** The reason why a file cannot be read, with the line number (from 1). */
 export class ParseError extends Error {
   readonly line: number | undefined
@@ -119,7 +122,7 @@ function itemsBefore(before: readonly Json[]): (item: RawValue) => Json | undefi
 }
 
 /** Identifies a list item by its `id` or `name`. */
-function nameOfItem(item: ReadonlyMap<string, RawValue | Json>): string | undefined {
+export function nameOfItem(item: ReadonlyMap<string, RawValue | Json>): string | undefined {
   for (const field of ['id', 'name']) {
     const given = item.get(field)
     const name = given instanceof Plain ? given.text : given

@@ -55,8 +55,10 @@ export function writeDockerEnv(tree: RawValue): string {
 
 const asVariables = { format: 'env', nameOf: variableName }
 
+export const flatVariableName = (place: Place): string => place.join('_').replace(/[-./: ]/g, '_')
+
 function variableName(place: Place): string {
-  const name = place.join('_').replace(/[-./: ]/g, '_')
+  const name = flatVariableName(place)
   if (/^[A-Za-z_]\w*$/.test(name)) return name
   const why = 'the name of a variable has only ASCII letters, digits and _, and no digit first'
   throw cannotHold('env', place, why)
