@@ -37,7 +37,8 @@ export { findPlanRisks } from './infrastructure-plans.js'
 export { findWeakenings } from './weakenings.js'
 export { utcText } from './utc-text.js'
 export { falseAlarmsIn, withFalseAlarms, withoutFalseAlarms } from './security/false-alarms.js'
-export { isIndirect } from './security/references.js'
+export { hasSubstitution } from './security/substitutions.js'
+export { isIndirect, isPlaceholder, withoutReferences } from './security/references.js'
 export {
   checkSecrets,
   isSuspect,

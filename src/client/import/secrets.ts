@@ -3,7 +3,14 @@
  * More people read a terminal or a pipeline's log than the file itself.
  */
 import { boundMark, emptyLayout, isLayoutPath, parseLayout } from '../../approval/index.js'
-import { isIndirect, plainSecretsIn, readReport, type PlainWrite } from '../../risk/index.js'
+import {
+  isIndirect,
+  isPlaceholder,
+  hasSubstitution,
+  plainSecretsIn,
+  readReport,
+  type PlainWrite,
+} from '../../risk/index.js'
 import { findSecurityFaults } from '../../risk/rules.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import type { DiffView } from '../../queries/index.js'
@@ -25,6 +32,19 @@ export function pathsWithSecrets(
       plainSecretsIn(path, valueOf(after) ?? null).size > 0,
   )
   return new Set(found.map(({ path }) => path))
+}
+
+/** Returns true for what a file has in the place of a secret: a reference, a placeholder, or nothing. */
+export function standsForSecret(value: Json): boolean {
+  if (typeof value === 'object') return Object.values<Json>(value ?? {}).every(standsForSecret)
+  if (typeof value !== 'string') return false
+  const text = value.trim()
+  const inUrl = /^[\w+:]{1,40}\/\/[^\s/:@]*:([^\s/@]*)@/.exec(text)?.[1]
+  if (text === '' || inUrl === '' || isPlaceholder(inUrl ?? text)) return true
+  if (plainSecretsIn('', text).size > 0) return false
+  // A URL or a connection string without a reference in it can be the secret itself, as that of a webhook is.
+  const isAddress = /^https?:|:\/\/.{0,400}@|(password|pwd)=/i.test(text)
+  return isAddress ? hasSubstitution(text) : isIndirect(text)
 }
 
 /** Returns the paths at which the nodes' risk reports name a secret. A text that only looks random does not count. */
@@ -176,8 +196,6 @@ function secretsIn(
 }
 
 function isSecret(path: string, value: Scalar): boolean {
-  // A placeholder such as `${DB_PASSWORD}` only names a secret.
-  if (/^\$\{\w+\}$/.test(String(value))) return false
   const isNamed = secretName.test(path) && !/public[^/]*$/i.test(path)
   // A secret of only digits is parsed as a number.
   if (typeof value === 'number') return isNamed && String(value).length >= 4

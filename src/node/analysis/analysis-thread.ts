@@ -4,7 +4,13 @@ import { Worker } from 'node:worker_threads'
 import { CountersignError } from '../../base/errors.js'
 import type { Steps } from '../../base/steps.js'
 import { turns } from '../../base/turns.js'
-import type { Edit, KnownSecret, RiskReport, Subject } from '../../risk/index.js'
+import {
+  withoutReferences,
+  type Edit,
+  type KnownSecret,
+  type RiskReport,
+  type Subject,
+} from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import type { AnalysisRequest } from './analysis-worker.js'
 import type { Cause } from './services/faults.js'
@@ -204,15 +210,12 @@ interface ScanText {
 /** Names are truncated, because the name of a list is repeated for each item. */
 const nameLengthMax = 64
 
-/** The scanner would take the placeholder in `mysql://shop:<PASSWORD>@db` for a password. */
-const passwordPlaceholder = /:(<[A-Za-z_-]{1,40}>|\$\([A-Z_]{1,40}\)|\{\{[^{}]{1,100}\}\})@/g
-
 /** Renders the new values as `name=value` lines. Some secrets are recognised only next to their name. */
 function* scanTextOf(edits: readonly Edit[]): Steps<ScanText> {
   const starts: { from: number; path: string }[] = []
   let text = ''
   const write = (name: string, value: Json): void => {
-    if (typeof value === 'string') text += `${name}=${value.replace(passwordPlaceholder, '@')}\n`
+    if (typeof value === 'string') text += `${name}=${withoutReferences(value)}\n`
     else if (Array.isArray(value)) for (const one of value as readonly Json[]) write(name, one)
     else if (typeof value === 'object' && value !== null) {
       for (const [inner, one] of Object.entries(value)) write(inner.slice(-nameLengthMax), one)

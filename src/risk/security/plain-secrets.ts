@@ -17,10 +17,12 @@ import { falseAlarmsIn } from './false-alarms.js'
 import {
   expressionLengthMax,
   hasSecretLiteral,
-  isIndirect,
+  hasSpelledOutFallback,
   isReference,
+  isSpelledOut,
   startsWithCode,
 } from './references.js'
+import { replaceSubstitutions, type Substitution } from './substitutions.js'
 
 type Scalar = string | number
 
@@ -130,39 +132,60 @@ function replaceSecrets(path: Path, whole: Json, replace: (secret: Scalar) => Sc
   return isLayoutPath(path) ? whole : walk(path.slice(path.lastIndexOf('/') + 1), whole)
 }
 
-function inText(name: string, text: string, replace: (secret: Scalar) => Scalar): Scalar {
+type Replace = (secret: Scalar) => Scalar
+
+function inText(name: string, text: string, replace: Replace): Scalar {
   if (privateKey.test(text)) return replace(text)
   if (isSecretName(name) && isSpelledOut(text)) return replace(text)
-  const masked = text
-    .replace(knownToken, (token) => String(replace(token)))
-    .replace(passwordInUrl, (all, start: string, password: string) =>
-      isReference(password) ? all : `${start}${replace(password)}@`,
-    )
-    .replace(afterKeyword, (all, start: string, secret: string) =>
-      isSpelledOut(secret) && /\d|=$/.test(secret) ? `${start}${replace(secret)}` : all,
-    )
-    .replace(passwordInDsn, (all, start: string, password: string, end: string) =>
-      isReference(password) ? all : `${start}${replace(password)}${end}`,
-    )
-  return inAssignments(masked, replace)
+  // Each substitution is folded into a number meanwhile, because `${DB_PASSWORD:?required}` reads like an assignment.
+  const parts: string[] = []
+  const folded = replaceSubstitutions(
+    text.replace(knownToken, (token) => String(replace(token))),
+    (found) => `\${${parts.push(inSubstitution(found, replace)) - 1}}`,
+  )
+  const unfold = (part: string): string =>
+    part.replace(/\$\{(\d+)\}/g, (all, at: string) => parts[Number(at)] ?? all)
+  const inPassword = (all: string, start: string, password: string, end: string): string =>
+    isReference(unfold(password)) ? all : `${start}${replace(unfold(password))}${end}`
+  const masked = folded
+    .replace(passwordInUrl, inPassword)
+    .replace(afterKeyword, (all, start: string, word: string) => {
+      const secret = unfold(word)
+      return isSpelledOut(secret) && /\d|=$/.test(secret) ? `${start}${replace(secret)}` : all
+    })
+    .replace(passwordInDsn, inPassword)
+  return unfold(inAssignments(masked, replace, unfold))
 }
 
-function inAssignments(text: string, replace: (secret: Scalar) => Scalar): Scalar {
+function inSubstitution(found: Substitution, replace: Replace): string {
+  const scan = (text: string, name: string, part: string): string => {
+    const at = text.lastIndexOf(part)
+    if (at < 0) return text
+    return `${text.slice(0, at)}${inText(name, part, replace)}${text.slice(at + part.length)}`
+  }
+  const text = found.code === undefined ? found.text : scan(found.text, '', found.code)
+  const { name, fallback = '' } = found
+  return fallback === '' ? text : scan(text, hasSpelledOutFallback(found) ? name : '', fallback)
+}
+
+function inAssignments(text: string, replace: Replace, unfold: (part: string) => string): string {
   let masked = ''
   let done = 0
-  for (const { index, 1: start = '', 2: key = '', 3: secret = '' } of text.matchAll(assignment)) {
+  for (const { index, 1: start = '', 2: key = '', 3: word = '' } of text.matchAll(assignment)) {
     if (!isSecretName(key)) continue
     const at = index + start.length
     const rest = restOfLine(text, at)
     const isQuoted = /["']$/.test(start)
     if (!isQuoted && startsWithCode(rest)) {
-      if (hasSecretLiteral(rest)) return replace(text)
+      if (hasSecretLiteral(unfold(rest))) return String(replace(unfold(text)))
       continue
     }
+    // The bracket in `{password: ${A}}` closes what is around the assignment.
+    const secret = unfold(word.replace(/^(\$\{\d+\})[)\]}\\`]+$/, '$1'))
     if (!isSpelledOut(secret) || !/[^a-z.]/i.test(secret)) continue
-    if (isReference(isQuoted ? rest.replace(/["'].*/, '') : rest)) continue
+    if (isReference(unfold(isQuoted ? rest.replace(/["'].*/, '') : rest))) continue
     masked += `${text.slice(done, at)}${replace(secret)}`
-    done = at + secret.length
+    done = at + word.length
   }
   return masked + text.slice(done)
 }
@@ -176,7 +199,7 @@ const privateKey =
   /-----BEGIN [A-Z ]{0,20}PRIVATE KEY(?!-----(?:["'](?:\)| in )|\s{0,80}(?:\{\{|\$\{)))/
 const knownToken =
   /AGE-SECRET-KEY-1\w+|\b(?:gh[opsur]_|github_pat_|glpat-|xox[abprs]-|[sr]k_live_)[\w-]{10,}|\bnpm_[A-Za-z\d]{36}|\b(?:AKIA|ASIA)[0-9A-Z]{16}\b|(?<![\w-])eyJ[\w-]{10,}\.eyJ[\w-]{10,}\.[\w-]*/g
-const passwordInUrl = /(:\/\/[^\s/:@]{0,100}:)([^\s/@]{1,200})@/g
+const passwordInUrl = /(:\/\/[^\s/:@]{0,100}:)([^\s/@]{1,200})(@)/g
 /** HTTP's header, and the lines of Redis and nginx, which have no `=`. Without a digit, the word is too often prose. */
 const afterKeyword =
   /((?:Authorization["':= \t]{1,8}(?:Basic|Bearer)|\b(?:requirepass|masterauth)|\bset \$\w{0,40}(?:password|secret|token))[ \t]{1,40}["']?)([^\s"';]+)/gi
@@ -196,10 +219,3 @@ const secretName =
   /(passwords?|passwd|passphrase|pwd|pass|secret|token|credentials?|(api|private|access|signing|encryption|secret|master)[-_.]?key|secret_key_base)([-_.]?(\d+|old|new|previous|next|prod|staging|test|dev))?$/i
 const aboutSecret =
   /public|^(old)?pwd$|(by|com|proxy_|cgi_)pass$|(existing|external|from|pull|tls|max)[-_.]?(secret|token)$/i
-
-function isSpelledOut(text: string): boolean {
-  return text.trim().length >= 4 && !isIndirect(text) && !mode.test(text)
-}
-
-const mode =
-  /^(none|null|file|vault|true|false|(en|dis)abled|required|optional|include|omit|same-origin)$/i

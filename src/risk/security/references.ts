@@ -1,30 +1,97 @@
-/** Tells a text that says where a secret comes from (a reference, a template or code) from the secret itself. */
+/**
+ * Tells a text that says where a secret comes from (a reference, a template or code) from the secret itself. `import`,
+ * the risk report and the rule `secrets: sealed` all ask here.
+ */
+import { replaceSubstitutions, type Substitution } from './substitutions.js'
 
 /** Only the start of a text is read, so that a scan takes linear time. */
 export const expressionLengthMax = 200
 
+/** Ciphertexts, and addresses in stores of secrets. */
+const stored: readonly RegExp[] = [
+  /^(ENC[[(]|\{cipher\}|\$ANSIBLE_VAULT|arn:|@Microsoft\.KeyVault\(|os\.environ\/)/,
+  /^(vault|secrets?|env|file|ref|op|s?sm|awssm|gcpsm|kms)(\+[a-z]+)?:/,
+  /^(projects\/[\w-]+\/secrets|(secret|kv)\/data)\//,
+]
+
+const masks = /^(<.*>|\*+|x+|\[?redacted\]?|your[-_ ][a-z_ -]+[-_ ]here)$/i
+
 const references: readonly RegExp[] = [
-  // Variables and templates. `$ecret-1` is neither.
-  /^(\$[{(]|\$[A-Z_][A-Z\d_]*$|\$(env:|__\w+\{)|\{\{|\{%-?(\s|$)|<%[=-]?(\s|$)|#\{|%(env)?\()/,
+  // The start of a tag or a variable, where a text was cut into words or lines.
+  /^(\$?\{\{-?|\{%-?|<%[=-]?)(\s[^}>]*)?$|^\$[{(][A-Za-z_.]+(:\?[^})]*| [^})]*)?$/,
+  // Variables that count only as a whole value. `$ecret-1` is none.
+  /^(\$env:\w+|\$[a-z]+(_[a-z]+)+|\{(env[.:]|\$)\w+\}|#\{[\w.]+\}#)$/,
   /^[$@:*][a-zA-Z_.]*([pP]ass(word)?|[sS]ecret|[tT]oken|[kK]ey)$/,
-  /^(%s|%\w+%|@[\w.]+@|__[A-Z\d_]+__|%?\{[a-zA-Z_.:$]*\}|\(\([\w./ -]+\)\)|\[\[ .+ \]\]|`\w+ .+`)$/,
-  // Placeholders.
-  /^(<.*>|\*+|x+|\[?redacted\]?|your[-_ ][a-z_ -]+[-_ ]here)$/i,
+  /^(%s|%[\w.]+%|@[\w.]+@|__[A-Z\d_]+__|%?\{[a-zA-Z_.:$]*\}|\(\([\w./ -]+\)\)|\[\[ .+ \]\]|`\w+ .+`)$/,
+  masks,
   // Files. A base64 text that begins with a slash is none.
   /^([.~]{0,2}\/[\w.-]+\/[\w./-]*|[A-Z]:\\[\w .-]+\\[\w .\\-]+)$/,
-  // Ciphertexts, and addresses in stores of secrets.
-  /^(ENC[[(]|\{cipher\}|\$ANSIBLE_VAULT|arn:|https?:\/\/[^@?]*$|@Microsoft\.KeyVault\(|os\.environ\/)/,
-  /^(vault|secrets?|env|file|ref|op|s?sm|awssm|gcpsm|kms)(\+[a-z]+)?:|^projects\/[\w-]+\/secrets\//,
+  ...stored,
+  /^https?:\/\/[^@?]*$/,
   /^!(Ref|Sub|GetAtt|ImportValue|ENV|env_var|secret|vault)( |$)/,
 ]
 
-const templates = /\$?\{\{[^{}]*\}\}|\$\{[\w.]+\}|\$\([A-Z_]+\)|(?<= )\$[A-Z_]+$/g
+export function isStoredElsewhere(text: string): boolean {
+  return stored.some((form) => form.test(text))
+}
+
+/** Returns true for what people and programs write in the place of a secret. Some of these work as weak passwords. */
+export function isPlaceholder(text: string): boolean {
+  return masks.test(text) || reminder.test(text)
+}
+
+const reminder =
+  /^[[(_*]{0,3}((please[-_ ]?)?(change|replace|fill|set)[-_ ]?(me|it|this|in)([-_ ][a-z_ -]{1,40})?!?|(your|replace[-_ ]with)[-_ ][a-z_ -]{1,40}|todo|tbd|fixme|placeholder|dummy|redacted|removed|masked|hidden|filtered|unset|n\/a|[-.…•●#?]+)[\])_*]{0,3}$|^[[(](new )?(secret|sealed|sensitive|password)\b[^\n]{0,100}[\])]$/i
+
+/** Stands for a substitution in a text that is examined without them. */
+const gap = '\uFFFC'
 
 export function isReference(text: string): boolean {
-  if (references.some((form) => form.test(text))) return true
+  const found: Substitution[] = []
+  const around = replaceSubstitutions(text, (one) => {
+    found.push(one)
+    return gap
+  })
+  if (found.some(hasSpelledOutFallback)) return false
+  return references.some((form) => form.test(text)) || (found.length > 0 && isFiller(around))
+}
+
+/** Returns true if the text around the substitutions is no secret itself. */
+function isFiller(around: string): boolean {
   // As in `Bearer ${TOKEN}` or `shop-{{ .Release.Name }}`.
-  const around = text.replace(templates, '')
-  return around !== text && /^[A-Z]?[a-z /:._-]{0,20}$/.test(around)
+  if (/^["']?[A-Z]?[a-z /:._-]{0,20}["']?$/.test(around.replaceAll(gap, ''))) return true
+  // As in `${HOME}/.ssh/id_ed25519` or `postgres://shop:${PASSWORD}@db1`.
+  if (/^(\uFFFC\/|[\w+:]{1,40}\/\/[^\s/:@]*:\uFFFC@)[\w./:\uFFFC-]*$/.test(around)) return true
+  // As in `{{ .Release.Name }}-postgresql-credentials-v2`.
+  const isWord = (word: string): boolean => /^([A-Z]?[a-z]*|[A-Z]+|[a-z]?\d{1,2}s?)$/.test(word)
+  return around.startsWith(gap) && around.split(/[\s/:.,@=_\uFFFC-]/).every(isWord)
+}
+
+export function hasSpelledOutFallback(
+  found: Substitution,
+): found is Substitution & { readonly fallback: string } {
+  const { fallback = '' } = found
+  return !isPlaceholder(fallback) && isSpelledOut(fallback)
+}
+
+/** Returns true if the text would be a secret under a secret's name. */
+export function isSpelledOut(text: string): boolean {
+  return text.trim().length >= 4 && !isIndirect(text) && !mode.test(text)
+}
+
+const mode =
+  /^(none|null|file|vault|true|false|(en|dis)abled|required|optional|include|omit|same-origin)$/i
+
+/**
+ * Prepares a text for a scanner that knows no references. A default takes the place of its variable, and a URL loses
+ * a password that is only a reference.
+ */
+export function withoutReferences(text: string): string {
+  return replaceSubstitutions(text, (found, offset) => {
+    if (hasSpelledOutFallback(found)) return withoutReferences(found.fallback)
+    const isInUrl = /[:@]/.test(text.charAt(offset + found.text.length))
+    return found.code === undefined || isInUrl ? '${A}' : found.text
+  }).replace(/:([^\s/:@]{1,200})@/g, (all, password: string) => (isReference(password) ? '@' : all))
 }
 
 /** Returns true for a value that only refers to a secret, or is code that looks one up. */

@@ -4,7 +4,7 @@ import { findingAt } from '../changes/wording.js'
 import type { Finding, Severity } from '../subject.js'
 import { hasAny, wordSet, type ChangedField } from './changed-fields.js'
 import { randomRuns } from './random-text.js'
-import { isIndirect } from './references.js'
+import { isIndirect, isStoredElsewhere, withoutReferences } from './references.js'
 
 /** A token of a well-known format in a new value. `node/` finds these with secretlint. */
 export interface KnownSecret {
@@ -26,13 +26,13 @@ export function findSecret(
   field: ChangedField,
   seenInFields?: ReadonlySet<string>,
 ): Finding | null {
-  const texts = (field.after ?? []).filter(isSpelledOut)
+  const texts = (field.after ?? []).filter(isScanned)
   if (isNamedSecret(field) && texts.some(canBeSecret)) {
     return secretAt(field, 'security.secret', 'high', 'is named like a secret and is in plain text')
   }
   // Documents under /sys/ contain public keys and signatures, which look random.
   if (field.path.startsWith('/sys/') || isPublic(field)) return null
-  const runs = texts.flatMap((text) => randomRuns(text))
+  const runs = texts.flatMap((text) => randomRuns(withoutReferences(text)))
   const old = new Set(runs.length === 0 ? [] : randomTextsIn(field.before))
   const added = runs.filter(({ text }) => !old.has(text) && seenInFields?.has(text) !== true)
   const run = added.find(({ mayBeId }) => mayBeId !== true) ?? added[0]
@@ -45,7 +45,9 @@ export function findSecret(
 }
 
 export function randomTextsIn(values: readonly Scalar[] = []): readonly string[] {
-  return values.flatMap((value) => randomRuns(String(value))).map(({ text }) => text)
+  return values
+    .flatMap((value) => randomRuns(withoutReferences(String(value))))
+    .map(({ text }) => text)
 }
 
 function secretAt(place: Place, ruleId: string, severity: Severity, what: string): Finding {
@@ -98,10 +100,9 @@ function isPublic({ words, name }: Place): boolean {
   return hasAny(words, publicWords) || hasAny(name, publicNames)
 }
 
-/** Returns true for a string that is not a reference to a secret stored elsewhere. */
-function isSpelledOut(value: Scalar): value is string {
-  return typeof value === 'string' && !reference.test(value)
+/** Markup, files, digests and ciphertexts look random, or have names like secrets, without being any. */
+function isScanned(value: Scalar): value is string {
+  return (
+    typeof value === 'string' && !/^(<|\.?\/|sha\d+[:-])/.test(value) && !isStoredElsewhere(value)
+  )
 }
-
-const reference =
-  /^(\$|\{\{|<|\/|\.\/|ENC\[|arn:|sha\d+[:-]|(vault|secret|secrets|env|file|ref|op|ssm|awssm|gcpsm|kms)(\+[a-z]+)?:)/

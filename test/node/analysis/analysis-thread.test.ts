@@ -146,6 +146,30 @@ await t.test('it looks for secrets of known form, too', async (t) => {
   t.notMatch(JSON.stringify(findings), after)
 })
 
+await t.test('a reference in a URL is no secret, unless its default is one', async (t) => {
+  const thread = new AnalysisThread('test')
+  t.teardown(() => thread.close())
+  const passwords = [
+    '${PW:-Zk3uW8pr41Tq}',
+    '${PW:?required}',
+    '${PW:-}',
+    '%(pw)s',
+    '${env:PW}',
+    '$PW',
+    '{{.Values.pw}}',
+  ]
+  const edits = passwords.map((password, at) => ({
+    path: `/prod/api/url${at}`,
+    before: undefined,
+    after: `postgres://\${DB_USER:-shop}:${password}@db.internal:5432/shop`,
+  }))
+  const { findings } = await thread.assess({ ...subject, edits })
+  t.same(
+    findings.flatMap(({ ruleId, path }) => (ruleId === 'security.secret' ? path : [])),
+    ['/prod/api/url0'],
+  )
+})
+
 await t.test('each portion stays small, however large the subject is', (t) => {
   const edits = Array.from({ length: 100 }, (_, n) => ({
     path: `/prod/texts/${n}`,
