@@ -561,8 +561,14 @@ const rows = {
   ),
   USAGE: wrongInput('The command line is not valid. See `countersign help`.'),
   DRIFTED: conflict(
-    'The files differ from the active configuration. Propose their values with `countersign import` (with --prune to delete paths), or correct the files.',
+    'The files differ from the active configuration. Propose their values with `countersign import` (with --prune to delete paths), or update the files with `countersign pull`.',
     { exit: 1 },
+  ),
+  EDIT_CONFLICT: conflict(
+    'A setting differs between the file and the cluster, and it is not clear which value counts. Choose with --use-file or --use-cluster.',
+  ),
+  SECRET_NOT_COMPARED: conflict(
+    'A secret in the file cannot be compared with its sealed value here. Add --identity with the identity file of the service, or --as with the key that imported it.',
   ),
   FORGE_REFUSED: forbidden(
     'GitHub, GitLab or Gitea refused a call about a pull request. Check the token of the job and its rights (docs/pull-requests.md).',

@@ -102,24 +102,46 @@ export function sealValue(
 }
 
 /** Like {@link sealValue}, but a list, mapping or number keeps its type for {@link openSealedJson}. */
-export function sealJson(
+export async function sealJson(
   path: Path,
   value: Json,
   services: readonly SealTarget[],
 ): Promise<SealedContent> {
-  if (typeof value === 'string') return sealValue(path, value, services)
-  return seal({ path, mark: jsonMark }, canonicalText(value), services)
+  const { ciphertext, keyReference } = await sealWithKey(path, value, services)
+  return { ciphertext, keyReference }
+}
+
+/** Like {@link sealJson}, and also returns the key of the age file, which opens it. */
+export async function sealWithKey(
+  path: Path,
+  value: Json,
+  services: readonly SealTarget[],
+): Promise<SealedContent & { readonly fileKey: Uint8Array }> {
+  const isText = typeof value === 'string'
+  const mark = !isText ? jsonMark : isBinary(value) ? binaryMark : ''
+  const fileKey = new Uint8Array(16)
+  const sealed = await seal(
+    { path, mark },
+    isText ? value : canonicalText(value),
+    services,
+    fileKey,
+  )
+  return { ...sealed, fileKey }
 }
 
 async function seal(
   { path, mark }: { readonly path: Path; readonly mark: string },
   secret: Uint8Array | string,
   services: readonly SealTarget[],
+  keyCopy?: Uint8Array,
 ): Promise<SealedContent> {
   const age = await import('age-encryption')
   const encrypter = new age.Encrypter()
   encrypter.addRecipient({
-    wrapFileKey: () => [new age.Stanza([placeStanza, path], new TextEncoder().encode(mark))],
+    wrapFileKey(fileKey) {
+      keyCopy?.set(fileKey)
+      return [new age.Stanza([placeStanza, path], new TextEncoder().encode(mark))]
+    },
   })
   for (const { recipient } of services) encrypter.addRecipient(recipient)
   const ciphertext = toBase64(await encrypter.encrypt(secret))

@@ -7,15 +7,13 @@ import { sha256OfText } from '../../signing/index.js'
 import { readScope, scopeFileOf, writeScope, type CachedScope } from '../joined-services.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
+import { stateFolderOf } from '../state-folder.js'
 
 /** Returns the cluster folder, and then the user's state folder for that cluster, which has the same layout. */
 async function foldersOf(session: Session): Promise<readonly string[]> {
-  const { directory, clusterId } = await session.cluster()
-  const { XDG_STATE_HOME = '', HOME = '', LOCALAPPDATA = '' } = session.environment.variables
-  const state = [XDG_STATE_HOME, path.join(HOME, '.local', 'state'), LOCALAPPDATA].find((one) =>
-    path.isAbsolute(one),
-  )
-  return state === undefined ? [directory] : [directory, path.join(state, 'countersign', clusterId)]
+  const { directory } = await session.cluster()
+  const state = await stateFolderOf(session)
+  return state === undefined ? [directory] : [directory, state]
 }
 
 export async function cacheFoldersOf(session: Session, id: string): Promise<readonly string[]> {

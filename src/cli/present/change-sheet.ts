@@ -3,6 +3,7 @@ import { keepsRunningText } from '../../describe/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
   findingsOfChecks,
+  findingsOfMarks,
   nextStepTexts,
   quotedText,
   revokedKeyText,
@@ -128,6 +129,7 @@ function notesInFiles(
     findings: [
       ...shownFindings(view && openReport(view).report, detail),
       ...findingsOfChecks(change),
+      ...findingsOfMarks(reviewed.rationale),
     ],
     commentsOn: (path) => pathCommentLines(change, path, style, comments),
   }

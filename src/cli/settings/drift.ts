@@ -8,13 +8,13 @@ import { plainJson } from '../present/plain-json.js'
 import { provenOption } from '../shared-options.js'
 import { readPolicies, readReadership } from '../../client/changes/index.js'
 import {
-  compareSettings,
-  editedSecretLines,
   findCarriedMarks,
   maskSecrets,
+  maskSealed,
+  compareFiles,
+  saveComparison,
+  type FileComparison,
   planLayouts,
-  readActive,
-  shapeSettings,
 } from '../../client/import/index.js'
 import { readLevel } from '../../client/index.js'
 import { deliveredEdits, withEffects, withSurroundings } from '../../client/review/index.js'
@@ -26,6 +26,7 @@ import {
   readPlace,
   type PlacingOptions,
 } from './placing-options.js'
+import { openCopy } from './working-copy.js'
 
 export function define(command: Command, open: OpenSession): void {
   addPlacingOptions(command)
@@ -38,9 +39,14 @@ export function define(command: Command, open: OpenSession): void {
       output.progress('reading the files and the active values ...')
       const { settings: read, leftOut } = await readPlace(session, place, placing)
       const client = await session.client({ proven: options.proven === true })
-      const { entries, revision } = await readActive(client, placing.below, read)
-      const settings = shapeSettings(read, entries)
-      const { differences: values, same, sealed } = compareSettings(settings, entries)
+      const copy = await openCopy(session, place, options)
+      const comparison = await compareFiles(client, copy, read)
+      const { settings, entries, revision, divergences, same, otherSecrets, base } = comparison
+      const certain = divergences.filter(({ isUncertain }) => !isUncertain)
+      const values = maskSealed(
+        certain.map(({ item }) => item),
+        base.secrets,
+      )
       const order = await orderOf(session, options)
       const [governed, level] = await Promise.all([readPolicies(client), readLevel(client)])
       const layouts = planLayouts({
@@ -53,6 +59,8 @@ export function define(command: Command, open: OpenSession): void {
         readership: await readReadership(client),
       })
       const differences = [...values, ...layouts.differences, ...layouts.blocked]
+      if (differences.length === 0 && order.asked !== false) base.settleForm(settings)
+      await saveComparison(copy, comparison)
       output.note(layouts.remarks.map(escapeLine))
       const active = new Map(entries.map(({ path, content }) => [path, knownValueOf(content)]))
       const effects =
@@ -73,27 +81,46 @@ export function define(command: Command, open: OpenSession): void {
         revision,
         same,
         differences: plainJson(shown),
-        sealed: sealed.map(({ path }) => path),
+        sealed: entries.flatMap(({ path, content }) => (content.kind === 'sealed' ? path : [])),
+        notCompared: divergences.flatMap(({ item, isUncertain }) => (isUncertain ? item.path : [])),
         leftOut: leftOut.map(({ file, why }) => ({ file, why })),
       }
-      if (sealed.length > 0) output.note(`sealed, so not compared: ${namesOf(result.sealed)}`)
-      output.note(editedSecretLines(sealed).map(escapeLine))
+      if (otherSecrets.length > 0) output.note(`sealed and in no file: ${namesOf(otherSecrets)}`)
       const where = `${escapeLine(place)} and ${escapeLine(placing.below)}`
+      const agreeing = same + comparison.sameSecrets.length
+      if (result.notCompared.length > 0) {
+        const text = `These secrets cannot be compared here, and may differ: ${namesOf(result.notCompared)}.`
+        if (differences.length === 0)
+          throw new CountersignError('SECRET_NOT_COMPARED', text, { details: result })
+        output.note(text)
+      }
       if (differences.length === 0) {
-        const among = sealed.length === 0 ? '' : ' (sealed values do not count)'
-        output.result(result, () => [
-          `no drift: ${where} agree on ${counted(same, 'path')}${among}`,
-        ])
+        output.result(result, () => [`no drift: ${where} agree on ${counted(agreeing, 'path')}`])
         return
       }
-      output.note(diffLines(shown, output.remarkStyle))
-      const count = `${differences.length} of ${counted(differences.length + same, 'path')}`
+      output.note(diffLines(shown, output.remarkStyle), originLines(certain))
+      const count = `${differences.length} of ${counted(differences.length + agreeing, 'path')}`
       throw new CountersignError('DRIFTED', `${where} differ in ${count}.`, { details: result })
     })
+}
+
+const origins = {
+  file: 'edited in the files',
+  cluster: 'changed in the cluster',
+  both: 'changed in both',
+} as const
+
+function originLines(divergences: FileComparison['divergences']): readonly string[] {
+  return Object.entries(origins).flatMap(([origin, words]) => {
+    const paths = divergences.flatMap(({ item, changedIn }) =>
+      changedIn === origin ? item.path : [],
+    )
+    return paths.length === 0 ? [] : `${words}: ${namesOf(paths)}`
+  })
 }
 
 const remarks = `
 In the diff, "-" is the active value and "+" is the value in the file. A path on only one side is a difference too.
 Another order of names is a difference too.
-Sealed values are not compared, and secrets are not shown.
+Secrets are compared, and not shown. A sealed value that is in no file does not count.
 Exit codes: 0 no drift, 1 drift. Any other code means that the comparison failed.`

@@ -20,6 +20,8 @@ import type { Session } from '../session.js'
 import { escapeLine, flatLines } from '../terminal-text.js'
 import { quotaLines } from './import-quota.js'
 import type { PreparedImport } from './prepare-import.js'
+import { findingsOfMarks, overwriteMarks } from '../../client/review/index.js'
+import { writerLines } from './choose-side.js'
 
 export interface ProposedChange {
   readonly changeId: string
@@ -69,14 +71,25 @@ export async function reportOf(
     leftOut: request.leftOut.map(({ file, why }) => ({ file, why })),
     kept: plan.kept,
     sealed: plan.sealed,
-    sealedWaiting: plan.sealedWaiting,
+    sealedWaiting: plan.waitingIn
+      .flatMap(({ writes }) => writes)
+      .flatMap(({ path, after }) => (after?.kind === 'sealed' ? path : [])),
+    changedInCluster: plan.staying.map(({ item }) => item.path),
+    overwrites: plan.overwrites.map(({ path, write, undoes }) => ({
+      path,
+      changeId: write.changeId,
+      undoes,
+    })),
     secrets: [...secrets],
     overtaken: [...new Set([...done.withdrawn, ...overtaken])].map(titled),
     rivals: plan.rivals.map(titled),
     ...(warnings.length > 0 && { warnings }),
   })
   const { detail } = session.output
-  const findings = prepared.flatMap(({ risk }) => shownFindings(risk, detail))
+  const findings = [
+    ...prepared.flatMap(({ risk }) => shownFindings(risk, detail)),
+    ...findingsOfMarks(overwriteMarks(plan.overwrites).join('\n')),
+  ]
   const sheet = (style: Output['style']): string[] => [
     ...diffLines(shown, style, { findings }),
     ...prepared.flatMap(({ remarks, risk }) => [
@@ -113,7 +126,7 @@ export function approvalLines({ changes }: ImportProgress): readonly string[] {
 }
 
 export function planLines(
-  { overtaken, rivals, sealed, sealedWaiting, kept, remarks, stringRemarks }: ImportPlan,
+  { overtaken, rivals, staying, kept, remarks, stringRemarks }: ImportPlan,
   detail: Detail,
 ): readonly string[] {
   return flatLines([
@@ -124,11 +137,10 @@ export function planLines(
       (each) =>
         `${nameOf(each)} is also open and sets other values at the same paths. Withdraw the one you do not want.`,
     ),
-    sealed.length > 0 &&
-      `already sealed, so not compared with the files: ${namesOf(sealed)}. After editing one, add --secret NAME.`,
-    sealedWaiting.length > 0 && [
-      `sealed and waiting for approval, so not compared with the files: ${namesOf(sealedWaiting)}`,
-      '  if a secret has changed since, withdraw the change and import again',
+    staying.length > 0 && [
+      "The cluster's values stay, and the files lack them:",
+      ...writerLines(staying),
+      '  `countersign pull` brings them into the files. To propose the value of a file instead, add --use-file NAME.',
     ],
     kept.length > 0 &&
       `not deleted, because they may be in files that were left out: ${namesOf(kept)}`,

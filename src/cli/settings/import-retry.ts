@@ -20,7 +20,7 @@ export function refuseRolledBack(
   const [first] = refused
   if (first === undefined) return
   const options = refused.map(({ change }) => `--retry ${shortId(change.changeId)}`).join(' ')
-  const next = `Revert these values in the files. To propose them again on purpose, add ${options}.`
+  const next = `Revert these values in the files, as \`countersign pull\` does. To propose them again on purpose, add ${options}.`
   throw failure('CHANGE_ROLLED_BACK', refused.map(rolledBackText).join(' '), next, {
     changeId: first.change.changeId,
     paths: refused.flatMap(({ paths }) => paths),

@@ -1,7 +1,13 @@
 /** Reads what an import is to do from its options, the files and the job that runs it. */
 import { limits } from '../../approval/index.js'
 import { usage } from '../../base/failures.js'
-import { findCarriedMarks, sourceOf, type ImportRequest } from '../../client/import/index.js'
+import {
+  earlierChanges,
+  findCarriedMarks,
+  findWaitingMarks,
+  sourceOf,
+  type ImportRequest,
+} from '../../client/import/index.js'
 import { falseAlarmsIn } from '../../risk/index.js'
 import { lookUpRequesters, requestersOf, type Requesters } from '../changes/requesters.js'
 import type { WaitOptions } from '../changes/wait.js'
@@ -11,9 +17,11 @@ import type { TextOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import type { SingleChange } from './prepare-changes.js'
 import { orderOf, placingOf, readPlace, type PlacingOptions } from './placing-options.js'
-import { findSealTargets } from '../sealing/read-service.js'
+import { choosingOf, pathsOfName, type SideOptions } from './choose-side.js'
+import { sealTargetsOf } from './seal-targets.js'
+import { openCopy } from './working-copy.js'
 
-export interface ImportOptions extends PlacingOptions, TextOptions, WaitOptions {
+export interface ImportOptions extends PlacingOptions, SideOptions, TextOptions, WaitOptions {
   readonly prune?: true
   readonly sealSecrets?: readonly string[]
   readonly secret?: readonly string[]
@@ -47,8 +55,14 @@ export async function readTask(
   const marked = findNamed(options.notSecret ?? [], placing.below, settings)
   const author = await session.author()
   const client = await session.client()
-  const notSecret = [...marked, ...(await findCarriedMarks(client, author.clusterId, settings))]
-  const sealFor = () => findSealTargets(session, placing.below, options.sealSecrets)
+  const origin = { below: placing.below, source: sourceOf(place, resolved) }
+  const secret = findNamed(options.secret ?? [], placing.below, settings)
+  const notSecret = [
+    ...marked,
+    ...(await findCarriedMarks(client, author.clusterId, settings)),
+    ...findWaitingMarks(await earlierChanges(client, { ...author, ...origin }), settings),
+  ].filter((path) => !secret.has(path))
+  const { sealFor, sealedFor } = sealTargetsOf(session, placing.below, options.sealSecrets)
   // A wrong name is refused even if the files have no secret today.
   if (options.sealSecrets !== undefined) await sealFor()
   const request: ImportRequest = {
@@ -56,12 +70,16 @@ export async function readTask(
     leftOut,
     author,
     notSecret: new Set([...notSecret, ...falseAlarmsIn(options.reason)]),
-    secret: findNamed(options.secret ?? [], placing.below, settings),
+    secret,
     keepsApproved: options.sealSecrets === undefined,
     prune: options.prune === true,
     order: await orderOf(session, options),
-    origin: { below: placing.below, source: sourceOf(place, resolved) },
+    origin,
     sealFor,
+    sealedFor,
+    retry: options.retry ?? [],
+    copy: await openCopy(session, place, options),
+    choosing: choosingOf(session, placing.below, options),
   }
   const asked = await lookUpRequesters(session, client, requesters)
   output.note(asked.caveats.map(escapeLine))
@@ -86,9 +104,7 @@ function findNamed(
 ): ReadonlySet<string> {
   const paths = new Set(settings.map(({ path }) => path))
   const findPath = (name: string): string => {
-    const path = [name, below + name, below + name.replaceAll('.', '/')].find((one) =>
-      paths.has(one),
-    )
+    const path = pathsOfName(name, below).find((one) => paths.has(one))
     if (path !== undefined) return path
     throw usage(
       `${name} names no setting of the files.`,

@@ -12,16 +12,17 @@ import { readTask, type ImportOptions } from './import-task.js'
 import { addPlacingOptions } from './placing-options.js'
 import { awaitedOf, proposeImport } from './propose-import.js'
 import { importPullRequest } from './pull-request.js'
+import { addSideOptions } from './choose-side.js'
 
 export function define(command: Command, open: OpenSession): void {
-  addPlacingOptions(command)
+  addSideOptions(addPlacingOptions(command))
     .option('--prune', 'also delete paths under the prefix that are in no file')
     .option(
       '--seal-secrets <service>',
       'seal the secrets in the files for this service; repeatable (default: the service of the prefix)',
       gather,
     )
-    .option('--secret <name>', 'seal this setting too, or again after an edit; repeatable', gather)
+    .option('--secret <name>', 'seal this setting too; repeatable', gather)
     .option(...notSecretOption)
     .option(
       '--per-change <n>',
@@ -78,9 +79,10 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const remarks = `
-Only differences are proposed. Values that already wait for approval are skipped, so you can run an interrupted
-import again.
+Only your edits are proposed: what others have changed in the cluster stays. Where that cannot be told apart, as in a
+pipeline, the lines that undo another change are marked.
+Values that already wait for approval are skipped, so you can run an interrupted import again.
 If the files have changed since an earlier import, its outdated changes are withdrawn, unless they have approvals.
-Sealed values are never changed, not even with --prune.
+--prune deletes no sealed setting.
 With --pull-request, the default ticket is the pull request, and --wait waits for the approvals:
 see docs/pull-requests.md.`

@@ -12,9 +12,11 @@ import {
 import { settingsFormats } from '../../formats/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
+import { gather } from '../shared-options.js'
 
 export interface PlacingOptions extends Placing {
   readonly keepOrder?: boolean
+  readonly identity?: readonly string[]
 }
 
 /** The most segments that a path can have. */
@@ -42,6 +44,7 @@ export function addPlacingOptions(command: Command): Command {
       'the order of names counts, and is kept in a layout (default in new clusters)',
     )
     .option('--no-keep-order', 'leave layouts alone')
+    .option('--identity <file>', 'open sealed values with this identity file; repeatable', gather)
 }
 
 export function placingOf({ below, levels, format }: Placing): Placing {

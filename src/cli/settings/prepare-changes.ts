@@ -12,7 +12,7 @@ import { ratingAuthor } from '../changes/rating-author.js'
 import { joinStages, type PromptedChange } from '../present/review.js'
 import { gistIn } from '../present/risk.js'
 import { nodeWarningLines } from '../present/rollout.js'
-import { fieldTerms, needText, plainText } from '../../client/review/index.js'
+import { fieldTerms, overwriteMarks, needText, plainText } from '../../client/review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import {
@@ -29,7 +29,7 @@ import { rolledBackText } from './import-retry.js'
 
 export interface PreparedChange extends PromptedChange {
   readonly message: Composed<ProposeBody>
-  readonly paths: number
+  readonly written: readonly DiffView[]
   /** Notes to show before the change is signed. */
   readonly remarks: readonly string[]
   readonly risk: Json
@@ -52,7 +52,7 @@ interface PrepareOptions {
   readonly model?: string
   readonly requestedBy?: readonly string[]
   readonly origin: ImportOrigin
-  readonly plan: Pick<ImportPlan, 'entries' | 'readership'>
+  readonly plan: Pick<ImportPlan, 'entries' | 'readership' | 'open' | 'overwrites'>
   readonly rolledBack: readonly RolledBack[]
   /** True if older changes will be withdrawn first. A preview may then exceed the quota. */
   readonly freesQuota: boolean
@@ -113,6 +113,7 @@ export async function prepareChanges(
     clusterId: author.clusterId,
     person: author.person,
     readership: plan.readership,
+    compared: plan.open,
     lastWrite: plan.entries.reduce((last, { modRevision }) => Math.max(last, modRevision), 0),
   })
   const prepared: PreparedChange[] = []
@@ -124,7 +125,8 @@ export async function prepareChanges(
     const retried = rolledBack
       .filter((earlier) => earlier.paths.some((path) => paths.has(path)))
       .map(rolledBackText)
-    const why = [...retried, reason ?? []].flat().join('\n')
+    const marks = overwriteMarks(plan.overwrites.filter(({ path }) => paths.has(path)))
+    const why = [...retried, reason ?? [], marks].flat().join('\n')
     const request = {
       ops,
       title: `${title}${place}`,
@@ -165,7 +167,7 @@ export async function prepareChanges(
     const terms = fieldTerms(['ticket', 'requestedBy', 'stages'], context)
     prepared.push({
       message,
-      paths: ops.length,
+      written,
       title: request.title,
       risk,
       ...gistIn(risk),
@@ -173,6 +175,7 @@ export async function prepareChanges(
       remarks: [
         `${remarkStyle.bold(escapeLine(request.title))}: ${counted(ops.length, 'path')}${needs && `, needs ${needs}`}`,
         ...retried.map((line) => `  ${line}`),
+        ...marks.map((line) => `${remarkStyle.yellow('warning')}: ${escapeLine(line)}`),
         ...joinStages(terms).map(({ name, lines }) => `  ${name} ${plainText(lines)}`),
         ...nodeWarningLines(preview, remarkStyle, risk),
       ],

@@ -7,7 +7,6 @@ import {
   pathsWithSecrets,
   planImport,
   reportedSecrets,
-  rolledBackAmong,
   splitByReaders,
   splitImport,
   type ImportPlan,
@@ -53,8 +52,7 @@ export async function prepareImport(
   const level = older ? olderReadersLevel : inForce
   const order = { ...request.order, suitsOlderReaders: older !== undefined }
   const plan = await planImport(client, { ...request, alsoSecret, order })
-  const { entries, overtaken } = plan
-  const rolledBack = await rolledBackAmong(client, origin.below, plan.differences)
+  const { entries, overtaken, rolledBack } = plan
   refuseRolledBack(rolledBack, options.retry)
   // A pull request has one change. Where the nodes still accept a mixed one, its review warns.
   const { batches, why } =

@@ -1,13 +1,14 @@
 /** Proposes the differences as new changes, and withdraws the import's outdated ones. */
 import { isOfDrill, isOpen, restoreId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { withAdvice } from '../../base/failures.js'
+import { ignoring, withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { counted } from '../../base/wording.js'
 import { isDrillFolder, refuseProductionChange } from '../../client/changes/index.js'
 import {
   isUntouched,
   planImport,
+  saveImport,
   type EarlierChange,
   type ImportPlan,
   type ImportRequest,
@@ -53,6 +54,7 @@ export async function proposeImport(
   output.note(planLines(plan, output.detail))
   const hasWork = prepared.length + overtaken.length > 0
   if (options.dryRun === true || !hasWork) {
+    if (options.dryRun !== true) await saveImport(request.copy, plan, [])
     output.result(result(), () => [
       ...(prepared.length > 0 ? sheet(output.style) : done.changes.length > 0 ? [] : [nothing]),
       ...doneLines(done),
@@ -70,6 +72,12 @@ export async function proposeImport(
   const titles = overtaken.map(({ change: { title } }) => ({ title }))
   await session.confirm(
     prepared.length > 0 ? proposalQuestion(prepared) : decisionQuestion('withdraw', titles),
+  )
+  // This comes first, because a proposal may arrive although its answer is lost.
+  await saveImport(
+    request.copy,
+    plan,
+    prepared.map(({ message, written }) => ({ changeId: message.body.changeId, writes: written })),
   )
   for (const each of overtaken) {
     await withdrawOutdated(session, client, each)
@@ -95,7 +103,7 @@ export async function awaitedOf(
   { waitingIn, entries }: ImportPlan,
   done: ImportProgress,
 ): Promise<readonly Awaited[]> {
-  const open = new Set([...waitingIn, ...done.changes.map(({ changeId }) => changeId)])
+  const open = new Set([...waitingIn, ...done.changes].map(({ changeId }) => changeId))
   if (open.size > 0) return [...open].map((changeId) => ({ changeId, of: 'change' }))
   const [latest] = entries
     .filter(({ changeId }) => changeId !== '' && changeId !== restoreId)
@@ -118,8 +126,9 @@ async function withdrawOlderRuns(
   const [first] = done.changes
   if (first === undefined) return
   const { openedIndex } = (await client.getChange(first.changeId)).value
-  const { overtaken } = await planImport(client, request)
-  for (const each of overtaken) {
+  // The proposals are made, so a conflict that has come up since is not this run's failure.
+  const plan = await planImport(client, request).catch(ignoring('EDIT_CONFLICT'))
+  for (const each of plan?.overtaken ?? []) {
     if (each.change.openedIndex > openedIndex) continue
     await withdrawOutdated(session, client, each)
     done.withdrawn.push(each)
@@ -135,13 +144,19 @@ async function proposeAll(
   const { output } = session
   const { signer } = await session.signer()
   const before = changes.length
-  for (const { message, paths } of prepared) {
+  for (const { message, written } of prepared) {
     output.progress(`proposed ${changes.length - before} of ${prepared.length}`)
     const { changeId = '', state = 'OPEN' } = await client
       .propose(await signAsync(message, signer))
       .catch(stopped)
     const { digest } = message
-    changes.push({ changeId, state, paths, contentDigest: digest, shortCode: shortCode(digest) })
+    changes.push({
+      changeId,
+      state,
+      paths: written.length,
+      contentDigest: digest,
+      shortCode: shortCode(digest),
+    })
   }
 
   function stopped(thrown: unknown): never {

@@ -10,6 +10,7 @@ import { openReport } from '../../client/index.js'
 import {
   editNeighbours,
   findingsOfChecks,
+  findingsOfMarks,
   lackingText,
   lacksApprovals,
   severityText,
@@ -71,7 +72,10 @@ export function changeReport(found: OpenChange, options: ReportOptions = {}): Re
   ]
   // The report may not be there yet, and it hides its text about a secret. These warnings quote no value.
   const stops = (change.warnings ?? []).filter((text) => startWarningGist(text) !== undefined)
-  const risk = [...stops.map(escapeLine), ...findingLines(report, masked)]
+  const undone = findingsOfMarks(reviewed.rationale).map(
+    ({ path = '', message }) => `${path}: ${message}`,
+  )
+  const risk = [...[...stops, ...undone].map(escapeLine), ...findingLines(report, masked)]
   const diffBytesMax = forgeLimits.commentBytesMax - 3 * blockBytesMax - proseBytesMax
   const parts = [
     `### Countersign: ${stateWords[change.state]}`,

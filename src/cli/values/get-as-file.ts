@@ -16,6 +16,7 @@ import { escapeLine, shellWord } from '../terminal-text.js'
 import { explain } from '../failure-text.js'
 import { writePaths } from './get-all.js'
 import { warnOfUnreadable } from './unreadable.js'
+import { noteExport } from './note-export.js'
 
 /** Reads of a prefix until two in a row are equal. Exceeded: `BUSY`. See docs/limits.md#printing-a-file. */
 const readsMax = 6
@@ -73,6 +74,8 @@ export async function printAsFile(
   else if (environment.stdout.isTerminal && format !== 'paths') {
     environment.stdout.write(`${text.replace(/\n$/, '').split('\n').map(escapeLine).join('\n')}\n`)
   } else environment.stdout.write(text)
+  if (!isOneValue && format !== 'paths' && !environment.stdout.isTerminal)
+    await noteExport(session, folderAt(path), { entries, revision }, identities)
   for (const { path: at, modRevision, rollout } of entries) {
     if (rollout === undefined) continue
     const coming = `${escapeLine(at)}: ${pendingRolloutText(rollout, modRevision)}`

@@ -5,6 +5,8 @@ import { entriesAt } from '../raw.js'
 import type { CountersignClient } from '../types.js'
 import { plainOf, type Setting } from './read-settings.js'
 import { pathsWithSecrets } from './secrets.js'
+import { writtenBy } from './change-ids.js'
+import type { EarlierChange } from './earlier-imports.js'
 
 /** Much wider than the scanner, because nobody looks at a marked value for secrets again. */
 const mayBeSecret = /pass|pwd|secret|token|key|credential|auth|salt|@|[\w+/=-]{20}/i
@@ -29,6 +31,22 @@ export async function findCarriedMarks(
     if (falseAlarmsIn(reason).has(path)) carried.push(path)
   }
   return carried
+}
+
+/** A false alarm that waits for approval stays one while its value is the same, also if its change is replaced. */
+export function findWaitingMarks(
+  open: readonly EarlierChange[],
+  settings: readonly Setting[],
+): readonly string[] {
+  const values = new Map(settings.map(({ path, value }) => [path, value]))
+  return open.flatMap(({ isOwn, opened, written }) =>
+    [...falseAlarmsIn(isOwn ? opened.rationale : '')].filter((path) => {
+      const value = values.get(path)
+      return (
+        value !== undefined && written.get(path) === writtenBy({ after: { kind: 'value', value } })
+      )
+    }),
+  )
 }
 
 function mayAddSecret(path: string, before: string, after: string): boolean {

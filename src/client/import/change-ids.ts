@@ -12,7 +12,7 @@ import type { ChangeView, DiffView } from '../../queries/index.js'
 import { canonicalText, sha256OfText, type Json } from '../../signing/index.js'
 import { lookUpDerivedId } from '../derived-id.js'
 import { diffOps, openRevision, type CountersignClient, type OpenedRevision } from '../index.js'
-import { contentLine } from '../review/index.js'
+import { contentLine, exactLine } from '../review/index.js'
 
 /** Identifies an import: the same prefix and source mean the same import. */
 export interface ImportOrigin {
@@ -26,6 +26,8 @@ interface ImportRun extends ImportOrigin {
   readonly readership: Readership
   /** The latest write under the prefix. The numbers start again after each. */
   readonly lastWrite: Revision
+  /** The open changes that the run has compared with the files. Their ids do not tell two secrets apart. */
+  readonly compared?: ReadonlySet<string>
 }
 
 /** How many used ids are tried for one change. */
@@ -54,6 +56,7 @@ export class ImportIds {
       // Another person may import the same file, and a revised change has different content. Neither is a duplicate.
       if (found === 'taken' || !isOpen(found) || found.author !== person || found.revision > 1)
         continue
+      if (this.#run.compared?.has(changeId) === true) continue
       if (isRestricted && digestOf(writesIn(openRevision(found, { clusterId }))) !== content)
         continue
       throw new CountersignError(
@@ -85,6 +88,12 @@ export function isMadeBy(
   return false
 }
 
+/** Reports whether an import of this source gave out the id, whatever the change holds now. */
+export function isOfSource(changeId: string, origin: ImportOrigin): boolean {
+  const what = changeId.slice(0, halfDigits)
+  return [numberedId(what, origin), what + halfId([what, origin.source])].includes(changeId)
+}
+
 /** Returns what a revision writes, with its signed base. */
 export function writesIn({ body, values }: OpenedRevision): readonly DiffView[] {
   const base = new Map(body.base.map((each) => [each.path, each.modRevision]))
@@ -96,6 +105,11 @@ export function writesIn({ body, values }: OpenedRevision): readonly DiffView[] 
 
 export function writtenBy({ after }: Pick<DiffView, 'after'>): string {
   return contentLine(after ?? { kind: 'deleted' })
+}
+
+/** Unlike {@link writtenBy}, it tells two sealed values apart. */
+export function exactlyWrittenBy({ after }: Pick<DiffView, 'after'>): string {
+  return exactLine(after ?? { kind: 'deleted' })
 }
 
 function digestOf(diff: readonly DiffView[]): string {

@@ -3,9 +3,9 @@ import path from 'node:path'
 import { existsSync } from 'node:fs'
 import { isOpen, openStates } from '../../approval/index.js'
 import { openRevision, type CountersignClient, type OpenedRevision } from '../index.js'
-import type { ChangeView } from '../../queries/index.js'
-import { contentLine } from '../review/index.js'
-import { isMadeBy, writesIn, writtenBy, type ImportOrigin } from './change-ids.js'
+import type { ChangeView, DiffView, EntryView } from '../../queries/index.js'
+import { contentLine, exactLine } from '../review/index.js'
+import { isMadeBy, writesIn, exactlyWrittenBy, type ImportOrigin } from './change-ids.js'
 
 export interface EarlierChange {
   readonly change: ChangeView
@@ -47,7 +47,7 @@ export function openEarlier(
 ): EarlierChange {
   const opened = openRevision(change, { clusterId })
   const diff = writesIn(opened)
-  const written = new Map(diff.map((item) => [item.path, writtenBy(item)]))
+  const written = new Map(diff.map((item) => [item.path, exactlyWrittenBy(item)]))
   return { change, opened, written, isOwn: isMadeBy(origin, change, diff) }
 }
 
@@ -58,32 +58,59 @@ export function isOfPullRequest({ opened }: EarlierChange): boolean {
   return opened.body.provenance?.tool === pullRequestTool
 }
 
-/**
- * Returns true if the import's own change no longer matches the files. `wanted` has the value of each path according to
- * the files. `isUnread` is true for a path that a skipped file might set.
- */
-export function isOutdated(
-  { isOwn, written }: EarlierChange,
-  wanted: ReadonlyMap<string, string>,
+export interface EarlierPlan {
+  /** The differences that still have to be proposed. */
+  readonly differences: readonly DiffView[]
+  /** The open changes that hold the others, oldest first. */
+  readonly waitingIn: readonly { readonly changeId: string; readonly writes: readonly DiffView[] }[]
+  readonly waiting: number
+  /** Older changes of this import that no longer match the files. */
+  readonly overtaken: readonly EarlierChange[]
+  /** The same person's other open changes that write different or outdated values to the same paths. */
+  readonly rivals: readonly EarlierChange[]
+}
+
+/** `unchanged` are the active values that the import leaves. `isUnread` is true for a path that a skipped file might set. */
+export function sortOutEarlier(
+  open: readonly EarlierChange[],
+  wanted: readonly DiffView[],
+  unchanged: readonly EntryView[],
   isUnread: (path: string) => boolean,
-): boolean {
-  if (!isOwn) return false
-  return [...written].some(([at, line]) => {
-    const now = wanted.get(at)
-    if (now !== undefined) return !isSameOrSealed(line, now)
-    // The setting was removed from the files.
-    return line !== deleted && !isUnread(at)
-  })
+): EarlierPlan {
+  const lines = new Map([
+    ...unchanged.map(({ path, content }) => [path, exactLine(content)] as const),
+    ...wanted.map((item) => [item.path, exactlyWrittenBy(item)] as const),
+  ])
+  const differs = ({ written, isOwn }: EarlierChange): boolean =>
+    [...written].some(([at, line]) =>
+      // A path without a line was removed from the files.
+      lines.has(at) ? lines.get(at) !== line : isOwn && line !== deleted && !isUnread(at),
+    )
+  const earlier = open.filter((each) => !isOfPullRequest(each))
+  const overtaken = earlier.filter(
+    (each) => each.isOwn && isUntouched(each.change) && differs(each),
+  )
+  const remaining = earlier.filter((each) => !overtaken.includes(each))
+  const waitingIn = remaining
+    .map(({ change: { changeId }, written }) => ({
+      changeId,
+      writes: wanted.filter(({ path }) => written.get(path) === lines.get(path)),
+    }))
+    .filter(({ writes }) => writes.length > 0)
+    .reverse()
+  const waiting = new Set(waitingIn.flatMap(({ writes }) => writes))
+  return {
+    differences: wanted.filter((item) => !waiting.has(item)),
+    waitingIn,
+    waiting: waiting.size,
+    overtaken,
+    rivals: remaining.filter(differs),
+  }
 }
 
 /** An import withdraws only changes without approvals. After the first approval, a person has to do it. */
 export function isUntouched({ state, approvals }: ChangeView): boolean {
   return state === 'OPEN' && approvals === 0
-}
-
-/** A sealed value cannot be compared and must not be replaced by plain text, so it counts as equal. */
-export function isSameOrSealed(line: string, wanted: string): boolean {
-  return line === wanted || (isSealed(line) && wanted !== deleted)
 }
 
 export const isSealed = (line: string): boolean => line.startsWith('(sealed for ')

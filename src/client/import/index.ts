@@ -8,7 +8,7 @@ export {
   sourceOf,
   type EarlierChange,
 } from './earlier-imports.js'
-export { planImport, type ImportPlan, type ImportRequest } from './plan-import.js'
+export { planImport, saveImport, type ImportPlan, type ImportRequest } from './plan-import.js'
 export { leftOutLines, type LeftOut } from './read-folder.js'
 export {
   changeOfPullRequest,
@@ -20,17 +20,12 @@ export {
   type PipelineOrigin,
   type PullRequestOrigin,
 } from './pull-request-change.js'
-export { rolledBackAmong, type RolledBack } from './rolled-back.js'
+export type { RolledBack } from './rolled-back.js'
 export { planLayouts, type OrderChoice } from './plan-layouts.js'
-export {
-  compareSettings,
-  readActive,
-  readSettings,
-  type Setting,
-  type Placing,
-} from './read-settings.js'
+export { readSettings, type Setting, type Placing } from './read-settings.js'
 export {
   maskedValue,
+  maskSealed,
   maskSecrets,
   pathsWithSecrets,
   reportedSecrets,
@@ -40,8 +35,19 @@ export {
 } from './secrets.js'
 export { shapeSettings } from './shape-settings.js'
 export { opOf, splitByReaders, splitImport } from './split-import.js'
-export { editedSecretLines } from './seal-secrets.js'
-export { findCarriedMarks } from './carried-marks.js'
+export type { Choosing, Conflict, Side } from './choose-sides.js'
+export {
+  compareFiles,
+  saveComparison,
+  type FileComparison,
+  type WorkingCopy,
+} from './compare-files.js'
+export { notePrinted } from './file-base.js'
+export { KnownSecrets } from './known-secrets.js'
+export { LocalState } from './local-state.js'
+export { deriveTagKey } from './secret-tags.js'
+export type { Traced } from './trace-writes.js'
+export { findCarriedMarks, findWaitingMarks } from './carried-marks.js'
 export { planRewrite } from './plan-rewrite.js'
 export { lostLines, splitLayout } from './split-layout.js'
 export { mergeOrder } from './merge-order.js'

@@ -1,58 +1,37 @@
-import { groupedBy } from '../../base/grouped-by.js'
+/** Works out what an import proposes and withdraws. */
+import { isLayoutPath, type Readership } from '../../approval/index.js'
+import type { DiffView, EntryView } from '../../queries/index.js'
+import type { Author } from '../changes/index.js'
 import { readLevel, type CountersignClient } from '../index.js'
 import { readPolicies } from '../proposals/policies.js'
-import type { DiffView, EntryView } from '../../queries/index.js'
-import { editedSecretLines, sealSecrets, type Sealing } from './seal-secrets.js'
-import type { Author } from '../changes/index.js'
-import { writtenBy, type ImportOrigin } from './change-ids.js'
-import {
-  earlierChanges,
-  isOfPullRequest,
-  isOutdated,
-  isSameOrSealed,
-  isSealed,
-  isUntouched,
-  type EarlierChange,
-} from './earlier-imports.js'
-import { mayHold, type LeftOut } from './read-folder.js'
-import { planLayouts, reshapedPaths, writesLayouts, type OrderChoice } from './plan-layouts.js'
-import { compareSettings, plainOf, readActive, type Setting } from './read-settings.js'
-import { shapeSettings } from './shape-settings.js'
-import type { Readership } from '../../approval/index.js'
 import { readReadership } from '../restrictions.js'
+import {
+  compareFiles,
+  saveComparison,
+  type FileComparison,
+  type WorkingCopy,
+} from './compare-files.js'
+import { earlierChanges, sortOutEarlier, type EarlierPlan } from './earlier-imports.js'
+import { planLayouts } from './plan-layouts.js'
+import { mayHold } from './read-folder.js'
+import type { Setting } from './read-settings.js'
+import { sealSecrets, type Sealing } from './seal-secrets.js'
+import { selectEdits, type Selecting, type Selection } from './select-edits.js'
 
-export interface ImportRequest extends Sealing {
+export interface ImportRequest extends Sealing, Selecting {
   readonly settings: readonly Setting[]
-  readonly leftOut: readonly LeftOut[]
-  readonly origin: ImportOrigin
   readonly author: Author
-  readonly prune: boolean
-  /** A pull request's change holds all differences, whatever other changes wait. */
-  readonly isOfPullRequest?: true
-  readonly order: OrderChoice
 }
 
-export interface ImportPlan {
+export interface ImportPlan extends EarlierPlan, Omit<Selection, 'edits'> {
+  readonly comparison: FileComparison
   readonly entries: readonly EntryView[]
   readonly readership: Readership
   readonly same: number
-  readonly waiting: number
-  /** The ids of the open changes that hold the waiting values, oldest first. */
-  readonly waitingIn: readonly string[]
-  /** The differences that still have to be proposed. */
-  readonly differences: readonly DiffView[]
-  /** Older changes of this import that no longer match the files. */
-  readonly overtaken: readonly EarlierChange[]
-  /** The same person's other open changes that write different or outdated values to the same paths. */
-  readonly rivals: readonly EarlierChange[]
-  /** Paths whose sealed value waits for approval. It cannot be compared with the files. */
-  readonly sealedWaiting: readonly string[]
-  /** Paths in the files whose active value is sealed. */
+  /** The ids of the author's open changes that the plan has taken into account. */
+  readonly open: ReadonlySet<string>
+  /** Paths in the files whose sealed value stays. */
   readonly sealed: readonly string[]
-  /** Paths that are not pruned, because a skipped file may set them. */
-  readonly kept: readonly string[]
-  /** Warnings about values whose type is ambiguous. */
-  readonly remarks: readonly string[]
   /** One for each string that looks like a number or a boolean. */
   readonly stringRemarks: readonly string[]
 }
@@ -61,116 +40,70 @@ export async function planImport(
   client: CountersignClient,
   request: ImportRequest,
 ): Promise<ImportPlan> {
-  const { leftOut, origin, prune, author, order } = request
-  const { entries } = await readActive(client, origin.below, request.settings)
-  const settings = shapeSettings(request.settings, entries)
-  const compared = compareSettings(settings, entries)
-  const isUnread = (path: string): boolean => leftOut.some((each) => mayHold(each, path))
-  const gone = compared.differences.filter(({ after }) => after === undefined)
-  const kept = prune ? gone.filter(({ path }) => isUnread(path)).map(({ path }) => path) : []
-  const isKept = new Set(kept)
-  const reshaped = reshapedPaths(
-    settings,
-    gone.filter(({ path }) => !isUnread(path)),
-  )
-  const replaces = prune || writesLayouts(order, entries)
-  const plain = compared.differences.filter(
-    ({ path, after }) =>
-      after !== undefined || (prune && !isKept.has(path)) || (replaces && reshaped.has(path)),
-  )
-  const inFiles = compared.sealed.filter(({ after }) => after !== undefined)
-  const isNamed = ({ path }: DiffView): boolean => request.secret?.has(path) === true
-  const untouched = inFiles.filter((item) => !isNamed(item))
-  const {
-    differences: values,
-    again,
-    remarks,
-  } = await sealSecrets(
-    [...plain, ...inFiles.filter(isNamed)],
-    settings,
-    entries,
-    request,
-    request.origin.below,
-  )
+  const { leftOut, origin, author, order } = request
+  // These are read before the values, so that a change that is activated in between is among one of the two.
+  const open = await earlierChanges(client, { ...author, ...origin })
+  const comparison = await compareFiles(client, request.copy, request.settings)
+  const { settings: allSettings, entries, base } = comparison
+  const { edits, ...selection } = await selectEdits(client, request, comparison)
+  const sealing = await sealSecrets(client, request, { edits, comparison, open })
+  const staying = new Set(selection.staying.map(({ item }) => item.path))
+  const settings = allSettings.filter(({ path }) => !staying.has(path))
+
   const [governed, level] = await Promise.all([readPolicies(client), readLevel(client)])
   const readership = await readReadership(client)
   const layouts = planLayouts({
     settings,
+    allSettings,
+    base: base.compareForm(allSettings),
     entries,
-    differences: values,
+    differences: sealing.differences,
     order,
     governed,
     level,
     readership,
   })
-  const wanted = [...values, ...layouts.differences].sort((a, b) => (a.path < b.path ? -1 : 1))
+  const wanted = [...sealing.differences, ...layouts.differences].sort(byPath)
+  if (order.asked !== false && !wanted.some(({ path }) => isLayoutPath(path)))
+    base.settleForm(allSettings)
 
-  const inEffect = new Map(entries.map(({ path, content }) => [path, content]))
-  const lines = new Map(wanted.map((item) => [item.path, writtenBy(item)]))
-  for (const { path, value } of settings) {
-    if (lines.has(path)) continue
-    // An unchanged setting keeps its stored type: `8080` in a file may be stored as a string.
-    lines.set(
-      path,
-      writtenBy({ after: { kind: 'value', value: plainOf(inEffect.get(path)) ?? value } }),
-    )
-  }
-  const open = request.isOfPullRequest ? [] : await earlierChanges(client, { ...author, ...origin })
-  const earlier = open.filter((each) => !isOfPullRequest(each))
-  const old = new Set(earlier.filter((each) => isOutdated(each, lines, isUnread)))
-  const overtaken = [...old].filter(({ change }) => isUntouched(change))
-  const remaining = earlier.filter((each) => !overtaken.includes(each))
-  const waitingAt = groupedBy(
-    remaining.flatMap(({ written }) => [...written]),
-    ([path]) => path,
-  )
-  const linesWaiting = (path: string): readonly string[] =>
-    (waitingAt.get(path) ?? [])
-      .map(([, line]) => line)
-      .filter((line) => isSameOrSealed(line, lines.get(path) ?? ''))
-  const differences = wanted.filter(({ path }) => linesWaiting(path).length === 0)
+  const written = new Set(wanted.map(({ path }) => path))
+  const inFiles = new Set(allSettings.map(({ path }) => path))
+  const unchanged = entries.filter(({ path }) => inFiles.has(path) && !written.has(path))
+  const isUnread = (path: string): boolean => leftOut.some((each) => mayHold(each, path))
+  const hidden = wanted.filter(({ after }) => after?.kind === 'sealed')
   return {
+    ...selection,
+    ...sortOutEarlier(request.isOfPullRequest ? [] : open, wanted, unchanged, isUnread),
+    comparison,
     entries,
     readership,
-    same: compared.same - again,
-    waiting: wanted.length - differences.length,
-    waitingIn: remaining
-      .filter(({ written }) =>
-        [...written].some(([path, line]) => isSameOrSealed(line, lines.get(path) ?? '')),
-      )
-      .map(({ change }) => change.changeId)
-      .reverse(),
-    differences,
-    overtaken,
-    rivals: remaining.filter(
-      (each) =>
-        old.has(each) ||
-        [...each.written].some(([path, line]) => !isSameOrSealed(line, lines.get(path) ?? line)),
-    ),
-    sealedWaiting: wanted
-      .filter(({ path }) => linesWaiting(path).some(isSealed))
-      .map(({ path }) => path),
-    sealed: untouched.map(({ path }) => path),
-    kept,
-    remarks: [
-      ...editedSecretLines(untouched),
-      ...remarks,
-      ...layouts.remarks,
-      ...(replaces ? [] : [...reshaped]).map(
-        (path) =>
-          `${path} stays, so one path will be both a value and a folder. --prune deletes it.`,
-      ),
-      ...unprunedLines(prune ? [] : gone.filter(({ path }) => !reshaped.has(path))),
-    ],
+    same: comparison.same - sealing.again,
+    open: new Set(open.map(({ change }) => change.changeId)),
+    sealed: unchanged.flatMap(({ path, content }) => (content.kind === 'sealed' ? path : [])),
+    remarks: [...sealing.remarks, ...layouts.remarks, ...selection.remarks],
     // A remark quotes its value.
-    stringRemarks: compared.remarks.filter(
-      (text) => ![...(request.secret ?? [])].some((path) => text.includes(path)),
+    stringRemarks: comparison.remarks.filter((text) =>
+      [...staying, ...hidden.map(({ path }) => path)].every((path) => !text.startsWith(path)),
     ),
   }
 }
 
-function unprunedLines([first, ...others]: readonly DiffView[]): readonly string[] {
-  if (first === undefined) return []
-  const more = others.length === 0 ? '' : ` and ${others.length} more`
-  return [`in no file, and kept without --prune: ${first.path}${more}`]
+/** Saves the base with the changes that will move it, and remembers the secrets in them. */
+export async function saveImport(
+  copy: WorkingCopy,
+  { comparison, waitingIn }: ImportPlan,
+  proposed: ImportPlan['waitingIn'],
+): Promise<void> {
+  const { base, settings } = comparison
+  const values = new Map(settings.map(({ path, value }) => [path, value]))
+  for (const { changeId, writes } of [...waitingIn, ...proposed]) {
+    base.propose(changeId, writes, settings)
+    for (const { path, after } of writes) {
+      if (after?.kind === 'sealed') await copy.secrets.remember(after, values.get(path) ?? null)
+    }
+  }
+  await saveComparison(copy, comparison)
 }
+
+const byPath = (a: DiffView, b: DiffView): number => (a.path < b.path ? -1 : 1)

@@ -7,8 +7,8 @@ import { canonicalText, sha256OfText } from '../../signing/index.js'
 import type { DiffView } from '../../queries/index.js'
 import { lookUpDerivedId } from '../derived-id.js'
 import type { CountersignClient } from '../index.js'
-import { writtenBy, type ImportOrigin } from './change-ids.js'
-import { isSameOrSealed, isSealed, openEarlier, type EarlierChange } from './earlier-imports.js'
+import { exactlyWrittenBy, type ImportOrigin } from './change-ids.js'
+import { isSealed, openEarlier, type EarlierChange } from './earlier-imports.js'
 
 export interface PipelineOrigin extends ImportOrigin {
   readonly clusterId: string
@@ -57,7 +57,7 @@ export async function findPullNumber(
   origin: PipelineOrigin,
   { change, opened }: EarlierChange,
 ): Promise<number | undefined> {
-  const [, digits] = /^Pull request (\d{1,15}) by /.exec(opened.rationale ?? '') ?? []
+  const [, digits] = /^Pull request (\d{1,15}) by /m.exec(opened.rationale ?? '') ?? []
   if (digits === undefined) return undefined
   const number = Number(digits)
   const { latest } = await changeOfPullRequest(client, { ...origin, number })
@@ -94,14 +94,15 @@ export async function lostChanges(
   return lost
 }
 
+/** A sealed value of a closed change, or of another job, may hold the secret of the files. */
 export function holds({ written }: EarlierChange, item: DiffView): boolean {
   const line = written.get(item.path)
-  return line !== undefined && isSameOrSealed(line, writtenBy(item))
+  return line === exactlyWrittenBy(item) || (isSealed(line ?? '') && item.after !== undefined)
 }
 
 /**
- * Returns true if the change writes exactly these differences, on the same base. A sealed value cannot be compared, so
- * it counts as equal only if the change was made from the same commit.
+ * Returns true if the change writes exactly these differences, on the same base. A secret that the job could not
+ * compare counts as equal only if the change was made from the same commit.
  */
 export function writesExactly(
   { written, opened }: EarlierChange,
@@ -114,7 +115,10 @@ export function writesExactly(
     differences.every((item) => {
       const line = written.get(item.path)
       if (line === undefined || base.get(item.path) !== item.modRevision) return false
-      return isSealed(line) ? isSameCommit && item.after !== undefined : line === writtenBy(item)
+      return (
+        line === exactlyWrittenBy(item) ||
+        (isSealed(line) && isSameCommit && item.after !== undefined)
+      )
     })
   )
 }

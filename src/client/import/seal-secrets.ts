@@ -1,82 +1,132 @@
-/** Seals the secrets of an import, and says what can be known of those that are sealed already. */
+/** Decides which values of an import are secrets, and seals them. */
 import { badInput } from '../../base/failures.js'
 import { findUndeliverable } from '../../formats/settings/deliver.js'
-import type { DiffView, EntryView } from '../../queries/index.js'
-import { canonicalText, type Json } from '../../signing/index.js'
-import { sealJson, type SealTarget } from '../index.js'
-import type { Setting } from './read-settings.js'
+import type { DiffView } from '../../queries/index.js'
+import type { CountersignClient, SealTarget } from '../index.js'
+import { plainOf, type Setting } from './read-settings.js'
 import { pathsWithSecrets, secretBytesMax } from './secrets.js'
+import { writeSealedFor } from '../../approval/index.js'
+import { listOfPart } from '../../formats/index.js'
+import type { FileComparison, WorkingCopy } from './compare-files.js'
+import type { EarlierChange } from './earlier-imports.js'
+import { secretText, type KnownSecrets } from './known-secrets.js'
+import { WaitingSecrets } from './waiting-secrets.js'
 
 export interface Sealing {
-  /** Finds the services to seal secrets for. If there are none, secrets stay in plain text. */
+  readonly copy: WorkingCopy
+  /** Finds the services to seal new secrets for. If there are none, secrets stay in plain text. */
   readonly sealFor: () => Promise<readonly SealTarget[]>
-  /** Leaves plain what was approved as plain and is unchanged, unless `secret` names it. */
+  /** Finds the services that the active value at a path is sealed for. */
+  readonly sealedFor: (path: string) => Promise<readonly SealTarget[]>
+  /** Leaves an unchanged value as it was approved, unless `secret` names it. False if the author names the services. */
   readonly keepsApproved?: boolean
   /** Paths with secrets that only the nodes' scanner found. */
   readonly alsoSecret?: ReadonlySet<string>
-  /** Paths that the author marks as false alarms. They are not sealed. */
+  /** Paths that the author marks as false alarms. They become plain, also if they are sealed now. */
   readonly notSecret?: ReadonlySet<string>
-  /** Paths that the author names as secrets. They are sealed, also in place of an earlier sealed value. */
+  /** Paths that the author names as secrets. */
   readonly secret?: ReadonlySet<string>
 }
 
-/** Seals new secrets, and also active plain-text secrets that match the files. `again` counts the latter. */
+interface Unsealed {
+  readonly edits: readonly DiffView[]
+  readonly comparison: FileComparison
+  /** The author's open changes. */
+  readonly open: readonly EarlierChange[]
+}
+
+/** Returns the edits, and the unchanged values that are sealed or unsealed now. `again` counts those that were plain. */
 export async function sealSecrets(
-  differences: readonly DiffView[],
-  settings: readonly Setting[],
-  entries: readonly EntryView[],
-  {
-    sealFor,
-    keepsApproved = false,
-    alsoSecret = new Set(),
-    notSecret = new Set(),
-    secret = new Set(),
-  }: Sealing,
-  below = '/',
+  client: CountersignClient,
+  sealing: Sealing,
+  { edits, comparison, open }: Unsealed,
 ): Promise<{
   readonly differences: readonly DiffView[]
   readonly again: number
   readonly remarks: readonly string[]
 }> {
-  const different = new Set(differences.map(({ path }) => path))
-  const inFiles = new Map(settings.map(({ path, value }) => [path, value]))
-  const unchanged = entries.flatMap(({ path, content, modRevision }): readonly DiffView[] => {
-    const value = inFiles.get(path)
-    if (value === undefined || different.has(path) || content.kind === 'sealed') return []
-    const after = { kind: 'value', value: content.value } as const
-    return [{ path, modRevision, before: content, after }]
-  })
-  const found = pathsWithSecrets([...differences, ...unchanged])
-  const isSecret = (path: string): boolean =>
-    secret.has(path) || ((found.has(path) || alsoSecret.has(path)) && !notSecret.has(path))
-  const again = unchanged.filter(({ path }) => (keepsApproved ? secret.has(path) : isSecret(path)))
-  const all = [...differences, ...again].sort((a, b) => (a.path < b.path ? -1 : 1))
-  const targets = all.some(({ path }) => isSecret(path)) ? await sealFor() : []
-  if (targets.length === 0) {
-    if (secret.size === 0) return { differences, again: 0, remarks: [] }
+  const { copy, keepsApproved = false } = sealing
+  const { alsoSecret = none, notSecret = none, secret = none } = sealing
+  const waiting = new WaitingSecrets(client, open, copy.secrets)
+  const unchanged = unchangedValues(comparison)
+  const found = pathsWithSecrets([...edits, ...unchanged])
+  const mustBeSealed = ({ path, before }: DiffView): boolean =>
+    secret.has(path) ||
+    listOfPart(path) !== undefined ||
+    (!notSecret.has(path) &&
+      (before?.kind === 'sealed' || waiting.has(path) || comparison.base.secrets.has(path)))
+  const isSecret = (item: DiffView): boolean =>
+    mustBeSealed(item) ||
+    ((found.has(item.path) || alsoSecret.has(item.path)) && !notSecret.has(item.path))
+
+  /** Returns undefined if the value stays plain. */
+  async function seal(item: DiffView): Promise<DiffView | undefined> {
+    const { path, before, after } = item
+    if (after?.kind !== 'value' || !isSecret(item)) return undefined
+    const isChosen = secret.has(path) && !keepsApproved
+    const current = before?.kind === 'sealed' && !isChosen ? await sealing.sealedFor(path) : []
+    const targets = current.length > 0 ? current : await sealing.sealFor()
+    // The same ciphertext shows that an open change still matches the files, so that it keeps its approvals.
+    const earlier = await waiting.find(path, after.value)
+    if (earlier && (keepsApproved || earlier.keyReference === writeSealedFor(targets)))
+      return { ...item, after: earlier }
+    if (targets.length > 0)
+      return { ...item, after: await sealedContent(copy.secrets, path, after.value, targets) }
+    if (!mustBeSealed(item)) return undefined
     throw badInput(
-      'No service was invited to read this prefix, so nothing can be sealed.',
+      `${path} is a secret, but no service was invited to read this prefix, so nothing can be sealed.`,
       'Name one with --seal-secrets SERVICE, or run `countersign invite NAME --reads PREFIX`.',
     )
   }
-  const sealed: DiffView[] = []
-  for (const item of all) {
-    const { path, after } = item
-    const isPlain = after?.kind === 'value' && isSecret(path)
-    sealed.push(
-      isPlain ? { ...item, after: await sealedContent(path, after.value, targets) } : item,
-    )
+
+  /** An unchanged secret is written again only for other keys than it has. */
+  async function needsOtherKeys({ path, before, after }: DiffView): Promise<boolean> {
+    if (before?.kind !== 'sealed') return false
+    if (waiting.isImported(path) && (await waiting.find(path, plainOf(after) ?? null))) return true
+    if (keepsApproved && !secret.has(path)) return false
+    if (!(await waiting.hasCurrentKeys(before))) return true
+    const isChosen = secret.has(path) && !keepsApproved
+    return isChosen && before.keyReference !== writeSealedFor(await sealing.sealFor())
   }
-  const hidden = all.filter(({ path }) => isSecret(path))
+
+  const resealed: DiffView[] = []
+  for (const item of comparison.sameSecrets) {
+    if (!isSecret(item) || (await needsOtherKeys(item))) resealed.push(item)
+  }
+  const differences: DiffView[] = []
+  const hidden: DiffView[] = []
+  for (const item of [...edits, ...resealed]) {
+    const sealed = await seal(item)
+    differences.push(sealed ?? item)
+    if (sealed !== undefined) hidden.push(item)
+  }
+  for (const item of unchanged) {
+    const isAsked = !keepsApproved || secret.has(item.path) || waiting.isImported(item.path)
+    const sealed = isAsked ? await seal(item) : undefined
+    if (sealed === undefined) continue
+    differences.push(sealed)
+    hidden.push(item)
+  }
   const remarks = [
-    ...hidden.flatMap((item) => hiddenFaultLines(item, below)),
+    ...hidden.flatMap((item) => hiddenFaultLines(item, copy.below)),
     ...hidden.flatMap(wholeSealLines),
   ]
-  return { differences: sealed, again: again.length, remarks }
+  return { differences, again: differences.length - edits.length - resealed.length, remarks }
+}
+
+const none: ReadonlySet<string> = new Set()
+
+function unchangedValues({ settings, entries, divergences }: FileComparison): readonly DiffView[] {
+  const agreeing = new Set(settings.map(({ path }) => path))
+  for (const { item } of divergences) agreeing.delete(item.path)
+  return entries.flatMap(({ path, content, modRevision }): readonly DiffView[] => {
+    if (!agreeing.has(path) || content.kind === 'sealed') return []
+    return [{ path, modRevision, before: content, after: { kind: 'value', value: content.value } }]
+  })
 }
 
 /** The nodes cannot look into a sealed mapping, so only its author can be told what `exec` would refuse in it. */
-function hiddenFaultLines({ path, after }: DiffView, below: string): readonly string[] {
+export function hiddenFaultLines({ path, after }: DiffView, below: string): readonly string[] {
   if (after?.kind !== 'value' || typeof after.value !== 'object') return []
   const reading = { from: below, as: 'environment' } as const
   const fault = findUndeliverable(reading, new Map([[path, after.value]]))
@@ -95,27 +145,8 @@ function wholeSealLines({ path, after }: DiffView): readonly string[] {
   ]
 }
 
-/** Nobody here can open a sealed value, but its length is visible. Another length proves that the file differs. */
-export function editedSecretLines(sealed: readonly DiffView[]): readonly string[] {
-  return sealed.flatMap(({ path, before, after }) => {
-    if (before?.kind !== 'sealed' || after?.kind !== 'value') return []
-    const bytes = sealedBytes(before.ciphertext)
-    if (bytes === undefined || bytes === Buffer.byteLength(secretText(after.value))) return []
-    return `warning: the file has another value than the sealed one, which stays. To replace it, import with --secret ${path}`
-  })
-}
-
-/** After the header of an age file come a nonce and, for up to 64 KiB, one tag. Each has 16 bytes. */
-function sealedBytes(ciphertext: string): number | undefined {
-  const file = Buffer.from(ciphertext, 'base64').toString('latin1')
-  const header = /^age-encryption[^]*?\n--- \S+\n/.exec(file)?.[0]
-  return header === undefined ? undefined : file.length - header.length - 32
-}
-
-const secretText = (value: Json): string =>
-  typeof value === 'string' ? value : canonicalText(value)
-
 async function sealedContent(
+  secrets: KnownSecrets,
   path: string,
   value: Setting['value'],
   sealFor: readonly SealTarget[],
@@ -126,5 +157,5 @@ async function sealedContent(
       'Leave out --levels, so that each key becomes its own path.',
     )
   }
-  return { kind: 'sealed', ...(await sealJson(path, value, sealFor)) }
+  return { kind: 'sealed', ...(await secrets.seal(path, value, sealFor)) }
 }

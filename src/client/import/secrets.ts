@@ -15,6 +15,7 @@ import { findSecurityFaults } from '../../risk/rules.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import type { DiffView } from '../../queries/index.js'
 import { editNeighbours, type Neighbour, type ShownDiff } from '../review/index.js'
+import { listOfPart } from '../../formats/index.js'
 
 /**
  * Returns the paths whose new value contains a secret. `reports` are the nodes' risk reports, which know more formats.
@@ -65,6 +66,20 @@ export function maskSecrets(
     notSecret.has(item.path) ? (diff[at] ?? item) : item,
   )
   return editNeighbours(shown, (neighbours) => neighbours.map(maskNeighbour))
+}
+
+/** Hides the file's values that an import would seal, however they look. */
+export function maskSealed(
+  diff: readonly DiffView[],
+  secrets: ReadonlySet<string>,
+): readonly DiffView[] {
+  const after = { kind: 'value', value: '(new secret)' } as const
+  return diff.map((item) => {
+    const { path, before } = item
+    const isSecret =
+      before?.kind === 'sealed' || secrets.has(path) || listOfPart(path) !== undefined
+    return isSecret && item.after !== undefined ? { ...item, after } : item
+  })
 }
 
 function maskNeighbour(neighbour: Neighbour): Neighbour {

@@ -193,3 +193,4 @@ export {
   undoAdvice,
 } from './next-commands.js'
 export { ongoingIncidentsIn } from './ongoing-incidents.js'
+export { findingsOfMarks, overwriteMarks, writerName } from './overwrite-marks.js'

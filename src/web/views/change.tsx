@@ -5,6 +5,7 @@ import {
   contentMove,
   escapeLine,
   findingsOfChecks,
+  findingsOfMarks,
   shownReport,
   signedRating,
 } from '../../client/review/index.js'
@@ -193,8 +194,12 @@ function Values({ shown }: { readonly shown: OpenedChange }) {
   const { change, opened, diff, moved, report } = shown
   const { missing } = opened
   const findings = useMemo(
-    () => [...(report?.findings ?? []), ...findingsOfChecks(change)],
-    [report, change],
+    () => [
+      ...(report?.findings ?? []),
+      ...findingsOfChecks(change),
+      ...findingsOfMarks(opened.rationale),
+    ],
+    [report, change, opened],
   )
   const mayComment = useMayComment(change)
   return (

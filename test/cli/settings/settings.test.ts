@@ -5,7 +5,6 @@ import path from 'node:path'
 import t from 'tap'
 import { mayHold, type LeftOut } from '../../../src/client/import/read-folder.js'
 import { readSettings } from '../../../src/client/import/read-settings.js'
-import { sealSecrets } from '../../../src/client/import/seal-secrets.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { generateIdentity, openSealed } from '../../../src/client/index.js'
 import { loneMachine } from '../lone-machine.js'
@@ -345,7 +344,7 @@ await t.test('secrets are noticed, masked, and sealed on request', async (t) => 
     }
   }
   t.match((await cli(`${line} --seal-secrets shop`)).json.result, { changes: [], same: 2 })
-  t.equal((await cli('drift keys.json --below /prod/keys')).exit, 0)
+  t.equal((await cli('drift keys.json --below /prod/keys --as alice')).exit, 0)
   await writeFile(at('keys.json'), '{"PORT": 80}')
   const pruned = await cli(`${line} --prune --dry-run`)
   t.match(pruned.json.result, { differences: [{ path: '/prod/keys/PASSWORD_FILE' }] })
@@ -430,13 +429,17 @@ await t.test('a remark never repeats a secret', async (t) => {
   t.match(imported?.stdout, /MAX_TOKEN=4096/)
 })
 
-await t.test('sealed values that wait are named, since nobody can compare them', async (t) => {
+await t.test('a secret that waits is named, and replaced when it is edited', async (t) => {
   await writeFile(at('rotated.env'), 'DB_PASSWORD=first-of-them')
   const line = ' --seal-secrets shop'
   t.match(await importAs('alice', 'rotated.env', line), { changes: { length: 1 } })
-  await writeFile(at('rotated.env'), 'DB_PASSWORD=second-of-them')
   const ran = await cli(`import rotated.env --below /prod/rotated --as alice --yes${line}`)
   t.match(ran.json.result, { waiting: 1, sealedWaiting: ['/prod/rotated/DB_PASSWORD'] })
+  await writeFile(at('rotated.env'), 'DB_PASSWORD=third-of-them')
+  t.match(await importAs('alice', 'rotated.env', line), {
+    changes: { length: 1 },
+    overtaken: { length: 1 },
+  })
 })
 
 await t.test(
@@ -530,10 +533,13 @@ await t.test('--secret seals what was missed, and again what was edited', async 
   t.match(preview, 'users is a list with a secret')
   t.notMatch(preview, /\b04711\b/)
   t.same(await sealedPaths(), ['HASH_SALT', 'code', 'users'])
-  t.notMatch(await said(line), 'another value')
+  t.match(await said(line), 'nothing to propose')
   await write('0471112')
-  for (const command of [line, 'drift door.yaml --below /prod/door'])
-    t.match(await said(command), /another value .*--secret \/prod\/door\/door\/code/)
+  for (const command of [`${line} --dry-run`, 'drift door.yaml --below /prod/door']) {
+    const text = await said(command)
+    t.match(text, /\bcode\b/)
+    t.notMatch(text, /\b0471112\b/)
+  }
   t.same(await sealedPaths(), ['code'])
 })
 
@@ -544,11 +550,11 @@ await t.test('what was approved as no secret is sealed only on request', async (
   )
   t.same(json.result['secrets'], [])
   await approve((json.result['changes'] as { changeId: string }[])[0]?.changeId)
-  const settings = await readSettings(at('maps.yaml'), { below: '/prod/open/', levels: 32 })
-  const { value: entries } = await client.list('/prod/open/')
-  const sealFor = async () => [{ name: 'shop', recipient: (await generateIdentity()).recipient }]
-  t.match(await sealSecrets([], settings, entries, { sealFor, keepsApproved: true }), { again: 0 })
-  t.match(await sealSecrets([], settings, entries, { sealFor }), { again: 1 })
+  const again = 'import maps.yaml --below /prod/open --as alice --dry-run'
+  t.same((await cli(again)).json.result['differences'], [])
+  t.match((await cli(`${again} --seal-secrets shop`)).json.result, {
+    differences: [{ path: '/prod/open/maps/api_key', after: { kind: 'sealed' } }],
+  })
 })
 
 await t.test('a marked text stays readable while its new lines hold no secret', async (t) => {

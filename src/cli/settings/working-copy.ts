@@ -1,0 +1,44 @@
+/** Opens what this machine knows about a copy of the files: its base, and the secrets in it. */
+import { realpath } from 'node:fs/promises'
+import { ignoreFailure } from '../../base/failures.js'
+import {
+  deriveTagKey,
+  KnownSecrets,
+  LocalState,
+  type WorkingCopy,
+} from '../../client/import/index.js'
+import { ciRunOf } from '../deployments/ci-run.js'
+import { readIdentities } from '../sealing/identities.js'
+import type { Session } from '../session.js'
+import { importsFolderOf } from '../state-folder.js'
+import { escapeLine } from '../terminal-text.js'
+import { placingOf, type PlacingOptions } from './placing-options.js'
+
+export async function openCopy(
+  session: Session,
+  place: string,
+  options: PlacingOptions,
+): Promise<WorkingCopy> {
+  const { environment, output, resolve } = session
+  const { clusterId } = await session.cluster()
+  let isWarned = false
+  const state = await LocalState.open(await importsFolderOf(session), (why) => {
+    if (isWarned) return
+    isWarned = true
+    output.warn(
+      `the next import cannot tell your edits from the cluster's changes. Set XDG_STATE_HOME to a folder that you can write. (${escapeLine(why)})`,
+    )
+  })
+  const files = options.identity?.map((file) => readIdentities(session, file))
+  const secrets = new KnownSecrets(state, {
+    identity: files && (await Promise.all(files)).join('\n'),
+    async tagKey() {
+      const own = await session.signer().catch(ignoreFailure)
+      return own && deriveTagKey(own.signer, clusterId)
+    },
+  })
+  // A job's folder holds any branch in turn, and the next job may run on another machine.
+  const hasBase = place !== '-' && ciRunOf(environment.variables).started === undefined
+  const real = hasBase ? await realpath(resolve(place)).catch(() => undefined) : undefined
+  return { below: placingOf(options).below, place: real, state, secrets }
+}

@@ -1,0 +1,152 @@
+/** Compares files with the cluster, three ways. `import`, `drift` and `pull` all start here. */
+import { isSealedJson } from '../../approval/index.js'
+import type { DiffView, EntryView, HistoryView } from '../../queries/index.js'
+import type { CountersignClient } from '../index.js'
+import { contentLine } from '../review/index.js'
+import { writtenBy } from './change-ids.js'
+import { FileBase, readPrinted, type ChangedIn } from './file-base.js'
+import type { KnownSecrets } from './known-secrets.js'
+import { LocalState } from './local-state.js'
+import { compareSettings, plainOf, readActive, type Setting } from './read-settings.js'
+import { shapeSettings } from './shape-settings.js'
+import { closedJson, closedText, listOfPart } from '../../formats/index.js'
+import type { Json } from '../../signing/index.js'
+
+export interface WorkingCopy {
+  readonly below: string
+  /** The real path of the file or folder. Without one, no base is kept. */
+  readonly place: string | undefined
+  readonly state: LocalState
+  readonly secrets: KnownSecrets
+}
+
+/** A path at which the files and the cluster differ, or may differ. */
+export interface Divergence {
+  /** `after` is the file's value. It is not sealed yet, and must not be shown if it is a secret. */
+  readonly item: DiffView
+  readonly changedIn: ChangedIn
+  /** True for a secret that may or may not be the sealed one. */
+  readonly isUncertain: boolean
+}
+
+export interface FileComparison {
+  readonly settings: readonly Setting[]
+  readonly entries: readonly EntryView[]
+  readonly revision: number
+  readonly divergences: readonly Divergence[]
+  /** The number of plain values that agree. */
+  readonly same: number
+  /** The secrets that agree. */
+  readonly sameSecrets: readonly DiffView[]
+  /** Sealed values that are in no file. They are no difference, because many teams keep secrets out of their files. */
+  readonly otherSecrets: readonly string[]
+  /** Warnings about values whose type is ambiguous. */
+  readonly remarks: readonly string[]
+  /** It has taken in what agrees now, and is not saved yet. */
+  readonly base: FileBase
+}
+
+export async function compareFiles(
+  client: CountersignClient,
+  { below, place, state, secrets }: WorkingCopy,
+  read: readonly Setting[],
+): Promise<FileComparison> {
+  const { entries, revision } = await readActive(client, below, read)
+  const active = new Map(entries.map(({ path, content }) => [path, content]))
+  const kept = place === undefined ? await LocalState.open(undefined) : state
+  const base = await FileBase.read(kept, below, place ?? '')
+  await base.catchUp(client, active, revision)
+  const settings = await shapeFiles(read, entries, base, secrets)
+  const inFiles = new Map(settings.map((setting) => [setting.path, setting]))
+
+  const { differences, same, sealed, remarks } = compareSettings(settings, entries)
+  const differing = differences.map((item) => ({ item, isUncertain: false }))
+  const sameSecrets: DiffView[] = []
+  const otherSecrets: string[] = []
+  for (const item of sealed) {
+    const setting = inFiles.get(item.path)
+    if (setting === undefined) {
+      if (listOfPart(item.path) === undefined) otherSecrets.push(item.path)
+      else differing.push({ item, isUncertain: false })
+      continue
+    }
+    const isSame = !isRetyped(item, setting) && (await hasValue(item.before, item, secrets))
+    if (isSame === true) sameSecrets.push(item)
+    else differing.push({ item, isUncertain: isSame === undefined })
+  }
+
+  const printedAt = await readPrinted(kept, below)
+  const divergences = differing.map(({ item, isUncertain }): Divergence => {
+    const changedIn = base.changedIn(item, inFiles.get(item.path))
+    const wasPrinted = item.before !== undefined && item.modRevision <= printedAt
+    return {
+      item,
+      isUncertain,
+      changedIn: changedIn === 'both' && wasPrinted ? 'unknown' : changedIn,
+    }
+  })
+  const unsettled = new Set([...differing.map(({ item }) => item.path), ...otherSecrets])
+  for (const path of new Set([...inFiles.keys(), ...base.paths])) {
+    if (!unsettled.has(path)) base.settle(path, inFiles.get(path), active.get(path))
+  }
+  return {
+    settings,
+    entries,
+    revision,
+    divergences,
+    same,
+    sameSecrets,
+    otherSecrets,
+    remarks,
+    base,
+  }
+}
+
+/** Saves what the comparison has shown, so that the next one needs neither a key nor an identity for it. */
+export async function saveComparison(
+  { secrets }: WorkingCopy,
+  { base, sameSecrets }: FileComparison,
+): Promise<void> {
+  for (const { before, after } of sameSecrets) {
+    if (before?.kind === 'sealed') await secrets.remember(before, plainOf(after) ?? null)
+  }
+  await base.save()
+}
+
+/** Says whether `content` is the file's value, or undefined if that cannot be known. */
+export async function hasValue(
+  content: HistoryView['content'] | undefined,
+  item: DiffView,
+  secrets: KnownSecrets,
+): Promise<boolean | undefined> {
+  if (content?.kind !== 'sealed')
+    return contentLine(content ?? { kind: 'deleted' }) === writtenBy(item)
+  const value = plainOf(item.after)
+  return value !== undefined && secrets.holds(item.path, content, value)
+}
+
+/** Quotes around a sealed number leave its text as it is. */
+function isRetyped({ before }: DiffView, { isTyped, value }: Setting): boolean {
+  const isJson = before?.kind === 'sealed' && isSealedJson(before.ciphertext)
+  return isJson && isTyped && typeof value === 'string'
+}
+
+/** A file is also read against what the cluster has deleted since the base. Otherwise such a setting could look new. */
+async function shapeFiles(
+  read: readonly Setting[],
+  entries: readonly EntryView[],
+  base: FileBase,
+  secrets: KnownSecrets,
+): Promise<readonly Setting[]> {
+  const active = new Set(entries.map(({ path }) => path))
+  const deleted = base.shapes.flatMap(({ path, isStructured }) => {
+    const content = { kind: 'value', value: isStructured ? closedJson : closedText } as const
+    return active.has(path) ? [] : { path, content }
+  })
+  const opened = new Map<string, Json>()
+  for (const { path, content } of entries) {
+    const value = content.kind === 'sealed' ? await secrets.open(path, content) : undefined
+    if (value !== undefined) opened.set(path, value)
+  }
+  return shapeSettings(read, [...entries, ...deleted], { opened })
+}

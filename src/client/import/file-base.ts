@@ -1,0 +1,224 @@
+/**
+ * The base of a three-way comparison: what a copy of the files and the cluster had at each path when they last agreed
+ * on it. A proposed value joins the base only when its change takes effect, so that a rejected edit stays an edit.
+ */
+import { isLayoutPath, isOpen } from '../../approval/index.js'
+import { ignoring } from '../../base/failures.js'
+import type { DiffView } from '../../queries/index.js'
+import { canonicalText } from '../../signing/index.js'
+import type { EntryContent } from '../../state-machine/index.js'
+import type { CountersignClient } from '../index.js'
+import { exactLine } from '../review/index.js'
+import type { LocalState } from './local-state.js'
+import type { Setting } from './read-settings.js'
+import { Plain, type RawValue } from '../../formats/index.js'
+
+export type ChangedIn = 'file' | 'cluster' | 'both' | 'unknown'
+
+/** The fingerprints of a path's two values. That of a missing value is empty. */
+interface Pair {
+  readonly file: string
+  readonly cluster: string
+  /** Of the file's value without its types, which a file such as `.env` takes from the cluster. */
+  readonly text: string
+  readonly isStructured?: boolean
+}
+
+/** The paths in the order of the files, each with the fingerprint of how it is written. */
+type Form = readonly (readonly [path: string, written: string])[]
+
+interface Proposal {
+  readonly changeId: string
+  readonly pairs: Readonly<Record<string, Pair>>
+  /** Set if the change writes a layout. */
+  readonly form?: Form
+}
+
+interface BaseRecord {
+  /** Null where the two have differed from the start. A path that is not listed was in neither. */
+  readonly pairs: Readonly<Record<string, Pair | null>>
+  readonly form?: Form | undefined
+  readonly proposals: readonly Proposal[]
+  readonly secrets: readonly string[]
+}
+
+/** No value has this fingerprint, so the file counts as edited. */
+const edited = 'edited'
+
+export class FileBase {
+  /** Paths at which the files have had a secret. They stay secret, also if their change is rejected or rolled back. */
+  readonly secrets: Set<string>
+  readonly #state: LocalState
+  readonly #name: readonly string[]
+  readonly #isNew: boolean
+  readonly #pairs: Map<string, Pair | null>
+  #form: Form | undefined
+  #proposals: readonly Proposal[]
+
+  private constructor(state: LocalState, name: readonly string[], record?: BaseRecord) {
+    this.#state = state
+    this.#name = name
+    this.#isNew = record === undefined
+    this.#pairs = new Map(Object.entries(record?.pairs ?? {}))
+    this.#form = record?.form
+    this.#proposals = record?.proposals ?? []
+    this.secrets = new Set(record?.secrets)
+  }
+
+  /** `copy` is the real path of the file or folder. */
+  static async read(state: LocalState, below: string, copy: string): Promise<FileBase> {
+    const name = ['base', below, copy]
+    return new FileBase(state, name, (await state.read(name)) as BaseRecord | undefined)
+  }
+
+  /** Takes in the proposals that had taken effect when `active` was read, at `revision`. */
+  async catchUp(
+    client: Pick<CountersignClient, 'getChange'>,
+    active: ReadonlyMap<string, EntryContent>,
+    revision: number,
+  ): Promise<void> {
+    const waiting: Proposal[] = []
+    for (const proposal of this.#proposals) {
+      const read = await client
+        .getChange(proposal.changeId)
+        .catch(ignoring('UNKNOWN_CHANGE'))
+        .catch(ignoring('TOKEN_NEEDED'))
+        .catch(ignoring('NOT_A_READER'))
+      const activatedAt = read?.value.activation?.index
+      const hasActivated = activatedAt !== undefined && activatedAt <= revision
+      const written = new Set(hasActivated ? read?.value.paths : [])
+      for (const [path, pair] of Object.entries(proposal.pairs)) {
+        // Another change may have brought the same value, as after `propose --like`.
+        if (written.has(path) || pair.cluster === this.#ofContent(path, active.get(path)))
+          this.#set(path, pair)
+      }
+      if (hasActivated) this.#form = proposal.form ?? this.#form
+      else if (read && (isOpen(read.value) || activatedAt !== undefined)) waiting.push(proposal)
+    }
+    this.#proposals = waiting
+  }
+
+  /** Says who has changed a path at which the two differ. */
+  changedIn({ path, before }: DiffView, setting: Setting | undefined): ChangedIn {
+    if (this.#isNew && !this.#pairs.has(path)) this.#pairs.set(path, null)
+    const pair = this.#pairs.get(path)
+    if (pair === null) return 'unknown'
+    const { file = '', cluster = '', text = '' } = pair ?? {}
+    const now = this.#pairOf(path, setting, before)
+    if (cluster === now.cluster) return file === now.file ? 'cluster' : 'file'
+    return file === now.file || text === now.text ? 'cluster' : 'both'
+  }
+
+  get paths(): readonly string[] {
+    return [...this.#pairs.keys()]
+  }
+
+  /** The paths that both had, and whether the value was a list or a mapping. */
+  get shapes(): readonly { readonly path: string; readonly isStructured: boolean }[] {
+    return [...this.#pairs].flatMap(([path, pair]) =>
+      pair === null || pair.file === '' || pair.cluster === ''
+        ? []
+        : { path, isStructured: pair.isStructured === true },
+    )
+  }
+
+  /** Notes that the file has no edit to propose at this path. */
+  settle(path: string, setting: Setting | undefined, active: EntryContent | undefined): void {
+    this.#set(path, this.#pairOf(path, setting, active))
+    if (active?.kind === 'sealed') this.secrets.add(path)
+    else if (active !== undefined) this.secrets.delete(path)
+  }
+
+  /** Notes that the author knows the cluster's value, and wants the file's in its place. */
+  overrule({ path, before }: DiffView): void {
+    this.#set(path, { file: edited, text: edited, cluster: this.#ofContent(path, before) })
+  }
+
+  propose(changeId: string, writes: readonly DiffView[], settings: readonly Setting[]): void {
+    const inFiles = new Map(settings.map((setting) => [setting.path, setting]))
+    const values = writes.filter(({ path }) => !isLayoutPath(path))
+    const pairs: Record<string, Pair> = {}
+    for (const { path, after } of values) {
+      pairs[path] = this.#pairOf(path, inFiles.get(path), after)
+      if (after?.kind === 'sealed') this.secrets.add(path)
+      else this.secrets.delete(path)
+    }
+    const form = values.length < writes.length && { form: this.#formOf(settings) }
+    const others = this.#proposals.filter((other) => other.changeId !== changeId)
+    this.#proposals = [...others, { changeId, pairs, ...form }]
+  }
+
+  /** Returns the earlier order of the paths, and those that are still written as they were. */
+  compareForm(
+    settings: readonly Setting[],
+  ): { readonly order: readonly string[]; readonly unedited: ReadonlySet<string> } | undefined {
+    if (this.#form === undefined) return undefined
+    const before = new Map(this.#form)
+    const same = this.#formOf(settings).filter(([path, written]) => before.get(path) === written)
+    return { order: [...before.keys()], unedited: new Set(same.map(([path]) => path)) }
+  }
+
+  /** Notes that the order and spelling of these settings are no edit. */
+  settleForm(settings: readonly Setting[]): void {
+    this.#form = this.#formOf(settings)
+  }
+
+  async save(): Promise<void> {
+    await this.#state.write(this.#name, {
+      pairs: Object.fromEntries(this.#pairs),
+      form: this.#form,
+      proposals: this.#proposals,
+      secrets: [...this.secrets],
+    } satisfies BaseRecord)
+  }
+
+  #set(path: string, pair: Pair): void {
+    if (pair.file === '' && pair.cluster === '') this.#pairs.delete(path)
+    else this.#pairs.set(path, pair)
+  }
+
+  #pairOf(path: string, setting: Setting | undefined, content: EntryContent | undefined): Pair {
+    const cluster = this.#ofContent(path, content)
+    if (setting === undefined) return { file: '', text: '', cluster }
+    const { value, written } = setting
+    return {
+      file: this.#state.fingerprint(path, canonicalText(value)),
+      text: this.#state.fingerprint(path, untypedText(written)),
+      cluster,
+      isStructured: typeof value === 'object' && Object.keys(value ?? {}).length > 0,
+    }
+  }
+
+  #ofContent(path: string, content: EntryContent | undefined): string {
+    return content ? this.#state.fingerprint(path, exactLine(content)) : ''
+  }
+
+  #formOf(settings: readonly Setting[]): Form {
+    return settings.map(({ path, written, spellings }) => {
+      const text = JSON.stringify([written, spellings], (_, item: unknown) =>
+        item instanceof Map ? { map: [...item] } : item,
+      )
+      return [path, this.#state.fingerprint(path, text)]
+    })
+  }
+}
+
+function untypedText(written: RawValue): string {
+  return JSON.stringify(written, (_, item: unknown) => {
+    if (item instanceof Plain) return item.text
+    return item instanceof Map ? { map: [...item] } : item
+  })
+}
+
+/** `get --format` cannot know which file its output replaces. Any copy may then be based on this revision. */
+export async function notePrinted(
+  state: LocalState,
+  below: string,
+  revision: number,
+): Promise<void> {
+  await state.write(['printed', below], revision)
+}
+
+export async function readPrinted(state: LocalState, below: string): Promise<number> {
+  return Number((await state.read(['printed', below])) ?? 0)
+}

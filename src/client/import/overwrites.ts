@@ -1,0 +1,35 @@
+/** Finds the lines of an import that undo or replace a change which the files may not know of. */
+import type { HistoryView } from '../../queries/index.js'
+import type { FileComparison } from './compare-files.js'
+import type { Traced } from './trace-writes.js'
+
+export interface Overwrite {
+  readonly path: string
+  readonly write: HistoryView
+  /** True if the file has a value from before that write. */
+  readonly undoes: boolean
+}
+
+/** `isOwn` recognises a write by an earlier import of these files. */
+export function findOverwrites(
+  proposed: readonly Traced[],
+  { settings, entries, divergences }: FileComparison,
+  isOwn: (write: HistoryView) => boolean,
+): readonly Overwrite[] {
+  const agreeing = new Set(settings.map(({ path }) => path))
+  for (const { item } of divergences) agreeing.delete(item.path)
+  const known = new Set(
+    entries.flatMap(({ path, changeId }) => (agreeing.has(path) ? changeId : [])),
+  )
+  return proposed.flatMap(({ item: { path, after }, changedIn, writes, isEarlier }) => {
+    const [write] = writes
+    if (write === undefined) return []
+    const undoes = after === undefined || isEarlier
+    const isFirstValue = writes.length === 1 && known.has(write.changeId)
+    // An older version of the file, as from another branch, looks like an edit.
+    if (changedIn === 'file')
+      return undoes && !isOwn(write) && !isFirstValue ? { path, write, undoes } : []
+    const isKnown = undoes ? isFirstValue && isOwn(write) : isFirstValue || isOwn(write)
+    return changedIn === 'unknown' && isKnown ? [] : { path, write, undoes }
+  })
+}

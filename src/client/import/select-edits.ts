@@ -1,0 +1,154 @@
+/** Selects the differences that an import proposes: those that its author has made. */
+import { listOfPart } from '../../formats/index.js'
+import type { DiffView, HistoryView } from '../../queries/index.js'
+import type { CountersignClient } from '../index.js'
+import { isOfSource, type ImportOrigin } from './change-ids.js'
+import { chooseSides, type Choosing, type Side } from './choose-sides.js'
+import type { FileComparison, WorkingCopy } from './compare-files.js'
+import { findOverwrites, type Overwrite } from './overwrites.js'
+import { reshapedPaths, writesLayouts, type OrderChoice } from './plan-layouts.js'
+import { mayHold, type LeftOut } from './read-folder.js'
+import { plainOf } from './read-settings.js'
+import { rolledBackAmong, type RolledBack } from './rolled-back.js'
+import type { Sealing } from './seal-secrets.js'
+import { standsForSecret } from './secrets.js'
+import { traceWrites, type Traced } from './trace-writes.js'
+
+export interface Selecting extends Pick<Sealing, 'secret' | 'notSecret'> {
+  readonly copy: WorkingCopy
+  readonly choosing: Choosing
+  readonly leftOut: readonly LeftOut[]
+  readonly origin: ImportOrigin
+  readonly author: { readonly person: string }
+  readonly prune: boolean
+  readonly order: OrderChoice
+  /** The ids of rolled-back changes whose values are wanted again, or their first digits. */
+  readonly retry: readonly string[]
+  /** A pull request's change holds all differences, whatever other changes wait. */
+  readonly isOfPullRequest?: true
+}
+
+export interface Selection {
+  /** Secrets in them are not sealed yet. */
+  readonly edits: readonly DiffView[]
+  /** The differences at which the cluster's value stays. */
+  readonly staying: readonly Traced[]
+  readonly overwrites: readonly Overwrite[]
+  readonly rolledBack: readonly RolledBack[]
+  /** Paths that are not pruned, because a skipped file may set them. */
+  readonly kept: readonly string[]
+  readonly remarks: readonly string[]
+}
+
+export async function selectEdits(
+  client: CountersignClient,
+  request: Selecting,
+  comparison: FileComparison,
+): Promise<Selection> {
+  const { copy, origin, author, choosing, retry } = request
+  for (const path of request.secret ?? []) comparison.base.secrets.add(path)
+  const { isDeleted, kept, remarks } = planDeletions(request, comparison)
+  const traced = await traceWrites(
+    client,
+    copy,
+    comparison.divergences.filter(({ item }) => item.after !== undefined || isDeleted(item.path)),
+  )
+  const repeated = await rolledBackAmong(
+    client,
+    copy,
+    traced.map(({ item }) => item),
+  )
+  const retried = new Set(
+    repeated.flatMap(({ change, paths }) =>
+      retry.some((id) => change.changeId.startsWith(id)) ? paths : [],
+    ),
+  )
+  const isOwn = (write: HistoryView | undefined): boolean =>
+    write?.author === author.person &&
+    (request.isOfPullRequest === true || isOfSource(write.changeId, origin))
+
+  const choices = await chooseSides(comparison, traced, choosing, (one) =>
+    retried.has(one.item.path) ? 'file' : usualSide(one, request, isOwn(one.writes[0])),
+  )
+  const proposed = choices.filter(({ side }) => side === 'file')
+  // An import that would do nothing but repeat a rolled-back value must not end as if the value were active.
+  const meant = proposed.length > 0 ? proposed : choices.filter(({ isDecided }) => !isDecided)
+  const paths = new Set(meant.map(({ item }) => item.path))
+  return {
+    edits: proposed.map(({ item }) => item),
+    staying: choices.filter(({ side }) => side === 'cluster'),
+    overwrites: findOverwrites(proposed, comparison, isOwn),
+    rolledBack: repeated
+      .map((one) => ({ ...one, paths: one.paths.filter((path) => paths.has(path)) }))
+      .filter((one) => one.paths.length > 0),
+    kept,
+    remarks: [
+      ...namingLines(
+        'warning: sealed again, because it cannot be compared with the sealed value here',
+        proposed.flatMap(({ item, isUncertain, isDecided }) =>
+          isUncertain && !isDecided && request.notSecret?.has(item.path) !== true ? item.path : [],
+        ),
+      ),
+      ...remarks,
+    ],
+  }
+}
+
+/** Returns undefined if the author must be asked. `isOwn` is true if an import of these files made the last write. */
+function usualSide(
+  { item: { path, before, after }, changedIn }: Traced,
+  { secret, notSecret }: Selecting,
+  isOwn: boolean,
+): Side | undefined {
+  if (changedIn === 'cluster') return 'cluster'
+  const replacesSecret = before?.kind === 'sealed' && after !== undefined
+  if (replacesSecret && secret?.has(path) === true) return 'file'
+  if (changedIn === 'both') return undefined
+  if (!replacesSecret || notSecret?.has(path) === true) return 'file'
+  // Approvers cannot see what replaces a secret, so a mark would not be enough.
+  const isMeant = (changedIn === 'file' || isOwn) && !standsForSecret(plainOf(after) ?? null)
+  return isMeant ? 'file' : undefined
+}
+
+/** Says which of the active paths that are in no file this import may delete. */
+function planDeletions(
+  { leftOut, prune, order }: Selecting,
+  { settings, entries, divergences, otherSecrets }: FileComparison,
+): Pick<Selection, 'kept' | 'remarks'> & { readonly isDeleted: (path: string) => boolean } {
+  const inFiles = new Set(settings.map(({ path }) => path))
+  const isUnread = (path: string): boolean => leftOut.some((each) => mayHold(each, path))
+  const gone = divergences
+    .map(({ item }) => item)
+    .filter(({ path, after }) => after === undefined && listOfPart(path) === undefined)
+  const reshaped = reshapedPaths(
+    settings,
+    gone.filter(({ path }) => !isUnread(path)),
+  )
+  const replaces = prune || writesLayouts(order, entries)
+  const isDeleted = (path: string): boolean => {
+    const list = listOfPart(path)
+    if (list !== undefined) return inFiles.has(list) || isDeleted(list)
+    return (prune && !isUnread(path)) || (replaces && reshaped.has(path))
+  }
+  const paths = gone.map(({ path }) => path)
+  return {
+    isDeleted,
+    kept: prune ? paths.filter(isUnread) : [],
+    remarks: [
+      ...(replaces ? [] : [...reshaped]).map(
+        (path) =>
+          `${path} stays, so one path will be both a value and a folder. --prune deletes it.`,
+      ),
+      ...namingLines(
+        'in no file, and kept without --prune',
+        prune ? [] : paths.filter((path) => !reshaped.has(path)),
+      ),
+      ...namingLines('sealed and in no file, so kept until `propose --delete`', otherSecrets),
+    ],
+  }
+}
+
+function namingLines(text: string, [first, ...others]: readonly string[]): readonly string[] {
+  if (first === undefined) return []
+  return [`${text}: ${first}${others.length === 0 ? '' : ` and ${others.length} more`}`]
+}

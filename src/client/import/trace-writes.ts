@@ -1,0 +1,44 @@
+/** Reads who has written the paths that differ, and whether the cluster once had the file's value. */
+import { mapInGroups } from '../../base/map-in-groups.js'
+import type { HistoryView } from '../../queries/index.js'
+import type { CountersignClient } from '../index.js'
+import { hasValue, type Divergence, type WorkingCopy } from './compare-files.js'
+
+export interface Traced extends Divergence {
+  /** The latest writes of the path, newest first. */
+  readonly writes: readonly HistoryView[]
+  /** True if one of the earlier writes had the file's value. */
+  readonly isEarlier: boolean
+}
+
+/** An older value than these is not recognised, so its line counts as a new value. */
+const writesMax = 50
+const changesMax = 200
+
+export async function traceWrites(
+  client: CountersignClient,
+  { below, secrets }: WorkingCopy,
+  divergences: readonly Divergence[],
+): Promise<readonly Traced[]> {
+  const hasNew = divergences.some(({ item }) => item.before === undefined)
+  const written = hasNew ? await readWrittenPaths(client, below) : undefined
+  return mapInGroups(divergences, async (divergence) => {
+    const { item } = divergence
+    const isUnwritten = item.before === undefined && written?.has(item.path) === false
+    const writes = isUnwritten ? [] : (await client.history(item.path, { limit: writesMax })).value
+    let isEarlier = false
+    for (const { content } of writes.slice(1))
+      isEarlier ||= (await hasValue(content, item, secrets)) === true
+    return { ...divergence, writes, isEarlier }
+  })
+}
+
+/** Spares a first import a read for each of its paths. Returns undefined if the prefix has a long history. */
+async function readWrittenPaths(
+  client: CountersignClient,
+  prefix: string,
+): Promise<ReadonlySet<string> | undefined> {
+  const query = { prefix, states: ['ACTIVE', 'ROLLED_BACK'], limit: changesMax } as const
+  const { value: changes } = await client.listChanges(query)
+  return changes.length < changesMax ? new Set(changes.flatMap(({ paths }) => paths)) : undefined
+}
