@@ -2,7 +2,7 @@
  * The web page of a node. It runs the same `client`, `review` and `receipt` code as the command line, so a terminal
  * and a browser cannot show different things. Preact, because React is ten times the code for what is used here.
  */
-import { render } from 'preact'
+import { options, render } from 'preact'
 import { watchLog } from './audit-log/watched-log.js'
 import { findExamplePeople } from './example/example-people.js'
 import { readWith } from './http.js'
@@ -87,18 +87,28 @@ function View({ route }: { readonly route: Route }) {
   }
 }
 
+/** A browser whose storage does not answer for this long shows the page without the stored key. */
+const storagePatienceMs = 5000
+
+// Preact would run effects after the next paint, and a key press or a new address before then would find no listener.
+options.requestAnimationFrame = (runEffects) => queueMicrotask(runEffects)
 // Receipts and documents link to `/verify`.
 if (location.pathname.endsWith('/verify')) history.replaceState(null, '', './#/verify')
+const recalled = recallSigner().catch(() => undefined)
 // In this order, a person of the example whom this tab acts as replaces the stored key, and not the reverse.
-void recallSigner()
-  .catch(() => undefined)
-  .then(findExamplePeople)
+void recalled.then(findExamplePeople)
 readWith(readToken)
 trackScrollPositions()
 listen()
 watchLog()
-document.body.replaceChildren()
-render(<Page />, document.body)
+// A view that began without the stored key would read anonymously, and offer to create a key in its place.
+void Promise.race([
+  recalled,
+  new Promise((resolve) => setTimeout(resolve, storagePatienceMs)),
+]).then(() => {
+  document.body.replaceChildren()
+  render(<Page />, document.body)
+})
 
 function Unknown({ path }: { readonly path: string }) {
   return (

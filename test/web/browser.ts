@@ -83,7 +83,7 @@ export async function visit(
   const page = await browser.newPage()
   t.teardown(() => page.close())
   // This limit only ends a wait that hangs. Playwright's 30 s are too few on a busy machine.
-  page.setDefaultTimeout(120_000)
+  page.context().setDefaultTimeout(120_000)
   const complaints: string[] = []
   page.on('console', (message) => {
     // "No receipt yet" is a normal answer, although the browser logs it as an error.

@@ -286,8 +286,6 @@ await t.test('news does not cancel a slow answer, and is asked for after it', as
   })
   await page.goto(`${status.url}/#/incidents`)
   await page.locator('[data-connection="live"]').waitFor()
-  // Effects run after the paint.
-  await page.evaluate('new Promise((done) => requestAnimationFrame(() => setTimeout(done)))')
   const [slow] = await first
   const second = page.waitForRequest((request) => isList(new URL(request.url())))
   await Promise.all([second, slow.continue()])

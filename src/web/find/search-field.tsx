@@ -1,5 +1,5 @@
 /** The search field above a list. Its text goes into the URL, so that a link and Back show the same list. */
-import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
+import { useEffect, useRef } from 'preact/hooks'
 import { escapeLine } from '../../client/review/index.js'
 import { submitTo } from '../parts/layout.js'
 import { typedLengthMax } from './search.js'
@@ -22,8 +22,7 @@ export function SearchField({
   const input = useRef<HTMLInputElement>(null)
   const written = useRef<string | null>(null)
   const timer = useRef(0)
-  // A layout effect, because `useEffect` would show an empty field for a frame, and overwrite what is typed in it.
-  useLayoutEffect(() => {
+  useEffect(() => {
     // Do not copy our own text back from the URL: the user may have typed more since.
     if (input.current !== null && text !== written.current) input.current.value = text
     written.current = text

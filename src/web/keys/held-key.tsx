@@ -25,8 +25,9 @@ export function HeldKey({ signer }: { readonly signer: Signer }) {
   const known = status.kind === 'registered' ? status : undefined
   const isDue = known?.standing.state === 'pending' || status.kind === 'unreadable'
   const { passkey } = signer
+  const { attempt, failure } = useAttempt()
   const remove = (): void => {
-    if (signer.isMadeHere !== true || confirm(removeQuestion)) void forgetSigner()
+    if (signer.isMadeHere !== true || confirm(removeQuestion)) attempt(forgetSigner)
   }
   return (
     <div class="stack key-held">
@@ -60,6 +61,7 @@ export function HeldKey({ signer }: { readonly signer: Signer }) {
           <Notice tone="warn">{obstacle.text}</Notice>
         )}
         <Acknowledge signer={signer} isDue={isDue} />
+        {failure !== null && <Notice tone="bad">{failure.message}</Notice>}
         <p class="buttons">
           <button type="button" class="danger" onClick={remove}>
             Remove from this browser
@@ -178,6 +180,7 @@ function Register({ signer }: { readonly signer: Signer }) {
 
 /** Needs no passphrase, because the file was encrypted when the key was created. */
 function Export({ signer: { sealedFile = '', ...without } }: { readonly signer: Signer }) {
+  const { attempt, failure } = useAttempt()
   const drop = async (): Promise<void> => {
     if (!confirm(dropQuestion)) return
     await keepSigner(without)
@@ -191,11 +194,12 @@ function Export({ signer: { sealedFile = '', ...without } }: { readonly signer: 
           or give it to the command line with <code>--key</code>. Once it is in a safe place, delete
           the copy here, so that nobody can take it and guess the passphrase.
         </p>
+        {failure !== null && <Notice tone="bad">{failure.message}</Notice>}
         <p class="buttons">
           <button type="button" onClick={() => saveFile(`${without.person}.key.pem`, sealedFile)}>
             Save the key file
           </button>
-          <button type="button" onClick={() => void drop()}>
+          <button type="button" onClick={() => attempt(drop)}>
             Delete the encrypted copy
           </button>
         </p>

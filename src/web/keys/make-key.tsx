@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { messageOf } from '../../base/errors.js'
 import { Field, Notice, Panel, submitTo } from '../parts/layout.js'
 import { makeKey } from './key-files.js'
 import { keepSigner, takeSigner } from './signer.js'
@@ -23,7 +24,7 @@ export function MakeKey({ clusterId }: { readonly clusterId: string }) {
       await keepSigner(signer)
       takeSigner(signer)
     } catch (thrown) {
-      setWhy(`This browser could not create and store an Ed25519 key. ${String(thrown)}`)
+      setWhy(`No Ed25519 key was created. ${messageOf(thrown)}`)
       setMaking(false)
     }
   }

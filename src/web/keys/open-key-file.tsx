@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks'
+import { messageOf } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { fetchJson } from '../http.js'
 import { Field, Notice, Panel, submitTo } from '../parts/layout.js'
@@ -38,7 +39,9 @@ export function OpenKeyFile({ clusterId }: { readonly clusterId: string }) {
         class="stack"
         onSubmit={submitTo((given) => {
           setOpening(true)
-          void open(given).finally(() => setOpening(false))
+          void open(given)
+            .catch((thrown: unknown) => setWhy(messageOf(thrown)))
+            .finally(() => setOpening(false))
         })}
       >
         <p class="quiet">

@@ -1,5 +1,6 @@
 /** The key that this browser signs with. No script can read the private key. */
 import { featureLevelMax } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
 import type { Composed } from '../../client/in-browser.js'
 import type { PreviewAnswer } from '../../server/admin/index.js'
 import { envelopeToJson, pae, previewBytes, toBase64, type Json } from '../../signing/index.js'
@@ -48,20 +49,41 @@ export function takeSigner(signer: Signer): void {
 
 /** Stores the signer in IndexedDB. The key is stored as an object and never becomes text. */
 export async function keepSigner(signer: Signer): Promise<void> {
-  await inStore('readwrite', (store) => store.put(signer, 'signer'))
+  await write('store', (store) => store.put(signer, 'signer'))
 }
 
 export async function recallSigner(): Promise<void> {
-  const found = await inStore<Signer | undefined>('readonly', (store) => store.get('signer'))
+  const found = await storedSigner()
   if (found !== undefined) state.set(found)
 }
 
+/** The key stays on view until it is deleted, so that nobody leaves a computer that still holds it. */
 export async function forgetSigner(): Promise<void> {
-  const isExample = state.get()?.isExample === true
-  state.set(null)
-  // The stored key is then another one, and may be the only copy.
-  if (isExample) await recallSigner()
-  else await inStore('readwrite', (store) => store.delete('signer'))
+  const signer = state.get()
+  const stored = await storedSigner().catch(() => undefined)
+  // Another stored key, as beside a person of the example, may be the only copy.
+  const isStored =
+    stored !== undefined && stored.keyId === signer?.keyId && signer.isExample !== true
+  if (isStored) await write('remove', (store) => store.delete('signer'))
+  state.set(isStored ? null : (stored ?? null))
+}
+
+function storedSigner(): Promise<Signer | undefined> {
+  return inStore('readonly', (store) => store.get('signer'))
+}
+
+async function write(
+  verb: 'store' | 'remove',
+  run: (store: IDBObjectStore) => IDBRequest,
+): Promise<void> {
+  try {
+    await inStore('readwrite', run)
+  } catch (cause) {
+    const advice = 'Check that its disk has room and that this site may store data, then try again.'
+    throw new CountersignError('KEY_FILE', `This browser could not ${verb} the key. ${advice}`, {
+      cause,
+    })
+  }
 }
 
 async function inStore<T>(
@@ -74,10 +96,23 @@ async function inStore<T>(
   }
   const database = (await settled(opening)) as IDBDatabase
   try {
-    return (await settled(run(database.transaction('keys', mode).objectStore('keys')))) as T
+    const transaction = database.transaction('keys', mode, { durability: 'strict' })
+    const request = run(transaction.objectStore('keys'))
+    await committed(transaction)
+    return request.result as T
   } finally {
     database.close()
   }
+}
+
+/** A request that has succeeded is still undone if the disk is full, or if the page is left before the commit. */
+function committed(transaction: IDBTransaction): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    transaction.oncomplete = resolve
+    transaction.onabort = () => {
+      reject(transaction.error ?? new Error('The transaction was aborted.'))
+    }
+  })
 }
 
 function settled(request: IDBRequest): Promise<unknown> {
