@@ -25,6 +25,7 @@ export {
   type RawValue,
   type RawMap,
 } from './settings/raw-value.js'
+export { editSettings } from './settings/edit/edit-settings.js'
 export { makeLayout, type Placed } from './settings/make-layout.js'
 export { treeAsParsed } from './settings/flat-names.js'
 export { closedJson, closedText, readBack } from './settings/read-back.js'

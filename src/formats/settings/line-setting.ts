@@ -1,6 +1,12 @@
 /** What the readers of line-based formats return. */
 import type { Quote } from '../../approval/index.js'
 
+/** A part of a text, from the offset `start` to before `end`. */
+export interface Span {
+  readonly start: number
+  readonly end: number
+}
+
 export interface LineSetting {
   /** The INI section, or empty before the first one. */
   readonly section: string
@@ -12,6 +18,8 @@ export interface LineSetting {
   readonly quote?: Quote
   /** The line number, from 1. */
   readonly line: number
+  /** Where the value is, with its quotes. */
+  readonly span: Span
   /** The comment after the value. Only `.env` has one. */
   readonly comment?: string
   /** The name has no value, as a switch of MySQL has none. */
@@ -35,6 +43,8 @@ export interface ReadLines {
   readonly warnings: readonly OddLine[]
   /** Some programs merge two sections of one name, and for others they are two things, such as two peers. */
   readonly repeatedSections?: readonly OddLine[]
+  /** The line of each section's header in INI. */
+  readonly headers?: ReadonlyMap<string, number>
   /** The sections of INI that have no settings. */
   readonly emptySections?: readonly EmptySection[]
 }

@@ -10,6 +10,9 @@ interface Entry {
   readonly line: number
   readonly content: string
   readonly more: string[]
+  /** The offsets of its first character, and after its last one. */
+  readonly start: number
+  end: number
 }
 
 export function readIni(text: string): ReadLines {
@@ -19,7 +22,7 @@ export function readIni(text: string): ReadLines {
   const repeatedSections: OddLine[] = []
   const headers = new Map<string, number>()
   let section = ''
-  for (const { line, content, more } of entriesIn(text)) {
+  for (const { line, content, more, start, end } of entriesIn(text)) {
     const header = headerIn(content)
     if (header !== undefined) {
       const first = headers.get(header)
@@ -36,7 +39,8 @@ export function readIni(text: string): ReadLines {
       odd.push({ line, why: read })
       continue
     }
-    settings.push({ section, line, ...read })
+    const beforeValue = /^[^=:]*[=:]\s*/.exec(content)?.[0] ?? content
+    settings.push({ section, line, span: { start: start + beforeValue.length, end }, ...read })
     const mayBeSetting = (each: string): boolean =>
       headerIn(each) !== undefined ||
       (!read.text.startsWith('\n') && /^[\w.-]+\s*=(?!=)/.test(each))
@@ -56,7 +60,7 @@ export function readIni(text: string): ReadLines {
       })
     }
   }
-  return { settings, odd, warnings, emptySections, repeatedSections }
+  return { settings, odd, warnings, headers, emptySections, repeatedSections }
 }
 
 const headerIn = (content: string): string | undefined =>
@@ -67,14 +71,21 @@ function entriesIn(text: string): readonly Entry[] {
   const entries: Entry[] = []
   let openIndent = Infinity
   let emptyLines = 0
+  let lineEnd = -1
   for (const [index, given] of text.split('\n').entries()) {
+    lineEnd += given.length + 1
     const content = given.trim()
     if (content === '') emptyLines++
     if (content === '' || /^[#;]/.test(content)) continue
     const indent = given.search(/\S/)
-    if (indent > openIndent) entries.at(-1)?.more.push('\n'.repeat(emptyLines) + content)
-    else {
-      entries.push({ line: index + 1, content, more: [] })
+    const start = lineEnd - given.length + indent
+    const end = start + content.length
+    const open = entries.at(-1)
+    if (open !== undefined && indent > openIndent) {
+      open.more.push('\n'.repeat(emptyLines) + content)
+      open.end = end
+    } else {
+      entries.push({ line: index + 1, content, more: [], start, end })
       openIndent = headerIn(content) === undefined && /[=:]/.test(content) ? indent : Infinity
     }
     emptyLines = 0
@@ -87,7 +98,7 @@ function settingIn(
   content: string,
   more: readonly string[],
   isInSection: boolean,
-): Omit<LineSetting, 'section' | 'line'> | string {
+): Omit<LineSetting, 'section' | 'line' | 'span'> | string {
   if (/^!include(dir)?\s/.test(content)) return 'included files are not read'
   if (isInSection && /^\w[\w.-]*$/.test(content)) {
     return { name: content, text: '', isQuoted: false, isAlone: true }

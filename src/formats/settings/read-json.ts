@@ -1,5 +1,5 @@
 /** Reads JSON, allowing comments and trailing commas. */
-import { parse, type ValueNode } from '@humanwhocodes/momoa'
+import { parse, type DocumentNode, type ValueNode } from '@humanwhocodes/momoa'
 import { depthMax } from '../documents/read-text.js'
 import { numberIn } from '../../base/numbers.js'
 import { ParseError, Plain, wholeText, type RawValue } from './raw-value.js'
@@ -43,9 +43,14 @@ export function readJson(text: string): RawValue {
   }
 }
 
+const dialect = { mode: 'jsonc', allowTrailingCommas: true } as const
+
 export function parseJsonTree(text: string): ValueNode {
-  return parse(text, { mode: 'jsonc', allowTrailingCommas: true }).body
+  return parse(text, dialect).body
 }
+
+export const parseJsonWithTokens = (text: string): DocumentNode =>
+  parse(text, { ...dialect, tokens: true })
 
 export function parseErrorOf(error: unknown): ParseError {
   // The parser is recursive, so deep nesting overflows the stack.

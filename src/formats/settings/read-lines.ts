@@ -27,16 +27,19 @@ function readEnv(text: string): ReadLines {
         const value = envValue(text, at + start.length, end, start.length - start.trimEnd().length)
         if ('why' in value) odd.push({ line, why: value.why })
         else {
+          const from = at + start.length
+          const source = text.slice(from, value.end - value.rest.length)
           settings.push({
             section: '',
             name,
             line,
+            span: { start: from, end: from + source.trimEnd().length },
             text: value.text,
             isQuoted: value.isQuoted,
             comment: value.rest.replace(/^\s*#/, '').trim(),
           })
           next = value.end
-          const why = shellWarning(name, text.slice(at + start.length, next - value.rest.length))
+          const why = shellWarning(name, source)
           if (why !== undefined) warnings.push({ line, why })
         }
       }
@@ -151,10 +154,12 @@ function readProperties(given: string): ReadLines {
   let line = 1
   let seen = 0
   let lastLine = 0
+  const inGiven = offsetsIn(given, text)
   const nodes: readonly Node[] = parseLines(text, true)
   for (const node of nodes) {
     if (!(node instanceof Pair)) continue
-    const [start = 0, , , end = 0] = node.range ?? []
+    const [start = 0, , valueStart = 0, end = 0] = node.range ?? []
+    const span = { start: inGiven(valueStart), end: inGiven(end) }
     for (; seen < start; seen++) if (text.charCodeAt(seen) === 10) line++
     for (let at = lastLine; lastLine > 0 && at < line - 1; at++) {
       if (isDocumentBreak(lines, at)) odd.push({ line: at + 1, why: secondDocument })
@@ -171,7 +176,7 @@ function readProperties(given: string): ReadLines {
     } else if (lines[line - 1]?.trim() === '\\') {
       odd.push({ line, why: 'a \\ alone continues nothing. Remove the line' })
     } else if (!isWellFormed(name) || !isWellFormed(value)) odd.push({ line, why: halfCharacter })
-    else settings.push({ section: '', name, text: value, isQuoted: false, line })
+    else settings.push({ section: '', name, text: value, isQuoted: false, line, span })
     if (/\\(?![tnrfu])[a-zA-Z\d]/.test(escaped)) {
       warnings.push({ line, why: `${name} loses a backslash, as in Java. To keep it, write \\\\` })
     }
@@ -181,6 +186,17 @@ function readProperties(given: string): ReadLines {
     }
   }
   return { settings, odd, warnings }
+}
+
+/** Translates rising offsets in `trimmed`, which is `given` without the blanks at the ends of its lines. */
+function offsetsIn(given: string, trimmed: string): (offset: number) => number {
+  let [inGiven, inTrimmed] = [0, 0]
+  return (offset) => {
+    for (; inTrimmed < offset && inGiven < given.length; inGiven++) {
+      if (given[inGiven] === trimmed[inTrimmed]) inTrimmed++
+    }
+    return inGiven
+  }
 }
 
 /** Spring starts a new document at `#---` or `!---`, unless a comment of the same kind is next to it. */
@@ -195,12 +211,15 @@ function isDocumentBreak(lines: readonly string[], at: number): boolean {
 function readDockerEnv(text: string): ReadLines {
   const settings: LineSetting[] = []
   const odd: OddLine[] = []
+  let end = -1
   for (const [at, content] of text.split('\n').entries()) {
+    end += content.length + 1
     if (/^\s*(#|$)/.test(content)) continue
     const [, name, value = ''] = /^\s*([^\s=]+)=(.*)$/s.exec(content) ?? []
+    const span = { start: end - value.length, end }
     if (name === undefined)
       odd.push({ line: at + 1, why: 'expected NAME=value, with no space before the =' })
-    else settings.push({ section: '', name, text: value, isQuoted: false, line: at + 1 })
+    else settings.push({ section: '', name, text: value, isQuoted: false, line: at + 1, span })
   }
   return { settings, odd, warnings: [] }
 }

@@ -35,14 +35,14 @@ export function readToml(text: string): RawValue {
 }
 
 /** A comment, the four kinds of strings, a date with a blank before its time, a bare word, or a sign. */
-const tokens =
+export const tomlTokens =
   /#[^\n]*|"""(?:[^\\]|\\[^])*?"{3,5}|'''[^]*?'{3,5}|"(?:[^"\\]|\\[^])*"|'[^']*'|\d{4}-\d\d-\d\d \d\d:[\w:.+-]+|[\w:.+-]+|[[\]{}=,\n]/g
 
 /** Rewrites a valid text, and adds its numbers and dates to `scalars`. */
 function marked(text: string, scalars: Plain[]): string {
   const open: string[] = []
   let isName = true
-  return text.replace(tokens, (token) => {
+  return text.replace(tomlTokens, (token) => {
     if (token === '=') isName = false
     else if (token === '\n') isName ||= open.length === 0
     else if (token === ',') isName = open.at(-1) === '{'

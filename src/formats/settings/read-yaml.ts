@@ -9,6 +9,7 @@ import {
   Scalar,
   type Document,
   type Node,
+  type ParsedNode,
   type YAMLMap,
 } from 'yaml'
 import { pushAll } from '../../base/lists.js'
@@ -48,10 +49,26 @@ export function readYaml(text: string): RawValue {
   return written
 }
 
+export interface YamlNodes {
+  /** Undefined if the text has no value. */
+  readonly top: ParsedNode | undefined
+  readonly values: ReadonlyMap<Node, RawValue>
+}
+
+/** Returns the nodes of a text that `readYaml` accepts, with their tokens, and what each was read as. */
+export function readYamlNodes(text: string): YamlNodes {
+  const documents = parseYamlDocuments(text, new LineCounter(), { keepSourceTokens: true })
+  const document = documents.find(({ contents }) => !isEmpty(contents))
+  const values = new Map<Node, RawValue>()
+  if (document !== undefined) new Reader(() => 0, values).read(document)
+  return { top: document?.contents ?? undefined, values }
+}
+
 /** The parser's `uniqueKeys` check is quadratic, so it is off. The caller checks for repeated keys. */
 export function parseYamlDocuments(
   text: string,
   lineCounter: LineCounter,
+  { keepSourceTokens = false } = {},
 ): readonly Document.Parsed[] {
   const documents = parseAllDocuments(text, {
     version: '1.2',
@@ -60,6 +77,7 @@ export function parseYamlDocuments(
     prettyErrors: false,
     logLevel: 'error',
     lineCounter,
+    keepSourceTokens,
   })
   return Array.isArray(documents) ? documents : []
 }
@@ -106,6 +124,7 @@ interface Anchored {
 
 class Reader {
   readonly #lineOf: (offset: number) => number
+  readonly #values: Map<Node, RawValue> | undefined
   readonly #anchors = new Map<string, Anchored>()
   /** The number of values and characters read, including those that aliases repeat. */
   #size = 0
@@ -113,7 +132,8 @@ class Reader {
   /** The greatest depth within the current value, with aliases expanded. */
   #deepest = 0
 
-  constructor(lineOf: (offset: number) => number) {
+  constructor(lineOf: (offset: number) => number, values?: Map<Node, RawValue>) {
+    this.#values = values
     this.#lineOf = lineOf
   }
 
@@ -140,6 +160,7 @@ class Reader {
     const before = this.#size
     this.#size += 1
     const written = this.#content(node, depth)
+    this.#values?.set(node, written)
     if ('anchor' in node && typeof node.anchor === 'string') {
       const height = this.#deepest - depth
       this.#anchors.set(node.anchor, { written, size: this.#size - before, height })
@@ -250,6 +271,7 @@ class Reader {
     if (anchored === undefined) {
       throw this.#error(node, `the alias *${name} has no anchor before it`)
     }
+    this.#values?.set(node, anchored.written)
     this.#size += anchored.size
     this.#repeated += anchored.size
     if (this.#repeated > documentBytesMax) {

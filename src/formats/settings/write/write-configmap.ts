@@ -29,7 +29,7 @@ export function writeConfigMap(tree: RawValue, name: string): string {
   )
 }
 
-function keyOf(place: Place): string {
+export function keyOf(place: Place): string {
   const key = placeText(place, '.')
   if (key.length <= lengthMax && /^(?!\.$|\.\.)[\w.-]+$/.test(key)) return key
   const why = `a key has up to ${lengthMax} ASCII letters, digits, - _ and ., and does not start with ..`

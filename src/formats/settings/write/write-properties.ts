@@ -7,12 +7,14 @@ import { textOf, unicodeEscape } from './write-json.js'
 export function propertiesLines(tree: RawValue): readonly PlacedLine[] {
   const nameOf = (place: Place): string => placeText(place, '.')
   return [...leavesOf(tree, { format: 'properties', nameOf, opensLists: true })].map(
-    ([name, { value, place }]) => {
-      const key = escaped(name).replace(/[ :=#!]/g, '\\$&')
-      return { text: `${key}=${propertiesValue(value, place)}`, place }
-    },
+    ([name, { value, place }]) => ({
+      text: `${propertiesKey(name)}=${propertiesValue(value, place)}`,
+      place,
+    }),
   )
 }
+
+export const propertiesKey = (name: string): string => escaped(name).replace(/[ :=#!]/g, '\\$&')
 
 /** Java drops a blank at the start, and after a blank as separator also `=` or `:`. Editors drop a blank at the end. */
 export const propertiesValue = (value: RawValue, place: Place): string =>

@@ -25,7 +25,7 @@ function tableLines(table: RawMap, place: Place): readonly PlacedLine[] {
   )
 }
 
-const isTables = (value: RawValue): value is readonly RawMap[] =>
+export const isTables = (value: RawValue): value is readonly RawMap[] =>
   isList(value) && value.length > 0 && value.every(isRawMap)
 
 function assignments(key: string, value: RawValue, place: Place): readonly PlacedLine[] {
@@ -51,7 +51,7 @@ function underHeader(value: RawValue, place: Place): readonly PlacedLine[] {
   return body[0]?.text === '' ? body : sectionLines(`[${header}]`, place, body)
 }
 
-const keyOf = (name: string): string => (/^[\w-]+$/.test(name) ? name : doubleQuoted(name))
+export const keyOf = (name: string): string => (/^[\w-]+$/.test(name) ? name : doubleQuoted(name))
 
 /** Returns one line. */
 export function tomlValue(value: RawValue, place: Place): string {

@@ -27,7 +27,7 @@ export function yamlValue(value: RawValue): string {
   return `{${members.join(', ')}}`
 }
 
-const isBare = (mapping: RawMap, name: string): boolean =>
+export const isBare = (mapping: RawMap, name: string): boolean =>
   spellingOf(mapping, name)?.isBareName === true
 
 /** YAML needs a `?` before a key of more than 1024 characters. */
