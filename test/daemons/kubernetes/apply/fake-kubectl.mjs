@@ -3,11 +3,13 @@
 // While a file `unreadable` exists, `get` fails.
 import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import process from 'node:process'
+import { json } from 'node:stream/consumers'
 import { setInterval } from 'node:timers'
 
 const words = process.argv.slice(2)
 const verb = words.find((word) => !word.startsWith('-'))
-const { items } = JSON.parse(readFileSync(0, 'utf8'))
+// Importing node:process makes stdin non-blocking, so `readFileSync` would fail unless the agent had already closed it.
+const { items } = await json(process.stdin)
 const objects = existsSync('objects.json') ? JSON.parse(readFileSync('objects.json', 'utf8')) : {}
 const keyOf = ({ kind, metadata }) => `${kind}/${metadata.name}`
 const call = `${JSON.stringify({ verb, keys: items.map(keyOf), words })}\n`
