@@ -221,13 +221,20 @@ export {
   type ServiceRecord,
 } from './service-record.js'
 export { isFolderGlob, isWithin, reportersGroup, serviceScopeOf } from './service-scope.js'
-export { isLayoutPath, layoutPathOf } from './layout-path.js'
+export {
+  folderOfLayout,
+  isLayoutPath,
+  isPositionPath,
+  layoutPathOf,
+  positionsPrefixOf,
+} from './layout-path.js'
 export {
   emptyLayout,
   inOrder,
   namesOfPlace,
   layoutValue,
   parseLayout,
+  placeIn,
   type Layout,
   type Quote,
 } from './layouts/layout.js'
@@ -239,8 +246,19 @@ export {
   looksLikeOtherType,
   looksWhole,
   placeOf,
+  stepsTo,
   type Layouts,
+  type NameStep,
 } from './layouts/place.js'
+export {
+  compareRanks,
+  isPositionMark,
+  marksOfPosition,
+  parsePosition,
+  positionedNames,
+  type Position,
+  type Rank,
+} from './layouts/positions.js'
 export { nameOfSegment, pathOfName, segmentsOfName } from './layouts/names.js'
 export { votersOf } from './documents/node.js'
 export { flattenPath } from './forms/flat-name.js'

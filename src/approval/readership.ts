@@ -6,6 +6,7 @@ import { caches } from '../base/caches.js'
 import { sha256OfText } from '../signing/hash.js'
 import { compareCodeUnits, type Json } from '../signing/json.js'
 import type { Person, Readers } from './documents/types.js'
+import { folderOfLayout } from './layout-path.js'
 import { namesOfPlace, parseLayout } from './layouts/layout.js'
 import { pathOfName } from './layouts/names.js'
 import { limits } from './limits.js'
@@ -82,7 +83,7 @@ export function pathsNamedBy(layoutPath: Path, value: Json | undefined): readonl
   const layout = parseLayout(value)
   if (layout === undefined) return []
   const { order, bare, float, bareNames, quotes } = layout
-  const folder = layoutPath.slice(0, layoutPath.lastIndexOf('/'))
+  const folder = folderOfLayout(layoutPath)
   const paths = new Set<Path>()
   for (const place of [...order.keys(), ...bare, ...float, ...bareNames, ...quotes.keys()]) {
     const names = namesOfPlace(place)

@@ -4,7 +4,7 @@ export { describeDocuments, type DocumentEdit } from './describe.js'
 export { keyKindText } from './identities.js'
 export { keepsRunningText } from './keeps-running.js'
 export { laterFieldsOf } from './later-fields.js'
-export { withSide } from './layouts/delivery.js'
+export { layoutsIn, withSide } from './layouts/delivery.js'
 export { layoutEffects, type LayoutEffect } from './layouts/effects.js'
 export {
   comparedValuesMax,
@@ -15,7 +15,14 @@ export {
   type Question,
 } from './layouts/read-around.js'
 export { FileBounds } from './layouts/file-bounds.js'
-export { syntaxOf, withSyntax, type Syntax } from './layouts/syntax.js'
+export {
+  asPartOfFile,
+  isPartOfFile,
+  isReviewMark,
+  syntaxOf,
+  withSyntax,
+  type Syntax,
+} from './layouts/syntax.js'
 export { describeEffects } from './layouts/sentences.js'
 export { describeLostPowers, describeNarrowedRollbacks } from './lost-powers.js'
 export { schemaFaults } from './policy-schema.js'

@@ -42,7 +42,7 @@ export const namesOfPlace = (place: string): readonly string[] =>
     .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'))
 
 /** The items of a list share one order, so its ranks are computed once. */
-const ranksIn = caches.memoize(
+export const ranksIn = caches.memoize(
   (order: readonly string[]) => new Map(order.map((name, index) => [name, index])),
 )
 

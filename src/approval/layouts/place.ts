@@ -1,8 +1,9 @@
 /** Follows layouts down a tree, and says what they have for each place. Readers and reviews both ask here. */
 import { caches } from '../../base/caches.js'
 import { layoutPathOf } from '../layout-path.js'
-import { emptyLayout, placeIn, type Layout } from './layout.js'
+import { emptyLayout, inOrder, placeIn, ranksIn, type Layout } from './layout.js'
 import { nameOfSegment, segmentsOfName } from './names.js'
+import { inPositions, positionsByFolder, type Position, type Positions } from './positions.js'
 
 /** What YAML 1.1, YAML 1.2, TOML or JSON reads as a boolean, a number or a time. None of it can end a scalar early. */
 const otherTypes = [
@@ -40,7 +41,11 @@ const boundPlaces = caches.memoize(
 
 const noNames: readonly string[] = []
 
-/** Well-formed layouts by their paths. */
+const namesWith = caches.memoize((positions: Positions) =>
+  caches.memoize((order: readonly string[]) => [...new Set([...order, ...positions.keys()])]),
+)
+
+/** Well-formed layouts by their paths. What follows from such a map is cached, so it must not change after its first use. */
 export type Layouts = ReadonlyMap<string, Layout>
 
 export class LayoutPlace {
@@ -48,8 +53,11 @@ export class LayoutPlace {
   readonly exact: string
   /** The place with `*` for each index. */
   readonly general: string
+  /** Only a folder can have some. */
+  readonly #positions: Positions | undefined
 
-  constructor(layout: Layout = emptyLayout, exact = '', general = '') {
+  constructor(layout: Layout = emptyLayout, exact = '', general = '', positions?: Positions) {
+    this.#positions = positions
     this.layout = layout
     this.exact = exact
     this.general = general
@@ -62,6 +70,44 @@ export class LayoutPlace {
 
   get order(): readonly string[] {
     return this.layout.order.get(this.orderKey) ?? noNames
+  }
+
+  /** All names that layouts have here, not in their order. */
+  get names(): readonly string[] {
+    return this.#positions === undefined ? this.order : namesWith(this.#positions)(this.order)
+  }
+
+  /** Returns the place of `path`, to which this one leads unless the path has layouts of its own. */
+  at(path: string, layouts: Layouts): LayoutPlace {
+    const own = layouts.get(layoutPathOf(`${path}/`))
+    const positions = positionsByFolder(layouts).get(path)
+    return own === undefined
+      ? new LayoutPlace(this.layout, this.exact, this.general, positions)
+      : new LayoutPlace(own, '', '', positions)
+  }
+
+  /** A name that `order` lists has no position. */
+  positionOf(name: string): (Position & { readonly layout: Layout }) | undefined {
+    const position = this.#positions?.get(name)
+    if (position === undefined) return undefined
+    const listed = ranksIn(this.order)
+    if (listed.has(name)) return undefined
+    const { previous } = position
+    return previous !== undefined && listed.has(previous)
+      ? { ...position, after: previous }
+      : position
+  }
+
+  sort(names: Iterable<string>): readonly string[] {
+    return this.#positions === undefined
+      ? inOrder(names, this.order)
+      : inPositions(names, this.order, (name) => this.positionOf(name))
+  }
+
+  /** Returns the place that has a member's `bareNames` and `quotes`. */
+  ofName(name: string): LayoutPlace {
+    const position = this.positionOf(name)
+    return (position === undefined ? this : new LayoutPlace(position.layout)).member(name)
   }
 
   member(name: string): LayoutPlace {
@@ -105,8 +151,8 @@ export interface NameStep {
 /** Finds the place of `path` in the nearest layout at or above it. */
 export function placeOf(path: string, layouts: Layouts): LayoutPlace {
   const nearest = layoutPathsOver(path).find((each) => layouts.has(each))
-  if (nearest === undefined) return new LayoutPlace()
-  const top = new LayoutPlace(layouts.get(nearest))
+  if (nearest === undefined) return new LayoutPlace().at(path, layouts)
+  const top = new LayoutPlace().at(folderOfPath(nearest), layouts)
   return stepsTo(path, folderOfPath(nearest), top, layouts).at(-1)?.inner ?? top
 }
 
@@ -120,14 +166,13 @@ export function stepsTo(
   layouts: Layouts,
 ): readonly NameStep[] {
   if (folder === target) return []
-  const listed = listedNames(place.order)
+  const listed = listedNames(place.names)
   // The name with the most segments wins, so `a/b` is taken out of the folder `a`.
   let rest = target.slice(folder.length + 1)
   while (rest.includes('/') && !listed.has(rest)) rest = folderOfPath(rest)
   const name = listed.get(rest) ?? nameOfSegment(rest)
   const path = `${folder}/${rest}`
-  const own = layouts.get(layoutPathOf(`${path}/`))
-  const inner = own === undefined ? place.member(name) : new LayoutPlace(own)
+  const inner = place.member(name).at(path, layouts)
   return [{ folder, place, name, path, inner }, ...stepsTo(target, path, inner, layouts)]
 }
 

@@ -2,6 +2,7 @@
 import {
   features,
   hasFeature,
+  folderOfLayout,
   isLayoutPath,
   layoutValue,
   parseLayout,
@@ -155,7 +156,7 @@ async function splitIfLayout(
   const layout = isLayoutPath(op.path) && 'value' in op ? parseLayout(op.value) : undefined
   if (layout === undefined) return [op]
   const client = await session.client()
-  const { value } = await client.list(op.path.slice(0, op.path.lastIndexOf('/') + 1), {
+  const { value } = await client.list(`${folderOfLayout(op.path)}/`, {
     reader: 'tree',
   })
   const paths = [...value, ...all].map(({ path }) => path).filter((path) => !isLayoutPath(path))

@@ -7,6 +7,7 @@ import {
   type ChangeOptions,
 } from './change-options.js'
 import { composeChange, mergeRequests, readChange, Reasons } from '../../client/changes/index.js'
+import { rebaseLayouts } from '../../client/import/index.js'
 import { proposeChange } from './propose-change.js'
 import { thenWait, waitOption, type WaitOptions } from './wait.js'
 import { ratingAuthor } from './rating-author.js'
@@ -45,7 +46,9 @@ export function define(command: Command, open: OpenSession): void {
         })
         await warnOfObjection(session, change)
         // Operations that are given replace those of the earlier change.
-        request = mergeRequests(requestOf(opened, requested.ops.length > 0), requested)
+        const copy = requestOf(opened, requested.ops.length > 0)
+        const ops = await rebaseLayouts(client, opened.body, copy.ops)
+        request = mergeRequests({ ...copy, ops }, requested)
       }
       await thenWait(session, options, (signing) => {
         if (options.rewrite !== undefined) return proposeRewrite(signing, request, options.rewrite)

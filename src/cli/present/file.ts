@@ -1,5 +1,5 @@
 /** Renders the settings of a change as their file, with findings and comments at their lines. */
-import { layoutPathOf } from '../../approval/index.js'
+import { isLayoutPath } from '../../approval/index.js'
 import {
   foldFile,
   isOfCheck,
@@ -38,13 +38,12 @@ export function fileLines(
   const { rows, rest } = foldFile(file, { findings, contextLines })
   const mark = file.lines.every((line) => line.mark === '+') ? '+' : '~'
   const head = (mark === '+' ? style.green : style.yellow)(`${mark} ${escapeLine(file.prefix)}`)
-  const layout = layoutPathOf(file.prefix)
   const noteLine = ({ path: _atItsLine, ...finding }: Finding): string =>
     isOfCheck(finding) ? checkNote(finding, style) : `  ! ${advisedText(finding, style)}`
   return [
     head + style.dim(`  (${summarizeFile(file)})`),
     ...rest.map(noteLine),
-    ...(file.writes.some(({ path }) => path === layout) ? (commentsOn?.(layout) ?? []) : []),
+    ...file.writes.flatMap(({ path }) => (isLayoutPath(path) ? (commentsOn?.(path) ?? []) : [])),
     ...rows.flatMap((row) => {
       if ('folded' in row) {
         const next = row.section && `, then in ${row.section}`

@@ -60,7 +60,7 @@ export async function readPlace(
   given: Placing,
 ): Promise<{ readonly settings: readonly Setting[]; readonly leftOut: readonly LeftOut[] }> {
   const { output, environment, resolve } = session
-  const placing = { ...given, isOlderCluster: !(await isNewCluster(session)) }
+  const placing = { ...given, isOlderCluster: (await foundingLevel(session)) < levelWithLayouts }
   const leftOut: LeftOut[] = []
   const settings = await readSettings(place === '-' ? place : resolve(place), placing, leftOut, {
     ...(place === '-' && { stdin: environment.stdin }),
@@ -75,16 +75,23 @@ export async function readPlace(
 /** Programs that read an older cluster may not expect a layout among its values. */
 const levelWithLayouts = 13
 
-async function isNewCluster(session: Session): Promise<boolean> {
-  const folder = await session.clusterIfThere()
-  return (folder?.genesis.featureLevel ?? 0) >= levelWithLayouts
+/** Readers that know no positions refuse a cluster that was founded at this level, but follow one that was raised to it. */
+const levelWithPositions = 16
+
+async function foundingLevel(session: Session): Promise<number> {
+  return (await session.clusterIfThere())?.genesis.featureLevel ?? 0
 }
 
 export async function orderOf(
   session: Session,
   { keepOrder }: PlacingOptions,
 ): Promise<OrderChoice> {
-  return { asked: keepOrder, isNewCluster: await isNewCluster(session) }
+  const level = await foundingLevel(session)
+  return {
+    asked: keepOrder,
+    isNewCluster: level >= levelWithLayouts,
+    hasPositions: level >= levelWithPositions,
+  }
 }
 
 function levelsOf(text: string): number {

@@ -12,7 +12,7 @@ import {
   type WorkingCopy,
 } from './compare-files.js'
 import { earlierChanges, sortOutEarlier, type EarlierPlan } from './earlier-imports.js'
-import { planLayouts } from './plan-layouts.js'
+import { proposeLayouts } from './propose-layouts.js'
 import { mayHold } from './read-folder.js'
 import type { Setting } from './read-settings.js'
 import { sealSecrets, type Sealing } from './seal-secrets.js'
@@ -52,7 +52,7 @@ export async function planImport(
 
   const [governed, level] = await Promise.all([readPolicies(client), readLevel(client)])
   const readership = await readReadership(client)
-  const layouts = planLayouts({
+  const layouts = await proposeLayouts(client, request, {
     settings,
     allSettings,
     base: base.compareForm(allSettings),

@@ -1,41 +1,42 @@
 /** Decides which layouts an import writes or deletes, and which active paths stand in the way of the files' trees. */
 import {
+  folderOfLayout,
   hasFeature,
   isLayoutPath,
+  isPositionPath,
   isSystemPath,
   layoutPathOf,
   layoutRefusal,
   layoutValue,
-  limits,
-  parseLayout,
+  pathOfName,
+  positionedNames,
   ruleAroundLayout,
   type Layout,
+  type Layouts,
   type NamedPolicy,
+  type Path,
   type Readership,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
-import { withSyntax } from '../../describe/index.js'
-import {
-  makeLayout,
-  spellingOf,
-  treeAt,
-  treeOf,
-  valueAt,
-  type Placed,
-  type RawMap,
-} from '../../formats/index.js'
+import { pushAll } from '../../base/lists.js'
+import { isPartOfFile, knownValueOf, layoutsIn, withSyntax } from '../../describe/index.js'
+import { treeOf, valueAt } from '../../formats/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import type { DiffView, EntryView } from '../../queries/index.js'
+import { fileOf, type FileValue, type ImportedFile } from './file-layouts.js'
+import { planFileLayouts } from './plan-file-layouts.js'
 import { plainOf, type Setting } from './read-settings.js'
-import { lostLines, splitLayout } from './split-layout.js'
-import { pushAll } from '../../base/lists.js'
+import { lostLines } from './split-layout.js'
+import { makeWholeLayout } from './whole-layout.js'
 
 export interface OrderChoice {
   /** `--keep-order` or `--no-keep-order`. */
   readonly asked: boolean | undefined
   readonly isNewCluster: boolean
+  /** True if no reader of the cluster is too old to know positions. */
+  readonly hasPositions?: boolean
   /** Leaves out a layout that rules for other paths would bind, since older readers cannot verify that. */
   readonly suitsOlderReaders?: boolean
 }
@@ -55,7 +56,7 @@ export interface LayoutBase {
   readonly unedited: ReadonlySet<string>
 }
 
-interface Comparing {
+export interface Comparing {
   /** Without those whose value or deletion in the cluster is kept. */
   readonly settings: readonly Setting[]
   /** With those, in the order of the files, since a new name may follow one of them. */
@@ -68,6 +69,10 @@ interface Comparing {
   readonly governed: { policies(): readonly NamedPolicy[] }
   readonly level: number
   readonly readership: Readership
+  /** The positions in the open changes of an earlier run. */
+  readonly waiting?: Layouts
+  /** The layouts that can be promoted to the files' prefixes. */
+  readonly promoted?: Layouts
 }
 
 export const writesLayouts = (
@@ -76,94 +81,110 @@ export const writesLayouts = (
 ): boolean => asked ?? (isNewCluster || entries.some(({ path }) => isLayoutPath(path)))
 
 /** An active layout stays as long as it gives the file back, so that adding or removing a last name does not write it. */
-export function planLayouts({
-  settings,
-  entries,
-  differences,
-  order,
-  governed,
-  level,
-  readership,
-}: Comparing): LayoutPlan {
+export function planLayouts(comparing: Comparing): LayoutPlan {
+  const { settings, allSettings = settings, entries, order, governed, readership } = comparing
   const active = new Map(entries.map((entry) => [entry.path, entry]))
-  const changed = new Map(differences.map(({ path, after }) => [path, after]))
+  const changed = new Map(comparing.differences.map(({ path, after }) => [path, after]))
   const inFiles = new Set(settings.map(({ path }) => path))
-  const remaining = entries.filter(
-    ({ path }) => !isLayoutPath(path) && !inFiles.has(path) && !changed.has(path),
+  const remaining = [...active.keys()].filter(
+    (path) => !isLayoutPath(path) && !inFiles.has(path) && !changed.has(path),
   )
-  const shared = new Set(remaining.flatMap(({ path }) => prefixesOver(path)))
+  const shared = new Set(remaining.flatMap(prefixesOver))
+  const staying = byPrefixes([...inFiles, ...remaining])
   const files = groupedBy(
-    settings.filter(({ path }) => !isSystemPath(path)),
+    allSettings.filter(
+      ({ path }) => !isSystemPath(path) && (inFiles.has(path) || active.has(path)),
+    ),
     ({ prefix }) => prefix,
   )
+  const stored = layoutsIn(
+    new Map(entries.map(({ path, content }) => [path, knownValueOf(content)])),
+  )
+  const isUsed = (path: Path, layout: Layout): boolean =>
+    subjectsOf(path, layout).some((prefix) => staying.has(prefix))
+  const activeOf = byFile(stored, files)
+  const waitingOf = byFile(comparing.waiting ?? [], files)
+  const promotedOf = byFile(
+    [...(comparing.promoted ?? [])].filter((one) => isUsed(...one)),
+    files,
+  )
+  const base = comparing.base && {
+    indexes: new Map(comparing.base.order.map((path, index) => [path, index])),
+    unedited: comparing.base.unedited,
+  }
+  const rules = governed.policies().flatMap(({ document }) => document.rules)
   const isWriting = writesLayouts(order, entries)
-  const hasEffects = hasFeature(level, 'effects')
-  const planned: DiffView[] = []
+  const hasEffects = hasFeature(comparing.level, 'effects')
+
+  function valueOf(setting: Setting): FileValue {
+    const { path, written } = setting
+    const content = active.get(path)?.content
+    if (!inFiles.has(path)) return { ...setting, value: plainOf(content), fate: 'kept' }
+    const isSealed = (changed.get(path) ?? content)?.kind === 'sealed'
+    const value = isSealed ? undefined : valueAt(path, written, plainOf(content))
+    const fate = content === undefined ? 'added' : changed.has(path) ? 'changed' : 'same'
+    return { ...setting, value, fate }
+  }
+
+  const next = new Map<Path, Layout | undefined>()
   const lost: string[] = []
   const unnamed: string[] = []
-  const nested = new Set<string>()
+  const warnings: string[] = []
   for (const [prefix, own] of files) {
-    const path = layoutPathOf(prefix)
-    const entry = active.get(path)
-    const before = parseLayout(plainOf(entry?.content))
-    const values = own.map((setting) => {
-      const content = active.get(setting.path)?.content
-      const isSealed = content?.kind === 'sealed' || changed.get(setting.path)?.kind === 'sealed'
-      const value = isSealed ? undefined : valueAt(setting.path, setting.written, plainOf(content))
-      return { ...setting, value }
+    const file = fileOf(prefix.slice(0, -1), own.map(valueOf))
+    const [main, layouts, promoted] = [layoutPathOf(prefix), activeOf(file), promotedOf(file)]
+    const paths = new Set(own.map(({ path }) => path))
+    const others = (staying.get(prefix) ?? []).filter((path) => !paths.has(path))
+    // A file whose order has not been kept so far is sorted in the cluster, although nobody reordered it.
+    const wasKept = layouts.size > 0 || (isWriting && order.asked !== true)
+    const { layout, contested } = makeWholeLayout(file, {
+      active: layouts,
+      others,
+      isShared: shared.has(prefix),
+      base: wasKept ? base : undefined,
+      bindsMarks: hasEffects,
     })
-    const kept = shared.has(prefix) ? before : undefined
-    const bound = hasEffects ? makeLayout(values, kept, true) : undefined
-    const wanted = bound !== undefined && fitsChange(bound) ? bound : makeLayout(values, kept)
-    if (entry === undefined && saysNothing(wanted)) continue
+    const isEmpty = saysNothing(layout)
     if (!isWriting) {
-      lost.push(own[0]?.file ?? prefix)
+      if (!isEmpty) lost.push(own[0]?.file ?? prefix)
       continue
     }
-    const tree = treeText(prefix, values, wanted)
-    if (tree === undefined) throw unclearNames(own)
-    const written = hasEffects ? withSyntax(wanted, own[0]?.format ?? '') : wanted
-    const split =
-      readership.documents.length === 0 || saysNothing(wanted)
-        ? null
-        : splitLayout(
-            path,
-            written,
-            [...own, ...remaining]
-              .map((one) => one.path)
-              .filter((at) => `${at}/`.startsWith(prefix)),
-            (at) => readership.of(at).key,
-          )
-    if (split !== null) {
-      const inner = [...split.parts.keys()].filter((at) => !files.has(prefixOf(at)))
-      const edits = [path, ...inner].flatMap((at) =>
-        editOf(at, active.get(at), split.parts.get(at)),
-      )
-      for (const at of inner) nested.add(at)
-      pushAll(planned, edits)
-      if (edits.length > 0) pushAll(unnamed, split.lost)
-      continue
-    }
-    if (before !== undefined && treeText(prefix, values, before) === tree) continue
-    planned.push({
-      ...(entry === undefined ? { path, modRevision: 0 } : deletionOf(entry)),
-      ...(!saysNothing(wanted) && { after: { kind: 'value', value: layoutValue(written) } }),
+    if (!isEmpty || active.has(main)) requireTree(prefix, own, layout)
+    const written = hasEffects ? withSyntax(layout, own[0]?.format ?? '') : layout
+    const plan = planFileLayouts(file, {
+      whole: isEmpty ? undefined : written,
+      active: layouts,
+      waiting: waitingOf(file),
+      // The source's layouts could move the names that are in no file.
+      promoted: promoted.size > 0 && !shared.has(prefix) ? promoted : undefined,
+      others,
+      mayAddSmall: order.hasPositions === true,
+      rules,
+      readership,
     })
+    const decided = [main, ...plan.before.keys(), ...plan.after.keys()].filter(
+      (path) => path === main || !files.has(prefixOf(path)),
+    )
+    for (const path of decided) next.set(path, plan.after.get(path))
+    pushAll(unnamed, plan.lost)
+    pushAll(warnings, contested.map(contestedLine))
   }
-  // The layout of a file that is gone goes with the last of its values, or it would overrule the layouts above it.
-  for (const entry of isWriting ? entries : []) {
-    const prefix = prefixOf(entry.path)
-    if (
-      isLayoutPath(entry.path) &&
-      !files.has(prefix) &&
-      !shared.has(prefix) &&
-      !nested.has(entry.path)
-    ) {
-      planned.push(deletionOf(entry))
-    }
+  const deleted = byPrefixes([...changed.keys()].filter((path) => changed.get(path) === undefined))
+  for (const path of isWriting ? [...active.keys()].filter(isLayoutPath) : []) {
+    const layout = stored.get(path)
+    // A layout goes with the last of its values. That of a whole file would otherwise overrule the layouts above it.
+    const isGone =
+      layout !== undefined && isPartOfFile(path, layout)
+        ? !isUsed(path, layout) && subjectsOf(path, layout).some((prefix) => deleted.has(prefix))
+        : !next.has(path) && !shared.has(prefixOf(path))
+    if (isGone) next.set(path, undefined)
   }
+  const planned = [...next]
+    .filter(([path, layout]) => layout === undefined || layout !== stored.get(path))
+    .flatMap(([path, layout]) => editOf(path, active.get(path), layout))
   const allowed: DiffView[] = []
-  const remarks = order.asked === false ? [] : [...lossLines(lost), ...lostLines(unnamed)]
+  const remarks =
+    order.asked === false ? [] : [...warnings, ...lossLines(lost), ...lostLines(unnamed)]
   for (const item of planned) {
     const mayReach = hasEffects && order.suitsOlderReaders !== true
     const around = mayReach ? undefined : ruleAroundLayout(governed, item.path)
@@ -177,20 +198,55 @@ export function planLayouts({
 
 const prefixOf = (path: string): string => path.slice(0, path.lastIndexOf('/') + 1)
 
+/** Returns the prefixes of what a layout speaks of. */
+function subjectsOf(path: Path, layout: Layout): readonly string[] {
+  const folder = folderOfLayout(path)
+  if (!isPositionPath(path)) return [`${folder}/`]
+  return positionedNames(layout).map((name) => `${pathOfName(folder, name)}/`)
+}
+
+function byPrefixes(paths: readonly Path[]): ReadonlyMap<string, readonly Path[]> {
+  const under = new Map<string, Path[]>()
+  for (const path of paths) {
+    for (const prefix of prefixesOver(path)) {
+      if (!under.has(prefix)) under.set(prefix, [])
+      under.get(prefix)?.push(path)
+    }
+  }
+  return under
+}
+
+/** Returns a function that finds the layouts of a file's folders and values, apart from those of a file inside it. */
+function byFile(
+  layouts: Iterable<readonly [Path, Layout]>,
+  files: ReadonlyMap<string, unknown>,
+): (file: ImportedFile) => Layouts {
+  const nearest = groupedBy([...layouts], ([path]) =>
+    prefixesOver(folderOfLayout(path)).findLast((prefix) => files.has(prefix)),
+  )
+  return ({ top, values, folders }) => {
+    const own = new Set([...folders.keys(), ...values.map(({ path }) => path)])
+    return new Map(nearest.get(`${top}/`)?.filter(([path]) => own.has(folderOfLayout(path))))
+  }
+}
+
+const contestedLine = (folder: string): string =>
+  `warning: the names in ${folder}/ were reordered both in the file and in the cluster. The file's order replaces the cluster's.`
+
 function editOf(
   path: string,
   entry: EntryView | undefined,
   layout: Layout | undefined,
 ): readonly DiffView[] {
   const value = layout === undefined ? null : layoutValue(layout)
-  if (canonicalText(value) === canonicalText(plainOf(entry?.content) ?? null)) return []
+  const isSame =
+    value === null
+      ? entry === undefined
+      : canonicalText(value) === canonicalText(plainOf(entry?.content) ?? null)
+  if (isSame) return []
   const before = entry === undefined ? { path, modRevision: 0 } : deletionOf(entry)
   return [value === null ? before : { ...before, after: { kind: 'value', value } }]
 }
-
-/** Bound marks repeat their values, so those of a long list of dates can be much larger than their file. */
-const fitsChange = (layout: Layout): boolean =>
-  Buffer.byteLength(JSON.stringify(layoutValue(layout))) <= limits.commandBytesMax / 2
 
 const deletionOf = ({ path, modRevision, content }: EntryView): DiffView => ({
   path,
@@ -198,34 +254,21 @@ const deletionOf = ({ path, modRevision, content }: EntryView): DiffView => ({
   before: content,
 })
 
-const saysNothing = ({ order, bare, float, bareNames, quotes }: Layout): boolean =>
+export const saysNothing = ({ order, bare, float, bareNames, quotes }: Layout): boolean =>
   order.size + bare.size + float.size + bareNames.size + quotes.size === 0
 
 /** Includes the path itself as a prefix, where the layout of a whole file lies. */
 const prefixesOver = (path: string): readonly string[] =>
   [...`${path}/`.matchAll(/\//g)].map(({ index }) => `${path.slice(0, index)}/`)
 
-/** Returns a text that is the same for the same trees, or undefined if the paths give no tree. */
-function treeText(
-  prefix: string,
-  values: readonly (Placed & { readonly path: string })[],
-  layout: Layout,
-): string | undefined {
-  const all = values.map(({ path, value }): [string, Json] => [path, value ?? null])
-  all.push([layoutPathOf(prefix), layoutValue(layout)])
+function requireTree(prefix: string, own: readonly Setting[], layout: Layout): void {
+  const values = own.map(({ path }): [string, Json] => [path, null])
   try {
-    const tree = [treeAt(prefix.slice(0, -1), all), treeOf(prefix, all)]
-    return JSON.stringify(tree, (_, item: unknown) =>
-      item instanceof Map ? { map: spelledMembers(item as RawMap) } : item,
-    )
+    treeOf(prefix, [...values, [layoutPathOf(prefix), layoutValue(layout)]])
   } catch (error) {
-    if (error instanceof CountersignError) return undefined
-    throw error
+    throw error instanceof CountersignError ? unclearNames(own) : error
   }
 }
-
-const spelledMembers = (mapping: RawMap): readonly unknown[] =>
-  [...mapping].map(([name, item]) => [name, item, spellingOf(mapping, name)])
 
 function unclearNames(own: readonly Setting[]): CountersignError {
   const files = [...new Set(own.map(({ file }) => file))].join(' and ')

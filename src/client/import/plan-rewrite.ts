@@ -1,5 +1,6 @@
 /** Plans the changes that write the current values again, one for each set of readers (docs/read-access.md). */
 import {
+  folderOfLayout,
   globMatches,
   isLayoutPath,
   isPath,
@@ -129,7 +130,7 @@ function planWrites(
   const lost: Path[] = []
   for (const { path, modRevision, content } of entries.values()) {
     const layout = isLayoutPath(path) ? parseLayout(plainOf(content)) : undefined
-    const folder = path.slice(0, path.lastIndexOf('/'))
+    const folder = folderOfLayout(path)
     const split =
       layout &&
       splitLayout(

@@ -1,5 +1,12 @@
 /** A layout shows the paths that it names. So the names of other readers move into layouts in their own folders. */
 import {
+  folderOfLayout,
+  layoutValue,
+  parsePosition,
+  pathsNamedBy,
+  isPositionPath,
+  pathOfName,
+  positionedNames,
   layoutPathOf,
   namesOfPlace,
   pathsAlong,
@@ -32,11 +39,13 @@ export function splitLayout(
   values: Iterable<Path>,
   keyOf: (path: Path) => string,
 ): SplitLayout | null {
-  const top = layoutPath.slice(0, layoutPath.lastIndexOf('/'))
+  const top = folderOfLayout(layoutPath)
   const keysBelow = keysByFolder(values, keyOf)
   // The name of a folder is as restricted as its values.
   const holds = (path: string, key: string): boolean => keysBelow.get(path)?.has(key) !== false
   const mayName = (path: Path, key: string): boolean => keyOf(path) === key && holds(path, key)
+  if (isPositionPath(layoutPath))
+    return trimPosition(layoutPath, layout, (path) => mayName(path, keyOf(layoutPath)))
   const parts = new Map<Path, Part>()
   const lost = new Set<Path>()
 
@@ -83,6 +92,29 @@ export function splitLayout(
   }
   const isWhole = lost.size === 0 && [...parts.keys()].every((path) => path === layoutPath)
   return isWhole ? null : { parts, lost: [...lost].filter((path) => keysBelow.has(path)) }
+}
+
+/** A position cannot move into a folder. It loses the names of other readers, and goes if it follows one of them. */
+function trimPosition(
+  path: Path,
+  layout: Layout,
+  mayName: (path: Path) => boolean,
+): SplitLayout | null {
+  const top = folderOfLayout(path)
+  if (pathsNamedBy(path, layoutValue(layout)).every(mayName)) return null
+  const isOpen = (place: string): boolean => pathsAlong(top, namesOfPlace(place)).every(mayName)
+  const names = positionedNames(layout)
+  const trimmed = {
+    ...emptyPart(),
+    order: new Map([['', names.filter((name) => mayName(pathOfName(top, name)))]]),
+    bareNames: new Set([...layout.bareNames].filter(isOpen)),
+    quotes: new Map([...layout.quotes].filter(([place]) => isOpen(place))),
+  }
+  const kept = new Set(parsePosition(trimmed) && positionedNames(trimmed))
+  return {
+    parts: new Map(kept.size === 0 ? [] : [[path, trimmed]]),
+    lost: names.filter((name) => !kept.has(name)).map((name) => pathOfName(top, name)),
+  }
 }
 
 export function lostLines([first, ...others]: readonly Path[]): readonly string[] {

@@ -133,7 +133,7 @@ export function ordinaryInstead(
 
 type Content = HistoryView['content']
 
-async function contentAt(
+export async function contentAt(
   client: Pick<CountersignClient, 'history'>,
   path: string,
   revision: number,

@@ -65,7 +65,7 @@ export class Delivery {
       const steps = stepsTo(path, folder, start, layouts)
       for (const step of steps) {
         const { name, place } = step
-        const member = { path: step.path, inside: top, place: place.member(name) }
+        const member = { path: step.path, inside: top, place: place.ofName(name) }
         const isText = step.path === path && typeof value === 'string'
         this.#addMember({ path: step.folder || '/', inside: top, place }, name, member, isText)
       }
@@ -73,7 +73,9 @@ export class Delivery {
         path,
         steps.map(({ name }) => name),
       )
-      this.#addValue({ path, inside: top, place: steps.at(-1)?.inner ?? start }, value)
+      // Positions order the names of a folder, and not those inside a value at its path.
+      const { layout, exact, general } = steps.at(-1)?.inner ?? start
+      this.#addValue({ path, inside: top, place: new LayoutPlace(layout, exact, general) }, value)
     }
   }
 

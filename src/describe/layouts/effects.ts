@@ -2,9 +2,14 @@
  * Finds each setting whose name, type or position in a file differs after a change, from before or from what its row of
  * the diff shows. A row shows the names of its path, the stored types, and sorted names. Reviews and risk both ask here.
  */
-import { isLayoutPath, layoutPathOf } from '../../approval/layout-path.js'
-import { inOrder, type Quote } from '../../approval/layouts/layout.js'
-import { nameOfSegment } from '../../approval/layouts/names.js'
+import {
+  folderOfLayout,
+  isLayoutPath,
+  isPositionPath,
+  layoutPathOf,
+} from '../../approval/layout-path.js'
+import { emptyLayout, inOrder, parseLayout, type Quote } from '../../approval/layouts/layout.js'
+import { nameOfSegment, pathOfName } from '../../approval/layouts/names.js'
 import {
   folderOfPath,
   layoutPathsOver,
@@ -12,6 +17,7 @@ import {
   stepsTo,
   type Layouts,
 } from '../../approval/layouts/place.js'
+import { positionedNames } from '../../approval/layouts/positions.js'
 import { isSame } from '../compare-fields.js'
 import type { DocumentEdit } from '../describe.js'
 import {
@@ -191,12 +197,12 @@ function orderEffects(
   { path, inside, place, names }: Mapping,
   written: ReadonlySet<string>,
 ): readonly OrderEffect[] {
-  if (place.order.length + (old?.place.order.length ?? 0) === 0) return []
-  const before = old === undefined ? [] : inOrder(old.names, old.place.order)
-  const after = inOrder(names, place.order)
+  if (place.names.length + (old?.place.names.length ?? 0) === 0) return []
+  const before = old === undefined ? [] : old.place.sort(old.names)
+  const after = place.sort(names)
   const kept = before.filter((name) => names.has(name))
   const effect = { path, inside: inside.exact, before, after }
-  if (!isSame(kept, inOrder(kept, place.order))) return [{ kind: 'reordered', ...effect }]
+  if (!isSame(kept, place.sort(kept))) return [{ kind: 'reordered', ...effect }]
   if (!isSame(kept, after.slice(0, kept.length))) return [{ kind: 'inserted', ...effect }]
   if (isSame(after, inOrder(names, []))) return []
   if (kept.length > 0 && !written.has(path)) {
@@ -206,7 +212,7 @@ function orderEffects(
   return [{ kind: 'unsorted', ...effect, ...(place.orderKey !== place.exact && { shared }) }]
 }
 
-/** The cause is the nearest written layout. Without one, it is the setting's own write, or a new path in the folder. */
+/** The cause is the nearest written layout. Without one, it is a position, the setting's own write, or a new path in the folder. */
 function causesAmong(edits: readonly DocumentEdit[]): (path: string) => string {
   const causes = new Map<string, string>()
   for (const { path, before } of edits) {
@@ -214,6 +220,12 @@ function causesAmong(edits: readonly DocumentEdit[]): (path: string) => string {
       for (const folder of foldersOver(path)) causes.set(folder || '/', path)
   }
   for (const { path } of edits) causes.set(path, path)
+  for (const { path, before, after } of edits.filter((edit) => isPositionPath(edit.path))) {
+    const folder = folderOfLayout(path)
+    causes.set(folder || '/', path)
+    for (const name of positionedNames(parseLayout(after ?? before) ?? emptyLayout))
+      causes.set(pathOfName(folder, name), path)
+  }
   return (path) =>
     layoutPathsOver(path).find((each) => causes.get(each) === each) ??
     causes.get(path) ??

@@ -1,8 +1,9 @@
 /** Says which settings make one file: those under the same nearest layout, or many that have none. */
-import { isLayoutPath } from '../../approval/layout-path.js'
+import { folderOfLayout, isLayoutPath, layoutPathOf } from '../../approval/layout-path.js'
 import { folderOfPath, layoutPathsOver, placeOf, stepsTo } from '../../approval/layouts/place.js'
 import type { DocumentEdit } from '../describe.js'
 import { layoutsIn, withSide, type Values } from './delivery.js'
+import { isPartOfFile } from './syntax.js'
 
 /** A sorted file has no layout. Fewer settings than this are as easy to read one by one. */
 const settingsWithoutLayoutMin = 5
@@ -18,7 +19,16 @@ export class FileBounds {
   constructor(edits: readonly DocumentEdit[], others: Values) {
     const [before, after] = [withSide(others, edits, 'before'), withSide(others, edits, 'after')]
     this.#sides = { before, after }
-    this.#layouts = new Set([...layoutsIn(before).keys(), ...layoutsIn(after).keys()])
+    const all = [...layoutsIn(before), ...layoutsIn(after)].map(([path, layout]) => ({
+      path: layoutPathOf(`${folderOfLayout(path)}/`),
+      isPart: isPartOfFile(path, layout),
+    }))
+    const laidOut = new Set(all.map(({ path }) => path))
+    const isOutermost = (path: string): boolean =>
+      layoutPathsOver(folderOfPath(path)).every((over) => over === path || !laidOut.has(over))
+    this.#layouts = new Set(
+      all.flatMap(({ path, isPart }) => (!isPart || isOutermost(path) ? path : [])),
+    )
     const paths = edits
       .map(({ path }) => path)
       .filter((path) => this.laidOutOver(path).length === 0)
@@ -38,7 +48,7 @@ export class FileBounds {
 
   /** Returns the prefixes at and above a path that have a layout, the nearest first. */
   laidOutOver(path: string): readonly string[] {
-    return layoutPathsOver(path)
+    return layoutPathsOver(isLayoutPath(path) ? folderOfLayout(path) : path)
       .filter((layout) => this.#layouts.has(layout))
       .map(prefixOf)
   }

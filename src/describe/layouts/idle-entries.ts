@@ -3,10 +3,11 @@
  * sealed, restricted or left out by a node, so they are shown as they are.
  */
 import { emptyLayout, inOrder, type Layout } from '../../approval/layouts/layout.js'
+import { isPositionMark } from '../../approval/layouts/positions.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { isSame } from '../compare-fields.js'
 import type { Mapping, Markable } from './delivery.js'
-import { isSyntaxMark } from './syntax.js'
+import { isReviewMark } from './syntax.js'
 
 export interface IdleEffect {
   readonly kind: 'idle'
@@ -24,6 +25,10 @@ export class IdleEntries {
   readonly #used = new Map<Layout, Set<string>>()
 
   noteOrder({ place, names }: Mapping): void {
+    for (const name of names) {
+      const position = place.positionOf(name)
+      if (position !== undefined) this.#usedOf(position.layout).add(keyOf('order', '', name))
+    }
     if (place.order.length === 0) return
     // A sorted order moves none of its names, but it puts them in front of those that are written before it activates.
     const all = new Set([...place.order, ...names])
@@ -57,7 +62,7 @@ export class IdleEntries {
 
   #isIdle(layout: Layout, field: keyof Layout, place: string): boolean {
     if (!layout[field].has(place)) return false
-    if (field === 'bareNames' && isSyntaxMark(place)) return false
+    if (field === 'bareNames' && (isReviewMark(place) || isPositionMark(place))) return false
     const used = this.#usedOf(layout)
     if (field !== 'order') return !used.has(keyOf(field, place))
     const names = layout.order.get(place) ?? []

@@ -4,7 +4,12 @@
  */
 import { isDeploymentPath } from '../../approval/deployment-path.js'
 import { isPath, isSystemPath } from '../../approval/forms/path.js'
-import { isLayoutPath } from '../../approval/layout-path.js'
+import {
+  folderOfLayout,
+  isLayoutPath,
+  isPositionPath,
+  positionsPrefixOf,
+} from '../../approval/layout-path.js'
 import { namesOfPlace, parseLayout } from '../../approval/layouts/layout.js'
 import { pathOfName } from '../../approval/layouts/names.js'
 import {
@@ -53,7 +58,7 @@ export function* readAround(
   const changed = settings.filter(({ path }) => isLayoutPath(path))
   const tops = changed.flatMap(partsChangedBy).filter((top) => top === '' || isPath(top))
   // A layout also applies to a value at its own folder.
-  const wholes = changed.map(({ path }) => folderOfPath(path))
+  const wholes = changed.map(({ path }) => folderOfLayout(path))
   const plain = settings.map(({ path }) => path).filter((path) => !isLayoutPath(path))
   const folders = new Set([...plain.map(folderOfPath), ...wholes, ...tops])
   const over = [
@@ -63,10 +68,11 @@ export function* readAround(
   const paths = [...new Set([...over, ...wholes, ...tops])].filter((path) => isPath(path))
   const reading = new Reading(yield { paths })
   for (const top of tops) yield* reading.list(top)
+  const added = settings.filter(({ path, before }) => before === undefined && !isLayoutPath(path))
+  yield* reading.listPositions(added.map(({ path }) => path))
   const layouts = layoutsIn(withSide(reading.values, [...earlier, ...edits], 'after'))
-  for (const { path, before } of reading.coversAll(layouts) ? [] : settings) {
-    if (before === undefined && !isLayoutPath(path)) yield* reading.listBeside(path, layouts)
-  }
+  for (const { path } of reading.coversAll(layouts) ? [] : added)
+    yield* reading.listBeside(path, layouts)
   return { values: withSide(reading.values, earlier, 'after'), isPartial: reading.isPartial }
 }
 
@@ -75,13 +81,16 @@ const sectionsMax = 8
 
 /** Returns the paths at and under which an edit of a layout can matter. */
 function partsChangedBy({ path, before, after }: DocumentEdit): readonly string[] {
-  const top = folderOfPath(path)
+  const top = folderOfLayout(path)
   const [was, is] = [parseLayout(before), parseLayout(after)]
-  if (was === undefined || is === undefined) return [top]
+  if (was === undefined || is === undefined || isPositionPath(path)) return [top]
   const places = layoutFields.flatMap((field) => changedPlaces(was, is, field))
   const sections = new Set(places.map((place) => pathOfName(top, namesOfPlace(place)[0] ?? '')))
   return places.includes('') || sections.size > sectionsMax ? [top] : [...sections]
 }
+
+/** Each costs a call. A folder that a layout orders is listed with its positions anyway. */
+const positionListsMax = 16
 
 class Reading {
   readonly values: Map<string, Json>
@@ -100,14 +109,24 @@ class Reading {
     yield* this.#first(this.#left + 1, folder)
   }
 
+  /** A position can outlast its setting, and then holds for a new one of that name. */
+  *listPositions(paths: readonly string[]): Asking<void> {
+    const over = [...new Set(paths.map(folderOfPath))].flatMap(layoutPathsOver)
+    const folders = [...new Set(over)].map(folderOfPath).filter((one) => !this.#isListed(one))
+    for (const folder of folders.slice(0, positionListsMax)) {
+      const positions = positionsPrefixOf(folder).slice(0, -1)
+      if (isPath(positions)) yield* this.list(positions)
+    }
+  }
+
   /** A new path adds a name to the nearest folder that exists. If a layout orders that folder, its other names matter. */
   *listBeside(path: string, layouts: Layouts): Asking<void> {
     const wayTo = (target: string) => stepsTo(target, '', placeOf('', layouts), layouts)
     const steps = wayTo(path)
-    const outermost = steps.findIndex(({ place }) => place.order.length > 0)
+    const outermost = steps.findIndex(({ place }) => place.names.length > 0)
     if (outermost < 0 || this.#isListed(steps[outermost]?.folder ?? '')) return
     for (const { folder, place } of steps.slice(outermost).reverse()) {
-      if (place.order.length > 0) yield* this.list(folder)
+      if (place.names.length > 0) yield* this.list(folder)
       const sample = this.#samples.get(folder) ?? (yield* this.#first(1, folder))
       const isInFolder = (other: string): boolean =>
         !isLayoutPath(other) && wayTo(other).some((step) => step.folder === folder)
@@ -117,7 +136,7 @@ class Reading {
 
   /** Reports whether all that these layouts order has been listed, as when a whole file is new. */
   coversAll(layouts: Layouts): boolean {
-    return [...layouts.keys()].every((path) => this.#isListed(folderOfPath(path)))
+    return [...layouts.keys()].every((path) => this.#isListed(folderOfLayout(path)))
   }
 
   #isListed(folder: string): boolean {

@@ -35,9 +35,15 @@ type Found<Kind> = Map<string, Map<string, Kind>>
 
 /**
  * `kept` is an earlier layout. What it says about names that are not in `values` stays. With `bindsMarks`, a mark that
- * changes a type holds only for the value that the file has.
+ * changes a type holds only for the value that the file has. `orders` has the names of each folder by its place,
+ * if they are not just those of `values`.
  */
-export function makeLayout(values: readonly Placed[], kept?: Layout, bindsMarks = false): Layout {
+export function makeLayout(
+  values: readonly Placed[],
+  kept?: Layout,
+  bindsMarks = false,
+  orders?: ReadonlyMap<string, Iterable<string>>,
+): Layout {
   const folders = new Map<string, Set<string>>()
   const mappings: Found<readonly string[]> = new Map()
   const strings: Found<boolean> = new Map()
@@ -60,10 +66,9 @@ export function makeLayout(values: readonly Placed[], kept?: Layout, bindsMarks 
     return !steps.some((_, end) => ownPlaces.has(steps.slice(0, end + 1).join('/')))
   }
   const order = new Map([...(kept?.order ?? [])].filter(([place]) => isForeign(place)))
-  for (const [place, own] of folders) {
-    const names = [...new Set([...own, ...(order.get(place) ?? [])])]
-    if (isInOrder(names, []) && names.every(comesBack)) order.delete(place)
-    else order.set(place, names)
+  for (const [place, [...names]] of orders ?? folders) {
+    if (needsOrder(names)) order.set(place, names)
+    else order.delete(place)
   }
   for (const [general, found] of mappings) {
     if ([...found.values()].every((names) => isInOrder(names, []))) continue
@@ -129,6 +134,10 @@ function marked(found: Found<boolean>): readonly string[] {
     return exact.length === places.size ? [general] : exact
   })
 }
+
+/** Reports whether paths alone would give other names, or another order. */
+export const needsOrder = (names: readonly string[]): boolean =>
+  !isInOrder(names, []) || !names.every(comesBack)
 
 const comesBack = (name: string): boolean => nameOfSegment(segmentsOfName(name)[0] ?? '') === name
 

@@ -6,9 +6,8 @@ import {
   inOrder,
   isAmbiguousName,
   isLayoutPath,
-  layoutPathOf,
   layoutPathsOver,
-  LayoutPlace,
+  type LayoutPlace,
   looksLikeOtherType,
   looksWhole,
   nameOfSegment,
@@ -95,7 +94,7 @@ function branchAt(top: Branch, relative: string): Branch {
 function listedIn(
   place: LayoutPlace,
 ): readonly { readonly name: string; readonly segments: readonly string[] }[] {
-  return place.order
+  return place.names
     .map((name) => ({ name, segments: segmentsOfName(name) }))
     .sort((a, b) => b.segments.length - a.segments.length)
 }
@@ -119,11 +118,11 @@ function folderOf(folder: Branch, place: LayoutPlace, layouts: Layouts, leafOf: 
     named.set(name, branch)
   }
   const tree = new Map<string, RawValue>()
-  for (const name of inOrder(named.keys(), place.order)) {
+  for (const name of place.sort(named.keys())) {
     const branch = named.get(name)
     if (branch === undefined) continue
-    const inner = place.member(name)
-    setMember(tree, name, contentOf(branch, inner, layouts, leafOf), spellingAt(inner, name))
+    const content = contentOf(branch, place.member(name), layouts, leafOf)
+    setMember(tree, name, content, spellingAt(place.ofName(name), name))
   }
   return tree
 }
@@ -145,8 +144,7 @@ function contentOf(
   layouts: Layouts,
   leafOf: LeafOf,
 ): RawValue {
-  const own = layouts.get(layoutPathOf(`${branch.path}/`))
-  const place = own === undefined ? inherited : new LayoutPlace(own)
+  const place = inherited.at(branch.path, layouts)
   if (branch.value === undefined) return folderOf(branch, place, layouts, leafOf)
   const [child] = branch.children.values()
   if (child === undefined) return leafOf(branch.value, place)
@@ -180,7 +178,7 @@ export function laidOut(value: Json, place: LayoutPlace): RawValue {
 }
 
 /** The spelling of the member at this place, whose name is `name`. */
-function spellingAt(place: LayoutPlace, name: string): Spelling | undefined {
+export function spellingAt(place: LayoutPlace, name: string): Spelling | undefined {
   const quote = place.layout.quotes.get(place.exact)
   const isBareName = place.mark('bareNames') !== undefined && isAmbiguousName(name)
   if (!isBareName && quote === undefined) return undefined

@@ -7,6 +7,7 @@
  * feature level 15, and one from level 16 on whose named paths are all open.
  */
 import {
+  folderOfLayout,
   globCovers,
   hasFeature,
   pathsNamedBy,
@@ -83,7 +84,7 @@ export class OpenNames {
     this.#restrictions = restrictions
     this.#tree = tree
     this.#layoutPath = layoutPath
-    this.#folder = layoutPath.slice(0, layoutPath.lastIndexOf('/'))
+    this.#folder = folderOfLayout(layoutPath)
   }
 
   /** A layout at a restricted path is served only while it names an open one. */

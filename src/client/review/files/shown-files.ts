@@ -176,7 +176,7 @@ function compareFile(parts: Parts, syntax = preferredSyntax(parts)): Compared | 
 function preferredSyntax({ prefix, writes, values }: Parts): Syntax {
   const layout = layoutPathOf(prefix)
   const isVariable = ({ path }: ShownDiff): boolean =>
-    path === layout || /^[A-Z_\d]+$/.test(path.slice(prefix.length))
+    isLayoutPath(path) || /^[A-Z_\d]+$/.test(path.slice(prefix.length))
   const named = syntaxOf(parseLayout(values.after.get(layout) ?? values.before.get(layout)))
   return named ?? (writes.every(isVariable) ? 'env' : 'yaml')
 }
@@ -192,8 +192,9 @@ function collectSide(parts: Parts, side: SideName, syntax: Syntax): Side {
   }
   for (const inner of bounds.filesIn(prefix, side))
     slots.set(inner.slice(0, -1), { label: '(a file of its own)' })
-  slots.delete(layoutPathOf(prefix))
-  const layouts = layoutPathsOver(prefix).map(
+  const inside = [...slots.keys()].filter(isLayoutPath)
+  for (const path of inside) slots.delete(path)
+  const layouts = [...layoutPathsOver(prefix), ...inside].map(
     (path) => [path, values[side].get(path) ?? null] as const,
   )
   return { prefix, slots, layouts }

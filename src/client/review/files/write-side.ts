@@ -27,7 +27,7 @@ export type Slot = { readonly value: Json } | { readonly label: string }
 export interface Side {
   readonly prefix: string
   readonly slots: ReadonlyMap<Path, Slot>
-  /** The layouts at and above the prefix. */
+  /** The layouts of the file, and those above it. */
   readonly layouts: readonly (readonly [Path, Json])[]
 }
 
