@@ -234,6 +234,7 @@ export {
   namesOfPlace,
   layoutValue,
   parseLayout,
+  saysNothing,
   placeIn,
   type Layout,
   type Quote,

@@ -32,6 +32,9 @@ export const emptyLayout: Layout = {
   quotes: new Map(),
 }
 
+export const saysNothing = ({ order, bare, float, bareNames, quotes }: Layout): boolean =>
+  order.size + bare.size + float.size + bareNames.size + quotes.size === 0
+
 export const placeIn = (place: string, name: string): string =>
   `${place}/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`
 

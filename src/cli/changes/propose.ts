@@ -6,8 +6,13 @@ import {
   readRequest,
   type ChangeOptions,
 } from './change-options.js'
-import { composeChange, mergeRequests, readChange, Reasons } from '../../client/changes/index.js'
-import { rebaseLayouts } from '../../client/import/index.js'
+import {
+  composeChange,
+  mergeRequests,
+  readChange,
+  Reasons,
+  rebaseLayouts,
+} from '../../client/changes/index.js'
 import { proposeChange } from './propose-change.js'
 import { thenWait, waitOption, type WaitOptions } from './wait.js'
 import { ratingAuthor } from './rating-author.js'

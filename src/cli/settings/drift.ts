@@ -15,6 +15,7 @@ import {
   saveComparison,
   type FileComparison,
   planLayouts,
+  readInheritedLayout,
 } from '../../client/import/index.js'
 import { readLevel } from '../../client/index.js'
 import { deliveredEdits, withEffects, withSurroundings } from '../../client/review/index.js'
@@ -56,6 +57,7 @@ export function define(command: Command, open: OpenSession): void {
         order,
         governed,
         level,
+        inherited: await readInheritedLayout(client, placing.below),
         readership: await readReadership(client),
       })
       const differences = [...values, ...layouts.differences, ...layouts.blocked]

@@ -37,3 +37,4 @@ export {
   requestOfUndoneRollback,
 } from '../proposals/inverse.js'
 export { readByMajority } from './majority-read.js'
+export { rebaseLayouts } from '../proposals/rebase-layouts.js'

@@ -16,7 +16,7 @@ import {
   type RawMap,
   type Spelling,
 } from '../../formats/index.js'
-import { isReordered } from './merge-order.js'
+import { isReordered } from '../merge-order.js'
 
 export interface FileValue extends Placed {
   readonly path: Path

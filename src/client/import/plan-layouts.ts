@@ -11,6 +11,7 @@ import {
   pathOfName,
   positionedNames,
   ruleAroundLayout,
+  saysNothing,
   type Layout,
   type Layouts,
   type NamedPolicy,
@@ -69,6 +70,8 @@ export interface Comparing {
   readonly governed: { policies(): readonly NamedPolicy[] }
   readonly level: number
   readonly readership: Readership
+  /** What holds for a file that has no layout of its own. */
+  readonly inherited?: Layouts
   /** The positions in the open changes of an earlier run. */
   readonly waiting?: Layouts
   /** The layouts that can be promoted to the files' prefixes. */
@@ -93,13 +96,13 @@ export function planLayouts(comparing: Comparing): LayoutPlan {
   const staying = byPrefixes([...inFiles, ...remaining])
   const files = groupedBy(
     allSettings.filter(
-      ({ path }) => !isSystemPath(path) && (inFiles.has(path) || active.has(path)),
+      ({ path, partOf }) =>
+        partOf === undefined && !isSystemPath(path) && (inFiles.has(path) || active.has(path)),
     ),
     ({ prefix }) => prefix,
   )
-  const stored = layoutsIn(
-    new Map(entries.map(({ path, content }) => [path, knownValueOf(content)])),
-  )
+  const values = new Map(entries.map(({ path, content }) => [path, knownValueOf(content)]))
+  const stored = new Map([...(comparing.inherited ?? []), ...layoutsIn(values)])
   const isUsed = (path: Path, layout: Layout): boolean =>
     subjectsOf(path, layout).some((prefix) => staying.has(prefix))
   const activeOf = byFile(stored, files)
@@ -152,7 +155,7 @@ export function planLayouts(comparing: Comparing): LayoutPlan {
     if (!isEmpty || active.has(main)) requireTree(prefix, own, layout)
     const written = hasEffects ? withSyntax(layout, own[0]?.format ?? '') : layout
     const plan = planFileLayouts(file, {
-      whole: isEmpty ? undefined : written,
+      whole: isEmpty && comparing.inherited?.has(main) !== true ? undefined : written,
       active: layouts,
       waiting: waitingOf(file),
       // The source's layouts could move the names that are in no file.
@@ -253,9 +256,6 @@ const deletionOf = ({ path, modRevision, content }: EntryView): DiffView => ({
   modRevision,
   before: content,
 })
-
-export const saysNothing = ({ order, bare, float, bareNames, quotes }: Layout): boolean =>
-  order.size + bare.size + float.size + bareNames.size + quotes.size === 0
 
 /** Includes the path itself as a prefix, where the layout of a whole file lies. */
 const prefixesOver = (path: string): readonly string[] =>

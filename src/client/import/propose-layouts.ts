@@ -13,6 +13,7 @@ import type { ChangeSummary } from '../../queries/index.js'
 import type { Json } from '../../signing/index.js'
 import { openRevision, type CountersignClient } from '../index.js'
 import { writesIn } from './change-ids.js'
+import { readInheritedLayout } from './inherited-layout.js'
 import { planLayouts, type Comparing, type LayoutPlan } from './plan-layouts.js'
 import { plainOf } from './read-settings.js'
 
@@ -35,6 +36,7 @@ export async function proposeLayouts(
   )
   const plan = planLayouts({
     ...comparing,
+    inherited: await readInheritedLayout(client, below),
     waiting: await readPositions(client, author, earlier),
     promoted: await readPromoted(client, below, comparing),
   })

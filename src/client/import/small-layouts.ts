@@ -17,7 +17,7 @@ import { asPartOfFile } from '../../describe/index.js'
 import { makeLayout, needsOrder, spellingAt } from '../../formats/index.js'
 import { canonicalText, sha256OfText } from '../../signing/index.js'
 import { innerText, type Folder, type ImportedFile } from './file-layouts.js'
-import { isReordered } from './merge-order.js'
+import { isReordered } from '../merge-order.js'
 
 /**
  * Adds to `active` what the written values need to come out as with `wanted`. That may not be enough, as when old names

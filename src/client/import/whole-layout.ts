@@ -24,7 +24,7 @@ import {
   type FileValue,
   type ImportedFile,
 } from './file-layouts.js'
-import { among, isReordered, mergeOrder } from './merge-order.js'
+import { among, isReordered, mergeOrder } from '../merge-order.js'
 
 export interface FileBase {
   /** The index of each path in the files as they were. */

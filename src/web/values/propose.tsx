@@ -3,6 +3,7 @@ import { CountersignError } from '../../base/errors.js'
 import {
   earlierTierOf,
   readCurrent,
+  rebaseLayouts,
   requestOf,
   type ProposalRequest,
 } from '../../client/in-browser.js'
@@ -15,7 +16,7 @@ import { TitleLink } from '../parts/user-text.js'
 import type { Query } from '../routes.js'
 import { useLive } from '../store.js'
 import { editOf, newEdit, putOf, type Edit } from './edits.js'
-import { nodeValues, useSettled, valueIn } from './node-values.js'
+import { firstEntries, nodeValues, useSettled, valueIn } from './node-values.js'
 import { PathTrail } from './path-trail.js'
 import { ProposalForm } from './proposal-form.js'
 import { refuseClosed } from './revising.js'
@@ -116,7 +117,9 @@ async function startLike(changeId: string, clusterId: string): Promise<Start> {
   const earlier = valueIn(await readOpened({ changeId, clusterId }, undefined))
   // The copy belongs to the person who signs it, not to the original agent or its sponsor.
   const { sponsor: _sponsor, provenance: _origin, ...request } = requestOf(earlier.opened, false)
-  return startFrom(earlier, request)
+  const list = async (prefix: string) => ({ value: await firstEntries(prefix, Infinity) })
+  const ops = await rebaseLayouts({ ...nodeValues, list }, earlier.opened.body, request.ops)
+  return startFrom(earlier, { ...request, ops })
 }
 
 async function startRevision(

@@ -91,6 +91,15 @@ await t.test(
   },
 )
 
+await t.test('a section that is imported by itself keeps the layout above it', async (t) => {
+  await approve(await propose('alice', 'part.yaml', 'db:\n  user: no\n  host: b\n'))
+  const section = (text: string): string => `${placed('bob', 'part.yaml', text)}db/`
+  t.equal((await cli(`drift ${section('user: no\nhost: b\n')}`)).exit, 0)
+  t.equal((await cli(`drift ${section('host: b\nuser: "no"\n')}`)).exit, 1)
+  const { json } = await cli(`import ${section('user: no\nhost: c\n')} --as bob --dry-run --json`)
+  t.match(json.result['differences'], { length: 1 })
+})
+
 await t.test('a review shows a position that has outlasted its setting', async (t) => {
   await approve(await propose('alice', 'left.yaml', 'a: 1\nb: 1\n'))
   await approve(await propose('alice', 'left.yaml', 'z: 1\na: 1\nb: 1\n'))
@@ -118,7 +127,6 @@ await t.test('no position names a setting with other readers', async (t) => {
   for (const { changeId } of json.result['changes'] as { changeId: string }[])
     await approve(changeId)
   const readers = {
-    name: 'hid',
     paths: ['/prod/hid/merger'],
     people: ['alice', 'bob', 'carol'],
     groups: [],

@@ -448,3 +448,25 @@ await t.test('a silent forge, a freeze and an expired change each fail the job',
   })
   t.same(await active('t'), {})
 })
+
+await t.test('two pull requests that add settings keep their approvals', async (t) => {
+  const file = (one: string, other: string): string => `C=1\n${one}B=1\n${other}A=1\n`
+  const merge = (number: number, text: string) =>
+    job(number, 'added', text, { state: 'merged', commit: 9000 + number })
+  const push = (number: number, text: string) =>
+    job(number, 'added', text, { commit: 9000 + number })
+  await approve((await push(900, file('', ''))).id)
+  await merge(900, file('', ''))
+  await approve((await push(901, file('X=1\n', ''))).id)
+  const { id } = await push(902, file('', 'Y=1\n'))
+  await approve(id)
+  await merge(901, file('X=1\n', ''))
+  const both = file('X=1\n', 'Y=1\n')
+  for (const text of [file('', 'Y=1\n'), both]) {
+    await push(902, text)
+    t.match(await changeOf(id), { state: 'APPROVED', revision: 1 })
+  }
+  await merge(902, both)
+  t.equal((await changeOf(id)).state, 'ACTIVE')
+  t.equal((await cli('drift shop.env --below /prod/added/')).exit, 0)
+})

@@ -7,6 +7,9 @@ import {
   isPositionPath,
   layoutValue,
   parseLayout,
+  placeOf,
+  saysNothing,
+  stepsTo,
   type Layout,
   type Layouts,
   type NameStep,
@@ -15,17 +18,24 @@ import {
 } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { knownValueOf, layoutsIn } from '../../describe/index.js'
-import { needsOrder } from '../../formats/index.js'
+import { needsOrder } from '../../formats/settings/without-parsers.js'
 import { canonicalText, type Json } from '../../signing/index.js'
-import type { CountersignClient, ProposedOp } from '../index.js'
-import { contentAt } from '../proposals/inverse.js'
-import { wayTo } from './file-layouts.js'
-import { among, mergeOrder } from './merge-order.js'
-import { saysNothing } from './plan-layouts.js'
+import type { EntryView } from '../../queries/index.js'
+import { among, mergeOrder } from '../merge-order.js'
+import type { CountersignClient } from '../types.js'
+import { contentAt } from './inverse.js'
+import type { ProposedOp } from './request.js'
+
+interface LayoutSource extends Pick<CountersignClient, 'history'> {
+  list(
+    prefix: string,
+    options: { readonly reader: 'tree' },
+  ): Promise<{ readonly value: readonly EntryView[] }>
+}
 
 /** `ops` are those of the change with this body. */
 export async function rebaseLayouts(
-  client: CountersignClient,
+  client: LayoutSource,
   { base, kind }: ProposeBody,
   ops: readonly ProposedOp[],
 ): Promise<readonly ProposedOp[]> {
@@ -44,7 +54,7 @@ export async function rebaseLayouts(
 }
 
 async function rebaseLayout(
-  client: CountersignClient,
+  client: LayoutSource,
   op: ProposedOp,
   revision: number,
   puts: readonly Path[],
@@ -92,7 +102,7 @@ type Folders = ReadonlyMap<string, readonly NameStep[]>
 function foldersOf(top: string, layout: Layout, all: Layouts, paths: readonly Path[]): Folders {
   const steps = paths
     .filter((path) => path.startsWith(`${top}/`) && !isLayoutPath(path))
-    .flatMap((path) => wayTo(path, top, all))
+    .flatMap((path) => stepsTo(path, top, placeOf(top, all), all))
     .filter(({ place, name }) => place.layout === layout && place.positionOf(name) === undefined)
   return groupedBy(steps, ({ place }) => place.exact)
 }

@@ -2,17 +2,17 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
-import { isLayoutPath, pathOfName, Readership } from '../../src/approval/index.js'
+import { isLayoutPath, pathOfName, Readership } from '../../../src/approval/index.js'
 import {
   compareSettings,
   mergeOrder,
   planLayouts,
   type Setting,
-} from '../../src/client/import/index.js'
-import type { Comparing } from '../../src/client/import/plan-layouts.js'
-import { knownValueOf, layoutsIn } from '../../src/describe/index.js'
-import { Plain, treeOf, valueAt, writeSettings } from '../../src/formats/index.js'
-import type { DiffView, EntryView } from '../../src/queries/index.js'
+} from '../../../src/client/import/index.js'
+import type { Comparing } from '../../../src/client/import/plan-layouts.js'
+import { knownValueOf, layoutsIn } from '../../../src/describe/index.js'
+import { Plain, treeOf, valueAt, writeSettings } from '../../../src/formats/index.js'
+import type { DiffView, EntryView } from '../../../src/queries/index.js'
 
 type Cluster = ReadonlyMap<string, EntryView>
 
