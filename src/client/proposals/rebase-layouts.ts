@@ -24,7 +24,7 @@ import type { EntryView } from '../../queries/index.js'
 import { among, mergeOrder } from '../merge-order.js'
 import type { CountersignClient } from '../types.js'
 import { contentAt } from './inverse.js'
-import type { ProposedOp } from './request.js'
+import type { ProposedOp } from '../messages.js'
 
 interface LayoutSource extends Pick<CountersignClient, 'history'> {
   list(

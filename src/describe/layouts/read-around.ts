@@ -19,6 +19,7 @@ import {
   stepsTo,
   type Layouts,
 } from '../../approval/layouts/place.js'
+import { commonStart } from '../../base/text.js'
 import type { Json } from '../../signing/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
 import type { DocumentEdit } from '../describe.js'
@@ -89,9 +90,6 @@ function partsChangedBy({ path, before, after }: DocumentEdit): readonly string[
   return places.includes('') || sections.size > sectionsMax ? [top] : [...sections]
 }
 
-/** Each costs a call. A folder that a layout orders is listed with its positions anyway. */
-const positionListsMax = 16
-
 class Reading {
   readonly values: Map<string, Json>
   isPartial = false
@@ -113,7 +111,14 @@ class Reading {
   *listPositions(paths: readonly string[]): Asking<void> {
     const over = [...new Set(paths.map(folderOfPath))].flatMap(layoutPathsOver)
     const folders = [...new Set(over)].map(folderOfPath).filter((one) => !this.#isListed(one))
-    for (const folder of folders.slice(0, positionListsMax)) {
+    const start = commonStart(paths)
+    const above = folders.filter((folder) => start.startsWith(`${folder}/`))
+    const areMany = folders.length - above.length > sectionsMax
+    if (areMany) {
+      const found = yield { prefix: `${above[0] ?? ''}/`, limit: comparedValuesMax }
+      for (const [path, value] of found) if (isPositionPath(path)) this.values.set(path, value)
+    }
+    for (const folder of areMany ? above : folders) {
       const positions = positionsPrefixOf(folder).slice(0, -1)
       if (isPath(positions)) yield* this.list(positions)
     }
