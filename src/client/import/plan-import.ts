@@ -52,7 +52,7 @@ export async function planImport(
 
   const [governed, level] = await Promise.all([readPolicies(client), readLevel(client)])
   const readership = await readReadership(client)
-  const layouts = await proposeLayouts(client, request, {
+  const layouts = await proposeLayouts(client, origin.below, open, {
     settings,
     allSettings,
     base: base.compareForm(allSettings),

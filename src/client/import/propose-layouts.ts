@@ -9,62 +9,50 @@ import {
 import { ignoring } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { layoutsIn } from '../../describe/index.js'
-import type { ChangeSummary } from '../../queries/index.js'
 import type { Json } from '../../signing/index.js'
-import { openRevision, type CountersignClient } from '../index.js'
+import type { CountersignClient } from '../index.js'
 import { writesIn } from './change-ids.js'
+import { isOfPullRequest, type EarlierChange } from './earlier-imports.js'
 import { readInheritedLayout } from './inherited-layout.js'
 import { planLayouts, type Comparing, type LayoutPlan } from './plan-layouts.js'
 import { plainOf } from './read-settings.js'
 
-interface Importing {
-  readonly origin: { readonly below: string }
-  readonly author: { readonly clusterId: string; readonly person: string }
-}
-
+/** `own` are the author's open changes under the prefix, newest first. */
 export async function proposeLayouts(
   client: CountersignClient,
-  { origin: { below }, author }: Importing,
+  below: string,
+  own: readonly EarlierChange[],
   comparing: Comparing,
 ): Promise<LayoutPlan> {
-  const { value: open } = await client.listChanges({ states: openStates, prefix: below })
-  const written = new Set(comparing.differences.map(({ path }) => path))
-  // These are this import's own from an earlier run. A pipeline also has the changes of other pull requests.
-  const earlier = open.filter(
-    ({ author: by, paths }) =>
-      by === author.person && paths.every((path) => isLayoutPath(path) || written.has(path)),
-  )
+  const paths = new Set(comparing.differences.map(({ path }) => path))
+  const isRepeated = ({ written }: EarlierChange): boolean =>
+    [...written.keys()].every((path) => isLayoutPath(path) || paths.has(path))
+  const positions = own
+    .filter(isRepeated)
+    .flatMap(({ opened }) => writesIn(opened).filter(({ path }) => isPositionPath(path)))
+    .reverse()
   const plan = planLayouts({
     ...comparing,
     inherited: await readInheritedLayout(client, below),
-    waiting: await readPositions(client, author, earlier),
+    waiting: layoutsIn(new Map(positions.map(({ path, after }) => [path, plainOf(after) ?? null]))),
     promoted: await readPromoted(client, below, comparing),
   })
+  if (plan.differences.length === 0) return plan
+  // An import deals with its author's changes itself, apart from those of other pull requests.
+  const known = own
+    .filter((one) => !isOfPullRequest(one) || isRepeated(one))
+    .map(({ change }) => change.changeId)
   const layouts = new Set(plan.differences.map(({ path }) => path))
-  const warnings = open
-    .filter((change) => !earlier.includes(change))
-    .flatMap(({ changeId, paths }) => {
-      const path = paths.find((one) => layouts.has(one))
-      return path === undefined
-        ? []
-        : `warning: change ${shortId(changeId)} also writes the layout of ${folderOfLayout(path)}/. When one of the two becomes active, the other goes stale and loses its approvals. To avoid that, import after that change has closed.`
-    })
+  const { value: open } = await client.listChanges({ states: openStates, prefix: below })
+  const warnings = open.flatMap(({ changeId, paths: written }) => {
+    const path = written.find((one) => layouts.has(one))
+    return path === undefined || known.includes(changeId) ? [] : staleLine(changeId, path)
+  })
   return { ...plan, remarks: [...warnings, ...plan.remarks] }
 }
 
-async function readPositions(
-  client: CountersignClient,
-  { clusterId, person }: Importing['author'],
-  changes: readonly ChangeSummary[],
-): Promise<Layouts> {
-  const values = new Map<string, Json>()
-  for (const { changeId } of changes.filter(({ paths }) => paths.some(isPositionPath))) {
-    const { value: change } = await client.getChange(changeId, { asker: person })
-    for (const { path, after } of writesIn(openRevision(change, { clusterId })))
-      if (isPositionPath(path) && !values.has(path)) values.set(path, plainOf(after) ?? null)
-  }
-  return layoutsIn(values)
-}
+const staleLine = (changeId: string, path: string): string =>
+  `warning: change ${shortId(changeId)} also writes the layout of ${folderOfLayout(path)}/. When one of the two becomes active, the other goes stale and loses its approvals. To avoid that, import after that change has closed.`
 
 /** Returns the layouts of the sources, by the paths that they are promoted to. */
 async function readPromoted(
