@@ -3,12 +3,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
 import { isLayoutPath, pathOfName, Readership } from '../../../src/approval/index.js'
-import {
-  compareSettings,
-  mergeOrder,
-  planLayouts,
-  type Setting,
-} from '../../../src/client/import/index.js'
+import { mergeOrder, planLayouts, type Setting } from '../../../src/client/import/index.js'
 import type { Comparing } from '../../../src/client/import/plan-layouts.js'
 import { knownValueOf, layoutsIn } from '../../../src/describe/index.js'
 import { Plain, treeOf, valueAt, writeSettings } from '../../../src/formats/index.js'
@@ -42,7 +37,9 @@ function settingsOf(file: string): readonly Setting[] {
 
 function plan(cluster: Cluster, file: string, more: Partial<Comparing> = {}) {
   const [settings, entries] = [settingsOf(file), [...cluster.values()]]
-  const values = compareSettings(settings, entries).differences.filter(({ after }) => after)
+  const values = settings
+    .filter(({ path }) => !cluster.has(path))
+    .map(({ path, value }): DiffView => ({ path, modRevision: 0, after: { kind: 'value', value } }))
   const { differences, remarks } = planLayouts({
     settings,
     entries,
