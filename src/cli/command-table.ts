@@ -443,6 +443,11 @@ const reading: CommandRows = {
     ],
     load: () => import('./settings/import.js'),
   },
+  pull: {
+    summary: "bring the cluster's changes into your files, and keep their comments",
+    examples: ['pull shop.yaml --below /prod/shop/'],
+    load: () => import('./settings/pull.js'),
+  },
   drift: {
     summary: 'compare files with the active values; exit 1 if they differ',
     examples: ['drift config/ --below /prod/'],

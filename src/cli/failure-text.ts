@@ -85,12 +85,17 @@ const hiddenDetails: ReadonlySet<string> = new Set([
   'deadlineMs',
   // The message says how far the two clocks are apart.
   'serverTimeMs',
-  // Details of `check` and `drift`, which print their own report.
+  // Details of `check`, `drift` and `pull`, which print their own report.
   'settings',
   'knownGood',
   'compared',
   'same',
   'differences',
+  'sealed',
+  'notCompared',
+  'pulled',
+  'edited',
+  'unplaced',
   // For several decisions, the message names those that failed.
   'changes',
   // The message of `--wait` names the units.

@@ -43,7 +43,7 @@ const advice: readonly (readonly [guesses: string, next: string])[] = [
   ['ls, dir, tree, find, search', `To list the values under a prefix: ${run('list PREFIX/')}.`],
   ['cat, read, print', `To read a value: ${run('get PATH')}.`],
   [
-    'export, dump, pull',
+    'export, dump',
     `${run('get PREFIX/ --format yaml')} prints values as a file, ${run('get / --format paths')} all of them, and ${run('audit export')} the log.`,
   ],
   ['tail, follow', `To follow the changes under a prefix: ${run('watch PREFIX/')}.`],

@@ -22,9 +22,12 @@ export interface PlacingOptions extends Placing {
 /** The most segments that a path can have. */
 const everyLevel = 32
 
-export function addPlacingOptions(command: Command): Command {
+export function addPlacingOptions(
+  command: Command,
+  places = 'a file, a folder of files, or - for standard input',
+): Command {
   return command
-    .argument('<place>', 'a file, a folder of files, or - for standard input')
+    .argument('<place>', places)
     .requiredOption('--below <prefix>', 'the prefix that the settings go under, e.g. /prod/shop/')
     .addOption(
       new Option(
@@ -58,17 +61,18 @@ export async function readPlace(
   session: Session,
   place: string,
   given: Placing,
+  note: Session['output']['note'] = session.output.note,
 ): Promise<{ readonly settings: readonly Setting[]; readonly leftOut: readonly LeftOut[] }> {
-  const { output, environment, resolve } = session
   const placing = { ...given, isOlderCluster: (await foundingLevel(session)) < levelWithLayouts }
+  const { environment, resolve } = session
   const leftOut: LeftOut[] = []
   const settings = await readSettings(place === '-' ? place : resolve(place), placing, leftOut, {
     ...(place === '-' && { stdin: environment.stdin }),
     warn: (line) => {
-      output.note(escapeLine(line))
+      note(escapeLine(line))
     },
   })
-  output.note(leftOutLines(leftOut))
+  note(leftOutLines(leftOut))
   return { settings, leftOut }
 }
 

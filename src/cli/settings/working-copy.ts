@@ -38,7 +38,9 @@ export async function openCopy(
     },
   })
   // A job's folder holds any branch in turn, and the next job may run on another machine.
-  const hasBase = place !== '-' && ciRunOf(environment.variables).started === undefined
+  const { variables } = environment
+  const isJob = variables['CI'] === 'true' || ciRunOf(variables).started !== undefined
+  const hasBase = place !== '-' && !isJob
   const real = hasBase ? await realpath(resolve(place)).catch(() => undefined) : undefined
   return { below: placingOf(options).below, place: real, state, secrets }
 }

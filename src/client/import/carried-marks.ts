@@ -1,4 +1,4 @@
-/** A text that was approved as no secret stays readable, as long as its new lines cannot hold one. */
+/** A value that was approved as no secret stays readable while it is the same, or its new lines cannot hold one. */
 import { falseAlarmsIn } from '../../risk/index.js'
 import { Reasons } from '../proposals/reasons.js'
 import { entriesAt } from '../raw.js'
@@ -7,6 +7,7 @@ import { plainOf, type Setting } from './read-settings.js'
 import { pathsWithSecrets } from './secrets.js'
 import { writtenBy } from './change-ids.js'
 import type { EarlierChange } from './earlier-imports.js'
+import { canonicalText, type Json } from '../../signing/index.js'
 
 /** Much wider than the scanner, because nobody looks at a marked value for secrets again. */
 const mayBeSecret = /pass|pwd|secret|token|key|credential|auth|salt|@|[\w+/=-]{20}/i
@@ -16,17 +17,21 @@ export async function findCarriedMarks(
   clusterId: string,
   settings: readonly Setting[],
 ): Promise<readonly string[]> {
-  const texts = new Map(
+  const suspects = pathsWithSecrets(
+    settings.map(({ path, value }) => ({ path, modRevision: 0, after: { kind: 'value', value } })),
+  )
+  const values = new Map(
     settings.flatMap(({ path, value }) =>
-      typeof value === 'string' && value.includes('\n') ? [[path, value] as const] : [],
+      suspects.has(path) || isText(value) ? [[path, value] as const] : [],
     ),
   )
   const reasons = new Reasons(client, clusterId)
   const carried: string[] = []
-  for (const [path, { content, changeId }] of await entriesAt(client, [...texts.keys()])) {
-    const [before, after = ''] = [plainOf(content), texts.get(path)]
-    if (typeof before !== 'string' || before === after || mayAddSecret(path, before, after))
-      continue
+  for (const [path, { content, changeId }] of await entriesAt(client, [...values.keys()])) {
+    const [before = null, after = null] = [plainOf(content), values.get(path)]
+    const isSafeEdit =
+      typeof before === 'string' && isText(after) && !mayAddSecret(path, before, after)
+    if (canonicalText(before) === canonicalText(after) ? !suspects.has(path) : !isSafeEdit) continue
     const { reason } = await reasons.ofChange(changeId)
     if (falseAlarmsIn(reason).has(path)) carried.push(path)
   }
@@ -48,6 +53,8 @@ export function findWaitingMarks(
     }),
   )
 }
+
+const isText = (value: Json): value is string => typeof value === 'string' && value.includes('\n')
 
 function mayAddSecret(path: string, before: string, after: string): boolean {
   const known = new Set(before.split('\n'))

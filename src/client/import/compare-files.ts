@@ -55,7 +55,7 @@ export async function compareFiles(
   const active = new Map(entries.map(({ path, content }) => [path, content]))
   const kept = place === undefined ? await LocalState.open(undefined) : state
   const base = await FileBase.read(kept, below, place ?? '')
-  await base.catchUp(client, active, revision)
+  await base.catchUp(client, revision)
   const settings = await shapeFiles(read, entries, base, secrets)
   const inFiles = new Map(settings.map((setting) => [setting.path, setting]))
 

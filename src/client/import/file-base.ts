@@ -3,7 +3,7 @@
  * on it. A proposed value joins the base only when its change takes effect, so that a rejected edit stays an edit.
  */
 import { isLayoutPath, isOpen } from '../../approval/index.js'
-import { ignoring } from '../../base/failures.js'
+import { CountersignError } from '../../base/errors.js'
 import type { DiffView } from '../../queries/index.js'
 import { canonicalText } from '../../signing/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
@@ -71,29 +71,25 @@ export class FileBase {
     return new FileBase(state, name, (await state.read(name)) as BaseRecord | undefined)
   }
 
-  /** Takes in the proposals that had taken effect when `active` was read, at `revision`. */
-  async catchUp(
-    client: Pick<CountersignClient, 'getChange'>,
-    active: ReadonlyMap<string, EntryContent>,
-    revision: number,
-  ): Promise<void> {
+  /** Takes in the proposals that had taken effect by the revision that is compared. */
+  async catchUp(client: Pick<CountersignClient, 'getChange'>, revision: number): Promise<void> {
     const waiting: Proposal[] = []
     for (const proposal of this.#proposals) {
-      const read = await client
-        .getChange(proposal.changeId)
-        .catch(ignoring('UNKNOWN_CHANGE'))
-        .catch(ignoring('TOKEN_NEEDED'))
-        .catch(ignoring('NOT_A_READER'))
-      const activatedAt = read?.value.activation?.index
+      const read = await client.getChange(proposal.changeId).catch((thrown: unknown) => {
+        const { code } = CountersignError.from(thrown)
+        if (code === 'TOKEN_NEEDED' || code === 'NOT_A_READER') waiting.push(proposal)
+        else if (code !== 'UNKNOWN_CHANGE') throw thrown
+        return undefined
+      })
+      if (read === undefined) continue
+      const activatedAt = read.value.activation?.index
       const hasActivated = activatedAt !== undefined && activatedAt <= revision
-      const written = new Set(hasActivated ? read?.value.paths : [])
+      const written = new Set(hasActivated ? read.value.paths : [])
       for (const [path, pair] of Object.entries(proposal.pairs)) {
-        // Another change may have brought the same value, as after `propose --like`.
-        if (written.has(path) || pair.cluster === this.#ofContent(path, active.get(path)))
-          this.#set(path, pair)
+        if (written.has(path)) this.#set(path, pair)
       }
       if (hasActivated) this.#form = proposal.form ?? this.#form
-      else if (read && (isOpen(read.value) || activatedAt !== undefined)) waiting.push(proposal)
+      else if (isOpen(read.value) || activatedAt !== undefined) waiting.push(proposal)
     }
     this.#proposals = waiting
   }

@@ -67,9 +67,13 @@ export async function selectEdits(
     write?.author === author.person &&
     (request.isOfPullRequest === true || isOfSource(write.changeId, origin))
 
-  const choices = await chooseSides(comparison, traced, choosing, (one) =>
-    retried.has(one.item.path) ? 'file' : usualSide(one, request, isOwn(one.writes[0])),
-  )
+  const harmful = new Set(repeated.flatMap(({ paths }) => paths))
+  const choices = await chooseSides(comparison, traced, choosing, (one) => {
+    const { path } = one.item
+    // No question is needed: without --retry, such a value is refused.
+    if (retried.has(path) || (harmful.has(path) && one.changedIn === 'unknown')) return 'file'
+    return usualSide(one, request, isOwn(one.writes[0]))
+  })
   const proposed = choices.filter(({ side }) => side === 'file')
   // An import that would do nothing but repeat a rolled-back value must not end as if the value were active.
   const meant = proposed.length > 0 ? proposed : choices.filter(({ isDecided }) => !isDecided)

@@ -552,7 +552,7 @@ await t.test('what was approved as no secret is sealed only on request', async (
   await approve((json.result['changes'] as { changeId: string }[])[0]?.changeId)
   const again = 'import maps.yaml --below /prod/open --as alice --dry-run'
   t.same((await cli(again)).json.result['differences'], [])
-  t.match((await cli(`${again} --seal-secrets shop`)).json.result, {
+  t.match((await cli(`${again} --seal-secrets shop --secret maps.api_key`)).json.result, {
     differences: [{ path: '/prod/open/maps/api_key', after: { kind: 'sealed' } }],
   })
 })

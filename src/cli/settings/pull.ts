@@ -1,0 +1,166 @@
+import { readFile, stat } from 'node:fs/promises'
+import path from 'node:path'
+import type { Command } from 'commander'
+import { badInput, failure, ignoring, outputFailure, usage } from '../../base/failures.js'
+import { groupedBy } from '../../base/grouped-by.js'
+import { replaceFile } from '../../base/replace-file.js'
+import {
+  compareFiles,
+  layOutPull,
+  planPull,
+  saveComparison,
+  type PulledTrees,
+  type PullPlan,
+  type Setting,
+} from '../../client/import/index.js'
+import { editSettings, readValues, type RawValue } from '../../formats/index.js'
+import type { OpenSession } from '../command-module.js'
+import { namesOf } from '../present/diff.js'
+import type { Session } from '../session.js'
+import { escapeLine, flatLines } from '../terminal-text.js'
+import { addSideOptions, choosingOf, writerLines, type SideOptions } from './choose-side.js'
+import {
+  addPlacingOptions,
+  orderOf,
+  placingOf,
+  readPlace,
+  type PlacingOptions,
+} from './placing-options.js'
+import { openCopy } from './working-copy.js'
+
+interface Options extends PlacingOptions, SideOptions {}
+
+export function define(command: Command, open: OpenSession): void {
+  addSideOptions(addPlacingOptions(command, 'a file, or a folder of files'))
+    .addHelpText('after', remarks)
+    .action((place: string, options: Options) => pull(open(), place, options))
+}
+
+const remarks = `
+Comments and your own edits stay. If a setting was changed on both sides, you are asked.
+Secrets are written into the files only with --identity. To see the differences first, run drift.`
+
+async function pull(session: Session, place: string, options: Options): Promise<void> {
+  if (place === '-')
+    throw usage(
+      'pull needs a file to write to.',
+      'To print the values, use `countersign get --format`.',
+    )
+  const placing = placingOf(options)
+  const { below } = placing
+  const { settings: read, leftOut } = await readPlace(session, place, placing)
+  const files = await openFiles(session.resolve(place), read)
+  const client = await session.client()
+  const copy = await openCopy(session, place, options)
+  const comparison = await compareFiles(client, copy, read)
+  const { settings, entries, base } = comparison
+  const choosing = choosingOf(session, below, options)
+  const plan = await planPull(client, { copy, choosing, leftOut }, comparison)
+  const sideOfAll = choosing.sidesAmong([...settings, ...entries].map((one) => one.path))(below)
+  if (sideOfAll === 'cluster') base.settleForm(settings)
+  const trees = await layOutPull(
+    client,
+    below,
+    comparison,
+    plan.pulled,
+    await orderOf(session, options),
+  )
+  const written = await writeFiles(files, settings, trees)
+  await saveComparison(copy, comparison)
+
+  // The base follows what the files have now. They may have no setting left.
+  const again = await readPlace(session, place, placing, () => undefined).catch(
+    ignoring('INPUT_INVALID'),
+  )
+  const after = await compareFiles(client, copy, again?.settings ?? [])
+  if (!trees.hasOwnLayout) after.base.settleForm(after.settings)
+  await saveComparison(copy, after)
+
+  const { edited, closed, unplaced } = plan
+  const pulled = plan.pulled.map(({ item }) => item.path)
+  const result = { below, files: written, pulled, edited, notCompared: closed, unplaced }
+  if (closed.length === 0) {
+    session.output.result(result, () => resultLines(plan, written))
+    return
+  }
+  session.output.note(resultLines(plan, written))
+  throw failure(
+    'SECRET_NOT_COMPARED',
+    `The files may have other secrets than the cluster at ${namesOf(closed)}. These settings are left as they are.`,
+    'To pull them too, add --identity with the identity file of the service.',
+    result,
+  )
+}
+
+interface OpenFile extends Pick<Setting, 'format'> {
+  readonly name: string
+  readonly at: string
+  readonly bytes: Buffer
+  readonly document: RawValue
+}
+
+async function openFiles(
+  place: string,
+  settings: readonly Setting[],
+): Promise<readonly OpenFile[]> {
+  const isFolder = (await stat(place)).isDirectory()
+  const files: OpenFile[] = []
+  for (const [name, format] of new Map(settings.map((one) => [one.file, one.format]))) {
+    const at = isFolder ? path.join(place, name) : place
+    const bytes = await readFile(at)
+    const document = await readValues(at, format, { keepsEmptySections: true })
+    files.push({ name, at, format, bytes, document })
+  }
+  return files
+}
+
+/** Writes none unless all can be edited. Returns the names of those that have changed. */
+async function writeFiles(
+  files: readonly OpenFile[],
+  settings: readonly Setting[],
+  { treeOf }: PulledTrees,
+): Promise<readonly string[]> {
+  const byFile = groupedBy(settings, ({ file }) => file)
+  const edits = files.flatMap((file) => {
+    const { name, format, bytes, document } = file
+    const wanted = treeOf(byFile.get(name) ?? [], document)
+    if (format === 'text' && wanted instanceof Map)
+      throw badInput(
+        `The cluster no longer has ${name} as a text.`,
+        'Delete the file, or keep it with --use-file.',
+      )
+    const edited = wanted === document ? bytes : editSettings(bytes, format, wanted, name)
+    return bytes.equals(edited) ? [] : { ...file, edited }
+  })
+  for (const { name, at, bytes } of edits) {
+    if (!bytes.equals(await readFile(at)))
+      throw badInput(`${name} was edited in the meantime, so nothing was written.`, 'Pull again.')
+  }
+  for (const { name, at, edited } of edits) {
+    await replaceFile(at, edited).catch((thrown: unknown) => {
+      throw outputFailure(name, thrown)
+    })
+  }
+  return edits.map(({ name }) => name)
+}
+
+function resultLines(
+  { pulled, edited, unplaced, closed }: PullPlan,
+  written: readonly string[],
+): readonly string[] {
+  const secrets = pulled.flatMap(({ item }) => (item.before?.kind === 'sealed' ? item.path : []))
+  return flatLines([
+    written.length + closed.length === 0 && 'nothing to pull',
+    written.flatMap((name) => {
+      const own = pulled.filter(({ file }) => file === name)
+      return [
+        `updated ${escapeLine(name)}${own.length === 0 ? ', in its order or spelling' : ':'}`,
+        ...writerLines(own),
+      ]
+    }),
+    secrets.length > 0 && `written in plain text, so do not commit them: ${namesOf(secrets)}`,
+    edited.length > 0 && `your edits stay, and are not active: ${namesOf(edited)}`,
+    unplaced.length > 0 &&
+      `in the cluster, and part of none of these files: ${namesOf(unplaced)}. \`countersign get --format\` prints a new file.`,
+  ])
+}

@@ -1,0 +1,110 @@
+/** Who can know whether the secret in a file is the sealed one, and what happens where nobody can. */
+import { readdir, readFile, stat } from 'node:fs/promises'
+import path from 'node:path'
+import t from 'tap'
+import { Shop, type Copy } from './two-copies.js'
+
+const shop = await Shop.open(t.testdir({}))
+const identity = `--identity ${shop.identityFile}`
+let machines = 0
+
+async function onNewMachine(person: string, below: string, text: string): Promise<Copy> {
+  const copy = await shop.copy(person, below, 'shop.yaml', { machine: `job-${(machines += 1)}` })
+  await copy.write(text)
+  return copy
+}
+
+async function imported(below: string, text: string): Promise<Copy> {
+  const copy = await onNewMachine('alice', below, text)
+  await shop.approve(await copy.propose())
+  return copy
+}
+
+await t.test('a pipeline recognises its secrets by its key alone', async (t) => {
+  const job = (password: string, pin = 4711) =>
+    onNewMachine('alice', '/prod/a/', `password: ${password}\npin_secret: ${pin}\n`)
+  const first = await (await job('grüner-tee-1')).propose()
+  t.equal(await (await job('grüner-tee-1')).propose(), '', 'it waits already')
+  await shop.approve(first)
+  t.equal(await (await job('grüner-tee-1')).propose(), '')
+  t.equal((await (await job('grüner-tee-1')).run('drift --as alice')).exit, 0)
+  t.equal((await (await job('grüner-tee-1', 4712)).run('drift --as alice')).exit, 1)
+  const second = await shop.approve(await (await job('grüner-tee-2')).propose())
+  t.strictSame(await shop.values('/prod/a/'), { password: 'grüner-tee-2', pin_secret: 4711 })
+  t.ok(await shop.rollBack(second))
+  const again = await (await job('grüner-tee-2')).run('import --yes --json')
+  t.equal(again.exit, 17, 'a secret that was rolled back is refused like any value')
+})
+
+await t.test(
+  'for anybody else, a right and a wrong guess end alike, and neither passes',
+  async (t) => {
+    const { home } = await imported('/prod/b/', 'password: guess-me-1\n')
+    const right = await onNewMachine('bob', '/prod/b/', 'password: guess-me-1\n')
+    const wrong = await onNewMachine('bob', '/prod/b/', 'password: guess-me-2\n')
+    for (const line of ['drift --as bob', 'import --yes', 'pull --as bob']) {
+      const [one, other] = [await right.run(line), await wrong.run(line)]
+      t.equal(one.stdout + one.stderr, other.stdout + other.stderr)
+      t.same([one.exit, other.exit], [4, 4], line)
+    }
+    t.equal((await right.run(`drift ${identity}`)).exit, 0)
+    t.equal((await wrong.run(`drift ${identity}`)).exit, 1)
+    const state = path.join(home, '.local')
+    for (const name of await readdir(state, { recursive: true })) {
+      const found = await stat(path.join(state, name))
+      t.equal(found.mode & 0o077, 0)
+      if (found.isFile()) t.notMatch(await readFile(path.join(state, name), 'utf8'), 'guess-me')
+    }
+  },
+)
+
+await t.test('a named secret that waits survives later imports, and its rejection', async (t) => {
+  const alice = await imported('/prod/c/', 'pool: 1\n')
+  await alice.write('door: sesame\npool: 1\n')
+  const first = await alice.propose('--secret door')
+  t.equal(await alice.propose(), '')
+  await shop.cli(`withdraw ${first} --as alice --yes`)
+  await alice.write('door: sesame\npool: 2\n')
+  t.notMatch((await alice.run('drift')).stderr, 'sesame')
+  await shop.approve(await alice.propose())
+  t.equal((await shop.client.get('/prod/c/door')).value.content.kind, 'sealed')
+  t.same(await shop.values('/prod/c/'), { door: 'sesame', pool: 2 })
+})
+
+await t.test('a false alarm can be taken back', async (t) => {
+  const alice = await imported('/prod/d/', 'api_key: public-map-1\npool: 1\n')
+  await alice.write('api_key: public-map-1\npool: 3\n')
+  await alice.propose('--not-secret api_key')
+  await alice.write('api_key: public-map-1\npool: 2\n')
+  await shop.approve(await alice.propose())
+  t.match((await shop.client.get('/prod/d/api_key')).value.content, { value: 'public-map-1' })
+  t.equal(await alice.propose(), '', 'it is not sealed again')
+})
+
+await t.test('a secret that is taken out of the file stays in the cluster', async (t) => {
+  const alice = await imported('/prod/e/', 'password: keep-me-12\npool: 1\n')
+  for (const standIn of ['${PASSWORD}', 'changeme', '""']) {
+    await alice.write(`password: ${standIn}\npool: 1\n`)
+    t.equal((await alice.run('import --yes --json')).json.error.code, 'EDIT_CONFLICT', standIn)
+  }
+  await alice.write('pool: 1\n')
+  t.match((await alice.run('import --yes --prune')).stderr, /sealed and in no file.*password/)
+  await alice.run(`pull ${identity}`)
+  t.equal(await alice.read(), 'pool: 1\n')
+})
+
+await t.test('after a lost identity, an import seals the secrets of its file again', async (t) => {
+  const alice = await imported('/prod/f/', 'password: still-good-1\n')
+  await shop.replaceIdentity()
+  await t.rejects(shop.values('/prod/f/'))
+  await shop.approve(await alice.propose())
+  t.same(await shop.values('/prod/f/'), { password: 'still-good-1' })
+})
+
+await t.test('an edited secret is sealed for all services that had the old one', async (t) => {
+  await shop.replaceIdentity('till')
+  await shop.seal('/prod/g/password', 'for-both-1', '--for shop --for till')
+  const alice = await onNewMachine('alice', '/prod/g/', 'password: for-both-2\n')
+  await shop.approve(await alice.propose('--use-file password'))
+  t.match((await shop.client.get('/prod/g/password')).value.content, { keyReference: /shop.*till/ })
+})
