@@ -228,6 +228,7 @@ export {
   layoutPathOf,
   positionsPrefixOf,
 } from './layout-path.js'
+export { listOfPart, partsName, pathOfPart } from './part-path.js'
 export {
   emptyLayout,
   inOrder,

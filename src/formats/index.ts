@@ -29,7 +29,18 @@ export { editSettings } from './settings/edit/edit-settings.js'
 export { makeLayout, needsOrder, type Placed } from './settings/make-layout.js'
 export { treeAsParsed } from './settings/flat-names.js'
 export { closedJson, closedText, readBack } from './settings/read-back.js'
-export { isPlaceholder, joinParts, listOfPart } from './settings/sealed-parts.js'
+export {
+  gapsIn,
+  hasPlaceholder,
+  isPlaceholder,
+  joinParts,
+  listOfPart,
+  openWithParts,
+  requireParts,
+  requireScalar,
+  stepOfName,
+  stepsOfItems,
+} from './settings/sealed-parts.js'
 export { setMember, spellingOf, type Spelling } from './settings/spelling.js'
 export { jsonOf, laidOut, layoutPathsOver, spellingAt, treeAt, treeOf } from './settings/tree.js'
 export { formatOf, settingsFormats, type SettingsFormat } from './settings/formats.js'

@@ -26,6 +26,7 @@ import { recordHealed, recordLevelSeven } from './record-level-7.js'
 import { recordLevelNine } from './record-level-9.js'
 import { recordReplaced } from './record-replaced-at-16.js'
 import { recordMarked } from './record-marked-at-16.js'
+import { recordParts } from './record-parts-at-16.js'
 import { recordUndoneAtSixteen } from './record-undone-at-16.js'
 import { bytesOf, linesOf, replayed, textOf } from './recorded-logs.js'
 
@@ -59,6 +60,7 @@ const logs = {
   'undone-at-16': recordUndoneAtSixteen,
   'refused-at-9': recordRefusedAtNine,
   'marked-at-16': recordMarked,
+  'parts-at-16': recordParts,
   'replaced-at-16': recordReplaced,
   'ended-at-16': recordEnded,
 } as const

@@ -127,6 +127,8 @@ export const features = {
   lateRollbacks: 16,
   /** A change with stages can give up its rollback from the last stage on. */
   rotations: 16,
+  /** Writing a secret of a list or mapping reaches the rules for that value's members. */
+  sealedParts: 16,
   /** Values are not the first of a service if the settings around its folder show that others may read them. */
   unreadFirstValues: 16,
 } as const

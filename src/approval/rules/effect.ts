@@ -32,6 +32,7 @@ import {
 import type { NamedPolicy } from '../governed.js'
 import { isLayoutPath } from '../layout-path.js'
 import { limits } from '../limits.js'
+import { listOfPart } from '../part-path.js'
 import { holdsSealedJson } from '../sealed-json.js'
 import type { Glob, Path } from '../types.js'
 
@@ -84,7 +85,10 @@ export class Effect {
     membersAt: (path: Path) => readonly Members[] = () => [],
     passed: Iterable<readonly [Path, Iterable<Path>]> = [],
   ) {
-    this.#written = describeWrites(paths, governed !== pathsOnly)
+    const written = describeWrites(paths, governed !== pathsOnly)
+    const hasParts =
+      paths.some((path) => listOfPart(path) !== undefined) && hasFeature(governed, 'sealedParts')
+    this.#written = hasParts ? written.map((one) => this.#asItsList(one)) : written
     this.#commonStart = commonStart(this.#written.flatMap(({ setting }) => setting?.name ?? []))
     this.#governed = governed
     this.#membersAt = membersAt
@@ -147,6 +151,15 @@ export class Effect {
       if (!without.has(path)) samples.set(matches, path)
     }
     return samples.values()
+  }
+
+  /** Readers put a part into its list or mapping, so it reaches all that this value would if it were sealed whole. */
+  #asItsList(written: Written): Written {
+    const list = listOfPart(written.path)
+    const setting = list === undefined ? undefined : describeWrite(list).setting
+    if (setting === undefined) return written
+    this.#members.set(written.path, ['any'])
+    return { ...written, setting }
   }
 
   #testFor(glob: PreparedGlob): (written: Written) => boolean {

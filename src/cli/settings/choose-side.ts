@@ -32,7 +32,7 @@ export function addSideOptions(command: Command): Command {
 }
 
 /** The ways in which a user may write a setting: `SALT`, `auth.key` or a whole path. */
-export const pathsOfName = (name: string, below: string): readonly string[] =>
+const pathsOfName = (name: string, below: string): readonly string[] =>
   name.startsWith('/') ? [name] : [below + name, below + name.replaceAll('.', '/')]
 
 export function choosingOf(

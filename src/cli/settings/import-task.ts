@@ -1,9 +1,9 @@
 /** Reads what an import is to do from its options, the files and the job that runs it. */
-import { limits } from '../../approval/index.js'
-import { usage } from '../../base/failures.js'
+import { hasFeature, limits, listOfPart } from '../../approval/index.js'
 import {
   earlierChanges,
   findCarriedMarks,
+  findNamed,
   findWaitingMarks,
   sourceOf,
   type ImportRequest,
@@ -17,7 +17,7 @@ import type { TextOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import type { SingleChange } from './prepare-changes.js'
 import { orderOf, placingOf, readPlace, type PlacingOptions } from './placing-options.js'
-import { choosingOf, pathsOfName, type SideOptions } from './choose-side.js'
+import { choosingOf, type SideOptions } from './choose-side.js'
 import { sealTargetsOf } from './seal-targets.js'
 import { openCopy } from './working-copy.js'
 
@@ -52,13 +52,19 @@ export async function readTask(
   output.progress('reading the files and the active values ...')
   const resolved = session.resolve(place)
   const { settings, leftOut } = await readPlace(session, place, placing)
-  const marked = findNamed(options.notSecret ?? [], placing.below, settings)
   const author = await session.author()
   const client = await session.client()
   const origin = { below: placing.below, source: sourceOf(place, resolved) }
-  const secret = findNamed(options.secret ?? [], placing.below, settings)
+  const marked = await findNamed(client, options.notSecret ?? [], placing.below, settings)
+  const secret = await findNamed(client, options.secret ?? [], placing.below, settings)
+  const foundedAt = (await session.clusterIfThere())?.genesis.featureLevel ?? 0
+  if (!hasFeature(foundedAt, 'sealedParts') && [...secret].some(listOfPart))
+    output.warn(
+      'readers and edges of version 0.3 or older cannot put a secret back into its list. Update them first.',
+    )
   const notSecret = [
-    ...marked,
+    // The nodes know false alarms by whole values.
+    ...new Set(Array.from(marked, (path) => listOfPart(path) ?? path)),
     ...(await findCarriedMarks(client, author.clusterId, settings)),
     ...findWaitingMarks(await earlierChanges(client, { ...author, ...origin }), settings),
   ].filter((path) => !secret.has(path))
@@ -69,8 +75,13 @@ export async function readTask(
     settings,
     leftOut,
     author,
-    notSecret: new Set([...notSecret, ...falseAlarmsIn(options.reason)]),
+    notSecret: new Set([
+      ...[...marked].filter((path) => !secret.has(path)),
+      ...notSecret,
+      ...falseAlarmsIn(options.reason),
+    ]),
     secret,
+    foundedAt,
     keepsApproved: options.sealSecrets === undefined,
     prune: options.prune === true,
     order: await orderOf(session, options),
@@ -94,24 +105,6 @@ export async function readTask(
     ...(reason !== '' && { reason }),
   }
   return { request, options: named, asked }
-}
-
-/** A misspelt name must not leave a secret in plain text. */
-function findNamed(
-  names: readonly string[],
-  below: string,
-  settings: ImportRequest['settings'],
-): ReadonlySet<string> {
-  const paths = new Set(settings.map(({ path }) => path))
-  const findPath = (name: string): string => {
-    const path = pathsOfName(name, below).find((one) => paths.has(one))
-    if (path !== undefined) return path
-    throw usage(
-      `${name} names no setting of the files.`,
-      'Write it like SALT, auth.key or a whole path. A list is one setting.',
-    )
-  }
-  return new Set(names.map(findPath))
 }
 
 /** These lines go into the signed reason. They are the pipeline's claims, which no node verifies. */

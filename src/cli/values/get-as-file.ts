@@ -1,5 +1,5 @@
 /** `get --format`: prints a prefix or one value as a file. */
-import { isLayoutPath } from '../../approval/index.js'
+import { isLayoutPath, listOfPart } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { badInput, withAdvice } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
@@ -82,7 +82,9 @@ export async function printAsFile(
     output.note(output.remarkStyle.yellow(coming))
   }
   const hasMore = (entry: EntryView): boolean =>
-    entry.path.startsWith(`${path}/`) && !isLayoutPath(entry.path)
+    entry.path.startsWith(`${path}/`) &&
+    !isLayoutPath(entry.path) &&
+    listOfPart(entry.path) !== path
   if (format !== 'paths' && isOneValue && entries.some(hasMore)) {
     output.warn(`${escapeLine(path)} is also a folder, whose values are left out. ${wayOut(path)}`)
   }

@@ -1,13 +1,14 @@
 /** The configuration as a service sees it. */
-import { isLayoutPath } from '../../approval/index.js'
+import { isLayoutPath, listOfPart } from '../../approval/index.js'
 import { copyJson } from '../../base/copy-json.js'
 import { CountersignError } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
-import { jsonOf, treeAt, treeOf } from '../../formats/settings/tree.js'
+import { hasPlaceholder, openWithParts } from '../../formats/settings/sealed-parts.js'
+import { jsonOf, treeAt, treeOf, withPartsJoined } from '../../formats/settings/tree.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import { freshText, type Freshness, type FreshnessEvents } from '../follow/index.js'
 import { sealedIn } from '../held-sealed.js'
-import { openSealed } from '../index.js'
+import { openSealed, openSealedJson } from '../index.js'
 import type { ConfigChange, OpenedSecrets, ValuesView, VersionedValue } from '../unit/index.js'
 import { SettingNames } from './setting-names.js'
 
@@ -53,7 +54,7 @@ export interface ConfigValues {
   get<T>(name: string, fallback: T): Plain<T>
   /**
    * Decrypts a sealed value with the `identity` of the options. The value stays encrypted in memory and in the cache.
-   * Throws UNKNOWN_PATH or CANNOT_OPEN.
+   * A list or mapping with secrets in it is returned whole, as JSON. Throws UNKNOWN_PATH or CANNOT_OPEN.
    */
   secret(name: string): Promise<string>
   /** All values under a prefix (ending in `/`), keyed by the rest of their paths. Default: everything. */
@@ -150,6 +151,8 @@ export class HeldConfig implements Config, FreshnessEvents {
 
   async secret(name: string): Promise<string> {
     const path = this.#settingPathOf(name)
+    const stored = this.#values.get(path)?.value ?? null
+    if (hasPlaceholder(stored)) return this.#openList(path, stored)
     const sealed = sealedIn((this.#heldAt(path) ?? refuseUnset(path)).value)
     if (sealed === null) {
       throw new CountersignError('CANNOT_OPEN', `The value at ${path} is not sealed.`)
@@ -161,8 +164,10 @@ export class HeldConfig implements Config, FreshnessEvents {
 
   list(prefix = ''): ReadonlyMap<string, Json> {
     const all = this.pathOf(prefix)
-    const found = [...this.#values].filter(([path]) => path.startsWith(all) && !isLayoutPath(path))
-    return new Map(found.map(([path, { value }]) => [path.slice(all.length), copyJson(value)]))
+    const found = [...withPartsJoined(this.stored(), all)].filter(
+      ([path]) => path.startsWith(all) && !isLayoutPath(path),
+    )
+    return new Map(found.map(([path, value]) => [path.slice(all.length), copyJson(value)]))
   }
 
   tree(name = ''): Json {
@@ -224,7 +229,9 @@ export class HeldConfig implements Config, FreshnessEvents {
   /** Resolves when all listeners are done, with what those threw that failed. */
   async change(change: ConfigChange): Promise<readonly unknown[]> {
     this.#names = undefined
-    return (await Promise.all(this.#notify('change', change))).flat()
+    // A new secret in a list is a change of the list.
+    const paths = [...new Set(change.paths.flatMap((path) => [listOfPart(path) ?? path, path]))]
+    return (await Promise.all(this.#notify('change', { ...change, paths }))).flat()
   }
 
   /** Call this when the code that awaits `openConfig` has run. */
@@ -253,7 +260,23 @@ export class HeldConfig implements Config, FreshnessEvents {
   }
 
   #heldAt(path: string): VersionedValue | undefined {
-    return isLayoutPath(path) ? undefined : this.#values.get(path)
+    return isLayoutPath(path) ? undefined : this.#namesNow().valueAt(path)
+  }
+
+  #openList(list: string, value: Json): Promise<string> {
+    const open = async (path: string, part: Json): Promise<Json> => {
+      const sealed = sealedIn(part)
+      if (sealed === null) return part
+      const secret = await openSealedJson(path, sealed, this.#secrets?.identity ?? '')
+      this.#secrets?.opened(path, sealed)
+      return secret
+    }
+    return openWithParts(list, value, (path) => this.#values.get(path)?.value, open).catch(
+      (thrown: unknown) => {
+        const { message, details } = CountersignError.from(thrown)
+        throw new CountersignError('CANNOT_OPEN', message, { details })
+      },
+    )
   }
 
   #mappingAt(path: string): VersionedValue | undefined {

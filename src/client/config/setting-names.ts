@@ -1,5 +1,6 @@
 /** Finds a setting by the name that it has in an imported file. `import` escapes names, and stores a mapping as a folder. */
 import { isLayoutPath, isPath, segmentsOfName } from '../../approval/index.js'
+import { hasPlaceholder, joinParts } from '../../formats/settings/sealed-parts.js'
 import { jsonOf, layoutPathsOver, treeOf } from '../../formats/settings/tree.js'
 import type { Json } from '../../signing/index.js'
 import type { ValuesView, VersionedValue } from '../unit/index.js'
@@ -12,6 +13,7 @@ export class SettingNames {
   readonly revision: number
   readonly #values: ValuesView
   readonly #mappings = new Map<string, VersionedValue | undefined>()
+  readonly #joined = new WeakMap<VersionedValue, VersionedValue>()
   #folders: ReadonlyMap<string, readonly string[]> | undefined
 
   constructor(values: ValuesView) {
@@ -26,6 +28,18 @@ export class SettingNames {
     if (isPath(spelled)) return spelled
     const found = parts.length > searchedPartsMax ? undefined : this.#search('', parts.slice(1))
     return found ?? parts.flatMap((part) => (part === '' ? part : segmentsOfName(part))).join('/')
+  }
+
+  /** Returns a value with its parts in it. They stay sealed, as the secrets of a folder do. */
+  valueAt(path: string): VersionedValue | undefined {
+    const held = this.#values.get(path)
+    if (held === undefined || !hasPlaceholder(held.value)) return held
+    const joined = this.#joined.get(held) ?? {
+      ...held,
+      value: joinParts(path, held.value, (part) => this.#values.get(part)?.value),
+    }
+    this.#joined.set(held, joined)
+    return joined
   }
 
   /** Returns the values in a folder as one object. If they form no tree, `onFault` is called once. */

@@ -8,8 +8,9 @@ import { FileBase, readPrinted, type ChangedIn } from './file-base.js'
 import type { KnownSecrets } from './known-secrets.js'
 import { LocalState } from './local-state.js'
 import { compareSettings, plainOf, readActive, type Setting } from './read-settings.js'
-import { shapeSettings } from './shape-settings.js'
-import { closedJson, closedText, listOfPart } from '../../formats/index.js'
+import { shapeForCluster, type ClusterShaping } from './shape-for-cluster.js'
+import { shapeSettings, type Stored } from './shape-settings.js'
+import { closedJson, closedText, gapsIn, listOfPart } from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
 
 export interface WorkingCopy {
@@ -46,17 +47,27 @@ export interface FileComparison {
   readonly base: FileBase
 }
 
+/** Without `shaping`, a list has only the parts that it has in the cluster, or had in an import. */
 export async function compareFiles(
   client: CountersignClient,
   { below, place, state, secrets }: WorkingCopy,
   read: readonly Setting[],
+  shaping?: ClusterShaping,
 ): Promise<FileComparison> {
   const { entries, revision } = await readActive(client, below, read)
   const active = new Map(entries.map(({ path, content }) => [path, content]))
   const kept = place === undefined ? await LocalState.open(undefined) : state
   const base = await FileBase.read(kept, below, place ?? '')
   await base.catchUp(client, revision)
-  const settings = await shapeFiles(read, entries, base, secrets)
+  const { stored, opened } = await readShapes(entries, base, secrets)
+  const known = { opened, remembered: base.secrets }
+  const settings =
+    shaping === undefined
+      ? shapeSettings(read, stored, known)
+      : await shapeForCluster(client, read, stored, { ...shaping, ...known })
+  const needed = new Set(
+    settings.flatMap(({ path, value }) => gapsIn(path, value).map((gap) => gap.path)),
+  )
   const inFiles = new Map(settings.map((setting) => [setting.path, setting]))
 
   const { differences, same, sealed, remarks } = compareSettings(settings, entries)
@@ -66,7 +77,7 @@ export async function compareFiles(
   for (const item of sealed) {
     const setting = inFiles.get(item.path)
     if (setting === undefined) {
-      if (listOfPart(item.path) === undefined) otherSecrets.push(item.path)
+      if (listOfPart(item.path) === undefined || needed.has(item.path)) otherSecrets.push(item.path)
       else differing.push({ item, isUncertain: false })
       continue
     }
@@ -132,12 +143,11 @@ function isRetyped({ before }: DiffView, { isTyped, value }: Setting): boolean {
 }
 
 /** A file is also read against what the cluster has deleted since the base. Otherwise such a setting could look new. */
-async function shapeFiles(
-  read: readonly Setting[],
+async function readShapes(
   entries: readonly EntryView[],
   base: FileBase,
   secrets: KnownSecrets,
-): Promise<readonly Setting[]> {
+): Promise<{ readonly stored: readonly Stored[]; readonly opened: ReadonlyMap<string, Json> }> {
   const active = new Set(entries.map(({ path }) => path))
   const deleted = base.shapes.flatMap(({ path, isStructured }) => {
     const content = { kind: 'value', value: isStructured ? closedJson : closedText } as const
@@ -148,5 +158,5 @@ async function shapeFiles(
     const value = content.kind === 'sealed' ? await secrets.open(path, content) : undefined
     if (value !== undefined) opened.set(path, value)
   }
-  return shapeSettings(read, [...entries, ...deleted], { opened })
+  return { stored: [...entries, ...deleted], opened }
 }

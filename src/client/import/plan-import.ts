@@ -17,10 +17,13 @@ import { mayHold } from './read-folder.js'
 import type { Setting } from './read-settings.js'
 import { sealSecrets, type Sealing } from './seal-secrets.js'
 import { selectEdits, type Selecting, type Selection } from './select-edits.js'
+import { WaitingSecrets } from './waiting-secrets.js'
 
 export interface ImportRequest extends Sealing, Selecting {
   readonly settings: readonly Setting[]
   readonly author: Author
+  /** The feature level of the genesis. */
+  readonly foundedAt: number
 }
 
 export interface ImportPlan extends EarlierPlan, Omit<Selection, 'edits'> {
@@ -43,10 +46,14 @@ export async function planImport(
   const { leftOut, origin, author, order } = request
   // These are read before the values, so that a change that is activated in between is among one of the two.
   const open = await earlierChanges(client, { ...author, ...origin })
-  const comparison = await compareFiles(client, request.copy, request.settings)
+  const waiting = new WaitingSecrets(client, open, request.copy.secrets)
+  const comparison = await compareFiles(client, request.copy, request.settings, {
+    ...request,
+    waiting,
+  })
   const { settings: allSettings, entries, base } = comparison
   const { edits, ...selection } = await selectEdits(client, request, comparison)
-  const sealing = await sealSecrets(client, request, { edits, comparison, open })
+  const sealing = await sealSecrets(request, { edits, comparison, waiting })
   const staying = new Set(selection.staying.map(({ item }) => item.path))
   const settings = allSettings.filter(({ path }) => !staying.has(path))
 

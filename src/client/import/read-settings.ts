@@ -4,7 +4,17 @@
  */
 import { stat } from 'node:fs/promises'
 import path from 'node:path'
-import { isLayoutPath, isPath, limits, pathOfName } from '../../approval/index.js'
+import {
+  isLayoutPath,
+  isPath,
+  isSealedJson,
+  limits,
+  listOfPart,
+  partsName,
+  pathOfName,
+} from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { isObject } from '../../base/unknown-json.js'
 import { pushAll } from '../../base/lists.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
 import type { DiffView, EntryView } from '../../queries/index.js'
@@ -184,6 +194,11 @@ export function settingsIn(
     isOneValue,
   ).map((leaf) => {
     const at = leaf.path
+    if (listOfPart(at) !== undefined)
+      throw badInput(
+        `${file}: the name ${partsName} is reserved for the secrets of lists.`,
+        'Rename it.',
+      )
     const isRight: boolean = isPath(at)
     if (isRight)
       return { ...leaf, value: valueAt(at, leaf.written), file, prefix, isTyped, format, hasLevels }
@@ -245,9 +260,32 @@ export async function readActive(
 ): Promise<{ readonly entries: readonly EntryView[]; readonly revision: number }> {
   const { value, revision } = await client.list(below, { reader: 'tree' })
   const whole = settings.filter(({ path: at }) => !at.startsWith(below)).map(({ path: at }) => at)
-  if (whole.length === 0) return { entries: value, revision }
+  if (whole.length === 0) {
+    const isEmpty = value.every(({ path: at }) => isLayoutPath(at) || listOfPart(at) !== undefined)
+    const isOneFile = settings.every(({ prefix, hasLevels }) => prefix === below && !hasLevels)
+    const mapping =
+      isEmpty && isOneFile && below !== '/' ? await readMapping(client, below.slice(0, -1)) : []
+    return { entries: [...mapping, ...value], revision }
+  }
   const { entries } = await readCurrent(client, whole)
   return { entries: [...whole.flatMap((at) => entries.get(at) ?? []), ...value], revision }
+}
+
+/** A file may have been printed from one mapping at the prefix itself. */
+async function readMapping(client: CountersignClient, at: string): Promise<readonly EntryView[]> {
+  try {
+    const entry = (await readCurrent(client, [at])).entries.get(at)
+    if (entry === undefined) return []
+    const { content } = entry
+    const isMapping =
+      content.kind === 'sealed' ? isSealedJson(content.ciphertext) : isObject(content.value)
+    return isMapping ? [entry] : []
+  } catch (error) {
+    // An author may have the right to read only what is under the prefix.
+    if (error instanceof CountersignError && ['NOT_A_READER', 'TOKEN_NEEDED'].includes(error.code))
+      return []
+    throw error
+  }
 }
 
 /** Compares the settings alone. Layouts are compared in plan-layouts.ts. */

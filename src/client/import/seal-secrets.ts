@@ -2,15 +2,14 @@
 import { badInput } from '../../base/failures.js'
 import { findUndeliverable } from '../../formats/settings/deliver.js'
 import type { DiffView } from '../../queries/index.js'
-import type { CountersignClient, SealTarget } from '../index.js'
+import type { SealTarget } from '../index.js'
 import { plainOf, type Setting } from './read-settings.js'
 import { pathsWithSecrets, secretBytesMax } from './secrets.js'
 import { writeSealedFor } from '../../approval/index.js'
-import { listOfPart } from '../../formats/index.js'
+import { hasPlaceholder, listOfPart } from '../../formats/index.js'
 import type { FileComparison, WorkingCopy } from './compare-files.js'
-import type { EarlierChange } from './earlier-imports.js'
 import { secretText, type KnownSecrets } from './known-secrets.js'
-import { WaitingSecrets } from './waiting-secrets.js'
+import type { WaitingSecrets } from './waiting-secrets.js'
 
 export interface Sealing {
   readonly copy: WorkingCopy
@@ -31,15 +30,13 @@ export interface Sealing {
 interface Unsealed {
   readonly edits: readonly DiffView[]
   readonly comparison: FileComparison
-  /** The author's open changes. */
-  readonly open: readonly EarlierChange[]
+  readonly waiting: WaitingSecrets
 }
 
 /** Returns the edits, and the unchanged values that are sealed or unsealed now. `again` counts those that were plain. */
 export async function sealSecrets(
-  client: CountersignClient,
   sealing: Sealing,
-  { edits, comparison, open }: Unsealed,
+  { edits, comparison, waiting }: Unsealed,
 ): Promise<{
   readonly differences: readonly DiffView[]
   readonly again: number
@@ -47,13 +44,18 @@ export async function sealSecrets(
 }> {
   const { copy, keepsApproved = false } = sealing
   const { alsoSecret = none, notSecret = none, secret = none } = sealing
-  const waiting = new WaitingSecrets(client, open, copy.secrets)
   const unchanged = unchangedValues(comparison)
   const found = pathsWithSecrets([...edits, ...unchanged])
-  const mustBeSealed = ({ path, before }: DiffView): boolean =>
+  const sealedIn = new Map(
+    comparison.entries
+      .filter(({ content }) => content.kind === 'sealed')
+      .map(({ path }) => [listOfPart(path) ?? path, path]),
+  )
+  const mustBeSealed = ({ path, before, after }: DiffView): boolean =>
     secret.has(path) ||
     listOfPart(path) !== undefined ||
     (!notSecret.has(path) &&
+      !hasPlaceholder(plainOf(after) ?? null) &&
       (before?.kind === 'sealed' || waiting.has(path) || comparison.base.secrets.has(path)))
   const isSecret = (item: DiffView): boolean =>
     mustBeSealed(item) ||
@@ -64,7 +66,9 @@ export async function sealSecrets(
     const { path, before, after } = item
     if (after?.kind !== 'value' || !isSecret(item)) return undefined
     const isChosen = secret.has(path) && !keepsApproved
-    const current = before?.kind === 'sealed' && !isChosen ? await sealing.sealedFor(path) : []
+    // Whoever can open a list needs its new secrets too.
+    const model = before?.kind === 'sealed' ? path : sealedIn.get(listOfPart(path) ?? path)
+    const current = model !== undefined && !isChosen ? await sealing.sealedFor(model) : []
     const targets = current.length > 0 ? current : await sealing.sealFor()
     // The same ciphertext shows that an open change still matches the files, so that it keeps its approvals.
     const earlier = await waiting.find(path, after.value)
@@ -139,9 +143,13 @@ export function hiddenFaultLines({ path, after }: DiffView, below: string): read
 function wholeSealLines({ path, after }: DiffView): readonly string[] {
   const value = after?.kind === 'value' ? after.value : null
   const isText = typeof value === 'string' && value.includes('\n') && !value.startsWith('-----')
-  if (!isText && !Array.isArray(value)) return []
+  if (!isText && (typeof value !== 'object' || value === null)) return []
+  const kind = isText ? 'text' : Array.isArray(value) ? 'list' : 'mapping'
+  const loss = isText
+    ? ''
+    : ' Readers get its names in sorted order, and words such as no or 1.0 in quotes.'
   return [
-    `${path} is a ${isText ? 'text' : 'list'} with a secret, so all of it is sealed. To have the rest reviewed, move the secret out of it. If it has none, add --not-secret.`,
+    `${path} is a ${kind} with a secret, so all of it is sealed.${loss} To have the rest reviewed, move the secret out of it. If it has none, add --not-secret.`,
   ]
 }
 

@@ -1,5 +1,5 @@
 /** Selects the differences that an import proposes: those that its author has made. */
-import { listOfPart } from '../../formats/index.js'
+import { hasPlaceholder, listOfPart } from '../../formats/index.js'
 import type { DiffView, HistoryView } from '../../queries/index.js'
 import type { CountersignClient } from '../index.js'
 import { isOfSource, type ImportOrigin } from './change-ids.js'
@@ -109,6 +109,8 @@ function usualSide(
   if (replacesSecret && secret?.has(path) === true) return 'file'
   if (changedIn === 'both') return undefined
   if (!replacesSecret || notSecret?.has(path) === true) return 'file'
+  // Only its author's request splits a sealed list, and approvers can read the result.
+  if (hasPlaceholder(plainOf(after) ?? null)) return 'file'
   // Approvers cannot see what replaces a secret, so a mark would not be enough.
   const isMeant = (changedIn === 'file' || isOwn) && !standsForSecret(plainOf(after) ?? null)
   return isMeant ? 'file' : undefined

@@ -20,15 +20,28 @@ import {
 import type { EntryView } from '../../queries/index.js'
 import type { Json } from '../../signing/index.js'
 import { settingsIn, type Setting } from './read-settings.js'
+import { splitSecrets, type Splitting } from './split-secrets.js'
 
 export type Stored = Pick<EntryView, 'path' | 'content'>
 
-export interface Shaping {
+export interface Shaping extends Splitting {
   /** The sealed values that the author can open. Without them, the names in a sealed mapping are the file's. */
   readonly opened?: ReadonlyMap<string, Json>
 }
 
 export function shapeSettings(
+  settings: readonly Setting[],
+  entries: readonly Stored[],
+  options: Shaping = {},
+): readonly Setting[] {
+  const active = new Map(entries.map(({ path, content }) => [path, content]))
+  return shapeFiles(settings, entries, options).flatMap((setting) =>
+    splitSecrets(setting, active.get(setting.path), options),
+  )
+}
+
+/** Like {@link shapeSettings}, but the secrets stay in their lists. */
+export function shapeFiles(
   settings: readonly Setting[],
   entries: readonly Stored[],
   options: Shaping = {},

@@ -4,6 +4,7 @@ import {
   featureLevelMax,
   features,
   limits,
+  listOfPart,
   type ChangeLimits,
   type Readership,
 } from '../../approval/index.js'
@@ -28,7 +29,9 @@ export function splitByReaders(
   level: number,
   perChange?: number,
 ): SplitImport {
-  const groups = [...groupedBy(differences, ({ path }) => readership.of(path).key).values()]
+  const groups = [
+    ...groupedBy(differences, ({ path }) => readership.of(listOfPart(path) ?? path).key).values(),
+  ]
   if (groups.length <= 1) return splitImport(differences, level, perChange)
   return {
     batches: groups.flatMap((group) => splitImport(group, level, perChange).batches),
@@ -91,18 +94,21 @@ function batchesOf(
 ): SplitImport['batches'] {
   const batches: DiffView[][] = []
   let left = { ops: 0, inline: 0, detached: 0 }
-  for (const difference of differences) {
-    const op = opOf(difference)
-    const size = sizeOf(op)
-    const isInline = 'sealed' in op || size <= inlineBytesMax
-    const inline = 2 * op.path.length + opBytes + (isInline ? size : referenceBytes)
-    const detached = isInline ? 0 : size
-    if (left.ops < 1 || left.inline < inline || left.detached < detached) {
+  // A list and its parts stay in one change, or a service would get the one without the other.
+  for (const unit of groupedBy(differences, ({ path }) => listOfPart(path) ?? path).values()) {
+    let [inline, detached] = [0, 0]
+    for (const op of unit.map(opOf)) {
+      const size = sizeOf(op)
+      const isInline = 'sealed' in op || size <= inlineBytesMax
+      inline += 2 * op.path.length + opBytes + (isInline ? size : referenceBytes)
+      detached += isInline ? 0 : size
+    }
+    if (left.ops < unit.length || left.inline < inline || left.detached < detached) {
       batches.push([])
       left = { ops: opsMax, inline: bodyBytesMax - reservedBytes, detached: detachedBytesMax }
     }
-    batches.at(-1)?.push(difference)
-    left.ops -= 1
+    for (const difference of unit) batches.at(-1)?.push(difference)
+    left.ops -= unit.length
     left.inline -= inline
     left.detached -= detached
   }

@@ -1,10 +1,15 @@
 /** Looks up what a template refers to: a value, the values under a prefix, or the item of a loop. */
 import { isLayoutPath, nameOfSegment } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { sealedIn } from '../../client/held-sealed.js'
 import {
   isRawMap,
+  joinParts,
   jsonOf,
   layoutPathsOver,
+  listOfPart,
+  requireParts,
+  requireScalar,
   treeAt,
   treeOf,
   type RawValue,
@@ -90,9 +95,17 @@ function stored({ values, cache }: Scope, from: string): Found | undefined {
   return cache.get(from)
 }
 
+/** A value with a part that stays closed is sealed as a whole, so that no tag prints a ciphertext. */
+function joined(values: Values, path: string): Json {
+  const at = (one: string): Json => values.get(one) ?? null
+  const parts = requireParts(path, at(path), (part) => values.has(part))
+  const closed = parts.map(at).find((part) => sealedIn(part) !== null)
+  return closed ?? joinParts(path, at(path), (part) => requireScalar(part, at(part)))
+}
+
 function valueAt(values: Values, path: string): Found | undefined {
-  const value = values.get(path)
-  if (value === undefined) return undefined
+  if (!values.has(path)) return undefined
+  const value = joined(values, path)
   const layouts = layoutsOver(values, path)
   return { value, tree: layouts.length > 0 ? treeAt(path, [[path, value], ...layouts]) : undefined }
 }
@@ -109,7 +122,9 @@ function layoutsOver(values: Values, from: string): readonly Entry[] {
 /** Returns the values under a prefix, keyed by the rest of their path (numbers first), or undefined if there are none. */
 function below(values: Values, prefix: string): Found | undefined {
   const all = [...values].filter(([path]) => path.startsWith(prefix))
-  const settings = all.filter(([path]) => !isLayoutPath(path))
+  const settings = all
+    .filter(([path]) => !isLayoutPath(path) && listOfPart(path) === listOfPart(prefix))
+    .map(([path]): Entry => [path, joined(values, path)])
   if (settings.length === 0) return undefined
   settings.sort(([a], [b]) => compareCodeUnits(a, b))
   const layouts = [...layoutsOver(values, prefix), ...all.filter(([path]) => isLayoutPath(path))]

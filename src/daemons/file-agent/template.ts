@@ -2,7 +2,7 @@
  * The template language of the file agent (docs/file-agent.md). Parsing finds every path that a
  * template reads, so the agent fetches nothing else. This file does no I/O.
  */
-import { isPath, type FileInput } from '../../approval/index.js'
+import { isPath, listOfPart, type FileInput } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { sealedIn } from '../../client/held-sealed.js'
 import type { FindingPlace } from '../../client/review/index.js'
@@ -365,7 +365,9 @@ function blaming(from: Reference, node: Node): Node {
 }
 
 function blamed(error: CountersignError, path: string, { secrets }: Scope): Undeliverable {
-  const secret = secrets.get(path)
+  const secret =
+    secrets.get(path) ??
+    [...secrets].find(([at, { kind }]) => kind === 'closed' && listOfPart(at) === path)?.[1]
   const mayLackIdentity = secret?.kind === 'closed' && secret.mayLackIdentity
   return new Undeliverable(error, { paths: [path], mayLackIdentity })
 }

@@ -1,5 +1,5 @@
 /** A file without a template: the values under a prefix, or one value, in a format. */
-import { isLayoutPath, pathOfName } from '../../approval/index.js'
+import { isLayoutPath, listOfPart, pathOfName } from '../../approval/index.js'
 import { failure } from '../../base/failures.js'
 import { sealedIn } from '../../client/held-sealed.js'
 import type { FindingPlace } from '../../client/review/index.js'
@@ -54,7 +54,7 @@ function locateLines(file: WholeFile, values: Values): readonly FindingPlace[] {
   const tree = file.from.endsWith('/') ? treeOf(file.from, values) : treeAt(file.from, values)
   // The lines of a secret are not known here, so no line after it can be placed.
   const hasSecret = [...values].some(
-    ([path, value]) => isRead(file, path) && sealedIn(value) !== null,
+    ([path, value]) => isRead(file, listOfPart(path) ?? path) && sealedIn(value) !== null,
   )
   if (tree === undefined || hasSecret) return []
   if (format === 'configmap' || format === 'docker-env') return []

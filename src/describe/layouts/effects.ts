@@ -8,6 +8,7 @@ import {
   isPositionPath,
   layoutPathOf,
 } from '../../approval/layout-path.js'
+import { listOfPart } from '../../approval/part-path.js'
 import { emptyLayout, inOrder, parseLayout, type Quote } from '../../approval/layouts/layout.js'
 import { nameOfSegment, pathOfName } from '../../approval/layouts/names.js'
 import {
@@ -77,7 +78,9 @@ export function layoutEffects(
   const [was, is] = [layoutsIn(before), layoutsIn(after)]
   if (was.size + is.size === 0) return []
   const written = new Set(edits.map(({ path }) => path))
-  const paths = [...new Set([...before.keys(), ...written])].filter((path) => !isLayoutPath(path))
+  const paths = [...new Set([...before.keys(), ...written])].filter(
+    (path) => !isLayoutPath(path) && listOfPart(path) === undefined,
+  )
   const idle = new IdleEntries()
   const found = new Map<string, SettingEffect>()
   for (const { folder, below, visible } of readersOf(paths, written, [was, is])) {

@@ -8,6 +8,7 @@ import type { Json } from '../../signing/index.js'
 import { canRunCode } from './code-names.js'
 import type { SettingsFormat } from './formats.js'
 import type { RawValue } from './raw-value.js'
+import { listOfPart, requireParts, requireScalar } from './sealed-parts.js'
 import { refuseHiddenLines, refuseHiddenNames, requireText, type Secrets } from './secret-guards.js'
 import { layoutPathsOver, treeAt, treeOf } from './tree.js'
 import { Undeliverable } from './undeliverable.js'
@@ -95,11 +96,20 @@ function attempt(
   const { from } = reading
   const whole = secrets.get(from)
   if (whole?.kind === 'binary' && reading.as === 'text') return whole.bytes
-  const own = [...secrets].filter(
-    ([path]) => values.has(path) && (from.endsWith('/') ? path.startsWith(from) : path === from),
-  )
+  const isRead = (path: string): boolean =>
+    (from.endsWith('/') ? path.startsWith(from) : path === from) &&
+    listOfPart(path) === listOfPart(from)
   try {
+    const parts = new Set(
+      [...values].flatMap(([path, value]) =>
+        isRead(path) ? requireParts(path, value, (part) => values.has(part)) : [],
+      ),
+    )
+    const own = [...secrets].filter(
+      ([path]) => values.has(path) && (isRead(path) || parts.has(path)),
+    )
     for (const [path, secret] of own) requireText(path, secret)
+    for (const path of parts) requireScalar(path, values.get(path) ?? null)
     if (reading.as === 'environment') return environmentOf(reading, values)
     return fileOf(
       reading,

@@ -26,6 +26,8 @@ export interface Placed {
   readonly value: Json | undefined
   /** False in formats such as .env, where quotes do not decide a type. */
   readonly isTyped: boolean
+  /** Set for a sealed part. Its place is laid out with the value that it belongs in. */
+  readonly partOf?: string
 }
 
 type Places = Pick<LayoutPlace, 'exact' | 'general'>
@@ -51,7 +53,8 @@ export function makeLayout(
   const ambiguousNames: Found<boolean> = new Map()
   const quotes = new Map<string, Quote>()
   const ownPlaces = new Set<string>()
-  for (const { names, spellings, written, value, isTyped } of values) {
+  for (const { names, spellings, written, value, isTyped, partOf } of values) {
+    if (partOf !== undefined) continue
     let place = new LayoutPlace()
     for (const [index, name] of names.entries()) {
       folders.set(place.exact, (folders.get(place.exact) ?? new Set<string>()).add(name))

@@ -3,19 +3,20 @@
  * the rest. `/shop/upstreams` has the placeholder `{"~sealed": "bank/password"}` where the value of
  * `/shop/upstreams/~sealed/bank/password` belongs. The library imports this file, so it must not import a parser.
  */
-import { segmentsOfName } from '../../approval/index.js'
+import {
+  isLayoutPath,
+  listOfPart,
+  partsName,
+  pathOfPart,
+  segmentsOfName,
+} from '../../approval/index.js'
+import { badInput } from '../../base/failures.js'
 import { isObject } from '../../base/unknown-json.js'
-import type { Json } from '../../signing/index.js'
+import { canonicalText, type Json } from '../../signing/index.js'
+import { Undeliverable } from './undeliverable.js'
+import type { Place } from './write/places.js'
 
-export const partsName = '~sealed'
-
-/** Returns the path of the value that a part belongs to, or undefined if `path` is no part's. */
-export function listOfPart(path: string): string | undefined {
-  const end = path.indexOf(`/${partsName}/`)
-  return end > 0 ? path.slice(0, end) : undefined
-}
-
-export const pathOfPart = (list: string, name: string): string => `${list}/${partsName}/${name}`
+export { listOfPart }
 
 export const isPlaceholder = (value: Json): value is { readonly [partsName]: string } =>
   isObject(value) && typeof value[partsName] === 'string' && Object.keys(value).length === 1
@@ -42,28 +43,86 @@ export function stepsOfItems(items: readonly Json[]): readonly string[] {
   return names.map((name, at) => (isUnique.get(name) === true ? name : undefined) ?? String(at))
 }
 
-/**
- * Joins the value at `list` with its parts. A placeholder's place decides which part it gets, so it cannot fetch the secret
- * of another field. `partAt` is told if the placeholder names another place: its item was moved without its secret.
- */
-export function joinParts(
-  list: string,
-  whole: Json,
-  partAt: (path: string, isInPlace: boolean) => Json | undefined,
-): Json {
-  const join = (value: Json, steps: readonly string[]): Json => {
+export interface Gap {
+  /** The path of the part. It follows from the place alone, so no placeholder can fetch the secret of another field. */
+  readonly path: string
+  readonly place: Place
+  /** False if the placeholder names another place: its item was moved or renamed without its secret. */
+  readonly isInPlace: boolean
+}
+
+/** Replaces each placeholder of the value at `list` for which `fill` returns something. */
+export function fillGaps(list: string, whole: Json, fill: (gap: Gap) => Json | undefined): Json {
+  const visit = (value: Json, steps: readonly string[], place: Place): Json => {
     if (typeof value !== 'object' || value === null) return value
     if (isPlaceholder(value)) {
       const name = steps.join('/')
-      return partAt(pathOfPart(list, name), value[partsName] === name) ?? value
+      const isInPlace = value[partsName] === name
+      return fill({ path: pathOfPart(list, name), place, isInPlace }) ?? value
     }
     if (Array.isArray(value)) {
       const items = value as readonly Json[]
-      return stepsOfItems(items).map((step, at) => join(items[at] ?? null, [...steps, step]))
+      return stepsOfItems(items).map((step, at) =>
+        visit(items[at] ?? null, [...steps, step], [...place, at]),
+      )
     }
     return Object.fromEntries(
-      Object.entries(value).map(([name, item]) => [name, join(item, [...steps, stepOfName(name)])]),
+      Object.entries(value).map(([name, item]) => [
+        name,
+        visit(item, [...steps, stepOfName(name)], [...place, name]),
+      ]),
     )
   }
-  return hasPlaceholder(whole) ? join(whole, []) : whole
+  return hasPlaceholder(whole) && !isLayoutPath(list) ? visit(whole, [], []) : whole
+}
+
+/** Joins the value at `list` with its parts. A placeholder stays if its part is missing. */
+export const joinParts = (
+  list: string,
+  value: Json,
+  partAt: (path: string) => Json | undefined,
+): Json => fillGaps(list, value, ({ path, isInPlace }) => (isInPlace ? partAt(path) : undefined))
+
+export function gapsIn(list: string, value: Json): readonly Gap[] {
+  const gaps: Gap[] = []
+  fillGaps(list, value, (gap) => void gaps.push(gap))
+  return gaps
+}
+
+/** Returns the paths of a value's parts. Throws {@link Undeliverable} if one is missing. */
+export function requireParts(
+  list: string,
+  value: Json,
+  isSet: (path: string) => boolean,
+): readonly string[] {
+  return gapsIn(list, value).map(({ path, isInPlace }) => {
+    if (isInPlace && isSet(path)) return path
+    const why = isInPlace
+      ? `${list} needs the secret ${path}, which is not set.`
+      : `In ${list}, an item was moved or renamed without its secret.`
+    const error = badInput(why, 'Import the file that has this value with its secrets.')
+    throw new Undeliverable(error, { paths: [list, path] })
+  })
+}
+
+/** A list or mapping in a part would bring names that no approver has seen. */
+export function requireScalar(path: string, part: Json): Json {
+  if (typeof part !== 'object') return part
+  const why = badInput(`${path} must be one text or number.`, 'Seal only the secret there.')
+  throw new Undeliverable(why, { paths: [path] })
+}
+
+/** Returns the value with its opened parts, as the JSON text that it would be if it were sealed whole. */
+export async function openWithParts<Part>(
+  list: string,
+  value: Json,
+  partAt: (path: string) => Part | undefined,
+  open: (path: string, part: Part) => Promise<Json>,
+): Promise<string> {
+  // All parts are taken before the first is opened, so that they are of one revision.
+  const paths = requireParts(list, value, (path) => partAt(path) !== undefined)
+  const parts = paths.map((path) => [path, partAt(path) as Part] as const)
+  const opened = new Map<string, Json>()
+  for (const [path, part] of parts) opened.set(path, requireScalar(path, await open(path, part)))
+  return canonicalText(joinParts(list, value, (path) => opened.get(path)))
 }

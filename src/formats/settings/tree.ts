@@ -20,6 +20,7 @@ import {
 import { badInput } from '../../base/failures.js'
 import type { Json } from '../../signing/index.js'
 import { isRawMap, Plain, type RawMap, type RawValue } from './raw-value.js'
+import { joinParts, listOfPart } from './sealed-parts.js'
 import { setMember, type Spelling } from './spelling.js'
 import { Undeliverable } from './undeliverable.js'
 
@@ -45,7 +46,7 @@ export function foldersOf(prefix: string, values: Values, leafOf: LeafOf): RawMa
   const top: Branch = { path: prefix.replace(/\/$/, ''), children: new Map() }
   const start = `${top.path}/`
   const layouts = new Map<string, Layout>()
-  for (const [path, value] of values) {
+  for (const [path, value] of withPartsJoined(values, start)) {
     if (isLayoutPath(path)) addLayout(layouts, path, value)
     else if (path.startsWith(start)) branchAt(top, path.slice(start.length)).value = value
   }
@@ -57,11 +58,26 @@ export function treeAt(path: string, values: Values): RawValue | undefined {
   const wanted = new Set(layoutPathsOver(path))
   const layouts = new Map<string, Layout>()
   let found: Json | undefined
-  for (const [at, value] of values) {
+  for (const [at, value] of withPartsJoined(values, path)) {
     if (at === path) found = value
     else if (wanted.has(at)) addLayout(layouts, at, value)
   }
   return found === undefined ? undefined : laidOut(found, placeOf(path, layouts))
+}
+
+/** Puts the parts into their values. They are settings of their own only for a reader `from` among the parts. */
+export function withPartsJoined(values: Values, from: string): Values {
+  if (listOfPart(from) !== undefined) return values
+  const all = [...values]
+  const parts = new Map(all.filter(([path]) => listOfPart(path) !== undefined))
+  if (parts.size === 0) return all
+  const lists = new Set(Array.from(parts.keys(), listOfPart))
+  return all
+    .filter(([path]) => !parts.has(path))
+    .map(([path, value]) => [
+      path,
+      lists.has(path) ? joinParts(path, value, (part) => parts.get(part)) : value,
+    ])
 }
 
 /** Returns plain data with the stored types. An object puts names such as "10" first, whatever the tree's order. */

@@ -104,3 +104,16 @@ await t.test('two writes that give one variable reach the path of each other', a
     fc.assert(holds, { numRuns: casesOf(2000) })
   })
 })
+
+await t.test(
+  'from level 16 on, a part reaches the rules for the members of its list',
+  async (t) => {
+    const reaches = (glob: string, featureLevel = 16): boolean =>
+      new Effect(['/a/peers/~sealed/bank/pin'], { featureLevel, policies: () => [] }).reaches([
+        glob,
+      ])
+    for (const glob of ['/a/peers', '/a/peers/0/pin', '/a/PEERS_0_PIN']) t.ok(reaches(glob), glob)
+    t.notOk(reaches('/a/other/**'))
+    t.notOk(reaches('/a/peers/0/pin', 15))
+  },
+)

@@ -114,7 +114,13 @@ await t.test(
 
 await t.test('approvers are told if a sealed value may hold further settings', async (t) => {
   await writeFile(at('db.json'), '{"db": {"password": "Xk3jd93kdlwp", "ssl": false}}')
-  const how = ['--below=/prod/till/', '--levels=1', '--seal-secrets=shop', '--as=alice']
+  const how = [
+    '--below=/prod/till/',
+    '--levels=1',
+    '--secret=db',
+    '--seal-secrets=shop',
+    '--as=alice',
+  ]
   const { json } = await cs(['import', 'db.json', ...how, '--yes', '--json'])
   const [{ changeId }] = json.result['changes'] as [{ changeId: string }]
   t.match((await cs(['approve', changeId, '--as=bob', '--yes'])).stderr, 'further settings')

@@ -530,9 +530,13 @@ await t.test('--secret seals what was missed, and again what was edited', async 
   t.match(await said(`${line} --secret cod`), 'names no setting')
   t.match(await said(`${line} --secret door.code`), 'nothing can be sealed')
   const preview = await said(`${named} --dry-run`)
-  t.match(preview, 'users is a list with a secret')
+  t.match(preview, '/prod/door/users/~sealed/0')
+  t.match(
+    await said(`${named} --secret users --dry-run`),
+    /users is a list with a secret.*sorted order/,
+  )
   t.notMatch(preview, /\b04711\b/)
-  t.same(await sealedPaths(), ['HASH_SALT', 'code', 'users'])
+  t.same(await sealedPaths(), ['HASH_SALT', 'code', '0'])
   t.match(await said(line), 'nothing to propose')
   await write('0471112')
   for (const command of [`${line} --dry-run`, 'drift door.yaml --below /prod/door']) {

@@ -315,3 +315,18 @@ await t.test(
     t.equal(aside.length, 1)
   },
 )
+
+await t.test('a list that would lack one of its secrets is named', async (t) => {
+  const path = '/prod/shop/peers/~sealed/0/pin'
+  const part: Op = { action: 'put', path, sealed: await sealValue(path, 'x', [shop]) }
+  const list = (port: number) => put({ peers: [{ port, pin: { '~sealed': '0/pin' } }] })
+  for (const mode of [exec, library, files('/prod/shop/peers', 'json')]) {
+    const { said, carry } = cluster(mode)
+    const both = { ops: [...list(1).ops, part] }
+    t.match(await said(list(1)), `needs the secret ${path}`)
+    t.equal(await said(both), '')
+    carry(both)
+    t.equal(await said(list(2)), '')
+    t.match(await said({ ops: [{ action: 'delete', path }] }), `needs the secret ${path}`)
+  }
+})

@@ -1,8 +1,9 @@
 /** Writes a file as it is before or after a change, with the writers that readers use. */
-import { pathOfName, type Path } from '../../../approval/index.js'
+import { listOfPart, pathOfName, type Path } from '../../../approval/index.js'
 import { CountersignError } from '../../../base/errors.js'
 import type { Syntax } from '../../../describe/index.js'
 import {
+  fillGaps,
   fitsYamlBlock,
   isRawMap,
   lineWriters,
@@ -45,18 +46,31 @@ export interface WrittenLine extends ComparedLine {
 /** Returns undefined if the settings make no file, or if this syntax would not show them exactly. */
 export function writeSide(side: Side, syntax: Syntax): readonly WrittenLine[] | undefined {
   const { prefix, slots, layouts } = side
-  if (slots.size === 0) return []
+  const own = [...slots].filter(([path]) => listOfPart(path) === undefined)
+  if (own.length === 0) return []
   const top = prefix.slice(0, -1)
-  if (slots.has(top) && slots.size > 1) return undefined
+  if (slots.has(top) && own.length > 1) return undefined
   // Every syntax writes `true` as it is, so a label can take its place afterwards.
+  const parts = new Map<string, Path>()
+  const withLabels = (list: Path, value: Json): Json =>
+    fillGaps(list, value, ({ path, place, isInPlace }) => {
+      if (!isInPlace || !('label' in (slots.get(path) ?? {}))) return undefined
+      parts.set(JSON.stringify([list, ...place]), path)
+      return true
+    })
   const values = [
     ...layouts,
-    ...Array.from(slots, ([path, slot]) => [path, 'value' in slot ? slot.value : true] as const),
+    ...own.map(
+      ([path, slot]) => [path, 'value' in slot ? withLabels(path, slot.value) : true] as const,
+    ),
   ]
   try {
     const tree = slots.has(top) ? (treeAt(top, values) ?? null) : treeOf(prefix, values)
     if (!showsExactly(syntax, tree)) return undefined
-    return lineWriters[syntax](tree).map((line) => locate(line, side, syntax))
+    const lines = lineWriters[syntax](tree).map((line) => locate(line, side, syntax, parts))
+    // A part that shares its line with other items has got no label.
+    const shown = new Set(lines.map(({ path }) => path))
+    return [...parts.values()].every((path) => shown.has(path)) ? lines : undefined
   } catch (thrown) {
     if (thrown instanceof CountersignError) return undefined
     throw thrown
@@ -67,9 +81,13 @@ function locate(
   { text, place, isVerbatim }: PlacedLine,
   { prefix, slots }: Side,
   syntax: Syntax,
+  parts: ReadonlyMap<string, Path>,
 ): WrittenLine {
   let [path, depth] = [prefix.slice(0, -1), 0]
   while (!slots.has(path) && depth < place.length) path = pathOfName(path, String(place[depth++]))
+  const part =
+    parts.size === 0 ? undefined : parts.get(JSON.stringify([path, ...place.slice(depth)]))
+  if (part !== undefined) [path, depth] = [part, place.length]
   const slot = slots.get(path)
   const shown =
     slot !== undefined && 'label' in slot ? text.replace(/true(?=,?$)/, () => slot.label) : text

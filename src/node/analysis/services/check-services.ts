@@ -6,6 +6,7 @@ import {
   isSystemPath,
   isWithin,
   layoutPathsOver,
+  listOfPart,
   overlapsSome,
   type FileInput,
   type Path,
@@ -19,6 +20,7 @@ import type { Turns } from '../../../base/turns.js'
 import { firstFew } from '../../../base/wording.js'
 import type { ChangeScene, ReaderRights, ReadFilter, Writes } from '../../../queries/index.js'
 import type { EntryContent } from '../../../state-machine/index.js'
+import { findMissingParts } from './check-parts.js'
 import { findLockOut, findStrandedSecrets, findUnverifiable, lostAccess } from './check-rights.js'
 import { checkSecret, checkUnplacedSecret, type Sealed } from './check-secrets.js'
 import { restrictedCause, whoIs, type Cause, type Fault } from './faults.js'
@@ -67,10 +69,13 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
   const isOfDocuments = scene.after !== scene.before
   const faults: Fault[] = []
   if (isTrusted && scene.hasRestrictions) pushAll(faults, await turns.run(findUnverifiable(scene)))
+  if (isTrusted) pushAll(faults, await turns.run(findMissingParts(scene)))
+  const lists = new Set<string | undefined>()
   const folders = new Set<string>()
   await turns.run(
     eachInSteps(scene.writes, ([path, content]) => {
       if (isSystemPath(path)) return
+      lists.add(listOfPart(path))
       for (let at = 0; at >= 0; at = path.indexOf('/', at + 1)) folders.add(path.slice(0, at + 1))
       if (isTrusted && content?.kind === 'sealed')
         pushAll(faults, checkUnplacedSecret([path, content], readers, scene))
@@ -80,6 +85,7 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
   const isReached = ({ from }: FileInput): boolean =>
     isOfDocuments ||
     folders.has(from) ||
+    lists.has(from) ||
     scene.writes.has(from) ||
     (hasLayout && layoutPathsOver(from).some((path) => scene.writes.has(path)))
   // An input that takes any value can only miss one, or fail to open it.
@@ -209,7 +215,9 @@ class InputCheck {
     })
     yield* eachInSteps(writes, ([path, content]) => {
       const isRead =
-        layouts.includes(path) || (from.endsWith('/') ? path.startsWith(from) : path === from)
+        layouts.includes(path) ||
+        listOfPart(path) === from ||
+        (from.endsWith('/') ? path.startsWith(from) : path === from)
       if (!isRead || isSystemPath(path) || !sees(is, path)) return
       if (content === undefined) after.delete(path)
       // A plan that restores today's value is not to blame for it.

@@ -9,7 +9,7 @@ import {
 import type { Steps } from '../../../base/steps.js'
 import { textOf } from '../../../base/unknown-json.js'
 import { findUndeliverable } from '../../../formats/settings/deliver.js'
-import { settingsFormats } from '../../../formats/settings/without-parsers.js'
+import { fillGaps, settingsFormats } from '../../../formats/settings/without-parsers.js'
 import type { ReadFilter } from '../../../queries/index.js'
 import type { Json } from '../../../signing/index.js'
 import type { EntryContent } from '../../../state-machine/index.js'
@@ -142,7 +142,7 @@ function findFault(
   }
   const fault = findUndeliverable(
     as === 'environment' ? { from, as, allowed } : { from, as },
-    values,
+    withStandIns(values),
   )
   if (fault === null) return undefined
   // The usual advice of a writer is to choose another format, which an author cannot do for a service.
@@ -153,6 +153,17 @@ function findFault(
     advice: next.includes('use the format') ? usualAdvice : next,
   }
 }
+
+/** A trial may lack some parts. Those that are really missing are found in check-parts.ts. */
+const withStandIns = (values: Values): Values =>
+  new Map(
+    Array.from(values, ([list, value]) => [
+      list,
+      fillGaps(list, value, ({ path, isInPlace }) =>
+        isInPlace && values.has(path) ? undefined : 'x',
+      ),
+    ]),
+  )
 
 /** A node has no template, only what each of its tags demands (daemons/file-agent/template.ts). */
 function findTagMisfit({ as, isOptional }: FileInput, value: Json): string | undefined {

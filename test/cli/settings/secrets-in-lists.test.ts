@@ -1,0 +1,166 @@
+/** A list with secrets, from its import to each kind of reader. */
+import { readFile, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import t from 'tap'
+import { HeldConfig } from '../../../src/client/config/config.js'
+import { valueOf } from '../../../src/client/index.js'
+import { SecretOpener } from '../../../src/client/secret-opener.js'
+import { OpenedSecrets } from '../../../src/client/unit/index.js'
+import { Environments } from '../../../src/daemons/exec/environments.js'
+import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
+import type { Json } from '../../../src/signing/index.js'
+import { loneMachine, tick } from '../lone-machine.js'
+import { run } from '../terminal.js'
+
+const secret = 'Zk3-uW8p-r41Tq'
+const file = `peers:
+  - name: post
+    token: ${secret}
+    tls: no
+    share: 2.0
+  - name: bank
+    pin: 4711
+`
+const workingDirectory = t.testdir({ 'shop.yaml': file })
+const inFolder = (name: string): string => path.join(workingDirectory, name)
+await run(['init', '--example'], { workingDirectory })
+const client = await loneMachine(inFolder('.countersign'))
+const cs = (line: string) => run(line.split(' '), { workingDirectory, client })
+
+/** Returns what the last approver has read. */
+async function activate(line: string): Promise<string> {
+  const { stdout, stderr } = await cs(`${line} --title x --as alice --yes`)
+  const id = /^change ([\da-f]{32})/m.exec(stdout)?.[1]
+  if (id === undefined) throw new Error(stdout + stderr)
+  await cs(`approve ${id} --as bob --yes`)
+  const sheet = await cs(`approve ${id} --as carol --yes`)
+  await tick(client, inFolder('.countersign'))
+  return sheet.stdout + sheet.stderr
+}
+
+const stored = async (prefix = '/prod/shop/'): Promise<Map<string, Json>> =>
+  new Map((await client.list(prefix)).value.map((one) => [one.path, valueOf(one.content) ?? null]))
+
+await cs('sealed key shop --as alice')
+await activate('propose --set-file /sys/services/shop=shop.service.json')
+const identity = await readFile(inFolder('shop.identity'), 'utf8')
+const sheet = await activate(
+  'import shop.yaml --below /prod/shop/ --seal-secrets shop --secret peers.bank.pin',
+)
+const list = '/prod/shop/peers'
+const token = `${list}/~sealed/post/token`
+const whole = `[{"name":"post","share":"2.0","tls":"no","token":"${secret}"},{"name":"bank","pin":4711}]`
+
+const environmentOf = (values: Map<string, Json>) =>
+  new Environments({ prefix: '/prod/shop/', command: [], inherited: {}, allowed: [], identity }).of(
+    [...values],
+  )
+
+async function render(text: string, sealed: Map<string, Json>, key = identity): Promise<string> {
+  const { values, secrets } = await new SecretOpener({ identity: key, whyClosed: () => null }).open(
+    sealed,
+  )
+  return parseTemplate(text, 't').render(values, undefined, secrets)
+}
+
+function configOf(values: Map<string, Json>): HeldConfig {
+  const held = new Map(Array.from(values, ([at, value]) => [at, { value, revision: 1 }]))
+  return new HeldConfig(
+    '/prod/shop/',
+    Object.assign(held, { revision: 1 }),
+    new OpenedSecrets(identity),
+  )
+}
+
+await t.test('approvers read all but the secrets', async (t) => {
+  t.match(sheet, /token: \(sealed[^]*tls: no[^]*pin: \(sealed/)
+  t.notMatch(sheet + JSON.stringify([...(await stored())]), secret)
+})
+
+await t.test('every reader gets the list with its secrets', async (t) => {
+  const values = await stored()
+  t.equal((await cs('get /prod/shop/ --format yaml --identity shop.identity')).stdout, file)
+  t.match(await cs(`get ${list} --format json --identity shop.identity`), {
+    stdout: secret,
+    stderr: /^$/,
+  })
+  t.equal((await cs(`sealed open ${list} --identity shop.identity`)).stdout, whole)
+  t.match([...(await environmentOf(values))], [['peers', secret]])
+  t.equal(await render(`{{ ${list}#0.token }}`, values), secret)
+  t.equal(
+    await render('{{ each /prod/shop/ }}{{ name }} {{ value#1.pin }}{{ end }}', values),
+    'peers 4711',
+  )
+  const config = configOf(values)
+  t.equal(await config.secret('peers'), whole)
+  t.match(config.get('peers'), [{ token: { ciphertext: String } }])
+  t.same(Object.fromEntries(config.list()), config.tree())
+  let calls = 0
+  config.watch('peers', [], () => calls++)
+  await config.change({ revision: 2, paths: [token] })
+  t.equal(calls, 2, 'a new secret is a change of its list')
+})
+
+await t.test('no reader delivers a placeholder, a ciphertext or another secret', async (t) => {
+  t.match((await cs(`get ${list} --format json`)).stderr, 'is sealed')
+  await t.rejects(render(`{{ json ${list} }}`, await stored(), ''), /cannot be opened/)
+  const missing = await stored()
+  missing.delete(token)
+  const moved = (await stored()).set(list, [{ name: 'post', banner: { '~sealed': 'post/token' } }])
+  const unfolding = (await stored()).set(token, { more: 1 })
+  for (const [values, why] of [
+    [missing, /which is not set/],
+    [moved, /without its secret/],
+    [unfolding, /one text or number/],
+  ] as const) {
+    await t.rejects(environmentOf(values), why)
+    await t.rejects(render(`{{ json ${list} }}`, values), why)
+    await t.rejects(configOf(values).secret('peers'), { code: 'CANNOT_OPEN', message: why })
+  }
+})
+
+await t.test('a false alarm in one field leaves the other secrets sealed', async (t) => {
+  await writeFile(inFolder('b.yaml'), `l: [{token: word-piece, password: ${secret}}]`)
+  await activate('import b.yaml --below /prod/b/ --seal-secrets shop --not-secret l[0].token')
+  t.same((await stored('/prod/b/')).get('/prod/b/l'), [
+    { token: 'word-piece', password: { '~sealed': '0/password' } },
+  ])
+})
+
+await t.test('a file that was printed from one mapping goes back into it', async (t) => {
+  await activate('propose --set /prod/c={"a":1,"b":{"c":2}}')
+  await writeFile(
+    inFolder('c.env'),
+    (await cs('get /prod/c --format env')).stdout.replace('2', '3'),
+  )
+  await activate('import c.env --below /prod/c')
+  t.same([...(await stored('/prod/c'))], [['/prod/c', { a: 1, b: { c: 3 } }]])
+})
+
+await t.test(
+  'a list goes from whole to parts and back, and its parts follow its items',
+  async (t) => {
+    const line = 'import d.yaml --below /prod/d/'
+    const write = (...names: string[]) =>
+      writeFile(
+        inFolder('d.yaml'),
+        `l: [${names.map((name) => `{name: ${name}, pin: x${name}}`).join()}]`,
+      )
+    const paths = async () => [...(await stored('/prod/d/')).keys()].map((at) => at.slice(8))
+    await write('a')
+    await activate(`${line} --seal-secrets shop --secret l`)
+    await write('a', 'b')
+    await activate(line)
+    t.same(await paths(), ['l'])
+    await activate(`${line} --secret l.a.pin --secret l.b.pin`)
+    t.same(await paths(), ['l', 'l/~sealed/a/pin', 'l/~sealed/b/pin'])
+    await write('c', 'b')
+    await activate(line)
+    t.same(await paths(), ['l', 'l/~sealed/b/pin', 'l/~sealed/c/pin'])
+    await activate(`${line} --not-secret l.b.pin`)
+    t.same(await paths(), ['l', 'l/~sealed/c/pin'])
+    t.equal((await cs('drift d.yaml --below /prod/d/ --identity shop.identity')).exit, 0)
+    await activate(`${line} --secret l`)
+    t.same(await paths(), ['l'])
+  },
+)
