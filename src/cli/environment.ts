@@ -24,6 +24,8 @@ export interface CliEnvironment {
   readonly stdin: AsyncIterable<Uint8Array>
   /** Prompts for one line, without echo if `hidden`. Resolves to null at the end of input. */
   ask(question: string, options?: { readonly hidden?: boolean }): Promise<string | null>
+  /** Prompts without echo for a text that may be pasted and have several lines. Beyond `lengthMax`, it may be cut. */
+  askSecret(question: string, lengthMax: number): Promise<string | null>
   /** Takes over the whole terminal until the screen is closed. Both stdin and stdout must be a terminal. */
   openScreen(events: ScreenEvents): Promise<Screen>
   wallMs(): number

@@ -61,6 +61,10 @@ export function processEnvironment(): ProcessEnvironment {
       const lines = isTerminal ? fitLines([question.trimEnd()], columns - 4) : [question.trimEnd()]
       return askOnTerminal(`${lines.join('\n')} `, options?.hidden ?? false)
     },
+    async askSecret(question, lengthMax) {
+      const { askSecretOnTerminal } = await import('./ask.js')
+      return askSecretOnTerminal(question, lengthMax)
+    },
     async openScreen(events) {
       const { openScreen } = await import('./top/screen.js')
       return openScreen(process, events)

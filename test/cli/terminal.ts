@@ -89,6 +89,7 @@ export async function run(argv: readonly string[], options: TerminalOptions): Pr
       const answer = answers.shift() ?? null
       return typeof answer === 'function' ? answer() : Promise.resolve(answer)
     },
+    askSecret: (question) => environment.ask(question),
     openScreen: (events) =>
       options.screen === undefined
         ? Promise.reject(new Error('there is no screen'))

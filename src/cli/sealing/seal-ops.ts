@@ -47,8 +47,8 @@ export async function sealOps(
 }
 
 /**
- * Reads a secret, which is never taken from the command line. `from` is a file or `-` for stdin. Without it, prompts at
- * a terminal and reads stdin elsewhere.
+ * Reads a secret, which is never taken from the command line. `from` is a file or `-` for stdin. If stdin is a
+ * terminal, it prompts.
  */
 async function readSecret(
   { environment, resolve }: Session,
@@ -58,13 +58,21 @@ async function readSecret(
   if (from !== undefined && from !== '-') {
     return secretIn(await readBytes(resolve(from), secretBytesMax))
   }
-  if (from === undefined && environment.stdinIsTerminal) {
-    const typed = await environment.ask(`Secret for ${path}: `, { hidden: true })
-    if (typed === null || typed === '') throw cancelled('No secret was given. Nothing was sent.')
-    return new TextEncoder().encode(typed)
+  const tooLarge = `The secret is larger than ${secretBytesMax} bytes.`
+  if (environment.stdinIsTerminal) {
+    const typed = withoutLastBreak(
+      (await environment.askSecret(`Secret for ${path}: `, secretBytesMax)) ?? '',
+    )
+    if (/^\n*$/.test(typed)) throw cancelled('No secret was given. Nothing was sent.')
+    const bytes = new TextEncoder().encode(typed)
+    if (bytes.length > secretBytesMax) throw badInput(tooLarge)
+    const lines = typed.replace(/\n$/, '').split('\n').length
+    // It belongs to the prompt, so it is shown with --json too.
+    environment.stderr.write(`Read ${lines === 1 ? '1 line' : `${lines} lines`}.\n`)
+    return bytes
   }
   const piped = await readBounded(environment.stdin, secretBytesMax)
-  if (piped === null) throw badInput(`The secret is larger than ${secretBytesMax} bytes.`)
+  if (piped === null) throw badInput(tooLarge)
   if (piped.length === 0)
     throw badInput('The secret on stdin is empty.', 'Pipe it in, or use --seal <path>=<file>.')
   return secretIn(new Uint8Array(piped))
