@@ -478,6 +478,11 @@ const reading: CommandRows = {
         examples: ['sealed key payments'],
         load: () => import('./sealing/sealed-key.js'),
       },
+      reseal: {
+        summary: 'seal secrets again after the identity of their service was replaced',
+        examples: ['sealed reseal --for payments --identity payments.identity --as alice'],
+        load: () => import('./sealing/sealed-reseal.js'),
+      },
     },
   },
   schema: {

@@ -181,6 +181,19 @@ export async function openSealed(
   return secret
 }
 
+/** Seals the same bytes, with the same type, for other recipients. Throws CANNOT_OPEN. */
+export async function resealValue(
+  path: Path,
+  sealed: SealedContent,
+  identities: string,
+  services: readonly SealTarget[],
+): Promise<SealedContent> {
+  const secret = await openSealed(path, sealed, identities)
+  return isSealedJson(sealed.ciphertext)
+    ? seal({ path, mark: jsonMark }, secret, services)
+    : sealValue(path, secret, services)
+}
+
 /**
  * Decrypts a sealed value, and returns it with the type that it was sealed with. Throws CANNOT_OPEN, and INPUT_INVALID
  * for a binary secret.

@@ -177,14 +177,14 @@ async function splitIfLayout(
 }
 
 /** With `--json`, the result is that of the first change. If there are several, `changes` lists them all. */
-async function proposeEach<Part>(
+export async function proposeEach<Part>(
   session: Session,
   parts: readonly Part[],
   compose: (part: Part, place: string, earlier: readonly Awaited[]) => Promise<ComposedChange>,
 ): Promise<readonly Awaited[]> {
   const { output } = session
   const isOne = parts.length === 1
-  if (!isOne)
+  if (parts.length > 1)
     output.warn(`These are ${parts.length} separate changes. Each needs its own approvals.`)
   const changes: object[] = []
   const result: Output['result'] = (value, lines) => {

@@ -64,12 +64,15 @@ export async function joinAsRecipient(
   const isJoined = (await listJoinedServices(folder)).includes(id)
   const identity = shellWord(shortPath(environment, identityFile))
   output.note(
-    replaces !== undefined && 'Have the values that `countersign sealed list` marks sealed again.',
     escapeLine(
       isJoined
         ? `Next: copy the file to the replicas of ${id}, and restart them.`
         : `Next: countersign exec PREFIX/ --identity ${identity}${where} -- PROGRAM`,
     ),
+    replaces !== undefined &&
+      escapeLine(
+        `Then a person seals its secrets again: countersign sealed reseal --for ${id} --identity ${identity}${where} --as <person>`,
+      ),
   )
 }
 

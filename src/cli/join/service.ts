@@ -42,7 +42,7 @@ export async function makeRecipient(
   )
   if ((await readService(client, id))?.recipient !== undefined) {
     output.warn(
-      `this replaces the key of ${id} for sealed values. Have the values that \`countersign sealed list\` marks sealed again.`,
+      `this replaces the key of ${id} for sealed values. Have its secrets sealed again with the old identity: \`countersign sealed reseal --for ${id} --identity FILE\`.`,
     )
   }
   return recipient

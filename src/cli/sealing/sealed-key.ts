@@ -59,7 +59,7 @@ export function define(command: Command, open: OpenSession): void {
         'Next, a person who can propose changes to services runs:',
         `  countersign propose --as <person> --set-file ${at}=${documentFile} --title "Seal values for ${service}"`,
         before?.recipient !== undefined &&
-          'Then run `countersign sealed list`. Keep the old identity until every value is sealed again.',
+          `Keep the old identity. Once that change is active, seal the secrets again with it: \`countersign sealed reseal --for ${service} --identity FILE\`.`,
       )
     })
 }

@@ -82,7 +82,7 @@ await t.test('it says what has to be sealed again for a new recipient', async (t
   await cs(['sealed', 'key', 'shop', '--out', 'new.identity'])
   await carry(['--set-file', '/sys/services/shop=new.service.json'])
   t.match(await list(), [{ state: 'seal-again', changed: ['shop'] }])
-  t.match((await cs(['sealed', 'list'])).stderr, /--seal \/prod\/shop\/token --for shop/)
+  t.match((await cs(['sealed', 'list'])).stderr, 'countersign sealed reseal / --identity')
 
   const typed = ['--seal', '/prod/shop/token', '--for', 'shop']
   const again = await carry(typed, { answers: ['correct horse'] })

@@ -116,7 +116,7 @@ export function* findStrandedSecrets(
       advice:
         next === undefined
           ? 'Keep the recipient, or delete those values first.'
-          : 'Keep the old identity in its file until you have sealed again all that `countersign sealed list` marks.',
+          : 'Keep the old identity in its file until `countersign sealed reseal` has sealed those values again.',
     })
   }
   return faults

@@ -1,0 +1,156 @@
+/** Opens secrets that are sealed for a replaced identity, and seals them for the current ones of the same services. */
+import { limits, openStates, type Path } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { failure } from '../../base/failures.js'
+import { groupedBy } from '../../base/grouped-by.js'
+import { shortId } from '../../base/short-id.js'
+import {
+  claimOf,
+  readByMajority,
+  readReadership,
+  resealValue,
+  verifiedDiff,
+} from '../../client/changes/index.js'
+import type { ProposedOp, SealTarget } from '../../client/index.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
+import { findSealTargets } from './read-service.js'
+import { recipientsAmong, type SealedValue } from './seal-status.js'
+
+export interface LeftOut {
+  readonly path: Path
+  /** The change that must end first. */
+  readonly changeId: string
+  readonly why: string
+}
+
+interface ResealPlan {
+  /** The writes of each change. */
+  readonly batches: readonly (readonly ProposedOp[])[]
+  readonly waiting: readonly LeftOut[]
+  readonly unopened: readonly SealedValue[]
+}
+
+export async function planReseal(
+  session: Session,
+  outdated: readonly SealedValue[],
+  identities: string,
+): Promise<ResealPlan> {
+  const waiting = await findWaiting(session, outdated)
+  const busy = new Set(waiting.map(({ path }) => path))
+  const due = outdated.filter(({ entry }) => !busy.has(entry.path))
+  if (due.length === 0) return { batches: [], waiting, unopened: [] }
+  await refuseUnverified(session, due)
+  const known = await readTargets(session, due)
+  const ops: ProposedOp[] = []
+  const unopened: SealedValue[] = []
+  for (const value of due) {
+    const { path, content } = value.entry
+    const targets = known.filter(({ name }) => value.services.includes(name))
+    const gone = value.services.filter((one) => !targets.some(({ name }) => name === one))
+    if (gone.length > 0) {
+      const then =
+        targets.length > 0
+          ? 'It is sealed for the others only.'
+          : `If nobody needs it: countersign propose --delete ${path}`
+      session.output.warn(
+        escapeLine(
+          `${path} is sealed for ${gone.join(', ')}, which has no identity any more. ${then}`,
+        ),
+      )
+    }
+    if (targets.length === 0) continue
+    try {
+      ops.push({
+        action: 'put',
+        path,
+        sealed: await resealValue(path, content, identities, targets),
+      })
+    } catch (thrown) {
+      if (CountersignError.from(thrown).code !== 'CANNOT_OPEN') throw thrown
+      unopened.push(value)
+    }
+  }
+  const readership = await readReadership(await session.client())
+  const groups = groupedBy(ops, ({ path }) => readership.of(path).key)
+  return { batches: [...groups.values()].flatMap(inBatches), waiting, unopened }
+}
+
+/**
+ * Writing these paths would make an open change stale, or would keep a secret for good that is still on trial.
+ * The open change may be that of an earlier run.
+ */
+async function findWaiting(
+  session: Session,
+  values: readonly SealedValue[],
+): Promise<readonly LeftOut[]> {
+  const client = await session.client()
+  const { value: open } = await client.listChanges({ states: openStates })
+  const proposedBy = new Map(
+    open.flatMap(({ changeId, paths }) => paths.map((path) => [path, changeId] as const)),
+  )
+  const unratified = new Set<string>()
+  for (const idPrefix of new Set(values.flatMap(({ entry }) => entry.changeId || []))) {
+    const [change] = (await client.listChanges({ idPrefix, limit: 1 })).value
+    if (change?.state === 'ACTIVE' && change.review?.state === 'open') unratified.add(idPrefix)
+  }
+  return values.flatMap(({ entry: { path, changeId: writer, rollout } }) => {
+    const changeId = proposedBy.get(path) ?? writer
+    const because = (what: string): LeftOut => ({
+      path,
+      changeId,
+      why: `change ${shortId(changeId)} ${what}`,
+    })
+    if (proposedBy.has(path)) return because('is open and writes it')
+    if (rollout !== undefined) return because('is still rolling it out')
+    return unratified.has(writer) ? because('wrote it in an emergency, and is not ratified') : []
+  })
+}
+
+/** A value names the services that get its secret. A node that could add one would learn the secret. */
+async function refuseUnverified(session: Session, values: readonly SealedValue[]): Promise<void> {
+  const checked = await verifiedDiff(session, claimOf(values.map(({ entry }) => entry)))
+  const bad = checked.find(
+    ({ before, unverified }) => before === undefined || unverified !== undefined,
+  )
+  if (bad === undefined) return
+  throw failure(
+    'UNPROVEN',
+    `Nothing was sealed, because ${bad.path} is not verified: ${bad.unverified ?? 'it has no proof'}.`,
+    `Try another node. If none has the receipt, propose that secret again with --seal ${bad.path}.`,
+  )
+}
+
+/** Leaves out the services that have no recipient. No proof shows that, so a majority must say it. */
+async function readTargets(
+  session: Session,
+  values: readonly SealedValue[],
+): Promise<readonly SealTarget[]> {
+  const { entries } = await readByMajority(
+    session,
+    async (node, how) => (await node.list('/sys/services/', how)).value,
+  )
+  const recipients = recipientsAmong(entries)
+  const names = values.flatMap(({ services }) => services).filter((name) => recipients.has(name))
+  return names.length === 0 ? [] : findSealTargets(session, '/', names)
+}
+
+/** The rest of a signed body is left for its title, stages and other fields. */
+const batchBytesMax = limits.bodyBytesMax - 4096
+/** The base names each path once more, with its revision. */
+const baseBytes = 48
+
+function inBatches(ops: readonly ProposedOp[]): readonly (readonly ProposedOp[])[] {
+  const batches: ProposedOp[][] = []
+  let left = 0
+  for (const op of ops) {
+    const bytes = JSON.stringify(op).length + op.path.length + baseBytes
+    if (bytes > left) {
+      batches.push([])
+      left = batchBytesMax
+    }
+    batches.at(-1)?.push(op)
+    left -= bytes
+  }
+  return batches
+}

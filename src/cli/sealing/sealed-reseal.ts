@@ -1,0 +1,135 @@
+import type { Command } from 'commander'
+import { hasFeature } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { CountersignError } from '../../base/errors.js'
+import { withAdvice } from '../../base/failures.js'
+import {
+  composeChange,
+  type ChangeRequest,
+  type ComposedChange,
+} from '../../client/changes/index.js'
+import { readLevel, type CountersignClient } from '../../client/index.js'
+import { proposeEach } from '../changes/propose-several.js'
+import { ratingAuthor } from '../changes/rating-author.js'
+import type { OpenSession } from '../command-module.js'
+import type { Output } from '../output.js'
+import type { Session } from '../session.js'
+import { onBaseOf } from '../settings/prepare-changes.js'
+import { addTextOptions, type TextOptions } from '../shared-options.js'
+import { escapeLine } from '../terminal-text.js'
+import { readIdentities } from './identities.js'
+import { planReseal } from './plan-reseal.js'
+import { readSealedValues, type SealedValue } from './seal-status.js'
+
+interface Options extends TextOptions {
+  readonly identity?: string
+  readonly for?: string
+}
+
+const whoRuns =
+  'A person who may propose these paths runs this command, with --as NAME.\nGive them a file with only the old identity: the new one is not needed.'
+
+export function define(command: Command, open: OpenSession): void {
+  command
+    .argument('[prefix]', 'a path, or a prefix ending in "/"', '/')
+    .option('--identity <file>', 'file that has the old identity (default: $COUNTERSIGN_IDENTITY)')
+    .option('--for <service>', 'only values sealed for this service')
+  addTextOptions(command)
+    .addHelpText('after', `\n${whoRuns}`)
+    .action((prefix: string, options: Options) => reseal(open(), prefix, options))
+}
+
+async function reseal(session: Session, prefix: string, options: Options): Promise<void> {
+  const { output } = session
+  const identities = await readIdentities(session, options.identity)
+  const { values, unreadable } = await readSealedValues(session, prefix, {
+    service: options.for,
+    reader: 'tree',
+  })
+  const outdated = values.filter(({ state }) => state === 'seal-again')
+  const { batches, waiting, unopened } = await planReseal(session, outdated, identities)
+  for (const { path, why } of waiting) output.warn(escapeLine(`${path} is left out: ${why}.`))
+
+  // A secret that is replaced meanwhile must make the change stale, and not be undone by it.
+  const base = onBaseOf(
+    outdated.map(({ entry }) => entry),
+    null,
+    await session.client(),
+  )
+  const { title = 'Seal the same secrets for a new identity' } = options
+  const texts = definedFields(options, ['reason', 'ticket'])
+  const result: Output['result'] = (value, lines) => {
+    if (!output.json) output.result(value, lines)
+  }
+  const proposed = await proposeEach(
+    { ...session, output: { ...output, result } },
+    batches,
+    (ops, place) =>
+      composeReseal(session, base, {
+        ...texts,
+        title: title + place,
+        ops,
+        asserts: [],
+        dependsOn: [],
+      }),
+  ).catch(throwWithAdvice)
+  const changes = proposed.map(({ changeId }, at) => ({
+    changeId,
+    paths: (batches[at] ?? []).map(({ path }) => path),
+  }))
+
+  output.note(
+    outdated.length === 0 &&
+      `Of ${values.length} sealed values that you may read, none is sealed for a replaced identity.`,
+    changes.length > 0 && 'Every replica needs the new identity before this is approved.',
+    waiting.length > 0 && 'Run this again when those changes are finished or withdrawn.',
+    outdated.length > 0 &&
+      'Keep the old identity until `countersign sealed list` shows every value as current.',
+  )
+  if (unopened.length > 0)
+    throw cannotOpen(
+      unopened,
+      proposed.map(({ changeId }) => changeId),
+    )
+  output.result({ changes, waiting, unreadable }, () => [])
+}
+
+/** After the old identity is gone, a rollback would bring back values that the service cannot open. */
+async function composeReseal(
+  session: Session,
+  client: CountersignClient,
+  request: ChangeRequest,
+): Promise<ComposedChange> {
+  const author = await ratingAuthor(session)
+  if (!hasFeature(await readLevel(client), 'rotations')) {
+    const usual = await composeChange(client, request, author)
+    if (usual.message.body.stages !== undefined) {
+      session.output.warn(
+        'at this feature level, a change with stages keeps its rollback. Keep the old identity until `countersign show` offers none any more.',
+      )
+      return usual
+    }
+  }
+  return composeChange(client, { ...request, rollback: { plan: 'none' } }, author)
+}
+
+/** The identity is on the machine of the service, whose own key cannot propose. */
+function throwWithAdvice(thrown: unknown): never {
+  const error = CountersignError.from(thrown)
+  throw ['NOT_IN_GROUP', 'KEY_USE'].includes(error.code) ? withAdvice(error, whoRuns) : thrown
+}
+
+function cannotOpen(values: readonly SealedValue[], proposed: readonly string[]): CountersignError {
+  const lines = values.map(
+    ({ entry, services }) => `  ${entry.path} (sealed for ${services.join(', ')})`,
+  )
+  const next =
+    'Run this again with the old identity of one of those services. If it is lost, import the secrets again, or use `countersign propose --seal PATH --for SERVICE`.'
+  return new CountersignError(
+    'CANNOT_OPEN',
+    ['No identity in the file opens these secrets, so they were not sealed again:', ...lines].join(
+      '\n',
+    ),
+    { details: { paths: values.map(({ entry }) => entry.path), proposed, next } },
+  )
+}
