@@ -430,8 +430,12 @@ const reading: CommandRows = {
   },
   history: {
     summary:
-      'show who changed a path, when, why, and who approved it; or the changes under a prefix',
-    examples: ['history /prod/payments/timeout_ms', 'history /prod/payments/'],
+      'show who changed a path, when, why, and who approved it; or what took effect under a prefix',
+    examples: [
+      'history /prod/payments/timeout_ms',
+      'history /prod/payments/',
+      'history --since 1h',
+    ],
     printsData: true,
     load: () => import('./values/history.js'),
   },

@@ -222,6 +222,12 @@ export function openClient(options: ConnectOptions): OpenedClient {
         const { incidents, revision, next } = await read(incidentsMethods.list, request, query)
         return { items: incidents, revision, next }
       }),
+    async timeline(query) {
+      const { prefix = '/', from, limit, before = 0, local = false } = query
+      const request = { prefix, from, limit, before, local }
+      const { revision, ...value } = await read(incidentsMethods.timeline, request, query)
+      return { value, revision }
+    },
     async getIncident(changeId, readOptions = {}) {
       const request = { changeId, local: readOptions.local ?? false }
       const { incident, revision } = await read(incidentsMethods.get, request, readOptions)

@@ -18,6 +18,8 @@ import type {
   HealingView,
   IncidentSummary,
   IncidentView,
+  TimelinePage,
+  TimelinePageQuery,
   PreviewView,
   Viewer,
   WaitingFor,
@@ -321,6 +323,8 @@ export interface CountersignClient {
   listIncidents(
     query?: ReadOptions & { readonly limit?: number },
   ): Promise<Read<readonly IncidentSummary[]>>
+  /** One page of what took effect, the latest first. A node of 0.3 or earlier rejects with MALFORMED_REQUEST. */
+  timeline(query: ReadOptions & TimelinePageQuery): Promise<Read<TimelinePage>>
   /** Rejects with UNKNOWN_INCIDENT if the change was neither blamed nor rolled back. */
   getIncident(changeId: Hex16, options?: ReadOptions): Promise<Read<IncidentView>>
 

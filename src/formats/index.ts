@@ -12,6 +12,7 @@ export {
   textOf,
 } from './documents/read-text.js'
 export { momentText, parseMoment, parseMomentInFile } from './parse-moment.js'
+export { parseSince } from './parse-since.js'
 export { readSamples, readSamplesText, readSeries } from './series/read-series.js'
 export { looksLikeTime, readTimes } from './series/sample-times.js'
 export { readConfiguration, readKnownGood, type KnownGood } from './settings/configuration-file.js'

@@ -28,7 +28,14 @@ export type { HealingView, IsolatedNodeView } from './incidents/healing-view.js'
 export { describeTimeline, timesFrom } from './incidents/incident-view.js'
 export type { RolledBack } from './incidents/rollbacks.js'
 export type { LiveChange } from './incidents/suspects.js'
-export type { FreezeSpan, Period, TimelineEvent, TimelineEvents } from './incidents/timeline.js'
+export type {
+  FreezeSpan,
+  Period,
+  TimelineEvent,
+  TimelineEvents,
+  TimelinePage,
+  TimelinePageQuery,
+} from './incidents/timeline.js'
 export type { MachineReads } from './reads.js'
 export { Touches } from './values/touches.js'
 export { batchesOf, isFor, type Audience, type WrittenBatch } from './values/watch.js'

@@ -87,7 +87,7 @@ await t.test('`blame PATH` names `history`, which also takes a prefix', async (t
   harness.propose({ by: 'alice', title: 'Still open', set: { '/prod/shop/b': 1 } })
   const terminal = await harnessTerminal(harness, t.testdir())
   const { stdout } = await terminal.cs(['history', '/prod/shop/'])
-  t.match(stdout, /ACTIVE .* Inside/)
+  t.match(stdout, /activated .* Inside/)
   t.notMatch(stdout, /Beside|Still open/)
   t.match((await terminal.cs(['history', '/prod/shop'])).stderr, 'countersign history /prod/shop/')
 })

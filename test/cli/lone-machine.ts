@@ -10,8 +10,14 @@ import type {
 } from '../../src/client/index.js'
 import { notAfterBy } from '../../src/client/signing-time.js'
 import { CountersignError } from '../../src/base/errors.js'
+import { atOnce } from '../../src/base/steps.js'
 import { waitingList } from '../../src/server/grpc/waiting-list.js'
-import { differenceOf, readForAll, type WaitingReader } from '../../src/server/reading/index.js'
+import {
+  differenceOf,
+  timelinePage,
+  readForAll,
+  type WaitingReader,
+} from '../../src/server/reading/index.js'
 import { createMachine, type Machine } from '../../src/queries/machine.js'
 import { payloadType, signBody, verifyStrict } from '../../src/signing/index.js'
 import { readKeyFile } from '../../src/signing/key-file.js'
@@ -101,6 +107,11 @@ export async function loneMachine(
     listIncidents: (query) =>
       Promise.resolve({
         value: machine.reads.incidents({ limit: query?.limit ?? 1000 }),
+        revision: revision(),
+      }),
+    timeline: (query) =>
+      Promise.resolve({
+        value: atOnce(timelinePage(() => machine.reads, query)),
         revision: revision(),
       }),
     getIncident: (id) => read(machine.reads.incident(id), unknown('UNKNOWN_INCIDENT', id)),

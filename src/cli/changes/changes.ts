@@ -2,21 +2,17 @@ import { Option, type Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import { shortId } from '../../base/short-id.js'
 import { changeStates, checkSummaryText } from '../../client/review/index.js'
-import { ratificationText, stateText } from '../present/state.js'
+import { stateText } from '../present/state.js'
 import type { OpenSession } from '../command-module.js'
-import { changeRowLines } from '../present/change-rows.js'
+import { changeRowLines, unfinishedLines } from '../present/change-rows.js'
 import { addListOptions, showWaiting, type ListOptions } from './inbox.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { usage } from '../../base/failures.js'
 import { gather } from '../shared-options.js'
 import { plainJson } from '../present/plain-json.js'
-import { rolloutText } from '../present/rollout.js'
 import { distanceText } from '../../base/time-text.js'
 import { isOpen, openStates, type ChangeState } from '../../approval/index.js'
-import { mapInGroups } from '../../base/map-in-groups.js'
-import type { Reasons } from '../../client/changes/index.js'
-import { reasonLines } from '../present/reason.js'
 
 /** SUPERSEDED applies only to revisions. A change never ends in that state. */
 const listedStates = changeStates.filter((state) => state !== 'SUPERSEDED')
@@ -48,27 +44,17 @@ export function define(command: Command, open: OpenSession): void {
   )
 }
 
-export async function showChanges(
-  session: Session,
-  options: Options,
-  reasons?: Reasons,
-): Promise<void> {
+async function showChanges(session: Session, options: Options): Promise<void> {
   const { output, environment } = session
   const states = statesOf(options)
   const client = await session.client()
-  const { value: listed, revision } = await client.listChanges({
+  const { value, revision } = await client.listChanges({
     limit: options.limit,
     withDifference: true,
     local: options.local === true,
     ...(states.length !== 0 && { states }),
     ...definedFields({ author: options.author, prefix: options.path }),
   })
-  const value = await mapInGroups(listed, async (change) => {
-    const found = await reasons?.ofChange(change.changeId)
-    const rollbackReason = change.state === 'ROLLED_BACK' ? found?.rollbackReason : undefined
-    return { ...change, ...definedFields({ reason: found?.reason, rollbackReason }) }
-  })
-  const shown = { style: output.style, nowMs: environment.wallMs() }
   output.result({ changes: plainJson(value), revision }, () => [
     ...changeRowLines(
       session,
@@ -84,25 +70,12 @@ export async function showChanges(
         ],
       })),
     ),
-    ...value.flatMap(({ changeId, title, reason, rollbackReason }) => [
-      ...reasonLines(`${shortId(changeId)} reason`, reason, title),
-      ...reasonLines(`${shortId(changeId)} rolled back`, rollbackReason, title),
-    ]),
     ...value.flatMap(({ changeId, state, checks }) =>
       checks === undefined || !isOpen(state)
         ? []
         : `${shortId(changeId)} checks: ${checkSummaryText(checks)}`,
     ),
-    ...value.flatMap(({ changeId, review }) =>
-      review === undefined || review.state === 'ratified'
-        ? []
-        : `${shortId(changeId)} ${ratificationText(review, shown)}`,
-    ),
-    ...value.flatMap(({ changeId, rollout }) =>
-      rollout === undefined || rollout.state === 'everywhere' || rollout.state === 'ended'
-        ? []
-        : `${shortId(changeId)} ${rolloutText(rollout, shown)}`,
-    ),
+    ...unfinishedLines(session, value),
   ])
   if (value.length === 0) output.note('No changes found.')
 }

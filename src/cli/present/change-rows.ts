@@ -1,7 +1,11 @@
 /** The rows of `changes`: facts in columns, then the title and what the change does. */
+import { shortId } from '../../base/short-id.js'
+import type { ChangeSummary } from '../../queries/index.js'
 import { cut, table } from '../columns.js'
 import type { Session } from '../session.js'
 import { escapeLine, escapeSentence } from '../terminal-text.js'
+import { rolloutText } from './rollout.js'
+import { ratificationText } from './state.js'
 
 interface ListedRow {
   /** Already escaped. */
@@ -44,4 +48,24 @@ export function changeRowLines(
       ? [line]
       : [line, underRow + cut(difference, output.columns - underRow.length)]
   })
+}
+
+/** Says which of these changes wait for a ratification or for further stages. */
+export function unfinishedLines(
+  { output, environment }: Pick<Session, 'output' | 'environment'>,
+  changes: readonly ChangeSummary[],
+): string[] {
+  const shown = { style: output.style, nowMs: environment.wallMs() }
+  return [
+    ...changes.flatMap(({ changeId, review }) =>
+      review === undefined || review.state === 'ratified'
+        ? []
+        : `${shortId(changeId)} ${ratificationText(review, shown)}`,
+    ),
+    ...changes.flatMap(({ changeId, rollout }) =>
+      rollout === undefined || rollout.state === 'everywhere' || rollout.state === 'ended'
+        ? []
+        : `${shortId(changeId)} ${rolloutText(rollout, shown)}`,
+    ),
+  ]
 }

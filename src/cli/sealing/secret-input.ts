@@ -17,6 +17,7 @@ export class SecretInput {
   /** The part of an escape sequence that has arrived. */
   #sequence = ''
   #last = ''
+  #isTyping = false
   #isInPaste = false
   #isAfterPaste = false
   #hasUnmarkedLines = false
@@ -31,12 +32,13 @@ export class SecretInput {
 
   /** `isAfterPause` says that the terminal was silent before this chunk. */
   add(chunk: string, isAfterPause: boolean): void {
-    const isAlone = /^\r?\n?$/.test(chunk) && (isAfterPause || !this.#hasUnmarkedLines)
+    const isAlone = /^\r?\n?$/.test(chunk) && (isAfterPause || this.#isTyping)
     for (const letter of chunk) {
       if (letter === control.c) this.#end = 'cancelled'
       if (this.#end === undefined && !this.#takeEscape(letter)) this.#take(letter, isAlone)
       this.#last = letter
     }
+    this.#isTyping = chunk.length === 1 && !this.#hasUnmarkedLines
   }
 
   /** The silence after which the secret is complete, or undefined if the user has yet to end it. */

@@ -11,60 +11,112 @@ import { pendingRolloutText } from '../present/rollout.js'
 import { timeText } from '../../base/time-text.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
-import { Reasons } from '../../client/changes/index.js'
+import { Reasons, timeOfWrite, type HistoryRequest } from '../../client/changes/index.js'
 import { reasonLines } from '../present/reason.js'
+import { parseSince } from '../../formats/index.js'
+import type { Session } from '../session.js'
+import { showPrefixHistory } from './prefix-history.js'
+import { readServiceNames } from './service-names.js'
+
+interface Options {
+  readonly since?: string
+  readonly limit: number
+  readonly local?: true
+}
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<path>', 'e.g. /prod/payments/timeout_ms, or a prefix that ends with "/"')
+    .argument('[path]', 'e.g. /prod/payments/timeout_ms, or a prefix that ends with "/"', '/')
+    .option('--since <time>', 'only what took effect since then: 1h, 14:00, yesterday, 2026-03-01')
     .option('--limit <count>', 'show at most this many, newest first', countOption, 50)
     .option('--local', 'read from any node, without the leader; may be out of date')
-    .action(async (path: string, options: { readonly limit: number; readonly local?: true }) => {
+    .action(async (prefix: string, { since, limit, ...options }: Options) => {
       const session = open()
-      const { output } = session
-      const client = await session.client()
+      const from = since === undefined ? 0 : parseSince(since, session.environment.wallMs())
       const local = options.local === true
-      const reasons = new Reasons(client, (await session.cluster()).clusterId, { local })
-      if (path.endsWith('/')) {
-        const { showChanges } = await import('../changes/changes.js')
-        await showChanges(session, { ...options, path, state: ['ACTIVE', 'ROLLED_BACK'] }, reasons)
-        return
-      }
-      // One more write is read, which is what the oldest one shown has replaced.
-      const read = await client.history(path, { limit: options.limit + 1, local })
-      const { revision } = read
-      const explained = await mapInGroups(read.value.slice(0, options.limit), async (write) => ({
-        ...write,
-        ...definedFields({ reason: await reasons.ofWrite(write) }),
-      }))
-      const value = explained.map((write, at) => {
-        const before = read.value[at + 1]?.content
-        return {
-          write,
-          before,
-          difference: differenceLine({ writes: [{ path, before, after: write.content }] }),
-        }
+      const reasons = new Reasons(await session.client(), (await session.cluster()).clusterId, {
+        local,
       })
-      const writes = value.map(({ write, difference }) => ({ ...write, difference }))
-      const { style } = output
-      output.result({ path, writes: plainJson(writes), revision }, () =>
-        value.flatMap(({ write, before, difference }) => [
-          `${style.bold(`index ${write.modRevision}`)}  ${timeText(write.at)}  ${writerText(write)}  ${escapeLine(write.title)}`,
-          ...valueLines(before, write.content, difference),
-          ...(write.title === '' ? [] : [`  ${whoText(write)}`]),
-          ...reasonLines('  reason', write.reason, write.title),
-          ...(write.rollout === undefined
-            ? []
-            : [`  ${style.yellow(pendingRolloutText(write.rollout, write.modRevision))}`]),
-        ]),
-      )
-      if (value.length === 0) {
-        output.note(
-          `${escapeLine(path)} was never written.`,
-          `For the changes under it: countersign history ${escapeLine(shellWord(`${path}/`))}`,
-        )
-      }
+      const show = prefix.endsWith('/') ? showPrefixHistory : showPathHistory
+      await show(session, { prefix, from, limit, local }, reasons)
     })
+}
+
+async function showPathHistory(
+  session: Session,
+  { prefix: path, from, limit, local }: HistoryRequest,
+  reasons: Reasons,
+): Promise<void> {
+  const { output } = session
+  const client = await session.client()
+  // One more write is read, which is what the oldest one shown has replaced.
+  const { value: stored, revision } = await client.history(path, { limit: limit + 1, local })
+  const all = await mapInGroups(stored, async (write) => ({
+    ...write,
+    at: await timeOfWrite(client, write, local),
+  }))
+  const services = (await readServiceNames(client, local))([path])
+  // The last write before the period may have reached further units within it.
+  const candidates = all.slice(0, limit).filter((_, at) => (all[at - 1]?.at ?? from) >= from)
+  const explained = await mapInGroups(candidates, async (write) => ({
+    ...write,
+    ...definedFields({
+      reason: await reasons.ofWrite(write),
+      stages: await stagesOf(write, reasons),
+    }),
+  }))
+  const value = explained
+    .map((write, at) => {
+      const before = all[at + 1]?.content
+      const difference = differenceLine({ writes: [{ path, before, after: write.content }] })
+      return { write, before, difference }
+    })
+    .filter(({ write }) => (write.stages?.at(-1) ?? write).at >= from)
+  const writes = value.map(({ write, difference }) => ({ ...write, difference }))
+  const { style } = output
+  output.result({ path, services, writes: plainJson(writes), revision }, () =>
+    value.flatMap(({ write, before, difference }) => [
+      `${style.bold(`index ${write.modRevision}`)}  ${timeText(write.at)}  ${writerText(write)}  ${escapeLine(write.title)}`,
+      ...valueLines(before, write.content, difference),
+      ...(write.title === '' ? [] : [`  ${whoText(write)}`]),
+      ...reasonLines('  reason', write.reason, write.title),
+      ...(write.stages ?? []).map(
+        ({ number, of, at }) => `  stage ${number} of ${of} began ${timeText(at)}`,
+      ),
+      ...(write.rollout === undefined
+        ? []
+        : [`  ${style.yellow(pendingRolloutText(write.rollout, write.modRevision))}`]),
+    ]),
+  )
+  if (all[0] === undefined) {
+    output.note(
+      `${escapeLine(path)} was never written.`,
+      `For the changes under it: countersign history ${escapeLine(shellWord(`${path}/`))}`,
+    )
+    return
+  }
+  output.note(
+    value.length === 0 &&
+      `Nothing took effect since ${timeText(from)}. The last write was at ${timeText(all[0].at)}.`,
+    (all[limit]?.at ?? -1) >= from && 'There are more writes. Raise --limit to see them.',
+    services.length > 0 && `Read by ${escapeLine(services.join(', '))}.`,
+  )
+}
+
+interface StageStart {
+  readonly number: number
+  readonly of: number
+  readonly at: number
+}
+
+async function stagesOf(
+  { changeId, author }: HistoryView,
+  reasons: Reasons,
+): Promise<readonly StageStart[] | undefined> {
+  // Rollbacks, restores and genesis have no author, and reach all units at once.
+  if (author === '') return undefined
+  const { rollout } = await reasons.ofChange(changeId)
+  return rollout?.moves.map(({ stage, at }) => ({ number: stage + 1, of: rollout.stages, at }))
 }
 
 /** Two longer values would not fit into one line. */

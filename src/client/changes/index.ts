@@ -15,6 +15,7 @@ export { compareEnvironments, environmentsOf } from './environments.js'
 export { findPromotable, type Candidate, type Promotable } from './promotable.js'
 export { needPreview, previewMessage, refuseUnchanged, tierIn } from './preview.js'
 export { findChangeId, findChangeIds, readChange, type OpenChange } from './read-change.js'
+export { readTimeline, timeOfWrite, type HistoryRequest } from './read-timeline.js'
 export { readUnits, type UnitsOfChange } from './read-units.js'
 export {
   deliveredDiff,

@@ -17,6 +17,7 @@ interface ChangeReasons {
   readonly rollbackReason: string | undefined
   /** Absent if the change cannot be read. */
   readonly paths?: readonly Path[]
+  readonly rollout?: ChangeView['rollout']
 }
 
 type ExplainedWrite = Pick<HistoryView, 'changeId' | 'author' | 'path'>
@@ -38,7 +39,12 @@ export class Reasons {
       if (change.changeId !== changeId) throw mismatch('The node sent a different change.', {})
       const { body, rationale = unavailable } = openRevision(change, { clusterId })
       const reason = body.rationaleDigest === undefined ? undefined : rationale
-      return { reason, rollbackReason: whyRolledBack(change), paths: change.paths }
+      return {
+        reason,
+        rollbackReason: whyRolledBack(change),
+        paths: change.paths,
+        rollout: change.rollout,
+      }
     }
   }
 

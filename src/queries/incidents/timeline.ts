@@ -2,7 +2,13 @@
  * Lists what took effect in a period. Activations and stages are stored in log order, and log time rises with it, so a
  * binary search finds the end of the period and the work does not grow with the length of the history.
  */
-import { isDeploymentPath } from '../../approval/index.js'
+import {
+  epochPath,
+  epochStartIndex,
+  isAtOrBelow,
+  isDeploymentPath,
+  restoreId,
+} from '../../approval/index.js'
 import type { ChangeState, Freeze, Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
 import { maxOf } from '../../base/lists.js'
 import type { Steps } from '../../base/steps.js'
@@ -15,8 +21,9 @@ import {
   writeRowId,
   type ChangeRow,
 } from '../../state-machine/state/records.js'
+import { restoreOf } from '../epoch-document.js'
 import { cachedExcerpts } from '../excerpts.js'
-import type { Restricted } from '../views.js'
+import type { ChangeListed, Restricted } from '../views.js'
 
 /** Both ends are inclusive. */
 export interface Period {
@@ -28,10 +35,24 @@ export interface TimelineQuery extends Period, Restricted {
   readonly limit: number
   /** The most activations, and the most stages, that are examined. Restricted ones count. */
   readonly examinedMax: number
+  /** Only what wrote this path or one under it. A restore concerns every path. */
+  readonly prefix?: string
+  /** Asks for a page of the events below this index. A page has all events of an index, so it may exceed `limit`. */
+  readonly before?: Revision
+}
+
+export type TimelinePageQuery = Pick<TimelineQuery, 'from' | 'limit' | 'prefix' | 'before'>
+
+export interface TimelinePage {
+  /** Newest first. A short or empty page does not mean the end; only `next` does. */
+  readonly events: readonly TimelineEvent[]
+  readonly changes: readonly ChangeListed[]
+  /** The `before` of the next page, or 0 at the end. */
+  readonly next: Revision
 }
 
 export interface TimelineEvent {
-  readonly kind: 'activation' | 'deployment' | 'stage' | 'rollback' | HealingMode
+  readonly kind: 'activation' | 'deployment' | 'stage' | 'rollback' | 'restore' | HealingMode
   readonly at: Ms
   readonly index: Revision
   readonly changeId: Hex16
@@ -55,6 +76,8 @@ export interface TimelineEvents {
   readonly events: readonly TimelineEvent[]
   /** False if a limit was reached, so that events older than the last one may be missing. */
   readonly isComplete: boolean
+  /** Set for a page: the `before` of the next one, or 0 at the end. */
+  readonly next?: Revision
 }
 
 /** The context is valid for one step only. */
@@ -63,32 +86,51 @@ type Current = () => ReadContext
 /** An event's size in a response, without its title and path. */
 const eventBytes = 240
 
-type ActivationExcerpt = Pick<Activation, 'changeId' | 'mode' | 'at' | 'index' | 'node' | 'counted'>
+interface ActivationExcerpt extends Pick<
+  Activation,
+  'changeId' | 'mode' | 'at' | 'index' | 'node' | 'counted'
+> {
+  /** The deepest folder that holds all that was written. */
+  readonly folder: string
+}
 
 const findActivation = cachedExcerpts({
   table: ({ activations }) => activations,
-  make: (_context, { written: _written, grant: _grant, ...rest }): ActivationExcerpt => rest,
+  make: (_context, { written, grant: _grant, ...rest }): ActivationExcerpt => ({
+    ...rest,
+    folder: folderOf(written),
+  }),
 })
+
+function folderOf(written: Activation['written']): string {
+  const above = (path: string): string => path.slice(0, path.lastIndexOf('/', path.length - 2) + 1)
+  let folder = above(written[0]?.path ?? '/')
+  for (const { path } of written) while (!path.startsWith(folder)) folder = above(folder)
+  return folder
+}
 
 interface ChangeExcerpt {
   readonly facts: Omit<TimelineEvent, 'kind' | 'at' | 'index'>
   readonly isDeployment: boolean
   readonly rollout: ChangeRow['rollout']
+  readonly activation: string
 }
 
 const findChange = cachedExcerpts({ table: ({ changes }) => changes, make: excerptOf })
 
 export function* timelineOf(current: Current, query: TimelineQuery): Steps<TimelineEvents> {
-  const end = yield* firstIndexAfter(current, query.to)
+  const end = Math.min(yield* firstIndexAfter(current, query.to), query.before ?? Infinity)
   const parts = [
     yield* collect(query, activationsBefore(current, end, query)),
     yield* collect(query, stagesBefore(current, end, query)),
+    yield* collect(query, restoresBefore(current, end)),
   ]
   const cut = maxOf(parts.map(({ stoppedAt }) => stoppedAt))
   const events = parts
     .flatMap((part) => part.events)
     .filter(({ index }) => index >= cut)
     .sort((a, b) => b.index - a.index)
+  if (query.before !== undefined) return { events, isComplete: cut === 0, next: cut }
   const isComplete = cut === 0 && events.length <= query.limit
   return { events: events.slice(0, query.limit), isComplete }
 }
@@ -114,40 +156,83 @@ interface Examined {
   readonly event: () => TimelineEvent | undefined
 }
 
-/** `stoppedAt` is the index at which a limit ended the search, or 0. */
+/** `stoppedAt` is the last index that was searched before a limit ended the search, or 0. */
 function* collect(
   { from, to, limit, examinedMax }: TimelineQuery,
   newestFirst: Iterable<Examined>,
 ): Steps<{ readonly events: readonly TimelineEvent[]; readonly stoppedAt: Revision }> {
   const events: TimelineEvent[] = []
-  let examined = 0
+  let [examined, last] = [0, 0]
   for (const one of newestFirst) {
     if (one.at < from) break
+    const isFull = events.length > limit || examined++ >= examinedMax
+    if (isFull && one.index < last) return { events, stoppedAt: last }
+    last = one.index
     const event = one.at > to ? undefined : one.event()
     if (event !== undefined) events.push(event)
-    if (events.length > limit || ++examined >= examinedMax) return { events, stoppedAt: one.index }
     yield event === undefined ? 0 : eventBytes + event.title.length + event.path.length
   }
   return { events, stoppedAt: 0 }
 }
 
 /** Looks each row up afresh, because entries are applied between steps. */
-function* activationsBefore(current: Current, end: Revision, { access }: Restricted) {
+function* activationsBefore(
+  current: Current,
+  end: Revision,
+  { access, prefix = '/' }: TimelineQuery,
+) {
   for (let below = activationRowId(end, 0); ;) {
     const { activations } = current().state
     const [id] = activations.idsBelow('', below)
     const activation = id === undefined ? undefined : findActivation(current(), id)
     if (id === undefined || activation === undefined) return
     below = id
+    const at = restoreAt(current(), activation.index)?.at ?? activation.at
     const event = (): TimelineEvent | undefined => {
+      if (!writesUnder(current(), id, prefix)) return undefined
       const change = visibleChange(current(), activation.changeId, access)
-      return change && activationEvent(activation, change)
+      return change && activationEvent({ ...activation, at }, change)
     }
-    yield { at: activation.at, index: activation.index, event }
+    yield { at, index: activation.index, event }
   }
 }
 
-function* stagesBefore(current: Current, end: Revision, { access }: Restricted) {
+/** Reads the whole row only if its folder does not tell. */
+function writesUnder(context: ReadContext, activationId: string, prefix: string): boolean {
+  const { folder = '/' } = findActivation(context, activationId) ?? {}
+  if (isAtOrBelow(folder, prefix)) return true
+  if (!prefix.startsWith(folder)) return false
+  const written = context.state.activations.get(activationId)?.written ?? []
+  return written.some(({ path }) => isAtOrBelow(path, prefix))
+}
+
+function* restoresBefore(current: Current, end: Revision): Generator<Examined> {
+  for (const index of [...current().state.writeIndex.revisionsBefore(epochPath, end)]) {
+    const signed = restoreAt(current(), index)
+    const at = signed?.at ?? current().state.writes.get(writeRowId(epochPath, index))?.at ?? 0
+    const event = (): TimelineEvent => ({
+      kind: 'restore',
+      at,
+      index,
+      changeId: restoreId,
+      title: '',
+      state: 'ACTIVE',
+      isEmergency: false,
+      by: [],
+      path: '/',
+      pathCount: 1,
+    })
+    yield { at, index, event }
+  }
+}
+
+/** What a restore writes has the log time of its backup. The state keeps the true time of the latest restore only. */
+function restoreAt({ state }: ReadContext, index: Revision): { readonly at: Ms } | undefined {
+  const body = index === epochStartIndex(index) ? restoreOf(state)?.body : undefined
+  return body?.index === index ? body : undefined
+}
+
+function* stagesBefore(current: Current, end: Revision, { access, prefix = '/' }: TimelineQuery) {
   let start = current().state.stageIndex.startBefore(end)
   for (; start !== undefined; start = current().state.stageIndex.startBefore(start)) {
     const { changeId, stage, index, at } = start
@@ -155,6 +240,7 @@ function* stagesBefore(current: Current, end: Revision, { access }: Restricted) 
       const change = visibleChange(current(), changeId, access)
       // The index also has each selection of more units within a stage.
       if (change?.rollout?.moves[stage]?.index !== index) return undefined
+      if (!writesUnder(current(), change.activation, prefix)) return undefined
       const position = { number: stage + 1, of: change.rollout.stages }
       return { ...change.facts, kind: 'stage', at, index, stage: position }
     }
@@ -198,7 +284,7 @@ function activationEvent(
 }
 
 function excerptOf(_context: ReadContext, change: ChangeRow): ChangeExcerpt {
-  const { changeId, title, state, kind, author, paths, rollout } = change
+  const { changeId, title, state, kind, author, paths, rollout, activation = '' } = change
   const where = { path: paths[0] ?? '', pathCount: paths.length }
   const facts = {
     changeId,
@@ -208,7 +294,7 @@ function excerptOf(_context: ReadContext, change: ChangeRow): ChangeExcerpt {
     by: [author],
     ...where,
   }
-  return { facts, isDeployment: paths.some(isDeploymentPath), rollout }
+  return { facts, isDeployment: paths.some(isDeploymentPath), rollout, activation }
 }
 
 /** One version of a freeze. `from` and `until` are cut to the time in which that version was the current one. */

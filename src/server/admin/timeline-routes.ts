@@ -20,7 +20,7 @@ import type { ReaderOf } from './page-reader.js'
 export const timelineRoutes: readonly RouteRow[] = [
   {
     path: '/timeline',
-    what: 'activations, stages, rollbacks, freezes, node failures and samples of a period; query: last or from, to, limit, signal, only',
+    what: 'activations, stages, rollbacks, restores, freezes, node failures and samples of a period; query: last or from, to, limit, signal, only',
   },
   { path: '/freezes', what: 'the freezes that hold now or begin within a day' },
 ]
@@ -161,7 +161,8 @@ function* differencesOf(
   now: () => ConfigReads,
   { events }: TimelineEvents,
 ): Steps<TimelineAnswer['differences']> {
-  const ids = new Set(events.slice(0, timelineDifferencesMax).map(({ changeId }) => changeId))
+  const ofChanges = events.filter(({ kind }) => kind !== 'restore')
+  const ids = new Set(ofChanges.slice(0, timelineDifferencesMax).map(({ changeId }) => changeId))
   const rows = yield* changeRows(now, [...ids])
   return Object.fromEntries(rows.map(({ changeId, difference }) => [changeId, difference]))
 }

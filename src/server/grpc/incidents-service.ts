@@ -2,7 +2,7 @@ import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { CountersignError } from '../../base/errors.js'
 import type { ConfigReads, NodePort } from '../../node/ports/index.js'
 import { incidentsMethods } from '../../wire/index.js'
-import { incidentsPage, readInTurns } from '../reading/index.js'
+import { incidentsPage, readInTurns, timelinePage } from '../reading/index.js'
 import type { Fleet } from '../reports/index.js'
 import * as fields from './fields.js'
 import { unary, type ServiceContext } from './handlers.js'
@@ -26,6 +26,21 @@ export function incidentsService(
       )
       const next = value.length < limit ? 0 : (value.at(-1)?.beganIndex ?? 0)
       return { incidents: value.map((one) => incidents.current(one)), revision, next }
+    }),
+    timeline: unary(context, incidentsMethods.timeline, async (request, caller) => {
+      const query = {
+        prefix: fields.prefix(request.prefix || '/'),
+        from: request.from,
+        limit: fields.limit(request.limit, defaultLimit),
+        ...(request.before !== 0 && { before: request.before }),
+      }
+      const how = { consistency: fields.consistency(request), caller }
+      const { value, firstRevision: revision } = await readInTurns(
+        node,
+        how,
+        (now: () => ConfigReads) => timelinePage(now, query),
+      )
+      return { ...value, revision }
     }),
     get: unary(context, incidentsMethods.get, async (request) => {
       const id = fields.changeId(request.changeId)

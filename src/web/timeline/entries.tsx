@@ -45,6 +45,10 @@ export function eventEntry(event: TimelineEvent, difference = ''): Entry {
     const details = () => <a href={linkTo(['nodes', node])}>{node}</a>
     return { key, at, lane: 'Nodes', look: 'node', what: whatOf(event), name: node, details }
   }
+  if (kind === 'restore') {
+    const name = 'The cluster, from a backup'
+    return { key, at, lane: 'Nodes', look: 'node', what: whatOf(event), name, details: () => name }
+  }
   const paths = escapeLine(path) + (pathCount > 1 ? ` and ${pathCount - 1} more` : '')
   const details = () => (
     <>
@@ -72,6 +76,7 @@ const words: Readonly<Record<TimelineEvent['kind'], string>> = {
   deployment: 'Deployment',
   stage: 'Next stage',
   rollback: 'Rolled back',
+  restore: 'Restored',
   isolated: 'Isolated',
   released: 'Released',
   replaced: 'Replaced',

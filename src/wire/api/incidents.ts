@@ -4,8 +4,10 @@ import type {
   IncidentSummary,
   IncidentView,
   OngoingIncident,
+  TimelineEvent,
 } from '../../queries/index.js'
 import { countersign } from '../protobuf.js'
+import { changeSummary } from './change-view.js'
 import {
   answer,
   explicit,
@@ -24,7 +26,7 @@ import {
   word,
   type Converts,
 } from './message.js'
-import { signedMessage } from './values.js'
+import { changeStates, signedMessage } from './values.js'
 
 const v1 = countersign.v1
 
@@ -104,7 +106,50 @@ export const ongoingIncident = message(() => v1.OngoingIncident, {
   silent: number,
 }) satisfies Converts<OngoingIncident>
 
+const timelineEvent = message(() => v1.TimelineEvent, {
+  kind: named(
+    'event.kind',
+    word(
+      'activation',
+      'deployment',
+      'stage',
+      'rollback',
+      'restore',
+      'isolated',
+      'released',
+      'replaced',
+    ),
+  ),
+  at: uint64,
+  index: uint64,
+  changeId: text,
+  title: text,
+  state: word(...changeStates),
+  isEmergency: flag,
+  by: texts,
+  path: text,
+  pathCount: number,
+  stage: optional(message(() => v1.TimelineStage, { number, of: number })),
+  node: optional(text),
+}) satisfies Converts<TimelineEvent>
+
 export const incidentsMethods = {
+  timeline: unary(
+    'Incidents/Timeline',
+    request(() => v1.TimelineRequest, {
+      prefix: text,
+      from: uint64,
+      limit: number,
+      before: uint64,
+      local: flag,
+    }),
+    answer(() => v1.TimelineResponse, {
+      events: list(timelineEvent),
+      changes: list(changeSummary),
+      revision: uint64,
+      next: uint64,
+    }),
+  ),
   list: unary(
     'Incidents/List',
     request(() => v1.ListIncidentsRequest, {

@@ -115,6 +115,9 @@ export const rpcRows: readonly Row[] = [
     covers: ['Audit.GetCheckpoint', 'certification'],
     run: ({ client, leader }) => client.checkpoint(leader.client, { known: 3 }),
   },
+  rpc('Incidents.Timeline', 'the latest 200', ({ client }) =>
+    client.timeline({ from: 0, limit: 200 }),
+  ),
   rpc('Incidents.List', 'all', ({ client }) => client.listIncidents()),
   rpc('Incidents.Get', 'one', async (driver) => driver.client.getIncident(await incident(driver))),
   rpc('Signals.List', 'with samples', ({ client, leader }) =>

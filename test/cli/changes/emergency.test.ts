@@ -73,4 +73,5 @@ await t.test('one that nobody ratifies is shown as rolled back', async (t) => {
     (await cs('history /prod/speed')).stdout,
     /Rolled back: Slow\n.*\n {2}rolled back automatically: it was not ratified/,
   )
+  t.match((await cs('history /prod/')).stdout, / lapsed .* Slow.*\n.* emergency .* Slow/)
 })

@@ -380,6 +380,7 @@ const methods: Readonly<Record<'telling' | 'others', Readonly<Record<string, rea
         ),
       ],
       'Incidents/List': [{}],
+      'Incidents/Timeline': [{}],
       'Incidents/Get': byChange,
       'Cluster/Status': [{}],
     },

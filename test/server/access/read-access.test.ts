@@ -63,6 +63,8 @@ function readsOf(client: CountersignClient, changeIds: readonly string[], messag
     'audit.getReceipt': () => each(changeIds, (id) => client.receipt(id)),
     'incidents.get': () => each(changeIds, (id) => client.getIncident(id)),
     'incidents.list': () => client.listIncidents(),
+    'incidents.timeline': () =>
+      each(['/', ...paths], (prefix) => client.timeline({ prefix, from: 0, limit: 100 })),
     'cluster.status': () => client.status(),
     'cluster.getHealing': () => client.getHealing(),
   }
