@@ -17,13 +17,18 @@ interface ListedRow {
 
 /** In fewer columns than this, the title and the difference would both be cut to a few words. */
 const sideBySideMin = 70
+const titleMin = 20
 const underRow = ' '.repeat(10)
 
-/** A pipe gets one whole line for each change. A narrow terminal gets the difference in a line of its own. */
+/**
+ * A pipe gets one whole line for each change. A narrow terminal gets the difference in a line of its own.
+ * With `titleMayMove`, the title goes into that line too if the cells leave it no room.
+ */
 export function changeRowLines(
   { output, environment }: Pick<Session, 'output' | 'environment'>,
   head: readonly string[],
   rows: readonly ListedRow[],
+  { titleMayMove = false }: { readonly titleMayMove?: boolean } = {},
 ): string[] {
   const differences = rows.map(({ difference = '' }) => escapeSentence(difference))
   const lines = (titleColumns: number, last?: (at: number) => string): string[] =>
@@ -42,7 +47,16 @@ export function changeRowLines(
     const taken = (lines(titleColumns, () => '')[0] ?? '').indexOf('DIFFERENCE')
     return lines(titleColumns, (at) => cut(differences[at] ?? '', output.columns - taken))
   }
-  return lines(Math.max(20, room)).flatMap((line, at) => {
+  if (titleMayMove && room < titleMin) {
+    return table(
+      head,
+      rows.map(({ cells }) => cells),
+    ).flatMap((line, at) => {
+      const rest = [escapeLine(rows[at - 1]?.title ?? ''), differences[at - 1]].filter(Boolean)
+      return at === 0 ? [line] : [line, cut(underRow + rest.join(': '), output.columns)]
+    })
+  }
+  return lines(Math.max(titleMin, room)).flatMap((line, at) => {
     const difference = differences[at - 1] ?? ''
     return difference === ''
       ? [line]

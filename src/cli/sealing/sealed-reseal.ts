@@ -27,7 +27,7 @@ interface Options extends TextOptions {
 }
 
 const whoRuns =
-  'A person who may propose these paths runs this command, with --as NAME.\nGive them a file with only the old identity: the new one is not needed.'
+  'A person who may propose these paths runs this command, with --as NAME. Give them a file with only the old identity: the new one is not needed.'
 
 export function define(command: Command, open: OpenSession): void {
   command
@@ -35,7 +35,7 @@ export function define(command: Command, open: OpenSession): void {
     .option('--identity <file>', 'file that has the old identity (default: $COUNTERSIGN_IDENTITY)')
     .option('--for <service>', 'only values sealed for this service')
   addTextOptions(command)
-    .addHelpText('after', `\n${whoRuns}`)
+    .addHelpText('after', `\n${whoRuns.replace('. ', '.\n')}`)
     .action((prefix: string, options: Options) => reseal(open(), prefix, options))
 }
 
@@ -113,10 +113,12 @@ async function composeReseal(
   return composeChange(client, { ...request, rollback: { plan: 'none' } }, author)
 }
 
-/** The identity is on the machine of the service, whose own key cannot propose. */
+/** The identity is on the machine of the service, whose own key cannot propose. An AI agent should not have one. */
 function throwWithAdvice(thrown: unknown): never {
   const error = CountersignError.from(thrown)
-  throw ['NOT_IN_GROUP', 'KEY_USE'].includes(error.code) ? withAdvice(error, whoRuns) : thrown
+  const isUnfit =
+    ['NOT_IN_GROUP', 'KEY_USE'].includes(error.code) || error.message.includes('as an AI agent')
+  throw isUnfit ? withAdvice(error, whoRuns) : thrown
 }
 
 function cannotOpen(values: readonly SealedValue[], proposed: readonly string[]): CountersignError {

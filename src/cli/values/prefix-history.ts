@@ -42,7 +42,9 @@ export async function showPrefixHistory(
   const shown = [...new Set(rows.flatMap(({ change }) => change ?? []))]
   const { revision, hasMore, searched } = timeline
   output.result({ changes: plainJson(changes), events, hasMore, revision }, () => [
-    ...changeRowLines(session, ['CHANGE', 'TIME', 'EVENT', 'SERVICE', 'BY'], rows.map(rowOf)),
+    ...changeRowLines(session, ['CHANGE', 'TIME', 'EVENT', 'SERVICE', 'BY'], rows.map(rowOf), {
+      titleMayMove: true,
+    }),
     ...shown.flatMap(({ changeId, title, reason, rollbackReason }) => [
       ...reasonLines(`${shortId(changeId)} reason`, reason, title),
       ...reasonLines(`${shortId(changeId)} rolled back`, rollbackReason, title),

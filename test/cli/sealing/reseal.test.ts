@@ -55,6 +55,13 @@ await t.test('a node cannot add a service to those that get a secret', async (t)
   t.match((await cs('sealed reseal --identity old.identity')).stderr, 'UNPROVEN')
 })
 
+await t.test('a key that may not propose is told who runs it', async (t) => {
+  t.match(
+    (await cs('sealed reseal --identity old.identity --as pipeline')).stderr,
+    'A person who may propose',
+  )
+})
+
 await t.test('what the file does not open is named, and the rest is proposed', async (t) => {
   const { error } = (await cs('sealed reseal /prod/shop/ --identity till.identity --json')).json
   t.match(error, { code: 'CANNOT_OPEN', details: { paths: ['/prod/shop/a', '/prod/shop/b'] } })
