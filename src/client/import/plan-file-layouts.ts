@@ -18,7 +18,7 @@ import { splitLayout, type SplitLayout } from './split-layout.js'
 import { fitsChange } from './whole-layout.js'
 
 /** Layouts that one import adds for the new settings of a file. Exceeded: it writes the file's layout instead. See docs/limits.md#printing-a-file. */
-export const smallLayoutsMax = 100
+const smallLayoutsMax = 100
 
 interface Choosing {
   /** One layout that says all. Undefined if there is nothing to say. */
@@ -63,7 +63,7 @@ export function planFileLayouts(file: ImportedFile, choosing: Choosing): FileLay
     const named = divided === null ? fresh : layouts
     return (
       fresh.size <= smallLayoutsMax &&
-      fitsChange(...fresh.values()) &&
+      fitsChange([...fresh.values()]) &&
       [...fresh.keys()].every(
         (path) => isPath(path) && mainRules.every((rule) => ruleMatches(rule, path)),
       ) &&

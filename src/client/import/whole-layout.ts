@@ -55,12 +55,12 @@ export function makeWholeLayout(file: ImportedFile, merging: Merging): WholeLayo
   const keepsSome = merging.isShared || values.length < file.values.length
   const kept = keepsSome ? joinLayouts(file, merging.active) : undefined
   const bound = merging.bindsMarks ? makeLayout(values, kept, true, orders) : undefined
-  const isBound = bound !== undefined && fitsChange(bound)
+  const isBound = bound !== undefined && fitsChange([bound])
   return { layout: isBound ? bound : makeLayout(values, kept, false, orders), contested }
 }
 
 /** Bound marks repeat their values, so those of a long list of dates can be much larger than their file. */
-export const fitsChange = (...layouts: readonly Layout[]): boolean =>
+export const fitsChange = (layouts: readonly Layout[]): boolean =>
   Buffer.byteLength(JSON.stringify(layouts.map(layoutValue))) <= limits.commandBytesMax / 2
 
 function mergeFolders(
@@ -105,7 +105,7 @@ function mergeFolders(
   return { orders, contested }
 }
 
-/** Leaves out the values that only the cluster has spelled anew. */
+/** Leaves out the values that only the cluster has respelled. */
 function spelledByAuthor(file: ImportedFile, { active, base }: Merging): readonly FileValue[] {
   const { top, folders } = file
   const values = file.values.filter(({ fate }) => fate !== 'kept')
