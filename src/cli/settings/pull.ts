@@ -79,6 +79,8 @@ async function pull(session: Session, place: string, options: Options): Promise<
   const { edited, closed, unplaced } = plan
   const pulled = plan.pulled.map(({ item }) => item.path)
   const result = { below, files: written, pulled, edited, notCompared: closed, unplaced }
+  if (after.otherSecrets.length > 0)
+    session.output.note(`sealed and in no file: ${namesOf(after.otherSecrets)}`)
   if (closed.length === 0) {
     session.output.result(result, () => resultLines(plan, written))
     return

@@ -77,7 +77,8 @@ async function addedSecrets(
   { entries, otherSecrets, base }: FileComparison,
   { secrets }: WorkingCopy,
 ): Promise<readonly Divergence[]> {
-  const paths = new Set(otherSecrets.filter((path) => !base.secrets.has(path)))
+  const paths = new Set(otherSecrets)
+  for (const { path } of base.shapes) paths.delete(path)
   const added: Divergence[] = []
   for (const { path, modRevision, content: before } of entries) {
     if (!paths.has(path) || before.kind !== 'sealed') continue

@@ -93,6 +93,17 @@ await t.test('a secret that is taken out of the file stays in the cluster', asyn
   t.equal(await alice.read(), 'pool: 1\n')
 })
 
+await t.test('pull brings a secret back that it has removed after a rollback', async (t) => {
+  const alice = await imported('/prod/h/', 'pool: 1\n')
+  await alice.write('pool: 1\ntoken: first-try-1\n')
+  await shop.rollBack(await shop.approve(await alice.propose()))
+  await alice.run('pull')
+  await shop.seal('/prod/h/token', 'second-try')
+  t.match((await alice.run('pull')).stderr, 'sealed and in no file: /prod/h/token')
+  await alice.run(`pull ${identity}`)
+  t.equal(await alice.read(), 'pool: 1\ntoken: second-try\n')
+})
+
 await t.test('after a lost identity, an import seals the secrets of its file again', async (t) => {
   const alice = await imported('/prod/f/', 'password: still-good-1\n')
   await shop.replaceIdentity()
