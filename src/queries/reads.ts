@@ -51,6 +51,7 @@ import { healingView, type HealingView } from './incidents/healing-view.js'
 import { blameRecord, liveChanges, settledServices, type LiveChange } from './incidents/suspects.js'
 import type { IncidentSummary, IncidentView } from './incidents/incident-view.js'
 import { incidentOf, listIncidents } from './incidents/incident.js'
+import { withTiming } from './timing/timing-view.js'
 import { previewOf, proposalIn, type Attempt } from './changes/preview.js'
 import { latestRollbacks, type RollbackQuery, type RolledBack } from './incidents/rollbacks.js'
 import { searchChanges, type ChangeSearch, type FoundChanges } from './changes/search.js'
@@ -127,8 +128,13 @@ export interface MachineReads {
     path: Path,
     page: { readonly limit: number; readonly before?: Revision },
   ): readonly HistoryView[]
-  /** `latest` leaves out superseded revisions, each of which may be as large as a command. */
-  change(changeId: Hex16, requester?: string, revisions?: 'all' | 'latest'): ChangeView | undefined
+  /** `latest` leaves out superseded revisions, each of which may be as large as a command. `nowMs` adds `timing`. */
+  change(
+    changeId: Hex16,
+    requester?: string,
+    revisions?: 'all' | 'latest',
+    nowMs?: number,
+  ): ChangeView | undefined
   outline(changeId: Hex16): ChangeOutline | undefined
   /** Returns the paths of all revisions, because all are kept as signed. Empty for an unknown change. */
   pathsOf(changeId: Hex16): readonly Path[]
@@ -165,7 +171,7 @@ export interface MachineReads {
   }): readonly IncidentSummary[]
   /** Returns undefined if the change was neither blamed nor rolled back. */
   incident(changeId: Hex16): IncidentView | undefined
-  preview(command: Command): PreviewView
+  preview(command: Command, nowMs?: number): PreviewView
   /** Returns the values that a preview would be compared with, if the caller may not read them. */
   hiddenInPreview(command: Command, caller: Id | null): Unreadable | null
   /** Returns the command's refusal with help for its sender added, and without what they may not read. */
@@ -219,9 +225,11 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
     paths: (prefix, page, viewer) => scanPaths(current().state, prefix, page, viewer),
     touched: (since) => touchesOf(current().state).since(since),
     history: (path, page) => historyOf(current(), path, page),
-    change: (changeId, requester, revisions) => {
+    change: (changeId, requester, revisions, nowMs) => {
       const change = current().state.changes.get(changeId)
-      return change === undefined ? undefined : changeView(current(), change, requester, revisions)
+      if (change === undefined) return undefined
+      const view = changeView(current(), change, requester, revisions)
+      return withTiming(view, current(), change, nowMs)
     },
     outline: (changeId) => findOutline(current(), changeId),
     pathsOf: (changeId) => {
@@ -255,7 +263,7 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
       }),
     incidents: (page) => listIncidents(current(), page),
     incident: (changeId) => incidentOf(current(), changeId),
-    preview: (command) => previewOf(current(), command, attempt),
+    preview: (command, nowMs) => previewOf(current(), command, attempt, nowMs),
     hiddenInPreview: (command, caller) => findHiddenInPreview(current(), command, caller),
     explained: (command, refusal) =>
       refusalForSigner(current(), command, explainRefusal(current(), command, refusal)),

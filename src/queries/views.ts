@@ -413,6 +413,15 @@ export interface SourceView {
   readonly record?: Omit<UnitRecord, 'revision'> & { readonly counts: UnitCounts; readonly at: Ms }
 }
 
+/** When a change can become active and when it expires, in sentences (docs/timing.md). */
+export interface TimingView {
+  readonly notes: readonly string[]
+  /** Signed times that will not hold, and ways to expire. They are also among the `warnings` of the change. */
+  readonly warnings: readonly string[]
+  /** Set if it expires before it can become active. `details.isFinal` is false if people can still clear its way. */
+  readonly refusal?: Refusal
+}
+
 export interface ChangeView extends ChangeSummary {
   readonly rulesDigest: Hex32
   readonly rules: readonly EffectiveRule[]
@@ -448,6 +457,8 @@ export interface ChangeView extends ChangeSummary {
   readonly waiver?: Pick<ReviewView, 'seats' | 'floor'> & { readonly candidates: readonly Id[] }
   /** By what the answering node has heard: why its stages protect less than they seem to, or it stops older readers. */
   readonly warnings?: readonly string[]
+  /** Set for an open change whose times need a word. */
+  readonly timing?: TimingView
   /** The next `seq` that the person named in the query may use on this change. */
   readonly nextSeq: number
   /** The value of `seen` for a decision on the current revision, from feature level 11 on. */
@@ -462,7 +473,7 @@ export interface DiffView {
 }
 
 /** The result of gRPC Preview, which runs the checks without writing. */
-export interface PreviewView extends Pick<ChangeView, 'warnings'> {
+export interface PreviewView extends Pick<ChangeView, 'warnings' | 'timing'> {
   readonly result:
     { readonly kind: 'accepted' } | { readonly kind: 'refused'; readonly refusal: Refusal }
   readonly diff: readonly DiffView[]

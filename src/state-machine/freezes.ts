@@ -1,5 +1,6 @@
 /** Finds the freezes that stop a write: a change, its next stage, or its pre-approved rollback. */
 import { hasFeature } from '../approval/bodies/features.js'
+import type { Freeze } from '../approval/documents/freeze.js'
 import { stopsKind } from '../approval/rules/effective.js'
 import type { ChangeKind, Op, Id, Path, Ms } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
@@ -42,15 +43,17 @@ export function frozenUntil(
   return ends.length === 0 ? undefined : ends.reduce((a, b) => Math.max(a, b))
 }
 
+/** With `timeFor`, a forecast asks about other times than the present. */
 export function freezesOver(
   context: ReadContext,
   change: ChangeRow,
   { kinds, ops }: Writes = ownWrites(context, change),
+  timeFor: (freeze: Freeze) => Ms = () => context.state.logTime,
 ): readonly FreezeInForce[] {
   const { state, reader } = context
   const found: FreezeInForce[] = []
   for (const [id, freeze] of state.governance.freezes) {
-    if (!kinds.some((kind) => stopsKind(freeze, kind, state.logTime))) continue
+    if (!kinds.some((kind) => stopsKind(freeze, kind, timeFor(freeze)))) continue
     const reaching = reader.binding(change).effect.pathsReaching(freeze.paths)
     const op = ops.find(({ path }) => atPath(reaching, path))
     if (op !== undefined) found.push({ freeze: id, path: op.path, until: freeze.until })

@@ -85,11 +85,14 @@ export async function loneMachine(
     proposeStream: () => ({ submit, end: () => Promise.resolve() }),
     preview: (message) =>
       Promise.resolve({
-        value: { ...machine.reads.preview({ kind: 'submit', ...message }), risk: null },
+        value: { ...machine.reads.preview({ kind: 'submit', ...message }, Date.now()), risk: null },
         revision: revision(),
       }),
     getChange: (id, options) =>
-      read(machine.reads.change(id, options?.asker), unknown('UNKNOWN_CHANGE', id)),
+      read(
+        machine.reads.change(id, options?.asker, 'all', Date.now()),
+        unknown('UNKNOWN_CHANGE', id),
+      ),
     listChanges: (query) =>
       Promise.resolve({
         value: machine.reads

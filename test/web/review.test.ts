@@ -201,6 +201,7 @@ await t.test('Activate appears when the wait is over', async (t) => {
   harness.tick(second)
   await visit(changeId, 'Soon')
   await button(page, 'Revoke approval').waitFor()
+  await page.getByText(/It can become active at .* unless it is activated by then/).waitFor()
   t.equal(await button(page, 'Activate').count(), 0)
   harness.tick(terms.schedule.notBefore - harness.machine.logTime + second)
   node.applied()

@@ -29,6 +29,7 @@ import type { ClusterDirectory } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { badInput, usage } from '../../base/failures.js'
+import { timeText } from '../../base/time-text.js'
 import type { Session } from '../session.js'
 import { alsoNameOption } from '../shared-options.js'
 
@@ -54,7 +55,7 @@ export function define(command: Command, open: OpenSession): void {
       const cluster = await session.cluster()
       const keyFile = session.resolve(options.caKey ?? defaultCaKeyFile(session.directory))
       const authority = await authorityOf(cluster, keyFile)
-      const validity = validityOf(authority, options.days, session.environment.wallMs())
+      const validity = validityOf(authority, options.days, session)
       const places = await filesToRenew(session, cluster, what)
       await refuseOtherCa(session, authority, keyFile)
       const made = []
@@ -119,7 +120,12 @@ function stepsFor(place: CertificateFiles, use: Use | null): readonly string[] {
   ]
 }
 
-function validityOf(authority: Authority, days: string | undefined, nowMs: number): Validity {
+function validityOf(
+  authority: Authority,
+  days: string | undefined,
+  { environment, output }: Session,
+): Validity {
+  const nowMs = environment.wallMs()
   const { notAfter } = authority.validity
   if (notAfter.getTime() <= nowMs) {
     throw badInput(
@@ -130,6 +136,9 @@ function validityOf(authority: Authority, days: string | undefined, nowMs: numbe
   if (days === undefined) return authority.validity
   if (!/^[1-9]\d{0,4}$/.test(days)) throw usage(`--days ${days} is not a number of days.`)
   const endsAtMs = Math.min(nowMs + Number(days) * dayMs, notAfter.getTime())
+  if (endsAtMs < nowMs + Number(days) * dayMs) {
+    output.warn(`The certificates end with their CA at ${timeText(endsAtMs)}, not in ${days} days.`)
+  }
   // Backdate by an hour to allow for clock skew.
   return { notBefore: new Date(nowMs - dayMs / 24), notAfter: new Date(endsAtMs) }
 }

@@ -8,7 +8,7 @@ import {
   readRequest,
   type ChangeOptions,
 } from './change-options.js'
-import { needText, plainWords, whyRulesApply } from '../../client/review/index.js'
+import { needText, plainWords, timelyResult, whyRulesApply } from '../../client/review/index.js'
 import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
 import { titleOf } from '../../client/index.js'
@@ -61,7 +61,7 @@ export function define(command: Command, open: OpenSession): void {
       const { value: answer, revision } = await needPreview(client, message, signer)
       const preview =
         refusal === null
-          ? answer
+          ? { ...answer, result: timelyResult(answer) }
           : { ...answer, events: [], result: { kind: 'refused', refusal } as const }
       const secrets = pathsWithSecrets(composed.diff, [preview.risk])
       const reviewed = {
@@ -77,7 +77,7 @@ export function define(command: Command, open: OpenSession): void {
           shortCode: shortCode(reviewed.contentDigest),
           diff: plainJson(reviewed.diff),
           ...definedFields(message.body, ['stages']),
-          ...definedFields(answer, ['warnings']),
+          ...definedFields(answer, ['warnings', 'timing']),
           rules: plainJson(preview.rules),
           rulesDigest: preview.rulesDigest,
           ...(preview.explanation !== undefined && { explanation: plainJson(preview.explanation) }),
@@ -98,6 +98,8 @@ export function define(command: Command, open: OpenSession): void {
             lines.push(
               `${style.red('would be refused')}: ${escapeLine(plainWords(why))} ${style.dim(`(${escapeLine(code)})`)}`,
             )
+            const next = preview.timing?.refusal?.details?.['next']
+            if (typeof next === 'string') lines.push(`  next: ${escapeLine(next)}`)
           } else {
             lines.push(style.green('would be accepted'))
           }
@@ -116,7 +118,7 @@ export function define(command: Command, open: OpenSession): void {
             lines.push(`  change ${shortId(event.changeId)} would go ${event.from} -> ${event.to}`)
           }
           const rollback = [
-            ...nodeWarningLines(preview, style, risk),
+            ...(preview.timing?.refusal ? [] : nodeWarningLines(preview, style, risk)),
             ...ungrantedPlanLines(reviewed.body, preview.wayBack, style),
             ...rollbackLines(preview.wayBack, {
               style,

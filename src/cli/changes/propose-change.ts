@@ -20,6 +20,7 @@ import {
   composeChange,
   previewMessage,
   refuseUnchanged,
+  refuseUntimely,
   verifiedSheet,
   isDrillFolder,
   refuseProductionChange,
@@ -98,7 +99,10 @@ async function confirmUnchanged(
     if (shown.isRewrite !== true) refuseUnchanged(reviewed.diff)
     // Skip the preview if it would go unread: with --json, or with --yes if it needs a touch of a hardware key.
     const needsTouch = signer.description !== undefined
-    const isUnread = output.json || (needsTouch && !asks)
+    // Times that the author chose are checked all the same, because only a preview refuses them.
+    const { schedule, open, use, dependsOn } = shown.message.body
+    const isTimed = (schedule ?? open ?? use ?? dependsOn) !== undefined
+    const isUnread = !isTimed && (output.json || (needsTouch && !asks))
     if (needsTouch && !isUnread)
       output.note('Touch your key for the preview. Nothing is proposed yet.')
     // The preview is optional. If it fails, the proposal continues without a risk report.
@@ -109,6 +113,7 @@ async function confirmUnchanged(
       output.note(news)
       throw CountersignError.fromRefusal(preview.result.refusal)
     }
+    refuseUntimely(preview, !asks)
     const { revision, title } = shown.message.body
     if (isDrillFolder(await session.cluster())) refuseProductionChange(reviewed.body)
     const { remarkStyle: style, detail } = output

@@ -4,6 +4,7 @@ import type { CountersignError } from '../../base/errors.js'
 import { commentLine, waitsFor } from '../../client/review/index.js'
 import { explain } from '../failure-text.js'
 import type { Output } from '../output.js'
+import { nodeWarningLines } from '../present/rollout.js'
 import { explanationLines } from '../present/state.js'
 import { escapeLine } from '../terminal-text.js'
 import { lengthText, timeText } from '../../base/time-text.js'
@@ -59,7 +60,12 @@ export class Progress {
       return
     }
     this.#situation = situation
-    this.say(explanationLines(change, { style: this.#log.remarkStyle, nowMs: this.#nowMs() }))
+    const style = this.#log.remarkStyle
+    const timing = change.timing && { timing: change.timing, warnings: change.timing.warnings }
+    this.say(
+      explanationLines(change, { style, nowMs: this.#nowMs() }),
+      nodeWarningLines(timing, style),
+    )
   }
 
   away(error: CountersignError): void {

@@ -2,7 +2,7 @@
 import { releaseTargetAt } from '../../kubernetes/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { withAdvice } from '../../base/failures.js'
-import { verifiedSheet } from '../../client/changes/index.js'
+import { previewMessage, refuseUntimely, verifiedSheet } from '../../client/changes/index.js'
 import {
   composeDeployment,
   sendDeployment,
@@ -16,6 +16,7 @@ import { ratingAuthor } from '../changes/rating-author.js'
 import { explainUnsatisfiable, lookUpRequesters } from '../changes/requesters.js'
 import type { Output } from '../output.js'
 import { codeLines, proposalQuestion, reviewLines } from '../present/review.js'
+import { nodeWarningLines } from '../present/rollout.js'
 import { signingLines } from '../present/signing.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -55,11 +56,19 @@ export async function proposeDeployment(
   const composed = await composeDeployment(client, proposal, terms, author)
   if (composed === null) return false
   const { message, reviewed } = composed
+  // A preview costs a risk analysis, and a touch of a hardware key. So it is for a chosen time, or a person who reads it.
+  const isRead = !isAgent && session.options.yes !== true && signer.description === undefined
+  const preview =
+    isRead || open !== undefined
+      ? await previewMessage(client, message, signer).catch(() => undefined)
+      : undefined
+  refuseUntimely(preview, true)
   const options = { style: log.remarkStyle, detail: session.output.detail }
   const end = isAgent
     ? codeLines(reviewed, options)
     : await signingLines(session, message.body, reviewed)
   log.note(reviewLines(await verifiedSheet(session, reviewed), options), end)
+  log.note(nodeWarningLines(preview, log.remarkStyle))
   for (const warning of await applyWarnings(client, proposal)) log.note(escapeLine(warning))
   // An agent is never prompted, even if its CI runner provides a terminal.
   if (!isAgent) await session.confirm(proposalQuestion([{ title: message.body.title }]))

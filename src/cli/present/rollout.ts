@@ -11,6 +11,7 @@ import {
   rollbackNeedsText,
   selectionText,
   stageText,
+  timingText,
   ungrantedPlanText,
   waiverNeedsText,
   type Phrase,
@@ -162,15 +163,17 @@ function names(people: readonly string[]): string {
 }
 
 export function nodeWarningLines(
-  view: Pick<ChangeView, 'warnings'> | undefined,
+  view: Pick<ChangeView, 'warnings' | 'timing'> | undefined,
   style: Style,
   risk?: Json,
 ): string[] {
   // A finding of the report that is shown beside them need not be read twice.
   const said = new Set(readReport(risk)?.findings.map(startWarningOf))
-  return (view?.warnings ?? [])
+  const warnings = (view?.warnings ?? [])
     .filter((text) => !said.has(text))
     .map((text) => `${style.yellow('warning')}: ${escapeLine(text)}`)
+  const timing = view && timingText(view)
+  return timing === undefined ? warnings : [`Timing: ${timing}`, ...warnings]
 }
 
 export function ungrantedPlanLines(

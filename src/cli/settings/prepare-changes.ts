@@ -7,7 +7,12 @@ import type { Composed, CountersignClient } from '../../client/index.js'
 import type { PlainWrite } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import type { DiffView, EntryView } from '../../queries/index.js'
-import { composeChange, previewMessage, tierIn } from '../../client/changes/index.js'
+import {
+  composeChange,
+  previewMessage,
+  refuseUntimely,
+  tierIn,
+} from '../../client/changes/index.js'
 import { ratingAuthor } from '../changes/rating-author.js'
 import { joinStages, type PromptedChange } from '../present/review.js'
 import { gistIn } from '../present/risk.js'
@@ -156,6 +161,7 @@ export async function prepareChanges(
       const fitsSoon = freesQuota && refusal.code === 'QUOTA_EXCEEDED'
       if (!fitsSoon) throw CountersignError.fromRefusal(refusal)
     }
+    refuseUntimely(preview, session.options.yes === true || single !== undefined)
     const { rules = [], risk: rated = null } = preview ?? {}
     const risk = withoutMaskFindings(
       rated,

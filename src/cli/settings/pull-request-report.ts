@@ -76,6 +76,8 @@ export function changeReport(found: OpenChange, options: ReportOptions = {}): Re
     ({ path = '', message }) => `${path}: ${message}`,
   )
   const risk = [...[...stops, ...undone].map(escapeLine), ...findingLines(report, masked)]
+  const { notes: times = [], warnings = [] } = change.timing ?? {}
+  const timing = [...warnings.map((text) => `warning: ${text}`), ...times].map(escapeLine)
   const diffBytesMax = forgeLimits.commentBytesMax - 3 * blockBytesMax - proseBytesMax
   const parts = [
     `### Countersign: ${stateWords[change.state]}`,
@@ -91,7 +93,7 @@ export function changeReport(found: OpenChange, options: ReportOptions = {}): Re
     `**Risk: ${rating}**`,
     ...blockOf(risk),
     ...(isOpen(change) ? ['**Approvals**'] : []),
-    ...blockOf(standing.filter((line) => !line.startsWith('next: '))),
+    ...blockOf([...standing.filter((line) => !line.startsWith('next: ')), ...timing]),
     'This comment only informs. Signatures decide: read the change itself before you sign.',
   ]
   return {

@@ -8,7 +8,8 @@ import {
   type Preview,
   type Read,
 } from '../index.js'
-import { isSameWritten, type ShownDiff } from '../review/index.js'
+import { isSameWritten, timelyResult, type ShownDiff } from '../review/index.js'
+import { CountersignError } from '../../base/errors.js'
 import { badInput, failure } from '../../base/failures.js'
 
 export function tierIn(json: Json): Tier | undefined {
@@ -26,6 +27,13 @@ export function refuseUnchanged(diff: readonly ShownDiff[]): void {
       `There is nothing to propose.${doubt} To write values again for their readers, use \`countersign propose --rewrite PREFIX\`.`,
     )
   }
+}
+
+/** Refuses a change that the nodes would accept, and that would expire before it can become active. */
+export function refuseUntimely(preview: Preview | undefined, isUnattended: boolean): void {
+  if (preview?.result.kind !== 'accepted') return
+  const result = timelyResult(preview, isUnattended)
+  if (result.kind === 'refused') throw CountersignError.fromRefusal(result.refusal)
 }
 
 /**

@@ -116,6 +116,14 @@ function ofApproval(asked: Signing): Consequence {
     )
   }
   const last = 'Yours is the last approval needed.'
+  // The forecast's warning says why, and what to do.
+  if (change.timing?.refusal !== undefined) {
+    return consequence(
+      'approves',
+      last,
+      'As things stand, the change then expires without taking effect.',
+    )
+  }
   const obstacles = blocked.filter((one) => !lacksApprovals(one))
   const why = [...obstacles.map((one) => waitText(one, asked)), ...again]
   const isManual = opened.body.activate === 'manual'

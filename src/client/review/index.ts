@@ -194,3 +194,4 @@ export {
 } from './next-commands.js'
 export { ongoingIncidentsIn } from './ongoing-incidents.js'
 export { findingsOfMarks, overwriteMarks, writerName } from './overwrite-marks.js'
+export { timelyResult, timingText } from './timing.js'

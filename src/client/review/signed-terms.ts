@@ -130,11 +130,11 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
     compared: ['stages', json],
   },
   open: {
-    shown: (open) => term('open', `${open} to collect approvals`),
+    shown: (open) => term('open', `at most ${open} to collect approvals`),
     compared: ['open for', String],
   },
   use: {
-    shown: (use) => term('use', `${use} to activate after approval`),
+    shown: (use) => term('use', `at most ${use} to activate after approval`),
     compared: ['usable for', String],
   },
   rollback: {

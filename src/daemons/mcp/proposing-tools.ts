@@ -25,13 +25,14 @@ import {
   readChange,
   refuseProductionChange,
   refuseUnchanged,
+  refuseUntimely,
   tierIn,
   verifiedSheet,
   type ChangeRequest,
   type ClusterAccess,
 } from '../../client/changes/index.js'
 import { badInput, usage, ignoring, withAdvice } from '../../base/failures.js'
-import { needText, stageText } from '../../client/review/index.js'
+import { needText, timingText, stageText } from '../../client/review/index.js'
 import { timeText } from '../../base/time-text.js'
 import { changeArgument } from './reading-tools.js'
 import { defineTool, type Caller, type Tool } from './tool.js'
@@ -239,6 +240,7 @@ export function proposingTools(
     const { value } = await needPreview(client, message, signer)
     const { result, rules, explanation, risk } = value
     if (result.kind === 'refused') throw CountersignError.fromRefusal(result.refusal)
+    refuseUntimely(value, false)
     shown.previewed(message.body)
     return {
       verdict: 'would be accepted',
@@ -250,7 +252,7 @@ export function proposingTools(
       ...(message.body.stages && {
         stages: message.body.stages.map((stage) => `${stageText(stage)} for ${stage.bake}`),
       }),
-      ...definedFields({ warnings: value.warnings }),
+      ...definedFields({ warnings: value.warnings, timing: timingText(value) }),
       ...(explanation && approvalsJson(explanation)),
       risk: previewedRisk(risk),
     }

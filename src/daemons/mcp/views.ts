@@ -33,6 +33,7 @@ import {
   verifiedComment,
   type ShownDiff,
   stoodSentences,
+  timingText,
   whyRulesApply,
 } from '../../client/review/index.js'
 import type { Adoption } from '../../incidents/index.js'
@@ -222,7 +223,7 @@ export function changeOf(found: OpenChange & UnitsOfChange, wording: Wording): J
     }),
     ...(adoption !== undefined && { units: unitsOf(adoption) }),
     ...definedFields({ recovered, revokedKey: revokedKeyText(change) }),
-    ...definedFields({ warnings: change.warnings }),
+    ...definedFields({ warnings: change.warnings, timing: timingText(change) }),
     ...(holds.length > 0 && { stageHeldBy: holds.map(({ message }) => plainWords(message)) }),
     ...(found.objections.length > 0 && { saidBefore: found.objections.map(({ text }) => text) }),
     ...(change.sources && { promotedFrom: sourcesOf(found) }),

@@ -32,6 +32,7 @@ import {
 } from '../../state-machine/apply-context.js'
 import { standing } from '../../state-machine/checks/standing.js'
 import type { Command } from '../../state-machine/commands.js'
+import { dependencyObstacle } from '../../state-machine/dependencies.js'
 import type { Activation } from '../../state-machine/events.js'
 import { freezesOver } from '../../state-machine/freezes.js'
 import { allObstacles, deadlineOf } from '../../state-machine/guard.js'
@@ -47,6 +48,7 @@ import { holdsOn, nextStageAt } from '../../state-machine/stages/next-stage.js'
 import { stagesObstacle } from '../../state-machine/stages/required.js'
 import { isRollingOut } from '../../state-machine/state/change-index.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
+import { unfrozenFrom } from '../timing/forecast.js'
 import { withNeededLevel } from './needed-level.js'
 import type { Explanation, RequiredApprovalView } from '../views.js'
 import { withBakeAdvice } from './bake-advice.js'
@@ -119,7 +121,9 @@ function explainClosed(context: ReadContext, change: ChangeRow): Explanation {
     seats: activation === undefined ? [] : approvalsAtActivation(context, change, activation),
     floor: { need: by.length, have: by.length, by },
     mayWithdraw: [],
-    ...(nextStage !== undefined && { next: { at: nextStage, what: 'advances' } }),
+    ...(nextStage !== undefined && {
+      next: { at: unfrozenFrom(context, change, nextStage), what: 'advances' },
+    }),
   }
 }
 
@@ -247,11 +251,13 @@ function withdrawers(context: ReadContext, change: ChangeRow): readonly Id[] {
 /** Returns what will happen next through log time alone. */
 function nextOf(context: ReadContext, change: ChangeRow): Explanation['next'] {
   const deadline = deadlineOf(change)
-  const at = change.state === 'APPROVED' ? mayActivateAt(context, change) : undefined
+  const due = change.state === 'APPROVED' ? mayActivateAt(context, change) : undefined
+  const at = due === undefined ? undefined : unfrozenFrom(context, change, due)
   if (at !== undefined && at > context.state.logTime && at < (deadline ?? Infinity)) {
     const isManual = context.reader.body(change).activate === 'manual'
     const isChecked = standing(context, change).every(({ state }) => state === 'passed')
-    const isReady = isChecked && stagesObstacle(context, change) === null
+    const isReady =
+      isChecked && (stagesObstacle(context, change) ?? dependencyObstacle(context, change)) === null
     return { at, what: isManual || !isReady ? 'opens' : 'activates' }
   }
   // Until the first Tick after a revision, only the much later `lifeMax` deadline is known.

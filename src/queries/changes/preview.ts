@@ -14,6 +14,7 @@ import { contentAfter, type Parts } from '../../state-machine/state/config-tree.
 import { inOwnTurn, loadValues } from '../../state-machine/state/large-change.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
 import { safeguardsOf, type Proposal } from '../risk/subject.js'
+import { withTiming } from '../timing/timing-view.js'
 import type { DiffView, PreviewView } from '../views.js'
 import { explain, explainRefusal } from './explain.js'
 import { rollbackView } from './rollback-view.js'
@@ -32,7 +33,12 @@ interface Subject {
 }
 
 /** Returns what the command would do now. It runs the same checks as apply and writes nothing. */
-export function previewOf(context: ReadContext, command: Command, attempt: Attempt): PreviewView {
+export function previewOf(
+  context: ReadContext,
+  command: Command,
+  attempt: Attempt,
+  nowMs?: number,
+): PreviewView {
   const signed = signedBodyOf(context, command)
   const subject = subjectOf(context, command, signed)
   loadValues(context.state, subject.ops)
@@ -54,7 +60,9 @@ export function previewOf(context: ReadContext, command: Command, attempt: Attem
       rulesDigest: binding?.digest ?? '',
       ...(change !== undefined && { explanation: explain(step, change) }),
       ...definedFields({ wayBack: rollbackPlan }),
-      ...(change && result?.kind === 'accepted' && warnOfSideEffects(step, change)),
+      ...(change &&
+        result?.kind === 'accepted' &&
+        withTiming(warnOfSideEffects(step, change), step, change, nowMs)),
       events: step.events,
     }
   })

@@ -14,6 +14,7 @@ import { deadlineOf } from '../../state-machine/guard.js'
 import { mayActivateAt } from '../deadlines.js'
 import { isUnderReview } from '../../state-machine/state/change-index.js'
 import type { ChangeRow, Review } from '../../state-machine/state/records.js'
+import { unfrozenFrom } from '../timing/forecast.js'
 import { openPointsOf, type OpenPoints } from './conversation.js'
 import { candidatesOf, requiredApprovalViews } from './explain.js'
 import type { Restricted, RequiredApprovalView } from '../views.js'
@@ -133,7 +134,8 @@ function timesOf(context: ReadContext, change: ChangeRow): Omit<Wait, 'needs' | 
   const { rules } = context.reader.binding(change)
   const notBefore = context.reader.body(change).schedule?.notBefore ?? 0
   const from = Math.max(logTime, notBefore, frozenUntil(context, change) ?? 0)
-  const opensAt = mayActivateAt(context, change) ?? nextOpening(rules, from) ?? logTime
+  const due = mayActivateAt(context, change) ?? nextOpening(rules, from) ?? logTime
+  const opensAt = due > logTime ? unfrozenFrom(context, change, due) : due
   const closesAt = opensAt > logTime ? null : windowEnd(rules, logTime)
   // Until the first Tick after a revision, only the much later `lifeMax` deadline is known.
   const own = change.state === 'APPROVED' ? change.useDeadline : change.openDeadline

@@ -191,9 +191,9 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
         isVisible: ({ path }) => access.sees(path),
       }).map(access.entry)
     },
-    change(changeId, asker, revisions) {
+    change(changeId, asker, revisions, nowMs) {
       admitChange(changeId)
-      const change = reads.change(changeId, asker, revisions)
+      const change = reads.change(changeId, asker, revisions, nowMs)
       return change && filteredChange(change, reads, permissions)
     },
     outline(changeId) {
@@ -252,12 +252,12 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
     },
     healing: () => reads.healing(),
     hiddenInPreview: (command, caller) => reads.hiddenInPreview(command, caller),
-    preview(command) {
+    preview(command, nowMs) {
       // A preview reveals the state of the change that the message names, no matter who signed it.
       for (const changeId of changesNamedIn(command)) admitChange(changeId)
       const hidden = reads.hiddenInPreview(command, permissions.person)
       if (hidden !== null) throw permissions.denied(hidden.what, hidden.details)
-      return admittedPreview(reads.preview(command), permissions)
+      return admittedPreview(reads.preview(command, nowMs), permissions)
     },
     status: () => filteredStatus(reads.status(), access),
   }

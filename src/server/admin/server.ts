@@ -156,7 +156,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   const config = addServiceRoutes(server, options, callers)
   const admitted = options.config ?? 'loopback'
   const readers = { callers: admitted, of: pageReaders(options.node, callers, admitted) }
-  addChangeRoute(server, readers.of, readers.callers, options.units ?? noUnits)
+  addChangeRoute(server, readers, options.units ?? noUnits, options.wallMs ?? Date.now)
   addAdoptionRoute(server, readers, options.units ?? noUnits)
   addDeploymentsRoute(server, readers.of, readers.callers)
   addTimelineRoutes(server, { readers, signals, clock })

@@ -90,9 +90,9 @@ const changeSchema = {
 
 export function addChangeRoute(
   server: FastifyInstance,
-  readerOf: ReaderOf,
-  callers: ConfigCallers,
+  { of: readerOf, callers }: { readonly callers: ConfigCallers; readonly of: ReaderOf },
   units: Fleet,
+  wallMs: () => number,
 ): void {
   server.get<{ Params: { changeId: string }; Querystring: { asker?: string } }>(
     '/changes/:changeId',
@@ -103,7 +103,8 @@ export function addChangeRoute(
       const { value } = await readInTurns(
         readerOf(request).node,
         readFor(reply),
-        (now: () => ConfigReads) => changeAnswer(now, units, changeId, request.query.asker),
+        (now: () => ConfigReads) =>
+          changeAnswer(now, units, changeId, { asker: request.query.asker, nowMs: wallMs() }),
       )
       const change = await withServiceWarnings(units, value.change, value.change.changeId)
       return sendJson(reply, { ...value, change })
@@ -116,11 +117,12 @@ function* changeAnswer(
   now: () => ConfigReads,
   units: Fleet,
   given: string,
-  asker: Id | undefined,
+  { asker, nowMs }: { readonly asker: Id | undefined; readonly nowMs: number },
 ): Steps<Omit<ChangeAnswer, 'before'> & { readonly before: Encoded }> {
   const found = given.length === 32 ? [] : yield* candidatesFor(now, given)
   const changeId = found[0]?.changeId ?? given
-  const change = found.length > 1 ? undefined : yield* paced(() => now().change(changeId, asker))
+  const change =
+    found.length > 1 ? undefined : yield* paced(() => now().change(changeId, asker, 'all', nowMs))
   if (change === undefined) throw unknownChange(given, found)
   const groups = groupsAround(now(), change, asker)
   const revision = now().status().appliedIndex
@@ -255,7 +257,7 @@ const partsMax = limits.opsMax + 2
 /** There is no diff here, because the page computes it from the bytes that it signs. */
 export type PreviewAnswer = Pick<
   Preview,
-  'result' | 'rules' | 'explanation' | 'wayBack' | 'risk' | 'warnings'
+  'result' | 'rules' | 'explanation' | 'wayBack' | 'risk' | 'warnings' | 'timing'
 >
 
 const messageSchema = {
@@ -299,7 +301,7 @@ export function addMessageRoutes(
       result,
       rules,
       risk,
-      ...definedFields(seen, ['explanation', 'wayBack', 'warnings']),
+      ...definedFields(seen, ['explanation', 'wayBack', 'warnings', 'timing']),
     }
   })
 }

@@ -77,7 +77,8 @@ export function changesService(
         reads,
         how,
         (state: ConfigReads) =>
-          state.change(id, asker) ?? (state.isShortIdTaken(id) ? 'taken' : 'free'),
+          state.change(id, asker, 'all', context.wallMs()) ??
+          (state.isShortIdTaken(id) ? 'taken' : 'free'),
       )
       if (typeof value === 'string') {
         throw new CountersignError('UNKNOWN_CHANGE', `There is no change ${id}.`, {
@@ -123,7 +124,7 @@ export function changesService(
       const command = commandOf(message, allTypes)
       const how = { consistency: 'linearizable', caller } as const
       const { value: found, revision } = await readPaced(reads, how, (state: ConfigReads) =>
-        state.preview(command),
+        state.preview(command, context.wallMs()),
       )
       const { value } = await readInTurns(
         reads,

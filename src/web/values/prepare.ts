@@ -11,7 +11,7 @@ import {
   type ProposalRequest,
   verifiedDocuments,
 } from '../../client/in-browser.js'
-import { escapeLine, isSameWritten } from '../../client/review/index.js'
+import { escapeLine, isSameWritten, timelyResult } from '../../client/review/index.js'
 import { readReport } from '../../risk/index.js'
 import type { PreviewAnswer } from '../../server/admin/index.js'
 import { delivered, verifyDiff } from '../changes/old-values.js'
@@ -101,9 +101,21 @@ export async function prepare(
     const staged = await prepare(draft, ordinary, { signer, logTimeMs, revises })
     return { ...staged, warnings: [ordinaryInsteadText, ...staged.warnings] }
   }
-  pushAll(warnings, (answer.warnings ?? []).map(escapeLine))
+  // The refusal is shown by itself, so only its advice is left to say.
+  const advice = answer.timing?.refusal?.details?.['next']
+  pushAll(
+    warnings,
+    (typeof advice === 'string' ? [advice] : (answer.warnings ?? [])).map(escapeLine),
+  )
   const diffs = await delivered({ ...proposal, diff }, clusterId)
-  return { ...proposal, ...diffs, warnings, answer, rationale: proposal.rationale ?? '', replaced }
+  return {
+    ...proposal,
+    ...diffs,
+    warnings,
+    answer: { ...answer, result: timelyResult(answer) },
+    rationale: proposal.rationale ?? '',
+    replaced,
+  }
 }
 
 async function warningFor(path: string): Promise<string> {

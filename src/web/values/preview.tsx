@@ -5,6 +5,7 @@ import {
   groupApprovals,
   needText,
   originTerms,
+  timingText,
   plainWords,
   planDiff,
 } from '../../client/review/index.js'
@@ -94,6 +95,7 @@ function Terms({
     groupApprovals(explanation?.seats ?? []).flatMap(({ candidates }) => candidates),
   )
   const waits = (explanation?.blocked ?? []).filter(({ code }) => code !== 'NOT_APPROVED')
+  const timing = timingText(prepared.answer)
   const isEmergency = body.kind === 'emergency'
   return (
     <Facts
@@ -102,6 +104,7 @@ function Terms({
         ['Needs', needs],
         isEmergency ? ['Emergency', 'It is rolled back unless it is ratified in time.'] : null,
         able.size === 0 ? null : ['Can approve', [...able].map(escapeLine).join(', ')],
+        timing === undefined ? null : ['Timing', timing],
         waits.length === 0
           ? null
           : [

@@ -12,6 +12,7 @@ import type {
   RiskReportView,
   RollbackView,
   RequiredApprovalView,
+  TimingView,
   WaitingReview,
 } from '../../queries/index.js'
 import type { CheckSummary, CheckView, Activation } from '../../state-machine/index.js'
@@ -293,6 +294,12 @@ const ownSummary = custom<Omit<ChangeSummary, 'review' | 'rollout' | 'checks'>, 
   },
 )
 
+export const timing = message(() => v1.Timing, {
+  notes: list(text),
+  warnings: list(text),
+  refusal: optional(refused),
+}) satisfies Converts<TimingView>
+
 export const change = message(() => v1.Change, {
   summary: spread(ownSummary),
   rulesDigest: text,
@@ -319,6 +326,7 @@ export const change = message(() => v1.Change, {
   revokedSigners: optional(list(text)),
   waiver: optional(waiver),
   warnings: optional(list(text)),
+  timing: optional(timing),
   nextSeq: uint64,
   challenge: optional(message(() => v1.Challenge, { size: uint64, root: text })),
 }) satisfies Converts<ChangeView>

@@ -4,7 +4,7 @@ import { decodeCanonical, encodeCanonical, type Json } from '../../signing/index
 import type { DiffView, PreviewView, WaitingListed, WaitingRollout } from '../../queries/index.js'
 import type { MachineEvent } from '../../state-machine/index.js'
 import { countersign, malformed } from '../protobuf.js'
-import { change, changeSummary, explanation, rollback } from './change-view.js'
+import { change, changeSummary, explanation, rollback, timing } from './change-view.js'
 import {
   answer,
   as,
@@ -123,6 +123,7 @@ const previewFields = {
   wayBack: optional(rollback),
   transitions: as('events', transitions),
   warnings: optional(list(text)),
+  timing: optional(timing),
 }
 
 const preview = message(() => v1.PreviewResponse, {

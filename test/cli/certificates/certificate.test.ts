@@ -38,6 +38,7 @@ await t.test('renew: the same names, another key, the old files beside', async (
 await t.test('renew: the certificate of an edge stays one', async (t) => {
   t.equal((await cs('edge certificate edge.example --out edge')).exit, 0)
   const before = await certificate(path.join(workingDirectory, 'edge.pem'))
+  t.match((await cs('certificate renew edge.pem --days 99999')).stderr, 'end with their CA')
   t.equal((await cs('certificate renew edge.pem')).exit, 0)
   const after = await certificate(path.join(workingDirectory, 'edge.pem'))
   t.not(after.fingerprint, before.fingerprint)

@@ -14,7 +14,8 @@ import { run } from '../terminal.js'
 const workingDirectory = t.testdir({})
 await run(['init', '--example', '--dir', 'c'], { workingDirectory })
 const client = await loneMachine(path.join(workingDirectory, 'c'))
-const line = 'propose --set /prod/payments/RATE=5 --title Rate --as alice --yes --json --dir c'
+const line =
+  'propose --set /prod/payments/RATE=5 --use 5d --title Rate --as alice --yes --json --dir c'
 const { json } = await run(line.split(' '), { workingDirectory, client })
 const { value: change } = await client.getChange(String(json.result['changeId']))
 const genesis = decodeGenesis(await readFile(path.join(workingDirectory, 'c', 'genesis.json')))
@@ -40,6 +41,11 @@ await t.test('old and new secrets are masked', (t) => {
   t.match(summary, /^Change \w+ needs .*approval/)
   t.match(comment, '(new secret)')
   t.notMatch(comment, 'hunter')
+  t.end()
+})
+
+await t.test('the comment names a signed time that will not hold', (t) => {
+  t.match(reportOf([]).comment, 'warning: It has 8h to activate after approval, not 5d')
   t.end()
 })
 

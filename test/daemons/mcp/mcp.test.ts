@@ -300,3 +300,13 @@ await t.test('a client written by hand may begin with a bare `initialize`', asyn
     ])
   }
 })
+
+await t.test('a change comes with the times that will hold', async (t) => {
+  const line =
+    'propose --set /prod/timed=1 --title Timed --manual --use 5d --as alice --yes --json --dir c'
+  const { json } = await run(line.split(' '), { workingDirectory, client: lone })
+  t.match(await call('explain_change', { change: json.result['changeId'] }), {
+    timing: 'It expires 8h after its last approval',
+    warnings: ['not 5d'],
+  })
+})
