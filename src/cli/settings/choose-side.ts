@@ -103,6 +103,13 @@ function conflictText(conflict: Conflict): string {
   const { path } = conflict[0].item
   const one = conflict.find(({ changedIn }) => changedIn !== 'file') ?? conflict[0]
   const writer = lastWriterOf(one)
+  const lost = conflict.find(
+    ({ item }) => item.before?.kind === 'sealed' && item.after === undefined,
+  )
+  if (lost !== undefined && one.changedIn !== 'both')
+    return `The file's value at ${path} would delete the secret at ${lost.item.path}.`
+  if (conflict.every(({ changedIn }) => changedIn === 'cluster'))
+    return `A secret at ${path} was deleted by ${writer}. The file may have the only copy that you can read.`
   if (one.changedIn === 'file')
     return `The file has a placeholder or a reference at ${path}, which would replace the sealed secret.`
   if (one.changedIn !== 'unknown') return `${path} was changed both in the file and by ${writer}.`

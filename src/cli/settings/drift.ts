@@ -11,6 +11,7 @@ import {
   findCarriedMarks,
   maskSecrets,
   maskSealed,
+  asSealed,
   compareFiles,
   saveComparison,
   type FileComparison,
@@ -53,7 +54,7 @@ export function define(command: Command, open: OpenSession): void {
       const layouts = planLayouts({
         settings,
         entries,
-        differences: values,
+        differences: asSealed(values, base.secrets),
         order,
         governed,
         level,

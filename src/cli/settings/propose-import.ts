@@ -129,7 +129,7 @@ async function withdrawOlderRuns(
   // The proposals are made, so a conflict that has come up since is not this run's failure.
   const plan = await planImport(client, request).catch(ignoring('EDIT_CONFLICT'))
   for (const each of plan?.overtaken ?? []) {
-    if (each.change.openedIndex > openedIndex) continue
+    if (each.change.openedIndex >= openedIndex) continue
     await withdrawOutdated(session, client, each)
     done.withdrawn.push(each)
   }

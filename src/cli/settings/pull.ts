@@ -55,7 +55,11 @@ async function pull(session: Session, place: string, options: Options): Promise<
   const comparison = await compareFiles(client, copy, read)
   const { settings, entries, base } = comparison
   const choosing = choosingOf(session, below, options)
-  const plan = await planPull(client, { copy, choosing, leftOut }, comparison)
+  const plan = await planPull(
+    client,
+    { copy, choosing, leftOut, levels: placing.levels },
+    comparison,
+  )
   const sideOfAll = choosing.sidesAmong([...settings, ...entries].map((one) => one.path))(below)
   if (sideOfAll === 'cluster') base.settleForm(settings)
   const trees = await layOutPull(
@@ -151,6 +155,7 @@ function resultLines(
   written: readonly string[],
 ): readonly string[] {
   const secrets = pulled.flatMap(({ item }) => (item.before?.kind === 'sealed' ? item.path : []))
+  const removed = pulled.flatMap(({ item, value }) => (value === undefined ? item.path : []))
   return flatLines([
     written.length + closed.length === 0 && 'nothing to pull',
     written.flatMap((name) => {
@@ -160,6 +165,7 @@ function resultLines(
         ...writerLines(own),
       ]
     }),
+    removed.length > 0 && `removed, because the cluster no longer has them: ${namesOf(removed)}`,
     secrets.length > 0 && `written in plain text, so do not commit them: ${namesOf(secrets)}`,
     edited.length > 0 && `your edits stay, and are not active: ${namesOf(edited)}`,
     unplaced.length > 0 &&

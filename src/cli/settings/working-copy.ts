@@ -42,5 +42,5 @@ export async function openCopy(
   const isJob = variables['CI'] === 'true' || ciRunOf(variables).started !== undefined
   const hasBase = place !== '-' && !isJob
   const real = hasBase ? await realpath(resolve(place)).catch(() => undefined) : undefined
-  return { below: placingOf(options).below, place: real, state, secrets }
+  return { clusterId, below: placingOf(options).below, place: real, state, secrets }
 }

@@ -75,7 +75,7 @@ export async function printAsFile(
     environment.stdout.write(`${text.replace(/\n$/, '').split('\n').map(escapeLine).join('\n')}\n`)
   } else environment.stdout.write(text)
   if (!isOneValue && format !== 'paths' && !environment.stdout.isTerminal)
-    await noteExport(session, folderAt(path), { entries, revision }, identities)
+    await noteExport(session, folderAt(path), format, { entries, revision }, identities)
   for (const { path: at, modRevision, rollout } of entries) {
     if (rollout === undefined) continue
     const coming = `${escapeLine(at)}: ${pendingRolloutText(rollout, modRevision)}`

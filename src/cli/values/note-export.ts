@@ -7,14 +7,16 @@ import { importsFolderOf } from '../state-folder.js'
 export async function noteExport(
   session: Session,
   prefix: string,
+  format: string,
   { entries, revision }: { readonly entries: readonly EntryView[]; readonly revision: number },
   identity: string | undefined,
 ): Promise<void> {
+  const atMs = Date.now()
   const folder = await importsFolderOf(session)
   if (folder === undefined || (identity === undefined && !(await exists(folder)))) return
   const { KnownSecrets, LocalState, notePrinted } = await import('../../client/import/index.js')
   const state = await LocalState.open(folder)
-  await notePrinted(state, prefix, revision)
+  await notePrinted(state, prefix, { format, revision, atMs })
   const secrets = new KnownSecrets(state, { identity })
   for (const { path, content } of entries) {
     if (content.kind !== 'sealed') continue

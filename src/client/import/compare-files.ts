@@ -4,16 +4,20 @@ import type { DiffView, EntryView, HistoryView } from '../../queries/index.js'
 import type { CountersignClient } from '../index.js'
 import { contentLine } from '../review/index.js'
 import { writtenBy } from './change-ids.js'
-import { FileBase, readPrinted, type ChangedIn } from './file-base.js'
+import { FileBase, type ChangedIn } from './file-base.js'
 import type { KnownSecrets } from './known-secrets.js'
 import { LocalState } from './local-state.js'
 import { compareSettings, plainOf, readActive, type Setting } from './read-settings.js'
 import { shapeForCluster, type ClusterShaping } from './shape-for-cluster.js'
 import { shapeSettings, type Stored } from './shape-settings.js'
-import { closedJson, closedText, gapsIn, listOfPart } from '../../formats/index.js'
+import { closedJson, gapsIn, listOfPart } from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
+import { findMovedSecrets, readProposedSecrets } from './former-secrets.js'
+import { reshapedPaths } from './plan-layouts.js'
+import { readPrinted } from './printed.js'
 
 export interface WorkingCopy {
+  readonly clusterId: string
   readonly below: string
   /** The real path of the file or folder. Without one, no base is kept. */
   readonly place: string | undefined
@@ -50,15 +54,17 @@ export interface FileComparison {
 /** Without `shaping`, a list has only the parts that it has in the cluster, or had in an import. */
 export async function compareFiles(
   client: CountersignClient,
-  { below, place, state, secrets }: WorkingCopy,
+  copy: WorkingCopy,
   read: readonly Setting[],
   shaping?: ClusterShaping,
 ): Promise<FileComparison> {
+  const { below, place, state, secrets } = copy
   const { entries, revision } = await readActive(client, below, read)
   const active = new Map(entries.map(({ path, content }) => [path, content]))
   const kept = place === undefined ? await LocalState.open(undefined) : state
   const base = await FileBase.read(kept, below, place ?? '')
   await base.catchUp(client, revision)
+  for (const path of await readProposedSecrets(client, copy, read, entries)) base.secrets.add(path)
   const { stored, opened } = await readShapes(entries, base, secrets)
   const known = { opened, remembered: base.secrets }
   const settings =
@@ -71,13 +77,20 @@ export async function compareFiles(
   const inFiles = new Map(settings.map((setting) => [setting.path, setting]))
 
   const { differences, same, sealed, remarks } = compareSettings(settings, entries)
+  for (const path of await findMovedSecrets(differences, sealed, secrets)) base.secrets.add(path)
+  const inTheWay = reshapedPaths(
+    settings,
+    sealed.filter(({ after }) => after === undefined),
+  )
   const differing = differences.map((item) => ({ item, isUncertain: false }))
   const sameSecrets: DiffView[] = []
   const otherSecrets: string[] = []
   for (const item of sealed) {
     const setting = inFiles.get(item.path)
     if (setting === undefined) {
-      if (listOfPart(item.path) === undefined || needed.has(item.path)) otherSecrets.push(item.path)
+      const mayStay =
+        listOfPart(item.path) === undefined ? !inTheWay.has(item.path) : needed.has(item.path)
+      if (mayStay) otherSecrets.push(item.path)
       else differing.push({ item, isUncertain: false })
       continue
     }
@@ -86,7 +99,7 @@ export async function compareFiles(
     else differing.push({ item, isUncertain: isSame === undefined })
   }
 
-  const printedAt = await readPrinted(kept, below)
+  const printedAt = await readPrinted(kept, below, read[0]?.format ?? 'env', place)
   const divergences = differing.map(({ item, isUncertain }): Divergence => {
     const changedIn = base.changedIn(item, inFiles.get(item.path))
     const wasPrinted = item.before !== undefined && item.modRevision <= printedAt
@@ -150,7 +163,7 @@ async function readShapes(
 ): Promise<{ readonly stored: readonly Stored[]; readonly opened: ReadonlyMap<string, Json> }> {
   const active = new Set(entries.map(({ path }) => path))
   const deleted = base.shapes.flatMap(({ path, isStructured }) => {
-    const content = { kind: 'value', value: isStructured ? closedJson : closedText } as const
+    const content = { kind: 'value', value: isStructured ? closedJson : null } as const
     return active.has(path) ? [] : { path, content }
   })
   const opened = new Map<string, Json>()

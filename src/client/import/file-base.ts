@@ -2,6 +2,7 @@
  * The base of a three-way comparison: what a copy of the files and the cluster had at each path when they last agreed
  * on it. A proposed value joins the base only when its change takes effect, so that a rejected edit stays an edit.
  */
+import { existsSync } from 'node:fs'
 import { isLayoutPath, isOpen } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { DiffView } from '../../queries/index.js'
@@ -49,15 +50,17 @@ export class FileBase {
   /** Paths at which the files have had a secret. They stay secret, also if their change is rejected or rolled back. */
   readonly secrets: Set<string>
   readonly #state: LocalState
-  readonly #name: readonly string[]
+  readonly #below: string
+  readonly #copy: string
   readonly #isNew: boolean
   readonly #pairs: Map<string, Pair | null>
   #form: Form | undefined
   #proposals: readonly Proposal[]
 
-  private constructor(state: LocalState, name: readonly string[], record?: BaseRecord) {
+  private constructor(state: LocalState, below: string, copy: string, record?: BaseRecord) {
     this.#state = state
-    this.#name = name
+    this.#below = below
+    this.#copy = copy
     this.#isNew = record === undefined
     this.#pairs = new Map(Object.entries(record?.pairs ?? {}))
     this.#form = record?.form
@@ -68,7 +71,7 @@ export class FileBase {
   /** `copy` is the real path of the file or folder. */
   static async read(state: LocalState, below: string, copy: string): Promise<FileBase> {
     const name = ['base', below, copy]
-    return new FileBase(state, name, (await state.read(name)) as BaseRecord | undefined)
+    return new FileBase(state, below, copy, (await state.read(name)) as BaseRecord | undefined)
   }
 
   /** Takes in the proposals that had taken effect by the revision that is compared. */
@@ -159,8 +162,33 @@ export class FileBase {
     this.#form = this.#formOf(settings)
   }
 
+  /** Returns the paths that this user keeps in other files under the same prefix. A copy of the same file is none. */
+  async readPathsOfOthers(own: ReadonlySet<string>): Promise<ReadonlySet<string>> {
+    const paths = new Set<string>()
+    for (const copy of await this.#readCopies()) {
+      const other = await FileBase.read(this.#state, this.#below, copy)
+      const held = [
+        ...other.shapes.map(({ path }) => path),
+        ...other.#proposals.flatMap(({ pairs }) => Object.keys(pairs)),
+      ]
+      if (copy !== this.#copy && !held.some((path) => own.has(path)))
+        for (const path of held) paths.add(path)
+    }
+    return paths
+  }
+
+  async #readCopies(): Promise<readonly string[]> {
+    const copies = (await this.#state.read(['copies', this.#below])) as
+      readonly string[] | undefined
+    return copies?.filter((copy) => existsSync(copy)) ?? []
+  }
+
   async save(): Promise<void> {
-    await this.#state.write(this.#name, {
+    await this.#state.write(
+      ['copies', this.#below],
+      [...new Set(await this.#readCopies()).add(this.#copy)],
+    )
+    await this.#state.write(['base', this.#below, this.#copy], {
       pairs: Object.fromEntries(this.#pairs),
       form: this.#form,
       proposals: this.#proposals,
@@ -204,17 +232,4 @@ function untypedText(written: RawValue): string {
     if (item instanceof Plain) return item.text
     return item instanceof Map ? { map: [...item] } : item
   })
-}
-
-/** `get --format` cannot know which file its output replaces. Any copy may then be based on this revision. */
-export async function notePrinted(
-  state: LocalState,
-  below: string,
-  revision: number,
-): Promise<void> {
-  await state.write(['printed', below], revision)
-}
-
-export async function readPrinted(state: LocalState, below: string): Promise<number> {
-  return Number((await state.read(['printed', below])) ?? 0)
 }

@@ -25,6 +25,7 @@ export { planLayouts, type OrderChoice } from './plan-layouts.js'
 export { readSettings, type Setting, type Placing } from './read-settings.js'
 export {
   maskedValue,
+  asSealed,
   maskSealed,
   maskSecrets,
   pathsWithSecrets,
@@ -43,7 +44,7 @@ export {
   type FileComparison,
   type WorkingCopy,
 } from './compare-files.js'
-export { notePrinted } from './file-base.js'
+export { notePrinted } from './printed.js'
 export { KnownSecrets } from './known-secrets.js'
 export { LocalState } from './local-state.js'
 export { deriveTagKey } from './secret-tags.js'

@@ -28,7 +28,7 @@ export function findOverwrites(
     const isFirstValue = writes.length === 1 && known.has(write.changeId)
     // An older version of the file, as from another branch, looks like an edit.
     if (changedIn === 'file')
-      return undoes && !isOwn(write) && !isFirstValue ? { path, write, undoes } : []
+      return isEarlier || (undoes && !isOwn(write) && !isFirstValue) ? { path, write, undoes } : []
     const isKnown = undoes ? isFirstValue && isOwn(write) : isFirstValue || isOwn(write)
     return changedIn === 'unknown' && isKnown ? [] : { path, write, undoes }
   })

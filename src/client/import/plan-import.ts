@@ -15,7 +15,7 @@ import { earlierChanges, sortOutEarlier, type EarlierPlan } from './earlier-impo
 import { proposeLayouts } from './propose-layouts.js'
 import { mayHold } from './read-folder.js'
 import type { Setting } from './read-settings.js'
-import { sealSecrets, type Sealing } from './seal-secrets.js'
+import { carrySecrets, sealSecrets, type Sealing } from './seal-secrets.js'
 import { selectEdits, type Selecting, type Selection } from './select-edits.js'
 import { WaitingSecrets } from './waiting-secrets.js'
 
@@ -70,7 +70,8 @@ export async function planImport(
     level,
     readership,
   })
-  const wanted = [...sealing.differences, ...layouts.differences].sort(byPath)
+  const carried = request.isOfPullRequest ? [] : await carrySecrets(waiting, comparison)
+  const wanted = [...sealing.differences, ...carried, ...layouts.differences].sort(byPath)
   if (order.asked !== false && !wanted.some(({ path }) => isLayoutPath(path)))
     base.settleForm(allSettings)
 
@@ -78,7 +79,10 @@ export async function planImport(
   const inFiles = new Set(allSettings.map(({ path }) => path))
   const unchanged = entries.filter(({ path }) => inFiles.has(path) && !written.has(path))
   const isUnread = (path: string): boolean => leftOut.some((each) => mayHold(each, path))
-  const hidden = wanted.filter(({ after }) => after?.kind === 'sealed')
+  const unquoted = [
+    ...staying,
+    ...wanted.flatMap(({ path, after }) => (after?.kind === 'sealed' ? path : [])),
+  ]
   return {
     ...selection,
     ...sortOutEarlier(request.isOfPullRequest ? [] : open, wanted, unchanged, isUnread),
@@ -88,10 +92,18 @@ export async function planImport(
     same: comparison.same - sealing.again,
     open: new Set(open.map(({ change }) => change.changeId)),
     sealed: unchanged.flatMap(({ path, content }) => (content.kind === 'sealed' ? path : [])),
-    remarks: [...sealing.remarks, ...layouts.remarks, ...selection.remarks],
+    remarks: [
+      ...carried.map(
+        ({ path }) =>
+          `${path} is in no file now, and its secret stays proposed. To drop it, withdraw its change.`,
+      ),
+      ...sealing.remarks,
+      ...layouts.remarks,
+      ...selection.remarks,
+    ],
     // A remark quotes its value.
     stringRemarks: comparison.remarks.filter((text) =>
-      [...staying, ...hidden.map(({ path }) => path)].every((path) => !text.startsWith(path)),
+      unquoted.every((path) => !text.startsWith(path)),
     ),
   }
 }
@@ -107,7 +119,8 @@ export async function saveImport(
   for (const { changeId, writes } of [...waitingIn, ...proposed]) {
     base.propose(changeId, writes, settings)
     for (const { path, after } of writes) {
-      if (after?.kind === 'sealed') await copy.secrets.remember(after, values.get(path) ?? null)
+      const value = values.get(path)
+      if (after?.kind === 'sealed' && value !== undefined) await copy.secrets.remember(after, value)
     }
   }
   await saveComparison(copy, comparison)

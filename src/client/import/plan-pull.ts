@@ -13,6 +13,8 @@ export interface Pulling {
   readonly copy: WorkingCopy
   readonly choosing: Choosing
   readonly leftOut: readonly LeftOut[]
+  /** A file cannot have a path that is deeper than this. */
+  readonly levels: number
 }
 
 export interface Pulled extends Traced {
@@ -33,10 +35,13 @@ export interface PullPlan {
 
 export async function planPull(
   client: CountersignClient,
-  { copy, choosing, leftOut }: Pulling,
+  pulling: Pulling,
   comparison: FileComparison,
 ): Promise<PullPlan> {
-  const fileOf = placer(comparison.settings, leftOut)
+  const { copy, choosing } = pulling
+  const { settings, base } = comparison
+  const elsewhere = await base.readPathsOfOthers(new Set(settings.map(({ path }) => path)))
+  const fileOf = placer(settings, elsewhere, pulling)
   const all = [...comparison.divergences, ...(await addedSecrets(comparison, copy))]
   const placed = all.filter(({ item }) => fileOf(item.path) !== undefined)
   const traced = await traceWrites(client, copy, placed)
@@ -45,7 +50,12 @@ export async function planPull(
     if (changedIn === 'cluster' && writes.length === 0)
       await client.get(item.path).catch(ignoring('UNKNOWN_PATH'))
   }
-  const choices = await chooseSides(comparison, traced, choosing, usualSide)
+  const choices = await chooseSides(comparison, traced, choosing, (one) => {
+    const side = usualSide(one)
+    // The file may have the only copy of a secret that its author can read.
+    const losesSecret = side === 'cluster' && !one.item.before && base.secrets.has(one.item.path)
+    return losesSecret && listOfPart(one.item.path) === undefined ? undefined : side
+  })
   const pulled: Pulled[] = []
   const closed: Traced[] = []
   for (const choice of choices.filter(({ side }) => side === 'cluster')) {
@@ -91,7 +101,8 @@ async function addedSecrets(
 /** Returns a function that finds a path's file: the one that has it, or else the one with the nearest prefix. */
 function placer(
   settings: readonly Setting[],
-  leftOut: readonly LeftOut[],
+  elsewhere: ReadonlySet<string>,
+  { leftOut, levels }: Pulling,
 ): (path: string) => string | undefined {
   const byPath = new Map(settings.map(({ path, file }) => [path, file]))
   const files = [...new Map(settings.map((setting) => [setting.file, setting])).values()]
@@ -100,11 +111,11 @@ function placer(
     .sort((a, b) => b.prefix.length - a.prefix.length)
   return (given) => {
     const path = listOfPart(given) ?? given
-    if (byPath.has(path) || leftOut.some((each) => mayHold(each, path))) return byPath.get(path)
+    if (byPath.has(path) || elsewhere.has(path) || leftOut.some((each) => mayHold(each, path)))
+      return byPath.get(path)
     const nearest = nearestFirst.find(({ prefix }) => path.startsWith(prefix))
     // The prefix of a folder's `.env` is also that of the other files in it.
-    const isOfOtherFile =
-      files.length > 1 && nearest?.format === 'env' && path.includes('/', nearest.prefix.length)
-    return isOfOtherFile ? undefined : nearest?.file
+    const most = files.length > 1 && nearest?.format === 'env' ? 1 : levels
+    return path.slice(nearest?.prefix.length).split('/').length > most ? undefined : nearest?.file
   }
 }

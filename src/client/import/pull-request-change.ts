@@ -94,10 +94,16 @@ export async function lostChanges(
   return lost
 }
 
-/** A sealed value of a closed change, or of another job, may hold the secret of the files. */
-export function holds({ written }: EarlierChange, item: DiffView): boolean {
-  const line = written.get(item.path)
-  return line === exactlyWrittenBy(item) || (isSealed(line ?? '') && item.after !== undefined)
+export interface PullRequestWrite extends DiffView {
+  /** The exact lines of the waiting sealed values that are known to hold another secret. */
+  readonly unlike?: readonly string[]
+}
+
+/** A sealed value that the job could not compare may hold the secret of the files. */
+export function holds({ written }: EarlierChange, item: PullRequestWrite): boolean {
+  const line = written.get(item.path) ?? ''
+  const mayHold = isSealed(line) && item.after !== undefined && item.unlike?.includes(line) !== true
+  return line === exactlyWrittenBy(item) || mayHold
 }
 
 /**
@@ -105,20 +111,18 @@ export function holds({ written }: EarlierChange, item: DiffView): boolean {
  * compare counts as equal only if the change was made from the same commit.
  */
 export function writesExactly(
-  { written, opened }: EarlierChange,
+  earlier: EarlierChange,
   differences: readonly DiffView[],
   isSameCommit: boolean,
 ): boolean {
+  const { written, opened } = earlier
   const base = new Map(opened.body.base.map(({ path, modRevision }) => [path, modRevision]))
   return (
     differences.length === written.size &&
     differences.every((item) => {
       const line = written.get(item.path)
       if (line === undefined || base.get(item.path) !== item.modRevision) return false
-      return (
-        line === exactlyWrittenBy(item) ||
-        (isSealed(line) && isSameCommit && item.after !== undefined)
-      )
+      return isSameCommit ? holds(earlier, item) : line === exactlyWrittenBy(item)
     })
   )
 }

@@ -10,9 +10,12 @@ import { hasPlaceholder, listOfPart } from '../../formats/index.js'
 import type { FileComparison, WorkingCopy } from './compare-files.js'
 import { secretText, type KnownSecrets } from './known-secrets.js'
 import type { WaitingSecrets } from './waiting-secrets.js'
+import { reshapedPaths } from './plan-layouts.js'
+import type { PullRequestWrite } from './pull-request-change.js'
 
 export interface Sealing {
   readonly copy: WorkingCopy
+  readonly isOfPullRequest?: true
   /** Finds the services to seal new secrets for. If there are none, secrets stay in plain text. */
   readonly sealFor: () => Promise<readonly SealTarget[]>
   /** Finds the services that the active value at a path is sealed for. */
@@ -62,7 +65,7 @@ export async function sealSecrets(
     ((found.has(item.path) || alsoSecret.has(item.path)) && !notSecret.has(item.path))
 
   /** Returns undefined if the value stays plain. */
-  async function seal(item: DiffView): Promise<DiffView | undefined> {
+  async function seal(item: DiffView): Promise<PullRequestWrite | undefined> {
     const { path, before, after } = item
     if (after?.kind !== 'value' || !isSecret(item)) return undefined
     const isChosen = secret.has(path) && !keepsApproved
@@ -74,8 +77,15 @@ export async function sealSecrets(
     const earlier = await waiting.find(path, after.value)
     if (earlier && (keepsApproved || earlier.keyReference === writeSealedFor(targets)))
       return { ...item, after: earlier }
+    const others = sealing.isOfPullRequest && {
+      unlike: await waiting.findOthers(path, after.value),
+    }
     if (targets.length > 0)
-      return { ...item, after: await sealedContent(copy.secrets, path, after.value, targets) }
+      return {
+        ...item,
+        ...others,
+        after: await sealedContent(copy.secrets, path, after.value, targets),
+      }
     if (!mustBeSealed(item)) return undefined
     throw badInput(
       `${path} is a secret, but no service was invited to read this prefix, so nothing can be sealed.`,
@@ -116,6 +126,22 @@ export async function sealSecrets(
     ...hidden.flatMap(wholeSealLines),
   ]
   return { differences, again: differences.length - edits.length - resealed.length, remarks }
+}
+
+/** Returns the waiting secrets whose lines have left the files. They stay proposed, as they would stay once active. */
+export async function carrySecrets(
+  waiting: WaitingSecrets,
+  { settings, entries }: FileComparison,
+): Promise<readonly DiffView[]> {
+  const active = new Map(entries.map((entry) => [entry.path, entry]))
+  const carried: DiffView[] = []
+  for (const { path, content: after } of waiting.imported) {
+    const { modRevision = 0, content: before } = active.get(path) ?? {}
+    if (listOfPart(path) === undefined && (await waiting.hasCurrentKeys(after)))
+      carried.push({ path, modRevision, ...(before && { before }), after })
+  }
+  const taken = reshapedPaths(settings, carried)
+  return carried.filter(({ path }) => !taken.has(path))
 }
 
 const none: ReadonlySet<string> = new Set()

@@ -74,13 +74,21 @@ export function maskSealed(
   secrets: ReadonlySet<string>,
 ): readonly DiffView[] {
   const after = { kind: 'value', value: '(new secret)' } as const
-  return diff.map((item) => {
-    const { path, before } = item
-    const isSecret =
-      before?.kind === 'sealed' || secrets.has(path) || listOfPart(path) !== undefined
-    return isSecret && item.after !== undefined ? { ...item, after } : item
-  })
+  return diff.map((item) => (wouldBeSealed(item, secrets) ? { ...item, after } : item))
 }
+
+/** A layout repeats some plain values, so one that is only compared must know which of them would be sealed. */
+export function asSealed(
+  diff: readonly DiffView[],
+  secrets: ReadonlySet<string>,
+): readonly DiffView[] {
+  const after = { kind: 'sealed', ciphertext: '', keyReference: '' } as const
+  return diff.map((item) => (wouldBeSealed(item, secrets) ? { ...item, after } : item))
+}
+
+const wouldBeSealed = ({ path, before, after }: DiffView, secrets: ReadonlySet<string>): boolean =>
+  after !== undefined &&
+  (before?.kind === 'sealed' || secrets.has(path) || listOfPart(path) !== undefined)
 
 function maskNeighbour(neighbour: Neighbour): Neighbour {
   const written = [{ path: neighbour.path, modRevision: 0, after: neighbour.content }]

@@ -53,6 +53,10 @@ export async function selectEdits(
     copy,
     comparison.divergences.filter(({ item }) => item.after !== undefined || isDeleted(item.path)),
   )
+  for (const { item, writes } of traced) {
+    if (item.before === undefined && writes[1]?.content.kind === 'sealed')
+      comparison.base.secrets.add(item.path)
+  }
   const repeated = await rolledBackAmong(
     client,
     copy,
@@ -68,11 +72,20 @@ export async function selectEdits(
     (request.isOfPullRequest === true || isOfSource(write.changeId, origin))
 
   const harmful = new Set(repeated.flatMap(({ paths }) => paths))
+  const undone = new Set(
+    traced
+      .filter(({ item, changedIn }) => changedIn === 'unknown' && item.before?.kind !== 'sealed')
+      .map(({ writes }) => writes[0]?.changeId),
+  )
   const choices = await chooseSides(comparison, traced, choosing, (one) => {
     const { path } = one.item
     // No question is needed: without --retry, such a value is refused.
     if (retried.has(path) || (harmful.has(path) && one.changedIn === 'unknown')) return 'file'
-    return usualSide(one, request, isOwn(one.writes[0]))
+    const side = correctsRollback(one, isOwn) ? 'file' : usualSide(one, request, isOwn)
+    // A key must not stay while the certificate that came with it is undone.
+    const splitsChange =
+      side === 'cluster' && one.changedIn === 'unknown' && undone.has(one.writes[0]?.changeId)
+    return splitsChange ? undefined : side
   })
   const proposed = choices.filter(({ side }) => side === 'file')
   // An import that would do nothing but repeat a rolled-back value must not end as if the value were active.
@@ -98,22 +111,35 @@ export async function selectEdits(
   }
 }
 
-/** Returns undefined if the author must be asked. `isOwn` is true if an import of these files made the last write. */
+/** Another value after the rollback of one's own import is its correction. The mark on its line is enough. */
+function correctsRollback(
+  { item, changedIn, writes: [last, previous] }: Traced,
+  isOwn: (write: HistoryView | undefined) => boolean,
+): boolean {
+  const isRollback = last?.author === '' && last.changeId === previous?.changeId
+  return changedIn === 'both' && isRollback && isOwn(previous) && item.before?.kind !== 'sealed'
+}
+
+/** Returns undefined if the author must be asked. `isOwn` recognises a write by an import of these files. */
 function usualSide(
-  { item: { path, before, after }, changedIn }: Traced,
+  { item: { path, before, after }, changedIn, writes, isEarlier, unlike }: Traced,
   { secret, notSecret }: Selecting,
-  isOwn: boolean,
+  isOwn: (write: HistoryView | undefined) => boolean,
 ): Side | undefined {
   if (changedIn === 'cluster') return 'cluster'
-  const replacesSecret = before?.kind === 'sealed' && after !== undefined
-  if (replacesSecret && secret?.has(path) === true) return 'file'
   if (changedIn === 'both') return undefined
-  if (!replacesSecret || notSecret?.has(path) === true) return 'file'
+  if (before?.kind !== 'sealed') return 'file'
+  if (after === undefined) return listOfPart(path) === undefined ? undefined : 'file'
+  if (secret?.has(path) === true || notSecret?.has(path) === true) return 'file'
   // Only its author's request splits a sealed list, and approvers can read the result.
   if (hasPlaceholder(plainOf(after) ?? null)) return 'file'
   // Approvers cannot see what replaces a secret, so a mark would not be enough.
-  const isMeant = (changedIn === 'file' || isOwn) && !standsForSecret(plainOf(after) ?? null)
-  return isMeant ? 'file' : undefined
+  if (standsForSecret(plainOf(after) ?? null)) return undefined
+  if (changedIn === 'file' || isOwn(writes[0])) return 'file'
+  // The history stands in for the base: the file has an older secret, or has been edited since its last import.
+  if (isEarlier) return 'cluster'
+  const imported = writes.find(isOwn)
+  return imported !== undefined && unlike.includes(imported) ? 'file' : undefined
 }
 
 /** Says which of the active paths that are in no file this import may delete. */

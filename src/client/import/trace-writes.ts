@@ -9,6 +9,8 @@ export interface Traced extends Divergence {
   readonly writes: readonly HistoryView[]
   /** True if one of the earlier writes had the file's value. */
   readonly isEarlier: boolean
+  /** The earlier writes that are known to have had another value. */
+  readonly unlike: readonly HistoryView[]
 }
 
 /** An older value than these is not recognised, so its line counts as a new value. */
@@ -27,9 +29,13 @@ export async function traceWrites(
     const isUnwritten = item.before === undefined && written?.has(item.path) === false
     const writes = isUnwritten ? [] : (await client.history(item.path, { limit: writesMax })).value
     let isEarlier = false
-    for (const { content } of writes.slice(1))
-      isEarlier ||= (await hasValue(content, item, secrets)) === true
-    return { ...divergence, writes, isEarlier }
+    const unlike: HistoryView[] = []
+    for (const write of writes.slice(1)) {
+      const isSame = await hasValue(write.content, item, secrets)
+      if (isSame === false) unlike.push(write)
+      isEarlier ||= isSame === true
+    }
+    return { ...divergence, writes, isEarlier, unlike }
   })
 }
 

@@ -9,6 +9,7 @@ import type { SealedContent } from '../sealing.js'
 import type { EarlierChange } from './earlier-imports.js'
 import type { KnownSecrets } from './known-secrets.js'
 import { plainOf } from './read-settings.js'
+import { exactLine } from '../review/index.js'
 
 interface Waiting {
   readonly path: string
@@ -40,6 +41,21 @@ export class WaitingSecrets {
   /** True if an earlier run of this import has proposed a secret at the path. */
   isImported(path: string): boolean {
     return this.#byPath.get(path)?.some(({ isOwn }) => isOwn) === true
+  }
+
+  /** Returns those that earlier runs of this import have proposed. */
+  get imported(): readonly Waiting[] {
+    return [...this.#byPath.values()].flatMap((all) => all.find(({ isOwn }) => isOwn) ?? [])
+  }
+
+  /** Returns the exact lines of those that are known to hold another secret. */
+  async findOthers(path: string, value: Json): Promise<readonly string[]> {
+    const lines: string[] = []
+    for (const { content } of this.#byPath.get(path) ?? []) {
+      if ((await this.#secrets.holds(path, content, value)) === false)
+        lines.push(exactLine(content))
+    }
+    return lines
   }
 
   /** Finds one that holds this secret, and that can still become active. */

@@ -97,11 +97,67 @@ await t.test('pull brings a secret back that it has removed after a rollback', a
   const alice = await imported('/prod/h/', 'pool: 1\n')
   await alice.write('pool: 1\ntoken: first-try-1\n')
   await shop.rollBack(await shop.approve(await alice.propose()))
-  await alice.run('pull')
+  t.match((await alice.run('pull')).stderr, 'only copy')
+  await alice.run('pull --use-cluster token')
   await shop.seal('/prod/h/token', 'second-try')
   t.match((await alice.run('pull')).stderr, 'sealed and in no file: /prod/h/token')
   await alice.run(`pull ${identity}`)
   t.equal(await alice.read(), 'pool: 1\ntoken: second-try\n')
+})
+
+await t.test('a secret that is renamed or nested stays one', async (t) => {
+  const alice = await onNewMachine('alice', '/prod/i/', 'door: sesame\nlicence: bluehorse\n')
+  await shop.approve(await alice.propose('--secret door --secret licence'))
+  await alice.write('door:\n  front: barley\nshop_licence: bluehorse\n')
+  for (const [line, exit] of [
+    ['drift', 1],
+    ['import --yes', 4],
+    ['import --yes --use-file door', 0],
+  ] as const) {
+    const ran = await alice.run(line)
+    t.equal(ran.exit, exit, line)
+    t.notMatch(ran.stdout + ran.stderr, /barley|bluehorse/)
+  }
+})
+
+await t.test('a new machine knows a named secret that waits or was rolled back', async (t) => {
+  const job = () => onNewMachine('alice', '/prod/j/', 'door: 0471112\n')
+  const first = await (await job()).propose('--secret door')
+  t.notMatch((await (await job()).run('drift')).stderr, /\b0471112\b/)
+  await shop.rollBack(await shop.approve(first))
+  await shop.approve(await (await job()).propose(`--retry ${first}`))
+  t.equal((await shop.client.get('/prod/j/door')).value.content.kind, 'sealed')
+})
+
+await t.test(
+  'a rotation outlives its line, and an older file that undoes it is marked',
+  async (t) => {
+    const alice = await imported('/prod/k/', 'password: the-old-one\npool: 1\n')
+    await alice.write('password: the-new-one\npool: 2\n')
+    await alice.propose()
+    await alice.write('pool: 3\n')
+    await shop.approve(await alice.propose())
+    t.same(await shop.values('/prod/k/'), { password: 'the-new-one', pool: 3 })
+    await alice.write('password: the-old-one\npool: 3\n')
+    t.match((await alice.run('import --dry-run')).stdout, /Undoes change .*password/)
+  },
+)
+
+await t.test('a rotation by hand neither stops a pipeline nor is undone by it', async (t) => {
+  await imported('/prod/l/', 'password: the-old-one\npool: 1\n')
+  await shop.seal('/prod/l/password', 'the-new-one')
+  await imported('/prod/l/', 'password: the-old-one\npool: 2\n')
+  t.same(await shop.values('/prod/l/'), { password: 'the-new-one', pool: 2 })
+  const job = await onNewMachine('alice', '/prod/l/', 'password: the-new-one\npool: 2\n')
+  t.match((await job.run('import --dry-run')).stdout, /Overwrites change .*password/)
+})
+
+await t.test('a pipeline does not put its old certificate beside a new key', async (t) => {
+  const text = 'cert: old\nprivate_key: the-old-one\n'
+  await imported('/prod/m/', text)
+  await shop.seal('/prod/m/private_key', 'the-new-one', '--for shop --set /prod/m/cert=new')
+  const job = await onNewMachine('alice', '/prod/m/', text)
+  t.equal((await job.run('import --yes --json')).json.error.code, 'EDIT_CONFLICT')
 })
 
 await t.test('after a lost identity, an import seals the secrets of its file again', async (t) => {

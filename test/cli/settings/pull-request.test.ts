@@ -277,7 +277,7 @@ await t.test('running the job again does not undo a rejection', async (t) => {
   t.match(await job(14, 'k', 'RATE=4\n'), { change: { state: 'OPEN', revision: 1 } })
 })
 
-await t.test('a sealed value counts as the same only for the same commit', async (t) => {
+await t.test('a change is revised when its secret differs, whatever the commit', async (t) => {
   const { recipient } = await generateIdentity()
   await writeFile(
     at('service.json'),
@@ -288,11 +288,12 @@ await t.test('a sealed value counts as the same only for the same commit', async
   )
   await approve(String(added.json.result['changeId']))
   const [more, files] = [' --seal-secrets shop', 'DB_PASSWORD=correct-horse-battery\n']
-  const { id } = await job(15, 'l', 'DB_PASSWORD=green-leaves-falling\n', { more })
+  const { id } = await job(15, 'l', 'DB_PASSWORD=green-leaves-falling\n', { more, commit: 3 })
   t.match(await job(15, 'l', files, { more, commit: 3 }), { id, change: { revision: 2 } })
   t.notMatch(comments.get(15), 'correct-horse')
   await approve(id)
-  t.match(await job(15, 'l', files, { more, commit: 3, state: 'merged' }), {
+  t.match(await job(15, 'l', files, { more, commit: 4 }), { id, change: { state: 'APPROVED' } })
+  t.match(await job(15, 'l', files, { more, commit: 4, state: 'merged' }), {
     id,
     change: { state: 'ACTIVE', revision: 2 },
   })

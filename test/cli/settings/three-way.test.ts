@@ -135,3 +135,34 @@ await t.test("a colleague's order stays, and pull brings it", async (t) => {
   t.equal(await alice.read(), 'b: 1 # of b\nc: 1\na: 2\n')
   t.equal((await alice.run('drift')).exit, 0)
 })
+
+await t.test('a new number that was rolled back stays a number', async (t) => {
+  const alice = await imported('/prod/k/', 'A=1\n', 'shop.env')
+  await alice.write('A=1\nPOOL=5\n')
+  await shop.rollBack(await shop.approve(await alice.propose()))
+  t.equal((await alice.run('import --yes')).exit, 17)
+  await alice.write('A=1\nPOOL=6\n')
+  await shop.approve(await alice.propose())
+  t.strictSame(await shop.values('/prod/k/'), { A: 1, POOL: 6 })
+})
+
+await t.test(
+  'pull leaves out what another file has, and what is deeper than --levels',
+  async (t) => {
+    const alice = await imported('/prod/l/', 'a: 1\n')
+    await imported('/prod/l/', 'b: 1\n', 'other.yaml')
+    await shop.change('--set /prod/l/c=1 --set /prod/l/d/e=1')
+    t.match((await alice.run('pull --levels 1 --json')).json.result, {
+      unplaced: ['/prod/l/b', '/prod/l/d/e'],
+    })
+    t.equal(await alice.read(), 'a: 1\nc: 1\n')
+  },
+)
+
+await t.test('printing the values in another format settles no conflict', async (t) => {
+  const alice = await imported('/prod/m/', 'a: 1\n')
+  await shop.change('--set /prod/m/a=2')
+  await shop.cli('get /prod/m/ --format json', { environment: { HOME: alice.home } })
+  await alice.write('a: 3\n')
+  t.equal((await alice.run('import --yes --json')).json.error.code, 'EDIT_CONFLICT')
+})

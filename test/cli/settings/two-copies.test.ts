@@ -33,6 +33,7 @@ const writers: Partial<
 }
 
 interface Person {
+  readonly name: string
   readonly copy: Copy
   file: Values
   /** What the file and the cluster had when they last agreed, or when the person last chose between them. */
@@ -63,6 +64,7 @@ class History {
         options: `--format ${this.#format}`,
       })
       const person = {
+        name,
         copy,
         file: { ...first },
         base: { file: { ...first }, cluster: { ...first } },
@@ -104,9 +106,7 @@ class History {
     person = this.#random.pick(this.#people),
   ): Promise<void> {
     this.#cluster = (await this.#shop.values(below)) as Values
-    this.log.push(
-      `${move.name} by ${this.#people.indexOf(person)}: ${JSON.stringify([person.file, this.#cluster])}`,
-    )
+    this.log.push(`${move.name} by ${person.name}: ${JSON.stringify([person.file, this.#cluster])}`)
     await move.call(this, person)
   }
 
@@ -172,7 +172,12 @@ class History {
     const { copy, file, base } = person
     const line = `${command} --json ${command === 'pull' ? `--identity ${this.#shop.identityFile}` : ''}`
     const edited = this.#differing(person).filter((name) => file[name] !== base.file[name])
-    const conflicts = edited.filter((name) => this.#cluster[name] !== base.cluster[name])
+    const corrected = command === 'pull' ? [] : await this.#rolledBackOf(person)
+    const conflicts = this.#differing(person).filter((name) =>
+      edited.includes(name)
+        ? this.#cluster[name] !== base.cluster[name] && !corrected.includes(name)
+        : command === 'pull' && isSecret(name) && !(name in this.#cluster),
+    )
     const yielded = conflicts.filter(() => this.#random.chance(0.5))
     if (conflicts.length > 0) {
       const { json, stdout } = await copy.run(line)
@@ -193,7 +198,7 @@ class History {
         base.cluster[name] = this.#cluster[name]
       }
     }
-    return { ran, edits: edited.filter((name) => !yielded.includes(name)) }
+    return { ran, edits: [...edited, ...conflicts].filter((name) => !yielded.includes(name)) }
   }
 
   async #drift(person: Person): Promise<void> {
@@ -214,7 +219,7 @@ class History {
   async #decide(): Promise<void> {
     if (this.#open.size === 0) return
     const changeId = this.#random.pick([...this.#open.keys()])
-    const author = this.#open.get(changeId)?.by === this.#people[0] ? 'alice' : 'bob'
+    const author = this.#open.get(changeId)?.by.name ?? ''
     if (this.#random.chance(0.2)) await this.#shop.cli(`withdraw ${changeId} --as ${author} --yes`)
     await this.#activate(changeId)
   }
@@ -245,6 +250,17 @@ class History {
   async #rollBack(): Promise<void> {
     const changeId = this.#active.pop()
     if (changeId !== undefined && (await this.#shop.rollBack(changeId))) seen.add('a rollback')
+  }
+
+  /** Returns the names whose last write has rolled back an import of this person, and has restored no secret. */
+  async #rolledBackOf(person: Person): Promise<readonly string[]> {
+    const found: string[] = []
+    for (const name of names) {
+      const [last, previous] = (await this.#shop.client.history(below + name)).value
+      const isOwn = last?.changeId === previous?.changeId && previous?.author === person.name
+      if (isOwn && last?.content.kind !== 'sealed') found.push(name)
+    }
+    return found
   }
 
   /** A sealed value that is not in the file is no difference. */
