@@ -16,6 +16,7 @@ import { editLines } from './edit-lines.js'
 import { editToml } from './edit-toml.js'
 import { editYaml } from './edit-yaml.js'
 import { encodeLike } from './encode-like.js'
+import { endsInBlock } from './yaml-outline.js'
 
 /**
  * Returns the file with the edits after which `readValues` gives `wanted`, with empty sections kept. Only the order of
@@ -81,7 +82,10 @@ function resultsOf(
   const text = textOf(bytes, name)
   const isOpen = text !== '' && !text.endsWith('\n')
   const edited = editText(isOpen ? `${text}\n` : text, format, found, wanted)
-  return (isOpen ? [edited.replace(/\n$/, ''), edited] : [edited]).map((each) =>
+  // Our reader adds a missing last line break to a block scalar, but other readers of YAML do not.
+  const isYaml = format === 'yaml' || format === 'configmap'
+  const staysOpen = isOpen && !(isYaml && endsInBlock(edited) && !endsInBlock(`${text}\n`))
+  return (staysOpen ? [edited.replace(/\n$/, ''), edited] : [edited]).map((each) =>
     encodeLike(bytes, each),
   )
 }

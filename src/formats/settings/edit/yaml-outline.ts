@@ -4,11 +4,13 @@ import {
   isMap,
   isScalar,
   isSeq,
+  LineCounter,
   type CST,
   type ParsedNode,
   type YAMLMap,
   type YAMLSeq,
 } from 'yaml'
+import { parseYamlDocuments } from '../read-yaml.js'
 import { Source, spansOf, withBlanks, type Span } from './source.js'
 import type { Steps } from './yaml-values.js'
 
@@ -98,9 +100,21 @@ export function slotsOf(collection: CollectionNode): readonly Slot[] {
 export function spanOf(node: ParsedNode): Span {
   const [start, end] = node.range
   const hasBrackets = node.srcToken?.type === 'flow-collection'
-  const last = isMap(node) ? node.items.at(-1)?.value : isSeq(node) ? node.items.at(-1) : undefined
+  const last = lastIn(node)
   if (last != null && !hasBrackets) return { start, end: spanOf(last).end }
   return { start, end: blockScalarOf(node)?.end ?? end }
+}
+
+const lastIn = (node: ParsedNode): ParsedNode | null | undefined =>
+  isMap(node) ? node.items.at(-1)?.value : isSeq(node) ? node.items.at(-1) : undefined
+
+/** True if the last line break of the text is a part of a block scalar's value. */
+export function endsInBlock(text: string): boolean {
+  let node: ParsedNode | null | undefined = parseYamlDocuments(text, new LineCounter()).at(
+    -1,
+  )?.contents
+  while (node != null && isCollection(node)) node = lastIn(node)
+  return isScalar(node) && node.range[1] === text.length && node.source.endsWith('\n')
 }
 
 export interface BlockScalar {

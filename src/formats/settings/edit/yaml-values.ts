@@ -130,12 +130,13 @@ export const endOfBlock = (indent: number, keepsBlankLines: boolean): string =>
 /** A block scalar would swallow an indented comment or blank lines that an edit has brought right below it. */
 export function closeBlocks(text: string): string {
   return text.replace(
-    /\0(\d+)(\+?)\n([ \n]*\n)?( *#)?/g,
+    /\0(\d+)(\+?)\n([ \t\n]*\n)?([ \t]*#)?/g,
     (_, digits: string, keeps: string, blank: string | undefined, comment: string | undefined) => {
       const indent = Number(digits)
+      const isUnsafe = (start: string): boolean => start.length > indent || start.includes('\t')
       const lines =
-        keeps === '' ? (blank ?? '').replace(/ +/g, (run) => (run.length > indent ? '' : run)) : ''
-      const isInside = comment !== undefined && comment.length > indent
+        keeps === '' ? (blank ?? '').replace(/[ \t]+/g, (run) => (isUnsafe(run) ? '' : run)) : ''
+      const isInside = comment !== undefined && isUnsafe(comment)
       return `\n${lines}${isInside ? '#'.padStart(indent - 1) : (comment ?? '')}`
     },
   )
