@@ -192,6 +192,8 @@ export const limits = {
   schemaReplacedByBytesMax: 200,
   /** Steps of schema validation for one entry. They take about 50 ms, see {@link Work}. Exceeded: `TOO_LARGE`. */
   schemaStepsMax: 200_000,
+  /** Steps of schema validation for all imported files of one change. Exceeded: `TOO_LARGE`. */
+  fileStepsMax: 1_000_000,
   /** `unit` of a signal. */
   signalUnitBytesMax: 20,
   /** `sources` of a signal. */

@@ -6,6 +6,8 @@ import { isObject } from '../base/unknown-json.js'
 import { canonicalText, type Json, type JsonObject } from '../signing/index.js'
 import type { SchemaDocument } from '../approval/documents/types.js'
 import { isList } from '../approval/forms/shape.js'
+import { defaultsKeyword } from '../approval/schemas/chart-defaults.js'
+import { fileGlobsOf } from '../approval/schemas/file-schema.js'
 import { uncheckedIn } from './unchecked-keywords.js'
 import {
   compareField,
@@ -50,7 +52,21 @@ export function describeSchema(
   if (before === undefined) return [clause('is new'), ...clauses.map(unmarked), ...unchecked]
   const isDoubtful = root.isOpaque && !isSame(before.schema, after.schema)
   const doubted = (said: Clause): Clause => ({ ...said, weakens: 'schema' })
-  return [...(isDoubtful ? clauses.map(doubted) : clauses), ...unchecked]
+  return [
+    ...(isDoubtful ? clauses.map(doubted) : clauses),
+    ...lostFiles(before, after, globs),
+    ...unchecked,
+  ]
+}
+
+/** A wider glob or a stricter type can end the checking of a folder. A path that is dropped has its own clause. */
+function lostFiles(before: SchemaDocument, after: SchemaDocument, globs: Globs): readonly Clause[] {
+  const lost = without(
+    globs.outside(fileGlobsOf(before), fileGlobsOf(after)),
+    globs.outside(before.paths, after.paths),
+  )
+  if (lost.length === 0) return []
+  return [clause(`no longer checks a folder at ${listed(lost)} as one file`, 'schema')]
 }
 
 /** Names what the change adds that looks like a rule and is none, such as a format that nodes do not know. */
@@ -165,6 +181,14 @@ const ignored: Keyword = ({ before, after, name, place }) => {
   const mayBeSchema = place.hasReferences && [before, after].some((one) => typeof one !== 'string')
   const text = `the keyword ${nameText(name)} of ${subjectOf(place)}, which nodes do not know, changes`
   return [withValues(clause(text, mayBeSchema && 'schema'), before, after)]
+}
+
+/** A default can stand in for a required name, so any edit may let more pass. */
+const chartDefaults: Keyword = (edit) => {
+  const { before, after, place } = edit
+  if (place.name !== '') return ignored(edit)
+  const text = `is ${after === undefined ? 'no longer' : 'first'} merged with the defaults of its chart`
+  return [withValues(about(place, text, true), before, after)]
 }
 
 /** For keywords that restrict by a value that cannot be ordered. Only adding one is certain to tighten. */
@@ -390,6 +414,7 @@ const keywords = new Map<string, Keyword>(
     default: note,
     examples: note,
     'x-replaced-by': note,
+    [defaultsKeyword]: chartDefaults,
     deprecated: ({ before, after, place }) => {
       if (after === true) return [clause(`${subjectOf(place)} is deprecated`)]
       return before === true ? [clause(`${subjectOf(place)} is no longer deprecated`)] : []

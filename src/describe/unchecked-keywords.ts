@@ -2,6 +2,7 @@
 import { isObject } from '../base/unknown-json.js'
 import type { Json, JsonObject } from '../signing/index.js'
 import type { ValueSchema } from '../approval/documents/types.js'
+import { defaultsKeyword, defaultsOf } from '../approval/schemas/chart-defaults.js'
 import { cut } from '../approval/schemas/fault-text.js'
 import { draftOf, formOfKeyword, isCheckedFormat } from '../approval/schemas/keywords.js'
 import { outlineSchema, type Part } from '../approval/schemas/outline.js'
@@ -23,6 +24,7 @@ export function uncheckedIn(root: ValueSchema): readonly Unchecked[] {
   const found = new Map<string, Unchecked>()
   for (const [schema, part] of parts as ReadonlyMap<JsonObject, Part>) {
     for (const [name, value] of Object.entries<Json>(schema)) {
+      if (name === defaultsKeyword && value === defaultsOf(root)) continue
       const why = formOfKeyword.has(name)
         ? whyIdle(name, schema, root)
         : holdsSchema(value) ||

@@ -57,3 +57,4 @@ export {
   quotedTreeFor,
   writeSettings,
 } from './settings/write/write-settings.js'
+export { readDelivered } from './settings/read-delivered.js'

@@ -106,6 +106,8 @@ export interface Subject extends OpenChange {
   readonly signals?: readonly string[]
   /** The checks that must pass before the change takes effect. */
   readonly checks?: readonly string[]
+  /** The schemas that may check a folder around its paths as one file. */
+  readonly fileSchemas?: readonly { readonly name: string; readonly globs: readonly string[] }[]
   /** The number of stages in which it goes out. */
   readonly stages?: number
   /** Set if the reports of units can get the change rolled back. */

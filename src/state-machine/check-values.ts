@@ -7,9 +7,10 @@ import type { SchemaDocument } from '../approval/documents/types.js'
 import { isLayoutPath } from '../approval/layout-path.js'
 import { limits } from '../approval/limits.js'
 import { tooMuchWork, validateEntry, workOfEntry } from '../approval/schemas/check-entry.js'
+import { literalPrefix } from '../approval/schemas/file-schema.js'
 import type { Work } from '../approval/schemas/work.js'
 import { checkSealed } from '../approval/sealing.js'
-import type { Glob, Op, Path, ProposeBody } from '../approval/types.js'
+import type { Op, Path, ProposeBody } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import { isObject } from '../base/unknown-json.js'
@@ -101,7 +102,7 @@ function checkAgainstSchemas(
   if (content === undefined || content.kind === 'sealed') return null
   if (isLayoutPath(path) && hasFeature(governance, 'layouts')) return null
   const entry = { path, value: content.value, isDetached: content.kind === 'detached' }
-  return validateEntry(schemas, entry, work)
+  return validateEntry(schemas, entry, work, hasFeature(governance, 'fileSchemas'))
 }
 
 function checkSchemas(state: State, documents: readonly NamedSchema[], work: Work): Refusal | null {
@@ -140,14 +141,6 @@ function aboutExistingValue({ code, message, details }: Refusal): Refusal {
   const text =
     code === 'SCHEMA_INVALID' ? machineText.existingValueFails({ why: message }) : message
   return refusal(code, text, details)
-}
-
-/** Returns the prefix that all paths matching the glob share. */
-function literalPrefix(glob: Glob): string {
-  const star = glob.indexOf('*')
-  if (star < 0) return glob
-  // `/prod/**` also matches `/prod`.
-  return glob.slice(0, glob.startsWith('**', star) ? star - 1 : star)
 }
 
 /**

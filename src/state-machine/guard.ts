@@ -17,6 +17,7 @@ import { failedCheckObstacle, pendingCheckObstacle } from './checks/standing.js'
 import { evaluateApprovals, missingApprovalsText, riskDeadline } from './counted-approvals.js'
 import { dependencyObstacle } from './dependencies.js'
 import { checkEmergencyReach } from './emergency-reach.js'
+import { checkFiles } from './files/check-files.js'
 import { freezeObstacle } from './freezes.js'
 import { promotedAt, promotionObstacle } from './promotion/obstacle.js'
 import { checkSchemaAuthor } from './readers/right-to-read.js'
@@ -184,6 +185,7 @@ function afterStateObstacle(context: ReadContext, change: ChangeRow): Refusal | 
       : null) ??
     context.reader.valueFault(change) ??
     checkReaders(context, body, change.contentDigest, () => context.reader.parts(change)) ??
+    checkFiles(context.state, body, change.contentDigest, () => context.reader.parts(change)) ??
     checkStaged(context, body, context.reader.binding(change))
   )
 }

@@ -22,6 +22,7 @@ import { saltOfMessage } from './audit/salts.js'
 import { newChallenge } from './challenge.js'
 import { checkMarks } from './check-marks.js'
 import { checkSealedValues, checkValues } from './check-values.js'
+import { checkFiles, checkPlannedFiles } from './files/check-files.js'
 import { checkAuthor, checkReachable } from './counted-approvals.js'
 import { checkEmergencyReach } from './emergency-reach.js'
 import { checkForeignProof, type OriginCheck } from './federation/check-proven.js'
@@ -71,6 +72,8 @@ export function propose(
     checkPlan(context, body, admitted.parts) ??
     checkReaders(context, body, admitted.messageDigest, () => admitted.parts) ??
     checkMarks(context, body, admitted.parts) ??
+    checkFiles(state, body, admitted.messageDigest, () => admitted.parts) ??
+    checkPlannedFiles(state, body, admitted.messageDigest, admitted.parts) ??
     ticketRefusal(binding.rules, body) ??
     checkRequiredStages(context, body, binding, { tier: 'low', partsOf: () => admitted.parts }) ??
     inOwnTurn(context.state, 'stages', body.ops, () => checkStaged(context, body, binding)) ??

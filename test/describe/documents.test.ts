@@ -97,6 +97,18 @@ await t.test('a schema is described member by member', async (t) => {
   t.match(schemaEdit({ not: { minimum: 1 } }, { not: { minimum: 2 } }), [{ weakens: 'schema' }])
 })
 
+await t.test(
+  'other defaults weaken a schema, and so does a glob that loses the file',
+  async (t) => {
+    const schema = { required: ['port'] }
+    t.match(schemaEdit(schema, { ...schema, 'x-chart-defaults': { port: 1 } }), [
+      { text: 'defaults of its chart', weakens: 'schema' },
+    ])
+    const wider = describe(path, { paths: ['/a'], schema }, { paths: ['/a/**'], schema })
+    t.match(wider.at(-1), { text: 'no longer checks a folder at /a', weakens: 'schema' })
+  },
+)
+
 await t.test('every keyword of a schema has words of its own', async (t) => {
   const values = [
     2,

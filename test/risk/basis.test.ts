@@ -102,6 +102,12 @@ await t.test('what can be evaluated from the old and the new value', (t) => {
   t.end()
 })
 
+await t.test('the schema of the file around a path is named', (t) => {
+  const fileSchemas = ['shop', 'till'].map((name) => ({ name, globs: [`/prod/${name}`] }))
+  t.same(reportOn([edit('pool', 1, 2)], { fileSchemas }).basis?.schemas.names, ['shop'])
+  t.end()
+})
+
 await t.test('a schema counts only for a field about which it says something', (t) => {
   const under = (schema: Json, one: Edit): string => verdictOn(one, { values: schemaOf(schema) })
   const fields = (properties: Json): Json => ({ type: 'object', properties })

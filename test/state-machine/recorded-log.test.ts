@@ -25,6 +25,7 @@ import { recordLevelSix } from './record-level-6.js'
 import { recordHealed, recordLevelSeven } from './record-level-7.js'
 import { recordLevelNine } from './record-level-9.js'
 import { recordReplaced } from './record-replaced-at-16.js'
+import { recordChecked } from './record-checked-at-16.js'
 import { recordMarked } from './record-marked-at-16.js'
 import { recordParts } from './record-parts-at-16.js'
 import { recordUndoneAtSixteen } from './record-undone-at-16.js'
@@ -59,6 +60,7 @@ const logs = {
   'claimed-at-16': recordClaimed,
   'undone-at-16': recordUndoneAtSixteen,
   'refused-at-9': recordRefusedAtNine,
+  'checked-at-16': recordChecked,
   'marked-at-16': recordMarked,
   'parts-at-16': recordParts,
   'replaced-at-16': recordReplaced,

@@ -101,6 +101,8 @@ export const features = {
   sameReaders: 16,
   /** A layout adds no mark for any value where a rollback can still bring one back. */
   boundMarks: 16,
+  /** A schema checks a folder as one file, merged with a chart's defaults. It skips the placeholders of secrets. */
+  fileSchemas: 16,
   /** Rows and leaves that depend on a value are salted, and a receipt shows no leaf about another change. */
   salts: 16,
   /** A change that widens access is bound by the rules for the restrictions that it passes. No grant widens access. */

@@ -2,11 +2,20 @@
 import { refusal, type Refusal } from '../../base/errors.js'
 import { approvalText } from '../../base/refusals/approval-texts.js'
 import { compareCodeUnits, type Json } from '../../signing/json.js'
-import { globMatchesSegments, isSystemPath, splitPath, parsedGlobs } from '../forms/path.js'
+import {
+  globMatches,
+  globMatchesSegments,
+  isSystemPath,
+  splitPath,
+  parsedGlobs,
+} from '../forms/path.js'
 import { limits } from '../limits.js'
 import type { SchemaDocument } from '../documents/types.js'
 import type { Id, Path } from '../types.js'
+import { isPlaceholder } from '../placeholders.js'
+import { defaultsOf, withDefaults } from './chart-defaults.js'
 import { validateAgainst } from './check-value.js'
+import { fileGlobsOf } from './file-schema.js'
 import type { Work } from './work.js'
 
 type Schemas = ReadonlyMap<Id, SchemaDocument>
@@ -34,10 +43,18 @@ export function validateEntry(
     isDetached,
   }: { readonly path: Path; readonly value: Json; readonly isDetached: boolean },
   work: Work,
+  knowsFiles = false,
 ): Refusal | null {
   for (const name of schemasOver(schemas, path, work)) {
-    const schema = schemas.get(name)?.schema ?? true
-    const { faults } = validateAgainst(schema, value, work, { faultsMax: faultsPerMessageMax })
+    const document = schemas.get(name) as SchemaDocument
+    const defaults = knowsFiles ? defaultsOf(document.schema) : undefined
+    // The values of a chart are checked as a file, also where they are one value.
+    if (defaults && parsedGlobs(fileGlobsOf(document)).some((glob) => globMatches(glob, path)))
+      continue
+    const { faults } = validateAgainst(document.schema, withDefaults(value, defaults, work), work, {
+      faultsMax: faultsPerMessageMax,
+      hasSecrets: knowsFiles && !isPlaceholder(value),
+    })
     if (work.left < 0) return tooMuchWork(path)
     if (faults.length === 0) continue
     // A detached value may be deleted later, so its member names must not end up in the log.

@@ -7,13 +7,15 @@ import { definedFields } from '../../base/defined-fields.js'
 import { isObject } from '../../base/unknown-json.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
 import { canonicalText } from '../../signing/canonical-json.js'
-import type { Json, JsonObject } from '../../signing/json.js'
+import { compareCodeUnits, type Json, type JsonObject } from '../../signing/json.js'
 import { isList } from '../forms/shape.js'
 import { limits } from '../limits.js'
+import { partsName } from '../part-path.js'
 import type { JsonType, NamedSchemas, ValueSchema } from '../documents/types.js'
 import {
   barePlaceText,
   cut,
+  namesTo,
   placeText,
   shown,
   shownList,
@@ -29,7 +31,9 @@ import { matchesPattern } from './patterns/match-pattern.js'
 import type { Work } from './work.js'
 
 /** An error says what the value must be and never what it is, because refusals stay in the log forever. */
-interface SchemaFault {
+export interface SchemaFault {
+  /** The names and indexes that lead to it. */
+  readonly names: readonly (string | number)[]
   /** The location, such as `limits.retries[0]`. Empty for the value itself. */
   readonly place: string
   /** The location with `*` for each name that is not in the schema. */
@@ -44,17 +48,20 @@ interface Deprecated {
   readonly replacedBy?: string
 }
 
-interface SchemaReport {
+export interface SchemaReport {
   readonly faults: readonly SchemaFault[]
   readonly deprecated: readonly Deprecated[]
 }
 
-/** Validation stops after `faultsMax` errors. */
+/**
+ * Validation stops after `faultsMax` errors. With `hasSecrets`, a placeholder can be any value, and only what is wrong
+ * whatever it stands for is an error.
+ */
 export function validateAgainst(
   schema: ValueSchema,
   value: Json,
   work: Work,
-  { faultsMax = 1 } = {},
+  { faultsMax = 1, hasSecrets = false } = {},
 ): SchemaReport {
   const checking: Checking = {
     root: schema,
@@ -64,10 +71,12 @@ export function validateAgainst(
     deprecated: [],
     applying: [],
     names: new Map(),
+    secrets: hasSecrets ? { met: 0 } : undefined,
   }
   checkOne(schema, value, top, checking)
   return {
     faults: checking.faults.map(({ at, say }) => ({
+      names: namesTo(at),
       place: placeText(at),
       barePlace: barePlaceText(at),
       why: cut(say(), whyMax),
@@ -107,6 +116,8 @@ interface Checking {
   readonly applying: SchemaKeywords[]
   /** The names of large objects. Listing them again would take longer than the steps that it is charged. */
   readonly names: Map<object, readonly string[]>
+  /** How often a secret was assumed to fit. A schema during which this grows may pass, and is not known to. */
+  readonly secrets: { met: number } | undefined
 }
 
 /** The members or items that some keyword has covered. It exists only where an `unevaluated` keyword will read it. */
@@ -132,6 +143,7 @@ function checkOne(
     fail(checking, at, () => 'must not be there')
     return
   }
+  if (meetsSecret(value, checking)) return
   const before = checking.faults.length
   checkType(schema, value, at, checking)
   // After a type error, further errors would be noise.
@@ -160,6 +172,15 @@ function checkOne(
     checking.deprecated.push({ at, value, replacedBy: schema['x-replaced-by'] })
   }
 }
+
+function meetsSecret(value: Json, checking: Checking): boolean {
+  if (checking.secrets === undefined || !isObject(value)) return false
+  if (typeof value[partsName] !== 'string' || cachedKeys(value, checking).length > 1) return false
+  checking.secrets.met += 1
+  return true
+}
+
+const secretsMet = ({ secrets }: Checking): number => secrets?.met ?? 0
 
 const checkType: KeywordCheck = ({ type }, value, at, checking) => {
   if (type === undefined) return
@@ -208,7 +229,7 @@ const checkChoices: KeywordCheck = ({ enum: choices, const: only }, value, at, c
 
 function isSame(a: Json, b: Json, checking: Checking): boolean {
   if (--checking.work.left < 0) return false
-  if (a === b) return true
+  if (a === b || meetsSecret(b, checking)) return true
   if (isList(a)) {
     return (
       isList(b) && a.length === b.length && a.every((one, i) => isSame(one, b[i] as Json, checking))
@@ -348,19 +369,23 @@ function checkContains(
 ): void {
   const needsAll = maxContains !== undefined || evaluated !== undefined
   let count = 0
+  let certain = 0
   for (const [i, item] of items.entries()) {
     if (isOver(checking) || (count >= minContains && !needsAll)) return
+    const met = secretsMet(checking)
     if (faultApart(contains, item, member(at, i, true), checking) !== undefined) continue
+    if (met === secretsMet(checking)) certain++
     count++
     mark(evaluated, i, checking)
   }
-  checkCount(count, [minContains, maxContains], 'matching item', at, checking)
+  checkCount(count, [minContains, undefined], 'matching item', at, checking)
+  checkCount(certain, [undefined, maxContains], 'matching item', at, checking)
 }
 
 function checkUnique(items: readonly Json[], at: ValueLocation, checking: Checking): void {
   const seen = new Set<string>()
   for (const [i, item] of items.entries()) {
-    const text = canonicalText(item)
+    const text = checking.secrets === undefined ? canonicalText(item) : identityOf(item, checking)
     checking.work.left -= 1 + Math.floor(text.length / writtenPerStep)
     if (checking.work.left < 0) return
     if (seen.has(text)) {
@@ -369,6 +394,17 @@ function checkUnique(items: readonly Json[], at: ValueLocation, checking: Checki
     }
     seen.add(text)
   }
+}
+
+/** Like canonical JSON, but no two secrets are the same, and a number that a file delivers may be beyond 2^53. */
+function identityOf(value: Json, checking: Checking): string {
+  if (meetsSecret(value, checking)) return `?${secretsMet(checking)}`
+  if (isList(value)) return `[${value.map((item) => identityOf(item, checking)).join()}]`
+  if (!isObject(value)) return JSON.stringify(value)
+  const members = Object.keys(value)
+    .sort(compareCodeUnits)
+    .map((name) => `${JSON.stringify(name)}:${identityOf(value[name] as Json, checking)}`)
+  return `{${members.join()}}`
 }
 
 function checkMembers(
@@ -510,11 +546,18 @@ function checkCombined(
   if (schema.anyOf !== undefined) checkForms(schema.anyOf, value, at, checking, evaluated, false)
   if (schema.oneOf !== undefined) checkForms(schema.oneOf, value, at, checking, evaluated, true)
   const { not } = schema
-  if (not !== undefined && faultApart(not, value, at, checking) === undefined) {
+  let met = secretsMet(checking)
+  const isExcluded = not !== undefined && faultApart(not, value, at, checking) === undefined
+  if (isExcluded && met === secretsMet(checking)) {
     fail(checking, at, () => `must not be ${titleOf(not) ?? 'what the schema excludes'}`)
   }
   if (schema.if === undefined) return
+  met = secretsMet(checking)
   const condition = faultApart(schema.if, value, at, checking, evaluated)
+  if (met !== secretsMet(checking)) {
+    checkForms([schema.then ?? true, schema.else ?? true], value, at, checking, evaluated, false)
+    return
+  }
   const next = condition === undefined ? schema.then : schema.else
   if (next !== undefined) checkOne(next, value, at, checking, evaluated)
 }
@@ -541,15 +584,20 @@ function checkForms(
   evaluated: Evaluated,
   isOne: boolean,
 ): void {
-  const faults = forms.map((form) => faultApart(form, value, at, checking, evaluated))
-  const fitting = faults.filter((fault) => fault === undefined).length
-  if (fitting === 0) {
+  let certain = 0
+  const faults = forms.map((form) => {
+    const met = secretsMet(checking)
+    const fault = faultApart(form, value, at, checking, evaluated)
+    if (fault === undefined && met === secretsMet(checking)) certain++
+    return fault
+  })
+  if (!faults.includes(undefined)) {
     const say = (): string => {
       const each = forms.slice(0, shownMax).map((form, i) => titleOf(form) ?? why(faults[i], at))
       return `fits none of its forms: ${each.join('; or ')}`
     }
     fail(checking, at, say, true)
-  } else if (isOne && fitting > 1) {
+  } else if (isOne && certain > 1) {
     fail(checking, at, () => 'fits more than one of its forms')
   }
 }
@@ -570,13 +618,25 @@ function faultApart(
   checking: Checking,
   evaluated?: Evaluated,
 ): PendingFault | undefined {
-  const { root, work, deprecated, applying, names } = checking
+  const { root, work, deprecated, applying, names, secrets } = checking
   if (work.left < 0) return undefined
   const before = deprecated.length
-  const apart: Checking = { root, work, faultsMax: 1, faults: [], deprecated, applying, names }
+  const apart: Checking = {
+    root,
+    work,
+    faultsMax: 1,
+    faults: [],
+    deprecated,
+    applying,
+    names,
+    secrets,
+  }
+  const met = secretsMet(checking)
   const own: Evaluated = evaluated && new Set()
   checkOne(schema, value, at, apart, own)
   const [fault] = apart.faults
+  // An error is certain, whatever was assumed before it.
+  if (fault !== undefined && secrets !== undefined) secrets.met = met
   if (fault !== undefined) deprecated.length = before
   else if (own !== undefined) for (const name of own) mark(evaluated, name, checking)
   return fault

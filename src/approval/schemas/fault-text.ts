@@ -13,6 +13,9 @@ export interface ValueLocation {
 
 export const top: ValueLocation = { above: null, name: '', isKnown: true }
 
+export const namesTo = ({ above, name }: ValueLocation): readonly (string | number)[] =>
+  above === null ? [] : [...namesTo(above), name]
+
 /** Formats a location such as `limits.retries[0]`. It is empty for the whole value. */
 export const placeText = (at: ValueLocation): string =>
   locationText(at, ({ name }) => cut(String(name)))

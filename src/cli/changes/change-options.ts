@@ -36,6 +36,7 @@ import { badInput, usage } from '../../base/failures.js'
 import { findOpeningFence, pasteFaultInJson } from '../../base/pasted-text.js'
 import { sealOps, type SealOptions } from '../sealing/seal-ops.js'
 import { maskedValue } from '../../client/import/index.js'
+import { fitToCluster } from '../policies/schema-level.js'
 import { remarkOnSchema } from '../policies/schema-remarks.js'
 import type { Session } from '../session.js'
 import {
@@ -329,7 +330,7 @@ async function schemaIn(name: string, session: Session): Promise<Json> {
     )
   }
   remarkOnSchema(session, read)
-  return read.document as unknown as Json
+  return (await fitToCluster(session, read.document)) as unknown as Json
 }
 
 function rollbackOf({ rollback, rollbackFor }: ChangeOptions): Pick<ChangeRequest, 'rollback'> {

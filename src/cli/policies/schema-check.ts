@@ -1,37 +1,41 @@
 import path from 'node:path'
 import type { Command } from 'commander'
 import {
-  featureLevelPath,
-  features,
-  globMatches,
-  isLayoutPath,
+  defaultsOf,
+  describesMapping,
+  featureLevelMax,
+  hasFeature,
   limits,
   validateAgainst,
-  findSchemaFaults,
   workOfEntry,
-  type Glob,
+  validateFile,
+  withDefaults,
+  type SchemaReport,
+  type StoredFile,
   type SchemaDocument,
 } from '../../approval/index.js'
 import { failure } from '../../base/failures.js'
+import { atOnce } from '../../base/steps.js'
 import { counted } from '../../base/wording.js'
 import type { Json } from '../../signing/index.js'
-import type { EntryView } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
-import { readDocument, readSchemaFile, readValues, valueAt } from '../../formats/index.js'
-import type { Session } from '../session.js'
+import {
+  formatOf,
+  readDelivered,
+  readDocument,
+  readSchemaFile,
+  readValues,
+  valueAt,
+} from '../../formats/index.js'
 import { gather } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
+import { requireLevel } from './schema-level.js'
 import { remarkOnSchema } from './schema-remarks.js'
+import { findStored, type CheckedValue } from './schema-subjects.js'
 
 interface Options {
   readonly value?: readonly string[]
   readonly offline?: true
-}
-
-/** A value and its origin: a path in the cluster, or a file. */
-interface CheckedValue {
-  readonly from: string
-  readonly value: Json
 }
 
 interface Finding {
@@ -52,25 +56,39 @@ export function define(command: Command, open: OpenSession): void {
       const read = await readSchemaFile(session.resolve(file), file)
       const { document, unchecked } = read
       remarkOnSchema(session, read)
-      const values: CheckedValue[] = []
-      for (const name of options.value ?? []) {
-        values.push({ from: name, value: await readValue(session.resolve(name)) })
-      }
       const isOffline = options.offline === true || document.paths.length === 0
-      if (!isOffline) await requireLevel(session, document, file)
+      const level = isOffline ? featureLevelMax : await requireLevel(session, document, file)
       output.progress('reading the values under its paths ...')
-      const stored = isOffline ? [] : await entriesUnder(session, document.paths)
-      const sealed = stored.filter(({ content }) => content.kind === 'sealed').length
-      for (const { path, content } of stored) {
-        if (content.kind !== 'sealed') values.push({ from: path, value: content.value })
+      const stored = await findStored(
+        session,
+        isOffline ? { ...document, paths: [] } : document,
+        level,
+      )
+      const { sealed } = stored
+      for (const text of stored.warnings) output.warn(escapeLine(`${file} ${text}`))
+      const isChart = defaultsOf(document.schema) !== undefined
+      // Where the cluster has only single values, a file will become one too.
+      const isImported =
+        describesMapping(document.schema) &&
+        (isChart || stored.files.length > 0 || stored.values.length === 0)
+      const given: CheckedValue[] = []
+      for (const from of options.value ?? []) {
+        const at = session.resolve(from)
+        const isSettings = isImported && formatOf(at) !== undefined
+        given.push({ from, value: await (isSettings ? readDelivered(at, isChart) : readValue(at)) })
       }
-      const checked = values.map((each) => checkValue(document, each))
+      const ofStored = stored.values.map((each) => checkValue(document, each, level))
+      const checked = [
+        ...given.map((each) => checkValue(document, each, level)),
+        ...ofStored,
+        ...stored.files.map((each) => checkFile(document, each)),
+      ]
       const findings = checked.flatMap(({ faults }) => faults)
       const deprecated = checked.flatMap((each) => each.deprecated)
       const result = {
         file,
         paths: document.paths,
-        values: values.length,
+        values: checked.length,
         sealed,
         deprecated,
         unchecked,
@@ -84,17 +102,16 @@ export function define(command: Command, open: OpenSession): void {
         const failing = new Set(findings.map(({ from }) => from)).size
         throw failure(
           'SCHEMA_INVALID',
-          `${failing} of ${values.length} values would fail ${file}.`,
+          `${failing} of ${checked.length} values would fail ${file}.`,
           'Correct the values first, or change the schema to allow them.',
           { findings },
         )
       }
       output.result({ ...result, findings }, () => [
-        `schema ${escapeLine(file)}: valid format; ${passing(values.length)}`,
+        `schema ${escapeLine(file)}: valid format; ${passing(checked.length)}`,
         sealed !== 0 && `${counted(sealed, 'sealed value')} cannot be checked`,
       ])
       for (const line of lines(deprecated)) output.warn(line)
-      const ofStored = checked.slice(options.value?.length ?? 0)
       // A node spends one more step on reading each value, and one on each glob.
       const steps = ofStored.reduce((sum, each) => sum + each.steps + 1 + document.paths.length, 0)
       if (steps > limits.schemaStepsMax) {
@@ -119,49 +136,43 @@ async function readValue(file: string): Promise<Json> {
   return isData ? valueAt('', await readValues(file)) : readDocument(file)
 }
 
-async function requireLevel(
-  session: Session,
+interface Checked {
+  readonly steps: number
+  readonly faults: readonly Finding[]
+  readonly deprecated: readonly Finding[]
+}
+
+function checkValue(
   { schema }: SchemaDocument,
-  file: string,
-): Promise<void> {
-  const needed = features.schemaPatterns
-  if (findSchemaFaults(schema, 'schema', needed - 1).length === 0) return
-  const client = await session.client()
-  const { content } = (await client.get(featureLevelPath)).value
-  const level = content.kind === 'value' ? Number(content.value) : needed
-  if (level >= needed) return
-  throw failure(
-    'FEATURE_LEVEL',
-    `${file} needs feature level ${needed}, and the cluster is at level ${level}.`,
-    `Upgrade all nodes, then raise the level: countersign propose --set ${featureLevelPath}=${needed}`,
-    { needed, level },
+  { from, value }: CheckedValue,
+  level: number,
+): Checked {
+  const work = workOfEntry()
+  const defaults = hasFeature(level, 'fileSchemas') ? defaultsOf(schema) : undefined
+  const merged = withDefaults(value, defaults, work)
+  return summarize(
+    from,
+    validateAgainst(schema, merged, work, { faultsMax, hasSecrets: true }),
+    work,
   )
 }
 
-async function entriesUnder(
-  session: Session,
-  globs: readonly Glob[],
-): Promise<readonly EntryView[]> {
-  const client = await session.client()
-  const found = new Map<string, EntryView>()
-  for (const glob of globs) {
-    const { value } = await client.list(folderOf(glob), { reader: 'tree' })
-    for (const entry of value) if (globMatches(glob, entry.path)) found.set(entry.path, entry)
-  }
-  // A wide glob also matches system documents and layouts, to which schemas do not apply.
-  return [...found.values()].filter(({ path }) => !path.startsWith('/sys/') && !isLayoutPath(path))
-}
-
-/** Returns the longest path prefix without a wildcard. */
-function folderOf(glob: Glob): string {
-  const star = glob.indexOf('*')
-  return star < 0 ? glob : glob.slice(0, glob.lastIndexOf('/', star)) || '/'
-}
-
-function checkValue({ schema }: SchemaDocument, { from, value }: CheckedValue) {
-  const most = limits.schemaStepsMax
+function checkFile({ schema }: SchemaDocument, file: StoredFile): Checked {
   const work = workOfEntry()
-  const { faults, deprecated } = validateAgainst(schema, value, work, { faultsMax })
+  const report = atOnce(validateFile(schema, file, work))
+  return summarize(
+    file.at,
+    { faults: report?.faults ?? [], deprecated: report?.deprecated() ?? [] },
+    work,
+  )
+}
+
+function summarize(
+  from: string,
+  { faults, deprecated }: SchemaReport,
+  work: { readonly left: number },
+): Checked {
+  const most = limits.schemaStepsMax
   if (work.left < 0) {
     const why = `takes more than ${most} steps to check: split it, or simplify the schema`
     return { steps: most, faults: [{ from, place: '', why }], deprecated: [] }

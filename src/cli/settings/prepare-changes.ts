@@ -151,6 +151,7 @@ export async function prepareChanges(
     const preview = await previewMessage(client, message, signer)
     if (preview?.result.kind === 'refused') {
       const { refusal } = preview.result
+      if (refusal.code === 'SCHEMA_INVALID') throw refusedBySchema(refusal, batches.length > 1)
       const settings = ops.filter(({ path }) => !isLayoutPath(path))
       if (settings.length < ops.length && refusal.code !== 'QUOTA_EXCEEDED') {
         if (settings.length === 0) throw refusedForLayout(refusal)
@@ -194,4 +195,11 @@ function refusedForLayout({ code, message, details }: Refusal): CountersignError
   const next =
     'Only the layout is refused: it counts as a change of all values under its prefix. To import without the order and spelling of the file, add --no-keep-order.'
   return CountersignError.fromRefusal({ code, message, details: { ...details, next } })
+}
+
+function refusedBySchema(refusal: Refusal, isSplit: boolean): CountersignError {
+  if (!isSplit) return CountersignError.fromRefusal(refusal)
+  const next =
+    'This import is several changes, and each must fit the schema by itself. If the whole file fits, import it alone and without --per-change, or import the settings that depend on each other first.'
+  return CountersignError.fromRefusal({ ...refusal, details: { ...refusal.details, next } })
 }

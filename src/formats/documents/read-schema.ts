@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import {
+  defaultsKeyword,
   limits,
   findMissingNeighbours,
   schemaDocument,
@@ -11,8 +12,9 @@ import {
 } from '../../approval/index.js'
 import { failure } from '../../base/failures.js'
 import { shorterForms, uncheckedIn, type Unchecked } from '../../describe/index.js'
-import { isObject } from '../../base/unknown-json.js'
+import { isObject, listOf } from '../../base/unknown-json.js'
 import { encodeCanonical, type Json, type JsonObject } from '../../signing/index.js'
+import { readChartDefaults } from './read-chart.js'
 import { readDocument } from './read-document.js'
 import { depthMax } from './read-text.js'
 
@@ -20,6 +22,8 @@ export interface SchemaFile {
   /** `paths` is empty if the file is a plain JSON Schema. */
   readonly document: SchemaDocument
   readonly unchecked: readonly Unchecked[]
+  /** What its author should know about the defaults of a chart. */
+  readonly remarks: readonly string[]
   /** Present if the schema had to be shortened. */
   readonly shortened?: { readonly fromBytes: number; readonly toBytes: number }
 }
@@ -29,18 +33,21 @@ const documentBytesMax = limits.bodyBytesMax - 1024
 
 /** `name` stands for the file in messages. Fails with BODY_INVALID and every error, or with TOO_LARGE. */
 export async function readSchemaFile(file: string, name: string): Promise<SchemaFile> {
-  const document = await documentIn(file, name)
-  const unchecked = uncheckedIn(document.schema)
-  const bytesWith = (schema: Json): number =>
-    encodeCanonical({ paths: document.paths, schema }).length
-  const fromBytes = bytesWith(document.schema)
-  if (fromBytes <= documentBytesMax) return { document, unchecked }
-  let toBytes = fromBytes
-  for (const schema of shorterForms(document.schema)) {
-    toBytes = bytesWith(schema)
-    if (toBytes > documentBytesMax) continue
-    const shorter = { paths: document.paths, schema: schema as ValueSchema }
-    return { document: shorter, unchecked, shortened: { fromBytes, toBytes } }
+  const { document: written, source } = await documentIn(file, name)
+  const { paths } = written
+  const unchecked = uncheckedIn(written.schema)
+  const bytesWith = (schema: Json): number => encodeCanonical({ paths, schema }).length
+  let fromBytes: number | undefined
+  let toBytes = 0
+  for (const { defaults, remarks } of await readChartDefaults(written.schema, source)) {
+    for (const rules of formsOf(written.schema)) {
+      const schema = defaults && isObject(rules) ? { ...rules, [defaultsKeyword]: defaults } : rules
+      toBytes = bytesWith(schema)
+      fromBytes ??= toBytes
+      if (toBytes > documentBytesMax) continue
+      const read = { document: { paths, schema: schema as ValueSchema }, unchecked, remarks }
+      return rules === written.schema ? read : { ...read, shortened: { fromBytes, toBytes } }
+    }
   }
   throw failure(
     'TOO_LARGE',
@@ -49,7 +56,16 @@ export async function readSchemaFile(file: string, name: string): Promise<Schema
   )
 }
 
-async function documentIn(file: string, name: string): Promise<SchemaDocument> {
+function* formsOf(schema: ValueSchema): Iterable<Json> {
+  yield schema
+  yield* shorterForms(schema)
+}
+
+/** `source` is the file that holds the schema itself. */
+async function documentIn(
+  file: string,
+  name: string,
+): Promise<{ readonly document: SchemaDocument; readonly source: string }> {
   const written = await readClamped(file)
   const isPlain = !isObject(written) || !('paths' in written || 'schema' in written)
   const given = isPlain ? written : 'schema' in written ? written['schema'] : true
@@ -57,10 +73,19 @@ async function documentIn(file: string, name: string): Promise<SchemaDocument> {
   const source = isNamed ? path.resolve(path.dirname(file), given) : file
   const schema = await withNeighbours(isNamed ? await readClamped(source) : given, source)
   refuseFaults(name, findSchemaFaults(schema, 'schema'))
-  if (isPlain) return { paths: [], schema: schema as ValueSchema }
+  if (isPlain) return { document: { paths: [], schema: schema as ValueSchema }, source }
+  for (const glob of listOf(written['paths'])) {
+    if (typeof glob !== 'string' || !/.\/$/.test(glob)) continue
+    throw failure(
+      'BODY_INVALID',
+      `${name}: ${glob} in paths ends in a slash, so it matches nothing.`,
+      `Write ${glob.slice(0, -1)} to check that folder as one file, or ${glob}** to check each value in it.`,
+      { findings: [`${glob} in paths ends in a slash`] },
+    )
+  }
   const fault = schemaDocument('schema' in written ? { ...written, schema } : written, '')
   refuseFaults(name, fault === null ? [] : [fault])
-  return { ...written, schema } as unknown as SchemaDocument
+  return { document: { ...written, schema } as unknown as SchemaDocument, source }
 }
 
 const readClamped = (file: string): Promise<Json> => readDocument(file, clampBounds)

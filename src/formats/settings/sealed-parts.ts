@@ -5,6 +5,7 @@
  */
 import {
   isLayoutPath,
+  isPlaceholder,
   listOfPart,
   partsName,
   pathOfPart,
@@ -16,10 +17,7 @@ import { canonicalText, type Json } from '../../signing/index.js'
 import { Undeliverable } from './undeliverable.js'
 import type { Place } from './write/places.js'
 
-export { listOfPart }
-
-export const isPlaceholder = (value: Json): value is { readonly [partsName]: string } =>
-  isObject(value) && typeof value[partsName] === 'string' && Object.keys(value).length === 1
+export { isPlaceholder, listOfPart }
 
 export function hasPlaceholder(value: Json): boolean {
   if (typeof value !== 'object' || value === null) return false

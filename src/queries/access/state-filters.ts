@@ -1,6 +1,7 @@
 /** Makes read filters from the state of a node. */
 import {
   decodeBody,
+  hasFeature,
   isLayoutPath,
   isOpen,
   isRestrictedBy,
@@ -18,6 +19,7 @@ import {
   type ReadContext,
 } from '../../state-machine/apply-context.js'
 import type { Command } from '../../state-machine/commands.js'
+import { findFileSchemas, schemasFolder } from '../../state-machine/files/find-files.js'
 import { pathsOfAll } from '../../state-machine/paths-of-all.js'
 import { contentAfter, valueIn, type Parts } from '../../state-machine/state/config-tree.js'
 import { writeRowId, type ChangeRow } from '../../state-machine/state/records.js'
@@ -68,7 +70,24 @@ export function findHiddenInPreview(
   // The checks refuse a proposal that lacks a part before they look at any value.
   const ops = [...body.ops, ...(body.rollback?.ops ?? [])]
   const isWhole = ops.every((op) => !('detached' in op) || parts.has(op.detached.digest))
-  return isWhole ? findHiddenInput(context, caller, body, parts) : null
+  if (!isWhole) return null
+  const files = caller === body.person ? null : findHiddenFile(context.state, caller, ops)
+  return files ?? findHiddenInput(context, caller, body, parts)
+}
+
+/** A file is checked with the values that the author may read, and a scope may hold only a part of it. */
+function findHiddenFile(state: State, caller: Id | null, ops: readonly Op[]): Unreadable | null {
+  if (!hasFeature(state.governance, 'fileSchemas')) return null
+  const restrictions = restrictionsAgainst(state.governance, caller).map((one) => ({
+    ...one,
+    except: [],
+  }))
+  const paths = ops.map(({ path }) => path)
+  if (!paths.some((path) => isRestrictedBy(restrictions, path))) return null
+  const [found] = findFileSchemas(state, paths)
+  if (found === undefined) return null
+  const path = schemasFolder + found.name
+  return { what: `all the values that ${path} would check`, details: { path } }
 }
 
 /** Returns the filter for what goes to every reader of a change: they need be named only where the change is hidden. */

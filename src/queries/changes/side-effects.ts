@@ -11,6 +11,7 @@ import { hasFeature } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { stillRestsOn } from '../../state-machine/rollback/rests-on.js'
 import { grantInForce } from '../../state-machine/rollback/grant.js'
+import { warnOfSchemas } from './schema-warnings.js'
 
 export function warnOfSideEffects(
   context: ReadContext,
@@ -31,6 +32,7 @@ export function warnOfSideEffects(
       : [
           `This rolls back what these active changes depend on: ${dependents.map(shortId).join(', ')}. Check with \`countersign show\` that each is safe without it.`,
         ]),
+    ...warnOfSchemas(state, reader.body(change)),
     ...warnOfHeldRollbacks(context, change),
     ...(target === undefined ? warnOfLapses(state, change, (stages?.length ?? 0) > 1) : []),
   ]

@@ -44,6 +44,7 @@ import {
   type Parts,
 } from '../../state-machine/state/config-tree.js'
 import { writeRowId, type ChangeRow } from '../../state-machine/state/records.js'
+import { findFileSchemas } from '../../state-machine/files/find-files.js'
 import type { State } from '../../state-machine/state/state.js'
 import type { ReadFilter } from '../access/read-filter.js'
 import { filterForReadersOf, shownByOps } from '../access/state-filters.js'
@@ -74,7 +75,14 @@ export interface Proposal {
 
 type Safeguards = Pick<
   Subject,
-  'signals' | 'checks' | 'stages' | 'unitReports' | 'sealsFirstValues' | 'isTierCounted' | 'isBlind'
+  | 'signals'
+  | 'checks'
+  | 'stages'
+  | 'fileSchemas'
+  | 'unitReports'
+  | 'sealsFirstValues'
+  | 'isTierCounted'
+  | 'isBlind'
 >
 
 /** Detectors act only on the triggers of a rollback grant, and only on signals that are defined. */
@@ -89,9 +97,13 @@ export function safeguardsOf(
     grant.kind === 'granted' ? actingTriggers(state, granted, grant.terms.triggers) : []
   // Reports at lower levels keep the fields that they have always had.
   const stages = hasFeature(state.governance, 'unitReports') ? (body.stages?.length ?? 0) : 0
+  const schemas = hasFeature(state.governance, 'fileSchemas')
+    ? findFileSchemas(state, granted.paths)
+    : []
   return {
     signals: triggers.filter((name) => state.governance.signals.has(name)),
     checks: requiredChecks(rules, body).map(({ name }) => name),
+    ...(schemas.length > 0 && { fileSchemas: schemas.map(({ name, globs }) => ({ name, globs })) }),
     ...(stages > 1 && { stages }),
     // An author may name this trigger too, but only a rule makes the detectors act on it.
     ...(terms.reports && triggers.includes(unitReportsTrigger) && { unitReports: true }),

@@ -1,5 +1,5 @@
 /** Sums up what the analyses of a change had to go by. The result has a bounded size, however many paths there are. */
-import { isSystemPath } from '../../approval/index.js'
+import { foldersAround, isSystemPath } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
@@ -34,7 +34,9 @@ export function gatherBasis(subject: Subject, plan?: Subject): Omit<Basis, 'lear
     firstValues: counts.filter((count) => count === 0).length,
     earlierValues: counts.reduce((sum, count) => sum + count, 0),
     relatedValues: countRelated({ edits: plain, configuration }),
-    schemas: coverageOf(plain.map(({ path }) => known.schemas.namesOver(path))),
+    schemas: coverageOf(
+      plain.map(({ path }) => [...known.schemas.namesOver(path), ...schemasOfFile(subject, path)]),
+    ),
     services: coverageOf(paths.map((path) => services.readersOf(path).map(({ name }) => name))),
     signals: coverageOf(paths.map(() => signals)),
     checks: coverageOf(paths.map(() => checks)),
@@ -42,6 +44,9 @@ export function gatherBasis(subject: Subject, plan?: Subject): Omit<Basis, 'lear
     limits,
   }
 }
+
+const schemasOfFile = ({ fileSchemas = [] }: Subject, path: string): readonly string[] =>
+  fileSchemas.filter(({ globs }) => foldersAround(globs, path).length > 0).map(({ name }) => name)
 
 /** Returns the values that each path has had without harm. A value that was written twice is listed twice. */
 function earlierValuesOf({ edits, history }: Subject): ReadonlyMap<string, readonly Json[]> {

@@ -1,4 +1,7 @@
 import {
+  fileGlobsOf,
+  foldersAround,
+  nameOfSegment,
   validateAgainst,
   schemasOver,
   workOfEntry,
@@ -21,10 +24,17 @@ export function findDeprecatedNames({
   if (schemas.size === 0) return []
   const work = workOfEntry()
   return edits.flatMap(({ path, before, after }) =>
-    schemasOver(schemas, path, work).flatMap((name): readonly Finding[] => {
+    findUses(schemas, path, work).flatMap(({ name, inside }): readonly Finding[] => {
       const schema = schemas.get(name)?.schema ?? true
       const namesIn = (value: Json | undefined) =>
-        value === undefined ? [] : validateAgainst(schema, value, work).deprecated
+        value === undefined
+          ? []
+          : validateAgainst(
+              schema,
+              inside.reduceRight<Json>((inner, step) => ({ [step]: inner }), value),
+              work,
+              { faultsMax: inside.length === 0 ? 1 : faultsMax },
+            ).deprecated
       const previous = new Map(
         namesIn(before).map(({ place, value }) => [place, canonicalText(value)]),
       )
@@ -42,4 +52,26 @@ export function findDeprecatedNames({
         }))
     }),
   )
+}
+
+/** A setting is tried without the rest of its file, so validation must go on past the names that are missing. */
+const faultsMax = 200
+
+/** Returns the schemas of the path and of the files around it, each with the names that lead to the path. */
+function findUses(
+  schemas: ReadonlyMap<string, SchemaDocument>,
+  path: string,
+  work: { left: number },
+): readonly { readonly name: string; readonly inside: readonly string[] }[] {
+  if (work.left < 0 || path.startsWith('/sys/')) return []
+  const ofFiles = [...schemas].flatMap(([name, document]) =>
+    foldersAround(fileGlobsOf(document), path).map((folder) => ({
+      name,
+      inside: path
+        .slice(folder.length + 1)
+        .split('/')
+        .map(nameOfSegment),
+    })),
+  )
+  return [...schemasOver(schemas, path, work).map((name) => ({ name, inside: [] })), ...ofFiles]
 }

@@ -16,6 +16,10 @@ import { shortId } from '../../base/short-id.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import type { Admitted, Message } from '../admit.js'
 import type { ReadContext } from '../apply-context.js'
+import type { SchemaDocument } from '../../approval/documents/types.js'
+import { schemaDocumentAt } from '../../approval/schemas/check-schema.js'
+import { fileGlobsOf } from '../../approval/schemas/file-schema.js'
+import type { Json } from '../../signing/json.js'
 import { writesSchemas } from '../check-values.js'
 import { pathsOfAll } from '../paths-of-all.js'
 import type { Parts } from '../state/config-tree.js'
@@ -59,7 +63,7 @@ export function findHiddenInput(
 ): Unreadable | null {
   const { governance } = context.state
   const restrictions = restrictionsAgainst(governance, person)
-  const schema = findHiddenBySchema(restrictions, body)
+  const schema = findHiddenBySchema(governance, restrictions, body)
   if (schema !== null || body.target === undefined) return schema
   const { changeId } = body.target
   // An earlier layout at an open path can have restricted names. Below this level, layouts are served whole.
@@ -72,7 +76,11 @@ export function findHiddenInput(
 /** A schema is checked against the values again at its activation, and its author may have lost the right by then. */
 export function checkSchemaAuthor({ state }: ReadContext, body: ProposeBody): Refusal | null {
   if (!writesSchemas(body.ops) || !hasFeature(state.governance, 'authorities')) return null
-  const found = findHiddenBySchema(restrictionsAgainst(state.governance, body.person), body)
+  const found = findHiddenBySchema(
+    state.governance,
+    restrictionsAgainst(state.governance, body.person),
+    body,
+  )
   return found && notAReader(body.person, found, letReadersPropose)
 }
 
@@ -93,17 +101,25 @@ function findHiddenChange(
 }
 
 function findHiddenBySchema(
+  { featureLevel }: { readonly featureLevel: number },
   restrictions: readonly Restriction[],
   { ops, rollback }: ProposeBody,
 ): Unreadable | null {
   if (!writesSchemas(ops)) return null
   for (const op of [...ops, ...(rollback?.ops ?? [])]) {
-    // The documents are validated only later.
-    const globs = 'value' in op ? listOf(membersOf(op.value)['paths']) : []
+    const globs =
+      'value' in op && restrictions.length > 0 ? globsReadBy(op.value, featureLevel) : []
     if (globs.some((glob) => typeof glob === 'string' && overlapsSome(restrictions, glob)))
       return { what: `all the values that ${op.path} would check`, details: { path: op.path } }
   }
   return null
+}
+
+/** The document has not been validated yet. */
+function globsReadBy(document: Json, level: number): readonly unknown[] {
+  const isKnown = hasFeature(level, 'fileSchemas') && schemaDocumentAt(level)(document, '') === null
+  const folders = isKnown ? fileGlobsOf(document as unknown as SchemaDocument) : []
+  return [...listOf(membersOf(document)['paths']), ...folders.map((glob) => `${glob}/**`)]
 }
 
 const hidesSome = (restrictions: readonly Restriction[], paths: readonly Path[]): boolean =>

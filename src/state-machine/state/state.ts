@@ -24,6 +24,7 @@ import { GuardedMap } from './guarded-map.js'
 import { encodeHead, type Head } from './head.js'
 import { Journal } from './journal.js'
 import { byChange, byNotAfter, bySubject } from './key-layout.js'
+import { KeptChecks } from './kept-checks.js'
 import { PassedRanges } from './passed-ranges.js'
 import { RecordIndex } from './record-index.js'
 import { RecordReader, type Unsaved } from './record-reader.js'
@@ -125,6 +126,7 @@ export class State {
   readonly seenIndex: SeenIndex
   readonly writeIndex: WriteIndex
   readonly passedRanges: PassedRanges
+  readonly keptChecks: KeptChecks
 
   private readonly allTables: Table<never>[] = []
   private stateMap: GuardedMap | null = null
@@ -213,6 +215,7 @@ export class State {
     this.seenIndex = new SeenIndex(this.seen, recordIndex)
     this.writeIndex = new WriteIndex(this.entries, this.writes, this.activations)
     this.passedRanges = new PassedRanges(this.entries)
+    this.keptChecks = new KeptChecks(this.entries, this)
 
     if (head === null) return
     journal.digest.startFrom(head.digest)

@@ -18,6 +18,20 @@ const workingDirectory = t.testdir({
   'good.json': '{"timeout_ms": 5, "timeout": 5}',
   'bad.yaml': 'timeout_ms: 0\nmod: fast\n',
   'odd.yaml': 'paths: [/prod/**]\nschema: {typ: integer, pattern: (a}\n',
+  shop: {
+    'document.yaml': '{paths: [/prod/shop], schema: values.schema.json}',
+    'Chart.yaml': 'name: shop\n',
+    'values.yaml': `debug: false\nimage: {name: shop, tag: v1}\nnotes: ${'x'.repeat(50_000)}\n`,
+    'values.schema.json': JSON.stringify({
+      required: ['image'],
+      properties: {
+        tls: { required: ['cert', 'ca'] },
+        debug: { type: 'boolean' },
+        image: { required: ['name'], properties: { tag: { type: 'string' } } },
+        'a.io/b': { type: 'integer' },
+      },
+    }),
+  },
   chart: {
     'values.schema.json': JSON.stringify({
       properties: { image: { $ref: 'parts/image.json' }, port: { format: 'int32' }, ...described },
@@ -119,4 +133,37 @@ await t.test('a cluster below level 12 is named as the obstacle', async (t) => {
   const old = { workingDirectory, client: await loneMachine(path.join(workingDirectory, 'old')) }
   const check = (file: string) => run(['schema', 'check', file, '--dir', 'old'], old)
   t.match((await check('chart/document.yaml')).stderr, /needs feature level 12.*at level 11/)
+  const proposing = ['propose', '--as', 'alice', '--title', 't', '--yes', '--dir', 'old']
+  t.match(await run([...proposing, '--set-file', '/sys/schemas/shop=shop/document.yaml'], old), {
+    exit: 0,
+    stderr: 'defaults of the chart are left out',
+  })
+})
+
+await t.test('the command and the cluster agree about an imported values file', async (t) => {
+  const write = (name: string, text: string) => writeFile(path.join(workingDirectory, name), text)
+  await write('shop.yaml', '{paths: [/prod/shop/], schema: shop/values.schema.json}')
+  t.match((await cs('schema', 'check', 'shop.yaml')).stderr, 'Write /prod/shop to check')
+  await write('shop.yaml', '{paths: [/prod/shop], schema: shop/values.schema.json}')
+  t.match((await cs('schema', 'check', 'shop.yaml')).stderr, 'checks nothing at /prod/shop')
+  await carry('--set-file', '/sys/schemas/shop=shop.yaml')
+  const importing = ['import', 'mine.yaml', '--below', '/prod/shop/', '--as', 'alice', '--dry-run']
+  for (const [text, fault] of [
+    ['debug: no', ''],
+    ['debug: null', ''],
+    ['image: {tag: "1.10"}', ''],
+    ['image: {tag: 1.10}', 'image.tag must be a string'],
+    ['image: {name: null}', 'image.name is missing'],
+    ['a.io/b: x', 'a.io/b must be an integer'],
+  ] as const) {
+    await write('mine.yaml', text)
+    for (const words of [['schema', 'check', 'shop.yaml', '--value', 'mine.yaml'], importing]) {
+      t.match(await cs(...words), { exit: fault === '' ? 0 : 4, stderr: new RegExp(fault) }, text)
+    }
+  }
+  await write('mine.yaml', 'tls: {ca: a, cert: b}')
+  t.match((await cs(...importing, '--per-change', '1')).stderr, 'must fit the schema by itself')
+  await carry('--set', '/prod/shop/debug=true')
+  await write('other.yaml', '{paths: [/prod/shop], schema: {required: [port]}}')
+  t.match((await cs('schema', 'check', 'other.yaml')).stderr, '/prod/shop/: port is missing')
 })

@@ -23,6 +23,7 @@ await t.test('a deprecated name that a change sets or alters', (t) => {
   t.same(say('/prod/a', { timeout: 5 }, { timeout: 6 }), [named])
   t.same(say('/prod/a', { timeout: 5 }, { timeout: 5, other: 1 }), [], 'stood there before')
   t.same(say('/prod/a', { timeout: 5 }, undefined), [])
+  t.same(say('/prod/a/timeout', 5, 6), [named], 'in an imported file')
   t.same(say('/other/a', undefined, { timeout: 5 }), [])
   t.same(say('/prod/old', 1, 2), [
     'this key is deprecated (schema old). Ask the owners of the schema what to use instead.',
