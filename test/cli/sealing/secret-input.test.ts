@@ -23,9 +23,9 @@ await t.test('a paste is whole however it is cut, and waits for the user', async
           ['\r', '\u0004'].map((key) => {
             const input = new SecretInput(100)
             for (const chunk of chunks) input.add(chunk, false)
-            const waits = input.completeAfterMs === undefined
+            const earlier = input.completeAfterMs
             input.add(key, true)
-            return waits && input.completeAfterMs !== undefined && input.secret
+            return earlier === undefined && input.completeAfterMs !== undefined && input.secret
           }),
         )
         t.same([...new Set(results)], [text], JSON.stringify(sent))
