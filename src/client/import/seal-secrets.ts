@@ -69,7 +69,7 @@ export async function sealSecrets(
     const { path, before, after } = item
     if (after?.kind !== 'value' || !isSecret(item)) return undefined
     const isChosen = secret.has(path) && !keepsApproved
-    // Whoever can open a list needs its new secrets too.
+    // A service that can open a list needs its new secrets too.
     const model = before?.kind === 'sealed' ? path : sealedIn.get(listOfPart(path) ?? path)
     const current = model !== undefined && !isChosen ? await sealing.sealedFor(model) : []
     const targets = current.length > 0 ? current : await sealing.sealFor()

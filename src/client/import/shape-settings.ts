@@ -109,7 +109,7 @@ function activeTree(top: string, values: ReadonlyMap<string, Json>): RawMap {
     const tree = treeAt(top, values) ?? treeOf(`${top}/`, values)
     return isRawMap(tree) ? tree : new Map()
   } catch (error) {
-    // Values that give no tree have printed no file, and an import must be able to mend them.
+    // Values that give no tree have printed no file, and an import must be able to repair them.
     if (error instanceof CountersignError) return new Map()
     throw error
   }

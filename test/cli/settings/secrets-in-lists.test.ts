@@ -3,6 +3,8 @@ import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { HeldConfig } from '../../../src/client/config/config.js'
+import { readSettings } from '../../../src/client/import/index.js'
+import { shapeForCluster } from '../../../src/client/import/shape-for-cluster.js'
 import { valueOf } from '../../../src/client/index.js'
 import { SecretOpener } from '../../../src/client/secret-opener.js'
 import { OpenedSecrets } from '../../../src/client/unit/index.js'
@@ -164,3 +166,15 @@ await t.test(
     t.same(await paths(), ['l'])
   },
 )
+
+await t.test('where older readers may follow, only its author splits a list', async (t) => {
+  const read = await readSettings(inFolder('shop.yaml'), { below: '/prod/shop/', levels: Infinity })
+  const sealFor = () => Promise.resolve([{ name: 'shop', recipient: '' }])
+  const paths = async (foundedAt: number, ...named: string[]) =>
+    (await shapeForCluster(client, read, [], { foundedAt, sealFor, secret: new Set(named) })).map(
+      (one) => one.path,
+    )
+  t.same(await paths(16), [list, token])
+  t.same(await paths(15), [list])
+  t.same(await paths(15, token), [list, token])
+})
