@@ -98,8 +98,13 @@ await t.test('a person checks a file by a genesis of his own', async (t) => {
   )
   await picture(page, 'verify-narrow-dark')
   t.equal(await page.evaluate<number>('document.documentElement.scrollWidth'), 360)
+  await page.evaluate(`new MutationObserver(() => {
+    const text = document.querySelector('main').textContent
+    if (text.includes('forged.json')) window.firstVerdict ??= document.querySelector('#result h2')?.textContent
+  }).observe(document, { childList: true, characterData: true, subtree: true })`)
   await files.setInputFiles([file('forged.json', forged)])
   await result.getByRole('heading', { name: 'not valid' }).waitFor()
+  t.equal(await page.evaluate('firstVerdict'), 'not valid', 'never that of the previous file')
   const stranger = new ReceiptHarness({ genesis: { name: 'other' } }).genesis as unknown as Json
   const strange = encodeCanonical(stranger)
   await files.setInputFiles([file('change.json', receipt), file('o.json', strange)])

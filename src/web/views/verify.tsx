@@ -1,5 +1,5 @@
 /** Verifies a receipt against a genesis, both supplied by the user. No request goes to the node. */
-import { useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
 import { checkReceipt } from '../changes/call-check-worker.js'
 import { namedRestores, nameRestores } from '../named-restores.js'
 import { Badge, Findings, type Tone } from '../parts/badge.js'
@@ -27,6 +27,7 @@ export function Verify() {
   const [receipt, setReceipt] = useState<ChosenFile | null>(null)
   const [genesis, setGenesis] = useState<ChosenFile | null>(null)
   const [report, setReport] = useState<PageReport | null>(null)
+  const choices = useRef(0)
   const take = async (files: Iterable<File>): Promise<void> => {
     let [one, other] = [receipt, genesis]
     for (const file of files) {
@@ -36,7 +37,12 @@ export function Verify() {
     }
     setReceipt(one)
     setGenesis(other)
-    setReport(one === null || other === null ? null : await checkReceipt(one.bytes, other.bytes))
+    // The verdict on earlier files must never stand beside the names of these.
+    setReport(null)
+    const choice = ++choices.current
+    if (one === null || other === null) return
+    const checked = await checkReceipt(one.bytes, other.bytes)
+    if (choice === choices.current) setReport(checked)
   }
   return (
     <div
