@@ -5,7 +5,7 @@ import type { SourceFacts } from '../../src/node/ports/status.js'
 import { badChange, watchedHarness } from '../support/state-machine/watched-changes.js'
 import { second } from '../support/state-machine/harness.js'
 import { FakeNode } from '../support/fake-admin-node.js'
-import { faultsOf, picture, pageHarness } from './browser.js'
+import { faultsOf, pageHarness, picture, resize } from './browser.js'
 import { serve } from './serve-harness.js'
 
 const harness = watchedHarness()
@@ -63,9 +63,9 @@ const views = [
   ['incident', `/incidents/${changeId}`, 'main canvas'],
   ['incidents', '/incidents', 'main table'],
   ['audit', '/audit', 'main .leaves li'],
-  ['overview', '/', 'main h1, main h2'],
-  ['changes', '/changes', 'main h1'],
-  ['change', `/changes/${changeId}`, 'main h1'],
+  ['overview', '/', 'main canvas'],
+  ['changes', '/changes', 'main table'],
+  ['change', `/changes/${changeId}`, 'main [data-proof="undecided"]'],
   ['node', '/nodes/node-2', 'main h1'],
   ['verify', '/verify', 'main h1'],
   ['key', '/key', 'main h1'],
@@ -76,7 +76,7 @@ for (const [name, view, ready] of views) {
     const { page } = await pageHarness(t, { node: await node(), view, status })
     await page.locator(ready).first().waitFor()
     for (const width of [1280, 360]) {
-      await page.setViewportSize({ width, height: 900 })
+      await resize(page, width)
       for (const colorScheme of ['light', 'dark'] as const) {
         const where = `${name}-${width}-${colorScheme}`
         await page.emulateMedia({ colorScheme })
@@ -125,6 +125,7 @@ await t.test('by keyboard alone: from the menu to an incident', async (t) => {
   }
   await tabTo('Incidents')
   await page.keyboard.press('Enter')
+  await page.getByRole('heading', { name: 'Incidents', level: 1 }).waitFor()
   await page.locator('main table a').first().waitFor()
   const title = await page.locator('main table a').first().innerText()
   await tabTo(title)
@@ -140,7 +141,7 @@ await t.test('a title cannot disguise itself in incidents or in the audit log', 
   harness.tick(second)
   harness.detect('detector-1', changeId, { from: harness.machine.logTime })
   harness.apply(harness.checkpointCommand())
-  const { page } = await pageHarness(t, { node: await node(harness), status })
+  const { page } = await pageHarness(t, { node: await node(harness), view: '/key', status })
   for (const [view, place] of [
     ['/incidents', 'tbody th'],
     [`/incidents/${changeId}`, 'h1'],

@@ -100,6 +100,11 @@ export async function visit(
     ofThisView.clear()
   }
   page.on('framenavigated', () => leave(false))
+  // The old view may still send requests between the change of the address and its event.
+  await page.addInitScript(`addEventListener('hashchange', () => console.debug('hashchange'))`)
+  page.on('console', (message) => {
+    if (message.text() === 'hashchange') ofThisView.clear()
+  })
   page.on('request', (request) => {
     if (request.isNavigationRequest()) leave(true)
     // The browser requests the icon at each new address, and may abort that at any time.
@@ -120,6 +125,19 @@ export async function visit(
   await page.goto(url)
   await page.locator('[data-connection="live"]').waitFor()
   return { page, complaints }
+}
+
+/** Resolves when plots and marks have followed the new size, which they do with the next frame. */
+export async function resize(page: Page, width: number, height = 900): Promise<void> {
+  await page.setViewportSize({ width, height })
+  await page.evaluate(
+    'new Promise((done) => new ResizeObserver(() => done()).observe(document.body))',
+  )
+}
+
+/** On a slow machine, and after a new revision, a change is first shown with a warning in place of its verified diff. */
+export async function diffVerified(page: Page): Promise<void> {
+  await page.locator('article.change[data-checked]').waitFor()
 }
 
 /** Returns the accessibility violations that axe finds, as rule and element. */

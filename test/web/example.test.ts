@@ -58,7 +58,11 @@ await t.test('a change waits, and three clicks approve it', async (t) => {
   await page.getByRole('heading', { name: 'Approved by' }).waitFor()
   await picture(page, 'example-active')
   t.equal((await countersign('get', '/prod/checkout/retries')).stdout, '3\n')
-  t.strictSame(complaints, [])
+  // Continuing as carol aborts a read of the change for bob.
+  t.strictSame(
+    complaints.filter((text) => !/^failed: .*\/changes\/.*=bob$/.test(text)),
+    [],
+  )
 
   await t.test('the person stays after a reload, and a key of your own is kept', async (t) => {
     await page.reload()

@@ -144,6 +144,7 @@ await t.test('filters stand in the address', async (t) => {
   await shows(page, 'Changes', [lower, set])
   await page.getByRole('searchbox').fill('')
   await page.waitForURL('**/#/changes?author=alice')
+  await shows(page, 'Changes', [lower, 'Stop the payout job', set])
   await page.getByRole('link', { name: 'Remove the filter by alice' }).click()
   await page.getByText('Spread traffic').waitFor()
   await looksRight(t, page, 'changes')

@@ -1,7 +1,7 @@
 /** What an approver sees without scrolling, on a phone and on a laptop. */
 import type { Locator, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
-import { faultsOf, picture } from './browser.js'
+import { diffVerified, faultsOf, picture } from './browser.js'
 import { ReviewHarness } from './review-harness.js'
 import { openKey, pageHarnessOf, plain } from './signing-harness.js'
 
@@ -16,7 +16,8 @@ async function reviewing(t: Test, propose: (harness: ReviewHarness) => string): 
   await page.getByText('This browser signs as carol').waitFor()
   await page.goto(new URL(`/#/changes/${propose(harness)}`, page.url()).href)
   await approveButton(page).waitFor()
-  await page.getByText('they have not been read yet').waitFor({ state: 'detached' })
+  await diffVerified(page)
+  await page.evaluate('document.fonts.ready.then(() => undefined)')
   return page
 }
 

@@ -1,7 +1,7 @@
 /** Assertions about views with lists. */
 import type { Page } from 'playwright-core'
 import type { Test } from 'tap'
-import { faultsOf, picture } from './browser.js'
+import { faultsOf, picture, resize } from './browser.js'
 
 /** Waits until the table has these rows, in this order. */
 export async function shows(page: Page, name: string, titles: readonly string[]): Promise<void> {
@@ -25,7 +25,7 @@ export async function looksRight(
     [phoneWidth, 'dark'],
     [1280, 'light'],
   ] as const) {
-    await page.setViewportSize({ width, height: 900 })
+    await resize(page, width)
     await page.emulateMedia({ colorScheme })
     await picture(page, `${name}-${width}`)
     const scrolled = await page.evaluate<number>('document.documentElement.scrollWidth')

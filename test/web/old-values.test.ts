@@ -3,7 +3,7 @@ import t from 'tap'
 import type { ChangeAnswer } from '../../src/server/admin/index.js'
 import { AuditHarness, quorum } from '../support/state-machine/audit-harness.js'
 import { group, json, minute } from '../support/state-machine/harness.js'
-import { faultsOf } from './browser.js'
+import { diffVerified, faultsOf } from './browser.js'
 import { pageHarnessOf } from './signing-harness.js'
 
 const proxy = (upstream: string, workers: number): string =>
@@ -47,6 +47,7 @@ await t.test('a value of genesis is verified against the cluster id', async (t) 
   }
   const { changeId } = harness.propose({ by: 'alice', set })
   const { page } = await pageHarnessOf(t, harness, `/changes/${changeId}`)
+  await diffVerified(page)
   t.match(await page.locator('.differences').innerText(), /^- .*"The operators"/m)
   await page.route('**/genesis', (route) =>
     route.fulfill({ json: { ...harness.genesis, name: 'other' } }),

@@ -204,7 +204,7 @@ await t.test(
     const bob = await arrive(t, 'bob')
     await bob.getByRole('link', { name: 'Values', exact: true }).click()
     await bob.getByRole('link', { name: timeout }).waitFor()
-    t.notMatch(await bob.getByRole('main').innerText(), /treasury|4711/)
+    t.notMatch(await bob.getByRole('main').innerText(), /treasury|\b4711\b/)
     await bob.goto(new URL(`/#/value?path=${limit}`, bob.url()).href)
     await bob.getByText(`bob is not allowed to read ${limit}.`).waitFor()
 

@@ -163,9 +163,17 @@ await t.test('axe finds nothing, wide and narrow, light and dark', async (t) => 
     [true, 360],
   ] as const) {
     const { page, complaints } = await pageHarness(t, { changes: [open, long], width, dark })
-    for (const view of ['/', '/changes', '/key', '/verify', '/nodes/node-1', '/nodes/node-2']) {
+    for (const [view, name] of [
+      ['/', 'Overview'],
+      ['/changes', 'Changes'],
+      ['/key', 'Your key'],
+      ['/verify', 'Verify a receipt'],
+      ['/nodes/node-1', 'node-1'],
+      ['/nodes/node-2', 'node-2'],
+    ] as const) {
       await page.goto(new URL(`/#${view}`, page.url()).href)
-      await page.locator('h1').waitFor()
+      await page.getByRole('heading', { name, level: 1 }).waitFor()
+      await page.locator('[aria-busy="true"]').first().waitFor({ state: 'detached' })
       t.strictSame(await faultsOf(page), [], `${view} ${width}`)
       t.equal(await page.evaluate<number>('document.documentElement.scrollWidth'), width, view)
       await picture(page, `${view.replaceAll('/', '-')}-${dark ? 'narrow-dark' : 'wide-light'}`)
@@ -193,6 +201,7 @@ await t.test('everything is reached by keyboard', async (t) => {
 await t.test('a node that is gone is not mistaken for a quiet one', async (t) => {
   const { status, page } = await pageHarness(t)
   const address = status.url.slice('http://'.length)
+  await page.getByText(open.title).waitFor()
   await status.close()
   await page.getByText('node-1 does not answer').waitFor()
   await page.getByText('What you see may be out of date.').waitFor()
@@ -228,7 +237,9 @@ await t.test('of ten thousand changes a page is shown at a time', async (t) => {
   await rows.first().waitFor()
   t.equal(await rows.count(), 50)
   const paint = await page.evaluate<number>(
-    `performance.getEntriesByName('first-contentful-paint')[0].startTime`,
+    `new Promise((done) => new PerformanceObserver((seen) => {
+      for (const { startTime } of seen.getEntriesByName('first-contentful-paint')) done(startTime)
+    }).observe({ type: 'paint', buffered: true }))`,
   )
   const [first = open, ...others] = changes
   node.changes = [{ ...first, state: 'ACTIVE' }, ...others]
@@ -266,7 +277,10 @@ await t.test('each column that the style sheet names by its title exists', async
   const titles = [...styles.matchAll(/\[data-label=["']?([^"'\]]+)/g)].map(([, name = '']) => name)
   t.ok(titles.length > 0)
   for (const title of new Set(titles)) {
-    t.ok(await page.locator(`td[data-label="${title}"]`).count(), title)
+    await t.resolves(
+      page.locator(`td[data-label="${title}"]`).first().waitFor({ state: 'attached' }),
+      title,
+    )
   }
 })
 

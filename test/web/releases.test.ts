@@ -9,6 +9,7 @@ import {
   shopRelease,
   web,
 } from '../support/shop-release.js'
+import { diffVerified } from './browser.js'
 import { looksRight } from './lists.js'
 import { busyHarness } from './many-changes.js'
 import { pageHarnessOf } from './signing-harness.js'
@@ -29,6 +30,7 @@ await t.test('approvers see what differs, and the list has both releases', async
   )
   const single = ask(setOf(approvalOf('web:1.5.0')))
   const { page, complaints } = await pageHarnessOf(t, harness, `/changes/${id}`)
+  await diffVerified(page)
   await page.getByText('Release of prod/shop: 1 object changed, 1 added.').waitFor()
   t.match(
     await page.getByRole('group', { name: 'Deployment.apps/web' }).innerText(),

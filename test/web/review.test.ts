@@ -5,20 +5,21 @@ import { shortCode } from '../../src/signing/index.js'
 import { activeEmergency, harnessOf } from '../support/state-machine/emergencies.js'
 import { startRollout, stagedHarness } from '../support/state-machine/staged-changes.js'
 import { hour, second, signerOf } from '../support/state-machine/harness.js'
-import { faultsOf, picture } from './browser.js'
+import { diffVerified, faultsOf, picture } from './browser.js'
 import { looksRight } from './lists.js'
 import { ReviewHarness } from './review-harness.js'
-import { openKey, plain, pageHarnessOf } from './signing-harness.js'
+import { keyActive, openKey, plain, pageHarnessOf } from './signing-harness.js'
 
 /** With the key of carol. */
 async function reviewing(t: Test) {
   const pageHarness = await pageHarnessOf(t, new ReviewHarness(), '/key')
   const { page } = pageHarness
   await openKey(page, plain)
-  await page.getByText('This browser signs as carol').waitFor()
+  await keyActive(page)
   const visit = async (id: string, heading: string): Promise<void> => {
     await page.goto(new URL(`/#/changes/${id}`, page.url()).href)
     await page.getByRole('heading', { name: heading, level: 1 }).waitFor()
+    if (id.length === 32) await diffVerified(page)
   }
   return { ...pageHarness, visit }
 }
@@ -83,8 +84,6 @@ await t.test('what the analysis could not evaluate is nowhere called low', async
 await t.test('60 values: a row each, a filter, and the buttons stay in view', async (t) => {
   const { page, harness, visit } = await reviewing(t)
   await visit(harness.large(), 'Size all services')
-  // On a slow machine, the page shows the diff with a warning until it has read the layouts.
-  await page.getByText('they have not been read yet').waitFor({ state: 'detached' })
   t.equal(await page.locator('.differences .one-row').count(), 60)
   await looksRight(t, page, 'review-large')
   for (const width of [390, 1280]) {

@@ -2,7 +2,7 @@
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import type { MachineEvent } from '../../src/state-machine/index.js'
-import { faultsOf, picture } from './browser.js'
+import { diffVerified, faultsOf, picture } from './browser.js'
 import { openKey, plain, signing, type Signing } from './signing-harness.js'
 
 const told = 'alice changed this while you were reading: 25 -> 525600'
@@ -32,6 +32,7 @@ async function reading(t: Test): Promise<Reading> {
 }
 
 const ask = async (page: Page, word: string) => {
+  await diffVerified(page)
   await page.getByRole('button', { name: word, exact: true }).click()
   const dialog = page.getByRole('dialog')
   const sign = dialog.getByRole('button', { name: `Sign: ${word.toLowerCase()}` })

@@ -25,8 +25,8 @@ import {
   signerOf,
   type StateMachineHarness,
 } from '../support/state-machine/harness.js'
-import { faultsOf, picture } from './browser.js'
-import { openKey, plain, pageHarnessOf } from './signing-harness.js'
+import { diffVerified, faultsOf, picture } from './browser.js'
+import { keyActive, openKey, plain, pageHarnessOf } from './signing-harness.js'
 
 const go = (page: Page, view: string) => page.goto(new URL(`/#${view}`, page.url()).href)
 
@@ -38,7 +38,7 @@ async function asCarol<W extends StateMachineHarness>(
   // The browser signs by its own clock.
   await pageHarness.page.clock.setFixedTime(harness.machine.logTime)
   await openKey(pageHarness.page, plain)
-  await pageHarness.page.getByText('This browser signs as carol').waitFor()
+  await keyActive(pageHarness.page)
   return pageHarness
 }
 
@@ -62,6 +62,8 @@ await t.test('a proposal', async (t) => {
     node.machine = { logTime, reads: { ...reads, change: () => view } }
     await go(page, `/changes/${body.changeId}`)
     const article = page.locator('article.change', { hasText: shortCode(view.contentDigest) })
+    await article.waitFor()
+    await diffVerified(page)
     // The header has the start of the id, and the address all of it.
     return withoutFingerprint(`${page.url()} ${await article.innerText()}`, body)
   }
@@ -110,6 +112,8 @@ await t.test('a rollback shows what signing sets', async (t) => {
     const article = page.locator('article.change', {
       hasText: shortCode(harness.change(changeId).contentDigest),
     })
+    await article.waitFor()
+    await diffVerified(page)
     await article.getByRole('button', { name: 'Roll back', exact: true }).click()
     await dialog.getByText('The rollback sets:').waitFor()
   }

@@ -91,6 +91,11 @@ export async function pageHarnessOf<W extends StateMachineHarness>(
   return { ...here, harness }
 }
 
+/** The page offers nothing to sign until it has read the state of the key. */
+export async function keyActive(page: Page): Promise<void> {
+  await page.locator('.key-held').getByText('active', { exact: true }).waitFor()
+}
+
 export async function openKey(page: Page, file: string): Promise<void> {
   await page.goto(new URL('/#/key', page.url()).href)
   await page.getByLabel('Key file').setInputFiles(file)

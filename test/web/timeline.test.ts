@@ -4,6 +4,7 @@ import t, { type Test } from 'tap'
 import { deploymentPath, deploymentValue } from '../../src/client/deployments/index.js'
 import { fakeSignals } from '../support/fake-signals.js'
 import { hour, json, minute, second } from '../support/state-machine/harness.js'
+import { resize } from './browser.js'
 import { looksRight } from './lists.js'
 import { busyHarness } from './many-changes.js'
 import { oncall, openKey, pageHarnessOf } from './signing-harness.js'
@@ -163,11 +164,7 @@ await t.test('close events are counted in one mark, and a click takes them apart
   await groups.first().waitFor()
   const totals = new Set<number>()
   for (const width of [390, 1280]) {
-    await page.setViewportSize({ width, height: 900 })
-    // The marks follow a new width with the next frame.
-    await page.evaluate(
-      'new Promise((go) => requestAnimationFrame(() => requestAnimationFrame(go)))',
-    )
+    await resize(page, width)
     let end = 0
     for (const mark of await marks.all()) {
       const box = (await mark.boundingBox())!

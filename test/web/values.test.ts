@@ -70,7 +70,7 @@ await t.test('folders, pages, search, and the history of a value', async (t) => 
   await link('/prod/').waitFor()
   await page.getByRole('searchbox').fill('DB-3')
   await page.getByText('No path that you can read contains').waitFor()
-  await page.getByLabel('Search inside values too').check()
+  await page.getByLabel('Search inside values too').click()
   await link('/prod/shop/db').waitFor()
   t.match(page.url(), '#/values?q=DB-3&in=values')
   await page.getByRole('searchbox').fill('shop')

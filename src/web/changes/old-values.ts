@@ -78,7 +78,7 @@ export function useVerified(given: OpenedChange): OpenedChange | null {
     }
   }, [key])
   const shown = useMemo(() => {
-    if (verified?.key === key) return { ...given, ...verified.diffs }
+    if (verified?.key === key) return { ...given, ...verified.diffs, isChecked: true }
     return isCurrent
       ? { ...given, diff: withDoubt(given.diff, 'they have not been read yet') }
       : given

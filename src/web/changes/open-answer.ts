@@ -22,6 +22,8 @@ import { momentText } from '../parts/moments.js'
 export interface OpenedChange {
   readonly change: ChangeView
   readonly opened: OpenedRevision
+  /** Set once `useVerified` has ended its check, whatever it has found. */
+  readonly isChecked?: boolean
   /** Its old values are unverified until `useVerified` has checked them. */
   readonly diff: readonly ShownDiff[]
   /** The writes of the change's own rollback plan. */

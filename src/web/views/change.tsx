@@ -127,7 +127,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
   const isReview = awaitsSignatures(change)
   const units = change.activation && <Units changeId={body.changeId} rules={change.rules} />
   return (
-    <article class={isReview ? 'change in-review' : 'change'}>
+    <article class={isReview ? 'change in-review' : 'change'} data-checked={shown.isChecked}>
       <ChangeHeader shown={shown} />
       <aside class="change-side" aria-label="State and signing">
         <div class="change-standing">
