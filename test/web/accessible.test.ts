@@ -88,6 +88,15 @@ for (const [name, view, ready] of views) {
   })
 }
 
+await t.test('an incident of an earlier year fits a phone', async (t) => {
+  const { page } = await pageHarness(t, { node: await node(), view: '/key', status, width: 360 })
+  await page.clock.setFixedTime(began + 400 * 86_400 * second)
+  await page.goto(new URL(`/#/incidents/${changeId}`, page.url()).href)
+  await page.locator('main canvas').first().waitFor()
+  t.match(await page.locator('.incident-figures time').innerText(), /Jan 2026/)
+  t.equal(await page.evaluate<number>('document.documentElement.scrollWidth'), 360)
+})
+
 await t.test('an incident without the plot: a sentence says what it shows', async (t) => {
   const { page, complaints } = await pageHarness(t, {
     node: await node(),
