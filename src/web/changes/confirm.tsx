@@ -39,6 +39,7 @@ import { useRollbackWrites } from './old-values.js'
 import type { OpenedChange } from './open-answer.js'
 import { actionLabels, signShown } from './sign-shown.js'
 import { useSignatory, useSignatoryText } from './signatory.js'
+import { Timing } from './timing.js'
 
 /** A rollback of more paths is shown as a difference. */
 const pathsMax = 5
@@ -146,6 +147,7 @@ export function Confirm({ action, shown, latest, signer, comment, close, onRevie
           {predicted.current.waitsFor !== undefined && <p>{predicted.current.waitsFor}</p>}
         </div>
         {approves(action) && <Objections shown={shown} />}
+        {approves(action) && <Timing change={shown.change} />}
         <Warnings {...{ action, shown, logTimeMs }} />
         <Field
           label={action === 'reject' ? 'Reason' : 'Comment (optional)'}

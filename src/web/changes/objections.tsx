@@ -1,6 +1,6 @@
 import { isOpen } from '../../approval/index.js'
 import { earlierObjections, type ObjectionSource } from '../../client/in-browser.js'
-import { escapeLine, revokedKeyText, shownReport, timingText } from '../../client/review/index.js'
+import { escapeLine, revokedKeyText, shownReport } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'
@@ -24,7 +24,6 @@ export const nodeChanges: ObjectionSource = {
 export function Objections({ shown }: { readonly shown: OpenedChange }) {
   const { change } = shown
   const revoked = revokedKeyText(change)
-  const timing = timingText(change)
   const awaitsReport = isOpen(change) && change.tier !== 'none' && shownReport(change) === undefined
   return (
     <>
@@ -34,7 +33,6 @@ export function Objections({ shown }: { readonly shown: OpenedChange }) {
           {escapeLine(text)}
         </Notice>
       ))}
-      {timing !== undefined && <Notice>{timing}</Notice>}
       {awaitsReport && (
         <Notice>
           No risk report yet. If you approve now, you have to approve again when it arrives.

@@ -31,6 +31,7 @@ import { PreviousVersions } from '../changes/previous-versions.js'
 import { RiskSummary } from '../changes/risk.js'
 import { NotFound, ShortId } from '../changes/short-id.js'
 import { SinceRevision } from '../changes/since-revision.js'
+import { Timing } from '../changes/timing.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
 import { useAnswer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
@@ -156,6 +157,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
       </div>
       <div class="content change-rest stack">
         {isReview && units}
+        <Timing change={change} />
         <Conditions terms={furtherTerms(body)} />
         <Sources change={change} />
         <Checks change={change} />

@@ -1,0 +1,9 @@
+import { timingText } from '../../client/review/index.js'
+import type { ChangeView } from '../../queries/index.js'
+import { Notice } from '../parts/layout.js'
+
+/** Says when the change can take effect. */
+export function Timing({ change }: { readonly change: ChangeView }) {
+  const text = timingText(change)
+  return text === undefined ? null : <Notice>{text}</Notice>
+}
