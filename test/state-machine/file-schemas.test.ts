@@ -58,6 +58,14 @@ await t.test('every way of writing is checked', async (t) => {
   t.equal(answerTo(harness, { '/prod/shop2/workers': 17 }), 'ok')
 })
 
+await t.test('a promotion is checked against the file that it goes to', async (t) => {
+  const harness = withShop({ port: 1 })
+  approved(harness, { set: schemaAt('/live/shop') })
+  approved(harness, { set: { '/staging/shop/port': 80, '/staging/shop/workers': 4 } })
+  t.match(answerTo(harness, { '/live/shop/workers': 4 }), 'port is missing')
+  t.equal(answerTo(harness, { '/live/shop/port': 80, '/live/shop/workers': 4 }), 'ok')
+})
+
 await t.test('of two changes that fit only alone, the second waits', async (t) => {
   const harness = checkedShop()
   const { changeId } = harness.propose({ by: 'alice', set: inShop({ port: 80 }) })
