@@ -33,7 +33,10 @@ export function refuseUnchanged(diff: readonly ShownDiff[]): void {
 export function refuseUntimely(preview: Preview | undefined, isUnattended: boolean): void {
   if (preview?.result.kind !== 'accepted') return
   const result = timelyResult(preview, isUnattended)
-  if (result.kind === 'refused') throw CountersignError.fromRefusal(result.refusal)
+  if (result.kind === 'accepted') return
+  // An error prints all its details, and only the advice is for people.
+  const details = { next: result.refusal.details?.['next'] }
+  throw CountersignError.fromRefusal({ ...result.refusal, details })
 }
 
 /**
