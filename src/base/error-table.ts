@@ -568,7 +568,7 @@ const rows = {
     'A setting differs between the file and the cluster, and it is not clear which value counts. Choose with --use-file or --use-cluster.',
   ),
   SECRET_NOT_COMPARED: conflict(
-    'A secret in the file cannot be compared with its sealed value here. Add --identity with the identity file of the service, or --as with the key that imported it.',
+    'A secret in the file cannot be compared with its sealed value here. Add --identity with the identity file of the service, or --as with the key that imported it. If it was sealed in another way or by an older version, seal the value of the file once with `import --use-file NAME`.',
   ),
   FORGE_REFUSED: forbidden(
     'GitHub, GitLab or Gitea refused a call about a pull request. Check the token of the job and its rights (docs/pull-requests.md).',

@@ -176,7 +176,7 @@ function itemLines(item: ShownDiff, style: Style, notes: FileNotes): string[] {
   if (isSameWritten(before, after)) return [`= ${path}${revision}  unchanged`]
   const head = style.yellow(`~ ${path}`) + revision
   if (after.kind === 'sealed' && contentLine(before) === contentLine(after)) {
-    const line = exactLine(after).replace(/ (#\w+)$/, ', sealed again $1')
+    const line = exactLine(after).replace(/ (#\w+)$/, ', replaced $1')
     return [head, ...marked([line], '~', style.yellow)]
   }
   return differenceLines(head, compareContents(before, after), style, findings)

@@ -130,7 +130,7 @@ function undecided(conflicts: readonly Conflict[]): Error {
     `Add --use-file ${name} or --use-cluster ${name}${paths.length === 1 ? '' : ' for each, or for a whole prefix'}.`,
     mayAgree ? "To compare secrets, add --identity with the service's identity file." : [],
   ]
-  return failure('EDIT_CONFLICT', texts.join(' '), next.flat().join(' '), { paths })
+  return failure('EDIT_CONFLICT', texts.join('\n'), next.flat().join(' '), { paths })
 }
 
 /** The title is not escaped. */

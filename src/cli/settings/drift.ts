@@ -13,6 +13,7 @@ import {
   maskSealed,
   asSealed,
   compareFiles,
+  refuseUnreadable,
   saveComparison,
   type FileComparison,
   planLayouts,
@@ -43,6 +44,7 @@ export function define(command: Command, open: OpenSession): void {
       const client = await session.client({ proven: options.proven === true })
       const copy = await openCopy(session, place, options)
       const comparison = await compareFiles(client, copy, read)
+      await refuseUnreadable(client, comparison)
       const { settings, entries, revision, divergences, same, otherSecrets, base } = comparison
       const certain = divergences.filter(({ isUncertain }) => !isUncertain)
       const values = maskSealed(
@@ -102,7 +104,10 @@ export function define(command: Command, open: OpenSession): void {
         return
       }
       output.note(diffLines(shown, output.remarkStyle), originLines(certain))
-      const count = `${differences.length} of ${counted(differences.length + agreeing, 'path')}`
+      const count =
+        values.length === 0
+          ? 'their order or spelling'
+          : `${values.length} of ${counted(values.length + agreeing, 'path')}`
       throw new CountersignError('DRIFTED', `${where} differ in ${count}.`, { details: result })
     })
 }

@@ -138,9 +138,9 @@ export function planLines(
         `${nameOf(each)} is also open and sets other values at the same paths. Withdraw the one you do not want.`,
     ),
     staying.length > 0 && [
-      "The cluster's values stay, and the files lack them:",
+      "The cluster's values stay:",
       ...writerLines(staying),
-      '  `countersign pull` brings them into the files. To propose the value of a file instead, add --use-file NAME.',
+      '  `countersign pull` brings them into the files (secrets need --identity). To propose the value of a file instead, add --use-file NAME.',
     ],
     kept.length > 0 &&
       `not deleted, because they may be in files that were left out: ${namesOf(kept)}`,

@@ -12,6 +12,7 @@ import {
   previewMessage,
   refuseUntimely,
   tierIn,
+  type ChangeRequest,
 } from '../../client/changes/index.js'
 import { ratingAuthor } from '../changes/rating-author.js'
 import { joinStages, type PromptedChange } from '../present/review.js'
@@ -26,11 +27,13 @@ import {
   pullRequestTool,
   withoutMaskFindings,
   type ImportOrigin,
+  type EarlierChange,
   type ImportPlan,
   type RolledBack,
 } from '../../client/import/index.js'
 import { momentText } from '../../formats/index.js'
 import { rolledBackText } from './import-retry.js'
+import { definedFields } from '../../base/defined-fields.js'
 
 export interface PreparedChange extends PromptedChange {
   readonly message: Composed<ProposeBody>
@@ -57,7 +60,7 @@ interface PrepareOptions {
   readonly model?: string
   readonly requestedBy?: readonly string[]
   readonly origin: ImportOrigin
-  readonly plan: Pick<ImportPlan, 'entries' | 'readership' | 'open' | 'overwrites'>
+  readonly plan: Pick<ImportPlan, 'entries' | 'readership' | 'open' | 'overwrites' | 'overtaken'>
   readonly rolledBack: readonly RolledBack[]
   /** True if older changes will be withdrawn first. A preview may then exceed the quota. */
   readonly freesQuota: boolean
@@ -137,6 +140,10 @@ export async function prepareChanges(
       title: `${title}${place}`,
       asserts: [],
       dependsOn: [],
+      ...termsOf(
+        plan.overtaken.find((earlier) => ops.some(({ path }) => earlier.written.has(path))) ??
+          plan.overtaken[0],
+      ),
       requestedBy,
       isOneOfSeveral: batches.length > 1,
       notSecret: notSecret.map((path) => ({ path })),
@@ -171,7 +178,18 @@ export async function prepareChanges(
     const needs = rules.map(({ rule }) => needText(rule, tierIn(risk))).join('; ')
     const { remarkStyle } = output
     const context = { body: message.body, timeText, momentText }
-    const terms = fieldTerms(['ticket', 'requestedBy', 'stages'], context)
+    const terms = fieldTerms(
+      [
+        'ticket',
+        'requestedBy',
+        'stages',
+        'schedule',
+        'dependsOn',
+        'rollback',
+        ...(single ? [] : (['activate'] as const)),
+      ],
+      context,
+    )
     prepared.push({
       message,
       written,
@@ -189,6 +207,18 @@ export async function prepareChanges(
     })
   }
   return prepared
+}
+
+/** What the author has added with `revise` holds for the change that takes its place too. */
+function termsOf(earlier: EarlierChange | undefined): Partial<ChangeRequest> {
+  if (earlier === undefined) return {}
+  const request = requestOf(earlier.opened, true)
+  return {
+    ...definedFields(request, ['notBefore', 'activate', 'open', 'use', 'dependsOn', 'asserts']),
+    // A plan with values of its own was made for the earlier paths.
+    ...(request.rollback?.ops === undefined && definedFields(request, ['rollback'])),
+    ...(earlier.change.revision > 1 && definedFields(request, ['stages', 'isPlanCopied'])),
+  }
 }
 
 function refusedForLayout({ code, message, details }: Refusal): CountersignError {

@@ -6,6 +6,7 @@ import { groupedBy } from '../../base/grouped-by.js'
 import { replaceFile } from '../../base/replace-file.js'
 import {
   compareFiles,
+  refuseUnreadable,
   layOutPull,
   planPull,
   saveComparison,
@@ -53,6 +54,7 @@ async function pull(session: Session, place: string, options: Options): Promise<
   const client = await session.client()
   const copy = await openCopy(session, place, options)
   const comparison = await compareFiles(client, copy, read)
+  await refuseUnreadable(client, comparison)
   const { settings, entries, base } = comparison
   const choosing = choosingOf(session, below, options)
   const plan = await planPull(

@@ -15,6 +15,8 @@ import type { Json } from '../../signing/index.js'
 import { findMovedSecrets, readProposedSecrets } from './former-secrets.js'
 import { reshapedPaths } from './plan-layouts.js'
 import { readPrinted } from './printed.js'
+import { ignoring } from '../../base/failures.js'
+import { readReadership } from '../restrictions.js'
 
 export interface WorkingCopy {
   readonly clusterId: string
@@ -123,6 +125,18 @@ export async function compareFiles(
     otherSecrets,
     remarks,
     base,
+  }
+}
+
+/** A list leaves out what the user may not read, so that looks deleted. Reading such a path gives the refusal. */
+export async function refuseUnreadable(
+  client: CountersignClient,
+  { divergences }: FileComparison,
+): Promise<void> {
+  const readership = await readReadership(client)
+  const missing = divergences.flatMap(({ item }) => (item.before === undefined ? item.path : []))
+  for (const path of new Map(missing.map((one) => [readership.of(one).key, one])).values()) {
+    if (readership.of(path).lists.length > 0) await client.get(path).catch(ignoring('UNKNOWN_PATH'))
   }
 }
 

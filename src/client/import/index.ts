@@ -40,6 +40,7 @@ export { opOf, splitByReaders, splitImport } from './split-import.js'
 export type { Choosing, Conflict, Side } from './choose-sides.js'
 export {
   compareFiles,
+  refuseUnreadable,
   saveComparison,
   type FileComparison,
   type WorkingCopy,

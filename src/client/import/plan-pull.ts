@@ -1,5 +1,4 @@
 /** Works out which of the cluster's changes go into which file. The author's own edits stay. */
-import { ignoring } from '../../base/failures.js'
 import { listOfPart } from '../../formats/index.js'
 import type { Json } from '../../signing/index.js'
 import type { CountersignClient } from '../index.js'
@@ -45,11 +44,6 @@ export async function planPull(
   const all = [...comparison.divergences, ...(await addedSecrets(comparison, copy))]
   const placed = all.filter(({ item }) => fileOf(item.path) !== undefined)
   const traced = await traceWrites(client, copy, placed)
-  for (const { item, changedIn, writes } of traced) {
-    // A path that the user may not read looks deleted. Reading it gives the refusal.
-    if (changedIn === 'cluster' && writes.length === 0)
-      await client.get(item.path).catch(ignoring('UNKNOWN_PATH'))
-  }
   const choices = await chooseSides(comparison, traced, choosing, (one) => {
     const side = usualSide(one)
     // The file may have the only copy of a secret that its author can read.

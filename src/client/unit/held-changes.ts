@@ -25,7 +25,11 @@ export function newlyHeld(before: HeldBack, now: HeldBack): readonly Countersign
         ? ` No earlier value of ${path} can be verified, so it is not set.`
         : ''
       const message = `The service has refused the values of index ${revision}: ${fault.message} It runs without change ${id}, and still gets other changes.${unset}`
-      const next = `Correct the value, or roll that change back. See: countersign show ${id}`
+      const restart =
+        fault.code === 'CANNOT_OPEN'
+          ? 'If the service has got a new identity, restart it. Otherwise correct'
+          : 'Correct'
+      const next = `${restart} the value, or roll that change back. See: countersign show ${id}`
       const details = { why: fault.message, cause: fault.code, changeId, next }
       return new CountersignError('VALUES_REFUSED', message, { details, cause: fault })
     })

@@ -7,6 +7,7 @@ import type { Activation, EntryContent } from '../../state-machine/events.js'
 import { contentAfter, type Parts } from '../../state-machine/state/config-tree.js'
 import { writeRowId, type ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
+import { isLayoutPath } from '../../approval/layout-path.js'
 
 export interface FirstWrites {
   readonly writes: readonly FirstWrite[]
@@ -34,9 +35,10 @@ const valueBytesMax = 64 * 1024
 
 export function firstWrites({ state, reader }: ReadContext, change: ChangeRow): FirstWrites {
   const count = change.paths.length
-  const written = state.activationOf(change)?.written.slice(0, writesMax)
+  const written = state.activationOf(change)?.written
   // The rows that it wrote are cheaper than its body, which may hold thousands of values.
-  if (written !== undefined) return { writes: written.map((one) => readWrite(state, one)), count }
+  if (written !== undefined)
+    return { writes: firstOf(written).map((one) => readWrite(state, one)), count }
   const { ops, base } = reader.body(change)
   let parts: Parts | undefined
   const writeOf = (op: Op): FirstWrite => {
@@ -47,7 +49,18 @@ export function firstWrites({ state, reader }: ReadContext, change: ChangeRow): 
     const after = contentAfter(op, 'detached' in op ? (parts ??= reader.parts(change)) : new Map())
     return { path, ...definedFields({ before: contentAt(state, path, replaced), after }) }
   }
-  return { writes: ops.slice(0, writesMax).map(writeOf), count }
+  return { writes: firstOf(ops).map(writeOf), count }
+}
+
+/** A layout says less than the settings that it came with. */
+function firstOf<Write extends { readonly path: Path }>(
+  writes: readonly Write[],
+): readonly Write[] {
+  const settings: Write[] = []
+  for (const write of writes) {
+    if (!isLayoutPath(write.path) && settings.push(write) === writesMax) break
+  }
+  return settings.length > 0 ? settings : writes.slice(0, writesMax)
 }
 
 function readWrite(state: State, written: Activation['written'][number]): FirstWrite {

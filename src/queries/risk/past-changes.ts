@@ -195,14 +195,18 @@ function* outcomeOf(state: State, past: CachedActivation): Steps<Outcome> {
   return state.logTime >= past.at + quietMs ? 'quiet' : 'open'
 }
 
+/** Two sealed values are known to be the same only if their ciphertexts are. */
+const comparable = (content: Parameters<typeof valueIn>[0]): Json | undefined =>
+  content?.kind === 'sealed' ? content.ciphertext : valueIn(content)
+
 /** A change counts as undone if the next write of each of its paths came soon and restored the previous value. */
 function* findUndone(state: State, past: CachedActivation): Steps<CachedActivation['isUndone']> {
   for (const { path, modRevision, previousModRevision } of writtenBy(state, past)) {
     const next = state.writeIndex.revisionAfter(path, modRevision)
     const row = next === undefined ? undefined : state.writes.get(writeRowId(path, next))
     if (row === undefined) return path
-    const before = writtenAt(state, path, previousModRevision)
-    if (row.at >= past.at + quietMs || !isSame(valueIn(row.content), before)) return false
+    const before = comparable(state.writes.get(writeRowId(path, previousModRevision))?.content)
+    if (row.at >= past.at + quietMs || !isSame(comparable(row.content), before)) return false
     yield weightOf(before)
   }
   return true

@@ -86,7 +86,7 @@ await t.test('it says what has to be sealed again for a new recipient', async (t
 
   const typed = ['--seal', '/prod/shop/token', '--for', 'shop']
   const again = await carry(typed, { answers: ['correct horse'] })
-  t.match(again.stderr, /sealed for shop\), sealed again/)
+  t.match(again.stderr, /sealed for shop\), replaced/)
   t.same(again.asked, ['Secret for /prod/shop/token: '])
   t.match(await list(), [{ state: 'current' }])
   const old = await cs(['agent', 'shop.yaml', '--once'])

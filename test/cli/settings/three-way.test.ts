@@ -3,6 +3,7 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
 import { Shop, succeeded, type Copy } from './two-copies.js'
+import { CountersignError } from '../../../src/base/errors.js'
 
 const shop = await Shop.open(t.testdir({}))
 
@@ -165,4 +166,47 @@ await t.test('printing the values in another format settles no conflict', async 
   await shop.cli('get /prod/m/ --format json', { environment: { HOME: alice.home } })
   await alice.write('a: 3\n')
   t.equal((await alice.run('import --yes --json')).json.error.code, 'EDIT_CONFLICT')
+})
+
+await t.test('what was added with revise outlives further imports', async (t) => {
+  const alice = await imported('/prod/n/', 'a: 1\n')
+  await alice.write('a: 2\n')
+  succeeded(
+    await shop.cli(
+      `revise ${await alice.propose()} --rollback none --not-before +2h --as alice --yes`,
+    ),
+  )
+  await alice.write('a: 3\n')
+  await alice.propose()
+  await alice.write('a: 4\n')
+  t.match((await alice.run('import --dry-run')).stdout, /not before .*\n +rollback /)
+  t.equal(await shop.stateOf(await shop.approve(await alice.propose())), 'APPROVED')
+})
+
+await t.test('lists of changes name an added setting, and not its layout', async (t) => {
+  const alice = await imported('/prod/o/', 'b: 1\na: 1\n')
+  await alice.write('b: 1\nnew: 2\na: 1\n')
+  await alice.propose()
+  const { value } = await shop.client.listChanges({ prefix: '/prod/o/', withDifference: true })
+  t.match(value[0]?.difference, /^\+ new 2/)
+})
+
+await t.test('a path that the user may not read is not taken for deleted', async (t) => {
+  const readers = JSON.stringify({
+    paths: ['/prod/p/**'],
+    people: ['alice', 'bob', 'carol'],
+    groups: [],
+  })
+  await shop.change(`--set /sys/readers/p=${readers}`)
+  const alice = await imported('/prod/p/', 'a: 1\n')
+  const client: typeof shop.client = {
+    ...shop.client,
+    list: (prefix, how) => shop.client.list(prefix.replace('/prod/p/', '/prod/empty/'), how),
+    get: (at, how) =>
+      at === '/prod/p/a'
+        ? Promise.reject(new CountersignError('TOKEN_NEEDED', at))
+        : shop.client.get(at, how),
+  }
+  for (const command of ['drift', 'pull']) t.equal((await alice.run(command, { client })).exit, 5)
+  t.equal(await alice.read(), 'a: 1\n')
 })
