@@ -31,6 +31,7 @@ export { makeLayout, needsOrder, type Placed } from './settings/make-layout.js'
 export { treeAsParsed } from './settings/flat-names.js'
 export { closedJson, closedText, readBack } from './settings/read-back.js'
 export {
+  fieldPathOf,
   gapsIn,
   hasPlaceholder,
   isPlaceholder,

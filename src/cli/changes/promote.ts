@@ -13,8 +13,9 @@ import {
   type ChangeRequest,
   type Promotable,
 } from '../../client/changes/index.js'
-import { readLevel, type OpenedRevision, type ProposedOp } from '../../client/index.js'
+import { readCurrent, readLevel, type OpenedRevision, type ProposedOp } from '../../client/index.js'
 import { isSameWritten } from '../../client/review/index.js'
+import { gapsIn } from '../../formats/index.js'
 import { table } from '../columns.js'
 import { namesOf } from '../present/diff.js'
 import type { Session } from '../session.js'
@@ -70,6 +71,7 @@ export async function withPromoted(
     changes.length > 0,
     changeLimits(await readLevel(await session.client())).opsMax,
   )
+  await checkParts(session, taken, own)
   const hasToStand = wanted.some(({ requiredMs }) => requiredMs > 0)
   if (!output.json && (hasToStand || output.detail === 'whole'))
     output.note(await sourceLines(session, taken, wanted))
@@ -138,6 +140,25 @@ function checkTaken(taken: readonly Candidate[], isByChange: boolean, opsMax: nu
   throw badInput(
     `${taken.length} values differ, and a change holds at most ${opsMax}.`,
     'Promote narrower prefixes, one change for each. `countersign diff PREFIX` lists the values.',
+  )
+}
+
+/** Secrets are not copied, so the target must have those of each item already. */
+async function checkParts(
+  session: Session,
+  taken: readonly Candidate[],
+  own: ReadonlySet<string>,
+): Promise<void> {
+  const needed = taken
+    .flatMap(({ path, after }) => (!after || after.kind === 'sealed' ? [] : gapsIn(path, after.value)))
+    .flatMap(({ path }) => (own.has(path) ? [] : path))
+  if (needed.length === 0) return
+  const { entries } = await readCurrent(await session.client(), needed)
+  const missing = needed.filter((path) => entries.get(path) === undefined)
+  if (missing.length === 0) return
+  throw badInput(
+    `An item that was added, moved or changed needs the secret ${namesOf(missing)}, and secrets are not copied.`,
+    'Make the edit in the file of that environment, and import it. Or add --seal PATH=FILE for each secret, with --for SERVICE.',
   )
 }
 

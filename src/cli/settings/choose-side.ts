@@ -3,6 +3,7 @@ import type { Command } from 'commander'
 import { cancelled, failure, usage } from '../../base/failures.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import {
+  findCompared,
   maskSealed,
   maskSecrets,
   type Choosing,
@@ -31,10 +32,6 @@ export function addSideOptions(command: Command): Command {
     .option('--use-cluster <name>', "the cluster's value counts for it; repeatable", gather)
 }
 
-/** The ways in which a user may write a setting: `SALT`, `auth.key` or a whole path. */
-const pathsOfName = (name: string, below: string): readonly string[] =>
-  name.startsWith('/') ? [name] : [below + name, below + name.replaceAll('.', '/')]
-
 export function choosingOf(
   session: Session,
   below: string,
@@ -43,16 +40,14 @@ export function choosingOf(
   const named = [
     ...useFile.map((name) => ({ name, side: 'file' as const })),
     ...useCluster.map((name) => ({ name, side: 'cluster' as const })),
-  ].map((one) => ({ ...one, places: pathsOfName(one.name, below).map(asFolder) }))
+  ]
   /** An import plans again after a race, and must not repeat its questions. */
   const answers = new Map<string, Side>()
   return {
-    sidesAmong(paths) {
+    sidesAmong(compared) {
       const sides = new Map<string, Side>()
-      for (const { name, side, places } of named) {
-        const place = places.find((one) => paths.some((path) => asFolder(path).startsWith(one)))
-        if (place === undefined)
-          throw usage(`${name} names no setting.`, 'Write it like PORT, db.pool or a whole path.')
+      for (const { name, side } of named) {
+        const place = asFolder(findCompared(name, below, compared))
         if ((sides.get(place) ?? side) !== side)
           throw usage(`--use-file and --use-cluster both name ${name}.`, 'Leave out one of them.')
         sides.set(place, side)

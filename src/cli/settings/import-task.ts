@@ -1,5 +1,5 @@
 /** Reads what an import is to do from its options, the files and the job that runs it. */
-import { hasFeature, limits, listOfPart } from '../../approval/index.js'
+import { limits, listOfPart } from '../../approval/index.js'
 import {
   earlierChanges,
   findCarriedMarks,
@@ -58,10 +58,6 @@ export async function readTask(
   const marked = await findNamed(client, options.notSecret ?? [], placing.below, settings)
   const secret = await findNamed(client, options.secret ?? [], placing.below, settings)
   const foundedAt = (await session.clusterIfThere())?.genesis.featureLevel ?? 0
-  if (!hasFeature(foundedAt, 'sealedParts') && [...secret].some(listOfPart))
-    output.warn(
-      'readers and edges of version 0.3 or older cannot put a secret back into its list. Update them first.',
-    )
   const notSecret = [
     // The nodes know false alarms by whole values.
     ...new Set(Array.from(marked, (path) => listOfPart(path) ?? path)),

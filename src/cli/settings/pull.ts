@@ -62,7 +62,7 @@ async function pull(session: Session, place: string, options: Options): Promise<
     { copy, choosing, leftOut, levels: placing.levels },
     comparison,
   )
-  const sideOfAll = choosing.sidesAmong([...settings, ...entries].map((one) => one.path))(below)
+  const sideOfAll = choosing.sidesAmong({ settings, entries })(below)
   if (sideOfAll === 'cluster') base.settleForm(settings)
   const trees = await layOutPull(
     client,

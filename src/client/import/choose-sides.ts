@@ -2,6 +2,7 @@
 import { groupedBy } from '../../base/grouped-by.js'
 import type { Traced } from './trace-writes.js'
 import type { FileComparison } from './compare-files.js'
+import type { Compared } from './named-settings.js'
 
 export type Side = 'file' | 'cluster'
 
@@ -9,8 +10,8 @@ export type Side = 'file' | 'cluster'
 export type Conflict = readonly [Traced, ...Traced[]]
 
 export interface Choosing {
-  /** Gives the side that the author has named for a path. Throws if a name fits none of `paths`. */
-  readonly sidesAmong: (paths: readonly string[]) => (path: string) => Side | undefined
+  /** Gives the side that the author has named for a path. Throws if a name fits no setting. */
+  readonly sidesAmong: (compared: Compared) => (path: string) => Side | undefined
   /** Returns a side for each conflict, or throws. It does not show the file's values at `secrets`. */
   readonly ask: (
     conflicts: readonly Conflict[],
@@ -31,7 +32,7 @@ export async function chooseSides(
   { sidesAmong, ask }: Choosing,
   usualSide: (divergence: Traced) => Side | undefined,
 ): Promise<readonly Choice[]> {
-  const named = sidesAmong([...settings, ...entries].map(({ path }) => path))
+  const named = sidesAmong({ settings, entries })
   const choices: Choice[] = []
   const conflicts: Conflict[] = []
   for (const group of tiedGroups(divergences)) {

@@ -1,9 +1,11 @@
 /** Finds the new settings that are secrets although no scanner knows them, because they have been sealed before. */
 import { openStates } from '../../approval/index.js'
 import { ignoreFailure } from '../../base/failures.js'
+import { groupedBy } from '../../base/grouped-by.js'
 import { listOfPart } from '../../formats/index.js'
 import type { DiffView, EntryView } from '../../queries/index.js'
 import { openRevision, type CountersignClient } from '../index.js'
+import type { Divergence } from './compare-files.js'
 import type { KnownSecrets } from './known-secrets.js'
 import { plainOf, type Setting } from './read-settings.js'
 
@@ -59,4 +61,28 @@ export async function findMovedSecrets(
     }
   }
   return moved
+}
+
+/**
+ * The secrets of an item that is moved or edited are sealed again from the file, which may have outdated ones. Returns
+ * the parts that would give way to new parts although the file is not known to have had their secrets.
+ */
+export async function findUnseenParts(
+  divergences: readonly Divergence[],
+  secrets: KnownSecrets,
+): Promise<ReadonlySet<string>> {
+  const unseen = new Set<string>()
+  for (const [list, parts] of groupedBy(divergences, ({ item }) => listOfPart(item.path))) {
+    const added = parts.filter(({ item }) => item.before === undefined)
+    if (list === undefined || added.length === 0) continue
+    for (const { item, changedIn } of parts) {
+      const { path, before, after } = item
+      if (before?.kind !== 'sealed' || after !== undefined || changedIn === 'cluster') continue
+      let isSeen = changedIn === 'file' && (await secrets.remembers(before))
+      for (const other of added)
+        isSeen ||= (await secrets.holds(path, before, plainOf(other.item.after) ?? null)) === true
+      if (!isSeen) unseen.add(path)
+    }
+  }
+  return unseen
 }

@@ -34,7 +34,7 @@ export {
   secretLines,
   withoutMaskFindings,
 } from './secrets.js'
-export { findNamed } from './named-settings.js'
+export { findCompared, findNamed } from './named-settings.js'
 export { shapeSettings } from './shape-settings.js'
 export { opOf, splitByReaders, splitImport } from './split-import.js'
 export type { Choosing, Conflict, Side } from './choose-sides.js'

@@ -59,6 +59,11 @@ export class KnownSecrets {
     await this.#state.write(['sealed', ciphertext], fingerprint)
   }
 
+  /** Says whether a file of this user has had the secret. */
+  async remembers({ ciphertext }: SealedContent): Promise<boolean> {
+    return (await this.#state.read(['sealed', ciphertext])) !== undefined
+  }
+
   async #readTagKey(): Promise<Uint8Array | undefined> {
     return (this.#tagKey ??= this.#keys.tagKey?.())
   }

@@ -1,5 +1,6 @@
 /** Works out what an import proposes and withdraws. */
-import { isLayoutPath, type Readership } from '../../approval/index.js'
+import { hasFeature, isLayoutPath, type Readership } from '../../approval/index.js'
+import { hasPlaceholder } from '../../formats/index.js'
 import type { DiffView, EntryView } from '../../queries/index.js'
 import type { Author } from '../changes/index.js'
 import { readLevel, type CountersignClient } from '../index.js'
@@ -12,9 +13,10 @@ import {
   type WorkingCopy,
 } from './compare-files.js'
 import { earlierChanges, sortOutEarlier, type EarlierPlan } from './earlier-imports.js'
+import { withDigests } from './named-settings.js'
 import { proposeLayouts } from './propose-layouts.js'
 import { mayHold } from './read-folder.js'
-import type { Setting } from './read-settings.js'
+import { plainOf, type Setting } from './read-settings.js'
 import { carrySecrets, sealSecrets, type Sealing } from './seal-secrets.js'
 import { selectEdits, type Selecting, type Selection } from './select-edits.js'
 import { WaitingSecrets } from './waiting-secrets.js'
@@ -35,6 +37,8 @@ export interface ImportPlan extends EarlierPlan, Omit<Selection, 'edits'> {
   readonly open: ReadonlySet<string>
   /** Paths in the files whose sealed value stays. */
   readonly sealed: readonly string[]
+  /** What approvers must know too. It goes into the signed reason. */
+  readonly caveats: readonly string[]
   /** One for each string that looks like a number or a boolean. */
   readonly stringRemarks: readonly string[]
 }
@@ -49,11 +53,12 @@ export async function planImport(
   const waiting = new WaitingSecrets(client, open, request.copy.secrets)
   const comparison = await compareFiles(client, request.copy, request.settings, {
     ...request,
-    waiting,
+    waiting: waiting.paths,
   })
   const { settings: allSettings, entries, base } = comparison
-  const { edits, ...selection } = await selectEdits(client, request, comparison)
-  const sealing = await sealSecrets(request, { edits, comparison, waiting })
+  const named = { ...request, secret: withDigests(request.secret ?? [], allSettings) }
+  const { edits, ...selection } = await selectEdits(client, named, comparison)
+  const sealing = await sealSecrets(named, { edits, comparison, waiting })
   const staying = new Set(selection.staying.map(({ item }) => item.path))
   const settings = allSettings.filter(({ path }) => !staying.has(path))
 
@@ -83,7 +88,10 @@ export async function planImport(
     ...staying,
     ...wanted.flatMap(({ path, after }) => (after?.kind === 'sealed' ? path : [])),
   ]
+  const mayHaveOldReaders = !hasFeature(request.foundedAt, 'sealedParts')
+  const caveats = mayHaveOldReaders && wanted.some(getsParts) ? [oldReadersText] : []
   return {
+    caveats,
     ...selection,
     ...sortOutEarlier(request.isOfPullRequest ? [] : open, wanted, unchanged, isUnread),
     comparison,
@@ -97,6 +105,7 @@ export async function planImport(
         ({ path }) =>
           `${path} is in no file now, and its secret stays proposed. To drop it, withdraw its change.`,
       ),
+      ...caveats.map((text) => `warning: ${text}`),
       ...sealing.remarks,
       ...layouts.remarks,
       ...selection.remarks,
@@ -125,5 +134,11 @@ export async function saveImport(
   }
   await saveComparison(copy, comparison)
 }
+
+const oldReadersText =
+  'This import seals the secrets of a list one by one. Readers and edges of version 0.3 or older cannot deliver such a list, so update them first.'
+
+const getsParts = ({ before, after }: DiffView): boolean =>
+  hasPlaceholder(plainOf(after) ?? null) && !hasPlaceholder(plainOf(before) ?? null)
 
 const byPath = (a: DiffView, b: DiffView): number => (a.path < b.path ? -1 : 1)

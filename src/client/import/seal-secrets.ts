@@ -6,7 +6,7 @@ import type { SealTarget } from '../index.js'
 import { plainOf, type Setting } from './read-settings.js'
 import { pathsWithSecrets, secretBytesMax } from './secrets.js'
 import { writeSealedFor } from '../../approval/index.js'
-import { hasPlaceholder, listOfPart } from '../../formats/index.js'
+import { fieldPathOf, hasPlaceholder, listOfPart } from '../../formats/index.js'
 import type { FileComparison, WorkingCopy } from './compare-files.js'
 import { secretText, type KnownSecrets } from './known-secrets.js'
 import type { WaitingSecrets } from './waiting-secrets.js'
@@ -52,7 +52,7 @@ export async function sealSecrets(
   const sealedIn = new Map(
     comparison.entries
       .filter(({ content }) => content.kind === 'sealed')
-      .map(({ path }) => [listOfPart(path) ?? path, path]),
+      .flatMap(({ path }) => [[listOfPart(path) ?? path, path], [fieldPathOf(path), path]] as const),
   )
   const mustBeSealed = ({ path, before, after }: DiffView): boolean =>
     secret.has(path) ||
@@ -70,7 +70,7 @@ export async function sealSecrets(
     if (after?.kind !== 'value' || !isSecret(item)) return undefined
     const isChosen = secret.has(path) && !keepsApproved
     // A service that can open a list needs its new secrets too.
-    const model = before?.kind === 'sealed' ? path : sealedIn.get(listOfPart(path) ?? path)
+    const model = before?.kind === 'sealed' ? path : (sealedIn.get(fieldPathOf(path)) ?? sealedIn.get(listOfPart(path) ?? path))
     const current = model !== undefined && !isChosen ? await sealing.sealedFor(model) : []
     const targets = current.length > 0 ? current : await sealing.sealFor()
     // The same ciphertext shows that an open change still matches the files, so that it keeps its approvals.
@@ -124,8 +124,16 @@ export async function sealSecrets(
   const remarks = [
     ...hidden.flatMap((item) => hiddenFaultLines(item, copy.below)),
     ...hidden.flatMap(wholeSealLines),
+    ...differences.flatMap(splitLines),
   ]
   return { differences, again: differences.length - edits.length - resealed.length, remarks }
+}
+
+function splitLines({ path, before, after }: DiffView): readonly string[] {
+  if (before?.kind !== 'sealed' || !hasPlaceholder(plainOf(after) ?? null)) return []
+  return [
+    `warning: ${path} is sealed whole now. Its other fields become readable for ever, even if the change is rejected. Name each of its secrets with --secret.`,
+  ]
 }
 
 /** Returns the waiting secrets whose lines have left the files. They stay proposed, as they would stay once active. */

@@ -5,6 +5,7 @@ import type { CountersignClient } from '../index.js'
 import { isOfSource, type ImportOrigin } from './change-ids.js'
 import { chooseSides, type Choosing, type Side } from './choose-sides.js'
 import type { FileComparison, WorkingCopy } from './compare-files.js'
+import { findUnseenParts } from './former-secrets.js'
 import { findOverwrites, type Overwrite } from './overwrites.js'
 import { reshapedPaths, writesLayouts, type OrderChoice } from './plan-layouts.js'
 import { mayHold, type LeftOut } from './read-folder.js'
@@ -77,8 +78,13 @@ export async function selectEdits(
       .filter(({ item, changedIn }) => changedIn === 'unknown' && item.before?.kind !== 'sealed')
       .map(({ writes }) => writes[0]?.changeId),
   )
+  const unseen = await findUnseenParts(
+    traced.filter(({ item, writes }) => item.before === undefined || !isOwn(writes[0])),
+    copy.secrets,
+  )
   const choices = await chooseSides(comparison, traced, choosing, (one) => {
     const { path } = one.item
+    if (unseen.has(path)) return undefined
     // No question is needed: without --retry, such a value is refused.
     if (retried.has(path) || (harmful.has(path) && one.changedIn === 'unknown')) return 'file'
     const side = correctsRollback(one, isOwn) ? 'file' : usualSide(one, request, isOwn)

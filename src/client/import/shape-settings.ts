@@ -6,6 +6,7 @@ import { isObject } from '../../base/unknown-json.js'
 import {
   closedJson,
   closedText,
+  fieldPathOf,
   isRawMap,
   joinParts,
   layoutPathsOver,
@@ -35,8 +36,13 @@ export function shapeSettings(
   options: Shaping = {},
 ): readonly Setting[] {
   const active = new Map(entries.map(({ path, content }) => [path, content]))
+  const splitting = {
+    ...options,
+    waiting: new Set(Array.from(options.waiting ?? [], fieldPathOf)),
+    remembered: new Set(Array.from(options.remembered ?? [], fieldPathOf)),
+  }
   return shapeFiles(settings, entries, options).flatMap((setting) =>
-    splitSecrets(setting, active.get(setting.path), options),
+    splitSecrets(setting, active.get(setting.path), splitting),
   )
 }
 

@@ -19,14 +19,14 @@ import type { EntryContent } from '../../state-machine/index.js'
 import { plainOf, type Setting } from './read-settings.js'
 import { pathsWithSecrets } from './secrets.js'
 
-/** The sets have paths of settings and of parts. */
+/** The sets have paths of settings and of fields. */
 export interface Splitting {
   readonly secret?: ReadonlySet<string>
   readonly notSecret?: ReadonlySet<string>
   /** Values in which only the nodes' scanner found a secret. It does not say where, so they stay whole. */
   readonly alsoSecret?: ReadonlySet<string>
   /** What the author's open changes seal. Another run gives the same shape, so that they keep their approvals. */
-  readonly waiting?: Pick<ReadonlySet<string>, 'has'>
+  readonly waiting?: ReadonlySet<string>
   /** What was a secret in this file before. */
   readonly remembered?: ReadonlySet<string>
   /** Leaves plain what was approved as plain and is unchanged. */
@@ -42,7 +42,7 @@ type Place = readonly (string | number)[]
 
 /** A scalar or a placeholder inside a value. */
 export interface Field {
-  /** The path that it has as a part. */
+  /** The path that it has as a part, without the digest of its item. */
   readonly path: string
   readonly place: Place
   /** The names that lead to it, for the scanner. */
@@ -186,7 +186,7 @@ function takeOut(setting: Setting, secrets: readonly Field[]): readonly [Setting
     parts.push({ ...setting, path, written: value, value: valueAt(path, value), partOf: list })
     return new Map([[partsName, path.slice(start)]])
   }
-  // An item whose own name is a secret goes by its index, so the paths are known only once the secrets are out.
+  // No name or digest in a path may come from a secret, so the paths are known only once the secrets are out.
   for (const { place, path } of gapsIn(
     list,
     valueAt(list, withPlaceholders(setting.written, [], [])),

@@ -34,6 +34,10 @@ export class WaitingSecrets {
     this.#byPath = groupedBy(all, ({ path }) => path)
   }
 
+  get paths(): ReadonlySet<string> {
+    return new Set(this.#byPath.keys())
+  }
+
   has(path: string): boolean {
     return this.#byPath.has(path)
   }

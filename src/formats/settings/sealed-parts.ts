@@ -12,8 +12,9 @@ import {
   segmentsOfName,
 } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
+import { groupedBy } from '../../base/grouped-by.js'
 import { isObject } from '../../base/unknown-json.js'
-import { canonicalText, type Json } from '../../signing/index.js'
+import { canonicalText, sha256Hex, type Json } from '../../signing/index.js'
 import { Undeliverable } from './undeliverable.js'
 import type { Place } from './write/places.js'
 
@@ -41,11 +42,48 @@ export function stepsOfItems(items: readonly Json[]): readonly string[] {
   return names.map((name, at) => (isUnique.get(name) === true ? name : undefined) ?? String(at))
 }
 
+/**
+ * An index alone would give a secret to whichever item comes to stand there. So it is followed by a digest of the item
+ * without its secrets, or of the whole list if that does not tell the item from the others.
+ */
+function boundSteps(items: readonly Json[]): readonly string[] {
+  const steps = stepsOfItems(items)
+  const texts = items.map((item, at) =>
+    steps[at] === String(at) && hasPlaceholder(item) ? plainText(item) : undefined,
+  )
+  const alike = groupedBy(texts, (text) => text)
+  let ofList: string | undefined
+  return steps.map((step, at) => {
+    const text = texts[at]
+    if (text === undefined) return step
+    const isDistinct = alike.get(text)?.length === 1 && !isPlaceholder(items[at] ?? null)
+    return `${step}~~${isDistinct ? digestOf(text) : (ofList ??= digestOf(plainText(items)))}`
+  })
+}
+
+/** It leaves out types, because an unquoted word of a file takes its type from the active value. */
+function plainText(value: Json): string {
+  if (typeof value !== 'object' || value === null)
+    return JSON.stringify(String(value).replace(/^(true|false)$/i, (word) => word.toLowerCase()))
+  if (isPlaceholder(value)) return '?'
+  if (Array.isArray(value)) return `[${(value as readonly Json[]).map(plainText).join()}]`
+  const members = Object.entries(value).map(([name, item]) => JSON.stringify(name) + plainText(item))
+  return `{${members.sort().join()}}`
+}
+
+const digestOf = (text: string): string => sha256Hex(new TextEncoder().encode(text)).slice(0, 8)
+
+/** The path of a part without its digest. A field has this path before it is known which of its neighbours are secrets. */
+export function fieldPathOf(path: string): string {
+  const list = listOfPart(path) ?? path
+  return list + path.slice(list.length).replace(/(\/\d+)~~[\da-f]{8}(?=\/|$)/, '$1')
+}
+
 export interface Gap {
   /** The path of the part. It follows from the place alone, so no placeholder can fetch the secret of another field. */
   readonly path: string
   readonly place: Place
-  /** False if the placeholder names another place: its item was moved or renamed without its secret. */
+  /** False if the placeholder names another place: its item was moved or changed without its secret. */
   readonly isInPlace: boolean
 }
 
@@ -60,7 +98,9 @@ export function fillGaps(list: string, whole: Json, fill: (gap: Gap) => Json | u
     }
     if (Array.isArray(value)) {
       const items = value as readonly Json[]
-      return stepsOfItems(items).map((step, at) =>
+      // One digest covers all that is inside its item.
+      const isBound = steps.some((step) => /^\d+~~[\da-f]{8}$/.test(step))
+      return (isBound ? stepsOfItems : boundSteps)(items).map((step, at) =>
         visit(items[at] ?? null, [...steps, step], [...place, at]),
       )
     }
@@ -97,7 +137,7 @@ export function requireParts(
     if (isInPlace && isSet(path)) return path
     const why = isInPlace
       ? `${list} needs the secret ${path}, which is not set.`
-      : `In ${list}, an item was moved or renamed without its secret.`
+      : `In ${list}, an item was moved or changed without its secret.`
     const error = badInput(why, 'Import the file that has this value with its secrets.')
     throw new Undeliverable(error, { paths: [list, path] })
   })

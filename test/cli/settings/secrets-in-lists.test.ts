@@ -124,8 +124,8 @@ await t.test('no reader delivers a placeholder, a ciphertext or another secret',
 await t.test('a false alarm in one field leaves the other secrets sealed', async (t) => {
   await writeFile(inFolder('b.yaml'), `l: [{token: word-piece, password: ${secret}}]`)
   await activate('import b.yaml --below /prod/b/ --seal-secrets shop --not-secret l[0].token')
-  t.same((await stored('/prod/b/')).get('/prod/b/l'), [
-    { token: 'word-piece', password: { '~sealed': '0/password' } },
+  t.match((await stored('/prod/b/')).get('/prod/b/l'), [
+    { token: 'word-piece', password: { '~sealed': /^0~~\w{8}\/password$/ } },
   ])
 })
 

@@ -28,9 +28,9 @@ export class Shop {
     this.identityFile = path.join(folder, 'shop.identity')
   }
 
-  static async open(folder: string): Promise<Shop> {
+  static async open(folder: string, options: readonly string[] = []): Promise<Shop> {
     await mkdir(folder, { recursive: true })
-    await run(['init', '--example', '--dir', 'c'], { workingDirectory: folder })
+    await run(['init', '--example', '--dir', 'c', ...options], { workingDirectory: folder })
     const shop = new Shop(folder, await loneMachine(path.join(folder, 'c')))
     await shop.replaceIdentity()
     return shop

@@ -12,6 +12,7 @@ import { shapeSettings, type Shaping } from '../../../src/client/import/shape-se
 import { opOf, splitImport } from '../../../src/client/import/split-import.js'
 import { generateIdentity, sealJson } from '../../../src/client/index.js'
 import {
+  fieldPathOf,
   jsonOf,
   makeLayout,
   treeAsParsed,
@@ -190,7 +191,7 @@ const gap = (part: string): Json => ({ '~sealed': part })
 const partsOf = (text: string, list: Json = null, options: Shaping = {}): string[] =>
   Object.keys(shaped(`l: ${text}`, 'yaml', { '/s/l': list }, { maySplit: () => true, ...options }))
     .slice(1)
-    .map((path) => path.replace('/s/l/~sealed/', ''))
+    .map((path) => fieldPathOf(path).replace('/s/l/~sealed/', ''))
 
 await t.test('a part is named after its item, and never after a secret', async (t) => {
   t.same(partsOf('[{name: DB_PASSWORD, value: Zk3-uW8p}, {name: MODE, value: fast}]'), [
@@ -202,6 +203,13 @@ await t.test('a part is named after its item, and never after a secret', async (
     '1/token',
   ])
   t.same(partsOf('[{id: "db://u:Zk3-uW8p@h", token: Zk3-uW8q}]'), ['0/id', '0/token'])
+})
+
+await t.test('the digest of an item does not depend on its secrets', async (t) => {
+  const pathsOf = (host: string, token: string): string[] =>
+    Object.keys(shaped(`l: [{host: ${host}, token: ${token}}]`, 'yaml', {}, { maySplit: () => true }))
+  t.same(pathsOf('a', 'Zk3-uW8p'), pathsOf('a', 'Zk3-uW8q'))
+  t.notSame(pathsOf('a', 'Zk3-uW8p'), pathsOf('b', 'Zk3-uW8p'))
 })
 
 await t.test('a secret that no scanner knows stays sealed when its item moves', async (t) => {

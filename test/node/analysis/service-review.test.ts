@@ -317,13 +317,14 @@ await t.test(
 )
 
 await t.test('a list that would lack one of its secrets is named', async (t) => {
-  const path = '/prod/shop/peers/~sealed/0/pin'
+  const path = '/prod/shop/peers/~sealed/a/pin'
   const part: Op = { action: 'put', path, sealed: await sealValue(path, 'x', [shop]) }
-  const list = (port: number) => put({ peers: [{ port, pin: { '~sealed': '0/pin' } }] })
+  const list = (port: number) => put({ peers: [{ name: 'a', port, pin: { '~sealed': 'a/pin' } }] })
   for (const mode of [exec, library, files('/prod/shop/peers', 'json')]) {
     const { said, carry } = cluster(mode)
     const both = { ops: [...list(1).ops, part] }
     t.match(await said(list(1)), `needs the secret ${path}`)
+    t.match(await said({ ops: [part] }), `No item of /prod/shop/peers uses ${path}`)
     t.equal(await said(both), '')
     carry(both)
     t.equal(await said(list(2)), '')

@@ -1,18 +1,45 @@
-/** Finds the lists and mappings that a change would leave without one of their secrets. No reader can take those. */
+/** Finds the lists and mappings that a change would leave without one of their secrets, and secrets that none would use. */
 import { isSystemPath, listOfPart, type Path } from '../../../approval/index.js'
+import { groupedBy } from '../../../base/grouped-by.js'
 import { paced } from '../../../base/pacing.js'
 import type { Steps } from '../../../base/steps.js'
 import { textOf } from '../../../base/unknown-json.js'
 import { Undeliverable } from '../../../formats/settings/deliver.js'
-import { hasPlaceholder, requireParts } from '../../../formats/settings/without-parsers.js'
+import { gapsIn, hasPlaceholder, requireParts } from '../../../formats/settings/without-parsers.js'
 import type { ChangeScene, Writes } from '../../../queries/index.js'
 import type { EntryContent } from '../../../state-machine/index.js'
 import type { Fault } from './faults.js'
 import { flatWeightOf } from './stored-values.js'
 
-export function* findMissingParts(scene: ChangeScene): Steps<readonly Fault[]> {
-  const faults = yield* findIn(scene, scene.writes, false)
+export function* checkParts(scene: ChangeScene): Steps<readonly Fault[]> {
+  const faults = [...(yield* findIn(scene, scene.writes, false)), ...(yield* findUnused(scene))]
   return faults.length > 0 ? faults : yield* findIn(scene, scene.planned, true)
+}
+
+function* findUnused(scene: ChangeScene): Steps<readonly Fault[]> {
+  const { writes } = scene
+  const faults: Fault[] = []
+  let filters: ReturnType<ChangeScene['filters']> | undefined
+  for (const [list, parts] of groupedBy([...writes.keys()], listOfPart)) {
+    if (list === undefined) continue
+    const { shown } = (filters ??= yield* paced(() => scene.filters()))
+    if (!shown.sees(list)) continue
+    const content = writes.has(list) ? writes.get(list) : scene.contentAt(list)
+    const value = content === undefined || content.kind === 'sealed' ? null : content.value
+    yield flatWeightOf(value, 0)
+    const used = new Set(gapsIn(list, value).map(({ path }) => path))
+    const path = parts.find((part) => writes.get(part) !== undefined && !used.has(part))
+    if (path === undefined) continue
+    faults.push({
+      who: 'A service',
+      certainty: 'likely',
+      isUnused: true,
+      path,
+      why: `No item of ${list} uses ${path}.`,
+      advice: 'Its item may have been moved, changed or deleted. Run `countersign pull` on the file, put the secret there, and import it.',
+    })
+  }
+  return faults
 }
 
 function* findIn(scene: ChangeScene, writes: Writes, isInPlan: boolean): Steps<readonly Fault[]> {

@@ -20,7 +20,7 @@ import type { Turns } from '../../../base/turns.js'
 import { firstFew } from '../../../base/wording.js'
 import type { ChangeScene, ReaderRights, ReadFilter, Writes } from '../../../queries/index.js'
 import type { EntryContent } from '../../../state-machine/index.js'
-import { findMissingParts } from './check-parts.js'
+import { checkParts } from './check-parts.js'
 import { findLockOut, findStrandedSecrets, findUnverifiable, lostAccess } from './check-rights.js'
 import { checkSecret, checkUnplacedSecret, type Sealed } from './check-secrets.js'
 import { restrictedCause, whoIs, type Cause, type Fault } from './faults.js'
@@ -69,7 +69,7 @@ export async function checkServices(options: CheckOptions): Promise<Checked> {
   const isOfDocuments = scene.after !== scene.before
   const faults: Fault[] = []
   if (isTrusted && scene.hasRestrictions) pushAll(faults, await turns.run(findUnverifiable(scene)))
-  if (isTrusted) pushAll(faults, await turns.run(findMissingParts(scene)))
+  if (isTrusted) pushAll(faults, await turns.run(checkParts(scene)))
   const lists = new Set<string | undefined>()
   const folders = new Set<string>()
   await turns.run(

@@ -17,6 +17,8 @@ export interface Fault extends Cause {
   /** `likely`: the service loses something that it may need. `if-environment`: nobody knows how it reads. */
   readonly certainty: 'certain' | 'likely' | 'if-environment'
   readonly isInPlan?: boolean
+  /** The service starts, but without what the change writes. */
+  readonly isUnused?: true
 }
 
 export const restrictedCause: Cause = {
@@ -55,7 +57,7 @@ export function findingsOf(faults: readonly Fault[]): readonly Finding[] {
     .slice(0, findingsMax)
 }
 
-function findingOf({ certainty, isInPlan, path, why, advice }: Fault, who: string): Finding {
+function findingOf({ certainty, isInPlan, isUnused, path, why, advice }: Fault, who: string): Finding {
   const what = isInPlan === true ? "this change's rollback plan" : 'this'
   const head =
     certainty === 'if-environment'
@@ -65,7 +67,7 @@ function findingOf({ certainty, isInPlan, path, why, advice }: Fault, who: strin
     ruleId: 'service.cannot-start',
     severity: certainty === 'if-environment' ? 'low' : 'high',
     ...(path !== undefined && { path }),
-    message: fitted(`${head}: ${why}`),
+    message: fitted(isUnused ? `${who} would not get this secret: ${why}` : `${head}: ${why}`),
     advice: fitted(advice, adviceLengthMax),
   }
 }

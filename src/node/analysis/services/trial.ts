@@ -9,7 +9,7 @@ import {
 import type { Steps } from '../../../base/steps.js'
 import { textOf } from '../../../base/unknown-json.js'
 import { findUndeliverable } from '../../../formats/settings/deliver.js'
-import { fillGaps, settingsFormats } from '../../../formats/settings/without-parsers.js'
+import { fillGaps, gapsIn, settingsFormats } from '../../../formats/settings/without-parsers.js'
 import type { ReadFilter } from '../../../queries/index.js'
 import type { Json } from '../../../signing/index.js'
 import type { EntryContent } from '../../../state-machine/index.js'
@@ -157,12 +157,11 @@ function findFault(
 /** A trial may lack some parts. Those that are really missing are found in check-parts.ts. */
 const withStandIns = (values: Values): Values =>
   new Map(
-    Array.from(values, ([list, value]) => [
-      list,
-      fillGaps(list, value, ({ path, isInPlace }) =>
-        isInPlace && values.has(path) ? undefined : 'x',
-      ),
-    ]),
+    Array.from(values, ([list, value]) => {
+      const isWhole = gapsIn(list, value).every((gap) => gap.isInPlace && values.has(gap.path))
+      // One filled gap would change the digest in the paths of the others.
+      return [list, isWhole ? value : fillGaps(list, value, ({ path }) => values.get(path) ?? 'x')]
+    }),
   )
 
 /** A node has no template, only what each of its tags demands (daemons/file-agent/template.ts). */

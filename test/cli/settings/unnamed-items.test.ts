@@ -1,0 +1,132 @@
+/** An item without an id or a name never gets the secret of another. */
+import t from 'tap'
+import { Shop, succeeded, type Copy } from './two-copies.js'
+
+const folder = t.testdir()
+const shop = await Shop.open(folder)
+const [one, two, newer] = ['Zk3-uW8p-r41Ta', 'Zk3-uW8p-r41Tb', 'Zk3-uW8p-r41Tc'] as const
+const a = { host: 'a', password: one }
+const b = { host: 'b', password: two }
+const identity = `--identity ${shop.identityFile}`
+const fileOf = (...users: unknown[]): string => `${JSON.stringify({ users })}\n`
+
+async function delivered(below: string): Promise<unknown> {
+  return JSON.parse(succeeded(await shop.cli(`sealed open ${below}users ${identity}`)).stdout)
+}
+
+async function activate(copy: Copy, users: readonly unknown[], options = ''): Promise<string> {
+  await copy.write(fileOf(...users))
+  return shop.approve(await copy.propose(options))
+}
+
+async function copiesOf(below: string): Promise<readonly [Copy, Copy]> {
+  const alice = await shop.copy('alice', below, 'app.json')
+  const bob = await shop.copy('bob', below, 'app.json')
+  await activate(alice, [a, b])
+  await bob.write(fileOf(a, b))
+  succeeded(await bob.run(`pull ${identity}`))
+  return [alice, bob]
+}
+
+await t.test('the deletion of an item is not promoted without the secrets', async (t) => {
+  const lists = {
+    distinct: [a, b],
+    equal: [a, { ...b, host: 'a' }],
+    bare: [`db://u:${one}@h`, `db://u:${two}@h`],
+  }
+  for (const [name, users] of Object.entries(lists)) {
+    const staging = await shop.copy('alice', `/staging/${name}/`, 'app.json')
+    const prod = await shop.copy('alice', `/prod/${name}/`, 'app.json')
+    const stage = async (items: readonly unknown[]): Promise<string> => {
+      await staging.write(fileOf(...items))
+      const id = await staging.propose()
+      succeeded(await shop.cli(`approve ${id} --as bob --yes`))
+      return id
+    }
+    await stage(users)
+    await activate(prod, users)
+    const promoted = await shop.cli(`propose --promote ${await stage(users.slice(1))} --as alice --yes`)
+    t.match(promoted.stderr, 'secrets are not copied', name)
+    await activate(prod, users.slice(1))
+    t.same(await delivered(`/prod/${name}/`), users.slice(1))
+  }
+})
+
+await t.test('a waiting secret does not reach the item that takes its place', async (t) => {
+  for (const [name, users] of Object.entries({ deleted: [b], swapped: [b, a] })) {
+    const [alice, bob] = await copiesOf(`/prod/${name}/`)
+    await alice.write(fileOf({ ...a, password: newer }, b))
+    const waiting = await alice.propose()
+    await activate(bob, users)
+    t.equal(await shop.stateOf(waiting), 'STALE')
+    const again = await shop.cli(`propose --like ${waiting} --as alice --yes`)
+    await shop.approve(/^change ([\da-f]{32})/m.exec(again.stdout)?.[1] ?? '')
+    t.same(await delivered(`/prod/${name}/`), users)
+  }
+})
+
+await t.test('rollbacks keep each secret with its item', async (t) => {
+  const [alice] = await copiesOf('/prod/back/')
+  const rotated = { ...a, password: newer }
+  const rotation = await activate(alice, [rotated, b])
+  const swap = await activate(alice, [b, rotated])
+  t.notOk(await shop.rollBack(rotation))
+  t.ok(await shop.rollBack(swap))
+  t.same(await delivered('/prod/back/'), [rotated, b])
+})
+
+await t.test('an edited item keeps secrets that no scanner knows, and can be pulled', async (t) => {
+  const [alice, bob] = await copiesOf('/prod/edit/')
+  await alice.write(fileOf({ ...a, door: 'sesame' }, b))
+  await alice.propose('--secret users.0.door')
+  await activate(alice, [{ ...a, host: 'c', door: 'sesame' }, b])
+  succeeded(await bob.run(`pull ${identity}`))
+  const users = [{ ...a, host: 'd', door: 'sesame' }, b]
+  await activate(bob, users)
+  t.notMatch(JSON.stringify((await shop.client.list('/prod/edit/')).value), 'sesame')
+  t.same(await delivered('/prod/edit/'), users)
+  succeeded(await alice.run(`pull ${identity}`))
+  t.same(JSON.parse(await alice.read()), { users })
+})
+
+await t.test("the edit of an item does not undo a colleague's secret unasked", async (t) => {
+  const [alice, bob] = await copiesOf('/prod/ask/')
+  await activate(alice, [{ ...a, password: newer }, b])
+  const fresh = await shop.copy('bob', '/prod/ask/', 'app.json', { machine: 'fresh' })
+  const decided = await shop.copy('bob', '/prod/ask/', 'app.json', { machine: 'decided' })
+  await decided.write(fileOf(a, b))
+  t.equal(await decided.propose('--use-cluster users[0].password --use-cluster users_1_password'), '')
+  const users = [{ ...a, host: 'c' }, b]
+  for (const copy of [bob, fresh, decided]) {
+    await copy.write(fileOf(...users))
+    t.match((await copy.run('import --yes --json')).stdout, 'EDIT_CONFLICT')
+  }
+  await activate(bob, users, '--use-file users.0.password')
+  t.same(await delivered('/prod/ask/'), users)
+})
+
+await t.test('a number that takes its type from the active list keeps its item whole', async (t) => {
+  const copy = await shop.copy('alice', '/prod/typed/', 'app.toml')
+  for (const fields of ['port = "1", on = "x"', 'port = 1_000, on = true', 'port = 1.50', 'port = 0x10']) {
+    await copy.write(`users = [{ ${fields}, password = "${one}" }]\n`)
+    await shop.approve(await copy.propose())
+    t.match(await delivered('/prod/typed/'), [{ password: one }], fields)
+  }
+})
+
+await t.test('splitting a sealed list warns of what it publishes', async (t) => {
+  const alice = await shop.copy('alice', '/prod/split/', 'app.json')
+  await activate(alice, [a], '--secret users')
+  const { stderr } = await alice.run('import --dry-run --secret users.0.password')
+  t.match(stderr, 'Its other fields become readable for ever')
+  t.notMatch(stderr, 'version 0.3')
+})
+
+await t.test('approvers of a raised cluster are told about older readers', async (t) => {
+  const raised = await Shop.open(`${folder}/raised`, ['--feature-level', '15'])
+  await raised.change('--set /sys/cluster/featureLevel=16')
+  const alice = await raised.copy('alice', '/prod/shop/', 'app.json')
+  await alice.write(fileOf(a))
+  const id = await alice.propose('--secret users.0.password')
+  t.match((await raised.cli(`show ${id}`)).stdout, 'version 0.3 or older cannot deliver')
+})
