@@ -150,7 +150,9 @@ async function checkParts(
   own: ReadonlySet<string>,
 ): Promise<void> {
   const needed = taken
-    .flatMap(({ path, after }) => (!after || after.kind === 'sealed' ? [] : gapsIn(path, after.value)))
+    .flatMap(({ path, after }) =>
+      !after || after.kind === 'sealed' ? [] : gapsIn(path, after.value),
+    )
     .flatMap(({ path }) => (own.has(path) ? [] : path))
   if (needed.length === 0) return
   const { entries } = await readCurrent(await session.client(), needed)

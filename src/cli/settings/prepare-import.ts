@@ -93,7 +93,9 @@ export async function prepareImport(
     : batches
   const prepared = await prepareChanges(session, base, sent, {
     ...options,
-    ...(plan.caveats.length > 0 && { reason: [options.reason ?? [], plan.caveats].flat().join('\n') }),
+    ...(plan.caveats.length > 0 && {
+      reason: [options.reason ?? [], plan.caveats].flat().join('\n'),
+    }),
     most,
     rolledBack,
     origin,

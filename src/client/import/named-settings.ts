@@ -30,17 +30,16 @@ export async function findNamed(
 }
 
 /** Replaces the path of each field that is a part of `shaped` with that of the part. */
-export function withDigests(paths: Iterable<string>, shaped: readonly Setting[]): ReadonlySet<string> {
+export function withDigests(
+  paths: Iterable<string>,
+  shaped: readonly Setting[],
+): ReadonlySet<string> {
   const parts = new Map(shaped.map(({ path }) => [fieldPathOf(path), path]))
   return new Set(Array.from(paths, (path) => parts.get(path) ?? path))
 }
 
 /** Returns the prefix, value or part that a name means. A field that is no part stands for its whole value. */
-export function findCompared(
-  name: string,
-  below: string,
-  { settings, entries }: Compared,
-): string {
+export function findCompared(name: string, below: string, { settings, entries }: Compared): string {
   const paths = [...settings, ...entries].map(({ path }) => path)
   const place = pathsOfName(name, below).find((one) =>
     paths.some((path) => `${path}/`.startsWith(one.replace(/\/?$/, '/'))),
@@ -61,7 +60,10 @@ interface Spelling {
   readonly path: string
 }
 
-function spellingsOf({ path: list, value }: Setting, pathOf: (field: Field) => string): readonly Spelling[] {
+function spellingsOf(
+  { path: list, value }: Setting,
+  pathOf: (field: Field) => string,
+): readonly Spelling[] {
   const ofFields = fieldsOf(list, value).flatMap((field) => {
     const byName = field.path.replace(`/${partsName}/`, '/')
     const byIndex = [list, ...field.place].join('/')

@@ -52,7 +52,13 @@ export async function sealSecrets(
   const sealedIn = new Map(
     comparison.entries
       .filter(({ content }) => content.kind === 'sealed')
-      .flatMap(({ path }) => [[listOfPart(path) ?? path, path], [fieldPathOf(path), path]] as const),
+      .flatMap(
+        ({ path }) =>
+          [
+            [listOfPart(path) ?? path, path],
+            [fieldPathOf(path), path],
+          ] as const,
+      ),
   )
   const mustBeSealed = ({ path, before, after }: DiffView): boolean =>
     secret.has(path) ||
@@ -70,7 +76,10 @@ export async function sealSecrets(
     if (after?.kind !== 'value' || !isSecret(item)) return undefined
     const isChosen = secret.has(path) && !keepsApproved
     // A service that can open a list needs its new secrets too.
-    const model = before?.kind === 'sealed' ? path : (sealedIn.get(fieldPathOf(path)) ?? sealedIn.get(listOfPart(path) ?? path))
+    const model =
+      before?.kind === 'sealed'
+        ? path
+        : (sealedIn.get(fieldPathOf(path)) ?? sealedIn.get(listOfPart(path) ?? path))
     const current = model !== undefined && !isChosen ? await sealing.sealedFor(model) : []
     const targets = current.length > 0 ? current : await sealing.sealFor()
     // The same ciphertext shows that an open change still matches the files, so that it keeps its approvals.

@@ -67,7 +67,9 @@ function plainText(value: Json): string {
     return JSON.stringify(String(value).replace(/^(true|false)$/i, (word) => word.toLowerCase()))
   if (isPlaceholder(value)) return '?'
   if (Array.isArray(value)) return `[${(value as readonly Json[]).map(plainText).join()}]`
-  const members = Object.entries(value).map(([name, item]) => JSON.stringify(name) + plainText(item))
+  const members = Object.entries(value).map(
+    ([name, item]) => JSON.stringify(name) + plainText(item),
+  )
   return `{${members.sort().join()}}`
 }
 

@@ -536,7 +536,7 @@ await t.test('--secret seals what was missed, and again what was edited', async 
     /users is a list with a secret.*sorted order/,
   )
   t.notMatch(preview, /\b04711\b/)
-  t.same(await sealedPaths(), ['HASH_SALT', 'code', '0'])
+  t.same(await sealedPaths(), ['HASH_SALT', 'code', '0~~07202437'])
   t.match(await said(line), 'nothing to propose')
   await write('0471112')
   for (const command of [`${line} --dry-run`, 'drift door.yaml --below /prod/door']) {

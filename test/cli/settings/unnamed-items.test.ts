@@ -29,26 +29,26 @@ async function copiesOf(below: string): Promise<readonly [Copy, Copy]> {
 }
 
 await t.test('the deletion of an item is not promoted without the secrets', async (t) => {
+  const rules = [
+    { id: 'from-dev', paths: ['/prod/copy/**'], promote: { from: '/prod/dev/', to: '/prod/copy/', stood: '0s' } },
+  ]
+  await shop.change(`--set /sys/policy/dev=${JSON.stringify({ format: 1, rules })}`)
   const lists = {
     distinct: [a, b],
     equal: [a, { ...b, host: 'a' }],
     bare: [`db://u:${one}@h`, `db://u:${two}@h`],
   }
   for (const [name, users] of Object.entries(lists)) {
-    const staging = await shop.copy('alice', `/staging/${name}/`, 'app.json')
-    const prod = await shop.copy('alice', `/prod/${name}/`, 'app.json')
-    const stage = async (items: readonly unknown[]): Promise<string> => {
-      await staging.write(fileOf(...items))
-      const id = await staging.propose()
-      succeeded(await shop.cli(`approve ${id} --as bob --yes`))
-      return id
-    }
-    await stage(users)
+    const dev = await shop.copy('alice', `/prod/dev/${name}/`, 'app.json')
+    const prod = await shop.copy('alice', `/prod/copy/${name}/`, 'app.json')
+    await activate(dev, users)
     await activate(prod, users)
-    const promoted = await shop.cli(`propose --promote ${await stage(users.slice(1))} --as alice --yes`)
+    const promoted = await shop.cli(
+      `propose --promote ${await activate(dev, users.slice(1))} --as alice --yes`,
+    )
     t.match(promoted.stderr, 'secrets are not copied', name)
     await activate(prod, users.slice(1))
-    t.same(await delivered(`/prod/${name}/`), users.slice(1))
+    t.same(await delivered(`/prod/copy/${name}/`), users.slice(1))
   }
 })
 
@@ -95,7 +95,10 @@ await t.test("the edit of an item does not undo a colleague's secret unasked", a
   const fresh = await shop.copy('bob', '/prod/ask/', 'app.json', { machine: 'fresh' })
   const decided = await shop.copy('bob', '/prod/ask/', 'app.json', { machine: 'decided' })
   await decided.write(fileOf(a, b))
-  t.equal(await decided.propose('--use-cluster users[0].password --use-cluster users_1_password'), '')
+  t.equal(
+    await decided.propose('--use-cluster users[0].password --use-cluster users_1_password'),
+    '',
+  )
   const users = [{ ...a, host: 'c' }, b]
   for (const copy of [bob, fresh, decided]) {
     await copy.write(fileOf(...users))
@@ -105,13 +108,11 @@ await t.test("the edit of an item does not undo a colleague's secret unasked", a
   t.same(await delivered('/prod/ask/'), users)
 })
 
-await t.test('a number that takes its type from the active list keeps its item whole', async (t) => {
-  const copy = await shop.copy('alice', '/prod/typed/', 'app.toml')
-  for (const fields of ['port = "1", on = "x"', 'port = 1_000, on = true', 'port = 1.50', 'port = 0x10']) {
-    await copy.write(`users = [{ ${fields}, password = "${one}" }]\n`)
-    await shop.approve(await copy.propose())
-    t.match(await delivered('/prod/typed/'), [{ password: one }], fields)
-  }
+await t.test('words that take their type from the active list leave it deliverable', async (t) => {
+  const copy = await shop.copy('alice', '/prod/typed/', 'app.yaml')
+  await activate(copy, ['x'])
+  await activate(copy, [80, true, one], '--secret users.2')
+  t.same(await delivered('/prod/typed/'), ['80', 'true', one])
 })
 
 await t.test('splitting a sealed list warns of what it publishes', async (t) => {

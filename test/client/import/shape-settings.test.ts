@@ -207,7 +207,9 @@ await t.test('a part is named after its item, and never after a secret', async (
 
 await t.test('the digest of an item does not depend on its secrets', async (t) => {
   const pathsOf = (host: string, token: string): string[] =>
-    Object.keys(shaped(`l: [{host: ${host}, token: ${token}}]`, 'yaml', {}, { maySplit: () => true }))
+    Object.keys(
+      shaped(`l: [{host: ${host}, token: ${token}}]`, 'yaml', {}, { maySplit: () => true }),
+    )
   t.same(pathsOf('a', 'Zk3-uW8p'), pathsOf('a', 'Zk3-uW8q'))
   t.notSame(pathsOf('a', 'Zk3-uW8p'), pathsOf('b', 'Zk3-uW8p'))
 })

@@ -36,7 +36,8 @@ function* findUnused(scene: ChangeScene): Steps<readonly Fault[]> {
       isUnused: true,
       path,
       why: `No item of ${list} uses ${path}.`,
-      advice: 'Its item may have been moved, changed or deleted. Run `countersign pull` on the file, put the secret there, and import it.',
+      advice:
+        'Its item may have been moved, changed or deleted. Run `countersign pull` on the file, put the secret there, and import it.',
     })
   }
   return faults

@@ -57,7 +57,10 @@ export function findingsOf(faults: readonly Fault[]): readonly Finding[] {
     .slice(0, findingsMax)
 }
 
-function findingOf({ certainty, isInPlan, isUnused, path, why, advice }: Fault, who: string): Finding {
+function findingOf(
+  { certainty, isInPlan, isUnused, path, why, advice }: Fault,
+  who: string,
+): Finding {
   const what = isInPlan === true ? "this change's rollback plan" : 'this'
   const head =
     certainty === 'if-environment'
