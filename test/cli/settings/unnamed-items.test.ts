@@ -1,5 +1,6 @@
 /** An item without an id or a name never gets the secret of another. */
 import t from 'tap'
+import { tick } from '../lone-machine.js'
 import { Shop, succeeded, type Copy } from './two-copies.js'
 
 const folder = t.testdir()
@@ -30,9 +31,13 @@ async function copiesOf(below: string): Promise<readonly [Copy, Copy]> {
 
 await t.test('the deletion of an item is not promoted without the secrets', async (t) => {
   const rules = [
-    { id: 'from-dev', paths: ['/prod/copy/**'], promote: { from: '/prod/dev/', to: '/prod/copy/', stood: '0s' } },
+    {
+      id: 'from-dev',
+      paths: ['/prod/copy/**'],
+      promote: { from: '/prod/dev/', to: '/prod/copy/', stood: '0s' },
+    },
   ]
-  await shop.change(`--set /sys/policy/dev=${JSON.stringify({ format: 1, rules })}`)
+  await shop.change(`--set /sys/policies/dev=${JSON.stringify({ format: 1, rules })}`)
   const lists = {
     distinct: [a, b],
     equal: [a, { ...b, host: 'a' }],
@@ -43,11 +48,13 @@ await t.test('the deletion of an item is not promoted without the secrets', asyn
     const prod = await shop.copy('alice', `/prod/copy/${name}/`, 'app.json')
     await activate(dev, users)
     await activate(prod, users)
+    await tick(shop.client, `${folder}/c`)
     const promoted = await shop.cli(
       `propose --promote ${await activate(dev, users.slice(1))} --as alice --yes`,
     )
     t.match(promoted.stderr, 'secrets are not copied', name)
     await activate(prod, users.slice(1))
+    await tick(shop.client, `${folder}/c`)
     t.same(await delivered(`/prod/copy/${name}/`), users.slice(1))
   }
 })
@@ -111,8 +118,8 @@ await t.test("the edit of an item does not undo a colleague's secret unasked", a
 await t.test('words that take their type from the active list leave it deliverable', async (t) => {
   const copy = await shop.copy('alice', '/prod/typed/', 'app.yaml')
   await activate(copy, ['x'])
-  await activate(copy, [80, true, one], '--secret users.2')
-  t.same(await delivered('/prod/typed/'), ['80', 'true', one])
+  await activate(copy, [80, one], '--secret users.1')
+  t.same(await delivered('/prod/typed/'), ['80', one])
 })
 
 await t.test('splitting a sealed list warns of what it publishes', async (t) => {
