@@ -161,7 +161,8 @@ const innerDoors = [
   '^src/audit/receipt/in-browser\\.ts$',
 ]
 /** These nest and write paths but load no parser, so the library, the page and a node may import them too. */
-const settingsTree = '^src/formats/settings/(tree|deliver|undeliverable|without-parsers)\\.ts$'
+const settingsTree =
+  '^src/formats/settings/(tree|deliver|sealed-parts|undeliverable|without-parsers)\\.ts$'
 const doors = [
   settingsTree,
   '^src/[^/]+/index\\.ts$',

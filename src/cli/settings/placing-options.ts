@@ -61,7 +61,7 @@ export async function readPlace(
   session: Session,
   place: string,
   given: Placing,
-  note: Session['output']['note'] = session.output.note,
+  output: Pick<Session['output'], 'note'> = session.output,
 ): Promise<{ readonly settings: readonly Setting[]; readonly leftOut: readonly LeftOut[] }> {
   const placing = { ...given, isOlderCluster: (await foundingLevel(session)) < levelWithLayouts }
   const { environment, resolve } = session
@@ -69,10 +69,10 @@ export async function readPlace(
   const settings = await readSettings(place === '-' ? place : resolve(place), placing, leftOut, {
     ...(place === '-' && { stdin: environment.stdin }),
     warn: (line) => {
-      note(escapeLine(line))
+      output.note(escapeLine(line))
     },
   })
-  note(leftOutLines(leftOut))
+  output.note(leftOutLines(leftOut))
   return { settings, leftOut }
 }
 

@@ -75,7 +75,7 @@ async function pull(session: Session, place: string, options: Options): Promise<
   await saveComparison(copy, comparison)
 
   // The base follows what the files have now. They may have no setting left.
-  const again = await readPlace(session, place, placing, () => undefined).catch(
+  const again = await readPlace(session, place, placing, { note: () => undefined }).catch(
     ignoring('INPUT_INVALID'),
   )
   const after = await compareFiles(client, copy, again?.settings ?? [])

@@ -75,7 +75,7 @@ export class LocalState {
   }
 
   #fileOf(name: readonly string[]): string {
-    return `${name[0] ?? ''}-${this.fingerprint(...name)}`
+    return `${name[0] ?? ''}-${this.fingerprint(JSON.stringify(name))}`
   }
 }
 

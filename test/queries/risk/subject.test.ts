@@ -135,3 +135,18 @@ await t.test('what is remembered of other changes is what a new machine reads', 
   t.match(seen(), { history: [{ outcome: 'quiet' }, { outcome: 'rolled-back' }, {}] })
   t.end()
 })
+
+await t.test('a secret that is replaced twice was not rolled back', (t) => {
+  const harness = new StateMachineHarness()
+  for (const ciphertext of ['AAAA', 'BBBB', 'CCCC']) {
+    const sealed = { ciphertext, keyReference: 'kms/a' }
+    harness.carry({ by: 'alice', ops: [{ action: 'put', path: '/prod/a', sealed }] }, quorum)
+  }
+  const { changeId } = harness.propose({ by: 'bob', set: { '/prod/a': 1 } })
+  const history = atOnce(harness.machine.reads.subject(changeId))?.history ?? []
+  t.same(
+    history.map(({ outcome }) => outcome),
+    ['open', 'open', 'open'],
+  )
+  t.end()
+})
