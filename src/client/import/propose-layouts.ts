@@ -68,6 +68,7 @@ async function readPromoted(
     const listed = await client
       .list(from + below.slice(to.length), { reader: 'tree' })
       .catch(ignoring('NOT_A_READER'))
+      .catch(ignoring('TOKEN_NEEDED'))
     for (const { path, content } of listed?.value ?? [])
       values.set(to + path.slice(from.length), plainOf(content) ?? null)
   }

@@ -5,6 +5,7 @@ import { readPolicies } from '../proposals/policies.js'
 import { readReadership } from '../restrictions.js'
 import type { Setting } from './read-settings.js'
 import { shapeSettings, type Shaping, type Stored } from './shape-settings.js'
+import { fieldPathOf } from '../../formats/index.js'
 
 export interface ClusterShaping extends Omit<Shaping, 'maySplit'> {
   /** The feature level of the genesis. Readers that cannot join parts refuse a cluster that was founded with them. */
@@ -35,11 +36,14 @@ export async function shapeForCluster(
   const goesWith = (list: string, part: string): boolean =>
     readership.of(part).key === readership.of(list).key &&
     rules.every((rule) => !ruleMatches(rule, list) || ruleMatches(rule, part))
+  // Any proposer can learn whether a path exists, so a digest in it would confirm a guess at a restricted item.
+  const hidesItem = (part: string): boolean =>
+    fieldPathOf(part) === part || readership.of(part).lists.length === 0
   return shapeSettings(settings, entries, {
     ...options,
     maySplit: (list, parts, isAsked) =>
       hasFeature(isAsked ? level : options.foundedAt, 'sealedParts') &&
       (isAsked || services.length > 0) &&
-      parts.every((part) => goesWith(list, part)),
+      parts.every((part) => goesWith(list, part) && hidesItem(part)),
   })
 }

@@ -175,3 +175,13 @@ await t.test('an edited secret is sealed for all services that had the old one',
   await shop.approve(await alice.propose('--use-file password'))
   t.match((await shop.client.get('/prod/g/password')).value.content, { keyReference: /shop.*till/ })
 })
+
+await t.test('no path of a restricted list depends on the values in it', async (t) => {
+  const readers = { paths: ['/prod/r/**'], people: ['alice', 'bob', 'carol'], groups: [] }
+  const text = 'users:\n  - host: a\n    password: green-tea-1\n'
+  const early = await imported('/prod/r/early/', text)
+  await shop.change(`--set /sys/readers/r=${JSON.stringify(readers)}`)
+  await shop.approve(await early.propose('--secret users'))
+  await imported('/prod/r/late/', text)
+  t.same(Object.keys(await shop.values('/prod/r/')), ['early/users', 'late/users'])
+})

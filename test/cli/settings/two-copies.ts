@@ -38,8 +38,8 @@ export class Shop {
 
   async replaceIdentity(name = 'shop'): Promise<void> {
     const { secret, recipient } = await generateIdentity()
-    this.#identity = secret
-    await writeFile(this.identityFile, secret)
+    if (name === 'shop') this.#identity = secret
+    await writeFile(this.identityFile, this.#identity)
     await this.change(
       `--set /sys/services/${name}=${JSON.stringify({ name, reads: [], calls: [], recipient })}`,
     )
