@@ -5,7 +5,7 @@ import { groupedBy } from '../../base/grouped-by.js'
 import { listOfPart } from '../../formats/index.js'
 import type { DiffView, EntryView } from '../../queries/index.js'
 import { openRevision, type CountersignClient } from '../index.js'
-import type { Divergence } from './compare-files.js'
+import type { ChangedIn } from './file-base.js'
 import type { KnownSecrets } from './known-secrets.js'
 import { plainOf, type Setting } from './read-settings.js'
 
@@ -68,7 +68,7 @@ export async function findMovedSecrets(
  * the parts that would give way to new parts although the file is not known to have had their secrets.
  */
 export async function findUnseenParts(
-  divergences: readonly Divergence[],
+  divergences: readonly { readonly item: DiffView; readonly changedIn: ChangedIn }[],
   secrets: KnownSecrets,
 ): Promise<ReadonlySet<string>> {
   const unseen = new Set<string>()
