@@ -3,7 +3,7 @@ import { rulesOver, type Touch } from './effect.js'
 import type { Government } from './government.js'
 import type { Case } from './ledger.js'
 import { checkQuorum } from './quorum.js'
-import { isSystem, ms, type Objections } from './terms.js'
+import { isSame, isSystem, ms, type Objections } from './terms.js'
 
 interface Gain {
   readonly what: string
@@ -43,6 +43,11 @@ function* findRights({ ledger, government: before, written }: Case): Iterable<st
     const [, top, folder, name = ''] = path.split('/')
     if (top === 'deployments' && content !== null) yield `${path} is approved`
     if (top !== 'sys') continue
+    if (folder === 'standing' && content !== null) {
+      const [old, now] = [before.one(folder, name), after.one(folder, name)]
+      const isRenewal = old && old.until > ledger.now && isSame(old, { ...now, until: old.until })
+      if (!isRenewal) yield `${path} lets one person choose`
+    }
     const rightsUnder = (government: Government): readonly string[] | undefined => {
       if (folder === 'groups') return government.one(folder, name)?.members
       if (folder !== 'keys' && folder !== 'people') return []

@@ -105,7 +105,7 @@ export function* checkConditions(it: Case): Objections {
 }
 
 /** Histories take place in winter. */
-function isWindowOpen({ windows }: Rule, now: number): boolean {
+export function isWindowOpen({ windows }: Rule, now: number): boolean {
   return (
     windows?.some(({ days, from, to, zone }) => {
       const local = now + Number.parseInt(zone?.winter ?? '0') * ms('1h')
@@ -115,7 +115,7 @@ function isWindowOpen({ windows }: Rule, now: number): boolean {
   )
 }
 
-function hasTicket({ ticket }: Rule, { proposal }: Change): boolean {
+export function hasTicket({ ticket }: Rule, { proposal }: Change): boolean {
   if (ticket === undefined) return true
   return (typeof ticket === 'string' ? [''] : ticket).some((start) =>
     proposal.ticket?.startsWith(start),
@@ -123,7 +123,7 @@ function hasTicket({ ticket }: Rule, { proposal }: Change): boolean {
 }
 
 /** Of the latest results, none fails, and one passes on values that still hold. */
-function passesChecks({ government, change }: Case, { checks = [] }: Rule): boolean {
+export function passesChecks({ government, change }: Case, { checks = [] }: Rule): boolean {
   return checks.every(({ name, by }) => {
     const named = change.signatures.filter((one) => one.name === name)
     const results = by
@@ -136,7 +136,7 @@ function passesChecks({ government, change }: Case, { checks = [] }: Rule): bool
   })
 }
 
-function hasStages(rule: Rule, change: Change): boolean {
+export function hasStages(rule: Rule, change: Change): boolean {
   const plans = [rule.stages, ...tiersOf(change).map((tier) => rule.risk?.[tier]?.stages)]
   return plans
     .flatMap((plan): Stages => plan ?? [])

@@ -6,6 +6,9 @@ import { checkLapse, checkLeftovers, checkReversible, checkRevival } from './eme
 import { isRollingOut, isUnratified, replacedBy, type Case, type Ledger } from './ledger.js'
 import { approvals, checkAuthor, checkQuorum } from './quorum.js'
 import { checkRecipients } from './seals.js'
+import { grantStanding, use } from './standing.js'
+import { suspendAll, suspendOver } from './suspension.js'
+import { begin, end } from './temporary.js'
 import { isSame, matches, type Contents, type Deed, type Objections } from './terms.js'
 import * as undoing from './undoing.js'
 
@@ -13,6 +16,7 @@ export function* carryOut(it: Case, { what, stage = 0 }: Deed): Objections {
   const { ledger, government, change, written } = it
   const { plan } = change.proposal
   if (what === 'activate') yield* activate(it)
+  else if (what === 'end') yield* end(it)
   else if (what === 'widen') {
     yield* checkWidening(it, stage)
     yield* checkFreezes(it, 'ordinary')
@@ -32,6 +36,7 @@ export function* carryOut(it: Case, { what, stage = 0 }: Deed): Objections {
     )
     if (plan === undefined) yield* checkRevival(it)
     yield* undo(it, plan)
+    suspendOver(ledger, Object.keys(written))
   } else if (what === 'lapse') {
     yield* checkLapse(it)
     for (const objection of checkFreezes(it, 'rollback', ' by a lapse'))
@@ -54,11 +59,15 @@ export function* carryOut(it: Case, { what, stage = 0 }: Deed): Objections {
 
 function* activate(it: Case): Objections {
   const { ledger, government, change, written, touches } = it
-  const { kind, set, target } = change.proposal
+  const { kind, set, target, standing } = change.proposal
   if (!isSame(written, set)) yield ['write that nobody signed', JSON.stringify(written)]
-  yield* checkAuthor(government, change.proposal, touches)
-  yield* checkQuorum(it, 'approve')
-  yield* checkConditions(it)
+  if (standing === undefined) {
+    yield* checkAuthor(government, change.proposal, touches)
+    yield* checkQuorum(it, 'approve')
+    yield* checkConditions(it)
+  } else yield* use(it)
+  yield* grantStanding(it)
+  yield* begin(it)
   yield* checkAccess(it)
   yield* checkRecipients(
     government,
@@ -77,6 +86,7 @@ function* activate(it: Case): Objections {
     yield* checkRevival({ ...it, change: undone })
     yield* undoing.checkRestored({ ...it, change: undone })
     undone.isUndone = true
+    suspendOver(ledger, Object.keys(written))
   }
   for (const [path, content] of Object.entries(written)) {
     const restsOn = undone ? replacedBy(undone, path)?.restsOn : change
@@ -101,6 +111,7 @@ export function* restore(ledger: Ledger, all: Contents, signers: readonly string
   const active = signers.filter((id) => government.one('people', id)?.status === 'active')
   if (active.length < ledger.minimum.sys) yield ['restore overreaches', 'too few have signed it']
   ledger.wasRestored = true
+  suspendAll(ledger)
   const left = new Map(Object.entries(all))
   for (const change of [...ledger.changes.values()].filter(isRollingOut)) {
     const own = [...left].filter(([path]) => ledger.writes.get(path)?.restsOn === change)

@@ -1,8 +1,9 @@
 /** An emergency stays within its rules. Unless it is ratified, it ends at each of its paths, and does not come back. */
+import type { Government } from './government.js'
 import { hasStagesLeft, isRollingOut, isUnratified, replacedBy } from './ledger.js'
 import type { Case, Change, Ledger } from './ledger.js'
 import { approvals, ordinaryMinimum } from './quorum.js'
-import { isSame, matches, ms, type Objections } from './terms.js'
+import { isSame, matches, ms, type Content, type Objections } from './terms.js'
 
 /** No lapse undoes a one-way path, so the smaller quorum of an emergency is not enough for one. */
 export function* checkReversible(it: Case): Objections {
@@ -101,7 +102,12 @@ export function* checkLeftovers({ ledger, government, change }: Case): Objection
 
 function refusesOldValue({ government }: Ledger, change: Change, path: string): boolean {
   const old = replacedBy(change, path)?.content
-  if (government.isOneWay(path) || liesOverLapsed(change, path)) return true
+  return (
+    government.isOneWay(path) || liesOverLapsed(change, path) || failsSchema(government, path, old)
+  )
+}
+
+export function failsSchema(government: Government, path: string, old?: Content): boolean {
   if (!old || 'sealed' in old) return false
   const type = Array.isArray(old.value) ? 'array' : typeof old.value
   return government

@@ -1,6 +1,7 @@
 /** The documents under /sys/ at one moment: who is who, and which rules and freezes hold. */
 import type { ExceptionName, Excuses } from './exceptions.js'
-import { isSystem, matches, type Contents, type Lines, type Rule, type RuleKind } from './terms.js'
+import { isSystem, matches } from './terms.js'
+import type { Contents, Lines, Rule, RuleKind, Standing } from './terms.js'
 
 interface Documents {
   people: {
@@ -25,6 +26,7 @@ interface Documents {
   readers: { paths: string[]; people: string[]; groups: string[] }
   services: { name: string; reads: string[]; oneWay?: string[]; recipient?: string }
   schemas: { paths: string[]; schema: { type: string[] } }
+  standing: Standing
   nodes: { role: string }
   cluster: unknown
 }

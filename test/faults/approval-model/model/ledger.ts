@@ -3,7 +3,7 @@ import type { Touch } from './effect.js'
 import { Excuses } from './exceptions.js'
 import { Government } from './government.js'
 import { isSame, isSystem, ms } from './terms.js'
-import type { Content, Contents, Proposal, Rule, Sheet, Statement } from './terms.js'
+import type { Content, Contents, Proposal, Rule, Sheet, Standing, Statement } from './terms.js'
 
 export interface Signature extends Statement {
   readonly keyId: string
@@ -47,6 +47,24 @@ export interface Change {
   isUndone?: boolean
   /** The product has said that it could not undo this emergency, and asks people to act. */
   isOverdue?: boolean
+  /** The standing approval that it has put, or that it has used. */
+  grants?: Approval
+  uses?: Approval
+  isWayBack?: boolean
+  isBlamed?: boolean
+  /** For a temporary change: when its time is over, whether it is, and whether the product has acted on that. */
+  endsAt?: number
+  isOver?: boolean
+  hasEnded?: boolean
+}
+
+/** A standing approval that has taken effect. */
+export interface Approval {
+  readonly terms: Standing
+  /** Its change, with the signatures that counted at that moment. */
+  readonly signed: Change
+  readonly usedAt: number[]
+  suspended?: 'wholly' | 'except for the way back'
 }
 
 export type Foundation =
@@ -67,7 +85,7 @@ export interface Write {
   /** The change that first set this content. A rollback passes it on, so it adds no authority. */
   restsOn?: Change | undefined
   isRollback?: boolean
-  /** Its emergency has ended, and the reason why this value is left has been checked. */
+  /** Its emergency or temporary change has ended, and the reason why this value is left has been checked. */
   mayStay?: boolean
   readonly previous?: Write | undefined
 }
@@ -77,6 +95,7 @@ export interface ApprovalMinimum {
   readonly config: number
   readonly sys: number
   readonly lowRisk: readonly string[]
+  readonly lowRiskPipelines?: string
 }
 
 interface Constants {
@@ -94,13 +113,13 @@ export const isRollingOut = (change: Change | undefined): boolean =>
 export const isUnratified = (change: Change | undefined): boolean =>
   change?.proposal.kind === 'emergency' && change.isRatified !== true
 
-/** What undoing the change brings back. A value whose rollout never finished is not fit for all readers. */
+/** What undoing the change brings back. That is no value whose rollout never finished, or whose time is over. */
 export function replacedBy(change: Change, path: string): Write | undefined {
   const previous = change.writes.get(path)?.previous
   const source = previous?.restsOn
   const isUnfinished =
     source !== undefined && source.writes.get(path) === previous && hasStagesLeft(source)
-  return isUnfinished ? replacedBy(source, path) : previous
+  return isUnfinished || source?.isOver === true ? replacedBy(source, path) : previous
 }
 
 export class Ledger {

@@ -7,7 +7,9 @@
  * 3. no single person widens anybody's access (access.ts), and secrets are sealed for the right key (seals.ts);
  * 4. an emergency ends at every path unless it is ratified (emergencies.ts);
  * 5. a rollback does only what was approved, and spares the changes of others (undoing.ts);
- * 6. a caller without the right learns no restricted name or value (secrecy.ts).
+ * 6. a caller without the right learns no restricted name or value (secrecy.ts);
+ * 7. a use of a standing approval sets only what its quorum signed, and enables no other (standing.ts, suspension.ts);
+ * 8. no temporary value outlasts its end, and no end undoes a later write (temporary.ts).
  *
  * That approved values reach their readers has histories of its own (delivery.ts).
  *
@@ -23,7 +25,9 @@ import { checkSeals } from './seals.js'
 import { Secrecy } from './secrecy.js'
 import { checkSender } from './senders.js'
 import { Shown } from './shown.js'
-import { isLayout, isLayoutOver, isSame, isSetting } from './terms.js'
+import { suspendBy } from './suspension.js'
+import { checkEnds } from './temporary.js'
+import { isLayout, isLayoutOver, isSame, isSetting, ms } from './terms.js'
 import type { Contents, Deed, Difference, Entry, Objections, Proposal, Sheet } from './terms.js'
 import { checkOrder } from './undoing.js'
 
@@ -68,6 +72,7 @@ export class Model {
     }
     if (tickTo !== undefined) this.#startTimers(tickTo)
     this.object(checkEmergencies(ledger))
+    this.object(checkEnds(ledger))
   }
 
   /** Readers have what the checked deeds wrote and nothing else. A named unit moves only with a deed. */
@@ -95,6 +100,7 @@ export class Model {
       const sent = { ...message, keyId, sheet, at: now, stage: change.stage, under, version }
       this.object(checkSender(under, change, sent))
       change.signatures.push(sent)
+      this.object(suspendBy(this.ledger, change, sent))
     }
   }
 
@@ -138,6 +144,9 @@ export class Model {
     for (const change of this.ledger.changes.values()) {
       change.openSince ??= now
       if (change.activated && !isRollingOut(change)) change.bakingSince ??= now
+      if (!change.activated || change.proposal.lasts === undefined) continue
+      change.endsAt ??= now + ms(change.proposal.lasts)
+      if (now >= change.endsAt) change.isOver = true
     }
   }
 

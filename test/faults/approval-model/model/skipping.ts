@@ -1,20 +1,38 @@
 /** When a change may skip the stages or the promotion that its rules require. */
-import { hasStagesLeft, isUnratified, type Case, type Write } from './ledger.js'
+import { hasStagesLeft, isUnratified, type Case, type Change, type Write } from './ledger.js'
 import { isLayout, isSame, matches, ms, type Content } from './terms.js'
 
 export function skipsStages(it: Case): boolean {
-  return goesBack(it) || rewrites(it, Object.keys(it.written)) || areFirstValues(it)
+  return (
+    isExtension(it) || goesBack(it) || rewrites(it, Object.keys(it.written)) || areFirstValues(it)
+  )
 }
 
 /** A rewrite may also take names out of a layout. */
 export function skipsPromotion(it: Case): boolean {
   return (
+    isExtension(it) ||
     goesBack(it) ||
     rewrites(
       it,
       Object.keys(it.written).filter((path) => !isLayout(path)),
     )
   )
+}
+
+/** Returns the temporary change whose values this temporary change sets again. */
+export function extendedBy({ ledger, change, written }: Case): Change | undefined {
+  const [old, ...others] = new Set(
+    Object.keys(written).map((path) => ledger.writes.get(path)?.restsOn),
+  )
+  const areTemporary = [old, change].every((one) => one?.proposal.lasts !== undefined)
+  return areTemporary && others.length === 0 && isSame(old?.proposal.set, written) ? old : undefined
+}
+
+function isExtension(it: Case): boolean {
+  const old = extendedBy(it)
+  if (old === undefined || hasStagesLeft(old) || isUnratified(old)) return false
+  return it.government.excuses('an extension skips stages and promotion')
 }
 
 /** Reports whether the write gave this content to all readers, with the approvals that it needs to stay. */

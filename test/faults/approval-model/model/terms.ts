@@ -59,6 +59,28 @@ export interface Rule {
   ratify?: { need: Lines; within: string }
 }
 
+export type Allowed = { readonly path: string } & (
+  | { readonly values: readonly Json[] }
+  | { readonly min: number; readonly max: number; readonly type: 'integer' | 'number' | 'text' }
+)
+
+export interface Form {
+  readonly path: string
+  readonly prefix: string
+}
+
+/** The document of a standing approval. It has either choices or forms. */
+export interface Standing {
+  readonly people: readonly string[]
+  readonly groups: readonly string[]
+  readonly until: number
+  readonly perDay: number
+  readonly stages: 'required' | 'none'
+  readonly lasts?: string
+  readonly choices?: readonly (readonly Allowed[])[]
+  readonly forms?: readonly Form[]
+}
+
 export interface Proposal {
   readonly word: 'propose'
   readonly by: string
@@ -68,6 +90,10 @@ export interface Proposal {
   /** The values of its own rollback plan. */
   readonly plan?: Contents
   readonly rollback?: { readonly plan: string; readonly until?: string }
+  /** The name of the standing approval that it uses. */
+  readonly standing?: string
+  /** The time after which it ends by itself. */
+  readonly lasts?: string
   readonly target?: number
   readonly dependsOn?: number
   /** The paths that must stay as its author read them. */
@@ -142,6 +168,7 @@ export interface Deed {
     | 'activate'
     | 'roll back'
     | 'lapse'
+    | 'end'
     | 'widen'
     | 'freeze'
     | 'heal'
@@ -183,6 +210,9 @@ const unitMs: Readonly<Record<string, number>> = { s: 1e3, m: 6e4, h: 36e5, d: 8
 export function ms(duration = '0s'): number {
   return Number.parseInt(duration) * (unitMs[duration.slice(-1)] ?? NaN)
 }
+
+/** Detectors agree if they say the same within this time. */
+export const agreementMs = ms('60s')
 
 const patterns = new Map<string, RegExp>()
 

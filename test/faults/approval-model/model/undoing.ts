@@ -3,9 +3,10 @@ import { checkFreezes } from './conditions.js'
 import { rulesOver } from './effect.js'
 import type { Government } from './government.js'
 import { isRollingOut, isUnratified, replacedBy } from './ledger.js'
-import type { Case, Foundation, Ledger, Signature } from './ledger.js'
+import type { Case, Change, Foundation, Ledger, Signature, Write } from './ledger.js'
 import { checkQuorum, decisions } from './quorum.js'
 import {
+  agreementMs,
   isLayout,
   isSame,
   isSetting,
@@ -17,8 +18,6 @@ import {
   type Objections,
 } from './terms.js'
 
-const agreementMs = ms('60s')
-
 /** A rollback writes what was there before or what its plan says, and only over what the change wrote. */
 export function* checkRestored({ ledger, change, written }: Case, plan?: Contents): Objections {
   if (change.isUndone === true) yield ['rolled back twice', 'it was undone before']
@@ -26,9 +25,20 @@ export function* checkRestored({ ledger, change, written }: Case, plan?: Content
     const own = change.writes.get(path)
     if (!isSame(content, plan ? plan[path] : (replacedBy(change, path)?.content ?? null)))
       yield ['rollback invents a value', path]
-    if (!isSame(ledger.writes.get(path)?.content, own?.content))
+    const latest = ledger.writes.get(path)
+    if (isSame(latest?.content, own?.content)) continue
+    const isChosen = isSame(underChoices(change, path, latest)?.content, own?.content)
+    if (!isChosen || !ledger.government.excuses('a rollback overwrites choices'))
       yield ['rollback undoes another change', path]
   }
+}
+
+/** Returns the write under the later choices that lie wholly on the paths of the change. */
+function underChoices(change: Change, path: string, write: Write | undefined): Write | undefined {
+  const later = write?.restsOn
+  if (later === change || later?.uses?.terms.choices === undefined) return write
+  const isWithin = [...later.writes.keys()].every((one) => change.writes.has(one))
+  return isWithin ? underChoices(change, path, later.writes.get(path)?.previous) : write
 }
 
 function detectorsFor({ ledger, change }: Case, action?: string, node?: string): readonly string[] {
