@@ -26,6 +26,8 @@ import {
   required,
   setOf,
   setOfStrings,
+  oneOf,
+  optional,
 } from './forms/shape.js'
 import { governedBy } from './governed.js'
 import { limits } from './limits.js'
@@ -105,6 +107,7 @@ export const genesisDocument = object<Genesis>({
       config: required(minimumCount),
       sys: required(minimumCount),
       lowRisk: required(setOfStrings(glob, { max: limits.globsPerRuleMax })),
+      lowRiskPipelines: optional(oneOf('allow')),
     }),
   ),
   coolOff: required(duration),
@@ -158,6 +161,10 @@ function checkLevel(genesis: Genesis): Refusal | null {
   const rules = genesis.policies.flatMap(({ document }) => document.rules)
   if (!hasFeature(genesis, 'provenPromotions') && rules.some(({ promote }) => promote?.except)) {
     const message = `genesis: rules with \`promote.except\` need feature level ${features.provenPromotions}`
+    return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
+  }
+  if (!hasFeature(genesis, 'standingApprovals') && genesis.floor.lowRiskPipelines) {
+    const message = `genesis: \`floor.lowRiskPipelines\` needs feature level ${features.standingApprovals}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
   for (const [i, { document }] of genesis.schemas.entries()) {

@@ -273,3 +273,14 @@ export { flattenPath } from './forms/flat-name.js'
 export { pathsAlong, pathsNamedBy, Readership } from './readership.js'
 export { replacedAt, replacedBy, replacesPath } from './replaced-change.js'
 export { removedBy, whoLosesRights } from './rules/lost-rights.js'
+export { standingWrittenBy } from './documents/standing.js'
+export type { AllowedValues, ArtifactForm, StandingApproval } from './documents/types.js'
+export {
+  allowsValue,
+  checkCovered,
+  coversOps,
+  mayUse,
+  pathsOfStanding,
+  spelledValues,
+} from './rules/standing.js'
+export { isStandingPath, standingPathOf, standingPrefix } from './standing-path.js'

@@ -161,6 +161,20 @@ export const limits = {
   scopeGlobsMax: 64,
   /** `perDay` of an AI agent's quota. Unlisted. */
   quotaPerDayMax: 100_000,
+  /** Standing approvals in a cluster, including expired ones. Exceeded: `TOO_LARGE`. */
+  standingApprovalsMax: 256,
+  /** Paths in all choices or forms of a standing approval. */
+  standingPathsMax: 64,
+  /** Values that a standing approval lists for one path. */
+  listedValuesMax: 32,
+  /** The prefix of a form. Unlisted. */
+  formPrefixBytesMax: 400,
+  /** `perDay` of a standing approval. */
+  usesPerDayMax: 1000,
+  /** How long a standing approval or a temporary change lasts. */
+  lastsMsMax: 90 * 86_400_000,
+  /** Temporary changes and extensions on top of each other at one path. Exceeded: `QUOTA_EXCEEDED`. */
+  temporaryDepthMax: 64,
   /** Globs in `reads` or in `oneWay` of a service. */
   serviceGlobsMax: 64,
   /** `oneWay` globs of all services, from feature level 5 on. Exceeded: `TOO_LARGE`. */

@@ -111,6 +111,10 @@ export interface ProposeBody extends Head {
   readonly rationaleDigest?: Hex32
   /** An https URL. The cluster never fetches it (feature level 14). */
   readonly ticket?: string
+  /** The name of the standing approval that this change uses (feature level 16). */
+  readonly standing?: Id
+  /** The change ends by itself this long after its activation (feature level 16). */
+  readonly lasts?: Duration
   readonly origin?: Origin
   readonly sponsor?: Id
   /** The accounts that started the proposer's job, as the proposer claims. Their owners count as authors. */
@@ -220,6 +224,8 @@ export interface CheckBody extends Head {
   readonly reads?: readonly Path[]
   /** The check also covered the values of the change's own rollback plan. A pass needs this if there are any. */
   readonly rollbackPlan?: 'checked'
+  /** The check covered the choices of the standing approval that the change writes. A pass of one needs this. */
+  readonly choices?: 'checked'
   /** Digest of a {@link CheckReport}. It is a detached part, because it may quote values. */
   readonly reportDigest?: Hex32
 }

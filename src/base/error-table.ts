@@ -281,6 +281,15 @@ const rows = {
   NO_GRANT: conflict(
     'A rollback of this change needs new approvals. Propose it: `countersign rollback CHANGE --propose`.',
   ),
+  NOT_COVERED: conflict(
+    'No standing approval covers this. `countersign allow` lists what is covered. Anything else needs the usual approvals.',
+  ),
+  SUSPENDED: conflict(
+    'The standing approval is not in force. Renew it with `countersign allow NAME --renew`, or get the usual approvals.',
+  ),
+  ENDED: conflict(
+    'The change was temporary, and has ended. Propose it again if you still need it.',
+  ),
   NO_AUTOPILOT: conflict(
     'No autopilot allows the nodes to do this. See `countersign autopilot show` for how to set one.',
   ),

@@ -97,6 +97,8 @@ export interface Activation {
   readonly seed?: Hex32
   /** Whose reports count as evidence for this change. Absent if its rules ask for none. */
   readonly reports?: ReportTerms
+  /** For a use: the change that wrote its standing approval (feature level 16). */
+  readonly standing?: Hex16
 }
 
 export type HealingMode = 'isolated' | 'released' | 'replaced'
@@ -232,6 +234,19 @@ export type MachineEvent =
   | { readonly kind: 'ratified'; readonly changeId: Hex16; readonly by: readonly Id[] }
   /** An emergency change was not ratified in time and could not be rolled back. People must act. */
   | { readonly kind: 'unratified'; readonly changeId: Hex16; readonly refusal: Refusal }
+  /** The standing approval that this change wrote is suspended. */
+  | {
+      readonly kind: 'suspended'
+      readonly changeId: Hex16
+      readonly name: Id
+      readonly why: 'person' | 'rollback' | 'incident'
+    }
+  /** A temporary change has ended. `kept` names the paths whose earlier values could not return. */
+  | {
+      readonly kind: 'ended'
+      readonly changeId: Hex16
+      readonly kept?: { readonly paths: readonly Path[]; readonly why: string }
+    }
   | { readonly kind: 'acknowledged'; readonly person: Id; readonly keyId: Hex32 }
   | { readonly kind: 'timeAdvanced'; readonly ms: Ms }
   /** Enough nodes have cosigned a checkpoint of the audit log. */

@@ -34,6 +34,7 @@ export const checkResultBody = object<CheckBody>({
   basedOn: required(integer()),
   reads: optional(setOfStrings(pathOrRoot, { min: 1, max: limits.checkReadsMax })),
   rollbackPlan: optional(oneOf('checked')),
+  choices: optional(oneOf('checked')),
   reportDigest: optional(hex32),
 })
 

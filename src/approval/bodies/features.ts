@@ -133,6 +133,10 @@ export const features = {
   sealedParts: 16,
   /** Values are not the first of a service if the settings around its folder show that others may read them. */
   unreadFirstValues: 16,
+  /** A quorum approves choices in advance, and one named person then makes them. */
+  standingApprovals: 16,
+  /** A change can be signed with its end, at which the earlier values return. */
+  temporaryChanges: 16,
 } as const
 
 export type Feature = keyof typeof features
@@ -194,6 +198,8 @@ const levelOfProposeField: Readonly<Record<string, number>> = {
   origin: features.federation,
   requestedBy: features.safeguards,
   ticket: features.tickets,
+  standing: features.standingApprovals,
+  lasts: features.temporaryChanges,
 }
 
 const levelOfOpField: Readonly<Record<string, number>> = { schemaId: features.schemas }
@@ -222,6 +228,9 @@ export function laterField(word: PayloadWord, body: JsonObject, level: number): 
   if (word === 'propose') return laterProposeField(body, level)
   if (word === 'stage' && Object.hasOwn(body, 'withoutReports')) {
     return above('the field withoutReports', features.waivers, level)
+  }
+  if (word === 'check' && Object.hasOwn(body, 'choices')) {
+    return above('the field choices', features.standingApprovals, level)
   }
   return word === 'detect' && Object.hasOwn(body, 'node')
     ? above('detections about nodes', features.healing, level)

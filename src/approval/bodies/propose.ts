@@ -31,6 +31,7 @@ import { limits } from '../limits.js'
 import { federationPath } from '../documents/federation.js'
 import { checkStages } from '../stages.js'
 import type { Op, PathRevision, ProposeBody } from '../types.js'
+import { checkRoutineFields, lifetime } from './routine.js'
 
 export const head = {
   v: required(integer({ min: 1, max: 1 })),
@@ -178,6 +179,8 @@ const fields = (opsMax: number): FieldsOf<ProposeBody> => ({
   rollback: optional(rollback(opsMax)),
   rationaleDigest: optional(hex32),
   ticket: optional(ticket),
+  standing: optional(id),
+  lasts: optional(lifetime),
   origin: optional(
     object<NonNullable<ProposeBody['origin']>>({
       from: required(id),
@@ -219,7 +222,11 @@ function checkWhole(body: ProposeBody): Refusal | null {
     return invalid('dependsOn', 'names the change itself')
   }
   return (
-    checkBaseField(body) ?? checkRollbackOps(body) ?? checkStages(body) ?? checkOriginField(body)
+    checkBaseField(body) ??
+    checkRollbackOps(body) ??
+    checkStages(body) ??
+    checkOriginField(body) ??
+    checkRoutineFields(body)
   )
 }
 

@@ -4,7 +4,7 @@ import type { Envelope } from '../../signing/envelope.js'
 import type { Verify } from '../../signing/verify.js'
 import type { Check } from '../forms/shape.js'
 import type { Governed } from '../governed.js'
-import type { Readers, Service, Signal } from './types.js'
+import type { Readers, Service, Signal, StandingApproval } from './types.js'
 import type { AckBody, ChangeKind, Duration, Hex32, Id, Path } from '../types.js'
 
 /** `Held` is the value at the path after a change. It includes `'deleted'` if the document may be deleted. */
@@ -54,6 +54,8 @@ export interface WeakeningContext {
   readonly before: Governed
   readonly deadlines: Deadlines
   readonly readers: ReadonlyMap<Id, Readers>
+  /** The standing approvals that have not expired. */
+  readonly standing: ReadonlyMap<Id, StandingApproval>
   /** Absent below the feature level at which reduced monitoring counts as weakening. */
   readonly watch?: Watch
 }

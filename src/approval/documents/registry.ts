@@ -31,6 +31,7 @@ import { readersRow } from './readers.js'
 import { schemaRow } from './schema.js'
 import { serviceRow } from './service.js'
 import { signalRow } from './signal.js'
+import { standingRow } from './standing.js'
 
 const rows = {
   person: personRow,
@@ -43,6 +44,7 @@ const rows = {
   service: serviceRow,
   signal: signalRow,
   readers: readersRow,
+  standing: standingRow,
   federation: federationRow,
   featureLevel: featureLevelRow,
   auditFrom: auditFromRow,

@@ -49,6 +49,7 @@ interface WeakeningInput {
   readonly defaults: Pick<Deadlines, 'open' | 'use'>
   /** May be omitted if the documents are only people, keys, groups and policies. */
   readonly readers?: ReadonlyMap<Id, Readers>
+  readonly standing?: WeakeningContext['standing']
   /** Likewise optional. Also absent below the feature level at which reduced monitoring counts as weakening. */
   readonly watch?: Omit<Watch, 'watched'>
 }
@@ -60,6 +61,7 @@ export function isWeakening({ before, documents, ...input }: WeakeningInput): bo
     before,
     deadlines: { ...input.defaults, loosest: loosestDeadlines(rules, documents, input.defaults) },
     readers: input.readers ?? new Map(),
+    standing: input.standing ?? new Map(),
     ...(input.watch !== undefined && {
       watch: {
         signals: input.watch.signals,

@@ -340,6 +340,8 @@ export interface Genesis {
     readonly config: number
     readonly sys: number
     readonly lowRisk: readonly Glob[]
+    /** A standing approval can let a pipeline change those paths with one human (feature level 16). */
+    readonly lowRiskPipelines?: 'allow'
   }
   readonly coolOff: Duration
   readonly riskTimeout: Duration
@@ -356,4 +358,44 @@ export interface Genesis {
 export interface EffectiveRule {
   readonly policy: Id
   readonly rule: Rule
+}
+
+/** Changes that a quorum has approved in advance (feature level 16). It has either `choices` or `forms`. */
+export interface StandingApproval {
+  /** The humans and pipelines that may use it. */
+  readonly people: readonly Id[]
+  /** The humans of these groups may use it too. */
+  readonly groups: readonly Id[]
+  readonly until: Ms
+  /** The uses by all people together in one day of UTC. */
+  readonly perDay: number
+  /** `required`: a use has the stages that the rules ask for. */
+  readonly stages: 'required' | 'none'
+  /** Each use must end by itself within this time. */
+  readonly lasts?: Duration
+  /** A use writes all paths of one choice, and needs no further approval. */
+  readonly choices?: readonly (readonly AllowedValues[])[]
+  /** A use writes values of these forms, and needs the approval of one human. */
+  readonly forms?: readonly ArtifactForm[]
+}
+
+export type AllowedValues = ListedValues | NumberRange
+
+export interface ListedValues {
+  readonly path: Path
+  readonly values: readonly Json[]
+}
+
+export interface NumberRange {
+  readonly path: Path
+  readonly min: number
+  readonly max: number
+  /** `text`: whole numbers as strings, as an environment file has them. */
+  readonly type: 'integer' | 'number' | 'text'
+}
+
+/** For a setting, `prefix` precedes a tag or a digest. For a deployment target, it is the repository. */
+export interface ArtifactForm {
+  readonly path: Path
+  readonly prefix: string
 }

@@ -51,6 +51,39 @@ export function checkAuthorByRules(input: AuthorInput): Refusal | null {
   return null
 }
 
+/** Checks the author of a use. Its standing approval takes the place of `propose`, but an agent's own bounds remain. */
+export function checkAuthorOfUse({
+  paths,
+  author,
+  governed,
+  effect = new Effect(paths),
+}: AuthorInput): Refusal | null {
+  const { id: person, kind, sponsor = '' } = author
+  if (kind === 'agent' && !isActiveHuman(governed.person(sponsor))) {
+    return refusal('AUTHOR_NOT_ALLOWED', `The sponsor of ${person} is not an active human.`, {
+      person,
+    })
+  }
+  const [path] = pathsOutOfScope(author, effect)
+  if (path === undefined) return null
+  return refusal('AUTHOR_NOT_ALLOWED', `${path} is outside the scope of ${person}.`, {
+    path,
+    person,
+  })
+}
+
+/** A path that no rule opens for proposals has no quorum, so no standing approval can cover it. */
+export function checkOpened(
+  rules: readonly EffectiveRule[],
+  paths: readonly Path[],
+): Refusal | null {
+  const opening = rules.filter(({ rule }) => rule.propose !== undefined)
+  const path = paths.find((each) => !opening.some(({ rule }) => ruleMatches(rule, each)))
+  return path === undefined
+    ? null
+    : refusal('AUTHOR_NOT_ALLOWED', approvalText.noRule({ path }), { path })
+}
+
 /** Only agents have a scope. */
 export function pathsOutOfScope(
   { kind, scope = noGlobs }: Person,

@@ -1,29 +1,31 @@
 /** The checks that a change must pass: results that services sign for one revision (docs/policies.md#checks). */
 import type { Refusal } from '../../base/errors.js'
-import { compareCodeUnits } from '../../signing/json.js'
+import { compareCodeUnits, type Json } from '../../signing/json.js'
 import { isDeploymentPath } from '../deployment-path.js'
 import type { EffectiveRule, RuleCheck } from '../documents/types.js'
 import { sortedIds, type Governed } from '../governed.js'
 import type { ChangeKind, Id, Op } from '../types.js'
 import { refuse, type Inspection } from './inspection.js'
+import { standingWrittenBy } from '../documents/standing.js'
 
 interface CheckedChange {
   readonly kind: ChangeKind
-  readonly ops: readonly Pick<Op, 'action' | 'path'>[]
+  readonly ops: readonly (Pick<Op, 'action' | 'path'> & { readonly value?: Json })[]
 }
 
 /**
  * Returns the checks of all rules, sorted by name. A name appears twice if two rules accept different services for it,
  * and both must then pass.
  *
- * Only new configuration is checked. A service that is stolen or away must not block its own replacement, a change of
- * the rules, a rollback, an emergency or the revocation of a deployment.
+ * Only new configuration is checked, which includes the choices of a standing approval. A service that is stolen or away
+ * must not block its own replacement, a change of the rules, a rollback, an emergency or the revocation of a deployment.
  */
 export function requiredChecks(
   rules: readonly EffectiveRule[],
   { kind, ops }: CheckedChange,
 ): readonly RuleCheck[] {
-  if (kind !== 'config' || !rules.some(({ rule }) => rule.checks !== undefined)) return []
+  if (!rules.some(({ rule }) => rule.checks !== undefined)) return []
+  if (kind !== 'config' && standingWrittenBy(ops)?.choices === undefined) return []
   if (ops.every(({ action, path }) => action === 'delete' && isDeploymentPath(path))) return []
   const distinct = new Map<string, RuleCheck>()
   for (const { name, by } of rules.flatMap(({ rule }) => rule.checks ?? [])) {

@@ -74,16 +74,19 @@ export class Effect {
   readonly #governed: PoliciesAtLevel
   readonly #membersAt: (path: Path) => readonly Members[]
   readonly #passed: ReadonlyMap<Path, readonly (readonly string[])[]>
+  readonly #ofUses: Effect | undefined
 
   /**
    * `membersAt` applies {@link findMembers} to a path's old and new content. It is asked only if that matters. `passed`
    * has the read restrictions that a written document lets somebody past. It reaches them as if it wrote them too.
+   * A standing approval also reaches all that its uses can, which is `ofUses`.
    */
   constructor(
     paths: readonly Path[],
     governed: PoliciesAtLevel = pathsOnly,
     membersAt: (path: Path) => readonly Members[] = () => [],
     passed: Iterable<readonly [Path, Iterable<Path>]> = [],
+    ofUses?: Effect,
   ) {
     const written = describeWrites(paths, governed !== pathsOnly)
     const hasParts =
@@ -91,6 +94,8 @@ export class Effect {
     this.#written = hasParts ? written.map((one) => this.#asItsList(one)) : written
     this.#commonStart = commonStart(this.#written.flatMap(({ setting }) => setting?.name ?? []))
     this.#governed = governed
+    this.#ofUses = ofUses
+    if (ofUses !== undefined) this.dependsOnAllPolicies = true
     this.#membersAt = membersAt
     this.#passed = new Map([...passed].map(([path, others]) => [path, [...others].map(splitPath)]))
   }
@@ -163,6 +168,8 @@ export class Effect {
   }
 
   #testFor(glob: PreparedGlob): (written: Written) => boolean {
+    const uses = this.#ofUses
+    if (uses !== undefined && uses.#written.some(uses.#testFor(glob))) return () => true
     const isNear = this.#isNear(glob)
     return (written) =>
       globMatchesSegments(glob.segments, written.segments) ||

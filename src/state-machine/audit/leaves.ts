@@ -259,7 +259,9 @@ function draftContent(event: MachineEvent, state: State): LeafContent | null {
       const { size, root, note } = event
       return { type: 'checkpoint', subj: 'checkpoint', body: { size, root, note } }
     }
-    // A replay derives this from the leaf of the write.
+    // A replay derives these from the leaves of their causes.
+    case 'suspended':
+    case 'ended':
     case 'checksOutdated':
     case 'noise':
     case 'timeAdvanced':

@@ -13,6 +13,7 @@ import {
   type Review,
   type Rollout,
   type Staged,
+  type Temporary,
 } from './records.js'
 import type { Table } from './table.js'
 
@@ -21,6 +22,16 @@ export function isUnderReview(
   change: ChangeRow,
 ): change is ChangeRow & { readonly review: Review } {
   return change.state === 'ACTIVE' && change.review !== undefined && !change.review.ratified
+}
+
+/** Reports whether this is an active temporary change that has yet to end. */
+export function isTemporary(change: ChangeRow | undefined): change is Temporary {
+  return change?.state === 'ACTIVE' && change.end !== undefined && change.end.over === undefined
+}
+
+/** Reports whether a temporary change has ended as it was signed. Its state may be ROLLED_BACK, but that is no incident. */
+export function hasEnded({ end, closed }: Pick<ChangeRow, 'end' | 'closed'>): boolean {
+  return end?.over !== undefined && (closed === undefined || closed.reason?.code === 'ENDED')
 }
 
 /** Indexes the open changes by author and path, and the changes that wait for a Tick. */
@@ -32,6 +43,8 @@ export class ChangeIndex {
   readonly waiting = new Set<Hex16>()
   /** The emergency changes that must be ratified, in no defined order. */
   readonly underReview = new Set<Hex16>()
+  /** The temporary changes that have yet to end, in no defined order. */
+  readonly temporary = new Set<Hex16>()
   /** The open changes with a check result that a write could outdate, in no defined order. */
   readonly reading = new Set<Hex16>()
   private readonly openByAuthor = new Map<Id, number>()
@@ -65,6 +78,7 @@ export class ChangeIndex {
   private add(row: ChangeRow): void {
     if (waits(row)) this.waiting.add(row.changeId)
     if (isUnderReview(row)) this.underReview.add(row.changeId)
+    if (isTemporary(row)) this.temporary.add(row.changeId)
     if (!isOpen(row)) return
     this.open.add(row.changeId)
     if (row.checkReads !== undefined) this.reading.add(row.changeId)
@@ -83,6 +97,7 @@ export class ChangeIndex {
   private remove(row: ChangeRow): void {
     this.waiting.delete(row.changeId)
     this.underReview.delete(row.changeId)
+    this.temporary.delete(row.changeId)
     if (!isOpen(row)) return
     this.open.delete(row.changeId)
     this.reading.delete(row.changeId)
@@ -111,6 +126,7 @@ export function waits(row: ChangeRow): boolean {
   if (row.state === 'OPEN') return row.openFrom === undefined
   if (row.state === 'APPROVED') return row.openFrom === undefined || row.useFrom === undefined
   if (isUnderReview(row) && row.review.until === undefined) return true
+  if (isTemporary(row) && row.end.until === undefined) return true
   if (isRollingOut(row)) return row.rollout.until === undefined
   return row.bake !== undefined && row.bake.until === undefined
 }
@@ -257,7 +273,7 @@ const keyOfIncident = ({ index, changeId }: IncidentStart): string =>
 
 /** Returns the index of the rollback, which is the entry that closed the change. */
 function rolledBackAt(change: ChangeRow | undefined): Revision | undefined {
-  return change?.takenBack === undefined ? undefined : change.closed?.index
+  return change?.takenBack === undefined || hasEnded(change) ? undefined : change.closed?.index
 }
 
 /** Looks up the rows about a change, in log order. */

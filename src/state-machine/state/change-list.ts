@@ -5,7 +5,7 @@
 import { isOpen } from '../../approval/change-state.js'
 import type { ChangeState, Hex16, Id, Ms, Path, Revision } from '../../approval/types.js'
 import { commonLength, type RecordIndex } from './record-index.js'
-import { isRollingOut, isUnderReview, waits } from './change-index.js'
+import { isRollingOut, isUnderReview, waits, isTemporary } from './change-index.js'
 import { padded, type ChangeRow } from './records.js'
 import type { Table } from './table.js'
 
@@ -15,7 +15,7 @@ export interface ListedChange {
   readonly author: Id
   /** A prefix of all its paths. */
   readonly pathsBegin: string
-  /** True if it is open or has a bake, a review or stages, all of which depend on log time. */
+  /** True if it is open or has a bake, a review, stages or an end, all of which depend on log time. */
   readonly isTimed: boolean
   readonly title: string
   /** The proposers of all revisions, their sponsors and the people who requested them. */
@@ -204,10 +204,18 @@ function decisionKeysOf(change: ChangeRow | undefined): readonly string[] {
 }
 
 function isTimed(change: ChangeRow): boolean {
-  return isOpen(change) || (change.bake ?? change.review ?? change.rollout) !== undefined
+  return (
+    isOpen(change) || (change.bake ?? change.review ?? change.rollout ?? change.end) !== undefined
+  )
 }
 
 function isMoving(change: ChangeRow | undefined): boolean {
   if (change === undefined) return false
-  return isOpen(change) || waits(change) || isUnderReview(change) || isRollingOut(change)
+  return (
+    isOpen(change) ||
+    waits(change) ||
+    isUnderReview(change) ||
+    isRollingOut(change) ||
+    isTemporary(change)
+  )
 }

@@ -33,6 +33,7 @@ export class GovernanceIndex implements Governed {
   readonly schemas = this.documents('schema')
   readonly services = this.documents('service')
   readonly readers = this.documents('readers')
+  readonly standing = this.documents('standing')
   readonly signals = this.documents('signal')
   readonly federation = this.documents('federation')
   /** The keys whose `registeredAt` is set by the next Tick. */

@@ -69,9 +69,9 @@ export interface WriteRow extends Salted {
   readonly at: Ms
   readonly changeId: Hex16 | ''
   readonly content: EntryContent | { readonly kind: 'deleted' }
-  /** Set if a rollback has brought back what this emergency wrote, before its ratification (feature level 15). */
+  /** Set if a rollback has brought back what this unratified emergency or temporary change wrote (feature level 15). */
   readonly restsOn?: Hex16
-  /** Set if a lapse has restored the value from before the unfinished rollout at this revision (feature level 15). */
+  /** Set if the value is the one from before the unfinished rollout or ended change at this revision (feature level 15). */
   readonly skips?: Revision
 }
 
@@ -134,6 +134,42 @@ export interface ChangeRow extends Salted {
   readonly rollout?: Rollout
   /** Set once a majority of the voters has seen the units recover from its rollback (feature level 13). */
   readonly recovery?: Recovery
+  /** The name of the standing approval that it uses (feature level 16). */
+  readonly standing?: Id
+  /** For a standing approval: the uses on the last day that had one, in days since the Unix epoch. */
+  readonly uses?: { readonly day: number; readonly count: number }
+  /** Set on a standing approval, until a renewal replaces it. */
+  readonly suspended?: Suspension
+  /** Set when a temporary change is activated (feature level 16). */
+  readonly end?: End
+}
+
+export interface Suspension {
+  readonly at: Ms
+  readonly index: Revision
+  readonly why: 'person' | 'rollback' | 'incident'
+  readonly by?: Id
+  /** The change that was rolled back or blamed. */
+  readonly changeId?: Hex16
+}
+
+export type Temporary = ChangeRow & { readonly end: End }
+
+export interface End {
+  readonly forMs: Ms
+  /** Counted from the first Tick at or after the activation. */
+  readonly until?: Ms
+  /** How many temporary changes lie on top of each other, including this one. */
+  readonly depth: number
+  /** Set once it has ended. `by` lists the people who ended it early. */
+  readonly over?: {
+    readonly at: Ms
+    readonly index: Revision
+    readonly by?: readonly Id[]
+    readonly extendedBy?: Hex16
+  }
+  /** The paths whose earlier values could not return, sorted. Its values there have become permanent. */
+  readonly kept?: { readonly paths: readonly Path[]; readonly why: string }
 }
 
 export interface Recovery {
@@ -167,7 +203,7 @@ export interface Rollout {
   readonly wordsFrom: Revision
   readonly paused?: {
     readonly at: Ms
-    /** Empty if an emergency change paused it by overwriting one of its paths. */
+    /** Empty if an emergency or a choice paused it by overwriting one of its paths. */
     readonly by: readonly Id[]
     readonly emergency?: Hex16
   }

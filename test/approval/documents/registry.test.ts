@@ -38,6 +38,17 @@ const examples: { readonly [Kind in DocumentName]: readonly [string, Standing<Ki
     },
   ],
   readers: ['secret', { paths: ['/prod/secret/**'], people: ['bob'], groups: [] }],
+  standing: [
+    'flags',
+    {
+      people: ['bob'],
+      groups: [],
+      until: 1,
+      perDay: 1,
+      stages: 'none',
+      choices: [[{ path: '/prod/flag', values: [false] }]],
+    },
+  ],
   federation: [
     'eu',
     {
