@@ -281,6 +281,7 @@ export {
   coversOps,
   mayUse,
   pathsOfStanding,
+  sharesPath,
   spelledValues,
 } from './rules/standing.js'
 export { isStandingPath, standingPathOf, standingPrefix } from './standing-path.js'

@@ -15,6 +15,7 @@ import {
   type Question,
 } from '../describe/index.js'
 import type { EntryView } from '../queries/index.js'
+import { withNamedMembers } from './named-members.js'
 import { entriesAt } from './raw.js'
 import {
   deliveredEdits,
@@ -49,7 +50,7 @@ export async function withDelivery(
   source: DeliverySource,
   earlier: readonly ShownDiff[] = [],
 ): Promise<readonly ShownDiff[]> {
-  if (!diff.some(({ path }) => isSettingPath(path))) return diff
+  if (!diff.some(({ path }) => isSettingPath(path))) return withNamedMembers(diff, source)
   const edits = deliveredEdits(earlier.length === 0 ? diff : planDiff(earlier, diff))
   const read = new Map<Path, EntryView>()
   const asking = readAround(edits, deliveredEdits(earlier))

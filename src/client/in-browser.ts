@@ -24,3 +24,10 @@ export { diffRollbackPlan, nextRevisionOf, openComment, openRevision, readCurren
 export type { OpenedRevision } from './signed-content.js'
 export { Reasons } from './proposals/reasons.js'
 export { rebaseLayouts } from './proposals/rebase-layouts.js'
+export {
+  findUses,
+  readStandingApprovals,
+  requestOfUse,
+  type NamedStanding,
+} from './proposals/standing.js'
+export { requestOfExtension } from './proposals/extension.js'

@@ -125,6 +125,10 @@ export interface ProposeInput extends Signatory {
   readonly rationale?: string
   /** The https URL of the change's ticket. Needs feature level 14. */
   readonly ticket?: string
+  /** The name of the standing approval that covers the change (docs/standing-approvals.md). Needs feature level 16. */
+  readonly standing?: Id
+  /** The earlier values return this long after it takes effect (docs/temporary-changes.md). Needs feature level 16. */
+  readonly lasts?: Duration
   /** Proof that another cluster approved the change (docs/federation.md). Needs feature level 8. */
   readonly origin?: Omit<Origin, 'proofDigest'> & { readonly proof: Json }
   readonly sponsor?: Id
@@ -227,6 +231,8 @@ export function composePropose(input: ProposeInput): Composed<ProposeBody> {
       rollback: input.rollback,
       rationaleDigest: detach(input.rationale, detached),
       ticket: input.ticket,
+      standing: input.standing,
+      lasts: input.lasts,
       origin: originOf(input.origin, detached),
       sponsor: input.sponsor,
       requestedBy: requesters.length === 0 ? undefined : requesters,

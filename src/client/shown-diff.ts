@@ -17,6 +17,7 @@ export interface Surroundings {
 
 /** A symbol, so that the JSON of a diff has only what the change writes. */
 export const surroundings = Symbol('surroundings')
+export const groupMembers = Symbol('groupMembers')
 
 export interface ShownDiff extends DiffView {
   /**
@@ -32,6 +33,8 @@ export interface ShownDiff extends DiffView {
   readonly isDeliveryUncertain?: true
   /** The same for every path of a diff. */
   readonly [surroundings]?: Surroundings
+  /** For a standing approval: the members of the groups that it names. */
+  readonly [groupMembers]?: ReadonlyMap<string, readonly string[]>
 }
 
 export function withSurroundings(

@@ -33,6 +33,7 @@ import {
   type DescriptionContext,
   type Sentence,
 } from './sentence.js'
+import { describeStanding } from './standing.js'
 import { features } from '../approval/index.js'
 
 export interface DocumentEdit extends Sides<Json> {
@@ -96,6 +97,7 @@ const describers: {
     `Read restriction ${edit.name}`,
     describeReaders(edit, globs),
   ],
+  standing: (edit, context) => [`Standing approval ${edit.name}`, describeStanding(edit, context)],
   federation: (edit) => [`Federation ${edit.name}`, describeFederation(edit)],
   autopilot: (edit) => ['Autopilot', describeAutopilot(edit)],
   isolated: (edit) => ['Isolation', describeIsolated(edit)],

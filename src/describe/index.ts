@@ -33,3 +33,4 @@ export { olderReadersLevel, olderReadersText, whyOlderReadersStop } from './olde
 export { endingText, ongoingText, rollbackHarmText } from './incidents.js'
 export { describeWidenings } from './access.js'
 export { warnOfIdleParts } from './idle-schema.js'
+export { actionsText, allowedText, choiceText, choosersText, standingText } from './standing.js'

@@ -38,6 +38,8 @@ export interface DescriptionContext {
   readonly defaults?: Genesis['defaults'] | undefined
   /** Reports whether a service already names the signal. Only the risk report knows the other services. */
   readonly isClaimed?: (signal: Id) => boolean
+  /** Today's members of the groups that a standing approval names, as far as they are verified. */
+  readonly members?: ReadonlyMap<Id, readonly Id[]> | undefined
 }
 
 /** `weakens` may be false, so that callers can write `isLonger && 'safeguard'`. */

@@ -183,6 +183,40 @@ export const examples: Readonly<Record<DocumentName, readonly (readonly [string,
       { standby: ['node-4'], after: '2h', by: [line(2, 'detectors')], safe: ['isolate'] },
     ],
   ],
+  standing: [
+    [
+      'routine',
+      {
+        people: ['alice', 'bob'],
+        groups: ['oncall'],
+        until: 2,
+        perDay: 10,
+        stages: 'none',
+        lasts: '2h',
+        choices: [
+          [
+            { path: '/prod/level', values: ['debug', 'two words'] },
+            { path: '/prod/replicas', min: 2, max: 20, type: 'integer' },
+          ],
+          [{ path: '/prod/flag', values: [false] }],
+        ],
+      },
+    ],
+    [
+      'images',
+      {
+        people: ['ci'],
+        groups: [],
+        until: 2,
+        perDay: 10,
+        stages: 'required',
+        forms: [
+          { path: '/deployments/staging/shop', prefix: 'registry.example/shop' },
+          { path: '/staging/shop/tag', prefix: 'v' },
+        ],
+      },
+    ],
+  ],
   isolated: [['isolated', [{ node: 'node-1', symptoms: ['slow'], reason: 'Disk' }]]],
   clock: [['clock', 2]],
   noiseAcknowledged: [['noiseAcknowledged', 2]],

@@ -4,7 +4,7 @@ import type { Composed, Preview } from '../../client/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import type { Session } from '../session.js'
 
-/** Returns an author who asks the nodes for a preview of a proposal, if its stages depend on the answer. */
+/** Returns an author who asks the nodes for a preview of a proposal, if its stages or its standing approval depend on the answer. */
 export async function ratingAuthor(session: Session): Promise<Author> {
   const { signer } = await session.signer()
   // A change is composed again after the prompt, and a hardware key should not need another touch for that.
@@ -13,7 +13,8 @@ export async function ratingAuthor(session: Session): Promise<Author> {
     message: Composed<ProposeBody>,
     purpose: string,
   ): Promise<Preview | undefined> {
-    const key = canonicalText([purpose, message.body.base as unknown as Json])
+    const { base, standing = '', stages = [] } = message.body
+    const key = canonicalText([purpose, base, standing, stages] as unknown as Json)
     if (previews.has(key)) return previews.get(key)
     if (signer.description !== undefined) {
       session.output.note(`Touch your key to ${purpose}. Nothing is proposed yet.`)
@@ -24,6 +25,7 @@ export async function ratingAuthor(session: Session): Promise<Author> {
   return {
     ...(await session.author()),
     rate: async (draft) => tierIn((await ask(draft, 'have the risk rated'))?.risk ?? null),
+    previewUse: (draft) => ask(draft, 'ask whether the standing approval is in force'),
     isAccepted: async (draft) =>
       (await ask(draft, 'ask whether it needs stages'))?.result.kind === 'accepted',
   }

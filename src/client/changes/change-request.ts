@@ -1,5 +1,5 @@
 /** A change as the user requests it in options and files, before the cluster is contacted. */
-import type { ProposalRequest } from '../index.js'
+import type { Composed, Preview, ProposalRequest } from '../index.js'
 import type { ProposalAuthor } from '../proposals/compose.js'
 import type { ProposeBody } from '../../approval/index.js'
 import type { DeploymentAssessment } from '../../risk/models/index.js'
@@ -41,4 +41,6 @@ export interface Author extends Pick<ProposalAuthor, 'rate' | 'isAccepted'> {
   readonly clusterId: string
   readonly person: string
   readonly keyId: string
+  /** Asks the nodes about the use of a standing approval. Without it, the first one that covers a request is used. */
+  readonly previewUse?: (draft: Composed<ProposeBody>) => Promise<Preview | undefined>
 }

@@ -9,8 +9,10 @@ import {
   type Composed,
   type CountersignClient,
   type OpenedRevision,
+  type Preview,
   type ProposeInput,
 } from '../index.js'
+import type { NamedStanding } from '../proposals/standing.js'
 import type { Author, ChangeRequest } from './change-request.js'
 import { badInput, failure, usage } from '../../base/failures.js'
 import { momentText } from '../../formats/index.js'
@@ -25,6 +27,11 @@ export interface ComposedChange {
   readonly previous?: OpenedRevision
   /** Set if it is meant to leave every value as it is. */
   readonly isRewrite?: true
+  /** The standing approval that it uses, and what the nodes have said to that. */
+  readonly use?: NamedStanding
+  readonly preview?: Preview | undefined
+  /** Why it uses no standing approval, if one nearly covers it. Safe to print. */
+  readonly remarks?: readonly string[]
 }
 
 /** `next` makes it a further revision of an existing change, or a new change with a given id. */
@@ -56,6 +63,13 @@ export async function composeChange(
       'FEATURE_LEVEL',
       `Tickets need feature level ${features.tickets}.`,
       'Put the link into the reason, or raise the level: docs/operating.md#upgrade.',
+    )
+  }
+  if (request.lasts !== undefined && !hasFeature(await readLevel(client), 'temporaryChanges')) {
+    throw failure(
+      'FEATURE_LEVEL',
+      `Temporary changes need feature level ${features.temporaryChanges}.`,
+      'Raise the level: docs/operating.md#upgrade.',
     )
   }
   const dependsOn = await findChangeIds(client, request.dependsOn)

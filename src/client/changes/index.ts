@@ -41,3 +41,11 @@ export {
 } from '../proposals/inverse.js'
 export { readByMajority } from './majority-read.js'
 export { rebaseLayouts } from '../proposals/rebase-layouts.js'
+export {
+  findUses,
+  readStandingApprovals,
+  requestOfUse,
+  type NamedStanding,
+} from '../proposals/standing.js'
+export { requestOfExtension } from '../proposals/extension.js'
+export { composeRoutine, isChoice } from './compose-routine.js'

@@ -25,6 +25,12 @@ export interface ProposalRequest {
   readonly notSecret?: readonly FalseAlarm[]
   /** The https URL of the change's ticket. */
   readonly ticket?: string
+  /** The name of the standing approval that it uses. */
+  readonly standing?: string
+  /** Makes it a temporary change, which ends this long after it takes effect. */
+  readonly lasts?: string
+  /** It has no end, whatever `lasts` of an earlier revision or of a standing approval says. */
+  readonly isPermanent?: true
   /** Paths that the change relies on. A missing revision is looked up. */
   readonly asserts: readonly { readonly path: string; readonly modRevision?: number }[]
   readonly dependsOn: readonly Hex16[]
@@ -130,6 +136,7 @@ export function requestOf(opened: OpenedRevision, opsAreReplaced: boolean): Prop
       'rollback',
       'target',
       'ticket',
+      'lasts',
       'sponsor',
       'requestedBy',
       'provenance',

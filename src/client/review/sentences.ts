@@ -7,12 +7,12 @@ import {
   type Sentence,
 } from '../../describe/index.js'
 import type { Finding } from '../../risk/index.js'
-import type { ShownDiff } from '../shown-diff.js'
+import { groupMembers, type ShownDiff } from '../shown-diff.js'
 import type { WrittenContent } from './content.js'
 
 export interface WrittenDiff extends Pick<
   ShownDiff,
-  'path' | 'unverified' | 'missing' | 'delivery' | 'isDeliveryUncertain'
+  'path' | 'unverified' | 'missing' | 'delivery' | 'isDeliveryUncertain' | typeof groupMembers
 > {
   readonly before?: WrittenContent
   readonly after?: WrittenContent
@@ -27,7 +27,8 @@ export function sentencesOf(
   context: DescriptionContext,
 ): ReadonlyMap<Path, readonly Sentence[]> {
   const edits = diff.flatMap(editOf)
-  const described = new Map(describeDocuments(edits, context))
+  const members = diff[0]?.[groupMembers]
+  const described = new Map(describeDocuments(edits, { ...context, members }))
   for (const item of diff) {
     // Sentences take the place of a layout's JSON only if they cover all of it.
     const isCovered = item.isDeliveryUncertain !== true && editOf(item).some(isLayoutEdit)

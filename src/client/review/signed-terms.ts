@@ -105,6 +105,15 @@ const rows: { readonly [F in keyof ProposeBody]-?: Row<Value<ProposeBody, F>> } 
     compared: ['requested by', (accounts) => accounts.join(', ')],
   },
   provenance: { shown: withAuthor, compared: ['written by', json] },
+  standing: {
+    shown: (standing) => term('under', phrase`the standing approval ${name(standing)}`),
+    compared: ['standing approval', String],
+  },
+  lasts: {
+    shown: (lasts) =>
+      term('ends', `${lasts} after it takes effect; the earlier values then return by themselves`),
+    compared: ['ends after', String],
+  },
   activate: {
     shown: (how) =>
       how === 'manual' ? term('activation', 'manual, with `countersign activate`') : [],

@@ -86,6 +86,7 @@ const examples: readonly ProposeBody[] = [
     ticket: 'https://tracker.example/browse/OPS-1',
   }),
   bodyOf({ rationaleDigest: reason.digest, rollback: { plan: 'none' } }),
+  bodyOf({ standing: 'debug', lasts: '2h' }),
   bodyOf({
     kind: 'rollback',
     target: { changeId: '3b'.repeat(16), contentDigest: digest },

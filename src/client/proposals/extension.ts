@@ -1,0 +1,42 @@
+/** Builds the change that gives a temporary change a new end. */
+import type { Duration } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { badInput } from '../../base/failures.js'
+import { shortId } from '../../base/short-id.js'
+import { entriesAt } from '../raw.js'
+import { isSameWritten } from '../review/index.js'
+import { diffOps, type OpenedRevision } from '../signed-content.js'
+import type { CountersignClient } from '../types.js'
+import { requestOf, type ProposalRequest } from './request.js'
+
+/** `lasts` counts from when the extension takes effect. By default it is as long as the change itself. */
+export async function requestOfExtension(
+  client: Pick<CountersignClient, 'get'>,
+  opened: OpenedRevision,
+  lasts: Duration | undefined = opened.body.lasts,
+): Promise<ProposalRequest & { readonly title: string }> {
+  const { body, values } = opened
+  const entries = await entriesAt(
+    client,
+    body.ops.map(({ path }) => path),
+  )
+  const replaced = diffOps({ ops: body.ops, values }, { entries, base: [] }).find(
+    ({ before, after }) => (before ?? after) !== undefined && !isSameWritten(before, after),
+  )
+  if (replaced !== undefined) {
+    throw badInput(
+      `${replaced.path} no longer has the value of this change, so it cannot be extended.`,
+      `To set its values again: countersign propose --like ${shortId(body.changeId)}`,
+    )
+  }
+  const earlier = requestOf(opened, false)
+  return {
+    ...definedFields(earlier, ['reason', 'notSecret', 'ticket']),
+    ...definedFields({ lasts }),
+    ops: earlier.ops,
+    title: body.title,
+    asserts: [],
+    dependsOn: [],
+    isUnstaged: true,
+  }
+}
