@@ -38,6 +38,8 @@ export interface ProvenWrites {
   readonly mayOverwriteRollout: boolean
   /** True for the writes of a rollback, whether it was approved with its target or on its own. */
   readonly isRollback: boolean
+  /** Set if that rollback is the end of a temporary change. */
+  readonly isEnd?: true | undefined
   /** The writes of the change's rollback, if there was one. */
   readonly takenBack?: ProvenWrites
 }
@@ -48,8 +50,11 @@ interface ProvenWrite extends Pick<WrittenPath, 'content' | 'previousModRevision
 }
 
 /** Further facts that the receipt of a watch batch proves. */
-export interface ProvenBatch extends Pick<ProvenWrites, 'mayOverwriteRollout' | 'isRollback'> {
-  /** Paths of the change that the batch omitted. That is valid only if an emergency change has overwritten them. */
+export interface ProvenBatch extends Pick<
+  ProvenWrites,
+  'mayOverwriteRollout' | 'isRollback' | 'isEnd'
+> {
+  /** Paths of the change that the batch omitted. That is valid only if an emergency or a choice has overwritten them. */
   readonly left: readonly Path[]
 }
 
@@ -119,10 +124,12 @@ export class Proofs {
       throw unproven(`${fault?.step ?? ''}: ${fault?.found ?? ''}`)
     }
     const { changeId, index, at, takenBack: rolledBack, laterStages = [] } = change
+    // A rollback may overwrite later choices, which can have stages too.
+    const isOverLater = rolledBack?.written.some((one) => one.previousModRevision > index) === true
     const back = {
       changeId,
       laterStages: [],
-      mayOverwriteRollout: change.laterStages !== undefined,
+      mayOverwriteRollout: change.laterStages !== undefined || isOverLater,
       isRollback: true,
     }
     return {
@@ -220,7 +227,8 @@ export class Proofs {
     if (!isThis)
       throw unproven(`the receipt of change ${changeId} does not match what the node sent`)
     const left = all.filter(({ path }) => !sent.has(path)).map(({ path }) => path)
-    return { left, mayOverwriteRollout: proven.mayOverwriteRollout, isRollback: proven.isRollback }
+    const { mayOverwriteRollout, isRollback, isEnd } = proven
+    return { left, mayOverwriteRollout, isRollback, ...(isEnd && { isEnd }) }
   }
 }
 
@@ -239,13 +247,15 @@ export function isBelow(path: Path, prefix: string): boolean {
 
 /** The receipt has been verified, so its revision needs no second check. `written` has one item for each op. */
 function extractWrites(
-  { revision }: Receipt,
+  { revision, approvals }: Receipt,
   written: readonly WrittenValue[],
 ): Pick<ProvenWrites, 'written' | 'mayOverwriteRollout' | 'isRollback'> {
   const body = JSON.parse(new TextDecoder().decode(revision.body)) as ProposeBody
   const before = new Map(body.base.map(({ path, modRevision }) => [path, modRevision]))
+  const isInstantChoice =
+    body.standing !== undefined && approvals.length === 0 && body.stages === undefined
   return {
-    mayOverwriteRollout: body.kind === 'emergency' || body.kind === 'rollback',
+    mayOverwriteRollout: body.kind === 'emergency' || body.kind === 'rollback' || isInstantChoice,
     isRollback: body.kind === 'rollback',
     written: new Map(
       written.map(({ path, content }, at) => [

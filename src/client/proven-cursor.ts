@@ -5,12 +5,17 @@ import { unproven, type Proofs, type ProvenBatch } from './proofs.js'
 import type { Path } from '../approval/types.js'
 import type { WrittenPath } from '../state-machine/events.js'
 
+interface BatchMarks {
+  readonly isRollback?: true
+  readonly isEnd?: true
+}
+
 /** The position of a watch: what was delivered, and where to resume. */
 export interface Cursor {
   /** The revision to resume after. Undefined means from now on. */
   readonly complete: number | undefined
-  /** True if the latest batch is proven to be a rollback. */
-  readonly isRollback: boolean
+  /** What the receipt of the latest batch proves it to be. */
+  readonly marks: BatchMarks
   /** Returns true for a new message, false for a duplicate, and an error if it fails verification. */
   takes(message: WatchResponse): boolean | CountersignError
   /** Records that a snapshot has covered everything up to this revision. */
@@ -26,7 +31,7 @@ type Batch = Extract<WatchResponse, { kind: 'batch' }>
  */
 export class ProvenCursor implements Cursor {
   complete: number | undefined
-  isRollback = false
+  marks: BatchMarks = {}
   readonly #prefix: string
   readonly #proofs: Pick<Proofs, 'checkBatch'>
   /** The revision after which the watch began, or 0 until that is known. */
@@ -60,7 +65,8 @@ export class ProvenCursor implements Cursor {
     } catch (thrown) {
       return CountersignError.from(thrown)
     }
-    this.isRollback = proven.isRollback
+    const { isRollback, isEnd } = proven
+    this.marks = { ...(isRollback && { isRollback }), ...(isEnd && { isEnd }) }
     const before = this.complete ?? 0
     if (!more) this.complete = revision
     if (written.every((one) => this.#knows(one, revision))) return false
@@ -114,7 +120,7 @@ export class ProvenCursor implements Cursor {
     const skipped = (path: Path): number => this.#skipped.get(path) ?? 0
     const cut = left.find((path) => Math.max(this.#latest(path), skipped(path)) <= revision)
     if (cut !== undefined) return { path: cut, revision }
-    // An emergency or a rollback may replace a write that never reached this reader.
+    // An emergency, a choice or a rollback may replace a write that never reached this reader.
     if (mayOverwriteRollout) return undefined
     const late = written.find(
       ({ path, previousModRevision: before }) =>

@@ -110,12 +110,11 @@ export class Skipping {
       if (answer.kind === 'batch' && answer.restricted === undefined) {
         const own = new ProvenCursor(skip.revision - 1, prefix, proofs)
         if (own.takes(answer) !== true) return false
-        const rollback = own.isRollback && { isRollback: true as const }
         const late = {
           revision: cursor.complete ?? 0,
           paths: new Set(skip.writes.map(({ path }) => path)),
         }
-        if (!isAhead) yield { ...answer, ...rollback, more: false, late }
+        if (!isAhead) yield { ...answer, ...own.marks, more: false, late }
         await skips.drop(skip)
         if (isAhead) return false
         continue

@@ -239,6 +239,8 @@ export type WatchEvent =
       readonly receipt?: Uint8Array
       /** Set if the receipt shows that these writes are a rollback. Without `trust` it is never set. */
       readonly isRollback?: true
+      /** Set beside `isRollback` if the earlier values return because a temporary change has ended. */
+      readonly isEnd?: true
     }
   /** Nothing under the prefix changed up to this revision. This is the node's claim, not verified even with `trust`. */
   | {

@@ -231,7 +231,7 @@ function mayResume(error: CountersignError): boolean {
 }
 
 function eventOf(message: WatchResponse, address: string, cursor: Cursor): WatchEvent {
-  if (message.kind === 'batch' && cursor.isRollback) return { ...message, isRollback: true }
+  if (message.kind === 'batch' && cursor.marks.isRollback) return { ...message, ...cursor.marks }
   return message.kind === 'started' ? { ...message, address } : message
 }
 
@@ -311,7 +311,7 @@ async function* withSilence(
 
 class PlainCursor implements Cursor {
   complete: number | undefined
-  readonly isRollback = false
+  readonly marks = {}
   /** Changes already delivered from a revision that is not complete yet. */
   readonly #ofNext = new Set<string>()
 

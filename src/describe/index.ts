@@ -29,7 +29,12 @@ export { schemaFaults } from './policy-schema.js'
 export type { DescriptionContext, Sentence, Weakening } from './sentence.js'
 export { shorterForms } from './shorten-schema.js'
 export { uncheckedIn, type Unchecked } from './unchecked-keywords.js'
-export { olderReadersLevel, olderReadersText, whyOlderReadersStop } from './older-readers.js'
+export {
+  olderReadersLevel,
+  olderReadersText,
+  warnOfRoutineChange,
+  whyOlderReadersStop,
+} from './older-readers.js'
 export { endingText, ongoingText, rollbackHarmText } from './incidents.js'
 export { describeWidenings } from './access.js'
 export { warnOfIdleParts } from './idle-schema.js'

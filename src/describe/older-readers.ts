@@ -1,11 +1,11 @@
-/** Says what readers from before feature level 15 cannot verify (docs/large-changes.md#older-readers). */
+/** Says what older readers cannot verify (docs/large-changes.md#older-readers). */
 import { featureLevelPath, features } from '../approval/bodies/features.js'
 import type { EffectiveRule, PolicyDocument } from '../approval/documents/types.js'
 import { limits } from '../approval/limits.js'
 import { ruleMatches } from '../approval/rules/effective.js'
 import type { Op, ProposeBody } from '../approval/types.js'
 import { laterFieldsOf } from './later-fields.js'
-import { serviceScopeOf, type Person } from '../approval/index.js'
+import { isStandingPath, isSystemPath, serviceScopeOf, type Person } from '../approval/index.js'
 
 /** The highest feature level that they know. */
 export const olderReadersLevel = features.largeChanges - 1
@@ -33,6 +33,22 @@ export function whyOlderReadersStop(
   return kind === 'emergency' && cluster.rollouts.length > 0
     ? 'They stop if this emergency overwrites a running rollout and is not ratified.'
     : null
+}
+
+/** Warns of what readers from before feature level 16 cannot verify. `reader` names one, and begins the sentence. */
+export function warnOfRoutineChange(body: ProposeBody, reader: string): string | undefined {
+  const where = whereTheyStop(body)
+  if (where === undefined) return undefined
+  return `${reader} runs version 0.3 or older. Such readers and edges ${where}. Upgrade them first (docs/large-changes.md#older-readers).`
+}
+
+function whereTheyStop({ ops, standing, lasts }: ProposeBody): string | undefined {
+  if (ops.some(({ action, path }) => action === 'put' && isStandingPath(path)))
+    return 'stop at the first use of this standing approval on their paths'
+  if (lasts !== undefined && ops.some(({ path }) => isSystemPath(path)))
+    return 'can stop at this temporary change, and at every later change'
+  if (standing !== undefined) return 'stop at a use of a standing approval on their paths'
+  return lasts === undefined ? undefined : 'stop at a temporary change on their paths'
 }
 
 const raisesBeyondThem = (op: Op): boolean =>

@@ -1,8 +1,13 @@
 import t from 'tap'
 import type { ProposeBody } from '../../src/approval/index.js'
-import { whyOlderReadersStop } from '../../src/describe/index.js'
+import { warnOfRoutineChange, whyOlderReadersStop } from '../../src/describe/index.js'
 import { manySettings } from '../support/state-machine/many-settings.js'
-import { policy, rule } from '../support/state-machine/harness.js'
+import {
+  policy,
+  rule,
+  StateMachineHarness,
+  type ProposeFields,
+} from '../support/state-machine/harness.js'
 
 function why(
   set: object,
@@ -33,3 +38,18 @@ await t.test('only what older readers cannot verify gets a warning', async (t) =
   t.equal(why(promoting({})), null)
   t.match(why(promoting({ except: ['/prod/url'] })), 'every later change')
 })
+
+await t.test(
+  'standing approvals, their uses and temporary changes get a warning too',
+  async (t) => {
+    const harness = new StateMachineHarness()
+    const warning = (fields: Partial<ProposeFields>) =>
+      warnOfRoutineChange(harness.proposeBody({ by: 'alice', ...fields }), 'The edge west')
+    t.equal(warning({}), undefined)
+    t.equal(warning({ set: { '/sys/standing/flags': null } }), undefined)
+    t.match(warning({ set: { '/sys/standing/flags': {} } }), /^The edge west runs .* the first use/)
+    t.match(warning({ standing: 'flags' }), 'stop at a use')
+    t.match(warning({ lasts: '1h' }), 'stop at a temporary change')
+    t.match(warning({ lasts: '1h', set: { '/sys/groups/oncall': {} } }), 'every later change')
+  },
+)

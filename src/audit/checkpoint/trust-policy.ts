@@ -48,6 +48,8 @@ export interface TrustPolicy {
   readonly restores?: readonly string[]
   /** If set, receipts must prove keys and rules from genesis. The `require lineage` line is our extension too. */
   readonly requiresLineage?: true
+  /** If set, values from a use of a standing approval are not accepted. This is our `refuse standing` line. */
+  readonly refusesStanding?: true
 }
 
 const noQuorum = 'none'
@@ -100,6 +102,7 @@ class PolicyReader {
   readonly #restores: string[] = []
   #quorum: string | null | undefined
   #requiresLineage = false
+  #refusesStanding = false
 
   read([keyword, ...words]: readonly string[]): string | null {
     switch (keyword) {
@@ -116,6 +119,9 @@ class PolicyReader {
       case 'require':
         this.#requiresLineage = true
         return words.join(' ') === 'lineage' ? null : 'a require line is: require lineage'
+      case 'refuse':
+        this.#refusesStanding = true
+        return words.join(' ') === 'standing' ? null : 'a refuse line is: refuse standing'
       default:
         return 'a line must begin with log, witness, group or quorum'
     }
@@ -130,6 +136,7 @@ class PolicyReader {
       quorum: this.#quorum,
       ...(this.#restores.length > 0 && { restores: this.#restores }),
       ...(this.#requiresLineage && { requiresLineage: true }),
+      ...(this.#refusesStanding && { refusesStanding: true }),
     })
   }
 
@@ -241,6 +248,7 @@ export function renderTrustPolicy(policy: TrustPolicy): string {
     `quorum ${quorum ?? 'none'}`,
     ...restores.map((name) => `restore ${name}`),
     ...(policy.requiresLineage ? ['require lineage'] : []),
+    ...(policy.refusesStanding ? ['refuse standing'] : []),
     '',
   ].join('\n')
 }

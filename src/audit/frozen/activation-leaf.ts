@@ -35,6 +35,8 @@ export interface ActivationFacts {
   readonly written: readonly { readonly path: Path; readonly modRevision: number }[]
   /** Digest of the cluster's membership after the change, if the change altered it. */
   readonly nodes?: Hex32
+  /** For a use, the id of the change that approved its standing approval. Its type is not checked. */
+  readonly standing?: Json
 }
 
 export function hashOfLeaf(leaf: JsonObject): Uint8Array {

@@ -12,6 +12,7 @@ import type { Json, JsonObject } from '../../signing/json.js'
 import { checkLeafFields } from '../leaf.js'
 import { isIncluded } from '../merkle/verify.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
+import { PastState } from './past-state.js'
 import type { IncludedLeaf, ProvenActivation, Receipt } from './receipt.js'
 import {
   hashOfLeaf,
@@ -65,6 +66,9 @@ export function checkContent(
     body.changeId === facts.changeId &&
     body.revision === facts.revision
   if (!isThis) return without(bad('content', 'the leaf and the revision are for different changes'))
+  if ((body.standing === undefined) !== (facts.standing === undefined)) {
+    return without(bad('content', 'the leaf and the revision disagree about a standing approval'))
+  }
   const values = decodeDetachedValues(body.ops, parts)
   if (values === null)
     return without(bad('content', 'a detached part does not belong to the revision'))
@@ -121,6 +125,8 @@ type RestoredContent =
 export interface ProvenRollback {
   readonly index: number
   readonly at: number
+  /** Set if it is the end of a temporary change. */
+  readonly isEnd?: true
   readonly written: readonly {
     readonly path: Path
     readonly previousModRevision: number
@@ -178,9 +184,10 @@ export function checkRollback(
     }
     const op = planned.get(path)
     const revision = op === undefined ? base.modRevision : rollback.index
-    // An emergency over an unfinished rollout lapses to an earlier value than its base.
-    const lapsedTo = isUnratified ? findWrittenContent(state.records, path, rollback.index) : null
-    const content = lapsedTo ?? findWrittenContent(state.records, path, revision)
+    // The value is older than the base if that was an unfinished rollout, or a temporary change that is over.
+    const own = findWrite(state.records, path, rollback.index)
+    const earlier = isUnratified || own.skips !== undefined ? own.content : undefined
+    const content = earlier ?? findWrittenContent(state.records, path, revision)
     if (content === null) {
       return not(missing('way-back', `the restored value of ${path} is not in the receipt`))
     }
@@ -191,11 +198,15 @@ export function checkRollback(
   }
   const { index, at } = rollback
   const why = isUnratified ? 'because nobody ratified it' : 'as approved in advance'
-  const found = `rolled back at index ${index}, ${why}`
+  const isEnd =
+    body.lasts !== undefined && new PastState(state.records, index).isEnded(body.changeId)
+  const found = isEnd
+    ? `ended at index ${index}, as signed in advance`
+    : `rolled back at index ${index}, ${why}`
   return {
     kind: 'proven',
-    finding: good('way-back', found),
-    rollback: { index, at, written },
+    finding: good(isEnd ? 'end' : 'way-back', found),
+    rollback: { index, at, written, ...(isEnd && { isEnd }) },
   }
 }
 
@@ -208,8 +219,10 @@ export function grantedPaths(
   body: ProposeBody,
   genesis: Genesis,
 ): ReadonlySet<Path> {
-  if (decideGrantTerms(rules, body).kind === 'none') return new Set()
   const paths = body.ops.map(({ path }) => path)
+  // A temporary change is signed with the return of the earlier values, and cannot have a plan of its own.
+  if (body.lasts !== undefined) return new Set(paths)
+  if (decideGrantTerms(rules, body).kind === 'none') return new Set()
   const matched = rules.filter(({ rule }) => paths.some((path) => ruleMatches(rule, path)))
   if (decideGrantTerms(matched, body).kind === 'none') return new Set()
   if (!hasFeature(genesis, 'authorities')) return new Set(paths)
@@ -258,11 +271,17 @@ function findWrittenContent(
   path: Path,
   revision: number,
 ): RestoredContent | null {
-  if (revision === 0) return { kind: 'deleted' }
+  return revision === 0 ? { kind: 'deleted' } : (findWrite(records, path, revision).content ?? null)
+}
+
+function findWrite(
+  records: JsonObject,
+  path: Path,
+  revision: number,
+): { readonly content?: RestoredContent; readonly skips?: Json } {
   const key = `write/${path}@${String(revision).padStart(16, '0')}`
   const record = Object.hasOwn(records, key) ? records[key] : undefined
-  const { content } = (record ?? {}) as { readonly content?: RestoredContent }
-  return content ?? null
+  return isObject(record) ? record : {}
 }
 
 function writesContent(op: Op, content: RestoredContent): boolean {

@@ -5,9 +5,9 @@
  */
 import { decodeBody } from '../../approval/bodies/decode-body.js'
 import { featureLevelMax, hasFeature } from '../../approval/bodies/features.js'
-import type { Genesis } from '../../approval/documents/types.js'
+import type { EffectiveRule, Genesis } from '../../approval/documents/types.js'
 import { epochPath, isInDrill } from '../../approval/recovery.js'
-import type { Id, Op } from '../../approval/types.js'
+import type { Hex16, Id, Ms, Op } from '../../approval/types.js'
 import { caches, type Cache } from '../../base/caches.js'
 import { encodeCanonical } from '../../signing/canonical-json.js'
 import { detachedDigest, messageDigest } from '../../signing/envelope.js'
@@ -17,7 +17,8 @@ import { grantedPaths, type ProvenContent, type ProvenRollback } from './check-c
 import { decodeRules } from './check-people.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { proveApproved, proveRatified, type Proposal } from './lineage-quorum.js'
-import { LineageState, Unproven } from './lineage-state.js'
+import { proveLoggedUse } from './lineage-standing.js'
+import { LineageState, Unproven, type SignedStanding } from './lineage-state.js'
 import { emptyLineage, ruleNameOf, stepJson, type ChangeStep, type LineageStep } from './lineage.js'
 import type { Receipt } from './receipt.js'
 
@@ -31,9 +32,19 @@ interface Claims {
   readonly ratifiedBy: readonly Id[]
 }
 
+/** The standing approval that a change has used. */
+export interface ProvenStanding {
+  readonly name: Id
+  /** The change that approved it, and the people who approved that change. */
+  readonly changeId: Hex16
+  readonly approvers: readonly Id[]
+  readonly until: Ms
+}
+
 interface LineageCheck {
   readonly finding: ReceiptFinding
   readonly keysFrom: KeysFrom
+  readonly standing?: ProvenStanding
 }
 
 /** A cluster created at this feature level or later includes the lineage in every receipt. */
@@ -41,8 +52,15 @@ export function requiresLineage({ featureLevel }: Pick<Genesis, 'featureLevel'>)
   return hasFeature(featureLevel, 'safeguards')
 }
 
+/** Only a lineage shows whether a restored value comes from a standing approval. */
 export function asksForLineage(trust: Trust): boolean {
-  return trust.kind === 'policy' && trust.policy.requiresLineage === true
+  return (
+    refusesStanding(trust) || (trust.kind === 'policy' && trust.policy.requiresLineage === true)
+  )
+}
+
+function refusesStanding(trust: Trust): boolean {
+  return trust.kind === 'policy' && trust.policy.refusesStanding === true
 }
 
 export function checkLineage(
@@ -51,16 +69,31 @@ export function checkLineage(
   cluster: Cluster,
   trust: Trust,
 ): LineageCheck {
-  const fault = findLineageFault(receipt, claims, cluster)
-  if (fault === null) {
+  const { standing: name } = claims.content.body
+  try {
+    const { state, standing } = replayLineage(receipt, claims, cluster)
+    const [used] = state.usedStanding
+    if (used !== undefined && refusesStanding(trust)) {
+      throw new Unproven(
+        `the trust policy refuses values from the standing approval ${name ?? used}`,
+      )
+    }
     const { before, after } = receipt.lineage ?? emptyLineage
     const count = before.length + after.length
     const by = count === 0 ? '' : `, by ${count} approved change${count === 1 ? '' : 's'}`
-    const found = `keys, groups and rules are proven from genesis${by}`
-    return { finding: good('lineage', found), keysFrom: 'genesis' }
-  }
-  if (receipt.lineage !== undefined || requiresLineage(cluster.genesis)) {
-    return { finding: fault, keysFrom: 'nodes' }
+    const also = name === undefined ? '' : 'the standing approval, '
+    return {
+      finding: good('lineage', `${also}keys, groups and rules are proven from genesis${by}`),
+      keysFrom: 'genesis',
+      ...(standing && { standing: summarizeStanding(standing) }),
+    }
+  } catch (thrown) {
+    if (!(thrown instanceof Unproven)) throw thrown
+    // A step that fails is `invalid`. If all steps pass but are not enough, one may be missing, which is `undecided`.
+    const finding = (thrown instanceof BrokenStep ? bad : missing)('lineage', thrown.message)
+    // Nothing but the lineage checks the quorum of a use.
+    const isRequired = name !== undefined || requiresLineage(cluster.genesis)
+    if (isRequired || receipt.lineage !== undefined) return { finding, keysFrom: 'nodes' }
   }
   const remedy = 'get a receipt that proves them: countersign receipt --lineage'
   const finding = asksForLineage(trust)
@@ -69,35 +102,43 @@ export function checkLineage(
   return { finding, keysFrom: 'nodes' }
 }
 
-/** A step that fails is `invalid`. If all steps pass but are not enough, one may be missing, which is `undecided`. */
-function findLineageFault(
+function summarizeStanding({
+  name,
+  changeId,
+  approvals,
+  document,
+}: SignedStanding): ProvenStanding {
+  return { name, changeId, approvers: approvals.map(({ person }) => person), until: document.until }
+}
+
+/** Returns the state after all steps, and the standing approval that the change used. Throws {@link Unproven}. */
+function replayLineage(
   receipt: Receipt,
   claims: Claims,
   cluster: Cluster,
-): ReceiptFinding | null {
+): { readonly state: LineageState; readonly standing: SignedStanding | undefined } {
   const { lineage = emptyLineage } = receipt
   const { before, after, salts } = lineage
   const reached = (decodeRules(receipt.rules) ?? []).map(ruleNameOf)
   const { facts, body } = claims.content
   const proposal = { body, contentDigest: facts.contentDigest }
   const { genesis } = cluster
-  try {
-    checkSignedEpoch(body, cluster)
-    const state = stateAfter(before, cluster)
-    applyChange(state, proposal, { ...receipt, reached }, { genesis, isVerified: true })
-    if (claims.rollback !== null) proveRollbackValues(claims.rollback, proposal, salts, state)
-    applySteps(state, after, cluster, before.length)
-    if (claims.ratifiedBy.length === 0) return null
+  checkSignedEpoch(body, cluster)
+  const state = stateAfter(before, cluster)
+  const step = { ...receipt, reached }
+  const { rules, standing } = applyChange(state, proposal, step, { genesis, isVerified: true })
+  if (standing !== undefined) proveLoggedUse(standing, facts, rules)
+  if (claims.rollback !== null) proveRollbackValues(claims.rollback, proposal, salts, state)
+  applySteps(state, after, cluster, before.length)
+  if (claims.ratifiedBy.length > 0) {
     const authority = { governed: state.governed, minimum: genesis.floor, isVerified: false }
     const proven = proveRatified(proposal, lineage, authority, genesis.featureLevel)
     const isSame =
       proven.length === claims.ratifiedBy.length &&
       proven.every((person) => claims.ratifiedBy.includes(person))
-    return isSame ? null : missing('lineage', 'other people ratified it than the nodes say')
-  } catch (thrown) {
-    if (!(thrown instanceof Unproven)) throw thrown
-    return (thrown instanceof BrokenStep ? bad : missing)('lineage', thrown.message)
+    if (!isSame) throw new Unproven('other people ratified it than the nodes say')
   }
+  return { state, standing }
 }
 
 class BrokenStep extends Unproven {}
@@ -143,13 +184,15 @@ function applyChange(
   proposal: Proposal,
   step: ChangeStep,
   { genesis, isVerified }: { readonly genesis: Genesis; readonly isVerified: boolean },
-): void {
-  const authority = { governed: state.governed, minimum: genesis.floor, isVerified }
-  const rules = proveApproved(proposal, step, authority)
+): { readonly rules: readonly EffectiveRule[]; readonly standing: SignedStanding | undefined } {
   const { body } = proposal
+  const standing = body.standing === undefined ? undefined : state.requireStanding(body.standing)
+  const authority = { governed: state.governed, minimum: genesis.floor, isVerified, standing }
+  const { rules, ...approved } = proveApproved(proposal, step, authority)
   // A rollback must not introduce new values, not even through its own rollback plan.
   const mayPlan = body.kind !== 'rollback' || body.rollback?.ops === undefined
-  state.applyChange(body, mayPlan ? grantedPaths(rules, body, genesis) : new Set())
+  state.applyChange(body, approved, mayPlan ? grantedPaths(rules, body, genesis) : new Set())
+  return { rules, standing }
 }
 
 function expectProposal({ revision }: ChangeStep, cluster: Cluster): Proposal {

@@ -143,8 +143,14 @@ function checkApprovalSignatures(
     if (why !== null)
       return bad('signatures', `the approval of ${person} does not count: ${why.message}`)
   }
+  if (isChoice(body, facts)) return good('signatures', `chosen by ${body.person}`)
   const names = facts.counted.map(({ person }) => person).join(', ')
   return good('signatures', `proposed by ${body.person}, approved by ${names}`)
+}
+
+/** This is the nodes' claim. The lineage checks that the standing approval has choices, and not forms. */
+function isChoice({ standing }: ProposeBody, { counted }: ActivationFacts): boolean {
+  return standing !== undefined && counted.length === 0
 }
 
 /** An approval is checked twice: by the records of the nodes, and by the lineage. */
@@ -178,8 +184,15 @@ function checkRules(
   if (rules === null || messageDigest(payloadType('rules'), text) !== facts.rulesDigest) {
     return bad('rules', 'the rules in the receipt do not match the leaf')
   }
+  const use = `it uses the standing approval ${body.standing ?? ''}`
+  if (isChoice(body, facts)) {
+    const isUnrated = facts.tier === 'none' && facts.riskDigest === 'none'
+    return isUnrated ? good('rules', use) : bad('rules', 'the leaf gives a choice a risk tier')
+  }
   const asked = checkTier({ risk: receipt.risk, facts, rules, genesis, past })
   if (asked.kind === 'wrong') return asked.finding
+  // Its quorum depends on the standing approval, which is in the lineage.
+  if (body.standing !== undefined) return good('rules', use + asked.found)
   const { tier } = asked
   const unknown = requiredGroups(rules, tier).find((group) => past.group(group) === undefined)
   if (unknown !== undefined) {

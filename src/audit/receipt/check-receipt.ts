@@ -6,7 +6,7 @@
 import { nodesDigest } from '../../approval/documents/node.js'
 import { decodeDocument } from '../../approval/documents/registry.js'
 import type { GenesisNode } from '../../approval/documents/types.js'
-import type { Hex16, Id, Op, ProposeBody } from '../../approval/types.js'
+import type { Duration, Hex16, Id, Op, ProposeBody } from '../../approval/types.js'
 import { caches } from '../../base/caches.js'
 import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
@@ -37,12 +37,12 @@ import {
   type Cluster,
   type Trust,
 } from './check-cluster.js'
-import { checkLineage, type KeysFrom } from './check-lineage.js'
+import { checkLineage, type KeysFrom, type ProvenStanding } from './check-lineage.js'
 import { checkPeople, decodeRules } from './check-people.js'
 import type { ReceiptFile } from './decode-receipt.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { LastCheck } from './last-check.js'
-import { PastState, type StageBegun, type UndoingChange } from './past-state.js'
+import { PastState, type EndTimes, type StageBegun, type UndoingChange } from './past-state.js'
 import { checkPromise, type PromisedPosition } from './promise.js'
 import {
   activationJson,
@@ -69,7 +69,11 @@ export interface ProvenChange {
   readonly revision: number
   readonly title: string
   readonly author: Id
+  /** Empty for a choice under a standing approval. */
   readonly approvers: readonly Id[]
+  readonly standing?: ProvenStanding
+  /** Set for a temporary change. People have signed `lasts`, and the times are the word of the nodes. */
+  readonly temporary?: EndTimes & { readonly lasts: Duration }
   /** Log index and log time (the cluster's clock, in ms) of the activation. */
   readonly index: number
   readonly at: number
@@ -78,7 +82,7 @@ export interface ProvenChange {
   readonly laterStages?: readonly StageBegun[]
   /** Set for an emergency change. `ratifiedBy` is empty until enough people have approved it afterwards. */
   readonly emergency?: { readonly ratifiedBy: readonly Id[] }
-  /** Set if the change was rolled back as approved in advance, or as an unratified emergency. */
+  /** Set if the change has ended, or was rolled back as approved in advance, or as an unratified emergency. */
   readonly takenBack?: ProvenRollback
   /** Set if another change rolled it back. That change's receipt has the restored values. */
   readonly undoneBy?: UndoingChange
@@ -156,10 +160,8 @@ export function checkReceipt(
     level: isWitnessed ? 'witnessed' : 'certified',
     keysFrom: lineage?.keysFrom ?? null,
     change: {
-      ...summarizeChange(content),
-      ...(content.body.stages && {
-        laterStages: stateAtActivation(receipt, content).laterStages(content.facts.changeId),
-      }),
+      ...summarizeChange(content, stateAtActivation(receipt, content)),
+      ...(lineage?.standing && { standing: lineage.standing }),
       ...(ratification && { emergency: { ratifiedBy: ratification.ratifiedBy } }),
       ...(rollback?.kind === 'proven' && { takenBack: rollback.rollback }),
       ...(undoing?.by && { undoneBy: undoing.by }),
@@ -270,11 +272,22 @@ const firstUnprovenRecord = caches.memoize((state: StateExtract) =>
   new MapExtract(stateRootIn(state) ?? new Uint8Array(), state.nodes).firstUnproven(state.records),
 )
 
-function summarizeChange({ facts, body, written }: ProvenContent): ProvenChange {
+function summarizeChange({ facts, body, written }: ProvenContent, past: PastState): ProvenChange {
   const { changeId, revision, index, at, counted } = facts
   const approvers = counted.map(({ person }) => person)
-  const { title, person: author } = body
-  return { changeId, revision, title, author, approvers, index, at, written }
+  const { title, person: author, stages, lasts } = body
+  return {
+    changeId,
+    revision,
+    title,
+    author,
+    approvers,
+    index,
+    at,
+    written,
+    ...(stages && { laterStages: past.laterStages(changeId) }),
+    ...(lasts !== undefined && { temporary: { lasts, ...past.endTimes(changeId) } }),
+  }
 }
 
 function makeReport(findings: readonly ReceiptFinding[]): ReceiptReport {

@@ -19,6 +19,8 @@ type ReceiptStep =
   | 'ratification'
   /** The change was rolled back. */
   | 'way-back'
+  /** In place of a valid `way-back`, if a temporary change has ended. */
+  | 'end'
   /** The source of the keys, groups and rules: genesis, or the nodes. */
   | 'lineage'
 

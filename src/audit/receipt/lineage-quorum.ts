@@ -8,7 +8,7 @@ import type { EffectiveRule, Genesis } from '../../approval/documents/types.js'
 import { isSystemPath } from '../../approval/forms/path.js'
 import { isMember, type Governed } from '../../approval/governed.js'
 import { whyNotCounted } from '../../approval/rules/approvals.js'
-import { checkAuthorByRules } from '../../approval/rules/author.js'
+import { checkAuthorByRules, checkAuthorOfUse } from '../../approval/rules/author.js'
 import {
   boundBy,
   effectiveRules,
@@ -23,10 +23,12 @@ import {
   ratifyingRules,
   requiredGroups,
 } from '../../approval/rules/quorum.js'
+import { quorumOfForm } from '../../approval/rules/standing.js'
 import type { DecisionBody, Hex32, Id, ProposeBody, Tier } from '../../approval/types.js'
 import { messageDigest, type Envelope } from '../../signing/envelope.js'
 import { decodeDecision, isSignedWith } from './check-people.js'
-import { Unproven } from './lineage-state.js'
+import { proveCovered } from './lineage-standing.js'
+import { Unproven, type Approved, type SignedStanding } from './lineage-state.js'
 import { isGoverning, ruleNameOf, type ChangeStep, type Lineage } from './lineage.js'
 
 export interface Proposal {
@@ -39,24 +41,28 @@ export interface Authority {
   readonly minimum: Genesis['floor']
   /** True if the signatures are already verified. A key id is the key's digest, so only its owner is checked. */
   readonly isVerified: boolean
+  /** The standing approval that the change uses. */
+  readonly standing?: SignedStanding | undefined
 }
 
-/** Checks the author and the approvals, and returns the rules that apply. Throws {@link Unproven}. */
+/** Checks the author and the approvals, and returns them with the rules that apply. Throws {@link Unproven}. */
 export function proveApproved(
   proposal: Proposal,
   { revision, approvals, risk, reached }: ChangeStep,
   authority: Authority,
-): readonly EffectiveRule[] {
+): Approved & { readonly rules: readonly EffectiveRule[] } {
   const { body } = proposal
-  const { governed } = authority
+  const { governed, minimum, standing } = authority
   const paths = body.ops.map(({ path }) => path)
   checkKindFitsPaths(body)
   checkSigner(revision, body.person, authority)
   const author = governed.person(body.person)
   if (author?.status !== 'active') throw new Unproven(`${body.person} is not an active person`)
   const rules = findBindingRules(body, governed, reached)
+  if (standing !== undefined) proveCovered(standing, body, { rules, governed, minimum })
+  const checkAuthor = standing === undefined ? checkAuthorByRules : checkAuthorOfUse
   // Nodes hold the anomaly detectors' keys. If a detector could be the author, nodes could forge that role.
-  const refused = checkAuthorByRules({
+  const refused = checkAuthor({
     rules,
     paths,
     author,
@@ -67,9 +73,13 @@ export function proveApproved(
   if (refused !== null) throw new Unproven(refused.message)
   const asked: ExpectedDecision = { word: 'approve', rules, rulesDigest: rulesDigest(rules) }
   const decisions = approvals.map((each) => verifyDecision(each, proposal, asked, authority))
-  const approversMin = minimumApprovals(authority.minimum, { kind: body.kind, paths }, author.kind)
-  checkQuorum(decisions, { rules, tier: signedTier(risk, decisions), governed, approversMin })
-  return rules
+  const approversMin = minimumApprovals(minimum, { kind: body.kind, paths }, author.kind)
+  const tier = signedTier(risk, decisions)
+  if (standing?.document.choices === undefined) {
+    const isForm = standing !== undefined
+    checkQuorum(decisions, { rules, tier, governed, approversMin }, { isForm })
+  } else if (decisions.length > 0) throw new Unproven('a choice has no approvals of its own')
+  return { rules, approvals: decisions, tier }
 }
 
 /** Returns the people who ratified the emergency. Throws {@link Unproven}. */
@@ -204,9 +214,11 @@ function signedTier(risk: Envelope | null, decisions: readonly DecisionBody[]): 
 function checkQuorum(
   decisions: readonly DecisionBody[],
   input: Omit<Parameters<typeof evaluateQuorum>[0], 'approvers'>,
+  { isForm = false } = {},
 ): void {
   const approvers = new Set(decisions.map(({ person }) => person))
   if (approvers.size < decisions.length) throw new Unproven('a person is counted twice')
-  if (evaluateQuorum({ ...input, approvers }).reached) return
+  const ordinary = evaluateQuorum({ ...input, approvers })
+  if ((isForm ? quorumOfForm(ordinary, input.rules, input.tier) : ordinary).reached) return
   throw new Unproven(`the quorum is not reached by ${[...approvers].join(', ') || 'nobody'}`)
 }

@@ -1,10 +1,12 @@
 /** The people, keys, groups and policies ("governing documents") after replaying approved changes on genesis. */
 import { decodeDocument, type GovernedDocument } from '../../approval/documents/registry.js'
+import { standingWrittenBy } from '../../approval/documents/standing.js'
 import { overlay } from '../../approval/documents/transition.js'
-import type { Genesis } from '../../approval/documents/types.js'
+import type { Genesis, StandingApproval } from '../../approval/documents/types.js'
 import { genesisDocuments } from '../../approval/genesis.js'
 import { governedBy, type Governed } from '../../approval/governed.js'
-import type { Hex16, Op, Path, ProposeBody } from '../../approval/types.js'
+import { isStandingPath, standingPrefix } from '../../approval/standing-path.js'
+import type { DecisionBody, Hex16, Id, Op, Path, ProposeBody, Tier } from '../../approval/types.js'
 import { canonicalText } from '../../signing/canonical-json.js'
 import type { Json } from '../../signing/json.js'
 import { isGoverning, type RollbackStep } from './lineage.js'
@@ -12,8 +14,21 @@ import { isGoverning, type RollbackStep } from './lineage.js'
 /** Thrown when a lineage fails. The message becomes the finding. */
 export class Unproven extends Error {}
 
+/** The verified approvals of a change, and the risk tier that they were given for. */
+export interface Approved {
+  readonly approvals: readonly DecisionBody[]
+  readonly tier: Tier
+}
+
+export interface SignedStanding extends Approved {
+  readonly name: Id
+  readonly changeId: Hex16
+  readonly document: StandingApproval
+}
+
 interface AppliedChange {
   readonly isGranted: boolean
+  readonly isTemporary: boolean
   /** The ops that a rollback of the change would write, by governing path. */
   readonly undo: ReadonlyMap<Path, Op>
 }
@@ -32,6 +47,9 @@ interface Added {
   /** The ops that people have signed, by path. */
   readonly signed: Map<Path, readonly Op[]>
   readonly changes: Map<Hex16, AppliedChange>
+  readonly standing: Map<Id, SignedStanding>
+  /** The names of the standing approvals that steps have used. */
+  readonly used: Set<Id>
 }
 
 export class LineageState {
@@ -40,7 +58,13 @@ export class LineageState {
   #governed: Governed
 
   static of(genesis: Genesis): LineageState {
-    const added: Added = { states: new Map(), signed: new Map(), changes: new Map() }
+    const added: Added = {
+      states: new Map(),
+      signed: new Map(),
+      changes: new Map(),
+      standing: new Map(),
+      used: new Set(),
+    }
     return new LineageState(new Map(genesisDocuments(genesis)), governedBy(genesis), added)
   }
 
@@ -54,12 +78,25 @@ export class LineageState {
     return this.#governed
   }
 
+  get usedStanding(): ReadonlySet<Id> {
+    return this.#added.used
+  }
+
+  /** Throws {@link Unproven}. */
+  requireStanding(name: Id): SignedStanding {
+    const found = this.#added.standing.get(name)
+    if (found !== undefined) return found
+    throw new Unproven(`no approved change has the standing approval ${name}`)
+  }
+
   copy(): LineageState {
-    const { states, signed, changes } = this.#added
+    const { states, signed, changes, standing, used } = this.#added
     return new LineageState(this.#genesis, this.#governed, {
       states: new Map(states),
       signed: new Map(signed),
       changes: new Map(changes),
+      standing: new Map(standing),
+      used: new Set(used),
     })
   }
 
@@ -72,12 +109,14 @@ export class LineageState {
   }
 
   /** Applies an approved change. `granted` has the paths whose rollback its rules allow. Throws {@link Unproven}. */
-  applyChange(body: ProposeBody, granted: ReadonlySet<Path>): void {
+  applyChange(body: ProposeBody, approved: Approved, granted: ReadonlySet<Path>): void {
     const { changeId, ops, base, rollback } = body
     const { states, changes } = this.#added
     if (changes.has(changeId)) throw new Unproven('the change is there twice')
-    // The rollback of a staged change deletes what it created, and so does the lapse of an emergency over it.
-    for (const { path, modRevision } of body.stages === undefined ? [] : base) {
+    const isTemporary = body.lasts !== undefined
+    // Undoing a later change may skip such a one, and then deletes what it created.
+    const mayBeSkipped = isTemporary || body.stages !== undefined || body.kind === 'emergency'
+    for (const { path, modRevision } of mayBeSkipped ? base : []) {
       if (modRevision === 0) this.#noteSigned({ action: 'delete', path })
     }
     const governing = ops.filter(({ path }) => isGoverning(path))
@@ -101,7 +140,21 @@ export class LineageState {
     const plan = rollback?.ops?.filter(isCovered)
     for (const op of [...ops, ...(plan ?? [])]) this.#noteSigned(op)
     const undo = new Map((plan ?? previous.filter(isCovered)).map((op) => [op.path, op]))
-    changes.set(changeId, { isGranted: granted.size > 0, undo })
+    changes.set(changeId, { isGranted: granted.size > 0, isTemporary, undo })
+    this.#noteStanding(body, approved)
+  }
+
+  /** Their order needs no proof: nodes that would replay an older version could as well omit the newer one. */
+  #noteStanding(body: ProposeBody, { approvals, tier }: Approved): void {
+    const { changeId, ops, origin } = body
+    const { standing, used } = this.#added
+    if (body.standing !== undefined) used.add(body.standing)
+    const document = origin === undefined ? standingWrittenBy(ops) : undefined
+    for (const { path } of ops.filter((op) => isStandingPath(op.path))) {
+      const name = path.slice(standingPrefix.length)
+      if (document === undefined) standing.delete(name)
+      else standing.set(name, { name, changeId, document, approvals, tier })
+    }
   }
 
   /** Throws {@link Unproven}. */
@@ -111,7 +164,8 @@ export class LineageState {
     const ops = paths.map((path) => {
       const op = change.undo.get(path)
       const { writer, base } = this.#stateAt(path)
-      if (op === undefined || writer !== changeId) {
+      // A temporary change also ends if it was extended, or overwritten by a change that was undone.
+      if (op === undefined || (writer !== changeId && !change.isTemporary)) {
         throw new Unproven(`the rollback cannot write ${path}`)
       }
       this.#added.states.set(path, { op, writer: null, base })

@@ -26,6 +26,13 @@ export interface UndoingChange {
   readonly at: number
 }
 
+/** When a temporary change is due to end, and when it did, in ms of log time. */
+export interface EndTimes {
+  /** Absent if the receipt was made before the nodes had fixed it. */
+  readonly until?: number
+  readonly endedAt?: number
+}
+
 /** The records are already verified. A record that lacks the state machine's format is treated as absent. */
 export class PastState {
   readonly #records: JsonObject
@@ -84,6 +91,23 @@ export class PastState {
 
   isRolledBack(changeId: string): boolean {
     return this.#record(`change/${changeId}`)?.['state'] === 'ROLLED_BACK'
+  }
+
+  /** Reports whether the earlier values returned because the change ended, and not by a rollback. */
+  isEnded(changeId: string): boolean {
+    const { closed } = this.#record(`change/${changeId}`) ?? {}
+    const reason = isObject(closed) ? closed['reason'] : undefined
+    return isObject(reason) && reason['code'] === 'ENDED'
+  }
+
+  endTimes(changeId: string): EndTimes {
+    const { end, closed } = this.#record(`change/${changeId}`) ?? {}
+    const { until, over } = isObject(end) ? end : {}
+    const { at } = isObject(over) && (closed === undefined || this.isEnded(changeId)) ? over : {}
+    return {
+      ...(typeof until === 'number' && { until }),
+      ...(typeof at === 'number' && { endedAt: at }),
+    }
   }
 
   undoneBy(changeId: string): UndoingChange | undefined {

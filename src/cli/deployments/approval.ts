@@ -19,7 +19,7 @@ export function provenLevelOption(): Option {
 }
 
 export function approvalJson(approval: VerifiedApproval, receiptFile: string): object {
-  const { deployment, changeId, revision, signed, restoredAt = null } = approval
+  const { deployment, changeId, revision, signed, restoredAt = null, endsAt } = approval
   return {
     ...deployment,
     source: deployment.source ?? {},
@@ -30,6 +30,8 @@ export function approvalJson(approval: VerifiedApproval, receiptFile: string): o
     approvers: signed?.approvers ?? [],
     at: signed?.at ?? null,
     emergency: signed?.emergency ?? null,
+    ...(signed?.standing && { standing: signed.standing }),
+    ...(endsAt !== undefined && { endsAt }),
     restoredAt,
     receiptFile,
     keysFrom: approval.keysFrom,
@@ -37,7 +39,7 @@ export function approvalJson(approval: VerifiedApproval, receiptFile: string): o
 }
 
 export function approvalLines(
-  { deployment, changeId, signed, restoredAt, keysFrom }: VerifiedApproval,
+  { deployment, changeId, signed, restoredAt, endsAt, keysFrom }: VerifiedApproval,
   receiptFile: string,
   { style, nowMs }: { readonly style: Style; readonly nowMs: number },
 ): string[] {
@@ -49,12 +51,19 @@ export function approvalLines(
     approved = `earlier; the rollback of that change restored it, ${when(restoredAt)}`
   } else if (signed !== null) approved = `by ${signed.approvers.join(', ')}, ${when(signed.at)}`
   const by = restoredAt === undefined ? signed?.emergency?.ratifiedBy.join(', ') : undefined
+  const standing = signed?.standing
   return flatLines([
     `${style.green('approved')}  ${escapeLine(artifact)} for ${target}`,
     fact('digest', digest),
     from !== '' && fact('source', escapeLine(from)),
     fact('change', `${shortId(changeId)}${signed ? `, proposed by ${signed.author}` : ''}`),
     fact('approved', approved),
+    standing !== undefined &&
+      fact(
+        'under',
+        `the standing approval ${standing.name}, approved by ${standing.approvers.join(', ')}`,
+      ),
+    endsAt !== undefined && fact('ends', when(endsAt)),
     by !== undefined &&
       fact('emergency', by === '' ? style.yellow('not ratified') : `ratified by ${by}`),
     keysFrom === 'nodes' &&

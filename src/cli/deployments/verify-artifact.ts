@@ -12,7 +12,7 @@ import { readBytes } from '../../formats/index.js'
 import { badInput, failure, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { restoreOption } from '../shared-options.js'
-import { parseTime } from '../../base/time-text.js'
+import { parseTime, timeText } from '../../base/time-text.js'
 import { shellWord } from '../terminal-text.js'
 import {
   addManifestOptions,
@@ -51,6 +51,7 @@ export function define(command: Command, open: OpenSession): void {
       const trust = await trustOf(session, options)
       const approval = verifyApproval(receipt, { trust, level }, claim)
       const nowMs = environment.wallMs()
+      refuseEnded(approval, nowMs)
       if (maxAge !== undefined) refuseOld(approval, maxAge, { nowMs, maxAgeMs })
       output.result(approvalJson(approval, name), () =>
         approvalLines(approval, name, { style: output.style, nowMs }),
@@ -69,7 +70,7 @@ Works offline, so it cannot know whether the approval was revoked since. Exit co
    9  the receipt is not valid
   10  cannot tell: something is missing
   13  older than --max-age, or dated more than a minute ahead
-  16  the receipt shows that the approval was revoked`
+  16  the receipt shows that the approval was revoked, or has ended`
 
 async function claimOf(session: Session, text: string, options: Options): Promise<Claim> {
   const target = readTarget(options.for)
@@ -91,6 +92,17 @@ async function trustOf(session: Session, options: Options): Promise<Trust> {
   if (options.policy === undefined || options.genesis === undefined)
     return resolveTrust(session, options)
   throw usage('Use --genesis or --policy, not both.')
+}
+
+function refuseEnded({ endsAt = Infinity, deployment }: DeploymentApproval, nowMs: number): void {
+  if (nowMs < endsAt) return
+  const { target, digest } = deployment
+  throw failure(
+    'DEPLOYMENT_REVOKED',
+    `The approval was temporary, and ended at ${timeText(endsAt)}.`,
+    'If it was extended, `countersign gate` writes the newer receipt.',
+    { target, digest },
+  )
 }
 
 function refuseOld(

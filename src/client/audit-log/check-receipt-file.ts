@@ -20,7 +20,7 @@ import { unlessRefused } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { toHex } from '../../signing/index.js'
 import { cosignatureJson, cosignatureLine, findingLine, reasonOf } from './checkpoint.js'
-import { plainReason, escapeLine, contentLine } from '../review/index.js'
+import { approvedText, plainReason, escapeLine, contentLine } from '../review/index.js'
 import { timeText } from '../../base/time-text.js'
 import type { ClusterDirectory } from '../index.js'
 
@@ -111,15 +111,18 @@ function promiseLine({ dueBy, leaf }: PromisedPosition): string {
 
 function changeLines(change: ProvenChange): string[] {
   const { title, author, approvers, index, at, written, takenBack: rolledBack, undoneBy } = change
+  const { temporary } = change
+  const isOver = (rolledBack ?? undoneBy ?? temporary?.endedAt) !== undefined
+  const proposer = approvers.length === 0 ? '' : ` by ${author}`
   return [
     '',
-    `"${escapeLine(title)}" by ${author}, approved by ${approvers.join(', ')}`,
-    `active ${(rolledBack ?? undoneBy) === undefined ? 'since' : 'from'} index ${index}, ${timeText(at)}`,
+    `"${escapeLine(title)}"${proposer}, ${approvedText(change)}`,
+    `active ${isOver ? 'from' : 'since'} index ${index}, ${timeText(at)}${temporary ? `, for ${temporary.lasts}` : ''}`,
     ...written.map(({ path, content }) => `  ${path} = ${contentLine(content)}`),
     ...(rolledBack === undefined
-      ? []
+      ? endLines(change)
       : [
-          `rolled back at index ${rolledBack.index}, ${timeText(rolledBack.at)}`,
+          `${rolledBack.isEnd ? 'ended' : 'rolled back'} at index ${rolledBack.index}, ${timeText(rolledBack.at)}`,
           ...rolledBack.written.map(({ path, content }) => `  ${path} = ${contentLine(content)}`),
         ]),
     ...(undoneBy === undefined
@@ -128,6 +131,14 @@ function changeLines(change: ProvenChange): string[] {
           `rolled back at index ${undoneBy.index}, ${timeText(undoneBy.at)}, by change ${escapeLine(shortId(undoneBy.changeId))}`,
         ]),
   ]
+}
+
+/** Describes the end of a temporary change whose earlier values have not returned. */
+function endLines({ temporary, undoneBy }: ProvenChange): string[] {
+  if (temporary === undefined || undoneBy !== undefined) return []
+  const { until, endedAt } = temporary
+  if (endedAt !== undefined) return [`ended at ${timeText(endedAt)}, and no earlier value returned`]
+  return until === undefined ? [] : [`ends at ${timeText(until)}`]
 }
 
 function failureOf(name: string, report: FileReport, result: object): CountersignError | null {

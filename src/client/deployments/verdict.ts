@@ -1,6 +1,13 @@
 /** Decides whether a value or a receipt approves a digest for a target. The caller has checked the signatures. */
-import type { Hex16, Id, Ms, Path, PlanSummary } from '../../approval/index.js'
-import type { FileReport } from '../../audit/receipt/index.js'
+import {
+  durationMs,
+  type Hex16,
+  type Id,
+  type Ms,
+  type Path,
+  type PlanSummary,
+} from '../../approval/index.js'
+import type { FileReport, ProvenChange } from '../../audit/receipt/index.js'
 import { canonicalText } from '../../signing/index.js'
 import type { HistoryView } from '../../queries/index.js'
 import { readDeploymentValue, type Deployment } from './document.js'
@@ -89,6 +96,8 @@ export interface DeploymentApproval {
   readonly revision: number
   /** Set if the change replaced or revoked this approval, and its rollback restored it at this time. */
   readonly restoredAt?: Ms
+  /** Set if the approval is a temporary change. The caller must compare it with its clock. */
+  readonly endsAt?: Ms
   /** Null if the receipt lacks the approving change: after such a rollback, or after a restore of the cluster. */
   readonly signed: {
     readonly author: Id
@@ -97,6 +106,7 @@ export interface DeploymentApproval {
     readonly at: Ms
     /** Absent unless it was an emergency. */
     readonly emergency?: { readonly ratifiedBy: readonly Id[] }
+    readonly standing?: NonNullable<ProvenChange['standing']>
   } | null
 }
 
@@ -127,15 +137,26 @@ export function checkReceiptAt(
     const { changeId, modRevision: revision } = entry as (typeof stood)[number]
     return { ...checked, changeId, revision, signed: null }
   }
-  const { changeId, author, approvers, emergency, takenBack: rolledBack, undoneBy } = change
+  const {
+    changeId,
+    author,
+    approvers,
+    emergency,
+    standing,
+    takenBack: rolledBack,
+    undoneBy,
+  } = change
   const restored = at(rolledBack?.written)
   const written = check(at(change.written))
   const checked = restored === undefined ? written : check(restored)
   // The rollback of a release writes the previous release in its place.
   const isReplaced = checked.kind === 'malformed' && written.kind === 'approved'
+  const what = `${shortDigest(requested.digest)} for ${requested.target}`
+  if (rolledBack?.isEnd && written.kind === 'approved' && checked.kind !== 'approved') {
+    return { kind: 'revoked', why: `The approval of ${what} was temporary, and has ended.` }
+  }
   if (checked.kind !== 'approved' && !isReplaced) return checked
   if (checked.kind !== 'approved' || undoneBy !== undefined) {
-    const what = `${shortDigest(requested.digest)} for ${requested.target}`
     return { kind: 'revoked', why: `The change that approved ${what} was rolled back.` }
   }
   // A rollback restored the approval, so this change's signers and time are not those of the approval.
@@ -148,8 +169,21 @@ export function checkReceiptAt(
       signed: null,
     }
   }
-  const signed = { author, approvers, at: change.at, ...(emergency && { emergency }) }
-  return { ...checked, changeId, revision: change.index, signed }
+  const signed = {
+    author,
+    approvers,
+    at: change.at,
+    ...(emergency && { emergency }),
+    ...(standing && { standing }),
+  }
+  return { ...checked, changeId, revision: change.index, signed, ...endOf(change) }
+}
+
+/** The nodes count from their next Tick, up to some seconds later. Their word can only shorten what people signed. */
+function endOf({ temporary, at }: ProvenChange): Pick<DeploymentApproval, 'endsAt'> {
+  if (temporary === undefined) return {}
+  const { lasts, endedAt = Infinity } = temporary
+  return { endsAt: Math.min(at + durationMs(lasts), endedAt) }
 }
 
 function isSame(one: DeploymentKey, other: DeploymentKey): boolean {

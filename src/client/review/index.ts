@@ -55,7 +55,7 @@ export {
   type Liveness,
 } from './adoption-texts.js'
 export { buildText, differentBuildsLines, groupByBuild } from './builds.js'
-export { selectFindings, weightOf } from './reader-verdict.js'
+export { readerName, selectFindings, weightOf } from './reader-verdict.js'
 export {
   compareStates,
   evaluateCluster,
@@ -144,6 +144,7 @@ export {
 export { plainReason } from './plain-reason.js'
 export { plainWords } from './plain-words.js'
 export { groupApprovals, missingApprovals, needText, lackingText } from './approvals.js'
+export { approvedText } from './approved-text.js'
 export { whyNotCounted } from './why-not-counted.js'
 export {
   compareRevisions,

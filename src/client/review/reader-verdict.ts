@@ -33,7 +33,7 @@ export function selectFindings(all: readonly ReaderFinding[]): readonly ReaderFi
     all
       .filter((one) => one.kind !== 'older' || !stopped.has(readerKey(one)))
       .map((one) => [
-        `${readerKey(one)} ${one.kind} ${weightOf(one)} ${one.kind === 'older' ? '' : nameOf(one)}`,
+        `${readerKey(one)} ${one.kind} ${weightOf(one)} ${one.kind === 'older' ? '' : readerName(one)}`,
         one,
       ]),
   )
@@ -65,7 +65,7 @@ export function describeReaders(
             detail: 'They are named once those above are dealt with.',
           }
         const [what, detail] = explain(one, featureLevel)
-        return { kind, text: `${nameOf(one)} ${what}.`, detail: whereOf(one) + detail }
+        return { kind, text: `${readerName(one)} ${what}.`, detail: whereOf(one) + detail }
       })
   return { fault: describe('fault'), suspicion: describe('suspicion'), older: describe('older') }
 }
@@ -76,7 +76,7 @@ const more: Readonly<Record<Weight, string>> = {
   older: 'More readers run an older version.',
 }
 
-function nameOf({ person, name, host = '', isEdge, units }: ReaderFinding): string {
+export function readerName({ person, name, host = '', isEdge, units }: ReaderFinding): string {
   const role = isEdge === true ? 'edge' : 'reader'
   const own =
     name === undefined || name === person ? '' : ` (${units === undefined ? '' : 'unit '}${name})`

@@ -80,7 +80,8 @@ export type FoundEvidence =
   | Refused
 
 /**
- * Unless the cluster requires the lineage, it is included only with `withLineage`, because older verifiers refuse it.
+ * Unless the cluster requires the lineage, or the change uses a standing approval, it is included only with
+ * `withLineage`, because older verifiers refuse it.
  */
 export function evidenceOf(
   { state, constants }: ReadContext,
@@ -115,7 +116,7 @@ export function evidenceOf(
   const rules = JSON.parse(text) as Json
   if (change.takenBack !== undefined) loadHistory(state, change)
   const lineage =
-    withLineage || requiresLineage(genesis)
+    withLineage || requiresLineage(genesis) || activation.standing !== undefined
       ? inOwnTurn(state, 'lineage', change.paths, () => lineageOf(state, change))
       : null
   const records = inOwnTurn(state, 'records', change.paths, () =>

@@ -13,9 +13,11 @@ import {
   ratifyingRules,
   ruleMatches,
   requiredGroups,
+  standingWrittenBy,
   type EffectiveRule,
   type Hex32,
   type Id,
+  type Person,
   type ProposeBody,
   type Rule,
 } from '../../approval/index.js'
@@ -26,6 +28,7 @@ import {
   type LineageStep,
 } from '../../audit/receipt/index.js'
 import { caches } from '../../base/caches.js'
+import { groupedBy } from '../../base/grouped-by.js'
 import { invariant } from '../../base/invariant.js'
 import { compareCodeUnits, decodeDetached, detachedDigest } from '../../signing/index.js'
 import { decodeStoredRevision } from '../../state-machine/apply-context.js'
@@ -37,6 +40,7 @@ import {
   type ChangeRow,
   type RevisionRow,
 } from '../../state-machine/state/records.js'
+import { valueIn } from '../../state-machine/state/config-tree.js'
 import type { State } from '../../state-machine/state/state.js'
 import { GovernanceHistory, hasEnded, type Position } from './governance-history.js'
 import { riskOf, signedBy } from './signed-messages.js'
@@ -46,13 +50,15 @@ import { CountersignError } from '../../base/errors.js'
 import { signerBefore } from '../../state-machine/readers/rewrites.js'
 
 interface Link {
-  readonly step: LineageStep
-  /** The steps that a verifier must apply before this one. */
+  readonly steps: readonly LineageStep[]
+  /** The steps that a verifier must apply before these. */
   readonly needs: readonly Position[]
 }
 
 /** The size of the cache that receipts share. One lineage has a few dozen links at most. */
 const linksKeptMax = 1024
+
+const genesisRevision = 1
 
 const finderFor = caches.memoize((state: State) => new LineageFinder(state))
 
@@ -87,7 +93,7 @@ class LineageFinder {
     for (const position of needs) {
       if (position === '' || position === own) continue
       const link = this.#linkAt(position)
-      steps.push([position, link.step])
+      for (const step of link.steps) steps.push([position, step])
       for (const need of link.needs) needs.add(need)
     }
     steps.sort(([a], [b]) => compareCodeUnits(a, b))
@@ -109,7 +115,7 @@ class LineageFinder {
       link =
         activation.mode === 'rollback'
           ? this.#rollbackLink(activation)
-          : { step: this.#changeStep(activation), needs: this.#changeNeeds(position) }
+          : { steps: [this.#changeStep(activation)], needs: this.#changeNeeds(position) }
       if (this.#links.size >= linksKeptMax) this.#links.clear()
       this.#links.set(position, link)
     }
@@ -132,21 +138,35 @@ class LineageFinder {
   ): Pick<Lineage, 'reached'> {
     const { changes, decisionIndex, rules } = this.#state
     const row = decisionIndex.of(changeId).find((one) => one.messageDigest === first?.messageDigest)
+    const change = changes.get(changeId)
+    // Nobody signs the rules of a choice.
+    const bound = change?.standing === undefined ? row : this.#state.activationOf(change)
     // Older feature levels did not store all rules, but there every rule matched a path.
-    const text = (row && rules.get(row.rulesDigest)?.text) ?? '[]'
-    const paths = changes.get(changeId)?.paths ?? []
+    const text = (bound && rules.get(bound.rulesDigest)?.text) ?? '[]'
+    const paths = change?.paths ?? []
     const reached = (JSON.parse(text) as readonly EffectiveRule[])
       .filter(({ rule }) => !paths.some((path) => ruleMatches(rule, path)))
       .map(ruleNameOf)
     return reached.length === 0 ? {} : { reached }
   }
 
-  /** A verifier rolls back to the version that it had before the change, so it needs exactly that version. */
-  #rollbackLink({ changeId, written }: Activation): Link {
-    const position = this.#state.changes.get(changeId)?.activation ?? ''
-    const paths = written.map(({ path }) => path).filter(isGoverning)
-    const needs = [position, ...paths.map((path) => this.#history.latest(path, position))]
-    return { step: { rollback: changeId, paths }, needs }
+  /**
+   * A verifier rolls back to the version that it had before the change, so it needs exactly that version. Where a
+   * temporary change beneath was over, the step undoes that one.
+   */
+  #rollbackLink({ changeId, index, written }: Activation): Link {
+    const { changes, writes } = this.#state
+    const governing = written.map(({ path }) => path).filter(isGoverning)
+    const undone = groupedBy(governing, (path) => {
+      const { skips = index } = writes.get(writeRowId(path, index)) ?? {}
+      return writes.get(writeRowId(path, skips))?.changeId ?? changeId
+    })
+    const steps = [...undone].map(([rollback, paths]) => ({ rollback, paths }))
+    const needs = steps.flatMap(({ rollback, paths }) => {
+      const position = changes.get(rollback)?.activation ?? ''
+      return [position, ...paths.map((path) => this.#history.latest(path, position))]
+    })
+    return { steps, needs }
   }
 
   #changeNeeds(position: Position): readonly Position[] {
@@ -158,12 +178,37 @@ class LineageFinder {
     )
     return [
       ...this.#quorumNeeds(activation, activation.counted, position, body),
+      ...this.#standingNeeds(activation, position, body),
       // A path that is created again needs the step that deleted it.
       ...governing.flatMap(({ path, modRevision }) =>
         modRevision === 0 ? [this.#history.latest(path, position)] : [],
       ),
       ...(target ? governing.map(({ path }) => signerBefore(this.#state, path, target.index)) : []),
     ]
+  }
+
+  /** Returns the standing approval of a use, and the steps by which it names the author and still has its quorum. */
+  #standingNeeds(use: Activation, at: Position, body: ProposeBody): readonly Position[] {
+    if (use.standing === undefined) return []
+    const position = this.#state.changes.get(use.standing)?.activation ?? ''
+    const approval = this.#activationAt(position)
+    const { ops } = decodeStoredRevision(this.#revisionOf(approval))
+    const { groups = [] } = standingWrittenBy(ops) ?? {}
+    const sponsor = this.#sponsorAt(body.person, at)
+    return [
+      position,
+      ...this.#quorumNeeds(use, [...use.counted, ...approval.counted], at, body),
+      ...groups.map((group) => this.#joined(group, [body.person], at)),
+      ...(sponsor === undefined ? [] : [this.#history.latest(`/sys/people/${sponsor}`, at)]),
+    ]
+  }
+
+  #sponsorAt(person: Id, at: Position): Id | undefined {
+    const { activations, writes } = this.#state
+    const path = `/sys/people/${person}`
+    const { index = genesisRevision } = activations.get(this.#history.latest(path, at)) ?? {}
+    const value: unknown = valueIn(writes.get(writeRowId(path, index))?.content)
+    return (value as Person | undefined)?.sponsor
   }
 
   /** Returns the steps that introduced the author, the approvers, their keys, the rules and the rules' groups. */

@@ -43,6 +43,8 @@ export interface Fleet extends UnitsPort {
   readonly doubts?: ((changeId: Hex16) => readonly Doubt[]) | undefined
   /** Returns the nodes that a verifying reader from before feature level 15 has recently used. */
   olderReadersAt(): readonly string[]
+  /** Returns a recent verifying reader from before feature level 16, whichever node it used. */
+  readerBeforeStanding(): ReaderFinding | undefined
   /** Returns the readers that cannot follow or are old, whichever node they use. */
   readers(): readonly ReaderFinding[]
 }
@@ -55,6 +57,7 @@ export const noUnits: Fleet = {
   deliveries: () => [],
   signalProblems: () => [],
   olderReadersAt: () => [],
+  readerBeforeStanding: () => undefined,
   readers: () => [],
   incidents: noIncidentNews,
 }

@@ -133,6 +133,10 @@ export class NodeReports implements Fleet {
     return [...this.#olderReaderSeenMs].flatMap(([id, atMs]) => (atMs > sinceMs ? id : [])).sort()
   }
 
+  readerBeforeStanding(): ReaderFinding | undefined {
+    return this.#survey.readerBeforeStanding
+  }
+
   hasOlderEdge(): boolean {
     return this.#survey.hasOlderEdge
   }

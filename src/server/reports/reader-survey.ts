@@ -20,6 +20,8 @@ const unheardMsMax = 60_000
 const peerListMax = 100
 /** An edge that restarts, or is cut off for a while, comes back with its units. */
 const olderEdgeMs = 10 * 60_000
+/** A job that reads once is gone before people review a change. */
+const olderReaderMs = 10 * 60_000
 
 export class ReaderSurvey {
   readonly sightings: Sightings
@@ -37,6 +39,7 @@ export class ReaderSurvey {
   >()
   #trackedAtMs = Number.NEGATIVE_INFINITY
   #olderEdgeAtMs = Number.NEGATIVE_INFINITY
+  #older: { readonly reader: ReaderFinding; readonly atMs: number } | undefined
 
   constructor(
     fleet: Fleet,
@@ -55,6 +58,12 @@ export class ReaderSurvey {
     return this.#nowMs() - this.#olderEdgeAtMs < olderEdgeMs
   }
 
+  /** One of the recent verifying readers that know neither standing approvals nor temporary changes. */
+  get readerBeforeStanding(): ReaderFinding | undefined {
+    const older = this.#older
+    return older && this.#nowMs() - older.atMs < olderReaderMs ? older.reader : undefined
+  }
+
   heard(peer: string, list: readonly ReaderFinding[]): void {
     this.#ofPeers.set(peer, { list: list.slice(0, peerListMax), atMs: this.#nowMs() })
   }
@@ -68,6 +77,10 @@ export class ReaderSurvey {
     const ofPeers = [...this.#ofPeers.values()].flatMap(({ list }) => list)
     this.all = selectFindings([...ofPeers, ...this.own, ...ofUnits])
     if (this.all.some(isOlderEdge)) this.#olderEdgeAtMs = nowMs
+    const reader = this.all.find(
+      ({ level }) => level !== undefined && !hasFeature(level, 'standingApprovals'),
+    )
+    if (reader !== undefined) this.#older = { reader, atMs: nowMs }
   }
 
   *#findUnits(nowMs: number): Steps<readonly ReaderFinding[]> {

@@ -3,7 +3,8 @@ import { combineReports, type EffectiveRule, type Path, type Stage } from '../..
 import { filterInSteps } from '../../base/lists-in-steps.js'
 import { shortId } from '../../base/short-id.js'
 import type { Steps } from '../../base/steps.js'
-import { olderReadersText, whyOlderReadersStop } from '../../describe/index.js'
+import { readerName } from '../../client/review/index.js'
+import { olderReadersText, warnOfRoutineChange, whyOlderReadersStop } from '../../describe/index.js'
 import {
   countingReporters,
   distinctReporters,
@@ -92,8 +93,13 @@ function warnOfOlderReaders(
   rules: readonly EffectiveRule[],
 ): readonly string[] {
   const nodes = port.olderReadersAt()
-  const body = nodes.length === 0 ? null : decodeProposal(envelope)
-  const why = body && whyOlderReadersStop(body, envelope.body.length, rules, reads.status())
+  const reader = port.readerBeforeStanding()
+  const body = nodes.length === 0 && reader === undefined ? null : decodeProposal(envelope)
+  if (body === null) return []
+  const warning = reader && warnOfRoutineChange(body, readerName(reader))
+  if (warning !== undefined) return [warning]
+  if (nodes.length === 0) return []
+  const why = whyOlderReadersStop(body, envelope.body.length, rules, reads.status())
   return why === null ? [] : [`${olderReadersText(nodes)} ${why}`]
 }
 

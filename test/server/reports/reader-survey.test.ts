@@ -187,3 +187,19 @@ await t.test(
     t.equal(survey.hasOlderEdge, false)
   },
 )
+
+await t.test(
+  'an older reader of another node is remembered for the reviews of ten minutes',
+  async (t) => {
+    const { survey, after } = setup()
+    survey.heard('node-2', [
+      { kind: 'locked-out', person: 'current' },
+      { kind: 'older', level: 15, person: 'job' },
+    ])
+    after(1)
+    after(9 * 60_000)
+    t.equal(survey.readerBeforeStanding?.person, 'job')
+    after(60_000)
+    t.equal(survey.readerBeforeStanding, undefined)
+  },
+)

@@ -63,4 +63,9 @@ await t.test('people are warned of older readers, and an import suits them', asy
   t.match(await said(`${line} --per-change 2500 --yes`), /261 paths[^]*a change of this size/)
   const [open] = (await client.listChanges({ states: ['OPEN'] })).value
   t.match(await said(`approve ${open?.changeId ?? ''} --as bob`), 'a change of this size')
+
+  await stage.carry('Raise again', { '/sys/cluster/featureLevel': 16 })
+  const warning = /runs version 0.3 or older.*stop at a temporary change/
+  const temporary = () => said('propose --as alice --title Try --set /prod/c=1 --for 2h')
+  t.match(await stage.until('the review warns', temporary, (text) => warning.test(text)), warning)
 })
