@@ -27,7 +27,7 @@ import { exemptUntil } from '../state-machine/stages/required.js'
 import { stageBakeMs } from '../state-machine/stages/rollout.js'
 import { selectsBarredUntil, selectsUnits } from '../state-machine/stages/tallies.js'
 import { isRollingOut } from '../state-machine/state/change-index.js'
-import type { ChangeRow, Staged } from '../state-machine/state/records.js'
+import { type ChangeRow, type Staged, dayMs, dayOf } from '../state-machine/state/records.js'
 import { findReplaced } from '../state-machine/stages/replacement.js'
 
 /**
@@ -68,7 +68,9 @@ export function timedPendingOf(context: ReadContext): TimedPending {
   const freezes = (mayBeFrozen ? [...governance.freezes.values()] : []).filter(
     ({ until }) => until > logTime,
   )
-  const pending = startsWait || changeIndex.open.size > 0 || waits || freezes.length > 0
+  const routine = turningPointsOfRoutine(context)
+  const pending =
+    startsWait || changeIndex.open.size > 0 || waits || freezes.length + routine.length > 0
   let next: Ms | undefined
   const consider = (at: Ms | undefined): void => {
     if (at !== undefined && at > logTime && (next === undefined || at < next)) next = at
@@ -89,7 +91,8 @@ export function timedPendingOf(context: ReadContext): TimedPending {
     for (const at of turningPointsOf(context, change)) consider(at)
   }
   for (const { from, until } of freezes) [from, until].forEach(consider)
-  for (const until of [...reviews, ...stages, ...selects, ...replacements]) consider(until)
+  for (const until of [...reviews, ...stages, ...selects, ...replacements, ...routine])
+    consider(until)
   const raiseAt = raiseWaitsFor(context)
   return {
     pending,
@@ -97,6 +100,23 @@ export function timedPendingOf(context: ReadContext): TimedPending {
     ...(pending && !waits && waitsForPeopleOnly(context) && { isUnhurried: true }),
     ...definedFields({ next, raiseAt }),
   }
+}
+
+/** Returns the ends of temporary changes, and the times at which a standing approval begins or ceases to hold. */
+function turningPointsOfRoutine({ state }: ReadContext): readonly Ms[] {
+  const { changeIndex, changes, governance, logTime } = state
+  const ends = [...changeIndex.temporary].flatMap((id) => changes.get(id)?.end?.until ?? [])
+  const expiries = [...governance.standing.values()]
+    .map(({ until }) => until)
+    .filter((until) => until > logTime)
+  if (expiries.length === 0) return ends
+  // A choice does not wait, so no open change brings the Tick that closes its window.
+  const windows = [...governance.policies()].flatMap(({ name: policy, document }) =>
+    document.rules.flatMap(
+      (rule) => (rule.windows && windowEnd([{ policy, rule }], logTime)) ?? [],
+    ),
+  )
+  return [...ends, ...expiries, ...windows, (dayOf(logTime) + 1) * dayMs]
 }
 
 /** An approved replacement needs one Tick after the rollback of its rollout. */

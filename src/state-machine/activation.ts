@@ -10,7 +10,7 @@ import type { EffectiveRule, GenesisNode, PersonKey } from '../approval/document
 import { later } from '../approval/forms/duration.js'
 import { rulesText } from '../approval/rules/effective.js'
 import { ratifyWithinMs } from '../approval/rules/quorum.js'
-import type { ChangeKind, Hex16, Hex32, Id, Op, Revision } from '../approval/types.js'
+import type { ChangeKind, Hex16, Hex32, Id, Op, Revision, ProposeBody } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { compareCodeUnits } from '../signing/json.js'
@@ -36,6 +36,11 @@ import { approvalsAsRequests, findReplaced } from './stages/replacement.js'
 import { changesGovernance } from './state/config-tree.js'
 import { activationRowId, takenRowId, type ChangeRow } from './state/records.js'
 import { findPassedRestrictions } from './readers/widenings.js'
+import { standingWrittenBy } from '../approval/documents/standing.js'
+import { countUse } from './standing/in-force.js'
+import { isTemporary } from './state/change-index.js'
+import { markExtended, planEnd } from './temporary/begin.js'
+import { findExtended } from './temporary/extension.js'
 
 type WriteScope = Pick<ChangeRow, 'changeId' | 'kind' | 'paths'>
 
@@ -108,9 +113,13 @@ export function undo(context: ApplyContext, authority: UndoAuthority, reason?: R
   emitLaterWrites(context, change.kind, done)
 }
 
-/** Activates a change on request, and then the changes that waited for it. */
-export function activateManually(context: ApplyContext, change: ChangeRow): void {
-  activate(context, change, 'manual')
+/** Activates a choice or a change that somebody asks for, and then the changes that waited for it. */
+export function activateNow(
+  context: ApplyContext,
+  change: ChangeRow,
+  mode: 'auto' | 'manual',
+): void {
+  activate(context, change, mode)
   activateReady(context, waitingFor(context, change), 'auto')
 }
 
@@ -125,7 +134,16 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
   const body = reader.body(change)
   const { stages } = body
   const seed = stages && seedOfRollout(state, change)
-  const kind = change.kind === 'emergency' ? 'emergency' : 'quorum'
+  const kind =
+    change.kind === 'emergency'
+      ? 'emergency'
+      : change.standing === undefined
+        ? 'quorum'
+        : 'standing'
+  const [end, extended] = [planEnd(context, body), findExtended(state, body)]
+  const asksRisk = terms.asksRisk && !change.isChoice
+  // A standing approval is bound by the rules of its paths, but changes nothing that could be observed there.
+  const { bakeMs, reports } = standingWrittenBy(body.ops) ? { bakeMs: 0 } : terms
   const passed = new Set(
     [...findPassedRestrictions(state, body.ops).values()].flatMap((some) => [...some]),
   )
@@ -140,8 +158,8 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     at: logTime,
     mode,
     rulesDigest: digest,
-    riskDigest: terms.asksRisk ? (change.risk?.digest ?? 'none') : 'none',
-    tier: terms.asksRisk ? tier : 'none',
+    riskDigest: asksRisk ? (change.risk?.digest ?? 'none') : 'none',
+    tier: asksRisk ? tier : 'none',
     weakening,
     counted,
     written: written.map(withoutContent),
@@ -149,12 +167,14 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     ...(checks.length > 0 && { checks }),
     ...(stages && { stages }),
     ...(seed !== undefined && { seed }),
-    ...(terms.reports && { reports: terms.reports }),
+    ...(reports && { reports }),
+    ...(change.standing !== undefined && { standing: countUse(context, change.standing) }),
   }
   const id = storeActivation(context, activation)
   recordDependent(context, { ...change, activation: id }, kind === 'emergency' ? 0 : counted.length)
   if (state.isAudited) storeRules(context, rules, digest)
-  const { bakeMs, overlap } = terms
+  // One person must not make the changes of a quorum wait.
+  const overlap = change.isChoice ? 'allow' : terms.overlap
   // With several stages, the bake starts only when the last stage is reached.
   const isForAll = stages === undefined || stages.length === 1
   const untilOf = (ms: number) => (context.isTick ? { until: later(logTime, ms) } : {})
@@ -167,11 +187,13 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     }),
     ...(stages && { rollout: beginRollout(context, stages, activation) }),
     ...(withinMs !== undefined && { review: { withinMs, ...untilOf(withinMs) } }),
+    ...(end && { end }),
   })
+  if (extended !== undefined) markExtended(context, extended, change.changeId)
   context.events.push({ kind: 'activated', activation, written })
   const target = body.target && state.changes.get(body.target.changeId)
   if (target !== undefined) markRolledBack(context, target, id)
-  if (change.kind === 'emergency') pauseOverwritten(context, change)
+  if (change.kind === 'emergency' || (change.isChoice && !stages)) pauseOverwritten(context, change)
   propagateWrites(context, change, body.ops)
   const [op] = body.ops
   if (setsClock(change) && op !== undefined && 'value' in op) setBack(context, Number(op.value))
@@ -281,7 +303,7 @@ function recheckOpenChanges(context: ApplyContext, written: WriteScope): void {
     if (change === undefined || !isOpen(change)) continue
     if (overlapping.has(changeId)) {
       const body = reader.body(change)
-      const reason = checkBase(context, body)
+      const reason = checkBase(context, body) ?? checkNotExtended(state, written, body)
       if (reason === null && findReplaced(state, body) !== undefined) continue
       invariant(reason !== null, 'An open change overlaps an activation and is not stale.')
       transition(context, change, 'STALE', { reason })
@@ -289,6 +311,15 @@ function recheckOpenChanges(context: ApplyContext, written: WriteScope): void {
       reevaluate(context, change)
     }
   }
+}
+
+/** An extension deletes a path again that does not exist, which moves no revision. */
+function checkNotExtended(state: State, written: WriteScope, open: ProposeBody): Refusal | null {
+  if (!isTemporary(state.changes.get(written.changeId)) || findReplaced(state, open) !== undefined)
+    return null
+  return refusal('STALE_BASE', 'A temporary deletion of one of its paths has been extended.', {
+    paths: [],
+  })
 }
 
 /** Returns the approved changes for which this activation may have removed the last obstacle. */

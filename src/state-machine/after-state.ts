@@ -122,6 +122,7 @@ export function weakens(
     documents: decoded.documents,
     defaults: constants.genesis.defaults,
     readers: governance.readers,
+    standing: new Map([...governance.standing].filter(([, { until }]) => until > state.logTime)),
     ...(isMonitoringGuarded && { watch: governance }),
   })
   return isLooser || (hasFeature(governance, 'accessEffects') && widenedBy(state, ops).length > 0)

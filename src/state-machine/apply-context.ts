@@ -49,6 +49,8 @@ import {
   type WriteRow,
 } from './state/records.js'
 import type { State } from './state/state.js'
+import { standingWrittenBy } from '../approval/documents/standing.js'
+import { effectOfStanding } from '../approval/rules/standing.js'
 
 export interface ApplyContext {
   readonly constants: ClusterConstants
@@ -260,11 +262,13 @@ export class ChangeReader {
         : findMembers(before?.content)
       return [old, ...own.map(membersAfter)]
     }
+    const approval = standingWrittenBy(ops)
     return new Effect(
       ops.map(({ path }) => path),
       governance,
       membersAt,
       change?.activation === undefined ? findPassedRestrictions(this.state, ops) : passedBy(change),
+      approval && effectOfStanding(approval, governance),
     )
   }
 

@@ -9,7 +9,7 @@ import { isAtOrBelow } from '../approval/forms/path.js'
 import { genesisDocuments } from '../approval/genesis.js'
 import { restoreId, epochPath } from '../approval/recovery.js'
 import { nextOpening } from '../approval/rules/windows.js'
-import type { Op, Revision, Hex16 } from '../approval/types.js'
+import type { Op, Revision, Hex16, Id } from '../approval/types.js'
 import { definedFields } from '../base/defined-fields.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
@@ -18,7 +18,7 @@ import type { ReadContext, ApplyContext } from './apply-context.js'
 import { saltOfChange, saltOfWrite } from './audit/salts.js'
 import type { CountedApproval, WrittenPath, Grant } from './events.js'
 import { freezeObstacle } from './freezes.js'
-import { firstObstacle } from './guard.js'
+import { firstObstacle, choiceObstacle } from './guard.js'
 import { autopilotInForce, grantOf } from './healing/autopilot.js'
 import { refuse } from './refused.js'
 import {
@@ -34,13 +34,22 @@ import { withWhatTheyRestOn, retryLapse, checkNotSkipped } from './rollback/rest
 import { writtenByStage, requireStagedActivation } from './stages/rollout.js'
 import { contentAfter, type Write } from './state/config-tree.js'
 import { encodeAhead } from './state/content-rows.js'
-import { writeRowId, type ChangeRow, type Salted, type Staged } from './state/records.js'
+import {
+  writeRowId,
+  type ChangeRow,
+  type Salted,
+  type Staged,
+  type Temporary,
+} from './state/records.js'
 import type { State } from './state/state.js'
+import { findEnd } from './temporary/returning.js'
 
 export type Authority =
   | { readonly kind: 'genesis' }
   /** The approvals of a change. An `emergency` has fewer, and holds only until its review ends. */
   | { readonly kind: 'quorum' | 'emergency'; readonly change: ChangeRow }
+  /** A standing approval, whose quorum has signed these values in advance, or their form if one human approves. */
+  | { readonly kind: 'standing'; readonly change: ChangeRow }
   | { readonly kind: 'stage'; readonly change: Staged }
   | LaterAuthority
   /** The people who signed a restore. They replace the nodes. */
@@ -63,6 +72,8 @@ export type UndoAuthority =
   | { readonly kind: 'rollback'; readonly change: ChangeRow; readonly by: Requests }
   /** An emergency was not ratified in time. */
   | { readonly kind: 'lapse'; readonly change: ChangeRow }
+  /** The time of a temporary change is over, or the people in `by` end it early. */
+  | { readonly kind: 'end'; readonly change: Temporary; readonly by: readonly Id[] }
   /** A restore ends an unfinished rollout, and so does the lapse of an emergency under it. */
   | { readonly kind: 'abort'; readonly change: ChangeRow }
 
@@ -118,7 +129,13 @@ function findCovered(context: ReadContext, authority: Authority): Covered {
     }
     case 'quorum':
     case 'emergency':
-      return findApproved(context, authority.change)
+      return findApproved(context, authority.change, firstObstacle)
+    case 'standing':
+      return findApproved(
+        context,
+        authority.change,
+        authority.change.isChoice ? choiceObstacle : firstObstacle,
+      )
     case 'stage': {
       const [obstacle] = stageObstacles(context, authority.change)
       return obstacle === undefined ? { kind: 'covered', writes: [] } : refuse(obstacle)
@@ -129,6 +146,8 @@ function findCovered(context: ReadContext, authority: Authority): Covered {
       return ifRequested(context, findFreeze(context, authority.change), authority.by)
     case 'lapse':
       return findLapse(context, authority.change)
+    case 'end':
+      return findEnd(context, authority.change, authority.by)
     case 'abort':
       return findAbort(context, authority.change)
     case 'autopilot': {
@@ -149,9 +168,13 @@ function findCovered(context: ReadContext, authority: Authority): Covered {
   }
 }
 
-function findApproved(context: ReadContext, change: ChangeRow): Covered {
+function findApproved(
+  context: ReadContext,
+  change: ChangeRow,
+  obstacleOf: typeof firstObstacle,
+): Covered {
   const { state, reader } = context
-  const obstacle = firstObstacle(context, change)
+  const obstacle = obstacleOf(context, change)
   if (obstacle !== null) return refuse(obstacle)
   const { ops, base, target } = reader.body(change)
   const parts = reader.parts(change)

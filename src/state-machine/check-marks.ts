@@ -14,7 +14,7 @@ import { refusal, type Refusal } from '../base/errors.js'
 import type { Json } from '../signing/json.js'
 import type { ReadContext } from './apply-context.js'
 import { grantInForce } from './rollback/grant.js'
-import { isUnderReview } from './state/change-index.js'
+import { isUnderReview, isTemporary } from './state/change-index.js'
 import { contentAfter, valueIn, type Parts } from './state/config-tree.js'
 import { inOwnTurn } from './state/large-change.js'
 import { writeRowId } from './state/records.js'
@@ -108,6 +108,7 @@ function mayGoBack(context: ReadContext, path: Path): boolean {
     const change = write && state.changes.get(write.changeId)
     if (write === undefined || change === undefined) return false
     if (change.state === 'ACTIVE') {
+      if (isTemporary(change)) return true
       if (!isUnderReview(change) && grantInForce(context, change).kind === 'refused') return false
       return write.previousModRevision !== 0 || reader.body(change).rollback?.plan === 'ops'
     }

@@ -13,7 +13,7 @@ import {
   whyRejectNotCounted,
   type ApproverKey,
 } from '../approval/rules/approvals.js'
-import { checkAuthorByRules } from '../approval/rules/author.js'
+import { checkAuthorByRules, checkAuthorOfUse } from '../approval/rules/author.js'
 import { removedBy } from '../approval/rules/lost-rights.js'
 import { minimumApprovals, type Quorum } from '../approval/rules/quorum.js'
 import type { DecisionBody, Hex32, Id, ProposeBody, Tier } from '../approval/types.js'
@@ -28,6 +28,8 @@ import type { CountedApproval } from './events.js'
 import { knownQuorum } from './quorum-cache.js'
 import type { ChangeRow, DecisionRow } from './state/records.js'
 import type { State } from './state/state.js'
+import { minimumForStanding, quorumOfForm } from '../approval/rules/standing.js'
+import { isStandingPath } from '../approval/standing-path.js'
 
 export type DecisionDigests = Pick<
   DecisionRow,
@@ -107,7 +109,8 @@ export function checkAuthor(
       return refusal('AUTHOR_NOT_ALLOWED', message, { person: author.id, field: 'sponsor' })
     }
   }
-  const refused = checkAuthorByRules({
+  const check = body.standing === undefined ? checkAuthorByRules : checkAuthorOfUse
+  const refused = check({
     rules,
     paths: body.ops.map((op) => op.path),
     effect,
@@ -292,18 +295,24 @@ export function matchQuorum(
   approvers: Iterable<Id>,
 ): Quorum {
   const { governance } = context.state
+  if (change.isChoice) return { reached: true, seats: [], floor: { need: 0, have: 0, by: [] } }
+  const { floor: minimum } = context.constants.genesis
   const author = governance.person(change.author)
   // An emergency that cannot lapse is for good, so it needs the minimum of any other change.
   const isForGood =
     change.kind === 'emergency' &&
     hasFeature(governance, 'lapseByPath') &&
     oneWayAmong(context.state, change.paths).length > 0
-  const approversMin = minimumApprovals(
-    context.constants.genesis.floor,
-    isForGood ? { ...change, kind: 'config' } : change,
-    author?.kind ?? 'agent',
-  )
-  return knownQuorum(governance, binding, [...approvers], approversMin)
+  const approversMin =
+    change.kind === 'policy' && change.paths.some(isStandingPath)
+      ? minimumForStanding(minimum)
+      : minimumApprovals(
+          minimum,
+          isForGood ? { ...change, kind: 'config' } : change,
+          author?.kind ?? 'agent',
+        )
+  const quorum = knownQuorum(governance, binding, [...approvers], approversMin)
+  return change.standing === undefined ? quorum : quorumOfForm(quorum, binding.rules, binding.tier)
 }
 
 /** Lists each counted approval with the required approvals that it fills: none if it counts only for the minimum. */

@@ -1,10 +1,9 @@
 /** Applies approve, reject, revoke, withdraw and activate, with checks 9 to 12 of docs/approval-model.md. */
-import type { Refusal } from '../base/errors.js'
-import { refusal } from '../base/errors.js'
+import { type Refusal, refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import { isOpen } from '../approval/change-state.js'
 import type { ActionBody, DecisionBody, Hex16 } from '../approval/types.js'
-import { activateManually, activateReady } from './activation.js'
+import { activateReady, activateNow } from './activation.js'
 import { firstObstacle } from './guard.js'
 import { closeIfVetoed, closingDetails, reconsider, transition } from './lifecycle.js'
 import type { Admitted } from './admit.js'
@@ -77,7 +76,7 @@ export function withdrawOrActivate(
   const row = recordDecision(context, admitted, { word, body, rulesDigest: '', riskDigest: 'none' })
   const touched = markUpdated(context, change)
   if (word === 'withdraw') transition(context, touched, 'WITHDRAWN')
-  else activateManually(context, touched)
+  else activateNow(context, touched, 'manual')
   return storeResult(context, row)
 }
 

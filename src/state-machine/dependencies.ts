@@ -53,7 +53,7 @@ export function dependencyObstacle(
       return row?.state !== 'ACTIVE' || isRollingOut(row) || mayLapse(row)
     },
   )
-  if (waitsFor.length === 0) return null
+  if (waitsFor.length === 0) return isStrict ? checkBuildsOnLasting(state, body) : null
   const isStaged = waitsFor.some((id) => isRollingOut(changes.get(id)))
   const text = isStaged ? machineText.dependencyNotRolledOut : machineText.dependencyNotActive
   const emergency = waitsFor.find((id) => mayLapse(changes.get(id)))
@@ -64,6 +64,18 @@ export function dependencyObstacle(
   return refusal('DEP_NOT_READY', message, {
     changes: waitsFor.map((id) => ({ changeId: id, state: changes.get(id)?.state ?? 'unknown' })),
   })
+}
+
+/** Nothing holds up the end of a temporary change, so a lasting one cannot rely on it. */
+function checkBuildsOnLasting(state: State, body: ProposeBody): Refusal | null {
+  if (body.lasts !== undefined) return null
+  const changeId = findDependencies(state, body).find((id) => {
+    const { end } = state.changes.get(id) ?? {}
+    return end !== undefined && end.kept === undefined
+  })
+  if (changeId === undefined) return null
+  const message = `It depends on the temporary change ${changeId}. Give it an end too, or propose it with those values.`
+  return refusal('DEP_NOT_READY', message, { changes: [{ changeId, state: 'ACTIVE' }] })
 }
 
 /** A weak dependent holds nothing up, or two people could take any rollback away by an emergency or a low-risk path. */

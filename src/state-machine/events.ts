@@ -117,8 +117,8 @@ export type MachineEvent =
       readonly kind: 'decided'
       readonly changeId: Hex16
       readonly revision: number
-      /** `rollback` requests the rollback. `pause` and `resume` concern the next stages. */
-      readonly decision: DecisionWord | 'rollback' | 'pause' | 'resume'
+      /** `rollback` requests the rollback, and `withdraw` an early end. `pause` and `resume` concern the next stages. */
+      readonly decision: DecisionWord | 'rollback' | 'pause' | 'resume' | 'withdraw'
       readonly person: Id
       /** The digest that the decision names. */
       readonly rulesDigest: Hex32

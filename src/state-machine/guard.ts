@@ -8,8 +8,7 @@ import { namePaths } from '../approval/forms/path-list.js'
 import { ticketRefusal } from '../approval/rules/tickets.js'
 import { nextOpening } from '../approval/rules/windows.js'
 import type { Ms, PathRevision, ProposeBody } from '../approval/types.js'
-import type { Refusal } from '../base/errors.js'
-import { refusal } from '../base/errors.js'
+import { type Refusal, refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import { checkAfterState, isRemoval, isWeakening, setsClock } from './after-state.js'
 import type { ReadContext } from './apply-context.js'
@@ -33,6 +32,12 @@ import {
 import { stagesObstacle } from './stages/required.js'
 import { inOwnTurn, loadValues } from './state/large-change.js'
 import type { ChangeRow } from './state/records.js'
+import { notCovered } from '../approval/rules/standing.js'
+import { invariant } from '../base/invariant.js'
+import { checkStandingApproval } from './standing/reach.js'
+import { checkUse, isChoice } from './standing/use.js'
+import { checkTemporary } from './temporary/begin.js'
+import { findExtended } from './temporary/extension.js'
 
 /** Returns an obstacle, or null if the change can be activated at this index. */
 export function firstObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
@@ -52,6 +57,7 @@ export function firstOwnObstacle(context: ReadContext, change: ChangeRow): Refus
     waits ??
     deadlineObstacle(context, change) ??
     approvalObstacle(context, change) ??
+    useObstacle(context, change) ??
     baseObstacle(context, change) ??
     afterStateObstacle(context, change) ??
     ticketObstacle(context, change) ??
@@ -61,10 +67,32 @@ export function firstOwnObstacle(context: ReadContext, change: ChangeRow): Refus
   )
 }
 
+/** A choice waits for nothing: its standing approval has had the approvals, the risk report and the checks. */
+export function choiceObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
+  invariant(
+    isChoice(context.state, context.reader.body(change)),
+    'A change without approvals is no choice.',
+  )
+  return (
+    useObstacle(context, change) ??
+    baseObstacle(context, change) ??
+    afterStateObstacle(context, change)
+  )
+}
+
+function useObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
+  const body = context.reader.body(change)
+  if (body.standing === undefined) return null
+  if (!change.isChoice && isChoice(context.state, body))
+    return notCovered(body.standing, 'has no forms any more')
+  return checkUse(context, body, context.reader.binding(change))
+}
+
 export function allObstacles(context: ReadContext, change: ChangeRow): readonly Refusal[] {
   const timed = [riskObstacle, timingObstacle, freezeObstacle, dependencyObstacle, bakeObstacle]
   const possible = [
     approvalObstacle,
+    useObstacle,
     baseObstacle,
     afterStateObstacle,
     ticketObstacle,
@@ -123,9 +151,9 @@ export function bakesUnder(
   change: ChangeRow,
 ): readonly RunningBake[] {
   if (change.kind === 'emergency' || isRemoval(state, reader.body(change))) return []
-  // A rollback does not wait for the bake of its target, nor a replacement for that of its rollout.
+  // A rollback, a replacement and an extension do not wait for the bake of the change that they end.
   const body = reader.body(change)
-  const target = (body.target ?? findReplaced(state, body))?.changeId
+  const target = (body.target ?? findReplaced(state, body) ?? findExtended(state, body))?.changeId
   return runningBakes(state, change).filter((bake) => bake.change !== target)
 }
 
@@ -177,6 +205,8 @@ function afterStateObstacle(context: ReadContext, change: ChangeRow): Refusal | 
   const body = context.reader.body(change)
   return (
     checkAfterState(context, body) ??
+    checkStandingApproval(context, body, context.reader.binding(change)) ??
+    checkTemporary(context, body) ??
     checkEmergencyReach(context.state, body, context.reader.binding(change), () =>
       context.reader.parts(change),
     ) ??

@@ -2,8 +2,7 @@
  * The state transitions of a change (docs/approval-model.md). The caller has checked that a transition is due.
  */
 import { definedFields } from '../base/defined-fields.js'
-import type { Refusal } from '../base/errors.js'
-import { refusal } from '../base/errors.js'
+import { type Refusal, refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import type { ChangeState } from '../approval/types.js'
 import { isOpen } from '../approval/change-state.js'
@@ -19,6 +18,7 @@ import {
 import type { ChangeRow } from './state/records.js'
 import type { ApplyContext } from './apply-context.js'
 import { vetoesBy } from './veto.js'
+import { suspendOver } from './standing/suspension.js'
 
 /** Stores the new state and emits the event. The caller applies the consequences. */
 export function transition(
@@ -61,6 +61,7 @@ export function markRolledBack(
 ): void {
   const { bake: _bake, ...rest } = change
   transition(context, rest, 'ROLLED_BACK', { takenBack: activation, ...(reason && { reason }) })
+  if (reason?.code !== 'ENDED') suspendOver(context, change, 'rollback')
 }
 
 /** Moves an open change to APPROVED or back to OPEN, according to the approvals that count now. */

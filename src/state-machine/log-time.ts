@@ -26,6 +26,7 @@ import { beginDueStages, startStageTime } from './stages/next-stage.js'
 import { drawFromStamps } from './stages/seed.js'
 import { refuse, type Refused } from './refused.js'
 import type { State } from './state/state.js'
+import { endDue, findDue } from './temporary/end.js'
 
 type StampVerdict = { readonly kind: 'ok'; readonly ms: Ms } | Refused
 
@@ -60,7 +61,7 @@ export function checkStamps(
   return { kind: 'ok', ms: smallest }
 }
 
-/** Starts waiting timers, expires changes, begins due stages, ends reviews, and then activates changes. */
+/** Starts waiting timers, expires changes, begins due stages, ends temporary changes and reviews, and then activates changes. */
 export function advance(context: ApplyContext, ms: Ms, stamps: readonly Envelope[]): void {
   const { state } = context
   const previous = state.logTime
@@ -70,7 +71,8 @@ export function advance(context: ApplyContext, ms: Ms, stamps: readonly Envelope
   startTimers(context)
   expire(context)
   drawFromStamps(context, stamps)
-  beginDueStages(context, findAboutToEnd(context))
+  beginDueStages(context, new Set([...findAboutToEnd(context), ...findDue(state)]))
+  endDue(context)
   endReviews(context)
   activateReady(context, state.changeIndex.approved, 'tick')
 }
@@ -138,7 +140,7 @@ function stampingKey(node: GenesisNode, stamp: StampBody): Uint8Array | undefine
   return decoded.kind === 'ok' && decoded.keyId === stamp.keyId ? decoded.publicKey : undefined
 }
 
-/** Starts the timers that waited for a Tick: cool-offs, deadlines, delays, bakes and reviews. */
+/** Starts the timers that waited for a Tick: cool-offs, deadlines, delays, bakes, reviews and ends. */
 function startTimers(context: ApplyContext): void {
   const { state, constants } = context
   const now = state.logTime
@@ -150,6 +152,8 @@ function startTimers(context: ApplyContext): void {
     let change = state.changes.get(changeId)
     if (change === undefined) continue
     if (!isOpen(change)) {
+      const { end } = change
+      if (end !== undefined) change = { ...change, end: { until: later(now, end.forMs), ...end } }
       if (isRollingOut(change)) {
         state.changes.put(changeId, startStageTime(context, change))
         continue

@@ -12,12 +12,16 @@ import { layoutRefusal, ruleAroundLayout } from '../approval/rules/layouts.js'
 import { ticketRefusal } from '../approval/rules/tickets.js'
 import type { ProposeBody } from '../approval/types.js'
 import { definedFields } from '../base/defined-fields.js'
-import type { Refusal } from '../base/errors.js'
-import { refusal } from '../base/errors.js'
+import { type Refusal, refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import type { Admitted } from './admit.js'
 import { checkAfterState, checkDeletions, isRemoval } from './after-state.js'
-import { extendAuthorSet, isBlindWrite, type ApplyContext } from './apply-context.js'
+import {
+  extendAuthorSet,
+  isBlindWrite,
+  type ApplyContext,
+  type BindingRules,
+} from './apply-context.js'
 import { saltOfMessage } from './audit/salts.js'
 import { newChallenge } from './challenge.js'
 import { checkMarks } from './check-marks.js'
@@ -38,6 +42,12 @@ import { checkPlan, checkStaged, checkTarget } from './rollback/plan.js'
 import { checkRequiredStages } from './stages/required.js'
 import { inOwnTurn } from './state/large-change.js'
 import { dayMs, dayOf, revisionRowId, type Accepted, type ChangeRow } from './state/records.js'
+import { activateNow } from './activation.js'
+import { checkStandingApproval } from './standing/reach.js'
+import { checkUse, isChoice } from './standing/use.js'
+import type { Parts } from './state/config-tree.js'
+import { checkTemporary } from './temporary/begin.js'
+import { findExtended } from './temporary/extension.js'
 
 /** Runs checks 9 to 15, then the effect. A refused proposal writes nothing here. */
 export function propose(
@@ -48,21 +58,26 @@ export function propose(
   const { state } = context
   const before = state.changes.get(body.changeId)
   const binding = context.reader.bindRules(body, admitted.parts)
+  const isChosen = isChoice(state, body)
   const refused =
     checkRevision(context, before, body) ??
     inOwnTurn(context.state, 'author', body.ops, () => checkAuthor(context, body, binding)) ??
     checkLayouts(context, body) ??
     checkSponsor(context, before, body) ??
     checkAgentQuota(context, admitted, before, body) ??
-    checkLimits(context, before, body) ??
+    (isChosen ? null : checkLimits(context, before, body)) ??
     checkDependencies(context, body) ??
     checkEpoch(context, body) ??
     checkBase(context, body) ??
-    checkDeletions(context, body) ??
+    checkUse(context, body, binding) ??
+    (findExtended(state, body) ? null : checkDeletions(context, body)) ??
     inOwnTurn(context.state, 'target', body.ops, () =>
       checkTarget(context, body, admitted.parts),
     ) ??
     checkAfterState(context, body, context.verify) ??
+    // Log time can lag here, so the exact limit on `until` is checked before the activation.
+    checkStandingApproval(context, body, binding, Math.min(body.notAfter, state.logTime + dayMs)) ??
+    checkTemporary(context, body) ??
     checkSealedValues(context, body, admitted.parts) ??
     checkSchemaAuthor(context, body) ??
     inOwnTurn(context.state, 'schemas', body.ops, () =>
@@ -74,17 +89,49 @@ export function propose(
     checkMarks(context, body, admitted.parts) ??
     checkFiles(state, body, admitted.messageDigest, () => admitted.parts) ??
     checkPlannedFiles(state, body, admitted.messageDigest, admitted.parts) ??
-    ticketRefusal(binding.rules, body) ??
-    checkRequiredStages(context, body, binding, { tier: 'low', partsOf: () => admitted.parts }) ??
-    inOwnTurn(context.state, 'stages', body.ops, () => checkStaged(context, body, binding)) ??
-    checkPromotion(context, body, binding, admitted.parts)
+    (isChosen
+      ? checkStaged(context, body, binding)
+      : checkDemands(context, body, binding, admitted.parts))
   if (refused !== null) return refuse(refused)
   const origin = checkForeignProof(context, body, admitted.parts)
   if (origin?.kind === 'refused') return origin
   const row = buildChangeRow(context, admitted, before, body, origin)
+  if (isChosen) return choose(context, admitted, row, body)
   const unfit = checkReachable(context, row, binding) ?? checkOpenBytes(state, row)
   if (unfit !== null) return refuse(unfit)
   return open(context, admitted, { row, before, body })
+}
+
+/** The standing approval of a choice takes the place of these demands of the rules. */
+function checkDemands(
+  context: ApplyContext,
+  body: ProposeBody,
+  binding: BindingRules,
+  parts: Parts,
+): Refusal | null {
+  return (
+    ticketRefusal(binding.rules, body) ??
+    checkRequiredStages(context, body, binding, { tier: 'low', partsOf: () => parts }) ??
+    inOwnTurn(context.state, 'stages', body.ops, () => checkStaged(context, body, binding)) ??
+    checkPromotion(context, body, binding, parts)
+  )
+}
+
+function choose(
+  context: ApplyContext,
+  admitted: Admitted,
+  proposed: ChangeRow,
+  body: ProposeBody,
+): Accepted {
+  const row: ChangeRow = {
+    ...proposed,
+    isChoice: true,
+    approvedIndex: context.index,
+    approvedAt: context.state.logTime,
+  }
+  const result = open(context, admitted, { row, before: undefined, body })
+  activateNow(context, row, 'auto')
+  return result
 }
 
 /** Check 9. A later revision must also name the digest of the previous one. */
@@ -252,7 +299,7 @@ function buildChangeRow(
     ...saltOfMessage(state, envelope),
     title: body.title,
     author: body.person,
-    ...definedFields({ sponsor: body.sponsor }),
+    ...definedFields({ sponsor: body.sponsor, standing: body.standing }),
     authorSet: extendAuthorSet(state, earlier, body.person, body.sponsor),
     ...(challenge && { challenge }),
     paths: body.ops.map((op) => op.path),
@@ -280,7 +327,14 @@ function open(
   const { state, index, events } = context
   const { row, before, body } = proposal
   const { changeId, revision } = body
-  const result: Accepted = { kind: 'accepted', changeId, revision, state: 'OPEN', index }
+  const result: Accepted = {
+    kind: 'accepted',
+    changeId,
+    revision,
+    state: row.isChoice ? 'ACTIVE' : 'OPEN',
+    index,
+    ...(row.isChoice && { activatedAt: index }),
+  }
   state.revisions.put(revisionRowId(changeId, revision), {
     changeId,
     revision,

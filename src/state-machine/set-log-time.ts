@@ -92,10 +92,13 @@ function openSince(context: ApplyContext, change: ChangeRow, now: Ms): ChangeRow
   return withOpenDeadline(context, { ...rest, ...approved, ...life })
 }
 
-/** Makes a running bake, stage or review end no later than if it began now. */
+/** Makes a running bake, stage, review or temporary change end no later than if it began now. */
 function endingWithin(state: State, change: ChangeRow, now: Ms): ChangeRow {
-  const { bake, review, rollout } = change
+  const { bake, review, rollout, end } = change
   let next = change
+  if (end !== undefined && isAfter(end.until, later(now, end.forMs))) {
+    next = { ...next, end: { ...end, until: later(now, end.forMs) } }
+  }
   if (bake !== undefined && isAfter(bake.until, later(now, bake.forMs))) {
     next = { ...next, bake: { ...bake, until: later(now, bake.forMs) } }
   }

@@ -32,6 +32,10 @@ import { requestRollback } from './rollback/roll-back.js'
 import { pauseOrResume } from './stages/next-stage.js'
 import { takeTally } from './stages/take-tally.js'
 import type { State } from './state/state.js'
+import { rejectStanding } from './standing/reject.js'
+import { standingOfChange } from './standing/suspension.js'
+import { isTemporary } from './state/change-index.js'
+import { requestEnd } from './temporary/end.js'
 
 export function submit(context: ApplyContext, admitted: Admitted): CommandResult {
   const first = findFirstResult(context.state, admitted)
@@ -55,11 +59,21 @@ function dispatch(context: ApplyContext, admitted: Admitted): Accepted | Refused
   switch (message.word) {
     case 'propose':
       return propose(context, admitted, message.body)
+    case 'reject': {
+      const standing = standingOfChange(context.state, message.body.changeId)
+      return standing === undefined
+        ? decide(context, admitted, message.word, message.body)
+        : rejectStanding(context, admitted, standing, message.body)
+    }
     case 'approve':
-    case 'reject':
     case 'revoke':
       return decide(context, admitted, message.word, message.body)
-    case 'withdraw':
+    case 'withdraw': {
+      const change = context.state.changes.get(message.body.changeId)
+      return isTemporary(change)
+        ? requestEnd(context, admitted, change, message.body)
+        : withdrawOrActivate(context, admitted, message.word, message.body)
+    }
     case 'activate':
       return withdrawOrActivate(context, admitted, message.word, message.body)
     case 'ratify':

@@ -11,6 +11,7 @@ import { refuse, type Refused } from '../refused.js'
 import { checkRowId, type Accepted, type ChangeRow, type CheckRow } from '../state/records.js'
 import { noteResults, outdatedOnArrival } from './outdating.js'
 import { checksRequiredFor, whySignerFails } from './standing.js'
+import { standingWrittenBy } from '../../approval/documents/standing.js'
 
 export function reportCheck(
   context: ApplyContext,
@@ -77,11 +78,17 @@ function checkSigner(context: ApplyContext, change: ChangeRow, body: CheckBody):
   })
 }
 
-/** A rollback plan with its own values takes effect without a further check, so a pass must cover it. */
+/** Choices and the values of a rollback plan take effect without a further check, so a pass must cover them. */
 function checkScope(context: ApplyContext, change: ChangeRow, body: CheckBody): Refusal | null {
   if (body.basedOn >= context.index) {
     const message = `The result is based on the index ${body.basedOn}, which the log has not reached.`
     return refusal('BODY_INVALID', message, { field: 'basedOn' })
+  }
+  const hasChoices = standingWrittenBy(context.reader.body(change).ops) !== undefined
+  if (hasChoices && body.outcome === 'pass' && body.choices === undefined) {
+    const message =
+      'This change is a standing approval. Check each of its choices, and say so in the result.'
+    return refusal('BODY_INVALID', message, { field: 'choices' })
   }
   const hasOwnPlan = context.reader.body(change).rollback?.ops !== undefined
   if (!hasOwnPlan || body.outcome === 'fail' || body.rollbackPlan === 'checked') return null

@@ -13,7 +13,7 @@ export function checksRequiredFor(
   { reader }: ReadContext,
   change: ChangeRow,
 ): readonly RuleCheck[] {
-  return requiredChecks(reader.binding(change).rules, reader.body(change))
+  return change.isChoice ? [] : requiredChecks(reader.binding(change).rules, reader.body(change))
 }
 
 /** Returns the record of the checks for a change that is being activated. */

@@ -7,8 +7,7 @@ import type { Path } from '../../approval/types.js'
 import type { Steps } from '../../base/steps.js'
 import type { Json } from '../../signing/json.js'
 import type { EntryContent } from '../events.js'
-import { contentAt } from '../rollback/plan.js'
-import { valueIn } from '../state/config-tree.js'
+import { valueIn, contentAt } from '../state/config-tree.js'
 import type { State } from '../state/state.js'
 
 export interface Reading {

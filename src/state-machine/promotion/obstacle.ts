@@ -27,6 +27,7 @@ import type { State } from '../state/state.js'
 import { Namesakes } from './namesakes.js'
 import { hasStood, type Stood, type Written } from './stood.js'
 import { isRewrite } from '../readers/rewrites.js'
+import { findExtended } from '../temporary/extension.js'
 
 interface Compared extends Promotion {
   /** Set if waiting does not help. */
@@ -166,7 +167,8 @@ function isPromoted(
   return (
     rules.some(({ rule }) => rule.promote !== undefined) &&
     !onlyGoesBack(state, body, partsOf) &&
-    !isRewrite(state, body, partsOf)
+    !isRewrite(state, body, partsOf) &&
+    findExtended(state, body) === undefined
   )
 }
 

@@ -88,12 +88,12 @@ export function isRepeated({ writes }: State, path: Path, revision: Revision): b
 }
 
 /** A verifier knows a detached value by its digest, so the same value with another salt is other content. */
-function contentText(content: WrittenPath['content'] | undefined): string | undefined {
+export function contentText(content: WrittenPath['content'] | undefined): string | undefined {
   if (content === undefined || content.kind === 'deleted') return undefined
   return content.kind === 'detached' ? content.digest : canonicalText(content)
 }
 
-function signedText(op: Op): string | null {
+export function signedText(op: Op): string | null {
   return 'detached' in op ? op.detached.digest : (contentText(contentAfter(op, new Map())) ?? null)
 }
 

@@ -17,8 +17,8 @@ import { compareCodeUnits, type Json } from '../../signing/json.js'
 import { decodeStoredRevision, type ReadContext } from '../apply-context.js'
 import type { Activation } from '../events.js'
 import { grantInForce } from '../rollback/grant.js'
-import { stillRestsOn } from '../rollback/rests-on.js'
-import { isRollingOut, isUnderReview } from '../state/change-index.js'
+import { stillRestsOn, findTemporaryBefore, isOnlyChosenSince } from '../rollback/rests-on.js'
+import { isRollingOut, isUnderReview, isTemporary } from '../state/change-index.js'
 import { revisionOutside, contentAfter, valueIn, type Parts } from '../state/config-tree.js'
 import { loadHistory } from '../state/large-change.js'
 import {
@@ -126,13 +126,27 @@ function mayBeUndone(context: ReadContext, changeId: Hex16): boolean {
   const { paths } = change
   const stands = (path: Path): boolean => stillRestsOn(state, activation, path)
   if (isUnderReview(change)) return change.review.overdue === undefined || paths.every(stands)
-  if (isRollingOut(change)) return true
+  if (isRollingOut(change) || isTemporary(change)) return true
   // Only such a change is in every scan, and a kept scan must give the same answer as a new one.
   if (!paths.some((path) => state.writeIndex.lastRevision(path) === activation.index)) return false
   if (grantInForce(context, change).kind === 'refused') return false
-  if (!paths.every((path) => atPath(activation.grant?.stays ?? [], path) ?? stands(path)))
+  if (
+    !paths.every(
+      (path) =>
+        atPath(activation.grant?.stays ?? [], path) ??
+        (stands(path) || isOnlyChosenSince(state, activation, path)),
+    )
+  )
     return false
   return !hasFeature(state.governance, 'sameReaders') || !isFinishedRewrite(state, change)
+}
+
+/** Each temporary change under a write may have ended by the time that the write is undone. */
+function signersBeneath(state: State, path: Path, revision: Revision): readonly string[] {
+  const { activation } = findTemporaryBefore(state, path, revision) ?? {}
+  if (activation === undefined) return []
+  const index = indexOfActivationRowId(activation)
+  return [activation, signerBefore(state, path, index), ...signersBeneath(state, path, index)]
 }
 
 const stagedWrites = (state: State): readonly Written[] =>
@@ -193,7 +207,11 @@ class HarmFinder {
   *#live(index: Revision): Steps<Iterable<string>> {
     const { state } = this.#context
     const { writeIndex, stageIndex, changeIndex } = state
-    const unfinished = [...stageIndex.rollingOut, ...changeIndex.underReview]
+    const unfinished = [
+      ...stageIndex.rollingOut,
+      ...changeIndex.underReview,
+      ...changeIndex.temporary,
+    ]
     const revisions = new Set(stagedWrites(state).map((write) => revisionOutside(state, write)))
     yield* mapInSteps(writeIndex.writtenBelow(''), (path) => {
       // The state may move on between the steps, and the next scan takes what comes later.
@@ -211,7 +229,8 @@ class HarmFinder {
     const activation = state.activationOf(change)
     if (activation === undefined) return { now: noHarm, ifUndone: noHarm }
     const { written, grant } = activation
-    const mayRestore = grant?.plan === 'inverse' || change.kind === 'emergency'
+    const mayRestore =
+      grant?.plan === 'inverse' || change.kind === 'emergency' || change.end !== undefined
     const sources = mayRestore ? yield* this.#sourcesOf(change, written) : []
     const back = state.activations.get(change.takenBack ?? '')
     if (back?.changeId === change.changeId) {
@@ -224,14 +243,17 @@ class HarmFinder {
     return { now, ifUndone: yield* this.#harmTo(restored, [activation, ...sources]) }
   }
 
-  /** Returns the activations that approved what a rollback or a lapse restores. */
-  *#sourcesOf({ kind }: ChangeRow, written: readonly Written[]): Steps<readonly Activation[]> {
+  /** Returns the activations that approved what a rollback, a lapse or an end restores. */
+  *#sourcesOf({ kind, end }: ChangeRow, written: readonly Written[]): Steps<readonly Activation[]> {
     const { state } = this.#context
     const positions = yield* mapInSteps(written, ({ path, modRevision, previousModRevision }) => {
       const isOwn = previousModRevision === 0 || isRepeated(state, path, modRevision)
-      const signers = isOwn ? [] : [signerBefore(state, path, modRevision)]
-      if (kind !== 'emergency') return signers
-      // A lapse skips a rollout that has not finished.
+      const signers = [
+        ...(isOwn ? [] : [signerBefore(state, path, modRevision)]),
+        ...signersBeneath(state, path, modRevision),
+      ]
+      if (kind !== 'emergency' && end === undefined) return signers
+      // A lapse or an end skips a rollout that has not finished.
       const skipped = state.writeIndex.revisionBefore(path, modRevision) ?? 0
       const writer = state.changes.get(state.writes.get(writeRowId(path, skipped))?.changeId ?? '')
       if (writer?.rollout === undefined) return signers

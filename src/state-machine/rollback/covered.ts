@@ -18,17 +18,18 @@ import { freezeObstacle } from '../freezes.js'
 import { checkRewriteUndoable, checkSplitsNothing } from '../readers/same-readers.js'
 import { refuse, type Refused } from '../refused.js'
 import { isRollingOut } from '../state/change-index.js'
-import { lastWriter, type Write } from '../state/config-tree.js'
+import { lastWriter, type Write, contentAt } from '../state/config-tree.js'
 import { inOwnTurn, loadHistory } from '../state/large-change.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { usableGrant, grantInForce } from './grant.js'
-import { overwrittenPaths, restoredBy } from './plan.js'
+import { overwrittenPaths, restoredBy, isSame } from './plan.js'
 import {
   checkPreviousRolledOut,
   checkNotLapsed,
   withWhatTheyRestOn,
   stillRestsOn,
+  isOnlyChosenSince,
 } from './rests-on.js'
 import { checkRestoresNoAccess } from './revocations.js'
 
@@ -129,6 +130,10 @@ function checkUntouched(
 ): Refusal | null {
   const since = paths.filter((path) => !stillRestsOn(state, activation, path))
   if (since.length === 0) return null
+  const hasItsValue = (path: Path): boolean =>
+    isSame(state.entries.get(path)?.content, contentAt(state, path, activation.index))
+  if (since.every((path) => isOnlyChosenSince(state, activation, path)) && paths.some(hasItsValue))
+    return null
   return refusal('ROLLBACK_CONFLICT', machineText.writtenSince({ list: namePaths(since) }), {
     paths: since.map((path) => ({ path, by: lastWriter(state, path) ?? '' })),
   })

@@ -24,6 +24,8 @@ import {
 import { findRollback, findFreeze } from './covered.js'
 import { validRequests, filledBy, usableGrant, type FoundGrant } from './grant.js'
 import { rollBack } from './roll-back.js'
+import { votersOf } from '../../approval/documents/node.js'
+import { suspendOver } from '../standing/suspension.js'
 
 type Granted = Extract<FoundGrant, { readonly kind: 'granted' }>
 
@@ -52,6 +54,10 @@ export function takeDetection(
   const touched = markUpdated(context, change)
   const by = agreedBy(context, changeId, { grant: found.grant, report: row })
   if (by !== null && covered.kind === 'covered') act(context, action, touched, by)
+  // No node suspends anything alone, unless it is the only one.
+  const blaming = new Set(counting(context, changeId).map((one) => one.node))
+  if (blaming.size >= Math.min(2, votersOf(state.governance.nodes()).length))
+    suspendOver(context, change, 'incident')
   const now = state.changes.get(changeId)
   const result: Accepted = { ...row.result, ...(now && { state: now.state }) }
   state.detections.put(entryOfChangeRowId(changeId, index), { ...row, result })

@@ -87,7 +87,7 @@ export function checkRequester({ state }: ReadContext, grant: Grant, person: Id)
 export function validRequests(
   { state }: ReadContext,
   changeId: Hex16,
-  word: 'rollback' | 'pause' | 'resume' = 'rollback',
+  word: 'rollback' | 'pause' | 'resume' | 'withdraw' = 'rollback',
   from: Revision = 0,
 ): ReadonlyMap<Id, DecisionRow> {
   const { governance } = state

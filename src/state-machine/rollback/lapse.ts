@@ -12,12 +12,11 @@ import { checkMayWrite } from '../epoch/earlier-changes.js'
 import type { Activation } from '../events.js'
 import { refuse } from '../refused.js'
 import { isUnderReview } from '../state/change-index.js'
-import type { Write } from '../state/config-tree.js'
+import { type Write, contentAt, restoringOp } from '../state/config-tree.js'
 import { loadHistory } from '../state/large-change.js'
-import { type ChangeRow } from '../state/records.js'
+import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { coverRestored, withoutIdleDeletions, type Covered } from './covered.js'
-import { contentAt, restoringOp } from './plan.js'
 import {
   findLapsedUnder,
   findUnfinishedBefore,

@@ -14,7 +14,7 @@ import {
   isAbortOnly,
   type WhyNoGrant,
 } from '../../approval/rules/terms.js'
-import type { Op, Path, ProposeBody } from '../../approval/types.js'
+import type { Path, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import { canonicalText } from '../../signing/canonical-json.js'
@@ -24,10 +24,17 @@ import type { BindingRules, ReadContext } from '../apply-context.js'
 import { checkSealedOps, checkValues } from '../check-values.js'
 import type { Activation, EntryContent, Grant } from '../events.js'
 import { refuse, type Refused } from '../refused.js'
-import { isUnfinished, isUnderReview } from '../state/change-index.js'
-import { contentAfter, lastWriter, type Parts, type Write } from '../state/config-tree.js'
+import { isUnfinished, isUnderReview, isTemporary } from '../state/change-index.js'
+import {
+  contentAfter,
+  lastWriter,
+  type Parts,
+  type Write,
+  contentAt,
+  restoringOp,
+} from '../state/config-tree.js'
 import { inOwnTurn, loadHistory } from '../state/large-change.js'
-import { writeRowId, type ChangeRow } from '../state/records.js'
+import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import {
   checkPreviousRolledOut,
@@ -77,7 +84,8 @@ function grantFor(context: ReadContext, body: ProposeBody, binding: BindingRules
     return { kind: 'none', why: revoked.length > 0 ? 'revocation' : 'one-way' }
   }
   const isByPath = hasFeature(state.governance, 'authorities')
-  if (isByPath && kind === 'emergency' && stays.length > 0) return { kind: 'none', why: 'paths' }
+  if (isByPath && (kind === 'emergency' || body.lasts !== undefined) && stays.length > 0)
+    return { kind: 'none', why: 'paths' }
   const granted = isByPath ? decideGrantByPath(binding, body, stays) : verdict
   if (granted.kind === 'none') return granted
   // Rolling back only the other paths could leave a user with another's password.
@@ -142,33 +150,6 @@ export function restoredBy(
       const content = contentAt(state, path, previousModRevision)
       return { op: restoringOp(path, content), content }
     })
-}
-
-/** Returns the content that a write left at its path, or undefined if it left none. */
-export function contentAt(
-  { writes }: State,
-  path: Path,
-  modRevision: number,
-): EntryContent | undefined {
-  const content = writes.get(writeRowId(path, modRevision))?.content
-  return content?.kind === 'deleted' ? undefined : content
-}
-
-export function restoringOp(path: Path, content: EntryContent | undefined): Op {
-  switch (content?.kind) {
-    case undefined:
-      return { action: 'delete', path }
-    case 'value':
-      return { action: 'put', path, value: content.value }
-    case 'detached': {
-      const { digest, size } = content
-      return { action: 'put', path, detached: { digest, size } }
-    }
-    case 'sealed': {
-      const { ciphertext, keyReference } = content
-      return { action: 'put', path, sealed: { ciphertext, keyReference } }
-    }
-  }
 }
 
 /**
@@ -274,9 +255,11 @@ export function checkTarget(
   const writes = ops
     .filter(({ path }) => atPath(change.paths, path))
     .map((op) => ({ op, content: contentAfter(op, parts) }))
+  const resting = withWhatTheyRestOn(state, activation, writes)
   const unfounded =
+    checkNotEnded(resting) ??
     checkPreviousRolledOut(state, activation, writes) ??
-    checkNotLapsed(state, change, withWhatTheyRestOn(state, activation, writes))
+    checkNotLapsed(state, change, resting)
   if (unfounded !== null) return unfounded
   const left = new Map(activation.written.map((write) => [write.path, write]))
   const overwritten: Path[] = []
@@ -308,9 +291,17 @@ export function checkTarget(
   return null
 }
 
-/** A rollback ends the review of an emergency. What it left behind would then stay, although nobody has ratified it. */
+/** The values of a proposed rollback are signed, so it cannot skip an ended change as a grant does. */
+function checkNotEnded(writes: readonly Write[]): Refusal | null {
+  const { path } = writes.find(({ skips }) => skips !== undefined)?.op ?? {}
+  if (path === undefined) return null
+  const message = `That would bring back a temporary value of ${path} that has ended. Propose the value that you want as an ordinary change.`
+  return refusal('ROLLBACK_CONFLICT', message, { paths: [{ path }] })
+}
+
+/** A rollback closes an emergency or a temporary change. What it left behind would then stay, which nobody has approved. */
 export function mustBeWhole({ governance }: State, change: ChangeRow): boolean {
-  return isUnderReview(change) && hasFeature(governance, 'authorities')
+  return (isUnderReview(change) || isTemporary(change)) && hasFeature(governance, 'authorities')
 }
 
 function conflict(state: State, paths: readonly Path[]): Refusal {
@@ -338,7 +329,7 @@ function meaning(content: EntryContent): Json {
 }
 
 /**
- * Returns the paths of an unfinished rollout that have been overwritten. Only an emergency change can do that, and all
+ * Returns the paths of an unfinished rollout that have been overwritten. Only an emergency or a choice can do that, and all
  * readers have its value, so a rollback leaves these paths alone.
  */
 export function overwrittenPaths(state: State, change: ChangeRow): readonly Path[] {

@@ -1,16 +1,23 @@
 /**
  * What a value rests on. A rollback brings an earlier value back, and must not give it more than it had: neither more
- * readers than its stages reached, nor more time than an emergency has without ratification.
+ * readers than its stages reached, nor more time than a temporary change or an unratified emergency has.
  */
 import { hasFeature } from '../../approval/bodies/features.js'
 import type { Path, Hex16, Revision } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { machineText } from '../../base/refusals/machine-texts.js'
 import type { Activation } from '../events.js'
-import { isUnderReview, isUnfinished } from '../state/change-index.js'
-import type { Write } from '../state/config-tree.js'
-import { writeRowId, type WriteRow, type ChangeRow, type Staged } from '../state/records.js'
+import { isUnderReview, isUnfinished, isRollingOut, isTemporary } from '../state/change-index.js'
+import { type Write, contentAt, restoringOp } from '../state/config-tree.js'
+import {
+  writeRowId,
+  type WriteRow,
+  type ChangeRow,
+  type Staged,
+  type Temporary,
+} from '../state/records.js'
 import type { State } from '../state/state.js'
+import { atPath } from '../../approval/forms/path-list.js'
 
 /** Returns the emergency on which a write or deletion rests, unless people have ratified it. */
 export function findUnratified(
@@ -26,7 +33,7 @@ export function findUnratified(
 }
 
 /** Returns the write or deletion that the one at this index replaced, which is what a rollback restores. */
-function writeBefore(state: State, path: Path, index: Revision): WriteRow | undefined {
+export function writeBefore(state: State, path: Path, index: Revision): WriteRow | undefined {
   const revision = state.writeIndex.revisionBefore(path, index)
   return revision === undefined ? undefined : state.writes.get(writeRowId(path, revision))
 }
@@ -43,17 +50,67 @@ export function findUnratifiedBefore(
   return findUnratifiedBefore(state, path, state.activationOf(emergency)?.index ?? 0)
 }
 
-/** Marks the writes that undo this activation, so that a value from an emergency still lapses with it. */
+/** Returns the temporary change whose value the path had before this index, whether or not its time is over. */
+export function findTemporaryBefore(
+  state: State,
+  path: Path,
+  index: Revision,
+): Temporary | undefined {
+  if (!hasFeature(state.governance, 'temporaryChanges')) return undefined
+  const write = writeBefore(state, path, index)
+  const change = write && state.changes.get(write.restsOn ?? write.changeId)
+  if (write === undefined || change?.end === undefined) return undefined
+  const isItsValue =
+    write.restsOn !== undefined || state.activationOf(change)?.index === write.modRevision
+  return isItsValue && !atPath(change.end.kept?.paths ?? [], path)
+    ? (change as Temporary)
+    : undefined
+}
+
+export function isOver({ logTime }: State, change: Temporary): boolean {
+  return !isTemporary(change) || (change.end.until ?? Infinity) <= logTime
+}
+
+/**
+ * Marks the writes that undo this activation, so that a value from an emergency or a temporary change still goes with
+ * it. In place of a value that has ended, they get the one beneath it.
+ */
 export function withWhatTheyRestOn(
   state: State,
   undone: Activation,
   writes: readonly Write[],
+  { mustEnd = false } = {},
 ): readonly Write[] {
   if (!hasFeature(state.governance, 'authorities')) return writes
-  return writes.map((write) => {
-    const emergency = findUnratifiedBefore(state, write.op.path, write.skips ?? undone.index)
-    return emergency === undefined ? write : { ...write, restsOn: emergency.changeId }
+  return writes.map((first) => {
+    const write = skipEnded(state, first, first.skips ?? undone.index, mustEnd)
+    const [path, below] = [write.op.path, write.skips ?? undone.index]
+    const under =
+      findUnratifiedBefore(state, path, below) ?? findTemporaryBefore(state, path, below)
+    return under === undefined ? write : { ...write, restsOn: under.changeId }
   })
+}
+
+/** An end is never refused, so beneath it the unfinished rollouts and lapsed emergencies are skipped too. */
+function skipEnded(state: State, write: Write, below: Revision, isUnderEnd: boolean): Write {
+  const { path } = write.op
+  const temporary = findTemporaryBefore(state, path, below)
+  const [unsettled] = isUnderEnd ? unsettledBefore(state, path, below) : []
+  const gone =
+    temporary && isOver(state, temporary)
+      ? temporary
+      : unsettled && !isUnderReview(unsettled)
+        ? unsettled
+        : undefined
+  const own = atPath(state.activationOf(gone)?.written ?? [], path)
+  if (own === undefined) return write
+  const content = contentAt(state, path, own.previousModRevision)
+  return skipEnded(
+    state,
+    { op: restoringOp(path, content), content, skips: own.modRevision },
+    own.modRevision,
+    true,
+  )
 }
 
 /** Returns the write that the activation replaced at this path, if its rollout never reached all readers. */
@@ -127,7 +184,7 @@ export function checkNotLapsed(
   const mustEnd = isUnderReview(undone) || isUnfinished(undone)
   for (const { op, restsOn } of writes) {
     const top = restsOn === undefined ? undefined : state.changes.get(restsOn)
-    if (top === undefined) continue
+    if (top?.review === undefined || top.review.ratified !== undefined) continue
     const emergency = findLapsedUnder(state, op.path, top) ?? top
     if (isUnderReview(emergency) && (mustEnd || emergency.review.overdue === undefined)) continue
     const [path, by] = [op.path, emergency.changeId]
@@ -141,6 +198,28 @@ export function checkNotLapsed(
 export function stillRestsOn(state: State, { index, changeId }: Activation, path: Path): boolean {
   const last = state.writeIndex.lastRevision(path) ?? 0
   return last === index || state.writes.get(writeRowId(path, last))?.restsOn === changeId
+}
+
+/**
+ * Reports whether only choices within the paths of this activation have written the path since. Its rollback overwrites
+ * those, or one person could take it away.
+ */
+export function isOnlyChosenSince(
+  state: State,
+  { index, written }: Activation,
+  path: Path,
+): boolean {
+  for (const revision of state.writeIndex.revisionsBefore(path)) {
+    if (revision <= index) break
+    const writer = state.changes.get(state.writes.get(writeRowId(path, revision))?.changeId ?? '')
+    if (
+      !writer?.isChoice ||
+      !writer.paths.every((each) => atPath(written, each)) ||
+      isRollingOut(writer)
+    )
+      return false
+  }
+  return true
 }
 
 /**
@@ -172,7 +251,11 @@ export function checkNotSkipped(state: State, { paths, rollout }: Staged): Refus
       const undoneAt = write && findUnratified(state, write)?.closed?.index
       const isLeft = undoneAt !== undefined && !state.writes.has(writeRowId(path, undoneAt))
       if (write?.skips !== index && !isLeft) continue
-      const message = `An emergency has lapsed at ${path}, which has its earlier value again. Roll this change back, and propose it again.`
+      const what =
+        state.changes.get(write?.changeId ?? '')?.end === undefined
+          ? 'An emergency has lapsed'
+          : 'A temporary change has ended'
+      const message = `${what} at ${path}, which has its earlier value again. Roll this change back, and propose it again.`
       return refusal('HELD', message)
     }
   }

@@ -13,6 +13,7 @@ import { widenedBy, widenedByUndoing } from '../readers/widenings.js'
 import { isUnfinished } from '../state/change-index.js'
 import { writeRowId, type ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
+import { isStandingPath } from '../../approval/standing-path.js'
 
 /** Returns the paths that a grant leaves alone from feature level 11 on. */
 export function findRevocations(
@@ -28,6 +29,7 @@ export function findRevocations(
   const narrowed = hasFeature(governance, 'accessEffects') ? widenedByUndoing(state, ops) : []
   return [
     ...rewritten.filter(({ path }) => isDeploymentPath(path)),
+    ...ops.filter(({ path }) => isStandingPath(path)),
     ...ops.filter((op) => whoLosesRights(governance, op).length > 0),
     ...ops.filter((op) => grantsRights(state, op.path) && !weakens(context, { kind, ops: [op] })),
   ]
@@ -59,7 +61,7 @@ function findWidened(state: State, change: ChangeRow, ops: readonly Op[]): Path 
   return secret?.path ?? widenedBy(state, ops)[0]?.by[0]
 }
 
-const isForRetiredKey = (state: State, op: Op): boolean =>
+export const isForRetiredKey = (state: State, op: Op): boolean =>
   'sealed' in op && checkSealedOps({ state }, [op])?.code === 'RECIPIENT_CHANGED'
 
 /** Reports whether the change seals a secret again because its service has another identity now. */

@@ -62,9 +62,10 @@ export function holdsOnDelivery(context: ReadContext, change: Staged): readonly 
     holds.push(refusal('HELD', why, next === undefined ? undefined : { next }))
   }
   if (paused?.emergency !== undefined) {
-    hold(
-      `It is paused because the emergency change ${shortId(paused.emergency)} overwrote one of its paths.`,
-    )
+    const what = context.state.changes.get(paused.emergency)?.isChoice
+      ? 'change'
+      : 'the emergency change'
+    hold(`It is paused because ${what} ${shortId(paused.emergency)} overwrote one of its paths.`)
   } else if (paused !== undefined) {
     hold(`It was paused by ${paused.by.join(', ')}.`)
   }

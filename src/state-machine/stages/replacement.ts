@@ -13,7 +13,7 @@ import type { CountedApproval } from '../events.js'
 import { findRollback } from '../rollback/covered.js'
 import { filledBy } from '../rollback/grant.js'
 import { isRollingOut } from '../state/change-index.js'
-import type { ChangeRow } from '../state/records.js'
+import { type ChangeRow, writeRowId } from '../state/records.js'
 import type { State } from '../state/state.js'
 
 function replacedId({ governance }: State, body: ProposeBody): Hex16 | undefined {
@@ -58,6 +58,8 @@ export function baseRevisions(state: State, body: ProposeBody): (path: Path) => 
     const write = atPath(written, path)
     if (write === undefined) return state.modRevision(path)
     const last = state.writeIndex.lastRevision(path) ?? 0
+    // A rollback that has skipped an ended change did not lead to the signed base.
+    if (state.writes.get(writeRowId(path, last))?.skips !== undefined) return last
     return last === (replaced?.closed?.index ?? index) ? write.previousModRevision : last
   }
 }

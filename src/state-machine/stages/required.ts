@@ -24,6 +24,7 @@ import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { areFirstValues } from './first-values.js'
 import { isRewrite } from '../readers/rewrites.js'
+import { findExtended } from '../temporary/extension.js'
 
 /** Returns when the bake of a proposed rollback's target ends, and below feature level 16 the exemption with it. */
 export function exemptUntil({ state, reader }: ReadContext, change: ChangeRow): Ms | undefined {
@@ -56,7 +57,7 @@ export function checkRequiredStages(
   const rules = stagingRules(binding.rules, binding.effect)
   const stages = requiredPlan(rules, tier)
   if (stages === undefined || onlyGoesBack(state, body, partsOf)) return null
-  if (isRewrite(state, body)) return null
+  if (isRewrite(state, body) || findExtended(state, body) !== undefined) return null
   const paths = body.ops.map(({ path }) => path)
   // Values in a rollback plan would reach the units later, all at once.
   const isPlain = body.stages === undefined && body.rollback === undefined

@@ -70,7 +70,7 @@ export function beginRollout(
 }
 
 /**
- * Pauses the rollouts whose paths an emergency change has overwritten. Their approvers did not know of it, so people
+ * Pauses the rollouts whose paths an emergency or a choice has overwritten. Their approvers did not know of it, so people
  * must resume them.
  */
 export function pauseOverwritten(

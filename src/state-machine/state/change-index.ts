@@ -31,7 +31,7 @@ export function isTemporary(change: ChangeRow | undefined): change is Temporary 
 
 /** Reports whether a temporary change has ended as it was signed. Its state may be ROLLED_BACK, but that is no incident. */
 export function hasEnded({ end, closed }: Pick<ChangeRow, 'end' | 'closed'>): boolean {
-  return end?.over !== undefined && (closed === undefined || closed.reason?.code === 'ENDED')
+  return closed === undefined ? end?.over !== undefined : closed.reason?.code === 'ENDED'
 }
 
 /** Indexes the open changes by author and path, and the changes that wait for a Tick. */
@@ -45,6 +45,8 @@ export class ChangeIndex {
   readonly underReview = new Set<Hex16>()
   /** The temporary changes that have yet to end, in no defined order. */
   readonly temporary = new Set<Hex16>()
+  /** The temporary changes whose end had to keep some values, in no defined order. */
+  readonly kept = new Set<Hex16>()
   /** The open changes with a check result that a write could outdate, in no defined order. */
   readonly reading = new Set<Hex16>()
   private readonly openByAuthor = new Map<Id, number>()
@@ -79,6 +81,7 @@ export class ChangeIndex {
     if (waits(row)) this.waiting.add(row.changeId)
     if (isUnderReview(row)) this.underReview.add(row.changeId)
     if (isTemporary(row)) this.temporary.add(row.changeId)
+    if (row.end?.kept !== undefined) this.kept.add(row.changeId)
     if (!isOpen(row)) return
     this.open.add(row.changeId)
     if (row.checkReads !== undefined) this.reading.add(row.changeId)
@@ -98,6 +101,7 @@ export class ChangeIndex {
     this.waiting.delete(row.changeId)
     this.underReview.delete(row.changeId)
     this.temporary.delete(row.changeId)
+    this.kept.delete(row.changeId)
     if (!isOpen(row)) return
     this.open.delete(row.changeId)
     this.reading.delete(row.changeId)

@@ -5,7 +5,7 @@
 import { isOpen } from '../../approval/change-state.js'
 import type { ChangeState, Hex16, Id, Ms, Path, Revision } from '../../approval/types.js'
 import { commonLength, type RecordIndex } from './record-index.js'
-import { isRollingOut, isUnderReview, waits, isTemporary } from './change-index.js'
+import { isRollingOut, isUnderReview, waits, isTemporary, hasEnded } from './change-index.js'
 import { padded, type ChangeRow } from './records.js'
 import type { Table } from './table.js'
 
@@ -199,7 +199,7 @@ function decisionKeysOf(change: ChangeRow | undefined): readonly string[] {
   if (change === undefined || index === undefined) return []
   const place = `${listKey(index)} ${listKey(change.openedIndex)}`
   const orders: readonly ListOrder[] =
-    change.state === 'ROLLED_BACK' ? ['decided', 'rolledBack'] : ['decided']
+    change.state === 'ROLLED_BACK' && !hasEnded(change) ? ['decided', 'rolledBack'] : ['decided']
   return orders.map((order) => `${order}/${place}`)
 }
 
@@ -211,6 +211,7 @@ function isTimed(change: ChangeRow): boolean {
 
 function isMoving(change: ChangeRow | undefined): boolean {
   if (change === undefined) return false
+  if (change.end?.kept !== undefined) return true
   return (
     isOpen(change) ||
     waits(change) ||

@@ -1,4 +1,4 @@
-import type { ChangeKind, Hex16, Hex32, Op, Revision } from '../../approval/types.js'
+import type { ChangeKind, Hex16, Hex32, Op, Revision, Path } from '../../approval/types.js'
 import { invariant } from '../../base/invariant.js'
 import type { Json } from '../../signing/json.js'
 import type { Activation, EntryContent, WrittenPath } from '../events.js'
@@ -48,4 +48,31 @@ export function revisionOutside(
   { path, modRevision, previousModRevision }: Activation['written'][number],
 ): Revision {
   return previousModRevision === 0 ? 0 : (writeIndex.revisionBefore(path, modRevision) ?? 0)
+}
+
+/** Returns the content that a write left at its path, or undefined if it left none. */
+export function contentAt(
+  { writes }: State,
+  path: Path,
+  modRevision: number,
+): EntryContent | undefined {
+  const content = writes.get(writeRowId(path, modRevision))?.content
+  return content?.kind === 'deleted' ? undefined : content
+}
+
+export function restoringOp(path: Path, content: EntryContent | undefined): Op {
+  switch (content?.kind) {
+    case undefined:
+      return { action: 'delete', path }
+    case 'value':
+      return { action: 'put', path, value: content.value }
+    case 'detached': {
+      const { digest, size } = content
+      return { action: 'put', path, detached: { digest, size } }
+    }
+    case 'sealed': {
+      const { ciphertext, keyReference } = content
+      return { action: 'put', path, sealed: { ciphertext, keyReference } }
+    }
+  }
 }

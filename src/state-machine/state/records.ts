@@ -136,6 +136,8 @@ export interface ChangeRow extends Salted {
   readonly recovery?: Recovery
   /** The name of the standing approval that it uses (feature level 16). */
   readonly standing?: Id
+  /** Set on a use that needed no further approval. */
+  readonly isChoice?: true
   /** For a standing approval: the uses on the last day that had one, in days since the Unix epoch. */
   readonly uses?: { readonly day: number; readonly count: number }
   /** Set on a standing approval, until a renewal replaces it. */

@@ -1,0 +1,58 @@
+/** Suspends standing approvals. Only a renewal by their quorum lifts that. */
+import { sortedIds } from '../../approval/governed.js'
+import { sharesPath } from '../../approval/rules/standing.js'
+import { State } from '../../approval/schemas/patterns/compile-pattern.js'
+import { isStandingPath, standingPrefix } from '../../approval/standing-path.js'
+import type { Hex16, Id } from '../../approval/types.js'
+import { compareCodeUnits } from '../../signing/json.js'
+import type { ApplyContext, ReadContext } from '../apply-context.js'
+import type { ChangeRow, Suspension } from '../state/records.js'
+import { findStanding, type Standing } from './in-force.js'
+
+/** Suspends every standing approval that shares a path with a change that was rolled back or blamed. */
+export function suspendOver(
+  context: ApplyContext,
+  { changeId, paths }: ChangeRow,
+  why: 'rollback' | 'incident',
+): void {
+  const { state } = context
+  const names = [...state.governance.standing].flatMap(([name, document]) =>
+    sharesPath(document, paths) ? name : [],
+  )
+  for (const name of names.sort(compareCodeUnits)) {
+    const standing = findStanding(state, name)
+    if (standing !== undefined && standing.change.suspended === undefined)
+      suspend(context, standing, { why, changeId })
+  }
+}
+
+export function suspend(
+  { state, index, events }: ApplyContext,
+  { name, change }: Standing,
+  cause: Omit<Suspension, 'at' | 'index'>,
+): void {
+  const { changeId } = change
+  state.changes.put(changeId, {
+    ...change,
+    updatedIndex: index,
+    suspended: { at: state.logTime, index, ...cause },
+  })
+  events.push({ kind: 'suspended', changeId, name, why: cause.why })
+}
+
+/** Returns the standing approval that this change wrote, unless it has been renewed or removed since. */
+export function standingOfChange(state: State, changeId: Hex16): Standing | undefined {
+  if (state.governance.standing.size === 0) return undefined
+  const [path = ''] = state.changes.get(changeId)?.paths ?? []
+  const standing = isStandingPath(path)
+    ? findStanding(state, path.slice(standingPrefix.length))
+    : undefined
+  return standing?.change.changeId === changeId ? standing : undefined
+}
+
+/** Each member of these groups can suspend it alone. Under rules without a veto, its possible approvers can. */
+export function suspendingGroups({ reader }: ReadContext, { change }: Standing): readonly Id[] {
+  const { rules, groups } = reader.binding(change)
+  const withVeto = rules.flatMap(({ rule }) => rule.veto ?? []).map(({ group }) => group)
+  return withVeto.length === 0 ? groups : sortedIds(new Set(withVeto))
+}

@@ -1,0 +1,123 @@
+/**
+ * Checks a use of a standing approval. A *choice* needs nobody else, so it takes effect in the entry that proposes it, or
+ * is refused. A use of a *form* waits for its one human like any other change.
+ */
+import type { Freeze } from '../../approval/documents/freeze.js'
+import { Effect } from '../../approval/rules/effect.js'
+import { stopsKind } from '../../approval/rules/effective.js'
+import { isAsCareful, requiredPlan, stagingRules } from '../../approval/rules/required-plan.js'
+import { checkCovered, checkFormsAllowed, notCovered } from '../../approval/rules/standing.js'
+import { nextOpening } from '../../approval/rules/windows.js'
+import { State } from '../../approval/schemas/patterns/compile-pattern.js'
+import type { ChangeKind, Ms, ProposeBody } from '../../approval/types.js'
+import { refusal, type Refusal } from '../../base/errors.js'
+import { maxOf } from '../../base/lists.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
+import type { BindingRules, ReadContext } from '../apply-context.js'
+import { signerBefore } from '../readers/rewrites.js'
+import { isSame } from '../rollback/plan.js'
+import { findUnfinishedBefore, writeBefore } from '../rollback/rests-on.js'
+import { checkRequiredStages } from '../stages/required.js'
+import { contentAfter, contentAt } from '../state/config-tree.js'
+import {
+  approvedTier,
+  checkInForce,
+  checkStillApproved,
+  findStanding,
+  type Standing,
+} from './in-force.js'
+import { checkReach } from './reach.js'
+
+export function isChoice({ governance }: State, { standing }: ProposeBody): boolean {
+  return standing !== undefined && governance.standing.get(standing)?.choices !== undefined
+}
+
+/** Runs at proposal and when the values are written. Returns null for a change that is no use. */
+export function checkUse(
+  context: ReadContext,
+  body: ProposeBody,
+  binding: BindingRules,
+): Refusal | null {
+  const { state, constants } = context
+  const { standing: name, person, ops } = body
+  if (name === undefined) return null
+  const standing = findStanding(state, name)
+  if (standing === undefined) return notCovered(name, 'does not exist')
+  const { document } = standing
+  return (
+    checkCovered(document, body, state.governance) ??
+    checkReach(state, { name, person, paths: ops.map(({ path }) => path), rules: binding.rules }) ??
+    checkInForce(context, standing, { goesBack: goesBack(state, standing, body) }) ??
+    checkStillApproved(context, standing, binding) ??
+    (document.forms === undefined
+      ? (checkTime(state, binding) ?? checkStagesOfChoice(context, standing, body, binding))
+      : checkFormsAllowed(name, constants.genesis.floor, binding.effect))
+  )
+}
+
+/** Reports whether a choice only undoes the last write of its paths. No choice undoes that in turn. */
+function goesBack(
+  state: State,
+  { document, change: { suspended } }: Standing,
+  { ops, lasts }: ProposeBody,
+): boolean {
+  if (suspended === undefined || document.choices === undefined || lasts !== undefined) return false
+  return ops.every((op) => {
+    const last = writeBefore(state, op.path, Infinity)
+    const writer = last && state.changes.get(last.changeId)
+    if (last === undefined || writer?.state !== 'ACTIVE' || writer.kind === 'rollback') return false
+    if (writer.isChoice && last.modRevision > suspended.index) return false
+    const signer = state.activations.get(signerBefore(state, op.path, last.modRevision))
+    if (signer !== undefined && state.detectionIndex.countOf(signer.changeId) > 0) return false
+    return isSame(contentAfter(op, new Map()), contentAt(state, op.path, last.previousModRevision))
+  })
+}
+
+function checkTime(
+  { governance, logTime }: State,
+  { rules, effect }: BindingRules,
+): Refusal | null {
+  const next = nextOpening(rules, logTime)
+  if (next === logTime) return frozenFor(governance.freezes.values(), 'config', effect, logTime)
+  return refusal('OUTSIDE_WINDOW', machineText.outsideWindow, next === null ? undefined : { next })
+}
+
+function frozenFor(
+  freezes: Iterable<Freeze>,
+  kind: ChangeKind,
+  effect: Effect,
+  at: Ms,
+): Refusal | null {
+  const ends = [...freezes]
+    .filter((freeze) => stopsKind(freeze, kind, at) && effect.reaches(freeze.paths))
+    .map(({ until }) => until)
+  return ends.length === 0 ? null : refusal('FROZEN', machineText.frozen, { next: maxOf(ends) })
+}
+
+/** The stages must be exactly those of the rules. With longer ones, one person could hold the paths for any time. */
+function checkStagesOfChoice(
+  context: ReadContext,
+  { name, document, activation }: Standing,
+  body: ProposeBody,
+  binding: BindingRules,
+): Refusal | null {
+  const { state } = context
+  if (document.stages === 'none') return null
+  const tier = approvedTier(activation)
+  const tooFew = checkRequiredStages(context, body, binding, { tier, partsOf: () => new Map() })
+  if (tooFew !== null || body.stages === undefined) return tooFew
+  const rules = stagingRules(binding.rules, binding.effect)
+  const plans = [tier, 'high' as const].map((each) => requiredPlan(rules, each))
+  if (
+    !plans.some((plan) => plan?.length === body.stages?.length && isAsCareful(plan, body.stages))
+  ) {
+    return notCovered(name, 'covers only the stages that the rules require')
+  }
+  if (body.ops.some(({ path }) => findUnfinishedBefore(state, { index: Infinity }, path))) {
+    return refusal(
+      'OVERLAPS_BAKE',
+      'Another change of these paths is rolling out. Wait for its last stage.',
+    )
+  }
+  return frozenFor(state.governance.freezes.values(), 'rollback', binding.effect, state.logTime)
+}
