@@ -6,6 +6,7 @@ import { hasFeature } from '../approval/bodies/features.js'
 import { isDeploymentPath } from '../approval/deployment-path.js'
 import { isSystemPath } from '../approval/forms/path.js'
 import { limits } from '../approval/limits.js'
+import { firstOf } from '../approval/linked-change.js'
 import type { Hex16, Path, ProposeBody } from '../approval/types.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
@@ -92,7 +93,10 @@ export function recordDependent(
   const weight: Weight = approvals < 2 ? 'weak' : 'firm'
   // A dependency can have been activated earlier in the same entry.
   const index = indexOfActivationRowId(activation) + 1
-  for (const id of findDependencies(state, reader.body(change), index)) {
+  const body = reader.body(change)
+  for (const id of findDependencies(state, body, index)) {
+    // Production does not build on staging, so it must not hold up a rollback there.
+    if (id === firstOf(body)) continue
     state.dependents.put(`${id}@${weight}@${activation}`, { changeId })
   }
 }

@@ -129,6 +129,8 @@ export const features = {
   lateRollbacks: 16,
   /** A change with stages can give up its rollback from the last stage on. */
   rotations: 16,
+  /** Digests and releases are promoted, and the second of two linked changes waits until the first has stood. */
+  promotedDeployments: 16,
   /** Writing a secret of a list or mapping reaches the rules for that value's members. */
   sealedParts: 16,
   /** Values are not the first of a service if the settings around its folder show that others may read them. */

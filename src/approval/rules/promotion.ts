@@ -1,5 +1,6 @@
 /** Finds where the values of a change must have stood first (docs/promotion.md). */
 import { maxOf } from '../../base/lists.js'
+import { deploymentsPrefix } from '../deployment-path.js'
 import type { EffectiveRule, RulePromotion, RuleReports } from '../documents/types.js'
 import { durationMs } from '../forms/duration.js'
 import { globCovers, globMatches, parsedGlobs, type ParsedGlob } from '../forms/path.js'
@@ -14,21 +15,25 @@ export interface Promotion {
   readonly source: Path
   readonly promote: RulePromotion
   readonly requiredMs: Ms
+  /** Set if the change asks for it by following another one, and no rule does. */
+  readonly isLinked?: true
 }
 
-/** A path appears once for each rule that promotes it, even if the rule excepts it. */
+/** A path appears once for each rule that promotes it, even if the rule excepts it. Digests appear only `withDigests`. */
 export function requiredPromotions(
   rules: readonly Pick<EffectiveRule, 'rule'>[],
   effect: Effect,
+  withDigests = false,
 ): readonly Promotion[] {
   return rules.flatMap(({ rule }) => {
     const { promote } = rule
     if (promote === undefined) return []
     const { from, to, stood } = promote
     const requiredMs = durationMs(stood)
+    const takesAll = withDigests && [from, to].every((one) => one.startsWith(deploymentsPrefix))
     return effect
       .pathsReaching(rule.paths)
-      .filter((path) => path.startsWith(to) && isRolledOut(path))
+      .filter((path) => path.startsWith(to) && (takesAll || isRolledOut(path)))
       .map((path) => ({ path, source: from + path.slice(to.length), promote, requiredMs }))
   })
 }

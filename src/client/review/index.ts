@@ -1,4 +1,15 @@
 /** Pure code that prepares a change for review before signing, shared by the terminal, the page and MCP. */
+export { planBatch, type Batch, type LeftOut } from './batch.js'
+export { groupLinked, linkText, whyStranded } from './linked-changes.js'
+export {
+  areOfOneBuild,
+  deploymentIn,
+  replacedComment,
+  replacementOf,
+  strandedComment,
+  versionKey,
+  withdrawalComment,
+} from './versions.js'
 export { escapeJson, escapeLine, escapeLines, escapeSentence, revealingJson } from './escape.js'
 export {
   writtenAt,

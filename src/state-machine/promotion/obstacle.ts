@@ -1,6 +1,7 @@
 /** Holds a change until its values have stood elsewhere (docs/promotion.md). */
 import { hasFeature } from '../../approval/bodies/features.js'
 import { isOpen } from '../../approval/change-state.js'
+import { deploymentsPrefix, isDeploymentPath } from '../../approval/deployment-path.js'
 import { later } from '../../approval/forms/duration.js'
 import { atPath } from '../../approval/forms/path-list.js'
 import {
@@ -24,6 +25,8 @@ import { contentAfter, type Parts } from '../state/config-tree.js'
 import { inOwnTurn, loadValues } from '../state/large-change.js'
 import { writeRowId, type ChangeRow, type WriteRow } from '../state/records.js'
 import type { State } from '../state/state.js'
+import { bringsNewDigest, isDeployed, whyNotDeployed } from './deployments.js'
+import { checkLink, findFirst, linkedPromotions } from './links.js'
 import { Namesakes } from './namesakes.js'
 import { hasStood, type Stood, type Written } from './stood.js'
 import { isRewrite } from '../readers/rewrites.js'
@@ -45,7 +48,8 @@ export function checkPromotion(
   binding: BindingRules,
   parts: Parts,
 ): Refusal | null {
-  if (!isPromoted(state, body, binding, () => parts)) return null
+  const broken = checkLink(state, body)
+  if (broken !== null || !isPromoted(state, body, binding, () => parts)) return broken
   const promotions = promotionsOf(state, body, binding, parts)
   // The answer would tell the author whether they have guessed a value that they may not read.
   const hidden = promotions.find(({ source }) => !mayRead(state.governance, body.person, source))
@@ -85,12 +89,16 @@ function checkPromotable(
 
 export function promotionObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   const { state, reader } = context
+  const body = reader.body(change)
+  const first = findFirst(state, body)
+  const broken = checkLink(state, body)
+  // While the first change is open, the dependency says what this one waits for.
+  if (broken !== null || (first !== undefined && isOpen(first))) return broken
   const unmet = standings(context, change).filter(({ at = Infinity }) => state.logTime < at)
   const faults = unmet.filter(({ fault }) => fault !== undefined)
   return (
-    checkPromotable(state, reader.body(change), reader.binding(change), () =>
-      reader.parts(change),
-    ) ?? notPromoted(faults.length > 0 ? faults : unmet)
+    checkPromotable(state, body, reader.binding(change), () => reader.parts(change)) ??
+    notPromoted(faults.length > 0 ? faults : unmet)
   )
 }
 
@@ -132,8 +140,11 @@ export function standings(context: ReadContext, change: ChangeRow): readonly Sta
     const { source, requiredMs } = promotion
     if (isRestrictedBy(restrictions, source)) return hiddenFrom(change.author, promotion)
     if (write === undefined) return fault === undefined ? { ...one, at: 0 } : one
-    const key = [write.changeId, write.modRevision, write.restsOn, requiredMs].join()
-    const stood = found.get(key) ?? hasStood(context, write, requiredMs, change.openedIndex)
+    // Nodes keep records of health only for what rules promote, and no unit reports on a single digest.
+    const askedIndex =
+      promotion.isLinked === true || isDeploymentPath(source) ? null : change.openedIndex
+    const key = [write.changeId, write.modRevision, write.restsOn, requiredMs, askedIndex].join()
+    const stood = found.get(key) ?? hasStood(context, write, requiredMs, askedIndex)
     found.set(key, stood)
     return { ...one, ...stood }
   }
@@ -147,8 +158,14 @@ function comparisons({ state, reader }: ReadContext, change: ChangeRow): readonl
   if (!isPromoted(state, body, binding, () => reader.parts(change))) return []
   const prefixes = binding.rules
     .flatMap(({ rule }) => rule.promote ?? [])
-    .flatMap(({ from, to, except }) => (except === undefined ? from : [from, to]))
-  const version = prefixes.map((prefix) => reader.versionUnder(prefix)).join()
+    .concat(linkedPromotions(state, body).map(({ promote }) => promote))
+    .flatMap(({ from, to, except }) =>
+      except === undefined && !to.startsWith(deploymentsPrefix) ? from : [from, to],
+    )
+  const version = [
+    state.governance.featureLevel,
+    ...prefixes.map((prefix) => reader.versionUnder(prefix)),
+  ].join()
   const before = isOpen(change) ? known.get(change.paths) : undefined
   if (before?.binding === binding && before.version === version) return before.all
   const isDetached = body.ops.some((op) => 'detached' in op)
@@ -164,6 +181,7 @@ function isPromoted(
   { rules }: BindingRules,
   partsOf: () => Parts,
 ): boolean {
+  if (findFirst(state, body) !== undefined) return true
   return (
     rules.some(({ rule }) => rule.promote !== undefined) &&
     !onlyGoesBack(state, body, partsOf) &&
@@ -175,12 +193,21 @@ function isPromoted(
 /** Leaves out the excepted paths, unless they can stand in for a promoted one. */
 function promotionsOf(
   state: State,
-  { changeId, ops, rollback }: ProposeBody,
+  body: ProposeBody,
   { rules, digest, effect }: BindingRules,
   parts: Parts,
 ): readonly Promotion[] {
+  const { changeId, ops, rollback } = body
   const namesakes = new Namesakes(state)
-  const isRequired = ({ path, promote }: Promotion): boolean => {
+  const linked = linkedPromotions(state, body)
+  const isRequired = (promotion: Promotion): boolean => {
+    const { path, promote } = promotion
+    if (isOfDeployment(state, promotion)) {
+      if (isExcepted(promote, path)) return false
+      if (linked.length > 0 || atPath(rollback?.ops ?? [], path)?.action === 'put') return true
+      const op = atPath(ops, path)
+      return bringsNewDigest(state, path, op && contentAfter(op, parts))
+    }
     if (!isExcepted(promote, path)) return true
     const own = [ops, rollback?.ops ?? []].flatMap((list) => atPath(list, path) ?? [])
     const written = own.map((op) => contentAfter(op, parts))
@@ -189,9 +216,19 @@ function promotionsOf(
       .some((members) => typeof members === 'string' || members.size > 0)
     return namesakes.find(promote, path, hasMembers) !== undefined
   }
-  return inOwnTurn(state, `promotions of ${changeId} under ${digest}`, ops, () =>
-    requiredPromotions(rules, effect).filter(isRequired),
+  const withDigests = hasFeature(state.governance, 'promotedDeployments')
+  const required = inOwnTurn(state, `promotions of ${changeId} under ${digest}`, ops, () =>
+    requiredPromotions(rules, effect, withDigests).filter(isRequired),
   )
+  // Where a rule has the same source, its time holds.
+  const unruled = linked.filter(
+    ({ path, source }) => !required.some((one) => one.path === path && one.source === source),
+  )
+  return unruled.length === 0 ? required : [...required, ...unruled]
+}
+
+function isOfDeployment({ governance }: State, { path, source }: Promotion): boolean {
+  return isDeployed(path) && isDeployed(source) && hasFeature(governance, 'promotedDeployments')
 }
 
 function compareWithSources(
@@ -228,9 +265,12 @@ function isInPlan({ rollback }: ProposeBody, path: Path): boolean {
 function whyDifferent(
   state: State,
   { base }: ProposeBody,
-  { path, source }: Promotion,
+  promotion: Promotion,
   content: EntryContent | undefined,
 ): string | undefined {
+  if (content !== undefined && isOfDeployment(state, promotion))
+    return whyNotDeployed(state, promotion, content)
+  const { path, source } = promotion
   const there = state.entries.get(source)
   if (content === undefined) return there && `Delete ${source} first.`
   if (content.kind === 'sealed') {

@@ -28,19 +28,20 @@ export interface Stood {
 
 /**
  * Only records from after `askedIndex` count, and only the time that they state. So a leader gains nothing by
- * withholding bad news.
+ * withholding bad news. With null, all time counts.
  */
 export function hasStood(
   context: ReadContext,
   write: Written,
   requiredMs: Ms,
-  askedIndex: Revision,
+  askedIndex: Revision | null,
 ): Stood {
   const { state } = context
   const began = standsSince(state, write)
   if (began === undefined) return { lacks: 'readers' }
   const since = Math.min(began, setBackTo(state, write))
   const at = later(since, requiredMs)
+  if (askedIndex === null) return { since, at }
   const writer = state.changes.get(write.changeId)
   if (writer === undefined || sourceTermsOf(state, writer) === undefined) return { since, at }
   const merit = ({ record }: RecordRow): number => (record.units === 'well' ? record.wellMs : -1)

@@ -1,0 +1,79 @@
+/** Selects and orders what a person approves in one step. What needs attention is left for them to name. */
+import { isSystemPath, type Id, type ProposeBody } from '../../approval/index.js'
+import { groupedBy } from '../../base/grouped-by.js'
+import { shortId } from '../../base/short-id.js'
+import type { ChangeView } from '../../queries/index.js'
+import { escapeLine } from './escape.js'
+import { groupLinked, whyStranded } from './linked-changes.js'
+import { possibleActions, rejectersOf } from './possible-actions.js'
+import { signedRating } from './risk-texts.js'
+import { shownReport } from './shown-report.js'
+import { areOfOneBuild, versionKey } from './versions.js'
+
+interface Found {
+  readonly change: ChangeView
+  readonly opened: { readonly body: ProposeBody }
+  /** Earlier rejections and revocations of what it deploys. */
+  readonly objections?: readonly unknown[]
+}
+
+export interface LeftOut<T> {
+  readonly group: readonly T[]
+  /** A sentence that is safe to print. */
+  readonly why: string
+  /** False if approving it would be in vain, or would deploy an older version. */
+  readonly isApprovable: boolean
+}
+
+export interface Batch<T> {
+  /** In the order of signing: the oldest first, and linked changes together. */
+  readonly groups: readonly (readonly T[])[]
+  readonly leftOut: readonly LeftOut<T>[]
+}
+
+export function planBatch<T extends Found>(found: readonly T[], person: Id): Batch<T> {
+  const all = found.toSorted((a, b) => a.change.openedIndex - b.change.openedIndex)
+  const versions = groupedBy(all, ({ opened }) => versionKey(opened.body))
+  versions.delete(undefined)
+  const rows = all
+    .filter((one) => possibleActions({ ...one, groups: {} }, person).includes('approve'))
+    .map((one) => ({ changeId: one.change.changeId, author: one.opened.body.person, one }))
+  const groups: (readonly T[])[] = []
+  const leftOut: LeftOut<T>[] = []
+  for (const linked of groupLinked(rows)) {
+    const group = linked.map(({ one }) => one)
+    const [futile] = group.flatMap(
+      (one) => whyFutile(one, versions.get(versionKey(one.opened.body))) ?? [],
+    )
+    const why = futile ?? group.flatMap((one) => whyNotRoutine(one) ?? [])[0]
+    if (why === undefined) groups.push(group)
+    else leftOut.push({ group, why, isApprovable: futile === undefined })
+  }
+  return { groups, leftOut }
+}
+
+function whyFutile(
+  { change, opened: { body } }: Found,
+  versions: readonly Found[] = [],
+): string | undefined {
+  const stranded = whyStranded(change)
+  if (stranded !== undefined) return escapeLine(stranded)
+  const newer = versions.findLast(
+    (other) =>
+      other.change.openedIndex > change.openedIndex &&
+      other.opened.body.person === body.person &&
+      !areOfOneBuild(body, other.opened.body),
+  )
+  return newer && `Change ${shortId(newer.change.changeId)} is a newer version of it.`
+}
+
+function whyNotRoutine({ change, opened: { body }, objections = [] }: Found): string | undefined {
+  if (body.ops.some(({ path }) => isSystemPath(path)))
+    return 'It changes who may do what, under /sys/.'
+  if (body.kind === 'emergency') return 'It is an emergency.'
+  const report = shownReport(change)
+  if (report !== undefined && signedRating(report) === 'high') return 'Its risk is high.'
+  if (rejectersOf(change).length > 0) return 'Somebody has rejected it.'
+  if (objections.length > 0) return 'It was rejected or revoked before.'
+  return (change.revokedSigners ?? []).length > 0 ? 'A key that signed it is revoked.' : undefined
+}

@@ -1,0 +1,40 @@
+/** Two linked changes carry one artifact through staging and production, and people meet them as one. */
+import { firstOf, linkMark, markIn, type ProposeBody } from '../../approval/index.js'
+import { groupedBy } from '../../base/grouped-by.js'
+import { shortId } from '../../base/short-id.js'
+import type { ChangeSummary, ChangeView } from '../../queries/index.js'
+
+type Listed = Pick<ChangeSummary, 'changeId' | 'author'>
+
+/**
+ * Puts each change together with those of the same author that follow it, the first one first. A group stands where its
+ * earliest row stood.
+ */
+export function groupLinked<Row extends Listed>(rows: readonly Row[]): readonly (readonly Row[])[] {
+  const byMark = new Map(rows.map((row) => [linkMark(row.changeId), row]))
+  const firstFor = ({ changeId, author }: Row): Row | undefined => {
+    const first = byMark.get(markIn(changeId))
+    return first?.author === author ? first : undefined
+  }
+  const placed = rows.map((row) => {
+    const chain = new Set([row])
+    for (const each of chain) chain.add(firstFor(each) ?? each)
+    return { row, depth: chain.size, head: [...chain].at(-1) }
+  })
+  return [...groupedBy(placed, ({ head }) => head?.changeId).values()].map((group) =>
+    group.toSorted((a, b) => a.depth - b.depth).map(({ row }) => row),
+  )
+}
+
+export function linkText(body: ProposeBody): string | undefined {
+  const first = firstOf(body)
+  if (first === undefined) return undefined
+  return `It follows change ${shortId(first)}: it takes effect once that has stood, and never if that is undone.`
+}
+
+/** Returns why a second change can never take effect, in the node's words. The text is not escaped. */
+export function whyStranded({ explanation }: Pick<ChangeView, 'explanation'>): string | undefined {
+  return explanation.blocked.find(
+    ({ code, details }) => code === 'NOT_PROMOTED' && details?.['follows'] !== undefined,
+  )?.message
+}

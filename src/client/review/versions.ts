@@ -1,0 +1,62 @@
+/** Decides whether two proposals are versions of one thing, so that the newer makes the older pointless. */
+import type { Hex16, ProposeBody } from '../../approval/index.js'
+import { releaseTargetAt } from '../../kubernetes/index.js'
+import type { ChangeView } from '../../queries/index.js'
+import { approvedBy, type Deployment } from '../deployments/index.js'
+import { verifiedComment } from './objections.js'
+
+type Writes = Pick<ProposeBody, 'ops'>
+
+/** Returns what a change deploys, if that is a single digest. */
+export function deploymentIn({ ops: [op, ...others] }: Writes): Deployment | null {
+  if (op === undefined || others.length > 0 || !('value' in op)) return null
+  return approvedBy({ path: op.path, content: { kind: 'value', value: op.value } })
+}
+
+/** All versions have the same key. A renewal is no new version, and a plan or a bare digest does not say of what it is one. */
+export function versionKey({ ops, base }: Pick<ProposeBody, 'ops' | 'base'>): string | undefined {
+  if (ops.some(({ action }) => action === 'delete')) return undefined
+  const paths = ops.map(({ path }) => path)
+  const deployment = deploymentIn({ ops })
+  if (deployment === null)
+    return paths.find((path) => releaseTargetAt(path) !== null) ?? paths.join()
+  const { target, artifact, plan } = deployment
+  const isRenewal = base.some(({ modRevision }) => modRevision > 0)
+  if (isRenewal || plan !== undefined || artifact.startsWith('sha256:')) return undefined
+  return `${target} ${productOf(artifact)}`
+}
+
+/** One commit can build several artifacts with like names, such as `app:jdk17` and `app:jdk21`. */
+export function areOfOneBuild(one: Writes, other: Writes): boolean {
+  const [a, b] = [one, other].map((writes) => deploymentIn(writes)?.source?.commit)
+  return a !== undefined && a === b
+}
+
+/** Drops the version from an image's tag or a file's name: `shop:1.4-arm64` is `shop:1.5-arm64`, but not `shop:1.5-amd64`. */
+function productOf(artifact: string): string {
+  const [name = ''] = /^.*(?=:[^/]*$)|^.*\/.*|^[^-_.+ ]*/.exec(artifact) ?? []
+  const words = artifact
+    .slice(name.length)
+    .split(/[-_.+: ]/)
+    .filter((word) => !/^(?:(?:v|rc|alpha|beta)?\d*|g?[0-9a-f]{6,})$/i.test(word))
+  return [name, ...words.map((word) => word.replace(/\d+/g, ''))].join(' ')
+}
+
+/** The comment of the withdrawal, from which the older job learns what happened. */
+export const replacedComment = (newer: Hex16): string => `Replaced by change ${newer}.`
+
+/** The comment with which a job withdraws a second change that can never take effect. */
+export const strandedComment = 'The change that it follows has ended.'
+
+export function withdrawalComment({
+  state,
+  actions,
+}: Pick<ChangeView, 'state' | 'actions'>): string | undefined {
+  const withdrawal = actions.findLast(({ action }) => action === 'withdraw')
+  return state === 'WITHDRAWN' && withdrawal !== undefined ? verifiedComment(withdrawal) : undefined
+}
+
+/** Returns the newer change for which this one was withdrawn. */
+export function replacementOf(change: Pick<ChangeView, 'state' | 'actions'>): Hex16 | undefined {
+  return /^Replaced by change ([0-9a-f]{32})\.$/.exec(withdrawalComment(change) ?? '')?.[1]
+}
