@@ -51,6 +51,9 @@ export async function genesisPlanIn(document: Json, folder: string): Promise<Gen
       sys: minimum.whole('sys'),
       lowRisk: minimum.texts('lowRisk').sort(),
     },
+    ...(minimum.has('lowRiskPipelines') && {
+      lowRiskPipelines: oneOf(minimum, 'lowRiskPipelines', ['allow', 'deny'] as const),
+    }),
     ...fields.givenTexts(['coolOff', 'riskTimeout', 'agreementWindow', 'lifeMax']),
     ...(defaults !== undefined && {
       defaults: { open: defaults.text('open'), use: defaults.text('use') },

@@ -17,6 +17,8 @@ import { missingDefaults } from './missing-defaults.js'
 export interface GenesisPlan extends Pick<Genesis, Chosen>, Partial<Pick<Genesis, WithDefault>> {
   /** A level below the highest lets nodes of an older build take part. */
   readonly featureLevel?: number
+  /** The default is `allow` wherever it can have an effect. */
+  readonly lowRiskPipelines?: 'allow' | 'deny'
 }
 
 type Chosen = 'name' | 'people' | 'keys' | 'groups' | 'policies' | 'floor'
@@ -51,7 +53,7 @@ export function makeGenesis(
     policies: sortedBy(founding.policies, (policy) => policy.name),
     schemas: sortedBy(founding.schemas ?? [], (schema) => schema.name),
     nodes: sortedBy(nodes, (node) => node.id),
-    floor: founding.floor,
+    floor: { ...founding.floor, ...(allowsPipelines(founding) && { lowRiskPipelines: 'allow' }) },
     coolOff: founding.coolOff ?? '24h',
     riskTimeout: founding.riskTimeout ?? '2m',
     agreementWindow: founding.agreementWindow ?? '60s',
@@ -63,6 +65,15 @@ export function makeGenesis(
       revisionsPerChange: 16,
     },
   }
+}
+
+function allowsPipelines({
+  lowRiskPipelines,
+  floor: minimum,
+  featureLevel = featureLevelMax,
+}: GenesisPlan): boolean {
+  if (lowRiskPipelines !== undefined) return lowRiskPipelines === 'allow'
+  return minimum.lowRisk.length > 0 && hasFeature(featureLevel, 'standingApprovals')
 }
 
 /**

@@ -46,7 +46,8 @@ export function minimumApprovals(
 /** Returns the highest minimum of any path that the rule lets people propose to. The rule must require that many. */
 export function approvalsMinOfRule(minimum: ApprovalMinimum, rule: Rule): number {
   if (rule.kind === 'emergency') return emergencyApprovalsMin
-  const sponsored = rule.propose?.agents === 'sponsored'
+  // Such a genesis lets one rule serve people and pipelines. An agent's change still has its own minimum.
+  const sponsored = rule.propose?.agents === 'sponsored' && minimum.lowRiskPipelines !== 'allow'
   return maxOf(
     parsedGlobs(rule.paths).map((glob) => {
       const [first] = glob

@@ -38,6 +38,7 @@ export interface Choices {
   readonly approvals?: string
   readonly coolOff?: string
   readonly lowRisk?: readonly string[]
+  readonly lowRiskPipelines?: boolean
   readonly stages?: true
   readonly pipelines?: true
   readonly emergencies?: boolean
@@ -63,6 +64,7 @@ export function addChoices(command: Command): Command {
       'paths where one approval is enough, e.g. /staging/**; permanent; repeatable',
       gather,
     )
+    .option('--no-low-risk-pipelines', 'a pipeline always needs two approvals there; permanent')
     .option('--approvals <n>', `approvals that a change needs (default: ${defaults.approvals})`)
     .option(
       '--cool-off <time>',
@@ -129,6 +131,7 @@ export async function readChoices(
     ...(founders && { founders }),
     ...(path && { paths: parsePaths(path) }),
     ...(lowRisk && { lowRisk: parsePaths(lowRisk) }),
+    ...(options.lowRiskPipelines === false && { lowRiskPipelines: false }),
     ...(approvals !== undefined && { approvals: parseApprovals(approvals) }),
     ...(coolOff !== undefined && { coolOff: parseCoolOff(coolOff) }),
     ...definedFields(options, ['stages', 'pipelines', 'emergencies', 'featureLevel']),

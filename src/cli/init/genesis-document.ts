@@ -13,8 +13,11 @@ import { copyKeyDescription, type Json } from '../../signing/index.js'
 import {
   approvalsMin,
   hasEmergencies,
+  hasLowRiskPipelines,
+  lowRiskGlobs,
   mayReach,
   ordinaryPaths,
+  proposesSettings,
   type InitSettings,
   type Rules,
 } from './settings.js'
@@ -34,7 +37,13 @@ export function genesisDocument(settings: InitSettings): Json {
     keys: founders.map((one) => ({ person: one.id, ...(copyKeyDescription(one) as object) })),
     groups: [{ name: foundersGroup, purpose: 'Propose and approve changes', members: ids }],
     policies: policiesOf(settings, settings.places.length) as Json,
-    floor: { config: approvalsMin, sys: approvalsMin, lowRisk: settings.lowRisk },
+    floor: {
+      config: approvalsMin,
+      sys: approvalsMin,
+      lowRisk: lowRiskGlobs(settings),
+      ...(hasLowRiskPipelines(settings) && { lowRiskPipelines: 'allow' }),
+      ...(settings.lowRiskPipelines === false && { lowRiskPipelines: 'deny' }),
+    },
     coolOff,
   }
 }
@@ -60,6 +69,9 @@ function configRules(settings: Rules, nodes: number): object[] {
   const { approvals, lowRisk, stages, featureLevel } = settings
   const paths = ordinaryPaths(settings)
   const fields = (isStaged: boolean): object => ({
+    ...(proposesSettings(settings) && {
+      propose: { groups: [foundersGroup], agents: 'sponsored' },
+    }),
     ...rolloutFields({ featureLevel, nodes, stages: isStaged }),
     ...secretsFields(featureLevel),
   })

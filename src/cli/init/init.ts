@@ -335,6 +335,12 @@ async function planInit(
       'Use them with --draft to see what they write into a genesis file.',
     )
   }
+  if (options.lowRiskPipelines === false && genesisFile !== undefined) {
+    throw usage(
+      '--no-low-risk-pipelines does not apply to a genesis file.',
+      'Write `lowRiskPipelines: deny` under its `floor`.',
+    )
+  }
   if (options.emergencies === false && genesisFile !== undefined) {
     throw usage(
       '--no-emergencies does not apply to a genesis file.',

@@ -5,6 +5,7 @@ import {
   globMatches,
   globsOverlap,
   hasFeature,
+  isFolderGlob,
   isId,
   isSystemPath,
   parseDuration,
@@ -47,6 +48,8 @@ export interface Rules {
   readonly paths: readonly string[]
   /** Globs of the paths where one approval is enough. */
   readonly lowRisk: readonly string[]
+  /** False if a pipeline needs two humans on those paths too. See {@link hasLowRiskPipelines}. */
+  readonly lowRiskPipelines?: boolean
   /** Changes to `paths` go out in stages, which wait for the reports of units. */
   readonly stages: boolean
   /** Pipelines may propose under /deployments/, as `countersign gate` does. */
@@ -177,6 +180,27 @@ export function hasEmergencies(rules: Rules): boolean {
   )
 }
 
+/** Reports whether a standing approval may let a pipeline's changes to the low-risk paths through with one human. */
+export function hasLowRiskPipelines({
+  lowRiskPipelines = true,
+  lowRisk,
+  featureLevel,
+}: Rules): boolean {
+  return lowRiskPipelines && lowRisk.length > 0 && hasFeature(featureLevel, 'standingApprovals')
+}
+
+/** Returns the low-risk paths with their deployments: `/staging/**` brings `/deployments/staging/**`. */
+export function lowRiskGlobs(rules: Rules): readonly string[] {
+  const { lowRisk, pipelines } = rules
+  const deployed = pipelines && hasLowRiskPipelines(rules) ? lowRisk.filter(isFolderGlob) : []
+  return [...lowRisk, ...deployed.map((glob) => `/deployments${glob}`)].sort()
+}
+
+/** A pipeline that carries artifacts from staging to production may propose settings too, such as image tags. */
+export function proposesSettings(rules: Rules): boolean {
+  return rules.pipelines && hasLowRiskPipelines(rules)
+}
+
 function overlap(one: string, other: string): boolean {
   const [a, b] = [parseGlob(one), parseGlob(other)]
   return a !== null && b !== null && globsOverlap(a, b)
@@ -230,7 +254,8 @@ export function parseCoolOff(text: string): string {
   throw badInput(`"${text}" is not a duration.`, 'Write it as 0s, 30m, 24h or 1d12h.')
 }
 
-export function parsePaths(texts: readonly string[]): string[] {
+export function parsePaths(given: readonly string[]): string[] {
+  const texts = given.map((text) => (/[^/*]\/$/.test(text) ? `${text}**` : text))
   for (const text of texts) {
     if (parseGlob(text) === null) {
       throw badInput(

@@ -14,7 +14,10 @@ import { escapeLine, flatLines, shellWord } from '../terminal-text.js'
 import {
   approvalsMin,
   hasEmergencies,
+  hasLowRiskPipelines,
+  lowRiskGlobs,
   ordinaryPaths,
+  proposesSettings,
   type Founder,
   type InitSettings,
   type Rules,
@@ -79,6 +82,7 @@ export function briefGenesisLines(genesis: Genesis): string[] {
   return flatLines([
     'Rules (all of them, with every key: countersign genesis)',
     ruleLines(rules).map((line) => `  ${line}`),
+    hasLowRiskPipelines(rules) && pipelinesLine(rules),
     `  a key that is added later can approve after ${rules.coolOff}`,
     featureLevel !== featureLevelMax && `  the older feature level ${featureLevel}`,
     people.some(({ id, kind }) => id === reporterId && kind === 'service') &&
@@ -101,17 +105,28 @@ function ruleLines(rules: Rules): string[] {
       'for 15m, one person or a majority of the nodes can roll such a change back',
     pipelines &&
       `/deployments/**  pipelines may propose; ${approvals} approvals; one person can reject, or revoke for 1h`,
+    proposesSettings(rules) &&
+      `pipelines may propose settings too, within their scope; at least ${approvalsMin} approvals`,
     `/sys/** (people, keys, policies, nodes)  ${others}`,
   ].filter((line) => typeof line === 'string')
 }
 
-export function permanentLines({ name, lowRisk, coolOff }: Rules): string[] {
+function pipelinesLine(rules: Rules): string {
+  return `  a standing approval can let a pipeline change ${lowRiskGlobs(rules).join(' ')} with 1 approval`
+}
+
+export function permanentLines(rules: Rules): string[] {
+  const { name, coolOff } = rules
+  const lowRisk = lowRiskGlobs(rules)
   return [
     'Permanent (only a new cluster can change these):',
     `  the name "${name}"`,
     lowRisk.length === 0
       ? `  at least ${approvalsMin} approvals on every path, except in an emergency (--low-risk names paths where 1 is enough)`
       : `  1 approval can be enough on ${lowRisk.join(' ')}; elsewhere at least ${approvalsMin}, except in an emergency`,
+    ...(hasLowRiskPipelines(rules)
+      ? [`${pipelinesLine(rules)} (--no-low-risk-pipelines forbids that)`]
+      : []),
     `  a key that is added later can approve after ${coolOff}`,
   ]
 }
@@ -146,6 +161,7 @@ function optionsOf(chosen: InitSettings): string[] {
     ...founders.map(({ file = '' }) => `--person ${shellWord(file)}`),
     ...paths.map((path) => `--path ${shellWord(path)}`),
     ...chosen.lowRisk.map((path) => `--low-risk ${shellWord(path)}`),
+    ...(chosen.lowRiskPipelines === false ? ['--no-low-risk-pipelines'] : []),
     `--approvals ${approvals}`,
     `--cool-off ${shellWord(coolOff)}`,
     ...(['stages', 'pipelines', 'emergencies'] as const).flatMap((name) =>

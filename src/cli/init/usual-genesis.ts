@@ -12,7 +12,7 @@ import {
 } from '../../provisioning/index.js'
 import { genesisLines } from '../present/genesis-sheet.js'
 import { foundersGroup, policiesOf } from './genesis-document.js'
-import { approvalsMin, type Rules } from './settings.js'
+import { approvalsMin, lowRiskGlobs, type Rules } from './settings.js'
 
 /** Returns the options from which `init` makes this genesis, or undefined if there are none. */
 export function usualRules(genesis: Genesis): Rules | undefined {
@@ -35,6 +35,8 @@ function guessRules({ name, coolOff, featureLevel, floor: minimum, policies }: G
     coolOff,
     featureLevel,
     lowRisk: rules.get('low-risk')?.paths ?? minimum.lowRisk,
+    ...(minimum.lowRiskPipelines === undefined &&
+      minimum.lowRisk.length > 0 && { lowRiskPipelines: false }),
     approvals: rules.get('governance')?.need?.[0]?.count ?? approvalsMin,
     paths: rules.get('config')?.paths ?? [],
     stages: rules.get('config')?.stages !== undefined,
@@ -44,7 +46,7 @@ function guessRules({ name, coolOff, featureLevel, floor: minimum, policies }: G
 }
 
 function planFor(genesis: Genesis, rules: Rules): GenesisPlan {
-  const { name, coolOff, featureLevel, lowRisk } = rules
+  const { name, coolOff, featureLevel } = rules
   const humans = genesis.people.filter(({ kind }) => kind === 'human')
   const members = humans.map(({ id }) => id)
   const policies = Object.entries(policiesOf(rules, genesis.nodes.length))
@@ -56,7 +58,8 @@ function planFor(genesis: Genesis, rules: Rules): GenesisPlan {
     keys: members.flatMap((id) => usualKeys(genesis, id, ['approve', 'propose'])),
     groups: [{ name: foundersGroup, purpose: '', members }],
     policies: policies.map(([name, document]) => ({ name, document })) as GenesisPlan['policies'],
-    floor: { config: approvalsMin, sys: approvalsMin, lowRisk: lowRisk.toSorted() },
+    floor: { config: approvalsMin, sys: approvalsMin, lowRisk: lowRiskGlobs(rules) },
+    ...(rules.lowRiskPipelines === false && { lowRiskPipelines: 'deny' }),
   }
 }
 

@@ -121,6 +121,11 @@ function permanentLines(genesis: Genesis): string[] {
     minimum.lowRisk.length === 0
       ? 'No path is marked lowRisk.'
       : `One approval can be enough for a human's change to these paths (lowRisk): ${minimum.lowRisk.join(' ')}`,
+    ...(minimum.lowRiskPipelines === 'allow'
+      ? [
+          "A standing approval can let a pipeline's change to those paths through with one approval (lowRiskPipelines).",
+        ]
+      : []),
     `A key that is added later can approve after ${coolOff}.`,
     `Unless a rule sets other times, a change has ${defaults.open} to collect approvals and ${defaults.use} to activate. It ends after ${lifeMax} at most.`,
     `Without a risk report after ${riskTimeout}, the top tier applies. Detectors must agree within ${agreementWindow}.`,
