@@ -3,7 +3,7 @@
  * signed. If a change is modified while the user reads it, the user is asked again about the new content.
  */
 import type { Command } from 'commander'
-import { isOfDrill } from '../../approval/index.js'
+import { isOfDrill, isOpen } from '../../approval/index.js'
 import { errorTable } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
@@ -54,6 +54,7 @@ import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 import { keepsRunningText } from '../../describe/index.js'
 import type { ChangeView } from '../../queries/index.js'
+import { selectNamed, selectWaiting, type Selection, type Selector } from './selection.js'
 import { checkCodes, codeOption } from './short-codes.js'
 import {
   explainClosed,
@@ -66,6 +67,7 @@ import {
 import { thenWait, waitOption, type Awaited, type WaitOptions } from './wait.js'
 
 export interface DecideOptions extends WaitOptions {
+  readonly all?: true
   readonly comment?: string
   readonly reason?: string
   readonly code?: readonly string[]
@@ -97,12 +99,17 @@ export function define(command: Command, open: OpenSession): void {
     'a comment, stored with your decision',
   ]
   command
-    .argument('<change...>', 'change id or a prefix of it; give several to sign them together')
+    .argument(
+      word === 'approve' ? '[change...]' : '<change...>',
+      'change id or a prefix of it; give several to sign them together',
+    )
     .option(flag, meaning)
     .option(...codeOption)
     .action(async (changes: readonly string[], options: DecideOptions) => {
       await thenWait(open(), options, (session) => decide(session, word, changes, options))
     })
+  if (word === 'approve')
+    command.option('--all', 'show all routine changes that wait for you, and ask once')
   if (word === 'approve' || word === 'activate') command.option(...waitOption())
   if (remarks[word] !== undefined) command.addHelpText('after', remarks[word])
 }
@@ -124,6 +131,12 @@ export async function decide(
   texts: readonly string[],
   options: DecideOptions,
 ): Promise<readonly Awaited[]> {
+  if ((options.all === true) === texts.length > 0) {
+    throw usage(
+      'Name the changes, or give --all instead.',
+      '`countersign inbox` lists what waits for you.',
+    )
+  }
   const { signer } = await session.signer()
   const author = await session.author()
   const client = await session.client()
@@ -133,7 +146,23 @@ export async function decide(
   const ids = await changesNamed(session, client, texts)
   // The client caches the cluster's time. Fetching it in parallel with the reads saves a round trip.
   client.notAfter().catch(() => undefined)
-  const read = await readAll(reader, ids)
+  const selector: Selector = {
+    client,
+    person: author.person,
+    read: (some) => readAll(reader, some),
+  }
+  const selection = options.all
+    ? await selectWaiting(selector, session.dirOption)
+    : await selectNamed(selector, asked, ids, options.code ?? [])
+  const read = selection.changes
+  if (read.length === 0) {
+    reportDecisions(session, asked, [], selection.leftOut)
+    session.output.note(
+      `No routine change waits for the approval of ${author.person}.`,
+      selection.notes,
+    )
+    return []
+  }
   const waives = asked === 'resume' && read.every(({ change }) => change.waiver !== undefined)
   const word = waives ? 'waive' : asked
   const decider: Decider = { ...reader, word }
@@ -144,15 +173,15 @@ export async function decide(
   for (const { opened } of read) refuseUnread(word, opened)
   if (word === 'rollback') for (const { change } of read) refuseRollback(change, author.person)
   // Check first, so that the user does not review a change in vain or sign only part of a batch.
-  if (asks || read.length > 1) await checkAll(decider, read)
+  if (asks || read.length > 1) await checkAll(decider, read, selection.isGathered)
   const signatory = { ...author, notAfter: await client.notAfter() }
-  await show(decider, read, signatory)
+  await show(decider, read, signatory, selection.notes)
   if (word === 'reject' && asks) {
     session.output.note('To only ask a question, use `countersign comment`.')
   }
   const comment = await commentOf(session, word, options)
   session.output.note(commentLines(word, comment))
-  const agreed = asks ? await confirmUnchanged(decider, read, signatory) : read
+  const agreed = asks ? await confirmUnchanged(decider, selection, signatory) : read
   // A revision that arrived while the user was reading may be a production change.
   if (isDrill) for (const { opened } of agreed) refuseProductionChange(opened.body)
 
@@ -164,13 +193,28 @@ export async function decide(
     const result = isUnavailable
       ? before
       : await signOne(decider, found, { ...signatory, ...(comment !== undefined && { comment }) })
-    outcomes.push({ found, result })
+    const isClosed = result instanceof CountersignError && result.code === 'NOT_OPEN'
+    // A rejection that comes too late must fail, because the change may be active.
+    if (isClosed && selection.isGathered && word === 'approve')
+      session.output.warn(closedText(found))
+    else outcomes.push({ found, result })
   }
   const [only] = outcomes
-  if (only === undefined || outcomes.length > 1) reportDecisions(session, word, outcomes)
+  if (only === undefined || read.length > 1 || options.all)
+    reportDecisions(session, word, outcomes, selection.leftOut)
   else if (only.result instanceof CountersignError) throw only.result
   else await reportOne(decider, only.found, only.result)
-  return ids.map((changeId) => ({ changeId, of: word === 'rollback' ? 'rollback' : 'change' }))
+  return outcomes.map(
+    ({
+      found: {
+        change: { changeId },
+      },
+    }) => ({ changeId, of: word === 'rollback' ? 'rollback' : 'change' }),
+  )
+}
+
+function closedText({ change }: OpenChange): string {
+  return `Change ${shortId(change.changeId)} "${escapeLine(change.title)}" was decided or replaced meanwhile, and needs your approval no more.`
 }
 
 async function signOne(
@@ -251,7 +295,7 @@ async function commentOf(
 /** Asks again if a change was modified before the user answered. */
 async function confirmUnchanged(
   decider: Decider,
-  read: readonly OpenChange[],
+  { changes: read, isGathered }: Selection,
   signatory: Signatory,
 ): Promise<readonly OpenChange[]> {
   const { session, word } = decider
@@ -271,8 +315,9 @@ async function confirmUnchanged(
       shown.map(({ change }) => change.changeId),
     )
     for (const { opened } of now) refuseUnread(word, opened)
-    await checkAll(decider, now)
+    await checkAll(decider, now, isGathered)
     const moved = now.flatMap((found, at) => {
+      if (isGathered && !isOpen(found.change)) return []
       const before = shown[at]
       const moves = before === undefined ? [] : movedSince(before, found, word, timeText)
       return moves.length === 0 ? [] : [{ found, moves }]
@@ -295,11 +340,17 @@ async function confirmUnchanged(
 }
 
 /** Previews every decision and throws if any would be refused, so that a batch is not signed in part. */
-async function checkAll(decider: Decider, changes: readonly OpenChange[]): Promise<void> {
+async function checkAll(
+  decider: Decider,
+  changes: readonly OpenChange[],
+  isGathered: boolean,
+): Promise<void> {
   const { session, word } = decider
   const check = async (found: OpenChange) => ({ found, error: await checkOne(decider, found) })
   const checked = await mapInGroups(changes, check, changesAtOnce)
-  const refused = checked.flatMap(({ found, error }) => (error === null ? [] : [{ found, error }]))
+  const refused = checked.flatMap(({ found, error }) =>
+    error === null || (isGathered && error.code === 'NOT_OPEN') ? [] : [{ found, error }],
+  )
   const [first] = refused
   if (first === undefined) return
   if (changes.length === 1) throw first.error
@@ -371,6 +422,7 @@ async function show(
   { session, author, word }: Decider,
   changes: readonly OpenChange[],
   signatory: Signatory,
+  notes: readonly string[] = [],
 ): Promise<void> {
   const { output, environment } = session
   const { remarkStyle: style, detail } = output
@@ -381,6 +433,7 @@ async function show(
     output.note(decisionSheet(found, options))
     if (only === undefined) output.note(codeLines(found.reviewed, options), '')
   }
+  output.note(notes)
   const asserts = first?.opened.body.asserts ?? []
   output.note(await signingLines(session, { ...signatory, asserts }, only))
 }

@@ -5,7 +5,12 @@ import { usage } from '../../base/failures.js'
 import { shortId } from '../../base/short-id.js'
 import { distanceText } from '../../base/time-text.js'
 import { addCommand, asksText, type JoinRequestRow } from '../../client/invitations/index.js'
-import { rolloutAdvice, rolloutCommand } from '../../client/review/index.js'
+import {
+  groupLinked,
+  linkedTitle,
+  rolloutAdvice,
+  rolloutCommand,
+} from '../../client/review/index.js'
 import type { RolloutNeed, WaitingListed } from '../../queries/index.js'
 import type { OpenSession } from '../command-module.js'
 import { changeRowLines } from '../present/change-rows.js'
@@ -46,6 +51,7 @@ export async function showWaiting(session: Session, { limit, local }: ListOption
     ...one,
     command: rolloutCommand(one.needs, one.changeId),
   }))
+  const entries = groupLinked(changes).flatMap(asOneEntry)
   const { style } = output
   const nowMs = environment.wallMs()
   output.result(
@@ -63,7 +69,7 @@ export async function showWaiting(session: Session, { limit, local }: ListOption
       ...changeRowLines(
         session,
         ['CHANGE', 'TO DO', 'DUE', 'AUTHOR'],
-        [...rollouts, ...changes].map((change) => ({
+        [...rollouts, ...entries].map((change) => ({
           ...change,
           cells: [
             shortId(change.changeId),
@@ -84,6 +90,8 @@ export async function showWaiting(session: Session, { limit, local }: ListOption
   const name = escapeLine(person)
   output.note(
     count + rollouts.length + requests.length === 0 && `Nothing waits for ${name}.`,
+    entries.filter(({ needs }) => needs === 'approval').length > 1 &&
+      `To review them in one step: countersign approve --all${dirOption}`,
     count > changes.length && `${count - changes.length} more are less urgent.`,
     others !== 0 &&
       `${others === 1 ? '1 change waits' : `${others} changes wait`} for others: countersign changes --open${dirOption}`,
@@ -92,6 +100,14 @@ export async function showWaiting(session: Session, { limit, local }: ListOption
         `The new key ${shortId(keyId)} of ${name} cannot sign yet. Run \`countersign key ack\` where it is. If it is not yours, have it revoked.`,
     ),
   )
+}
+
+/** A decision on the first of linked changes covers the others, so they need no rows of their own. */
+function asOneEntry(group: readonly WaitingListed[]): readonly WaitingListed[] {
+  const [first] = group
+  if (first === undefined || group.some(({ needs }) => needs !== first.needs)) return group
+  const urgent = group.find(({ isUrgent }) => isUrgent) ?? first
+  return [{ ...urgent, changeId: first.changeId, title: linkedTitle(group) }]
 }
 
 /** A named person needs no key, because the list is no secret. Otherwise it is the owner of the only key. */

@@ -13,6 +13,7 @@ import {
   isDependedOn,
   isRollbackFrozen,
   undoAdvice,
+  type LeftOut,
 } from '../../client/review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { shortCode } from '../../signing/index.js'
@@ -104,7 +105,11 @@ export function reportDecisions(
   { output }: Session,
   word: DecisionWord,
   outcomes: readonly Outcome[],
+  skipped?: readonly LeftOut<OpenChange>[],
 ): void {
+  const leftOut = skipped?.flatMap(({ group, why }) =>
+    group.map(({ change: { changeId } }) => ({ changeId, why })),
+  )
   const changes = outcomes.map(outcomeJson)
   const failed = outcomes.flatMap(({ found, result }) =>
     result instanceof CountersignError ? [{ found, error: result }] : [],
@@ -118,12 +123,14 @@ export function reportDecisions(
         ],
   )
   if (first === undefined) {
-    output.result({ changes }, () => lines)
+    output.result({ changes, ...definedFields({ leftOut }) }, () => lines)
     const open = outcomes
       .filter(({ result }) => 'state' in result && result.state === 'OPEN')
       .map(({ found }) => shortId(found.change.changeId))
     if (word === 'approve' && open.length > 0) {
-      output.note(`Ask the next approver to run: countersign approve ${open.join(' ')}`)
+      output.note(
+        `Ask the next approver to run: countersign approve ${skipped === undefined ? open.join(' ') : '--all'}`,
+      )
     }
     return
   }

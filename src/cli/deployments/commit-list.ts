@@ -1,6 +1,8 @@
-/** Lists the commits of a release for its approvers. The signed field `deploy` has room for a range, not for a list. */
+/** Lists the commits of a deployment for its approvers. The signed field `deploy` has room for a range, not for a list. */
 import { readRelease, releaseTargetAt } from '../../kubernetes/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { ignoreFailure } from '../../base/failures.js'
+import { previousOf } from '../../client/changes/index.js'
 import { releasesOf, shortCommit, type DeploymentSource } from '../../client/deployments/index.js'
 import type { Proposal } from '../../client/gate/index.js'
 import type { CountersignClient } from '../../client/index.js'
@@ -10,19 +12,44 @@ import type { CliEnvironment } from '../environment.js'
 
 const subjectLengthMax = 100
 
-/** Returns lines for the reason of a change that writes a release, and none for any other. */
+/** Returns lines for the reason of a change: the commits since what its target has. */
 export async function commitLines(
-  client: Pick<CountersignClient, 'history'>,
-  { writes: [write] }: Pick<Proposal, 'writes'>,
+  client: CountersignClient,
+  { writes: [write], subject }: Pick<Proposal, 'writes' | 'subject'>,
   environment: CliEnvironment,
 ): Promise<readonly string[]> {
-  const target = write === undefined ? null : releaseTargetAt(write.path)
-  if (write === undefined || target === null || write.modRevision === 0) return []
+  if (write === undefined) return []
+  const target = releaseTargetAt(write.path)
+  if (target === null) {
+    const [deployment] = subject.images
+    if (deployment?.source?.commit === undefined) return []
+    const previous = await previousOf(client, deployment, {}).catch(ignoreFailure)
+    return linesBetween(previous?.source, deployment.source, environment)
+  }
+  if (write.modRevision === 0) return []
   const read = readRelease(write.value, target)
   if (read.kind !== 'ok' || read.release.source === undefined) return []
   const page = { limit: 1, before: write.modRevision + 1 }
   const current = releasesOf((await client.history(write.path, page)).value)?.current
   return linesBetween(current?.source, read.release.source, environment)
+}
+
+const isCommit = (text: string): boolean => /^[0-9a-f]{7,64}$/.test(text)
+
+/** Returns false too if the working directory is no clone with both commits. */
+export async function isAncestor(
+  older: string,
+  newer: string,
+  { workingDirectory, variables }: CliEnvironment,
+): Promise<boolean> {
+  if (![older, newer].every(isCommit)) return false
+  const asked = gitIn(workingDirectory, variables).run([
+    'merge-base',
+    '--is-ancestor',
+    older,
+    newer,
+  ])
+  return (await asked.catch(ignoreFailure)) !== undefined
 }
 
 /** Returns none unless the working directory is a clone with both commits. */
@@ -31,7 +58,7 @@ async function linesBetween(
   { commit: to = '' }: DeploymentSource = {},
   { workingDirectory, variables }: Pick<CliEnvironment, 'workingDirectory' | 'variables'>,
 ): Promise<readonly string[]> {
-  if (![from, to].every((commit) => /^[0-9a-f]{7,64}$/.test(commit))) return []
+  if (![from, to].every(isCommit)) return []
   const git = gitIn(workingDirectory, variables)
   try {
     // A shallow clone would leave commits out without a word.

@@ -33,33 +33,34 @@ import {
   type Artifact,
 } from './artifact.js'
 import { ciRunOf, type CiRun } from './ci-run.js'
+import { isAncestor } from './commit-list.js'
 import { badInput, outputFailure, usage } from '../../base/failures.js'
 import { createLog, type Output } from '../output.js'
 import type { Session } from '../session.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 import { parseDurationText, parseTime } from '../../base/time-text.js'
 import { definedFields } from '../../base/defined-fields.js'
-import {
-  addManifestOptions,
-  loadManifest,
-  refuseWithoutManifest,
-  type ManifestOptions,
-} from './manifest.js'
+import { addManifestOptions, loadManifest, refuseWithoutManifest } from './manifest.js'
 import { mistakeIn } from './mistaken-file.js'
 import { escapeLine } from '../terminal-text.js'
 import { Progress } from './progress.js'
-import { proposeDeployment, type DeploymentRequest } from './propose-deployment.js'
+import { fallBack, proposeDeployment, type DeploymentRequest } from './propose-deployment.js'
 import { planOption, readArtifactOrPlan } from './read-plan.js'
+import {
+  addSecondOptions,
+  checkSecondOptions,
+  loadSecondManifest,
+  type SecondOptions,
+} from './second-target.js'
+import { withdrawOutdated } from './withdraw-outdated.js'
 
-interface Options extends TextOptions, ManifestOptions {
-  readonly for: string
+interface Options extends TextOptions, SecondOptions {
   readonly receipt: string
   readonly wait: string
   readonly open?: string
   readonly again?: string
   readonly maxAge?: string
   readonly out?: string
-  readonly plan?: string
   readonly name?: string
   readonly repository?: string
   readonly commit?: string
@@ -82,7 +83,7 @@ export function define(command: Command, open: OpenSession): void {
     '--out <file>',
     'with --manifest: once approved, write what to apply to this file',
   )
-  addTextOptions(command.addOption(planOption()))
+  addTextOptions(addSecondOptions(command).addOption(planOption()))
     .option('--open <time>', 'time to collect approvals, if shorter than in the policy')
     .option(
       '--again <change>',
@@ -107,9 +108,14 @@ export function define(command: Command, open: OpenSession): void {
       environment.runAs('job')
       readTarget(options.for)
       refuseWithoutManifest(options)
+      checkSecondOptions(text, options)
       const manifest = options.manifest && (await loadManifest(session, text, options))
       const subject = await subjectOf(session, manifest ?? text, options)
-      const request = await requestOf(session, subject, options)
+      const second = await secondOf(session, text, subject, options)
+      const request = {
+        ...(await requestOf(session, subject, options)),
+        ...definedFields({ second }),
+      }
       await refuseUnwritable(session, text, options)
       const log = createLog(session.environment)
       const { approval, receipt } = await passGate(session, log, request)
@@ -146,12 +152,16 @@ async function passGate(
       nowMs,
       clusterId: cluster.clusterId,
       person: session.person(),
+      signatory: async () => (await session.author()).person,
       signal: stop.signal,
       progress: new Progress(log, nowMs),
       explain: (error) => explain(error).message,
       dial: (address, nodeCertified) =>
         environment.connect({ ...connection, addresses: [address], nodeCertified }),
       propose: (proposal) => proposeDeployment({ session, client, log }, request, proposal),
+      fallBack: (change) => fallBack({ session, client, log }, change),
+      withdraw: (change, comment) => withdrawOutdated(session, client, change, comment),
+      isAncestor: (older, newer) => isAncestor(older, newer, environment),
     },
     request,
   )
@@ -167,7 +177,7 @@ Running it again is safe: it finds the same change. Exit codes:
    14  stale: the path, the change or its rules were changed
    15  not decided within --wait; the change stays open
    16  the approval was revoked
-   19  a later release superseded this one, or it was rolled back
+   19  a newer version replaced this one, or the release was rolled back
   130  interrupted; the change stays open
 See docs/deployments.md and docs/releases.md.`
 
@@ -213,6 +223,20 @@ async function subjectOf(
   const { release } = given
   const { source } = deploymentOf({ name: null, digest: releaseDigest(release) }, options, run)
   return releaseSubject({ ...release, ...definedFields({ source }) })
+}
+
+async function secondOf(
+  session: Session,
+  file: string,
+  first: Subject,
+  options: Options,
+): Promise<Subject | undefined> {
+  const { then: target } = options
+  if (target === undefined) return undefined
+  if (options.manifest)
+    return subjectOf(session, await loadSecondManifest(session, file, options), options)
+  const [deployment] = first.images
+  return deployment && digestSubject({ ...deployment, target })
 }
 
 function deploymentOf(

@@ -1,16 +1,25 @@
 /** Shows the gate's proposal, and has the person or agent who runs it sign. */
 import { releaseTargetAt } from '../../kubernetes/index.js'
 import { definedFields } from '../../base/defined-fields.js'
-import { withAdvice } from '../../base/failures.js'
-import { previewMessage, refuseUntimely, verifiedSheet } from '../../client/changes/index.js'
+import type { ErrorCode } from '../../base/error-table.js'
+import { ignoreFailure, withAdvice } from '../../base/failures.js'
 import {
-  composeDeployment,
-  sendDeployment,
-  type Proposal,
-  type Subject,
-} from '../../client/gate/index.js'
-import { readCurrent, valueOf, type CountersignClient } from '../../client/index.js'
+  composeChange,
+  previewMessage,
+  refuseUntimely,
+  verifiedSheet,
+} from '../../client/changes/index.js'
+import { composeDeployment, sendDeployment, type Proposal } from '../../client/gate/index.js'
+import {
+  nextRevisionOf,
+  openRevision,
+  readCurrent,
+  requestOf,
+  valueOf,
+  type CountersignClient,
+} from '../../client/index.js'
 import { plainWords } from '../../client/review/index.js'
+import type { ChangeView } from '../../queries/index.js'
 import { findApplyFaults } from '../../risk/index.js'
 import { ratingAuthor } from '../changes/rating-author.js'
 import { explainUnsatisfiable, lookUpRequesters } from '../changes/requesters.js'
@@ -23,7 +32,6 @@ import { escapeLine } from '../terminal-text.js'
 import { commitLines } from './commit-list.js'
 
 export interface DeploymentRequest {
-  readonly subject: Subject
   readonly title?: string
   readonly ticket?: string
   readonly reasons: readonly string[]
@@ -38,9 +46,10 @@ export interface DeploymentRequest {
 /** Returns false if another proposal won the race. The caller should then read the state again. */
 export async function proposeDeployment(
   { session, client, log }: { session: Session; client: CountersignClient; log: Output },
-  { subject, title, ticket, reasons, requesters, open, model }: DeploymentRequest,
+  { title, ticket, reasons, requesters, open, model }: DeploymentRequest,
   proposal: Proposal,
 ): Promise<boolean> {
+  const { subject } = proposal
   const author = await ratingAuthor(session)
   const { signer } = await session.signer()
   const isAgent = await isAgentIn(client, author.person)
@@ -68,7 +77,7 @@ export async function proposeDeployment(
     ? codeLines(reviewed, options)
     : await signingLines(session, message.body, reviewed)
   log.note(reviewLines(await verifiedSheet(session, reviewed), options), end)
-  log.note(nodeWarningLines(preview, log.remarkStyle))
+  log.note(composed.remarks ?? [], nodeWarningLines(preview, log.remarkStyle))
   for (const warning of await applyWarnings(client, proposal)) log.note(escapeLine(warning))
   // An agent is never prompted, even if its CI runner provides a terminal.
   if (!isAgent) await session.confirm(proposalQuestion([{ title: message.body.title }]))
@@ -79,6 +88,27 @@ export async function proposeDeployment(
     if (error.code !== 'AUTHOR_NOT_ALLOWED') throw error
     const next = `Check --for, and that a rule lets ${author.person} propose on ${subject.path.replace(/[^/]+$/, '')}. See docs/deployments.md#set-it-up.`
     throw withAdvice(error, next, plainWords(error.message))
+  }
+}
+
+const lapsedCodes: ReadonlySet<ErrorCode> = new Set(['SUSPENDED', 'NOT_COVERED', 'QUOTA_EXCEEDED'])
+
+/** Revises the pipeline's use of a standing approval that has stopped holding. The id stays, and so does a link to it. */
+export async function fallBack(
+  { session, client, log }: { session: Session; client: CountersignClient; log: Output },
+  change: ChangeView,
+): Promise<void> {
+  const lapse = change.explanation.blocked.find(({ code }) => lapsedCodes.has(code))
+  if (lapse === undefined) return
+  const author = await ratingAuthor(session).catch(ignoreFailure)
+  if (author?.person !== change.author) return
+  const { clusterId } = author
+  const opened = openRevision(change, { clusterId })
+  if (opened.body.standing === undefined) return
+  const next = nextRevisionOf(change, { clusterId })
+  const composed = await composeChange(client, requestOf(opened, false), author, next)
+  if (await sendDeployment(client, composed, (await session.signer()).signer)) {
+    log.note(`${escapeLine(plainWords(lapse.message))} Asking for the usual approvals.`)
   }
 }
 

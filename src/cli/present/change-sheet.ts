@@ -4,6 +4,7 @@ import { shortId } from '../../base/short-id.js'
 import {
   findingsOfChecks,
   findingsOfMarks,
+  linkText,
   nextStepTexts,
   quotedText,
   revokedKeyText,
@@ -295,8 +296,9 @@ function promotionLines(
   })
 }
 
-function previousLines({ previous = [] }: OpenChange): string[] {
-  return previous.flatMap(({ text, source }) => [text, ...sourceLines(source)])
+function previousLines({ change, opened, previous = [] }: OpenChange): string[] {
+  const link = isOpen(change) && linkText(opened.body)
+  return flatLines([link, ...previous.map(({ text, source }) => [text, ...sourceLines(source)])])
 }
 
 function objectionLines({ objections }: OpenChange, style: Style): string[] {

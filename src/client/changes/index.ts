@@ -1,4 +1,5 @@
 /** Reads and composes changes with verified diffs, for the command line and the MCP server. */
+export { previousOf } from '../proposals/previous-versions.js'
 export {
   mergeRequests,
   type Author,

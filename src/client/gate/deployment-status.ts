@@ -3,6 +3,7 @@
  * cluster, so the gate keeps no state and every attempt of a job gets the same answer.
  */
 import { isOpen, type Hex32, type Path, type Revision } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
 import {
   approvedBy,
   checkDeployment,
@@ -17,8 +18,10 @@ import {
   isClosedAsTwin,
   objectionIn,
   revocationIn,
+  replacementOf,
   setsPath,
-  type Objection,
+  strandedComment,
+  withdrawalComment,
 } from '../review/index.js'
 import type { ChangeSummary, ChangeView, HistoryView } from '../../queries/index.js'
 import type { Approved, DeploymentStatus, GateIdentity, Obstacle, Unrequested } from './subject.js'
@@ -74,8 +77,12 @@ export async function readDigest(
   const revocation = write === undefined || isApproved ? [] : [endOf(write, check)]
   const status: Unrequested = {
     kind: 'unasked',
-    obstacles: [...objections, ...revocation].slice(0, 1),
+    // A replacement comes last, so that it hides no rejection.
+    obstacles: [...objections, ...revocation]
+      .sort((a, b) => Number(a.kind === 'superseded') - Number(b.kind === 'superseded'))
+      .slice(0, 1),
     newest: summaries[0]?.changeId ?? null,
+    attempt: changes[0],
     isRenewal: isApproved,
     writes: [{ path, value: deploymentValue(deployment), modRevision: revisionOf(write) }],
     asserts: [],
@@ -110,10 +117,19 @@ export function oldestAsking(
 }
 
 /** A withdrawal is an objection only on the gate's own change, because any proposer can open one and withdraw it. */
-export function objectionFor({ person }: GateIdentity, change: ChangeView): Objection | null {
+export function objectionFor(
+  { person }: Pick<GateIdentity, 'person'>,
+  change: ChangeView,
+): Obstacle | null {
   const objection = objectionIn(change)
   const isOthers = person !== undefined && change.revisions[0]?.author !== person
-  return objection?.kind === 'withdrawn' && isOthers ? null : objection
+  if (objection?.kind !== 'withdrawn') return objection
+  if (isOthers || withdrawalComment(change) === strandedComment) return null
+  const newer = replacementOf(change)
+  if (newer === undefined) return objection
+  const { changeId } = change
+  const text = `Change ${shortId(changeId)} was replaced by the newer change ${shortId(newer)}.`
+  return { kind: 'superseded', changeId, text }
 }
 
 /** Returns the vetoed change that this approval bypassed. Below feature level 11, identical changes survive a veto. */

@@ -30,6 +30,7 @@ export function digestSubject(deployment: Deployment): Subject {
     ...digestClaim(deployment),
     title: plan === undefined ? titleFor('Deploy', deployment) : planTitle(deployment.target, plan),
     name: deployment.artifact,
+    images: [deployment],
     status: (identity, expired) => readStatus(identity, deployment, expired),
     asksFor: (change, clusterId) => asksFor(change, clusterId, deployment),
     endedBy: revocationIn,

@@ -1,23 +1,49 @@
 /** The gate of a CI pipeline: finds or proposes a deployment's change, waits for approval, verifies the receipt. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { isOpen, type Hex16, type Path, type Revision } from '../../approval/index.js'
+import {
+  firstOf,
+  isOpen,
+  linkedId,
+  type Hex16,
+  type Id,
+  type Path,
+  type Revision,
+} from '../../approval/index.js'
 import { asksForLineage } from '../../audit/receipt/index.js'
 import { errorTable, type ErrorCode } from '../../base/error-table.js'
 import { CountersignError } from '../../base/errors.js'
+import { ignoring } from '../../base/failures.js'
+import { pushAll } from '../../base/lists.js'
 import { shortId } from '../../base/short-id.js'
-import type { ClusterDirectory, CountersignClient } from '../index.js'
-import { escapeLine, isClosedAsTwin, plainWords, waitsFor, withReason } from '../review/index.js'
+import { openRevision, type ClusterDirectory, type CountersignClient } from '../index.js'
+import {
+  escapeLine,
+  isClosedAsTwin,
+  plainWords,
+  replacedComment,
+  replacementOf,
+  strandedComment,
+  waitsFor,
+  whyStranded,
+  withdrawalComment,
+  withReason,
+} from '../review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { verifyApproval, whyTooOld, type Trusted, type VerifiedApproval } from './approval.js'
 import { askMajority, proveVoters, type MajorityQuery } from './ask-majority.js'
-import { objectionFor } from './deployment-status.js'
+import { askedAgain, askedToRenew, objectionFor } from './deployment-status.js'
+import { refuseUntriedImages, requireLinks } from './linking.js'
+import { findEndOfFirst, findNewerWaiting, findOvertaker } from './outdated.js'
 import { changeIdFor, readRestrictedBasis, type IdBasis, type Proposal } from './proposal.js'
 import type { Approved, GateIdentity, Obstacle, Standing, Subject, Unrequested } from './subject.js'
+import { Versions, type VersionContext } from './versions.js'
 import { mapInGroups } from '../../base/map-in-groups.js'
 import { mayQuote, readRestrictions, Reasons } from '../changes/index.js'
 
 export interface GateRequest extends Trusted {
   readonly subject: Subject
+  /** The same for the target that follows. The gate proposes it too, and does not wait for it. */
+  readonly second?: Subject
   readonly waitMs: number
   /** Id prefixes of the rejected, withdrawn, revoked or superseded changes that `--again` overrides. */
   readonly again: readonly string[]
@@ -34,12 +60,18 @@ interface GateResult {
   readonly receipt: Uint8Array
 }
 
-interface GateContext extends GateIdentity, Pick<MajorityQuery, 'dial' | 'timeoutMs' | 'signal'> {
+interface GateContext
+  extends GateIdentity, VersionContext, Pick<MajorityQuery, 'dial' | 'timeoutMs' | 'signal'> {
   readonly client: CountersignClient
   readonly cluster: ClusterDirectory
+  /** Returns who signs, also if no person was named. */
+  readonly signatory: () => Promise<Id>
   readonly nowMs: () => number
   /** Returns false if another proposal won the race. */
   readonly propose: (proposal: Proposal) => Promise<boolean>
+  /** Revises a change whose standing approval no longer holds, so that it collects the usual approvals. */
+  readonly fallBack: (change: ChangeView) => Promise<void>
+  readonly isAncestor: (older: string, newer: string) => Promise<boolean>
   /** Words an error of the client for people. */
   readonly explain: (error: CountersignError) => string
   readonly progress: {
@@ -61,6 +93,7 @@ const obstacleCodes: Readonly<Record<Obstacle['kind'], ErrorCode>> = {
   withdrawn: 'DEPLOYMENT_WITHDRAWN',
   revoked: 'DEPLOYMENT_REVOKED',
   superseded: 'DEPLOYMENT_SUPERSEDED',
+  lapsed: 'DEPLOYMENT_STALE',
 }
 
 export class Gate {
@@ -71,10 +104,21 @@ export class Gate {
   #racesLost = 0
   /** The revision of an approval that is too old. */
   #expired: Revision = 0
+  /** The prefixes of `--again`, and the changes that are linked to those. */
+  readonly #again: string[]
+  readonly #versions: Versions
+  readonly #second: Gate | undefined
 
-  constructor(context: GateContext, request: GateRequest) {
+  constructor(
+    context: GateContext,
+    { second, ...request }: GateRequest,
+    versions = new Versions(context, second !== undefined),
+  ) {
     this.#context = context
     this.#request = request
+    this.#again = [...request.again]
+    this.#versions = versions
+    this.#second = second && new Gate(context, { ...request, subject: second }, versions)
   }
 
   /** Resolves only with a verified approval. */
@@ -98,15 +142,66 @@ export class Gate {
   async #poll(): Promise<GateResult | ChangeView> {
     const { client, clusterId } = this.#context
     const { subject } = this.#request
+    if (this.#second !== undefined && this.#followed === null) {
+      await requireLinks(client)
+      await refuseUntriedImages(client, subject, this.#second.#request.subject)
+    }
+    const found = await this.#ask()
+    if ('approval' in found) {
+      if (this.#second) await this.#second.#askAfter(found.approval.changeId)
+      return found
+    }
+    const { value: change } = await client.getChange(found.changeId)
+    const isAlive = isOpen(change) || change.state === 'ACTIVE'
+    if (this.#second && isAlive) await this.#second.#askAfter(change.changeId)
+    else if (this.#second) {
+      const newer = replacementOf(change)
+      await this.#versions.withdrawFollowers(
+        change,
+        newer === undefined ? strandedComment : replacedComment(newer),
+      )
+    }
+    this.#context.progress.seen(change)
+    const first = this.#firstOf(change)
+    const isStranded = whyStranded(change) !== undefined
+    if (first !== undefined && (isStranded || withdrawalComment(change) === strandedComment)) {
+      if (isStranded) await this.#context.withdraw(change, strandedComment)
+      const end = await findEndOfFirst(client, first)
+      if (end !== null) throw await this.#refused([end])
+    }
+    if (isOpen(change) && subject.asksFor(change, clusterId)) {
+      await this.#context.fallBack(change)
+      return change
+    }
+    if (first === undefined || change.state !== 'STALE') return this.#conclude(change)
+    // The release before it has stood meanwhile, and has taken the path.
+    this.#followed = null
+    return this.#poll()
+  }
+
+  /** Returns the approval, or else finds or proposes the change to wait for. */
+  async #ask(first?: Hex16): Promise<GateResult | { readonly changeId: Hex16 }> {
+    const { client, withdraw } = this.#context
+    const { subject } = this.#request
     while (this.#followed === null) {
       // It is read first, so that a change which the status misses has taken the id.
       const basis = await readRestrictedBasis(client, subject)
       const status = await subject.status(this.#context, this.#expired)
       if (status.kind === 'unasked')
-        await this.#propose(status, basis ?? { ...subject, newest: status.newest })
+        await this.#propose(status, basis ?? { ...subject, newest: status.newest }, first)
       else if (status.kind === 'asked') {
-        const { changeId, title, author } = status.change
-        await this.#follow(changeId, 'Found', ` by ${author}: ${escapeLine(title)}`)
+        const { change } = status
+        if (whyStranded(change) !== undefined && (await withdraw(change, strandedComment))) continue
+        await this.#follow(
+          change.changeId,
+          'Found',
+          ` by ${change.author}: ${escapeLine(change.title)}`,
+        )
+        if (first !== undefined && this.#firstOf(change) !== first) {
+          this.#context.progress.say(
+            `It was proposed by itself, and does not wait for change ${shortId(first)}.`,
+          )
+        }
       } else {
         const result = await this.#verify(status)
         if ('approval' in result) return result
@@ -114,10 +209,24 @@ export class Gate {
         this.#context.progress.say(`${result.tooOld} Asking for a fresh approval.`)
       }
     }
-    const { value: change } = await client.getChange(this.#followed.changeId)
-    this.#context.progress.seen(change)
-    if (isOpen(change) && subject.asksFor(change, clusterId)) return change
-    return this.#conclude(change)
+    return this.#followed
+  }
+
+  /** Sees to it that a change for this target follows `first`, unless the target has its approval. */
+  async #askAfter(first: Hex16): Promise<void> {
+    if (this.#followed !== null) {
+      const { value: change } = await this.#context.client.getChange(this.#followed.changeId)
+      if (change.state !== 'STALE') return
+      this.#followed = null
+    }
+    const found = await this.#ask(first)
+    if (!('approval' in found)) return
+    this.#followed = { changeId: found.approval.changeId, url: '' }
+    this.#context.progress.say(`It is approved for ${this.#request.subject.target} already.`)
+  }
+
+  #firstOf(change: ChangeView): Hex16 | undefined {
+    return firstOf(openRevision(change, { clusterId: this.#context.clusterId }).body)
   }
 
   /** Checks the stored value: another change may have approved the same thing, or this one may already be revoked. */
@@ -145,26 +254,53 @@ export class Gate {
       : this.#lapsed(change)
   }
 
-  #isOverridden({ changeId }: Obstacle): boolean {
-    return this.#request.again.some((prefix) => changeId.startsWith(prefix))
+  #isOverridden({ changeId }: Pick<Obstacle, 'changeId'>): boolean {
+    return this.#again.some((prefix) => changeId.startsWith(prefix))
   }
 
-  async #propose(status: Unrequested, basis: IdBasis): Promise<void> {
-    const { obstacles } = status
+  async #propose(status: Unrequested, basis: IdBasis, given?: Hex16): Promise<void> {
+    const { obstacles, first } = await this.#place(status, given)
     if (!obstacles.every((obstacle) => this.#isOverridden(obstacle)))
       throw await this.#refused(obstacles)
     if (this.#racesLost >= racesMax) {
       const message = 'Other changes keep taking the id or the path of this deployment.'
       throw this.#failure('DEPLOYMENT_STALE', message, 'See who proposes them: countersign changes')
     }
-    const changeId = changeIdFor(this.#context.clusterId, basis, this.#racesLost)
+    const unused = changeIdFor(this.#context.clusterId, basis, this.#racesLost)
+    const changeId = first === undefined ? unused : linkedId(unused, first)
+    const { subject } = this.#request
     const explained = await this.#explained(
       obstacles,
       status.writes.map(({ path }) => path),
     )
-    if (await this.#context.propose({ ...status, obstacles: explained, changeId })) {
+    if (
+      await this.#context.propose({ ...status, obstacles: explained, changeId, subject, first })
+    ) {
       await this.#follow(changeId, 'Proposed', '.')
     } else this.#racesLost += 1
+  }
+
+  /** Returns the change that a new proposal follows, and all that stands against it. */
+  async #place(
+    status: Unrequested,
+    given: Hex16 | undefined,
+  ): Promise<{ readonly obstacles: readonly Obstacle[]; readonly first: Hex16 | undefined }> {
+    const { client, signatory, isAncestor } = this.#context
+    const { attempt, obstacles } = status
+    // A job that runs only its second gate again must not get around staging.
+    const earlier = attempt && this.#firstOf(attempt)
+    const pair = attempt === undefined || earlier === undefined ? [] : [earlier, attempt.changeId]
+    if (pair.some((changeId) => this.#isOverridden({ changeId }))) pushAll(this.#again, pair)
+    const first = given ?? earlier
+    const end = first === undefined ? null : await findEndOfFirst(client, first)
+    if (end !== null) return { obstacles: [...obstacles, end], first: undefined }
+    if (obstacles.length > 0) return { obstacles, first }
+    const person = await signatory()
+    const newer = await findNewerWaiting(this.#versions, status, { person, first, isAncestor })
+    // The first gate has let the job go back, so the second does too.
+    if (newer !== null && given !== undefined && this.#again.length > 0)
+      this.#again.push(newer.changeId)
+    return { obstacles: newer === null ? [] : [newer], first }
   }
 
   async #follow(changeId: Hex16, how: string, rest: string): Promise<void> {
@@ -174,6 +310,16 @@ export class Gate {
       `${how} change ${shortId(changeId)}${rest}`,
       `Review it at ${escapeLine(url)}`,
     )
+    const own = await this.#versions.read(changeId)
+    const { rationale = '' } = own.opened
+    if (rationale.startsWith(askedToRenew)) return
+    // One that has its approvals goes on, or nothing would arrive while commits come faster than they stand.
+    const replaced = await this.#versions.replaceOlder(
+      own,
+      ['OPEN'],
+      rationale.startsWith(askedAgain),
+    )
+    if (replaced.length > 0) this.#context.progress.say(replaced.map(escapeLine))
   }
 
   async #pageOfNode(): Promise<string> {
@@ -193,6 +339,10 @@ export class Gate {
     const nowMs = this.#context.nowMs()
     const tooOld = maxAgeMs === undefined ? null : whyTooOld(approval, { nowMs, maxAgeMs })
     if (tooOld !== null) return { tooOld }
+    const newer = await findOvertaker(this.#versions, changeId, this.#followed !== null).catch(
+      ignoring('UNKNOWN_CHANGE'),
+    )
+    if (newer && !this.#isOverridden(newer)) throw await this.#refused([newer])
     const remarks = await subject.remarks(client, approval.revision)
     if (!this.#request.trustsOneNode) await this.#confirm({ receipt, approval }, needs)
     if (remarks.length > 0) this.#context.progress.say(remarks.map(escapeLine))
@@ -241,7 +391,10 @@ export class Gate {
       obstacles[0]) as Obstacle
     const ids = obstacles.map((each) => shortId(each.changeId)).join(',')
     const how = kind === 'superseded' ? 'To go back to this release' : 'To ask the approvers again'
-    const next = `Running the job again does not change this. ${how}, add --again ${ids} --reason "..."`
+    const next =
+      kind === 'lapsed'
+        ? 'Run the job again from its first gate, the one with --then.'
+        : `Running the job again does not change this. ${how}, add --again ${ids} --reason "..."`
     // A text can quote a title, which must not begin a line of its own.
     const message = obstacles.map(({ text }) => text.replace(/\s+/g, ' ')).join('\n')
     return this.#failure(obstacleCodes[kind], message, next, changeId)

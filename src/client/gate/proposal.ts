@@ -6,7 +6,7 @@ import { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { encodeCanonical, sha256Hex, type AsyncSigner } from '../../signing/index.js'
 import {
-  composeChange,
+  composeRoutine,
   readRestrictions,
   type Author,
   type ChangeRequest,
@@ -18,6 +18,9 @@ import type { Subject, Unrequested } from './subject.js'
 
 export interface Proposal extends Unrequested {
   readonly changeId: Hex16
+  readonly subject: Subject
+  /** The change that it follows. */
+  readonly first: Hex16 | undefined
 }
 
 interface Terms extends Omit<ChangeRequest, 'ops' | 'asserts' | 'dependsOn' | 'reason'> {
@@ -72,11 +75,12 @@ export async function composeDeployment(
   { reasons, ...terms }: Terms,
   author: Author,
 ): Promise<ComposedChange | null> {
-  const { changeId, writes, asserts } = proposal
+  const { changeId, writes, asserts, first } = proposal
+  const dependsOn = first === undefined ? [] : [first]
   const ops = writes.map(({ path, value }) => ({ action: 'put', path, value }) as const)
   const reason = [...foreword(proposal), ...reasons].join('\n')
-  const request = { ...terms, ops, asserts, dependsOn: [], ...(reason !== '' && { reason }) }
-  const composed = await composeChange(client, request, author, { changeId })
+  const request = { ...terms, ops, asserts, dependsOn, ...(reason !== '' && { reason }) }
+  const composed = await composeRoutine(client, request, author, { changeId })
   const { body, bytes } = composed.message
   const base = new Map(body.base.map(({ path, modRevision }) => [path, modRevision]))
   if (writes.some(({ path, modRevision }) => base.get(path) !== modRevision)) return null
@@ -101,7 +105,9 @@ export async function sendDeployment(
     if (conflictCodes.has(code)) return false
     // From feature level 11, the nodes refuse a proposal with the id of another person's change as a forbidden
     // revision.
-    if (!errorTable[code].retryable && (await isTaken(client, message.body.changeId))) return false
+    const { changeId, revision } = message.body
+    if (revision === 1 && !errorTable[code].retryable && (await isTaken(client, changeId)))
+      return false
     throw thrown
   }
 }

@@ -45,6 +45,7 @@ export function releaseSubject(release: Release): Subject {
     ...claim,
     title: titleFor('Deploy', { ...claim, artifact: 'release' }),
     name: claim.digest,
+    images: asked.images,
     status: (identity, expired) => readStatus(withKeptChanges(identity), asked, expired),
     asksFor: (change, clusterId) => asksFor(change, clusterId, asked),
     endedBy: (write, approving) =>
@@ -130,10 +131,13 @@ async function readStatus(
     status.kind === 'unasked' ? { image, ...status } : [],
   )
   const ofImages = missing.flatMap(({ image, obstacles }) =>
-    obstacles.map((each) => ({
-      ...each,
-      text: `${image.artifact} (${shortDigest(image.digest)}): ${each.text}`,
-    })),
+    // A release that was replaced says nothing against its images, which the next one may run too.
+    obstacles
+      .filter(({ kind }) => kind !== 'superseded')
+      .map((each) => ({
+        ...each,
+        text: `${image.artifact} (${shortDigest(image.digest)}): ${each.text}`,
+      })),
   )
   return {
     kind: 'unasked',
@@ -141,6 +145,7 @@ async function readStatus(
       ({ changeId }, at, all) => all.findIndex((other) => other.changeId === changeId) === at,
     ),
     newest: summaries[0]?.changeId ?? null,
+    attempt: changes.find(({ updatedIndex }) => updatedIndex > (earlier?.approvedAt ?? 0)),
     isRenewal: isCurrent,
     writes: [
       { path, value: asked.release as unknown as Json, modRevision: revisionOf(write) },

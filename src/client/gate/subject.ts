@@ -1,6 +1,6 @@
 /** What a gate is asked to have approved. The gate's flow is the same for each kind: a digest or a release. */
 import type { Hex16, Hex32, Id, Path, Revision } from '../../approval/index.js'
-import type { Claim } from '../deployments/index.js'
+import type { Claim, Deployment } from '../deployments/index.js'
 import type { CountersignClient } from '../index.js'
 import type { Objection } from '../review/index.js'
 import type { Json } from '../../signing/index.js'
@@ -11,6 +11,8 @@ export interface Subject extends Claim {
   readonly title: string
   /** With the path, it goes into the id of the change. It is the same in all runs of a job. */
   readonly name: string
+  /** The digests that it runs. */
+  readonly images: readonly Deployment[]
   /** An approval up to the revision `expired` counts as absent. */
   readonly status: (identity: GateIdentity, expired: Revision) => Promise<DeploymentStatus>
   /** Checks in the signed bytes that the change asks for this and does nothing else. */
@@ -30,7 +32,7 @@ export interface GateIdentity {
 
 /** It blocks new proposals until `--again` names its change. */
 export interface Obstacle extends Omit<Objection, 'kind'> {
-  readonly kind: Objection['kind'] | 'superseded'
+  readonly kind: Objection['kind'] | 'superseded' | 'lapsed'
   /** The write that ended an approval. Its reason is read only when the obstacle is reported. */
   readonly write?: HistoryView
 }
@@ -58,6 +60,8 @@ export interface Unrequested {
   readonly obstacles: readonly Obstacle[]
   /** The newest change on the path, in any state. */
   readonly newest: Hex16 | null
+  /** The latest change that asked for the same in vain. */
+  readonly attempt: ChangeView | undefined
   /** The value is there already, and is to be approved once more. */
   readonly isRenewal: boolean
   /** What to propose. `modRevision` is the path's revision, or 0 if the path is not set. */

@@ -57,7 +57,7 @@ export async function previousVersions(
 }
 
 /** Returns the latest approval that still holds under the same name, or else the latest of the target. */
-async function previousOf(
+export async function previousOf(
   source: VersionSource,
   { target, digest, artifact }: Deployment,
   read: Pick<ReadOptions, 'local'>,

@@ -1,5 +1,11 @@
 /** Two linked changes carry one artifact through staging and production, and people meet them as one. */
-import { firstOf, linkMark, markIn, type ProposeBody } from '../../approval/index.js'
+import {
+  deploymentsPrefix,
+  firstOf,
+  linkMark,
+  markIn,
+  type ProposeBody,
+} from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeSummary, ChangeView } from '../../queries/index.js'
@@ -37,4 +43,18 @@ export function whyStranded({ explanation }: Pick<ChangeView, 'explanation'>): s
   return explanation.blocked.find(
     ({ code, details }) => code === 'NOT_PROMOTED' && details?.['follows'] !== undefined,
   )?.message
+}
+
+/** For example `Deploy shop:7 to staging/shop, then prod/shop`. The text is not escaped. */
+export function linkedTitle([first, ...later]: readonly Pick<
+  ChangeSummary,
+  'title' | 'paths'
+>[]): string {
+  const places = later.map(({ paths: [path = ''] }) => {
+    const folder = path.slice(0, path.lastIndexOf('/') + 1)
+    return folder.startsWith(deploymentsPrefix)
+      ? folder.slice(deploymentsPrefix.length, -1)
+      : folder
+  })
+  return [first?.title, ...places].join(', then ')
 }

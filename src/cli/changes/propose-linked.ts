@@ -1,0 +1,176 @@
+/** `propose --then`: the same edits for two environments, as two linked changes. Running it again finds both. */
+import { randomBytes } from 'node:crypto'
+import {
+  deploymentsPrefix,
+  firstOf,
+  isPath,
+  isSystemPath,
+  limits,
+  linkedId,
+  openStates,
+} from '../../approval/index.js'
+import type { Hex16, Path } from '../../approval/index.js'
+import { failure, usage } from '../../base/failures.js'
+import { shortId } from '../../base/short-id.js'
+import {
+  composeRoutine,
+  type ChangeRequest,
+  type ComposedChange,
+} from '../../client/changes/index.js'
+import { requireLinks, Versions, type Version } from '../../client/gate/index.js'
+import { readCurrent, requestOf, valueOf, type ProposedOp } from '../../client/index.js'
+import { canonicalText, shortCode, type Json } from '../../signing/index.js'
+import { withdrawOutdated } from '../deployments/withdraw-outdated.js'
+import type { Output } from '../output.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
+import { proposeChange } from './propose-change.js'
+import { ratingAuthor } from './rating-author.js'
+import type { Awaited } from './wait.js'
+
+interface Put {
+  readonly action: 'put'
+  readonly path: Path
+  readonly value: Json
+}
+
+/** With `--json`, the result is that of the first change, and `changes` lists both. */
+export async function proposeLinked(
+  session: Session,
+  request: ChangeRequest,
+  prefix: string,
+): Promise<readonly Awaited[]> {
+  const puts = plainPuts(request)
+  const moved = movedTo(prefix, puts)
+  const { output } = session
+  const client = await session.client()
+  await requireLinks(client)
+  const author = await ratingAuthor(session)
+  const { clusterId, person } = author
+  const versions = new Versions(
+    {
+      client,
+      clusterId,
+      withdraw: (change, why) => withdrawOutdated(session, client, change, why),
+    },
+    true,
+  )
+  const changes: object[] = []
+  const result: Output['result'] = (value, lines) => {
+    if (output.json) changes.push(value)
+    else output.result(value, lines)
+  }
+
+  async function findOrPropose(ops: readonly Put[], first?: Hex16): Promise<Hex16> {
+    const waiting = await versions.list({ person, ops, base: [] }, openStates)
+    const same = waiting.find((one) => writes(one, ops) && firstOf(one.opened.body) === first)
+    const found = same?.change.changeId ?? (await findWriter(session, ops))
+    const own = await versions.read(found ?? (await propose(ops, first)))
+    const { changeId, revision, state, contentDigest } = own.change
+    if (found !== undefined) {
+      const json = {
+        changeId,
+        revision,
+        state,
+        contentDigest,
+        shortCode: shortCode(contentDigest),
+        repeated: true,
+      }
+      result(json, () => [`change ${changeId}  ${state}  (proposed before)`])
+    }
+    // Of two changes to one path only one can take effect, so even an approved one gives way.
+    output.note((await versions.replaceOlder(own, openStates)).map(escapeLine))
+    return changeId
+  }
+
+  async function propose(ops: readonly Put[], first?: Hex16): Promise<Hex16> {
+    const unused = randomBytes(16).toString('hex')
+    const changeId = first === undefined ? unused : linkedId(unused, first)
+    const dependsOn = first === undefined ? request.dependsOn : [first]
+    const compose = (): Promise<ComposedChange> =>
+      composeRoutine(client, { ...request, ops, dependsOn }, author, { changeId })
+    await proposeChange({ ...session, output: { ...output, result } }, compose)
+    return changeId
+  }
+
+  for (const ops of [puts, moved]) await refuseRerun(versions, person, ops)
+  const first = await findOrPropose(puts)
+  const second = await findOrPropose(moved, first)
+  if (output.json) output.result({ ...changes[0], changes }, () => [])
+  return [first, second].map((changeId) => ({ changeId, of: 'change' }))
+}
+
+function plainPuts({ ops, emergency, replaces, lasts, rollback }: ChangeRequest): readonly Put[] {
+  const instead = 'Leave out --then, and propose for each environment by itself.'
+  if ((emergency ?? replaces ?? lasts ?? rollback?.ops) !== undefined) {
+    throw usage(
+      '--then does not go with --emergency, --replace, --for or a rollback plan with values.',
+      instead,
+    )
+  }
+  if (ops.length === 0 || ops.length > limits.opsMax) {
+    throw usage(
+      `--then takes 1 to ${limits.opsMax} values.`,
+      'Write --set /staging/shop/TAG=v2 --then /prod/.',
+    )
+  }
+  const puts = ops.filter((op) => 'value' in op)
+  if (puts.length < ops.length)
+    throw usage('--then carries neither secrets nor deletions.', instead)
+  return puts.toSorted((a, b) => (a.path < b.path ? -1 : 1))
+}
+
+/** The prefix replaces as many leading segments as it has. */
+function movedTo(given: string, puts: readonly Put[]): readonly Put[] {
+  const to = given.endsWith('/') ? given : `${given}/`
+  const from = `${(puts[0]?.path ?? '').split('/', to.split('/').length - 1).join('/')}/`
+  const example = 'Write --set /staging/shop/TAG=v2 --then /prod/.'
+  if (!isPath(to.slice(0, -1))) throw usage(`--then ${given}: this is not a prefix.`, example)
+  if (from === to || !puts.every(({ path }) => path.startsWith(from))) {
+    throw usage(`All paths must lie under one other prefix, which ${to} replaces.`, example)
+  }
+  if ([from, to].some((one) => isSystemPath(one) || one.startsWith(deploymentsPrefix))) {
+    throw usage(
+      '`propose --then` is for settings.',
+      'For a digest or a release, use `countersign gate --then`.',
+    )
+  }
+  return puts.map((op) => ({ ...op, path: to + op.path.slice(from.length) }))
+}
+
+function writes({ opened }: Version, puts: readonly Put[]): boolean {
+  const textOf = (ops: readonly ProposedOp[]): string =>
+    canonicalText(ops.map((op) => ('value' in op ? [op.value] : [])))
+  return opened.missing.length === 0 && textOf(requestOf(opened, false).ops) === textOf(puts)
+}
+
+/** Returns the change that has set all these values, if they are in force. */
+async function findWriter(session: Session, puts: readonly Put[]): Promise<Hex16 | undefined> {
+  const { entries } = await readCurrent(
+    await session.client(),
+    puts.map(({ path }) => path),
+  )
+  const writers = puts.map(({ path, value }) => {
+    const entry = entries.get(path)
+    const now = entry && valueOf(entry.content)
+    return now !== undefined && canonicalText(now) === canonicalText(value)
+      ? entry?.changeId
+      : undefined
+  })
+  return new Set(writers).size === 1 ? writers[0] : undefined
+}
+
+/** Values that were proposed before those that wait come from an old job that runs again. */
+async function refuseRerun(versions: Versions, person: string, ops: readonly Put[]): Promise<void> {
+  const own = { person, ops, base: [] }
+  const [newest] = await versions.list(own, openStates)
+  if (newest === undefined || writes(newest, ops)) return
+  if (!(await versions.list(own)).some((one) => writes(one, ops))) return
+  const { changeId, title } = newest.change
+  throw failure(
+    'DEPLOYMENT_SUPERSEDED',
+    `These values were proposed before, and newer ones wait in change ${shortId(changeId)}: "${title}".`,
+    `To go back on purpose, first run: countersign withdraw ${shortId(changeId)}`,
+    { changeId },
+  )
+}

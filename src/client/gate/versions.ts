@@ -1,0 +1,117 @@
+/** Keeps one author's proposals of the same thing in order: a newer one replaces those that wait, and never the reverse. */
+import { firstOf, hasFeature, openStates } from '../../approval/index.js'
+import type { ChangeState, Hex16, Hex32, Id, ProposeBody, Revision } from '../../approval/index.js'
+import { ignoring } from '../../base/failures.js'
+import { mapInGroups } from '../../base/map-in-groups.js'
+import { shortId } from '../../base/short-id.js'
+import type { ChangeSummary, ChangeView } from '../../queries/index.js'
+import { openRevision, readLevel, type CountersignClient, type OpenedRevision } from '../index.js'
+import { areOfOneBuild, groupLinked, replacedComment, versionKey } from '../review/index.js'
+
+export interface VersionContext {
+  readonly client: CountersignClient
+  readonly clusterId: Hex32
+  /** Returns false if the change stays as it is. */
+  readonly withdraw: (change: ChangeView, comment: string) => Promise<boolean>
+}
+
+export interface Version {
+  readonly change: ChangeView
+  readonly opened: OpenedRevision
+  /** When its job first asked. For the second of two linked changes, that was with the first. */
+  readonly askedIndex: Revision
+}
+
+type Proposed = Pick<ProposeBody, 'ops' | 'base'> & { readonly person: Id }
+
+/** Each is read whole, and a release can be large. */
+const versionsReadMax = 30
+
+export class Versions {
+  readonly #context: VersionContext
+  /** The command has `--then`. Without it, only a pipeline's proposals from different commits count as versions. */
+  readonly #isLinking: boolean
+
+  constructor(context: VersionContext, isLinking: boolean) {
+    this.#context = context
+    this.#isLinking = isLinking
+  }
+
+  async read(changeId: Hex16): Promise<Version> {
+    const { client, clusterId } = this.#context
+    const { value: change } = await client.getChange(changeId)
+    const opened = openRevision(change, { clusterId })
+    const id = firstOf(opened.body)
+    const first =
+      id === undefined ? undefined : await client.getChange(id).catch(ignoring('NOT_A_READER'))
+    return { change, opened, askedIndex: (first?.value ?? change).openedIndex }
+  }
+
+  /** Returns the author's latest changes for the same thing, the newest first. */
+  async list(
+    own: Proposed,
+    states: readonly ChangeState[] = [],
+    isWanted: (row: ChangeSummary) => boolean = () => true,
+  ): Promise<readonly Version[]> {
+    const { client } = this.#context
+    const key = versionKey(own)
+    if (key === undefined) return []
+    const prefix = (own.ops[0]?.path ?? '').replace(/(?<=\/)sha256-[^/]+$/, '')
+    const query = {
+      prefix,
+      author: own.person,
+      limit: versionsReadMax,
+      ...(states.length > 0 && { states }),
+    }
+    const rows = (await client.listChanges(query)).value.filter(
+      (row) => row.kind === 'config' && isWanted(row),
+    )
+    if (rows.length === 0 || !hasFeature(await readLevel(client), 'promotedDeployments')) return []
+    const read = await mapInGroups(rows, ({ changeId }) => this.read(changeId), 4)
+    return read.filter(({ opened }) => versionKey(opened.body) === key)
+  }
+
+  /** As `list`, but only those that compete with this proposal. */
+  async rivals(...query: Parameters<Versions['list']>): Promise<readonly Version[]> {
+    const [own] = query
+    return (await this.list(...query)).filter(
+      ({ opened: { body } }) =>
+        this.#isLinking ||
+        firstOf(body) !== undefined ||
+        (body.sponsor !== undefined && !areOfOneBuild(own, body)),
+    )
+  }
+
+  /**
+   * Withdraws the older versions in these states, with the changes that follow them. Returns a sentence for each.
+   * A change that `goesBack` on purpose counts from its own proposal, even if it follows an old one.
+   */
+  async replaceOlder(
+    own: Version,
+    states: readonly ChangeState[],
+    goesBack = false,
+  ): Promise<readonly string[]> {
+    const { changeId, openedIndex } = own.change
+    const comment = replacedComment(changeId)
+    const rivals = await this.rivals(own.opened.body, states, (row) => row.changeId !== changeId)
+    const said: string[] = []
+    for (const { change, askedIndex } of rivals) {
+      if (askedIndex >= (goesBack ? openedIndex : own.askedIndex)) continue
+      if (!(await this.#context.withdraw(change, comment))) continue
+      await this.withdrawFollowers(change, comment)
+      const approved =
+        change.state === 'APPROVED' ? ', which was approved and had not taken effect' : ''
+      said.push(`It replaces change ${shortId(change.changeId)}${approved}: ${change.title}`)
+    }
+    return said
+  }
+
+  async withdrawFollowers(closed: ChangeSummary, comment: string): Promise<void> {
+    const { client, withdraw } = this.#context
+    const { value: open } = await client.listChanges({ author: closed.author, states: openStates })
+    const [group = []] = groupLinked([closed, ...open])
+    for (const { changeId } of group.slice(group.indexOf(closed) + 1)) {
+      await withdraw((await client.getChange(changeId)).value, comment)
+    }
+  }
+}
