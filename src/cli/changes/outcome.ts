@@ -13,7 +13,7 @@ import {
   isDependedOn,
   isRollbackFrozen,
   undoAdvice,
-  type LeftOut,
+  type Skipped,
 } from '../../client/review/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import { shortCode } from '../../signing/index.js'
@@ -105,7 +105,7 @@ export function reportDecisions(
   { output }: Session,
   word: DecisionWord,
   outcomes: readonly Outcome[],
-  skipped?: readonly LeftOut<OpenChange>[],
+  skipped?: readonly Skipped<OpenChange>[],
 ): void {
   const leftOut = skipped?.flatMap(({ group, why }) =>
     group.map(({ change: { changeId } }) => ({ changeId, why })),

@@ -1,4 +1,4 @@
-import type { Command } from 'commander'
+import { Option, type Command } from 'commander'
 import { requestOf } from '../../client/index.js'
 import {
   addChangeOptions,
@@ -26,6 +26,7 @@ import { proposeByReaders, proposeRewrite } from './propose-several.js'
 
 interface ProposeOptions extends ChangeOptions, WaitOptions {
   readonly like?: string
+  readonly then?: string
   readonly rewrite?: readonly string[]
 }
 
@@ -37,6 +38,12 @@ export function define(command: Command, open: OpenSession): void {
       '--rewrite <prefix>',
       'write the current values again, one change for each set of readers; repeatable',
       gather,
+    )
+    .addOption(
+      new Option(
+        '--then <prefix>',
+        'also propose the values under this prefix, where they follow once they have stood',
+      ).conflicts(['extend', 'rewrite', 'promote']),
     )
     .option(...waitOption())
     .action(async (options: ProposeOptions) => {
@@ -55,7 +62,12 @@ export function define(command: Command, open: OpenSession): void {
         const ops = await rebaseLayouts(client, opened.body, copy.ops)
         request = mergeRequests({ ...copy, ops }, requested)
       }
-      await thenWait(session, options, (signing) => {
+      await thenWait(session, options, async (signing) => {
+        if (options.then !== undefined) {
+          // Imported lazily, because it loads the gate.
+          const { proposeLinked } = await import('./propose-linked.js')
+          return proposeLinked(signing, request, options.then)
+        }
         if (options.rewrite !== undefined) return proposeRewrite(signing, request, options.rewrite)
         if (options.promote !== undefined) return proposeByReaders(signing, request, options.title)
         return proposeChange(signing, () => composeChange(client, request, author))

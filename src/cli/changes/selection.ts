@@ -9,7 +9,7 @@ import {
   planBatch,
   possibleActions,
   whyStranded,
-  type LeftOut,
+  type Skipped,
 } from '../../client/review/index.js'
 import type { DecisionWord } from '../present/review.js'
 import { escapeLine } from '../terminal-text.js'
@@ -26,7 +26,7 @@ export interface Selection {
   readonly changes: readonly OpenChange[]
   /** Set if the person has not named each change. One that closes meanwhile then does not stop the others. */
   readonly isGathered: boolean
-  readonly leftOut?: readonly LeftOut<OpenChange>[]
+  readonly leftOut?: readonly Skipped<OpenChange>[]
   /** Lines to show before the question. */
   readonly notes: readonly string[]
 }

@@ -17,7 +17,7 @@ interface Found {
   readonly objections?: readonly unknown[]
 }
 
-export interface LeftOut<T> {
+export interface Skipped<T> {
   readonly group: readonly T[]
   /** A sentence that is safe to print. */
   readonly why: string
@@ -28,18 +28,18 @@ export interface LeftOut<T> {
 export interface Batch<T> {
   /** In the order of signing: the oldest first, and linked changes together. */
   readonly groups: readonly (readonly T[])[]
-  readonly leftOut: readonly LeftOut<T>[]
+  readonly leftOut: readonly Skipped<T>[]
 }
 
 export function planBatch<T extends Found>(found: readonly T[], person: Id): Batch<T> {
   const all = found.toSorted((a, b) => a.change.openedIndex - b.change.openedIndex)
-  const versions = groupedBy(all, ({ opened }) => versionKey(opened.body))
+  const versions = new Map(groupedBy(all, ({ opened }) => versionKey(opened.body)))
   versions.delete(undefined)
   const rows = all
     .filter((one) => possibleActions({ ...one, groups: {} }, person).includes('approve'))
     .map((one) => ({ changeId: one.change.changeId, author: one.opened.body.person, one }))
   const groups: (readonly T[])[] = []
-  const leftOut: LeftOut<T>[] = []
+  const leftOut: Skipped<T>[] = []
   for (const linked of groupLinked(rows)) {
     const group = linked.map(({ one }) => one)
     const [futile] = group.flatMap(

@@ -1,5 +1,5 @@
 /** Pure code that prepares a change for review before signing, shared by the terminal, the page and MCP. */
-export { planBatch, type Batch, type LeftOut } from './batch.js'
+export { planBatch, type Batch, type Skipped } from './batch.js'
 export { groupLinked, linkedTitle, linkText, whyStranded } from './linked-changes.js'
 export {
   areOfOneBuild,
