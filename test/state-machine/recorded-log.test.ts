@@ -4,6 +4,7 @@ import { decodeGenesis } from '../../src/approval/index.js'
 import { recordClaimed } from './record-claimed-at-16.js'
 import { otherClientData } from '../signing/client-data-forms.js'
 import { recordEnded } from './record-ended-at-16.js'
+import { recordLinked } from './record-linked-at-16.js'
 import { recordFederated } from './record-federated.js'
 import { recordFirstValues } from './record-first-values-at-16.js'
 import { recordFoundedAtFifteen } from './record-founded-at-15.js'
@@ -67,6 +68,7 @@ const logs = {
   'parts-at-16': recordParts,
   'replaced-at-16': recordReplaced,
   'ended-at-16': recordEnded,
+  'linked-at-16': recordLinked,
 } as const
 
 for (const [name, record] of Object.entries(logs)) {

@@ -1,0 +1,286 @@
+// @slow
+/** `--then`, replaced proposals and `approve --all`, under the rules of `init --pipelines --low-risk /staging/`. */
+import { execFileSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { readFile, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import t from 'tap'
+import { parseDocument } from 'yaml'
+import { loneMachine, tick, type LoneMachine } from '../lone-machine.js'
+import { run, type Ran, type TerminalOptions } from '../terminal.js'
+
+const workingDirectory = t.testdir()
+const inFolder = (name: string): string => path.join(workingDirectory, name)
+const directory = inFolder('.countersign')
+const offline = (line: string): Promise<Ran> => run(line.split(' '), { workingDirectory })
+const humans = ['alice', 'bob', 'carol', 'dave']
+for (const id of humans) await offline(`key new ${id}`)
+await offline('key new ci --uses propose')
+const founders = humans.map((id) => `--person ${id}.key-request.json`).join(' ')
+await offline(`init ${founders} --pipelines --low-risk /staging/ --draft founding.yaml`)
+const draft = parseDocument(await readFile(inFolder('founding.yaml'), 'utf8'))
+const scope = ['/deployments/**', '/prod/**', '/staging/**']
+draft.addIn(['people'], { id: 'ci', kind: 'agent', sponsor: 'alice', scope })
+draft.addIn(['keys'], { person: 'ci', publicKeyFile: 'ci.key-request.json' })
+await writeFile(inFolder('founding.yaml'), draft.toString())
+await offline('init --genesis-file founding.yaml')
+
+let client: LoneMachine
+t.beforeEach(async () => {
+  client = await loneMachine(directory)
+  await tick(client, directory)
+})
+
+type How = Partial<TerminalOptions>
+const typed = (person: string, line: string, how: How = {}): Promise<Ran> =>
+  run([...line.trim().split(/ +/), '--as', person, '--key', `${person}.key.pem`], {
+    workingDirectory,
+    client,
+    ...how,
+  })
+const as = (person: string, line: string, how?: How): Promise<Ran> =>
+  typed(person, `${line} --json --yes`, how)
+const imageOf = (name: string): string =>
+  `registry.example/${name}@sha256:${createHash('sha256').update(name).digest('hex')}`
+const gate = (line: string, how?: How): Promise<Ran> =>
+  as('ci', `gate --trust-one-node --wait 0 ${line}`, how)
+const targets = '--for staging/shop --then prod/shop'
+const both = (name: string, more = ''): Promise<Ran> => gate(`${imageOf(name)} ${targets} ${more}`)
+const prod = (name: string, more = ''): Promise<Ran> =>
+  gate(`${imageOf(name)} --for prod/shop ${more}`)
+const tag = (value: string): Promise<Ran> =>
+  as('ci', `propose --set /staging/shop/TAG=${value} --then /prod/ --title ${value} --model none`)
+
+/** All changes, the oldest first. */
+const rows = () => client.machine.reads.changes({ limit: 100 }).toReversed()
+const states = (): string =>
+  rows()
+    .map(({ state }) => state)
+    .join(' ')
+const id = (at: number): string => rows().at(at)?.changeId ?? ''
+
+async function review(what = '--all'): Promise<void> {
+  for (const person of ['bob', 'carol']) await as(person, `approve ${what}`)
+}
+
+async function stand(): Promise<void> {
+  await tick(client, directory)
+  await tick(client, directory, client.machine.logTime + 15 * 60_000)
+}
+
+async function manifest(file: string, ...names: string[]): Promise<string> {
+  const containers = names.map((name, at) => ({ name: `c${at}`, image: imageOf(name) }))
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'shop' }, spec: { containers } }
+  await writeFile(inFolder(file), JSON.stringify(pod))
+  return `${file} --manifest`
+}
+
+await t.test(
+  'each person approves once, by either id, and production follows staging',
+  async (t) => {
+    t.match(await Promise.all([both('shop:1'), both('shop:1')]), [{ exit: 15 }, { exit: 15 }])
+    const { stdout } = await typed('bob', 'inbox')
+    t.match(stdout.trim().split('\n'), { length: 2, 1: /to staging\/shop, then prod\/shop/ })
+    await as('bob', `approve ${id(0)}`)
+    await as('carol', `approve ${id(1)}`)
+    t.match([await both('shop:1'), await prod('shop:1')], [{ exit: 0 }, { exit: 15 }])
+    t.equal(states(), 'ACTIVE APPROVED')
+    await stand()
+    t.match([await both('shop:1'), await prod('shop:1')], [{ exit: 0 }, { exit: 0 }])
+  },
+)
+
+await t.test('a short code covers only its own change', async (t) => {
+  await both('shop:1')
+  await as('bob', `approve ${id(0)} --code ${rows()[0]?.contentDigest ?? ''}`)
+  t.same(
+    rows().map(({ approvals }) => approvals),
+    [1, 0],
+  )
+})
+
+await t.test('one rejection closes both, and one --again asks for both', async (t) => {
+  await both('shop:1')
+  await as('bob', `reject ${id(1)} --reason no`)
+  t.match([await both('shop:1'), await prod('shop:1')], [{ exit: 12 }, { exit: 12 }])
+  await both('shop:1', `--again ${id(0)} --reason mended`)
+  t.match(
+    (await typed('bob', 'approve --all --yes')).stderr,
+    /Left out: .*rejected or revoked before/,
+  )
+  t.equal(states(), 'REJECTED REJECTED OPEN OPEN')
+})
+
+await t.test(
+  'after a rollback in staging, the second gate fails however often it runs',
+  async (t) => {
+    await both('shop:1')
+    await review()
+    await as('bob', `rollback ${id(0)}`)
+    await stand()
+    t.match([await prod('shop:1'), await prod('shop:1')], [{ exit: 16 }, { exit: 16 }])
+    await both('shop:1', `--again ${id(0)} --reason mended`)
+    t.equal(states(), 'ROLLED_BACK WITHDRAWN OPEN OPEN')
+  },
+)
+
+await t.test(
+  'a newer version replaces the one that waits, and an old job only on purpose',
+  async (t) => {
+    await both('shop:1', '--commit 1111111')
+    await both('shop:2', '--commit 2222222')
+    const replaced = { exit: 19, json: { error: { message: /was replaced by the newer change/ } } }
+    t.match([await both('shop:1'), await prod('shop:1')], [replaced, replaced])
+    t.match(await both('shop:1.0', '--commit 1111111'), { exit: 19 }, 'it has built another digest')
+    t.equal(states(), 'WITHDRAWN WITHDRAWN OPEN OPEN')
+    await both('shop:1', `--again ${id(0)} --reason back`)
+    t.equal(states(), 'WITHDRAWN WITHDRAWN WITHDRAWN WITHDRAWN OPEN OPEN')
+  },
+)
+
+await t.test(
+  'other products, variants and artifacts of the same commit wait side by side',
+  async (t) => {
+    for (const name of ['shop:1-arm64', 'shop:1-amd64', 'till:1-arm64', 'shop:2-arm64'])
+      await prod(name)
+    for (const name of ['db:15', 'db:16']) await prod(name, '--commit 1111111')
+    await review()
+    t.equal(states(), 'WITHDRAWN ACTIVE ACTIVE ACTIVE ACTIVE ACTIVE')
+  },
+)
+
+await t.test(
+  'an approved digest goes on, but its job fails if a newer one has overtaken it',
+  async (t) => {
+    await both('shop:1')
+    await review()
+    await prod('shop:2')
+    await review()
+    await stand()
+    t.equal(states(), 'ACTIVE ACTIVE ACTIVE')
+    t.match(await prod('shop:1'), { exit: 19 })
+    t.match(await prod('shop:1', `--again ${id(2)} --reason back`), { exit: 0 })
+  },
+)
+
+await t.test(
+  'releases differ by namespace, and the next one follows an approved one',
+  async (t) => {
+    const options = `${targets} --namespace test --then-namespace live`
+    const [zero, one, two] = await Promise.all(
+      ['0', '1', '2'].map((n) => manifest(`${n}.json`, `shop:${n}`, 'proxy:1')),
+    )
+    t.match(await gate(`${one} ${options} --then-manifest 2.json`), {
+      json: { error: { message: /runs .*shop:2/ } },
+    })
+    for (const file of [zero, one]) await gate(`${file} ${options}`)
+    await review()
+    await gate(`${two} ${options}`)
+    await stand()
+    t.match(await gate(`${one} --for prod/shop --namespace live`), { exit: 0 })
+    await gate(`${two} ${options}`)
+    await review()
+    await stand()
+    t.equal(states(), 'WITHDRAWN WITHDRAWN ACTIVE ACTIVE ACTIVE STALE ACTIVE')
+    t.match(await gate(`${zero} ${options}`), { exit: 19 })
+  },
+)
+
+await t.test(
+  'a tag that is a setting goes the same way, and needs two humans in staging too',
+  async (t) => {
+    for (const value of ['v1', 'v2', 'v2'])
+      t.match(await tag(value), { exit: 0, json: { result: { changes: { length: 2 } } } })
+    t.match(await tag('v1'), { exit: 19 })
+    await as('bob', 'approve --all')
+    t.equal(states(), 'WITHDRAWN WITHDRAWN OPEN OPEN')
+    await as('carol', 'approve --all')
+    t.match(await tag('v2'), { exit: 0 })
+    await stand()
+    t.equal(states(), 'WITHDRAWN WITHDRAWN ACTIVE ACTIVE')
+    t.match(await client.get('/prod/shop/TAG'), { value: { content: { value: 'v2' } } })
+  },
+)
+
+await t.test('a form lets staging through with one human, until it is suspended', async (t) => {
+  await as('alice', 'allow shop --by ci --form /deployments/staging/shop=registry.example/shop')
+  t.match((await as('bob', 'approve --all')).json, {
+    result: { changes: { length: 0 }, leftOut: [{ why: /\/sys\// }] },
+  })
+  await review(id(0))
+  await both('shop:1')
+  await as('bob', `approve ${id(1)}`)
+  t.equal(states(), 'ACTIVE ACTIVE OPEN')
+  await as('carol', `approve ${id(1)}`)
+  await both('shop:2')
+  await as('dave', 'allow shop --suspend --reason doubt')
+  await both('shop:2')
+  await as('bob', 'approve --all')
+  t.equal(states(), 'ACTIVE ACTIVE APPROVED OPEN OPEN')
+  await as('carol', 'approve --all')
+  t.equal(states(), 'ACTIVE ACTIVE APPROVED ACTIVE APPROVED')
+})
+
+await t.test(
+  '--all shows the commits, asks once, and signs nothing that came meanwhile',
+  async (t) => {
+    const env = { PATH: process.env['PATH'] ?? '' }
+    const git = (line: string): string =>
+      execFileSync('git', `-c user.name=a -c user.email=a@example.com ${line}`.split(' '), {
+        cwd: workingDirectory,
+        env,
+      }).toString()
+    git('init -q -b main')
+    const [first, skipped, last] = ['Begin', 'Round', 'Retry'].map((subject) => {
+      git(`commit -q --allow-empty -m ${subject}`)
+      return git('rev-parse HEAD').trim()
+    })
+    const built = (name: string, commit = ''): Promise<Ran> =>
+      gate(`${imageOf(name)} --for prod/shop --commit ${commit}`, { environment: env })
+    await built('shop:1', first)
+    await review()
+    await built('shop:3', last)
+    t.match(await built('shop:2', skipped), { exit: 19 }, 'a slow job of an earlier commit')
+    await prod('till:1')
+    const answer = (): Promise<string> => prod('till:2').then(() => 'y')
+    const ran = await typed('bob', 'approve --all', { answers: [answer] })
+    t.match(ran, {
+      exit: 0,
+      stderr: /Commits since[^]*Retry[^]*Round[^]*till:1.*replaced meanwhile/,
+    })
+    t.same(
+      rows()
+        .slice(1)
+        .map(({ approvals }) => approvals),
+      [1, 0, 0],
+    )
+  },
+)
+
+await t.test(
+  '--all leaves out emergencies, rejected changes and the older of two values',
+  async (t) => {
+    for (const set of ['a=1', 'a=2', 'b=1 --emergency', 'c=1'])
+      await as('alice', `propose --reason why --set /prod/${set}`)
+    await as('dave', `reject ${id(3)} --reason no`)
+    await review()
+    t.equal(states(), 'STALE ACTIVE OPEN OPEN')
+  },
+)
+
+await t.test('mistaken options propose nothing', async (t) => {
+  for (const line of [
+    `gate ${imageOf('shop:1')} --for prod/shop --then prod/shop`,
+    `gate ${imageOf('shop:1')} ${targets} --then-namespace live`,
+    `gate - --manifest ${targets}`,
+    'propose --set /staging/a=1 --then prod',
+    'propose --set /staging/a=1 --then /sys/',
+    'propose --set /staging/a=1 --set /other/a=1 --then /prod/',
+    'propose --delete /staging/a --then /prod/',
+    'approve',
+    'approve abcd --all',
+  ]) {
+    t.match((await as('alice', line)).json, { error: { code: 'USAGE' } }, line)
+  }
+  t.equal(states(), '')
+})
