@@ -11,7 +11,7 @@ import {
   pathsOfStanding,
   spelledValues,
 } from '../../approval/rules/standing.js'
-import { State } from '../../approval/schemas/patterns/compile-pattern.js'
+import type { State } from '../state/state.js'
 import { standingPrefix } from '../../approval/standing-path.js'
 import type { Id, Ms, Op, Path, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'

@@ -1,7 +1,7 @@
 /** Suspends standing approvals. Only a renewal by their quorum lifts that. */
 import { sortedIds } from '../../approval/governed.js'
 import { sharesPath } from '../../approval/rules/standing.js'
-import { State } from '../../approval/schemas/patterns/compile-pattern.js'
+import type { State } from '../state/state.js'
 import { isStandingPath, standingPrefix } from '../../approval/standing-path.js'
 import type { Hex16, Id } from '../../approval/types.js'
 import { compareCodeUnits } from '../../signing/json.js'

@@ -1,7 +1,7 @@
 /** Checks that a temporary change will be able to end, and starts its time. */
 import { durationMs, later } from '../../approval/forms/duration.js'
 import { limits } from '../../approval/limits.js'
-import { State } from '../../approval/schemas/patterns/compile-pattern.js'
+import type { State } from '../state/state.js'
 import type { Hex16, ProposeBody } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { maxOf } from '../../base/lists.js'

@@ -1,7 +1,7 @@
 /** Ends temporary changes, at a Tick when their time is over, or earlier when people withdraw them. */
 import { namePaths } from '../../approval/forms/path-list.js'
 import { sortedIds } from '../../approval/governed.js'
-import { State } from '../../approval/schemas/patterns/compile-pattern.js'
+import type { State } from '../state/state.js'
 import type { ActionBody, Hex16, Id } from '../../approval/types.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'

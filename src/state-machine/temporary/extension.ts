@@ -1,6 +1,6 @@
 /** An *extension* writes the values of a running temporary change again, with another end, and takes its place. */
 import { isRestrictedBy, restrictionsAgainst } from '../../approval/read-rights.js'
-import { State } from '../../approval/schemas/patterns/compile-pattern.js'
+import type { State } from '../state/state.js'
 import type { Op, ProposeBody } from '../../approval/types.js'
 import { contentText, signedText } from '../readers/rewrites.js'
 import { findTemporaryBefore, stillRestsOn } from '../rollback/rests-on.js'
