@@ -216,6 +216,18 @@ export function openClient(options: ConnectOptions): OpenedClient {
       return { value, revision }
     },
 
+    async listStanding(readOptions = {}) {
+      const request = { local: readOptions.local ?? false }
+      try {
+        const { revision, ...value } = await read(changesMethods.listStanding, request, readOptions)
+        return { value, revision }
+      } catch (thrown) {
+        // A cluster cannot have any while one of its nodes lacks this call.
+        if (CountersignError.from(thrown).code !== 'MALFORMED_REQUEST') throw thrown
+        return { value: { approvals: [], temporary: [] }, revision: 0 }
+      }
+    },
+
     listIncidents: (query = {}) =>
       allPages(query.limit, async (limit, before) => {
         const request = { limit, before, local: query.local ?? false }

@@ -22,6 +22,7 @@ import type {
   TimelinePageQuery,
   PreviewView,
   Viewer,
+  StandingList,
   WaitingFor,
 } from '../queries/index.js'
 import type { WrittenPath } from '../state-machine/index.js'
@@ -320,6 +321,8 @@ export interface CountersignClient {
   listWaiting(
     query: ReadOptions & { readonly person: string; readonly limit?: number },
   ): Promise<Read<WaitingFor>>
+  /** The standing approvals with their state, and the temporary changes. A node of 0.3 or earlier has none. */
+  listStanding(options?: ReadOptions): Promise<Read<StandingList>>
 
   /** Changes that were blamed or rolled back, newest first; fetches further pages automatically. */
   listIncidents(

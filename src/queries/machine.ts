@@ -62,7 +62,7 @@ class QueriedMachine extends StateMachine {
   /** It stays the same object when a snapshot replaces the state. */
   readonly reads: MachineReads = createReads(
     () => this.context(),
-    (command, verify, look) => this.attempt(command, verify, look),
+    (command, verify, look, atMs) => this.attempt(command, verify, look, atMs),
   )
 
   private context(): ReadContext {

@@ -90,9 +90,14 @@ import type {
   PreviewView,
   Restricted,
   Viewer,
+  StandingView,
+  TemporaryListed,
 } from './views.js'
 import type { BlameRecord } from '../incidents/index.js'
 import { rolloutWaits, steerableChanges, type RolloutWait } from './changes/waiting-rollouts.js'
+import { standingViews } from './standing/standing-view.js'
+import { temporaryIds, temporaryListed } from './standing/temporary-list.js'
+import { hasEnded } from '../state-machine/state/change-index.js'
 
 export interface ScannedPaths {
   /** In code-unit order. A short or empty page does not mean the end; only `next` does. */
@@ -157,6 +162,12 @@ export interface MachineReads {
   /** Returns the active changes that may wait for people. */
   steerable(): readonly Hex16[]
   rolloutWaits(changeId: Hex16): readonly RolloutWait[]
+  /** Sorted by name. */
+  standingApprovals(nowMs: number): Steps<readonly StandingView[]>
+  /** Returns the changes whose recent end had to keep values, and then the running ones, the soonest end first. */
+  temporaryIds(nowMs: number): Steps<readonly Hex16[]>
+  /** Returns undefined unless the change has yet to end, or values that its end had to keep are still there. */
+  temporary(changeId: Hex16): TemporaryListed | undefined
   /** Newest first. */
   rollbacks(query: RollbackQuery): readonly RolledBack[]
   /** Lists the activations, stages and rollbacks of a period. */
@@ -228,7 +239,7 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
     change: (changeId, requester, revisions, nowMs) => {
       const change = current().state.changes.get(changeId)
       if (change === undefined) return undefined
-      const view = changeView(current(), change, requester, revisions)
+      const view = changeView(current(), change, requester, revisions, nowMs)
       return withTiming(view, current(), change, nowMs)
     },
     outline: (changeId) => findOutline(current(), changeId),
@@ -251,6 +262,9 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
     search: (query) => searchChanges(current(), query),
     steerable: () => steerableChanges(current()),
     rolloutWaits: (changeId) => rolloutWaits(current(), changeId),
+    standingApprovals: (nowMs) => standingViews(current, nowMs),
+    temporaryIds: (nowMs) => temporaryIds(current, nowMs),
+    temporary: (changeId) => temporaryListed(current(), changeId),
     waiting: (query) => waitingChanges(current(), query),
     rollbacks: (query) => latestRollbacks(current(), query),
     timeline: (query) => timelineOf(current, query),
@@ -385,6 +399,8 @@ function historyView({ state }: ReadContext, row: WriteRow): HistoryView {
   const { path, modRevision, previousModRevision, at, changeId, content } = row
   const title = change?.title ?? ''
   const isRollback = activation?.mode === 'rollback'
+  const isEnd = isRollback && change !== undefined && hasEnded(change)
+  const signers = activation?.counted.map(({ person }) => person)
   const healed = activation?.node
   const rollout = rolloutOfWrite(state, row)
   return {
@@ -394,20 +410,22 @@ function historyView({ state }: ReadContext, row: WriteRow): HistoryView {
     at,
     changeId,
     title: isRollback
-      ? `Rolled back: ${title}`
+      ? `${isEnd ? 'Ended' : 'Rolled back'}: ${title}`
       : healed === undefined
         ? title
         : `Node ${healed} was ${activation?.mode ?? ''} automatically: ${title}`,
     author: isRollback || healed !== undefined ? '' : (change?.author ?? ''),
-    approvers: activation?.counted.map(({ person }) => person) ?? [],
+    approvers: (isEnd ? change.end?.over?.by : signers) ?? [],
     content,
     ...(rollout && { rollout }),
+    ...(activation?.standing !== undefined && definedFields({ standing: change?.standing })),
+    ...(isEnd && { isEnd }),
   }
 }
 
 function statusOf(constants: ClusterConstants, state: State): MachineStatus {
   const { appliedIndex, logTime, refusals, noise } = state.stored
-  const count = (of: ChangeState): number => state.changeList.count(of)
+  const count = (of: ChangeState | 'ENDED'): number => state.changeList.count(of)
   return {
     clusterId: constants.clusterId,
     clusterName: constants.genesis.name,
@@ -427,6 +445,7 @@ function statusOf(constants: ClusterConstants, state: State): MachineStatus {
       SUPERSEDED: count('SUPERSEDED'),
       VOIDED: count('VOIDED'),
     },
+    ...(count('ENDED') > 0 && { endedChanges: count('ENDED') }),
     refusals,
     noise,
     ...noiseAlarmOf(state),

@@ -22,6 +22,7 @@ import type {
   Tier,
   UnitCounts,
   UnitRecord,
+  StandingApproval,
 } from '../approval/index.js'
 import type { Refusal } from '../base/errors.js'
 import type { Envelope } from '../signing/index.js'
@@ -88,8 +89,10 @@ export interface RolloutView extends RolloutSummary {
   readonly paused?: {
     readonly at: Ms
     readonly by: readonly Id[]
-    /** The emergency change that overwrote one of its paths. */
+    /** The emergency change or the choice that overwrote one of its paths. */
     readonly emergency?: Hex16
+    /** Set if that was a choice: the name of its standing approval. */
+    readonly standing?: Id
   }
   /** The people who have requested a pause (while paused, a resume), and are not enough yet. */
   readonly asked: readonly Id[]
@@ -155,6 +158,10 @@ export interface HistoryView {
   readonly content: EntryContent | { readonly kind: 'deleted' }
   /** Set while the write is not fully rolled out. */
   readonly rollout?: EntryRollout
+  /** The name of the standing approval under which it was written. */
+  readonly standing?: Id
+  /** Set if the end of a temporary change wrote it. `approvers` are then those who ended it early. */
+  readonly isEnd?: boolean
 }
 
 export interface RevisionView {
@@ -299,6 +306,68 @@ export interface ChangeSummary {
   readonly rollout?: RolloutSummary
   /** The checks that an open change needs, or that an activated one passed. Absent if there are none. */
   readonly checks?: readonly CheckSummary[]
+  /** The name of the standing approval that it uses. */
+  readonly standing?: Id
+  /** Set for a temporary change, unless it was rolled back, or closed before activation. */
+  readonly end?: EndView
+}
+
+/** Once a temporary change has ended, its state is ROLLED_BACK, or ACTIVE if nothing was restored. */
+export interface EndView {
+  /** `planned`: the change is not active yet. `extended`: another change carries its values on. */
+  readonly state: 'planned' | 'running' | 'ended' | 'extended'
+  readonly forMs: Ms
+  /** Absent until the first Tick after the activation. */
+  readonly until?: Ms
+  readonly endedAt?: Ms
+  /** The people who ended it early. */
+  readonly by?: readonly Id[]
+  readonly extendedBy?: Hex16
+  /** The paths whose earlier values could not return. */
+  readonly kept?: { readonly paths: readonly Path[]; readonly why: string }
+}
+
+/** What is left of a temporary change. An empty list is absent. */
+export interface TemporaryFacts {
+  /** The paths that still have its values. */
+  readonly holds?: readonly Path[]
+  /** The people who may ask to end it early. */
+  readonly mayEnd?: readonly Id[]
+}
+
+export type TemporaryListed = ChangeListed & TemporaryFacts
+
+/** A standing approval, by the answering node's clock. */
+export interface StandingView {
+  readonly name: Id
+  /** The change that wrote it. A rejection of that change suspends it. */
+  readonly changeId: Hex16
+  readonly document: StandingApproval
+  /** `restored`: it is from before a restore. `quorum-lost`: its approval no longer satisfies the rules. */
+  readonly state: 'in-force' | 'used-up' | 'suspended' | 'expired' | 'restored' | 'quorum-lost'
+  /** Empty while it is in force. */
+  readonly why: string
+  readonly suspended?: {
+    readonly at: Ms
+    /** Unless a person suspended it, the previous values can still be chosen. */
+    readonly why: 'person' | 'rollback' | 'incident'
+    readonly by?: Id
+    /** The change that was rolled back or blamed. */
+    readonly changeId?: Hex16
+  }
+  /** On this day in UTC. A reader who may not read all its paths is told of no use. */
+  readonly usesLeft: number
+  readonly approvers: readonly Id[]
+  /** Those whom it names now, also through groups. */
+  readonly people: readonly Id[]
+  readonly maySuspend: readonly Id[]
+}
+
+export interface StandingList {
+  /** Sorted by name. */
+  readonly approvals: readonly StandingView[]
+  /** Those whose end had to keep values, and then the running ones, the soonest end first. */
+  readonly temporary: readonly TemporaryListed[]
 }
 
 /** A row of the API's list of changes. */
@@ -369,6 +438,8 @@ export interface RollbackStep {
    * own plan.
    */
   readonly does: 'restores' | 'deletes' | 'writes'
+  /** Set if the change replaced a temporary value that has ended: the revision that returns instead, or 0 for none. */
+  readonly skipsTo?: Revision
 }
 
 /** How a change can be rolled back without new approvals (docs/approval-features.md). */
@@ -394,6 +465,10 @@ export interface RollbackView {
   readonly first: readonly Hex16[]
   /** The open changes that the rollback would make stale. Absent if there are none. */
   readonly closes?: readonly Hex16[]
+  /** The standing approvals that it would suspend. Absent if there are none. */
+  readonly suspends?: readonly Id[]
+  /** The later choices whose values it would overwrite. Absent if there are none. */
+  readonly overwrites?: readonly Hex16[]
   /** The 90th percentile of earlier rollbacks' durations. Absent if there were none. */
   readonly expectedMs?: Ms
 }
@@ -422,7 +497,7 @@ export interface TimingView {
   readonly refusal?: Refusal
 }
 
-export interface ChangeView extends ChangeSummary {
+export interface ChangeView extends ChangeSummary, TemporaryFacts {
   readonly rulesDigest: Hex32
   readonly rules: readonly EffectiveRule[]
   /** The digest of the report that counts. */
@@ -463,6 +538,8 @@ export interface ChangeView extends ChangeSummary {
   readonly nextSeq: number
   /** The value of `seen` for a decision on the current revision, from feature level 11 on. */
   readonly challenge?: Seen
+  /** Set if this change wrote the current version of a standing approval. */
+  readonly standingApproval?: StandingView
 }
 
 export interface DiffView {
@@ -493,6 +570,8 @@ export interface MachineStatus {
   /** 32 bytes in hex. All nodes have the same digest at the same index. */
   readonly stateDigest: Hex32
   readonly changesByState: Readonly<Record<ChangeState, number>>
+  /** How many of the ROLLED_BACK changes are temporary ones that have ended. Absent if none. */
+  readonly endedChanges?: number
   readonly refusals: number
   readonly noise: number
   /**

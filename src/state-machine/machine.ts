@@ -281,16 +281,18 @@ export class StateMachine {
     return tooHigh === null ? { kind: 'append' } : { kind: 'noise', refusal: tooHigh }
   }
 
-  /** Runs a command in a transaction, passes the outcome to `look`, and drops the transaction. */
+  /** Runs a command in a transaction, passes the outcome to `look`, and drops the transaction. `atMs` stands in for an older log time. */
   protected attempt<Seen>(
     command: Command,
     verify: Verify,
     look: (context: ApplyContext, result: CommandResult | null) => Seen,
+    atMs: Ms = 0,
   ): Seen {
     const { state } = this
     const context = this.contextAt(state.stored.appliedIndex + 1, 0, verify)
     state.journal.begin()
     try {
+      if (atMs > state.logTime) state.setMeta({ logTime: Math.floor(atMs) })
       return look(context, this.run(context, command))
     } finally {
       unpaced(() => state.journal.drop())

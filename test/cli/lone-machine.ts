@@ -14,6 +14,7 @@ import { atOnce } from '../../src/base/steps.js'
 import { waitingList } from '../../src/server/grpc/waiting-list.js'
 import {
   differenceOf,
+  listStanding,
   timelinePage,
   readForAll,
   type WaitingReader,
@@ -107,6 +108,11 @@ export async function loneMachine(
       const { revision, ...value } = await waitingList({ node, name: '' }, query, Date.now())
       return { value, revision }
     },
+    listStanding: () =>
+      Promise.resolve({
+        value: atOnce(listStanding(() => machine.reads, Date.now())),
+        revision: revision(),
+      }),
     listIncidents: (query) =>
       Promise.resolve({
         value: machine.reads.incidents({ limit: query?.limit ?? 1000 }),

@@ -1,7 +1,7 @@
 import { Option, type Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import { shortId } from '../../base/short-id.js'
-import { changeStates, checkSummaryText } from '../../client/review/index.js'
+import { changeStates, checkSummaryText, shownState } from '../../client/review/index.js'
 import { stateText } from '../present/state.js'
 import type { OpenSession } from '../command-module.js'
 import { changeRowLines, unfinishedLines } from '../present/change-rows.js'
@@ -13,6 +13,7 @@ import { gather } from '../shared-options.js'
 import { plainJson } from '../present/plain-json.js'
 import { distanceText } from '../../base/time-text.js'
 import { isOpen, openStates, type ChangeState } from '../../approval/index.js'
+import type { ChangeSummary } from '../../queries/index.js'
 
 /** SUPERSEDED applies only to revisions. A change never ends in that state. */
 const listedStates = changeStates.filter((state) => state !== 'SUPERSEDED')
@@ -63,8 +64,8 @@ async function showChanges(session: Session, options: Options): Promise<void> {
         ...change,
         cells: [
           shortId(change.changeId),
-          stateText(change.state, output.style),
-          String(change.approvals),
+          stateText(shownState(change), output.style),
+          approvalsText(change),
           escapeLine(change.author),
           distanceText(change.openedAt, Math.max(environment.wallMs(), change.openedAt)),
         ],
@@ -78,6 +79,11 @@ async function showChanges(session: Session, options: Options): Promise<void> {
     ...unfinishedLines(session, value),
   ])
   if (value.length === 0) output.note('No changes found.')
+}
+
+function approvalsText({ approvals, standing, activatedIndex }: ChangeSummary): string {
+  if (standing === undefined) return String(approvals)
+  return approvals === 0 && activatedIndex !== undefined ? 'standing' : `${approvals}+standing`
 }
 
 function statesOf(options: Options): ChangeState[] {

@@ -23,6 +23,7 @@ import {
   movedSince,
   plainWords,
   refuseUnread,
+  restoredBase,
   rollbackNeedsText,
   rollbackWrites,
   type RollbackWrites,
@@ -473,11 +474,12 @@ async function readRollbackWrites(
     return { ...writes, items: await deliveredDiff(session, writes.items) }
   }
   if (planned.length > 0) return writesOf(reviewed.diff)
-  const base = new Map(body.base.map(({ path, modRevision }) => [path, modRevision]))
+  const restored = restoredBase({ change, body })
+  const base = new Map(restored.map(({ path, modRevision }) => [path, modRevision]))
   const diff: ShownDiff[] = []
   for (const item of await verifiedDiff(session, {
     diff: reviewed.diff,
-    base: body.base,
+    base: restored,
     writers,
   })) {
     diff.push(

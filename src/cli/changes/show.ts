@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import type { OpenSession } from '../command-module.js'
 import { findChangeId, readChange, readUnits } from '../../client/changes/index.js'
-import { shownChecks, shownComments } from '../../client/review/index.js'
+import { shownChecks, shownComments, isRolledBack } from '../../client/review/index.js'
 import { plainJson } from '../present/plain-json.js'
 import { riskJson } from '../present/risk.js'
 import { wholeChangeLines } from '../present/change-sheet.js'
@@ -33,7 +33,7 @@ export function define(command: Command, open: OpenSession): void {
       const units = await readUnits(client, found.change, { local })
       // The cause is only a remark, so the change is shown without it if need be.
       const incident =
-        found.change.state === 'ROLLED_BACK' && !output.json
+        isRolledBack(found.change) && !output.json
           ? await client.getIncident(changeId, { local }).catch(() => undefined)
           : undefined
       const since = sinceDecision(found, person)

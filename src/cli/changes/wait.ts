@@ -134,7 +134,8 @@ class Wait {
       if (signal.aborted) throw cancelled(`Interrupted. Change ${this.#id} goes on.`)
       const isError = found instanceof CountersignError
       if (isError && !errorTable[found.code].retryable) throw found
-      if (!isError && found.adoption?.isComplete === true) return this.#succeed(found.adoption)
+      if (!isError && found.adoption?.isComplete === true)
+        return this.#succeed(found.change, found.adoption)
       const leftMs = endMs - performance.now()
       if (leftMs <= 0) throw isError ? found : this.#timedOut(found)
       this.#say(isError ? `${escapeLine(explain(found).message)} Trying again.` : this.#text(found))
@@ -154,8 +155,9 @@ class Wait {
     const [adoption] = (await client.adoption({ changeIds: [changeId] }, { signal })).value
     if (adoption === undefined) return { change }
     if (adoption.of === of) return { change, adoption }
-    // A rollback has come between the two reads.
-    if (of === 'change') throw await this.#rolledBack({ ...change, state: 'ROLLED_BACK' })
+    // A rollback has come between the two reads. The next read tells it from an end.
+    if (of === 'change' && change.end === undefined)
+      throw await this.#rolledBack({ ...change, state: 'ROLLED_BACK' })
     return { change }
   }
 
@@ -194,12 +196,14 @@ class Wait {
     }
   }
 
-  async #succeed(adoption: Adoption): Promise<Adoption> {
+  async #succeed({ end }: ChangeView, adoption: Adoption): Promise<Adoption> {
     const sentence = adoptionSentence(adoption, this.#context.session.environment.wallMs())
     const head =
       adoption.of === 'change'
         ? `Change ${this.#id} is live`
-        : `The rollback of change ${this.#id} is finished${await this.#recovered()}`
+        : end?.state === 'ended'
+          ? `Change ${this.#id} has ended`
+          : `The rollback of change ${this.#id} is finished${await this.#recovered()}`
     this.#log.note(`${this.#log.remarkStyle.green(head)}: ${sentence}`)
     this.#advise(adoption)
     return adoption
@@ -241,6 +245,12 @@ class Wait {
   }
 
   async #rolledBack(change: ChangeView): Promise<CountersignError> {
+    if (change.end?.state === 'ended') {
+      const message = `Change ${this.#id} was temporary, and has ended.`
+      return this.#failure('NOT_ACTIVE', message, `See when: countersign show ${this.#id}`, {
+        change,
+      })
+    }
     const adoption = await adoptionIfKnown(this.#context.client, change.changeId)
     const standing = { change, ...(adoption && { adoption }) }
     const now = adoption === undefined || adoption.units === 0 ? '.' : `: ${this.#text(standing)}`

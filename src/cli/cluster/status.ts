@@ -9,6 +9,7 @@ import {
   groupByBuild,
   evaluateCluster,
   ongoingIncidentsIn,
+  shownCounts,
 } from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import type { CountersignError } from '../../base/errors.js'
@@ -25,6 +26,9 @@ import { openLogWarning } from './open-log.js'
 import { plainJson } from '../present/plain-json.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { findLevelGains, levelGainLines } from './level-gains.js'
+import { standingListLines } from '../present/standing-state.js'
+import { standingIfKnown } from '../../client/changes/index.js'
+import { hasFeature } from '../../approval/index.js'
 
 const checkExitCodes = { healthy: 0, degraded: 1, unavailable: 8 } as const
 
@@ -66,6 +70,13 @@ export function define(command: Command, open: OpenSession): void {
     const incidentLines = output.json
       ? []
       : await readIncidentLines(client, ongoingIncidents, environment.wallMs())
+    const standing = known.some((status) => hasFeature(status, 'standingApprovals'))
+      ? await standingIfKnown(client, {
+          local: verdict.state === 'unavailable',
+          deadlineMs: eachNodeMs,
+        })
+      : { approvals: [], temporary: [] }
+    const { approvals = [], temporary = [] } = standing ?? {}
     output.result(
       {
         verdict,
@@ -78,12 +89,17 @@ export function define(command: Command, open: OpenSession): void {
         builds,
         ...(badSignals.length > 0 && { badSignals }),
         ...(ongoingIncidents.length > 0 && { ongoingIncidents }),
+        ...(approvals.length > 0 && { standingApprovals: plainJson(approvals) }),
+        ...(temporary.length > 0 && { temporaryChanges: plainJson(temporary) }),
         ...(raise && { raise }),
       },
       () => [
         ...verdictLines(verdict, output.style),
         '',
         ...humanLines(answers, names, output.style, environment.wallMs()),
+        ...(standing === undefined
+          ? ['The standing approvals and temporary changes could not be read.']
+          : standingListLines(standing, { style: output.style, nowMs: environment.wallMs() })),
         ...incidentLines,
         ...(buildsHeading === undefined ? [] : ['', output.style.yellow(buildsHeading)]),
         ...buildLines.map((line) => `  ${line}`),
@@ -139,7 +155,7 @@ function humanLines(
     unlistedLines(first, known, names).map((line) => style.yellow(line)),
   )
   if (first !== undefined) {
-    const counts = Object.entries(first.changesByState).filter(([, count]) => count > 0)
+    const counts = Object.entries(shownCounts(first)).filter(([, count]) => count > 0)
     lines.push(
       '',
       `cluster "${escapeLine(first.clusterName)}" ${escapeLine(first.clusterId.slice(0, 16))}..., feature level ${first.featureLevel}, log time ${timeText(first.logTime)}`,

@@ -6,6 +6,7 @@ import type { Session } from '../session.js'
 import { escapeLine, escapeSentence } from '../terminal-text.js'
 import { rolloutText } from './rollout.js'
 import { ratificationText } from './state.js'
+import { endAt } from './standing-state.js'
 
 interface ListedRow {
   /** Already escaped. */
@@ -64,7 +65,7 @@ export function changeRowLines(
   })
 }
 
-/** Says which of these changes wait for a ratification or for further stages. */
+/** Says which of these changes wait for a ratification, for further stages or for their end. */
 export function unfinishedLines(
   { output, environment }: Pick<Session, 'output' | 'environment'>,
   changes: readonly ChangeSummary[],
@@ -80,6 +81,9 @@ export function unfinishedLines(
       rollout === undefined || rollout.state === 'everywhere' || rollout.state === 'ended'
         ? []
         : `${shortId(changeId)} ${rolloutText(rollout, shown)}`,
+    ),
+    ...changes.flatMap(({ changeId, end }) =>
+      end?.state === 'running' ? `${shortId(changeId)} ${endAt(end, shown.nowMs)}` : [],
     ),
   ]
 }

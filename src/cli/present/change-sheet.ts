@@ -18,6 +18,8 @@ import {
   waiverText,
   whyNotCounted,
   whyRulesApply,
+  isRolledBack,
+  shownState,
 } from '../../client/review/index.js'
 import type { ActionView, ChangeView, DecisionView } from '../../queries/index.js'
 import type { OpenChange, UnitsOfChange } from '../../client/changes/index.js'
@@ -50,6 +52,7 @@ import {
   ungrantedPlanLines,
 } from './rollout.js'
 import { sinceLines } from './since-revision.js'
+import { endLines, standingLines } from './standing-state.js'
 
 interface SheetOptions {
   readonly style: Style
@@ -197,7 +200,7 @@ export function wholeChangeLines(
   const { approvers, rest } = splitApprovers(change, detail)
   const isStaged = change.rollout !== undefined
   const rollback =
-    change.state === 'ROLLED_BACK'
+    change.state === 'ROLLED_BACK' || change.standingApproval !== undefined
       ? []
       : [
           ...ungrantedPlanLines(reviewed.body, change.wayBack, style),
@@ -213,6 +216,8 @@ export function wholeChangeLines(
     objectionLines(found, style),
     ratificationLines(change, { style, nowMs }),
     rolloutLines(change, { ...options, adoption: found.adoption }),
+    standingLines(change, options),
+    endLines(change, options),
     warningLines(change, style),
     rollback,
     titled('Decisions', decisionLines(rest, style)),
@@ -237,11 +242,11 @@ function stateLines(
   const byHand = activation?.mode === 'manual' ? ' (activated by hand)' : ''
   const asked = change.wayBack?.asked ?? []
   const by = asked.length === 0 ? '' : `, requested by ${asked.map(escapeLine).join(', ')}`
-  const undone = state === 'ROLLED_BACK' ? closed : undefined
+  const undone = isRolledBack(change) ? closed : undefined
   const running = undone && keepsRunningText(change.paths, found.adoption)
   return flatLines([
     codeLines(found.reviewed, options),
-    fact('state', stateText(state, style)),
+    fact('state', stateText(shownState(change), style)),
     (detail === 'whole' || activation === undefined) &&
       fact('proposed', `${timeText(openedAt)} (${distanceText(openedAt, nowMs)})`),
     activation &&
@@ -366,7 +371,7 @@ export function decisionLines(
     return start === comment ? comment : `${start}… (the rest: countersign show)`
   }
   return entries.flatMap((one) => {
-    const what = 'action' in one ? actionText(one) : decisionText(change, one, style)
+    const what = 'action' in one ? actionText(change, one) : decisionText(change, one, style)
     const comment = shownComment(one)
     return [
       `  ${timeText(one.at)}  ${escapeLine(one.person)} ${what}`,
@@ -384,15 +389,19 @@ const actionWords: Readonly<Record<ActionView['action'], string>> = {
   resume: 'asks to resume it',
 }
 
-function actionText(view: ActionView): string {
+function actionText({ activation }: ChangeView, view: ActionView): string {
+  if (view.action === 'withdraw' && activation !== undefined) return 'asks to end it early'
   const waived = waivedStageText(view)
   return waived === undefined ? actionWords[view.action] : `asks ${waived}`
 }
 
 function decisionText(change: ChangeView, decision: DecisionView, style: Style): string {
+  const isSuspension = (one: DecisionView): boolean =>
+    one.decision === 'reject' && one.index > (change.activation?.index ?? Infinity)
+  if (isSuspension(decision)) return style.red('suspends it')
   // A person may approve an emergency and then ratify it: both count.
   const isSameAct = (other: DecisionView): boolean =>
-    (other.decision === 'ratify') === (decision.decision === 'ratify')
+    !isSuspension(other) && (other.decision === 'ratify') === (decision.decision === 'ratify')
   const isReplaced = change.decisions.some(
     (other) => other.index > decision.index && other.person === decision.person && isSameAct(other),
   )

@@ -149,13 +149,14 @@ function nextText(
 }
 
 function pauseText(
-  { at, by, emergency }: NonNullable<RolloutView['paused']>,
+  { at, by, emergency, standing }: NonNullable<RolloutView['paused']>,
   { nowMs }: Options,
 ): string {
   const when = distanceText(at, nowMs)
+  const kind = standing === undefined ? 'emergency change' : 'the choice in change'
   return emergency === undefined
     ? `paused ${when} by ${names(by)}`
-    : `paused ${when}: emergency change ${shortId(emergency)} overwrote it`
+    : `paused ${when}: ${kind} ${shortId(emergency)} overwrote it`
 }
 
 function names(people: readonly string[]): string {

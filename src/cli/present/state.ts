@@ -22,7 +22,8 @@ import { escapeLine, flatLines, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 import { checkLines } from './checks.js'
 
-export function stateText(state: ChangeState, style: Style): string {
+export function stateText(state: ChangeState | 'ENDED' | 'EXTENDED', style: Style): string {
+  if (state === 'ENDED' || state === 'EXTENDED') return style.dim(state)
   if (state === 'ACTIVE') return style.green(state)
   if (state === 'ROLLED_BACK') return style.red(state)
   return isOpen(state) ? style.yellow(state) : style.dim(state)
@@ -35,6 +36,7 @@ export function explanationLines(
   const { style, closedText } = options
   const { changeId, explanation, state } = change
   if (state === 'ACTIVE') return flatLines([steeringAdvice(change)])
+  if (change.end?.state === 'ended') return []
   if (!isOpen(state)) {
     const reason = change.closed?.reason
     return [
@@ -44,7 +46,10 @@ export function explanationLines(
   }
   const { blocked } = explanation
   const isBrief = options.detail === 'brief'
-  const approvals = approvalLines(explanation, style, 'approve', rejectersOf(change))
+  const approvals =
+    change.standing !== undefined && explanation.seats.length === 0
+      ? [formApprovalLine(change.standing, explanation, style)]
+      : approvalLines(explanation, style, 'approve', rejectersOf(change))
   const keys = change.rules.some(asksForDeviceBound)
     ? ['  Only approvals with device-bound keys count.']
     : []
@@ -171,6 +176,12 @@ function obstacleLines(change: ChangeView, obstacle: Refusal, { nowMs }: Options
         : `  Change ${id} is ${escapeLine(state)}, so this one can never take effect. Propose a new one, and withdraw this: countersign withdraw ${shortId(change.changeId)}`
     })
   }
+  if (change.standing !== undefined && standingCodes.has(code)) {
+    return [
+      '  See the state of the standing approval: countersign allow',
+      `  Or withdraw this change, and propose it again for the usual approvals: countersign withdraw ${shortId(change.changeId)}`,
+    ]
+  }
   if (code === 'STAGES_REQUIRED' && change.kind === 'rollback') {
     return [`  To withdraw this one: countersign withdraw ${shortId(change.changeId)}`]
   }
@@ -179,6 +190,12 @@ function obstacleLines(change: ChangeView, obstacle: Refusal, { nowMs }: Options
   const options = correctingOptions[code] ?? ''
   return [`  To correct the change: countersign revise ${shortId(change.changeId)}${options}`]
 }
+
+const standingCodes: ReadonlySet<Refusal['code']> = new Set([
+  'SUSPENDED',
+  'NOT_COVERED',
+  'QUOTA_EXCEEDED',
+] as const)
 
 const correctingOptions: Readonly<Partial<Record<Refusal['code'], string>>> = {
   TICKET_REQUIRED: ' --ticket URL',
@@ -222,6 +239,12 @@ function nextEventLines(
   if (next === undefined) return []
   if (detail === 'brief' && next.what === 'expires' && next.at - nowMs > soonMs) return []
   return [`${plainText(nextEventPhrase(state, next, nowMs))} (${timeText(next.at)}).`]
+}
+
+function formApprovalLine(name: string, { floor: minimum }: Explanation, style: Style): string {
+  const mark = minimum.have < minimum.need ? style.yellow('--') : style.green('ok')
+  const who = minimum.by.length === 0 ? '' : `: ${minimum.by.map(escapeLine).join(', ')}`
+  return `  ${mark} one approval, under the standing approval ${escapeLine(name)}${who}`
 }
 
 function approvalLines(

@@ -61,7 +61,7 @@ async function showPathHistory(
   const explained = await mapInGroups(candidates, async (write) => ({
     ...write,
     ...definedFields({
-      reason: await reasons.ofWrite(write),
+      reason: write.isEnd === true ? undefined : await reasons.ofWrite(write),
       stages: await stagesOf(write, reasons),
     }),
   }))
@@ -131,8 +131,13 @@ function valueLines(before: Content | undefined, after: Content, difference: str
   return 'value' in after ? [`  ${is}`, `  changed: ${difference}`] : [`  ${is}`]
 }
 
-function whoText({ author, approvers, modRevision }: HistoryView): string {
+function whoText({ author, approvers, modRevision, standing, isEnd }: HistoryView): string {
   const people = approvers.map(escapeLine).join(', ')
+  if (isEnd === true) return people === '' ? 'its time was over' : `ended early by ${people}`
+  if (standing !== undefined) {
+    const approved = people === '' ? '' : `, approved by ${people}`
+    return `by ${escapeLine(author)}${approved}, under the standing approval ${escapeLine(standing)}`
+  }
   if (author !== '') return `by ${escapeLine(author)}, approved by ${people}`
   if (modRevision === epochStartIndex(modRevision))
     return 'rolled back by the restore of the cluster'

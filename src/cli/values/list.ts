@@ -6,6 +6,11 @@ import { contentLine } from '../present/content.js'
 import { plainJson } from '../present/plain-json.js'
 import { pendingRolloutText } from '../present/rollout.js'
 import { addReaderOptions, readerOf, type ReaderOptions } from '../shared-options.js'
+import { standingIfKnown } from '../../client/changes/index.js'
+import { endAt } from '../present/standing-state.js'
+import { shortId } from '../../base/short-id.js'
+import type { EntryView, StandingList } from '../../queries/index.js'
+import { firstFew } from '../../base/wording.js'
 
 interface Options extends ReaderOptions {
   readonly local?: true
@@ -42,6 +47,10 @@ export function define(command: Command, open: OpenSession): void {
         const coming = `${escapeLine(path)}: ${pendingRolloutText(rollout, modRevision)}`
         output.note(output.remarkStyle.yellow(coming))
       }
+      if (!output.json && entries.length > 0) {
+        const standing = await standingIfKnown(await client(), { local: options.local === true })
+        output.note(temporaryNotes(entries, standing?.temporary ?? [], environment.wallMs()))
+      }
       const hidden = value.length - entries.length
       if (entries.length === 0) {
         // Restricted paths are omitted silently, so an empty list does not prove that there are no values.
@@ -49,4 +58,17 @@ export function define(command: Command, open: OpenSession): void {
       }
       if (hidden > 0) output.note(`(${hidden} more under /sys/: add --sys to list them)`)
     })
+}
+
+function temporaryNotes(
+  entries: readonly EntryView[],
+  temporary: StandingList['temporary'],
+  nowMs: number,
+): string[] {
+  const listed = new Set(entries.map(({ path }) => path))
+  return temporary.flatMap(({ changeId, end, holds = [] }) => {
+    const paths = holds.filter((path) => listed.has(path))
+    if (end?.state !== 'running' || paths.length === 0) return []
+    return `${firstFew(paths, 3, escapeLine)}: the temporary change ${shortId(changeId)} ${endAt(end, nowMs)}`
+  })
 }

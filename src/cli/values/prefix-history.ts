@@ -14,6 +14,7 @@ import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { readServiceNames } from './service-names.js'
 import { warnOfUnreadable } from './unreadable.js'
+import { isRolledBack } from '../../client/review/index.js'
 
 export async function showPrefixHistory(
   session: Session,
@@ -29,7 +30,7 @@ export async function showPrefixHistory(
   ])
   const changes = await mapInGroups(timeline.changes, async (change) => {
     const found = await reasons.ofChange(change.changeId)
-    const rollbackReason = change.state === 'ROLLED_BACK' ? found.rollbackReason : undefined
+    const rollbackReason = isRolledBack(change) ? found.rollbackReason : undefined
     return { ...change, ...definedFields({ reason: found.reason, rollbackReason }) }
   })
   const byId = new Map(changes.map((change) => [change.changeId, change]))
@@ -45,7 +46,10 @@ export async function showPrefixHistory(
     ...changeRowLines(session, ['CHANGE', 'TIME', 'EVENT', 'SERVICE', 'BY'], rows.map(rowOf), {
       titleMayMove: true,
     }),
-    ...shown.flatMap(({ changeId, title, reason, rollbackReason }) => [
+    ...shown.flatMap(({ changeId, title, reason, rollbackReason, standing }) => [
+      ...(standing === undefined
+        ? []
+        : [`${shortId(changeId)} used the standing approval ${escapeLine(standing)}`]),
       ...reasonLines(`${shortId(changeId)} reason`, reason, title),
       ...reasonLines(`${shortId(changeId)} rolled back`, rollbackReason, title),
     ]),
@@ -104,10 +108,11 @@ function folderOf(path: Path): string {
 }
 
 function eventText(
-  { kind, stage, isEmergency, by, index }: TimelineEvent,
+  { kind, stage, isEmergency, isEnd, by, index }: TimelineEvent,
   change: ChangeListed | undefined,
 ): string {
   if (stage !== undefined) return `stage ${stage.number} of ${stage.of}`
+  if (isEnd === true) return 'ended'
   if (kind === 'rollback') {
     const isLapse = isEmergency && by.length === 0 && index !== epochStartIndex(index)
     return isLapse ? 'lapsed' : 'rolled back'

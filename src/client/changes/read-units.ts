@@ -2,7 +2,7 @@ import { definedFields } from '../../base/defined-fields.js'
 import type { Adoption } from '../../incidents/index.js'
 import type { ChangeView } from '../../queries/index.js'
 import type { CountersignClient } from '../index.js'
-import { isWorthShowing, recoveredText } from '../review/index.js'
+import { isWorthShowing, recoveredText, isRolledBack } from '../review/index.js'
 import { adoptionIfKnown } from './adoption-if-known.js'
 
 export interface UnitsOfChange {
@@ -15,13 +15,13 @@ export interface UnitsOfChange {
 /** Reads what the units say of a change. It never fails, because the change is worth showing without them. */
 export async function readUnits(
   client: CountersignClient,
-  { changeId, activation, state, rules }: ChangeView,
+  { changeId, activation, state, end, rules }: ChangeView,
   read: { readonly local?: boolean } = {},
 ): Promise<UnitsOfChange> {
   if (activation === undefined) return {}
   const [adoption, incident] = await Promise.all([
     adoptionIfKnown(client, changeId, read),
-    state === 'ROLLED_BACK' ? client.getIncident(changeId, read).catch(() => null) : null,
+    isRolledBack({ state, end }) ? client.getIncident(changeId, read).catch(() => null) : null,
   ])
   return {
     ...(adoption !== undefined && isWorthShowing(adoption, rules) && { adoption }),

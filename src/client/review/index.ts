@@ -46,7 +46,12 @@ export {
   type ShownSignatory,
   type Signatory,
 } from './signature.js'
-export { rollbackWrites, type RollbackWrites } from './rollback-writes.js'
+export {
+  restoredBase,
+  rollbackWrites,
+  skipsEndedValues,
+  type RollbackWrites,
+} from './rollback-writes.js'
 export {
   basisFacts,
   briefVerdictText,
@@ -180,7 +185,16 @@ export {
   verifiedComment,
   type Objection,
 } from './objections.js'
-export { changeStates, isDescribed, isShownAsDiff, nextEventPhrase } from './change-state.js'
+export {
+  changeStates,
+  isDescribed,
+  isRolledBack,
+  isShownAsDiff,
+  nextEventPhrase,
+  shownCounts,
+  shownState,
+} from './change-state.js'
+export { endText, keptText, standingStateText, standingWarning } from './standing-state.js'
 export { stoodSentences } from './source-texts.js'
 export { whyRulesApply } from './why-rules-apply.js'
 export { foldFile, type FileRow, type Fold } from './files/fold-file.js'

@@ -42,6 +42,7 @@ export function describeRollback(
       : [`recent rollbacks usually took up to ${lengthText(expectedMs / 1000)}`]),
     ...before,
     ...closingPhrases(rollback),
+    ...standingPhrases(rollback),
   ]
   return { head: windowPhrase(rollback, options), details }
 }
@@ -53,6 +54,18 @@ function closingPhrases({ closes = [] }: RollbackView): readonly Phrase[] {
   return [
     phrase`${verb} these open changes, which must then be proposed and approved again: ${ids}`,
   ]
+}
+
+function* standingPhrases({ overwrites, suspends }: RollbackView): Iterable<Phrase> {
+  const verb = (text: string): Phrase => ({ as: 'warning', text })
+  if (overwrites !== undefined) {
+    const ids = joinPhrases(overwrites.map((id) => changeMark(id)))
+    yield phrase`${verb('overwrites')} what was chosen since under a standing approval: ${ids}`
+  }
+  if (suspends !== undefined) {
+    const names = suspends.map(escapeLine).join(', ')
+    yield phrase`${verb('suspends')} these standing approvals, until a quorum renews them: ${names}`
+  }
 }
 
 /** Unlike other obstacles, a freeze ends, and may stop a proposed rollback too. */

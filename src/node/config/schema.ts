@@ -56,6 +56,9 @@ export const webhookEvents = [
   'change.commented',
   'ratification.wanted',
   'ratification.expiring',
+  'change.ended',
+  'standing.suspended',
+  'standing.expiring',
 ] as const
 export type WebhookEvent = (typeof webhookEvents)[number]
 

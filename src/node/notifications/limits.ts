@@ -19,6 +19,8 @@ export const scannedMax = 100
 export const pathsListedMax = 20
 /** Warning time before a change expires; at most a quarter of its lifetime. Exceeded: `change.expiring`. */
 export const expiryNoticeMsMax = 24 * 60 * 60 * 1000
+/** Warning time before a standing approval expires; at most a quarter of its lifetime. Exceeded: `standing.expiring`. */
+export const renewalNoticeMsMax = 7 * 24 * 60 * 60 * 1000
 /** Recently updated changes that are scanned, of any age. Exceeded: older ones send nothing. */
 export const touchedMax = 100
 /** Time that a stage waits for reports after its end. Exceeded: `rollout.overdue`. */

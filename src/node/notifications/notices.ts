@@ -10,6 +10,7 @@ import { ofPause, ofStages } from './events/rollouts.js'
 import { ofMissingRecovery, ofMissingReports, ofUnwellUnits } from './events/units.js'
 import { scannedMax } from './limits.js'
 import type { Notice, NoticeScan } from './notice.js'
+import { ofComingExpiry, ofSuspension } from './events/standing.js'
 
 export interface Scan extends NoticeScan {
   /** Changes to look at besides the newest: those that were updated recently, or whose deadline is near. */
@@ -36,6 +37,9 @@ export function* noticesIn(scan: Scan): Steps<readonly Notice[]> {
     found.push(
       yield* inSteps(scan, rollout, [rollout.state === 'paused' ? ofPause : ofMissingReports]),
     )
+  }
+  for (const standing of yield* reads.standingApprovals(scan.nowMs)) {
+    found.push(yield* inSteps(scan, standing, [ofSuspension, ofComingExpiry]))
   }
   return found.flat()
 }

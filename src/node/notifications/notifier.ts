@@ -235,7 +235,14 @@ export class Notifier {
   }
 }
 
-const changeEvents = ['stateChanged', 'checked', 'proposed', 'decided', 'commented'] as const
+const changeEvents = [
+  'stateChanged',
+  'checked',
+  'proposed',
+  'decided',
+  'commented',
+  'ended',
+] as const
 
 function isOfChange(
   event: MachineEvent,
@@ -245,7 +252,8 @@ function isOfChange(
 
 function isUrgent(event: MachineEvent): boolean {
   if (event.kind === 'staged' || event.kind === 'paused') return true
+  if (event.kind === 'ended' || event.kind === 'suspended') return true
   if (event.kind !== 'activated') return false
-  const { mode, node } = event.activation
-  return node !== undefined || mode === 'rollback' || mode === 'freeze'
+  const { mode, node, standing } = event.activation
+  return (node ?? standing) !== undefined || mode === 'rollback' || mode === 'freeze'
 }

@@ -46,6 +46,8 @@ import { rollbackView } from './rollback-view.js'
 import { rolloutSummary, rolloutView } from './rollout-view.js'
 import { warnOfSideEffects } from './side-effects.js'
 import { sourceViews } from './sources.js'
+import { endView, temporaryFacts } from '../standing/end-view.js'
+import { standingWrittenIn } from '../standing/standing-view.js'
 
 export function summaryOf(context: ReadContext, change: ChangeRow): ChangeSummary {
   const activation = context.state.activationOf(change)
@@ -70,7 +72,7 @@ export function summaryOf(context: ReadContext, change: ChangeRow): ChangeSummar
       ? evaluateApprovals(context, change).floor.have
       : (activation?.counted.length ?? 0),
     ...(activation !== undefined && { activatedIndex: activation.index }),
-    ...definedFields({ review, rollout }),
+    ...definedFields({ review, rollout, standing: change.standing, end: endView(context, change) }),
     ...(checks.length > 0 && { checks }),
   }
 }
@@ -154,6 +156,7 @@ export function changeView(
   change: ChangeRow,
   requester: Id | undefined,
   revisions: 'all' | 'latest' = 'all',
+  nowMs: Ms = context.state.logTime,
 ): ChangeView {
   const { rules, digest, terms, tier } = context.reader.binding(change)
   const activation = context.state.activationOf(change)
@@ -199,6 +202,8 @@ export function changeView(
     ...(checks.length > 0 && { checks }),
     ...(sources.length > 0 && { sources }),
     ...(revokedSigners.length > 0 && { revokedSigners }),
+    ...temporaryFacts(context, change),
+    ...definedFields({ standingApproval: standingWrittenIn(context, change, nowMs) }),
     ...warnOfSideEffects(context, change),
     nextSeq: (lastSeq ?? 0) + 1,
     ...(change.challenge && { challenge: change.challenge }),

@@ -217,6 +217,9 @@ function approvalsAtActivation(
   const binding = context.reader.binding(change)
   // If the rules have changed since the activation, only the approvers' names can be shown.
   if (binding.digest !== activation.rulesDigest) return []
+  // A standing approval has taken the place of the required approvals.
+  if (change.standing !== undefined && activation.counted.every((one) => one.seats.length === 0))
+    return []
   const filled = activation.counted.flatMap(({ person, seats: requiredApprovals }) =>
     requiredApprovals.map((required) => ({ ...required, person })),
   )

@@ -1,4 +1,10 @@
-import { decodeBody, type Op, type SignedBody } from '../../approval/index.js'
+import {
+  decodeBody,
+  isStandingPath,
+  type Op,
+  type SignedBody,
+  type Ms,
+} from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { verifyPreview, type Verify } from '../../signing/index.js'
 import {
@@ -18,12 +24,13 @@ import { withTiming } from '../timing/timing-view.js'
 import type { DiffView, PreviewView } from '../views.js'
 import { explain, explainRefusal } from './explain.js'
 import { rollbackView } from './rollback-view.js'
-import { warnOfSideEffects } from './side-effects.js'
+import { warnOfSideEffects, warnOfChoice } from './side-effects.js'
 
 export type Attempt = <Seen>(
   command: Command,
   verify: Verify,
   look: (context: ApplyContext, result: CommandResult | null) => Seen,
+  atMs?: Ms,
 ) => Seen
 
 interface Subject {
@@ -45,7 +52,7 @@ export function previewOf(
   const diff = inOwnTurn(context.state, 'diff', subject.ops, () =>
     subject.ops.map((op) => diffOf(context, op, subject.parts)),
   )
-  return attempt(command, verifyPreview, (step, result) => {
+  const look = (step: ApplyContext, result: CommandResult | null): PreviewView => {
     const change = changeOf(step, signed)
     const rollbackPlan = change && rollbackView(step, change)
     // A refused revision leaves the previous one in the state, whose rules may be other ones.
@@ -62,10 +69,20 @@ export function previewOf(
       ...definedFields({ wayBack: rollbackPlan }),
       ...(change &&
         result?.kind === 'accepted' &&
-        withTiming(warnOfSideEffects(step, change), step, change, nowMs)),
+        (change.isChoice && signed?.word === 'propose'
+          ? warnOfChoice(step, change)
+          : withTiming(warnOfSideEffects(step, change), step, change, nowMs))),
       events: step.events,
     }
-  })
+  }
+  return attempt(command, verifyPreview, look, dependsOnClock(signed) ? nowMs : undefined)
+}
+
+/** Other proposals wait for their time, but these are refused. On an idle cluster, a Tick goes before the real one. */
+function dependsOnClock(signed: SignedBody | undefined): boolean {
+  if (signed?.word !== 'propose') return false
+  const { standing, ops } = signed.body
+  return standing !== undefined || ops.some(({ path }) => isStandingPath(path))
 }
 
 /** Returns undefined if the command is not a proposal, or if a detached value is missing. */

@@ -5,18 +5,24 @@ import { compareCodeUnits } from '../../signing/index.js'
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import { findDependents } from '../../state-machine/dependencies.js'
 import { checkSameEpoch } from '../../state-machine/epoch/earlier-changes.js'
-import type { Grant } from '../../state-machine/events.js'
+import type { Grant, Activation } from '../../state-machine/events.js'
 import { refuse } from '../../state-machine/refused.js'
 import { findRollback } from '../../state-machine/rollback/covered.js'
 import { validRequests, grantUntil, groupsOf } from '../../state-machine/rollback/grant.js'
 import { decideGrant, overwrittenPaths } from '../../state-machine/rollback/plan.js'
-import { checkPreviousRolledOut } from '../../state-machine/rollback/rests-on.js'
-import type { Write } from '../../state-machine/state/config-tree.js'
-import { loadHistory } from '../../state-machine/state/large-change.js'
+import {
+  checkPreviousRolledOut,
+  stillRestsOn,
+  writeBefore,
+} from '../../state-machine/rollback/rests-on.js'
+import { lastWriter, type Write } from '../../state-machine/state/config-tree.js'
+import { loadHistory, inOwnTurn } from '../../state-machine/state/large-change.js'
 import { indexOfActivationRowId, type ChangeRow } from '../../state-machine/state/records.js'
 import type { State } from '../../state-machine/state/state.js'
 import type { RollbackStep, RollbackView } from '../views.js'
 import { actingTriggers } from './acting-triggers.js'
+import { suspendedByRollback } from '../standing/standing-warnings.js'
+import { hasEnded } from '../../state-machine/state/change-index.js'
 
 /** Returns undefined for a change that was closed before activation. */
 export function rollbackView(context: ReadContext, change: ChangeRow): RollbackView | undefined {
@@ -28,6 +34,8 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
   }
   const activation = context.state.activationOf(change)
   if (activation === undefined) return undefined
+  if (change.closed !== undefined && hasEnded(change))
+    return { ...nothing, state: 'closed', why: 'It was temporary, and has ended.' }
   loadHistory(context.state, change)
   const over = overwrittenPaths(context.state, change)
   const isActive = change.state === 'ACTIVE'
@@ -42,12 +50,19 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
   const { grant } = found.kind === 'covered' ? found : activation
   if (grant === undefined) return { ...nothing, state, why, first }
   const until = grantUntil(change, grant)
-  const closes = found.kind === 'covered' ? madeStale(context, change, found.writes) : []
+  const planned = shown(context, change, { ...grant, stays: [...grant.stays, ...over] })
+  const writes = found.kind === 'covered' ? found.writes : []
+  const closes = madeStale(context, change, writes)
+  const overwrites = later.length === 0 ? [] : overwrittenChoices(context.state, activation, writes)
+  const suspends = state === 'open' ? suspendedByRollback(context.state, change.paths) : []
   return {
-    ...shown(context, change, { ...grant, stays: [...grant.stays, ...over] }),
+    ...planned,
+    steps: withSkips(context.state, planned.steps, writes),
     state,
     why,
-    first,
+    first: first.filter((id) => state !== 'open' || !context.state.changes.get(id)?.isChoice),
+    ...(overwrites.length > 0 && { overwrites }),
+    ...(suspends.length > 0 && { suspends }),
     ...(closes.length > 0 && { closes }),
     asked: [...validRequests(context, change.changeId).keys()].sort(compareCodeUnits),
     ...(until !== undefined && { until }),
@@ -60,6 +75,37 @@ function overRollout({ state, reader }: ReadContext, change: ChangeRow): Refusal
   if (change.kind !== 'emergency' || change.state !== 'ACTIVE' || !activation) return null
   const writes = reader.body(change).ops.map((op) => ({ op, content: undefined }))
   return checkPreviousRolledOut(state, activation, writes)
+}
+
+/** Only choices can lie over a change that can still be rolled back. */
+function overwrittenChoices(
+  state: State,
+  activation: Activation,
+  writes: readonly Write[],
+): readonly Hex16[] {
+  return inOwnTurn(state, `choices over ${activation.changeId}`, activation.written, () => {
+    const since = writes.filter(({ op }) => !stillRestsOn(state, activation, op.path))
+    const writers = new Set(since.flatMap(({ op }) => lastWriter(state, op.path) ?? []))
+    return [...writers].filter((id) => state.changes.get(id)?.state === 'ACTIVE')
+  })
+}
+
+/** In place of a temporary value that has ended, the rollback restores what lay beneath it. */
+function withSkips(
+  state: State,
+  steps: readonly RollbackStep[],
+  writes: readonly Write[],
+): readonly RollbackStep[] {
+  const skipping = new Map<Path, RollbackStep>()
+  for (const {
+    op: { path, action },
+    skips,
+  } of writes) {
+    if (skips === undefined) continue
+    const skipsTo = action === 'put' ? (writeBefore(state, path, skips)?.modRevision ?? 0) : 0
+    skipping.set(path, { path, does: action === 'put' ? 'restores' : 'deletes', skipsTo })
+  }
+  return skipping.size === 0 ? steps : steps.map((step) => skipping.get(step.path) ?? step)
 }
 
 function madeStale(

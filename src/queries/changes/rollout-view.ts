@@ -45,6 +45,10 @@ export function rolloutView(context: ReadContext, change: ChangeRow): RolloutVie
   const { changeId, rollout } = change
   const { moves, until, paused, wordsFrom, selections = [] } = rollout
   const tallies = isRollingOut(change) ? tallyViews(context, change) : []
+  const standing =
+    paused?.emergency === undefined
+      ? undefined
+      : context.state.changes.get(paused.emergency)?.standing
   const word = paused === undefined ? 'pause' : 'resume'
   const asked = isUnfinished(change) ? validRequests(context, changeId, word, wordsFrom).keys() : []
   return {
@@ -56,7 +60,7 @@ export function rolloutView(context: ReadContext, change: ChangeRow): RolloutVie
       ...(rollout.cured?.includes(stage) && { cured: true }),
     })),
     ...(until !== undefined && { until }),
-    ...(paused && { paused }),
+    ...(paused && { paused: { ...paused, ...(standing !== undefined && { standing }) } }),
     asked: [...asked].sort(compareCodeUnits),
     ...(selections.length > 0 && { selections }),
     ...(tallies.length > 0 && { tallies }),

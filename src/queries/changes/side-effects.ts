@@ -2,7 +2,7 @@
 import { isOpen } from '../../approval/change-state.js'
 import { shortId } from '../../base/short-id.js'
 import { describeWidenings } from '../../describe/index.js'
-import type { ReadContext } from '../../state-machine/apply-context.js'
+import type { ReadContext, ApplyContext } from '../../state-machine/apply-context.js'
 import { findDependencies, findDependents, isRevocable } from '../../state-machine/dependencies.js'
 import { widenedBy } from '../../state-machine/readers/widenings.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
@@ -12,6 +12,9 @@ import { compareCodeUnits } from '../../signing/index.js'
 import { stillRestsOn } from '../../state-machine/rollback/rests-on.js'
 import { grantInForce } from '../../state-machine/rollback/grant.js'
 import { warnOfSchemas } from './schema-warnings.js'
+import { warnOfStanding } from '../standing/standing-warnings.js'
+import { warnOfTemporary } from '../standing/temporary-warnings.js'
+import { firstFew } from '../../base/wording.js'
 
 export function warnOfSideEffects(
   context: ReadContext,
@@ -34,7 +37,35 @@ export function warnOfSideEffects(
         ]),
     ...warnOfSchemas(state, reader.body(change)),
     ...warnOfHeldRollbacks(context, change),
+    ...warnOfStanding(context, change),
+    ...warnOfTemporary(context, change),
     ...(target === undefined ? warnOfLapses(state, change, (stages?.length ?? 0) > 1) : []),
+  ]
+  return warnings.length === 0 ? {} : { warnings }
+}
+
+/** A choice is never open. `step` is the preview in which it has just taken effect. */
+export function warnOfChoice(
+  step: ApplyContext,
+  change: ChangeRow,
+): { readonly warnings?: readonly string[] } {
+  const paused = step.events.flatMap((event) =>
+    event.kind === 'paused' ? shortId(event.changeId) : [],
+  )
+  const stale = step.events.flatMap((event) =>
+    event.kind === 'stateChanged' && event.to === 'STALE' ? shortId(event.changeId) : [],
+  )
+  const warnings = [
+    ...paused.map(
+      (id) =>
+        `It overwrites a value of change ${id}, and pauses its rollout. See: countersign show ${id}`,
+    ),
+    ...(stale.length === 0
+      ? []
+      : [
+          `It closes these open changes, which must then be proposed and approved again: ${firstFew(stale, 5)}.`,
+        ]),
+    ...warnOfTemporary(step, change),
   ]
   return warnings.length === 0 ? {} : { warnings }
 }

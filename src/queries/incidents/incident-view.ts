@@ -186,7 +186,9 @@ function textOf(
     case 'staged':
       return `stage ${stage + 1} begins`
     case 'paused':
-      return by.length === 0 ? 'paused: an emergency change overwrote it' : `paused by ${who}`
+      return by.length === 0
+        ? 'paused: an emergency change or a choice overwrote it'
+        : `paused by ${who}`
     case 'resumed':
       return `resumed by ${who}`
     case 'blamed': {

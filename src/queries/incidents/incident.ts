@@ -31,6 +31,7 @@ import {
   type IncidentSummary,
   type IncidentView,
 } from './incident-view.js'
+import { hasEnded } from '../../state-machine/state/change-index.js'
 
 /** If no action follows, detectors repeat their reports for as long as the change bakes. */
 const reportsShownMax = 100
@@ -68,7 +69,7 @@ export function incidentOf(context: ReadContext, changeId: Hex16): IncidentView 
     timeline: timelineOf(state, change, shown),
     detections: firstOfEach(shown),
     omitted: state.detectionIndex.countOf(changeId) - shown.length,
-    obstacle: rollback?.why ?? '',
+    obstacle: rollback?.why ?? (hasEnded(change) ? 'It was temporary, and has ended.' : ''),
     inTheWay: rollback?.first ?? [],
     ...(leaves !== undefined && {
       leaves: {
@@ -168,14 +169,15 @@ function recoveryOf(
 }
 
 function stateOf(context: ReadContext, change: ChangeRow): IncidentState {
-  if (change.state === 'ROLLED_BACK') return 'rolled-back'
+  if (change.state === 'ROLLED_BACK' && !hasEnded(change)) return 'rolled-back'
   if (freezesOf(context.state, change.changeId).length > 0) return 'frozen'
   return grantInForce(context, change).kind === 'granted' ? 'open' : 'watched'
 }
 
 /** A freeze does not end an incident, because people still have to act. */
 function endOf(change: ChangeRow, state: IncidentState, { grant }: Activation): Ms | undefined {
-  return state === 'watched' && grant !== undefined ? grantUntil(change, grant) : undefined
+  if (state !== 'watched') return undefined
+  return change.closed?.at ?? (grant && grantUntil(change, grant))
 }
 
 function timelineOf(
@@ -193,7 +195,7 @@ function timelineOf(
     ...rolloutSteps(state, change),
     ...freezesOf(state, changeId).map((freeze) => stepOf('frozen', freeze)),
   ]
-  if (back !== undefined) {
+  if (back !== undefined && !hasEnded(change)) {
     const through = back.changeId === changeId ? {} : { through: back.changeId }
     steps.push({ ...stepOf('rolled-back', back), ...through })
   }

@@ -2,6 +2,7 @@ import { isAtOrBelow, type Hex16, type Id, type Ms, type Path } from '../../appr
 import type { ReadContext } from '../../state-machine/apply-context.js'
 import type { ChangeRow } from '../../state-machine/state/records.js'
 import type { Restricted } from '../views.js'
+import { hasEnded } from '../../state-machine/state/change-index.js'
 
 export interface RolledBack {
   readonly changeId: Hex16
@@ -32,7 +33,7 @@ export function latestRollbacks(context: ReadContext, query: RollbackQuery): rea
   const found: RolledBack[] = []
   for (const change of candidates(context, query)) {
     const back = activations.get(change.takenBack ?? '')
-    if (back === undefined) continue
+    if (back === undefined || hasEnded(change)) continue
     if (back.at < since || found.length >= limit) break
     if (access?.seesChange(change.changeId) === false) continue
     if (path !== undefined && !back.written.some((one) => isAtOrBelow(one.path, path))) continue

@@ -24,6 +24,7 @@ import {
 import { restoreOf } from '../epoch-document.js'
 import { cachedExcerpts } from '../excerpts.js'
 import type { ChangeListed, Restricted } from '../views.js'
+import { hasEnded } from '../../state-machine/state/change-index.js'
 
 /** Both ends are inclusive. */
 export interface Period {
@@ -69,6 +70,10 @@ export interface TimelineEvent {
   readonly stage?: { readonly number: number; readonly of: number }
   /** The node that the autopilot acted on. */
   readonly node?: Id
+  /** The name of the standing approval that the change uses. */
+  readonly standing?: Id
+  /** With the kind `rollback`: a temporary change has ended as it was signed. Released clients refuse a new kind. */
+  readonly isEnd?: boolean
 }
 
 export interface TimelineEvents {
@@ -114,6 +119,8 @@ interface ChangeExcerpt {
   readonly isDeployment: boolean
   readonly rollout: ChangeRow['rollout']
   readonly activation: string
+  /** Set for a temporary change that has ended. Empty unless people ended it early. */
+  readonly endedBy: readonly Id[] | undefined
 }
 
 const findChange = cachedExcerpts({ table: ({ changes }) => changes, make: excerptOf })
@@ -267,6 +274,7 @@ function activationEvent(
       // `freezesIn` lists it with its period.
       return undefined
     case 'rollback':
+      if (change.endedBy) return { ...facts, kind: mode, by: change.endedBy, isEnd: true }
       return { ...facts, kind: mode, by: counted.map(({ person }) => person) }
     case 'isolated':
     case 'released':
@@ -293,8 +301,10 @@ function excerptOf(_context: ReadContext, change: ChangeRow): ChangeExcerpt {
     isEmergency: kind === 'emergency',
     by: [author],
     ...where,
+    ...(change.standing !== undefined && { standing: change.standing }),
   }
-  return { facts, isDeployment: paths.some(isDeploymentPath), rollout, activation }
+  const endedBy = hasEnded(change) ? (change.end?.over?.by ?? []) : undefined
+  return { facts, isDeployment: paths.some(isDeploymentPath), rollout, activation, endedBy }
 }
 
 /** One version of a freeze. `from` and `until` are cut to the time in which that version was the current one. */

@@ -2,7 +2,7 @@
  * Filters what an open change tells about other paths and changes. A signed attachment cannot be cut, so it is left
  * out. Clients then show the signed outcome without it.
  */
-import { featureLevelPath, type Id } from '../../approval/index.js'
+import { featureLevelPath, pathsOfStanding, type Id } from '../../approval/index.js'
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import {
@@ -14,6 +14,8 @@ import {
   type MachineStatus,
   type ReadFilter,
   type RiskReportView,
+  type HistoryView,
+  type StandingView,
 } from '../../queries/index.js'
 import { decodeDetached } from '../../signing/index.js'
 
@@ -38,13 +40,44 @@ export function filteredObstacles<
   }
 }
 
+/** The reason why an end had to keep values may lie at another path. */
+export function filteredEnd<View extends Pick<ChangeView, 'end'>>(
+  view: View,
+  filter: ReadFilter,
+): View {
+  const { end } = view
+  if (end?.kept === undefined) return view
+  return { ...view, end: { ...end, kept: { ...end.kept, why: filter.reason(end.kept.why) } } }
+}
+
+/** Its choices are public, so the count of its uses could tell which value a restricted path has. */
+export function filteredStanding(view: StandingView, filter: ReadFilter): StandingView {
+  const { document, state } = view
+  if (pathsOfStanding(document).every(filter.sees)) return view
+  return {
+    ...view,
+    usesLeft: document.perDay,
+    ...(state === 'used-up' && { state: 'in-force', why: '' }),
+  }
+}
+
+/** The name of a standing approval tells what else the change wrote. */
+export function withoutHiddenUse<Row extends Pick<HistoryView, 'standing'>>(
+  row: Row,
+  changeId: string,
+  filter: ReadFilter,
+): Omit<Row, 'standing'> {
+  const { standing, ...rest } = row
+  return standing === undefined || filter.seesChange(changeId) ? row : rest
+}
+
 /** `reads` is not filtered. */
 export function filteredChange(
   change: ChangeView,
   reads: ConfigReads,
   { filter, person }: { readonly filter: ReadFilter; readonly person: Id | null },
 ): ChangeView {
-  const { sources } = change
+  const { sources, standingApproval } = change
   // A result names the paths that its check read, and its text may quote any value there.
   const checks = change.checks?.map((check) => ({
     ...check,
@@ -55,6 +88,7 @@ export function filteredChange(
   return {
     ...filteredOutline(change, reads, filter),
     ...(checks && { checks }),
+    ...(standingApproval && { standingApproval: filteredStanding(standingApproval, filter) }),
     ...(sources && { sources: sources.filter(({ changeId }) => filter.seesChange(changeId)) }),
   }
 }
@@ -64,11 +98,15 @@ export function filteredOutline<View extends ChangeOutline | ChangeView>(
   reads: ConfigReads,
   filter: ReadFilter,
 ): View {
-  const { closed, review } = change
+  const { closed, review, rollout } = change
+  const paused = rollout?.paused
   return {
-    ...filteredObstacles(change, filter),
+    ...filteredObstacles(filteredEnd(change, filter), filter),
     reports: change.reports.map((one) => withPartsIf(isReportOpen(one, reads, filter), one)),
     ...(closed?.reason && { closed: { ...closed, reason: filter.refusal(closed.reason) } }),
+    ...(paused?.emergency !== undefined && {
+      rollout: { ...rollout, paused: withoutHiddenUse(paused, paused.emergency, filter) },
+    }),
     ...(review && { review: { ...review, why: filter.reason(review.why) } }),
   }
 }

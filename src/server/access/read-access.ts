@@ -19,7 +19,12 @@ import type {
   WatchRequest,
   WatchSubscription,
 } from '../../node/ports/index.js'
-import { shownByReceipt, type PreviewView, type ReadFilter } from '../../queries/index.js'
+import {
+  shownByReceipt,
+  type PreviewView,
+  type ReadFilter,
+  type StandingView,
+} from '../../queries/index.js'
 import type { Command } from '../../state-machine/index.js'
 import { readWhenDue } from '../reading/index.js'
 import {
@@ -31,10 +36,13 @@ import {
 } from './callers.js'
 import {
   filteredChange,
+  filteredEnd,
   filteredIncident,
   filteredObstacles,
   filteredOutline,
   filteredStatus,
+  filteredStanding,
+  withoutHiddenUse,
 } from './filtered-views.js'
 
 export interface ReaderPort extends ConfigPort {
@@ -167,7 +175,11 @@ function entriesFor(reads: EntryReads, permissions: ReadPermissions): EntryReads
     },
     history(path, page) {
       permissions.admit([path])
-      return reads.history(path, page).map(access.entry).map(access.titled)
+      return reads
+        .history(path, page)
+        .map(access.entry)
+        .map(access.titled)
+        .map((row) => withoutHiddenUse(row, row.changeId, access))
     },
   }
 }
@@ -220,7 +232,7 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
           reads.changes({ ...filter, limit: count, ...(from !== undefined && { before: from }) }),
         cursorOf: ({ openedIndex }) => openedIndex,
         isVisible: ({ changeId }) => isChangeVisible(changeId),
-      })
+      }).map((row) => filteredEnd(row, access))
     },
     isShortIdTaken: (changeId) => reads.isShortIdTaken(changeId),
     scanChanges: (filter) => reads.scanChanges({ ...filter, access }),
@@ -228,6 +240,26 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
     waiting: (query) => reads.waiting({ ...query, access }),
     steerable: () => reads.steerable().filter(isChangeVisible),
     rolloutWaits: (changeId) => (isChangeVisible(changeId) ? reads.rolloutWaits(changeId) : []),
+    *standingApprovals(nowMs) {
+      const views: StandingView[] = []
+      for (const view of yield* reads.standingApprovals(nowMs)) {
+        views.push(filteredStanding(view, access))
+        yield 0
+      }
+      return views
+    },
+    *temporaryIds(nowMs) {
+      const visible: string[] = []
+      for (const changeId of yield* reads.temporaryIds(nowMs)) {
+        if (isChangeVisible(changeId)) visible.push(changeId)
+        yield 0
+      }
+      return visible
+    },
+    temporary(changeId) {
+      const row = isChangeVisible(changeId) ? reads.temporary(changeId) : undefined
+      return row && filteredEnd(row, access)
+    },
     rollbacks: (query) => reads.rollbacks({ ...query, access }),
     timeline: (query) => reads.timeline({ ...query, access }),
     freezes: (query) => reads.freezes(query),

@@ -10,6 +10,7 @@ import {
   type ChangeView,
   type FoundChanges,
   type RolloutSummary,
+  type EndView,
 } from '../../queries/index.js'
 import type { CheckSummary } from '../../state-machine/index.js'
 import type { ChangeFilter, ConfigReads } from '../../node/ports/index.js'
@@ -55,6 +56,10 @@ export interface ChangeRow {
   readonly decidedAtMs: number | null
   /** The progress of a staged rollout. Null if the change has no stages. */
   readonly rollout: RolloutRow | null
+  /** The name of the standing approval that it uses. */
+  readonly standing: string | null
+  /** Set for a temporary change, unless it was rolled back, or closed before activation. */
+  readonly end: EndView | null
   /** People whose latest decision is an approval that counts. */
   readonly approvedBy: readonly string[]
   readonly rejectedBy: readonly string[]
@@ -169,6 +174,8 @@ function changeRow(reads: ConfigReads, change: ChangeOutline): ChangeRow {
     activatedIndex: change.activatedIndex ?? null,
     decidedAtMs: change.decidedAt ?? null,
     rollout: rolloutRow(change),
+    standing: change.standing ?? null,
+    end: change.end ?? null,
     approvedBy: change.approvedBy,
     rejectedBy: change.rejectedBy,
     missing: explanation === undefined ? [] : missingApprovals(explanation),

@@ -16,6 +16,7 @@ import {
   incidentMsMax,
   seriesShownMax,
 } from './limits.js'
+import { isRolledBack } from '../../client/review/index.js'
 
 export interface IncidentAnswer extends Omit<IncidentView, 'detections'> {
   /** The proposal and the approvals that were counted. */
@@ -45,7 +46,7 @@ export function incidentAnswer(
   const incident = reads.incident(changeId)
   if (incident === undefined) return undefined
   const change = reads.change(changeId)
-  const keepsRunning = change?.state === 'ROLLED_BACK' ? keepsRunningText(change.paths) : undefined
+  const keepsRunning = change && isRolledBack(change) ? keepsRunningText(change.paths) : undefined
   return {
     ...incident,
     ...(keepsRunning !== undefined && { keepsRunning }),

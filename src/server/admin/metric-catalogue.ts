@@ -2,7 +2,7 @@
 import { performance } from 'node:perf_hooks'
 import { maxOf } from '../../base/lists.js'
 import { commit } from '../../base/version.js'
-import { weightOf } from '../../client/review/index.js'
+import { weightOf, shownCounts } from '../../client/review/index.js'
 import type { KnownUnit } from '../../incidents/index.js'
 import type {
   LatencyListener,
@@ -14,6 +14,7 @@ import type {
 import type { MachineEvent } from '../../state-machine/index.js'
 import type { Callers } from '../access/index.js'
 import type { NodeReports } from '../reports/index.js'
+import type { StandingView } from '../../queries/index.js'
 
 /** What is gathered once for each scrape. */
 export interface Scrape extends NodeStatus {
@@ -26,9 +27,10 @@ export interface Scrape extends NodeStatus {
   readonly limited: Callers['refused'] | undefined
   readonly units: NodeReports | undefined
   readonly knownUnits: readonly KnownUnit[]
-  /** These two are null if the node cannot read its state. */
+  /** These three are null if the node cannot read its state. */
   readonly blocked: { readonly failed: number; readonly pending: number } | null
   readonly stragglers: number | null
+  readonly standing: readonly StandingView[] | null
 }
 
 /** True counts as 1. Null and undefined leave the sample out. */
@@ -452,15 +454,21 @@ export const metricCatalogue = {
   ),
 
   countersign_changes: gauge(
-    'Changes by state.',
+    'Changes by state. A temporary change whose end has restored values counts as `ENDED`, not as `ROLLED_BACK`.',
     by(['state'], ({ machine }) =>
-      Object.entries(machine.changesByState).map(([state, count]) => [count, state]),
+      Object.entries(shownCounts(machine)).map(([state, count]) => [count, state]),
     ),
   ),
   countersign_unratified_emergencies: gauge(
     'Emergency changes that need ratification. `overdue`: the deadline has passed, and they could not be rolled back.',
     by(['state'], ({ machine }) =>
       tally(['open', 'overdue'], machine.unratified, ({ state }) => state),
+    ),
+  ),
+  countersign_standing_approval_expiry_timestamp_seconds: gauge(
+    'When each standing approval expires. `state` is one of in-force, used-up, suspended, expired, restored or quorum-lost.',
+    by(['name', 'state'], ({ standing }) =>
+      (standing ?? []).map(({ name, state, document }) => [document.until / 1000, name, state]),
     ),
   ),
   countersign_changes_blocked_by_checks: gauge(
@@ -550,13 +558,27 @@ export const metricCatalogue = {
     'Changes activated since the process started.',
     events('activated'),
   ),
+  countersign_standing_uses_total: counter(
+    'Changes activated under a standing approval since the process started.',
+    {
+      labels: [],
+      count: (applied) =>
+        applied
+          .filter((event) => event.kind === 'activated' && event.activation.standing !== undefined)
+          .map(() => [1]),
+    },
+  ),
+  countersign_temporary_ends_total: counter(
+    'Temporary changes that ended since the process started. `outcome` is kept if an earlier value could not return, or else ok.',
+    events('ended', { outcome: ({ kept }) => (kept === undefined ? 'ok' : 'kept') }),
+  ),
   countersign_stages_begun_total: counter(
     'Rollout stages started, not counting the first of each change.',
     events('staged'),
   ),
   countersign_changes_entered_total: counter(
     'Changes that entered a state since the process started.',
-    events('stateChanged', { state: ({ to }) => to }),
+    events('stateChanged', { state: ({ to, code }) => (code === 'ENDED' ? code : to) }),
   ),
 }
 

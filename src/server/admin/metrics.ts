@@ -3,7 +3,7 @@ import { performance } from 'node:perf_hooks'
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { afterEachTurn, turns } from '../../base/turns.js'
 import type { ConfigReads, NodePort, RepairFacts, WebhookFacts } from '../../node/ports/index.js'
-import type { Callers } from '../access/index.js'
+import { publicReads, type Callers } from '../access/index.js'
 import { LongestTurn } from './longest-turn.js'
 import {
   loopBusySeconds,
@@ -13,7 +13,7 @@ import {
   type Sample,
   type Scrape,
 } from './metric-catalogue.js'
-import { readForAll, readPaced, type Watching } from '../reading/index.js'
+import { readForAll, readInTurns, readPaced, type Watching } from '../reading/index.js'
 import type { NodeReports } from '../reports/index.js'
 import { collectProcessMetrics } from './process-metrics.js'
 
@@ -61,6 +61,9 @@ export function createMetrics(
       const blocked = await readPaced(node, readForAll, (reads: ConfigReads) =>
         reads.blockedByChecks(),
       ).catch(() => null)
+      const standing = await readInTurns(node, readForAll, (now: () => ConfigReads) =>
+        publicReads(now()).standingApprovals(Date.now()),
+      ).catch(() => null)
       const knownUnits = options.units ? await turns.run(options.units.units()) : []
       const stragglers = options.units
         ? await options.units.stragglers(knownUnits).catch(() => null)
@@ -78,6 +81,7 @@ export function createMetrics(
         knownUnits,
         blocked: blocked?.value ?? null,
         stragglers,
+        standing: standing?.value ?? null,
       }
       for (const metric of metrics) if (metric.row.read) metric.set(metric.row.read(scrape))
       return registry.metrics()

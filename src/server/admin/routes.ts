@@ -147,6 +147,10 @@ export const routes: readonly RouteRow[] = [
     what: 'one change with its signed bytes, for callers with read access; 4 digits of the id are enough',
   },
   { path: '/changes/<changeId>/adoption', what: 'how many units run the change, and which do not' },
+  {
+    path: '/standing',
+    what: 'standing approvals and temporary changes, for callers with read access',
+  },
   { path: '/messages', what: 'POST: a signed proposal or decision, as the page sends it' },
   { path: '/previews', what: 'POST: what the cluster would say to a proposal, and its risk' },
   {

@@ -47,6 +47,7 @@ import { addRoutes, routes } from './routes.js'
 import type { ViewClock } from '../reading/index.js'
 import { addTimelineRoutes } from './timeline-routes.js'
 import { addValueRoutes } from './value-routes.js'
+import { addStandingRoute } from './standing-route.js'
 
 export interface StatusOptions {
   readonly node: NodePort
@@ -159,6 +160,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   addChangeRoute(server, readers, options.units ?? noUnits, options.wallMs ?? Date.now)
   addAdoptionRoute(server, readers, options.units ?? noUnits)
   addDeploymentsRoute(server, readers.of, readers.callers)
+  addStandingRoute(server, readers, clock)
   addTimelineRoutes(server, { readers, signals, clock })
   addValueRoutes(server, readers.of, readers.callers)
   if (options.messages !== undefined) addMessageRoutes(server, node, options.messages, readers)

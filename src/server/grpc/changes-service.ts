@@ -21,7 +21,13 @@ import {
   type SignedMessage,
 } from '../../wire/index.js'
 import { isNoise, type NodeReads, type ReaderIdentity } from '../access/index.js'
-import { changesPage, differenceOf, readInTurns, readPaced } from '../reading/index.js'
+import {
+  changesPage,
+  differenceOf,
+  readInTurns,
+  readPaced,
+  listStanding,
+} from '../reading/index.js'
 import { warnedChange, warnedPreview, withServiceWarnings, type Fleet } from '../reports/index.js'
 import * as fields from './fields.js'
 import {
@@ -120,6 +126,15 @@ export function changesService(
       const name = isKnown ? `person ${reader.person}` : ''
       return waitingList({ node: reads, name }, query, context.wallMs())
     }),
+    listStanding: unary(context, methods.listStanding, async (request, caller) => {
+      const how = { consistency: fields.consistency(request), caller }
+      const { value, firstRevision: revision } = await readInTurns(
+        reads,
+        how,
+        (now: () => ConfigReads) => encodeStanding(now, context.wallMs()),
+      )
+      return joined([...value, methods.listStanding.response.encode({ ...noStanding, revision })])
+    }),
     preview: unary(context, methods.preview, async (message, caller) => {
       const command = commandOf(message, allTypes)
       const how = { consistency: 'linearizable', caller } as const
@@ -146,6 +161,22 @@ export function changesService(
       return joined([...diff, methods.preview.response.encode({ preview, risk, revision })])
     }),
   }
+}
+
+const noStanding = { approvals: [], temporary: [], revision: 0 }
+
+function* encodeStanding(now: () => ConfigReads, nowMs: Ms): Steps<readonly Uint8Array[]> {
+  const { approvals, temporary } = yield* listStanding(now, nowMs)
+  const rows = [
+    ...approvals.map((one) => ({ approvals: [one] })),
+    ...temporary.map((one) => ({ temporary: [one] })),
+  ]
+  const parts: Uint8Array[] = []
+  for (const row of rows) {
+    parts.push(changesMethods.listStanding.response.encode({ ...noStanding, ...row }))
+    yield 0
+  }
+  return parts
 }
 
 function* encodeDiff({ diff }: PreviewView): Steps<readonly Uint8Array[]> {

@@ -4,6 +4,7 @@ import { silentAfterMs } from '../../client/review/index.js'
 import type { NodeStatus, ResponsePort, SignalsPort } from '../../node/ports/index.js'
 import type { OngoingIncident } from '../../queries/index.js'
 import type { ReaderFinding, StatusView } from '../../wire/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 
 export interface ViewClock {
   readonly nowMs: number
@@ -63,6 +64,7 @@ export function reportStatus(status: NodeStatus, clock: ViewClock, watching: Wat
       roundMsMax: (peer.catchUp?.roundTicksMax ?? 0) * tickMs,
     })),
     changesByState: machine.changesByState,
+    ...definedFields({ endedChanges: machine.endedChanges }),
     watchers: status.watchers,
     refusals: machine.refusals,
     noise: machine.noise,

@@ -6,6 +6,8 @@ import { verifyOldValues, withDelivery } from '../../client/in-browser.js'
 import {
   isShownAsDiff,
   withDoubt,
+  restoredBase,
+  skipsEndedValues,
   type ClaimedDiff,
   type RollbackWrites,
   type ShownDiff,
@@ -89,16 +91,21 @@ export function useVerified(given: OpenedChange): OpenedChange | null {
 /** Returns the writes of a verified change's rollback, and adds what layouts make of them once that is read. */
 export function useRollbackWrites(shown: OpenedChange): RollbackWrites {
   const writes = rollbackWritesOf(shown)
-  const version = JSON.stringify(writes.items)
+  const version = JSON.stringify([writes, shown.change.wayBack?.steps])
   const answer = useSettled(async () => {
-    const { diff } = await delivered(
-      { diff: writes.items, rollbackDiff: [] },
-      shown.opened.body.clusterId,
-    )
-    return { version, diff }
+    const {
+      change,
+      opened: { body },
+    } = shown
+    const restored = skipsEndedValues(change)
+      ? await verifyDiff({ ...shown, base: restoredBase({ change, body }) }, body.clusterId)
+      : shown.diff
+    const found = rollbackWritesOf({ ...shown, diff: restored })
+    const { diff } = await delivered({ diff: found.items, rollbackDiff: [] }, body.clusterId)
+    return { version, writes: { ...found, items: diff } }
   }, version)
   const isRead = answer.kind === 'ready' && answer.value.version === version
-  return isRead ? { ...writes, items: answer.value.diff } : writes
+  return isRead ? answer.value.writes : writes
 }
 
 async function bytesAt(route: string): Promise<Uint8Array> {

@@ -38,6 +38,7 @@ import {
 import { promotionSource, rollout, rolloutSummary } from './rollout.js'
 import { refused } from './refusals.js'
 import { changeStates, rules, signedMessage } from './values.js'
+import { end, standingApproval, temporaryFields } from './standing.js'
 
 const v1 = countersign.v1
 type V1Summary = countersign.v1.ChangeSummary.$Properties
@@ -205,6 +206,7 @@ const activation = message(() => v1.Activation, {
       previousModRevision: uint64,
     }),
   ),
+  standing: optional(text),
 }) satisfies Converts<Activation>
 
 const next = message(() => v1.Explanation, {
@@ -233,6 +235,7 @@ export const rollback = message(() => v1.WayBack, {
     message(() => v1.WayBackStep, {
       path: text,
       does: named('way_back.does', word('restores', 'deletes', 'writes')),
+      skipsTo: explicit(uint64),
     }),
   ),
   stays: texts,
@@ -250,6 +253,8 @@ export const rollback = message(() => v1.WayBack, {
   until: optional(uint64),
   first: texts,
   closes: optional(list(text)),
+  suspends: optional(list(text)),
+  overwrites: optional(list(text)),
   expectedMs: named('expected_ms', explicit(uint64)),
 }) satisfies Converts<RollbackView>
 
@@ -278,6 +283,8 @@ export const changeSummary = message(() => v1.ChangeSummary, {
   rollout: optional(rolloutSummary),
   checks: optional(list(checkSummary)),
   difference: optional(text),
+  standing: optional(text),
+  end: optional(end),
 }) satisfies Converts<ChangeListed>
 
 /** The summary without review, rollout and checks, which the full change carries in more detail. */
@@ -329,4 +336,6 @@ export const change = message(() => v1.Change, {
   timing: optional(timing),
   nextSeq: uint64,
   challenge: optional(message(() => v1.Challenge, { size: uint64, root: text })),
+  ...temporaryFields,
+  standingApproval: optional(standingApproval),
 }) satisfies Converts<ChangeView>

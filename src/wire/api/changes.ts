@@ -1,7 +1,13 @@
 import { isErrorCode } from '../../base/error-table.js'
 import type { Refusal } from '../../base/errors.js'
 import { decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
-import type { DiffView, PreviewView, WaitingListed, WaitingRollout } from '../../queries/index.js'
+import type {
+  DiffView,
+  PreviewView,
+  WaitingListed,
+  WaitingRollout,
+  TemporaryListed,
+} from '../../queries/index.js'
 import type { MachineEvent } from '../../state-machine/index.js'
 import { countersign, malformed } from '../protobuf.js'
 import { change, changeSummary, explanation, rollback, timing } from './change-view.js'
@@ -27,6 +33,7 @@ import {
 } from './message.js'
 import { refused } from './refusals.js'
 import { changeStates, rules, signedMessage, liveContent } from './values.js'
+import { standingApproval, temporaryFields } from './standing.js'
 
 const v1 = countersign.v1
 type V1StreamAnswer = countersign.v1.StreamSubmitResponse.$Properties
@@ -177,6 +184,11 @@ const waitingRollout = message(() => v1.WaitingRollout, {
   needs: word('rollback', 'pause', 'resume', 'waiver'),
 }) satisfies Converts<WaitingRollout>
 
+const temporaryChange = message(() => v1.TemporaryChange, {
+  summary: spread(changeSummary),
+  ...temporaryFields,
+}) satisfies Converts<TemporaryListed>
+
 export const changesMethods = {
   propose: submit('Propose'),
   proposeStream,
@@ -218,6 +230,15 @@ export const changesMethods = {
       others: number,
       pendingKeys: texts,
       rollouts: optional(list(waitingRollout)),
+      revision: uint64,
+    }),
+  ),
+  listStanding: unary(
+    'Changes/ListStanding',
+    request(() => v1.ListStandingRequest, { local: flag }),
+    answer(() => v1.ListStandingResponse, {
+      approvals: list(standingApproval),
+      temporary: list(temporaryChange),
       revision: uint64,
     }),
   ),

@@ -129,6 +129,7 @@ const status = answer(() => v1.StatusResponse, {
   voters: texts,
   peers: list(peer),
   changesByState,
+  endedChanges: optional(uint64),
   watchers: uint64,
   refusals: uint64,
   noise: uint64,

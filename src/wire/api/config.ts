@@ -74,6 +74,8 @@ const historyItem = message(() => v1.HistoryItem, {
   approvers: texts,
   content: named('The content of a past write', content),
   rollout: optional(entryRollout),
+  standing: optional(text),
+  isEnd: optional(flag),
 }) satisfies Converts<HistoryView>
 
 // ---- watch ------------------------------------------------------------------------------------

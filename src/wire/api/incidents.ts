@@ -131,6 +131,8 @@ const timelineEvent = message(() => v1.TimelineEvent, {
   pathCount: number,
   stage: optional(message(() => v1.TimelineStage, { number, of: number })),
   node: optional(text),
+  standing: optional(text),
+  isEnd: optional(flag),
 }) satisfies Converts<TimelineEvent>
 
 export const incidentsMethods = {

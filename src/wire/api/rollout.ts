@@ -105,6 +105,7 @@ export const rollout = message(() => v1.Rollout, {
       at: named('paused.at', uint64),
       by: texts,
       emergency: optional(text),
+      standing: optional(text),
     }),
   ),
   asked: texts,

@@ -49,6 +49,8 @@ export interface StatusView {
   /** Empty unless the node is the leader. */
   readonly peers: readonly PeerStatusView[]
   readonly changesByState: Readonly<Partial<Record<ChangeState, number>>>
+  /** How many of the ROLLED_BACK changes are temporary ones that have ended. Absent if none. */
+  readonly endedChanges?: number
   readonly watchers: number
   /** Authenticated attempts that were refused and recorded. */
   readonly refusals: number

@@ -112,7 +112,7 @@ function isEffectiveRule(value: unknown): boolean {
   return typeof policy === 'string' && typeof rule === 'object' && rule !== null
 }
 
-function jsonFrom(bytes: Uint8Array, name: string): Json {
+export function jsonFrom(bytes: Uint8Array, name: string): Json {
   const decoded = decodeCanonical(bytes)
   if (decoded.kind === 'refused') throw malformed(`${name}: ${decoded.refusal.message}`)
   return decoded.value

@@ -96,6 +96,7 @@ export const rpcRows: readonly Row[] = [
   rpc('Changes.ListWaiting', 'for one person', ({ client }) =>
     client.listWaiting({ person: 'bob', limit: 1000 }),
   ),
+  rpc('Changes.ListStanding', 'all', ({ client }) => client.listStanding()),
   rpc('Changes.List', 'filters that match few', async ({ client }) => {
     await client.listChanges({ prefix: oldPath })
     await client.listChanges({ author: 'carol' })
@@ -224,6 +225,7 @@ export const routeRows: readonly Row[] = [
   route('/search', 'a word', '/search?q=nowhere', '/search?q=set&limit=200&order=decided'),
   route('/search', 'of large values', `/search?prefix=${largePrefix}&limit=200`),
   route('/waiting', 'for one person', '/waiting?person=bob&limit=200'),
+  route('/standing', 'all', '/standing'),
   route('/rollbacks', 'all, and of a path', '/rollbacks', `/rollbacks?path=${oldPath}`),
   route('/timeline', 'the last hour, and all time', '/timeline', '/timeline?from=0'),
   route('/freezes'),

@@ -257,6 +257,7 @@ const routes: Readonly<Record<'telling' | 'others', Readonly<Record<string, read
       'GET /search': ['?q=cana', '?q=shop'],
       'GET /waiting': ['?person=bob'],
       'GET /rollbacks': plain,
+      'GET /standing': plain,
       'GET /timeline': plain,
       'GET /tlog/*': logPaths,
       'GET /tlog/witnessed/*': logPaths,
@@ -371,6 +372,7 @@ const methods: Readonly<Record<'telling' | 'others', Readonly<Record<string, rea
       'Changes/Get': byChange,
       'Changes/List': [{ withDifference: true }],
       'Changes/ListWaiting': [{ person: 'bob' }],
+      'Changes/ListStanding': [{}],
       'Changes/Preview': submits,
       'Audit/GetReceipt': [
         ...byChange,

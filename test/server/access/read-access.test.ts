@@ -59,6 +59,7 @@ function readsOf(client: CountersignClient, changeIds: readonly string[], messag
     'changes.list': () =>
       each(['/', ...paths], (prefix) => client.listChanges({ prefix, withDifference: true })),
     'changes.listWaiting': () => client.listWaiting({ person: 'bob' }),
+    'changes.listStanding': () => client.listStanding(),
     'changes.preview': message,
     'audit.getReceipt': () => each(changeIds, (id) => client.receipt(id)),
     'incidents.get': () => each(changeIds, (id) => client.getIncident(id)),

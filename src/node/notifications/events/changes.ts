@@ -1,8 +1,14 @@
 /** The steps in the life of a change: approved, active, rejected, closed, and the reminders before its deadlines. */
-import type { ChangeState, Id } from '../../../approval/index.js'
+import { durationText, type ChangeState, type Id } from '../../../approval/index.js'
 import { shortId } from '../../../base/short-id.js'
 import type { Json } from '../../../signing/index.js'
-import type { ChangeSummary, ChangeView, Milestones } from '../../../queries/index.js'
+import {
+  restrictedText,
+  type ChangeSummary,
+  type ChangeView,
+  type Milestones,
+  type DecisionView,
+} from '../../../queries/index.js'
 import type { CheckState } from '../../../state-machine/index.js'
 import { detachedIn, type Subject } from '../change-facts.js'
 import { checkPatienceMs, expiryNoticeMsMax } from '../limits.js'
@@ -37,6 +43,7 @@ export function ofChange(scan: NoticeScan, change: ChangeSummary): readonly Noti
   const steps = [
     ...outcomesOf(change, times),
     expiryOf(change, times),
+    endOf(change),
     ...checkStepsOf(change, times),
     ...ratificationStepsOf(change, times),
   ]
@@ -51,9 +58,12 @@ export function ofChange(scan: NoticeScan, change: ChangeSummary): readonly Noti
 /** Adds the fields that say whose change it is and what it writes. */
 export function withOrigin(word: Word): Word {
   return (name, subject) => {
-    const { revision, author, sponsor = null } = subject.view
+    const { revision, author, sponsor = null, standing } = subject.view
+    const use = standing !== undefined && {
+      standing: subject.facts.isRestricted ? restrictedText : standing,
+    }
     const wording = word(name, subject)
-    const data = { revision, author, sponsor, paths: subject.facts.paths, ...wording.data }
+    const data = { revision, author, sponsor, paths: subject.facts.paths, ...use, ...wording.data }
     return { ...wording, data }
   }
 }
@@ -67,10 +77,14 @@ function outcomesOf(
     {
       type: 'change.approved',
       at: approvedAt,
-      word: (name, { view, facts, authors }) => {
+      word: (name, subject) => {
+        const { view, facts, authors } = subject
         const approvedBy = peopleWho('approve', view)
         return {
-          sentence: say`${name} has all approvals it needs, from ${approvedBy.join(', ')}.`,
+          sentence:
+            approvedBy.length === 0 && view.standing !== undefined
+              ? say`${name} needs no further approval.${useText(subject)}`
+              : say`${name} has all approvals it needs, from ${approvedBy.join(', ')}.${useText(subject)}`,
           data: { approvedBy },
           to: facts.needed?.what === 'activation' ? authors : [],
         }
@@ -79,7 +93,14 @@ function outcomesOf(
     {
       type: 'change.active',
       at: activatedAt,
-      word: (name) => ({ sentence: say`${name} is active.`, data: { activatedIndex } }),
+      word: (name, subject) => {
+        const { end } = subject.view
+        const length = end === undefined ? '' : ` for ${durationText(end.forMs)}`
+        return {
+          sentence: say`${name} is active${length}.${useText(subject)}`,
+          data: { activatedIndex },
+        }
+      },
     },
     {
       type: 'change.rejected',
@@ -104,6 +125,33 @@ function outcomesOf(
       }),
     },
   ]
+}
+
+/** The choices of a standing approval are public, so its name would tell what a restricted change wrote. */
+function useText({ view: { author, standing }, facts }: Subject): string {
+  if (standing === undefined) return ''
+  return ` ${author} used ${facts.isRestricted ? 'a standing approval' : `the standing approval ${standing}`}.`
+}
+
+function endOf({ changeId, state, end }: ChangeSummary): Step {
+  const { by = [], kept } = end ?? {}
+  const how = by.length === 0 ? 'has ended as planned' : `was ended early by ${by.join(', ')}`
+  const outcome =
+    state === 'ACTIVE'
+      ? 'Later changes had replaced its values.'
+      : 'The earlier values are back, except where a later change wrote others.'
+  return {
+    type: 'change.ended',
+    at: end?.state === 'ended' ? end.endedAt : undefined,
+    word: (name, { authors }) => ({
+      sentence:
+        kept === undefined
+          ? say`${name} ${how}. ${outcome}`
+          : say`${name} has reached its end, but some of its values had to stay. Run "countersign show ${shortId(changeId)}" to see why.`,
+      data: { endedBy: by, keptValues: kept?.paths.length ?? 0 },
+      to: kept === undefined ? [] : authors,
+    }),
+  }
 }
 
 /** These name the checks and leave out their texts, which may quote values. */
@@ -145,7 +193,7 @@ function expiryOf({ openedAt }: ChangeSummary, { approvedAt, expiresAt, nowMs }:
     at: reminderAt(approvedAt ?? openedAt, expiresAt, nowMs),
     word: (name, subject) => ({
       sentence: say`${name} expires at ${timeOf(expiresAt)} unless ${unless}.`,
-      data: { expiresAt: timeOf(expiresAt), people: candidatesOf(subject.view) },
+      data: { expiresAt: timeOf(expiresAt), people: candidatesOf(subject) },
       to: [...subject.authors, ...neededPeople(subject)],
     }),
   }
@@ -199,7 +247,10 @@ export function neededPeople({ facts }: Subject): readonly Id[] {
   return facts.needed?.people ?? []
 }
 
-export function candidatesOf({ explanation }: ChangeView): string[] {
+export function candidatesOf(subject: Subject): string[] {
+  const { explanation, standing, state } = subject.view
+  // The one approval that a form needs is tied to no group.
+  if (standing !== undefined && state === 'OPEN') return [...neededPeople(subject)].sort()
   return [...new Set(explanation.seats.flatMap(({ candidates }) => candidates))].sort()
 }
 
@@ -211,7 +262,12 @@ export function textOf(message: Parameters<typeof detachedIn>[0] | undefined): s
 
 /** Returns the people whose last decision on the current revision is `word`. */
 function peopleWho(word: 'approve' | 'reject', change: ChangeView): string[] {
-  const those = change.decisions.filter(({ revision }) => revision === change.revision)
+  // A rejection after the activation suspends a standing approval, and takes no approval back.
+  const isSuspension = ({ decision, index }: DecisionView): boolean =>
+    decision === 'reject' && index > (change.activatedIndex ?? Infinity)
+  const those = change.decisions.filter(
+    (one) => one.revision === change.revision && !isSuspension(one),
+  )
   const latest = new Map(those.map(({ person, decision }) => [person, decision]))
   return [...latest].flatMap(([person, decision]) => (decision === word ? [person] : []))
 }

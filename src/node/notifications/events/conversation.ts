@@ -109,7 +109,7 @@ const request: Word = (_name, subject) => {
       revision === 1
         ? say`${author} asks for approval of ${change}.`
         : say`${reviser} has revised ${change}, and asks for approval of revision ${revision}.`,
-    data: { revision, author, paths: facts.paths, people: candidatesOf(view) },
+    data: { revision, author, paths: facts.paths, people: candidatesOf(subject) },
     to: neededPeople(subject),
   }
 }

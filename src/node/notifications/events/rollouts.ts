@@ -22,9 +22,10 @@ export function ofPause(
 ): readonly Notice[] {
   const { paused, moves = [] } = scan.reads.change(changeId, undefined, 'latest')?.rollout ?? {}
   if (paused === undefined) return []
-  const { at, by, emergency } = paused
-  const why =
-    emergency === undefined ? `by ${by.join(', ')}` : 'because an emergency change overwrote it'
+  const { at, by, emergency, standing } = paused
+  const other =
+    standing === undefined ? 'an emergency change' : 'a choice under a standing approval'
+  const why = emergency === undefined ? `by ${by.join(', ')}` : `because ${other} overwrote it`
   // A rollout may be paused twice at the same stage, so the key has the time.
   const event = { changeId, at, index: moves.at(-1)?.index ?? 0, key: `${changeId}-${at}` }
   return changeNotice(scan, { ...event, type: 'rollout.paused' }, (name, { authors }) => ({

@@ -1,0 +1,97 @@
+/** The state of standing approvals and temporary changes, as `status`, `show` and `list` print it. */
+import { pathsOfStanding } from '../../approval/index.js'
+import { shortId } from '../../base/short-id.js'
+import { distanceText, timeText } from '../../base/time-text.js'
+import { firstFew } from '../../base/wording.js'
+import { endText, keptText, standingStateText, standingWarning } from '../../client/review/index.js'
+import type { ChangeView, EndView, StandingList, StandingView } from '../../queries/index.js'
+import { escapeLine, flatLines, type Style } from '../terminal-text.js'
+
+interface Options {
+  readonly style: Style
+  readonly nowMs: number
+}
+
+const namesMax = 5
+const names = (all: readonly string[]): string => firstFew(all, namesMax, escapeLine)
+
+export function endAt(end: EndView, nowMs: number): string {
+  return endText(end, (ms) => `${distanceText(ms, nowMs)} (${timeText(ms)})`)
+}
+
+export function standingListLines(
+  { approvals, temporary }: StandingList,
+  options: Options,
+): string[] {
+  return flatLines([
+    approvals.flatMap((view) => [
+      `standing approval ${escapeLine(view.name)} ${scopeText(view)}: ${stateText(view)}`,
+      ...renewalLines(view, options),
+    ]),
+    temporary.flatMap(({ changeId, title, end, holds }) =>
+      end === undefined || holds === undefined
+        ? []
+        : [
+            `temporary change ${shortId(changeId)} "${escapeLine(title)}" ${endAt(end, options.nowMs)}`,
+            ...keptLines(end.kept && { ...end.kept, paths: holds }, options),
+          ],
+    ),
+  ])
+}
+
+function scopeText({ document }: StandingView): string {
+  const paths = document.forms?.map(({ path }) => path) ?? pathsOfStanding(document)
+  return `for ${names([...document.groups, ...document.people])} on ${firstFew(paths, 2, escapeLine)}`
+}
+
+function stateText(view: StandingView): string {
+  const isValid = view.state === 'in-force' || view.state === 'used-up'
+  return standingStateText(view) + (isValid ? `, expires ${timeText(view.document.until)}` : '')
+}
+
+function renewalLines(view: StandingView, { style, nowMs }: Options): string[] {
+  const warning = standingWarning(view, nowMs)
+  if (warning === undefined) return []
+  return [
+    `  ${style.yellow('warning')}: ${warning}`,
+    `  To renew it: countersign allow ${escapeLine(view.name)} --renew`,
+  ]
+}
+
+function keptLines(kept: EndView['kept'], { style }: Options): string[] {
+  return kept === undefined ? [] : [`  ${style.yellow('warning')}: ${keptText(kept)}`]
+}
+
+/** For the change that wrote a standing approval, and for a use of one. */
+export function standingLines(
+  { standingApproval: view, standing, activation }: ChangeView,
+  options: Options,
+): string[] {
+  if (standing !== undefined && activation?.standing !== undefined) {
+    const id = escapeLine(shortId(activation.standing))
+    return [`A quorum approved ${escapeLine(standing)} in advance: countersign show ${id}`]
+  }
+  if (view === undefined) return []
+  const name = escapeLine(view.name)
+  return flatLines([
+    `The standing approval ${name} is ${stateText(view)}.`,
+    renewalLines(view, options),
+    `  It now names ${names(view.people) || 'nobody'}.`,
+    view.maySuspend.length > 0 &&
+      `  Any of ${names(view.maySuspend)} can suspend it: countersign allow ${name} --suspend`,
+  ])
+}
+
+export function endLines({ changeId, end, holds, mayEnd }: ChangeView, options: Options): string[] {
+  if (end === undefined || end.state === 'planned') return []
+  const id = shortId(changeId)
+  const head = `It ${endAt(end, options.nowMs)}.`
+  if (end.state !== 'running') {
+    return [head, ...keptLines(end.kept && holds && { ...end.kept, paths: holds }, options)]
+  }
+  if (holds === undefined) return [`${head} Later changes have replaced its values, and stay.`]
+  return flatLines([
+    `${head} Then the earlier values of ${names(holds)} return.`,
+    mayEnd && `  To end it now (${names(mayEnd)}): countersign withdraw ${id}`,
+  ])
+}

@@ -1,0 +1,85 @@
+/** The state of the standing approvals. Log time stands still on an idle cluster, so the node's clock decides. */
+import {
+  isActiveHuman,
+  mayUse,
+  membersOf,
+  sortedIds,
+  type Id,
+  type Ms,
+} from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import type { Refusal } from '../../base/errors.js'
+import type { Steps } from '../../base/steps.js'
+import type { ReadContext } from '../../state-machine/apply-context.js'
+import {
+  checkInForce,
+  findStanding,
+  usesOn,
+  type Standing,
+} from '../../state-machine/standing/in-force.js'
+import { standingOfChange, suspendingGroups } from '../../state-machine/standing/suspension.js'
+import type { ChangeRow } from '../../state-machine/state/records.js'
+import type { StandingView } from '../views.js'
+
+export function* standingViews(
+  current: () => ReadContext,
+  nowMs: Ms,
+): Steps<readonly StandingView[]> {
+  const views: StandingView[] = []
+  for (const name of sortedIds(current().state.governance.standing.keys())) {
+    const standing = findStanding(current().state, name)
+    if (standing === undefined) continue
+    const view = standingView(current(), standing, nowMs)
+    views.push(view)
+    yield JSON.stringify(view).length
+  }
+  return views
+}
+
+/** Returns undefined unless the change wrote the current version of a standing approval. */
+export function standingWrittenIn(
+  context: ReadContext,
+  { changeId }: ChangeRow,
+  nowMs: Ms,
+): StandingView | undefined {
+  const standing = standingOfChange(context.state, changeId)
+  return standing && standingView(context, standing, nowMs)
+}
+
+function standingView(context: ReadContext, standing: Standing, nowMs: Ms): StandingView {
+  const { governance, logTime } = context.state
+  const { name, document, change, activation } = standing
+  const { changeId, suspended } = change
+  const now = Math.max(logTime, nowMs)
+  const refusal = checkInForce(context, standing, { now })
+  const members = (groups: readonly Id[]): Id[] =>
+    groups.flatMap((group) => [...membersOf(governance, group)])
+  const named = new Set([...document.people, ...members(document.groups)])
+  const isStopped = suspended?.why === 'person' || now >= document.until
+  const suspenders = new Set(isStopped ? [] : members(suspendingGroups(context, standing)))
+  return {
+    name,
+    changeId,
+    document,
+    state: stateOf(refusal),
+    why: refusal?.message ?? '',
+    ...(suspended && {
+      suspended: {
+        at: suspended.at,
+        why: suspended.why,
+        ...definedFields(suspended, ['by', 'changeId']),
+      },
+    }),
+    usesLeft: Math.max(0, document.perDay - usesOn(standing, now)),
+    approvers: activation.counted.map(({ person }) => person),
+    people: sortedIds(named).filter((id) => mayUse(document, id, governance)),
+    maySuspend: sortedIds(suspenders).filter((id) => isActiveHuman(governance.person(id))),
+  }
+}
+
+function stateOf(refusal: Refusal | null): StandingView['state'] {
+  if (refusal === null) return 'in-force'
+  if (refusal.code === 'QUOTA_EXCEEDED') return 'used-up'
+  const why = refusal.details?.['why']
+  return why === 'expired' || why === 'restored' || why === 'suspended' ? why : 'quorum-lost'
+}

@@ -1,0 +1,147 @@
+/** Warns signers of what a change does to standing approvals. It names only ids and documents, which are public. */
+import { decodeDocuments } from '../../approval/documents/registry.js'
+import { overlay } from '../../approval/documents/transition.js'
+import {
+  effectiveRules,
+  isRestrictedBy,
+  mayUse,
+  membersOf,
+  pathsOfStanding,
+  sortedIds,
+  standingPathOf,
+  standingWrittenBy,
+  type EffectiveRule,
+  type Governed,
+  type Id,
+  type Path,
+  type StandingApproval,
+} from '../../approval/index.js'
+import { Effect } from '../../approval/rules/effect.js'
+import { effectOfStanding, sharesPath } from '../../approval/rules/standing.js'
+import { attemptBytesMax, keptResult, spend } from '../../base/pacing.js'
+import { firstFew } from '../../base/wording.js'
+import type { ReadContext } from '../../state-machine/apply-context.js'
+import { checkSameEpoch } from '../../state-machine/epoch/earlier-changes.js'
+import { findReplaced } from '../../state-machine/stages/replacement.js'
+import {
+  checkStillApproved,
+  findStanding,
+  type Standing,
+} from '../../state-machine/standing/in-force.js'
+import type { ChangeRow } from '../../state-machine/state/records.js'
+import type { State } from '../../state-machine/state/state.js'
+
+const namesMax = 5
+const names = (all: readonly string[]): string => firstFew(all, namesMax)
+
+export function* warnOfStanding(context: ReadContext, change: ChangeRow): Iterable<string> {
+  const { state, reader } = context
+  const body = reader.body(change)
+  const written = standingWrittenBy(body.ops)
+  if (written !== undefined) yield* warnOfTerms(state, written, reader.binding(change).rules)
+  if (state.governance.standing.size === 0) return
+  const undone = body.target ? state.changes.get(body.target.changeId) : findReplaced(state, body)
+  const suspended = undone?.state === 'ACTIVE' ? suspendedByRollback(state, undone.paths) : []
+  if (suspended.length > 0) {
+    yield `It rolls a change back, which suspends these standing approvals until a quorum renews them: ${names(suspended)}.`
+  }
+  if (change.paths.some(decidesQuorum)) yield* warnOfGovernance(context, change)
+}
+
+const decidesQuorum = (path: Path): boolean =>
+  /^\/sys\/(?:people|keys|groups|policies)\//.test(path)
+
+/** Returns the names of the standing approvals that the rollback of a change of these paths would suspend. */
+export function suspendedByRollback(state: State, paths: readonly Path[]): readonly Id[] {
+  const sharing = [...state.governance.standing].filter(([, document]) =>
+    sharesPath(document, paths),
+  )
+  return sortedIds(sharing.map(([name]) => name)).filter((name) => findUsable(state, name))
+}
+
+/** Returns undefined if it needs a renewal anyway. */
+function findUsable(state: State, name: Id): Standing | undefined {
+  const standing = findStanding(state, name)
+  if (standing === undefined || standing.document.until <= state.logTime) return undefined
+  const { change } = standing
+  return change.suspended === undefined && checkSameEpoch(state, change) === null
+    ? standing
+    : undefined
+}
+
+function* warnOfTerms(
+  { governance }: State,
+  approval: StandingApproval,
+  rules: readonly EffectiveRule[],
+): Iterable<string> {
+  const restrictions = [...governance.readers.values()]
+  const restricted = pathsOfStanding(approval).filter((path) => isRestrictedBy(restrictions, path))
+  if (restricted.length > 0) {
+    yield `Everybody can read a standing approval, so it makes public what it allows at these restricted paths: ${names(restricted)}.`
+  }
+  const ofUses = effectOfStanding(approval, governance)
+  const timed = rules
+    .filter(({ rule }) => rule.windows !== undefined && ofUses.reaches(rule.paths))
+    .map(({ policy, rule }) => `${policy}/${rule.id}`)
+  if (timed.length > 0) {
+    const outside = approval.forms === undefined ? 'is refused' : 'waits'
+    yield `A use ${outside} outside the time windows of ${names(timed)}. See them with: countersign policy show`
+  }
+}
+
+interface Shift {
+  readonly name: Id
+  readonly held: boolean
+  readonly holds: boolean
+  /** Those who can choose only after the change. */
+  readonly gained: readonly Id[]
+}
+
+/** Matching the rules of all standing approvals is too much work for one turn. */
+const shiftsInTurn = 8
+
+function* warnOfGovernance(context: ReadContext, change: ChangeRow): Iterable<string> {
+  const { state, reader } = context
+  const { governance } = state
+  const decoded = decodeDocuments(reader.body(change).ops, governance.featureLevel)
+  if (decoded.kind === 'refused') return
+  const after = overlay(governance, decoded.documents)
+  const shifts = sortedIds(governance.standing.keys()).flatMap((name) => {
+    const standing = findUsable(state, name)
+    if (standing === undefined || change.paths.includes(standingPathOf(name))) return []
+    const key = `shift of ${standing.change.changeId} by ${change.contentDigest}`
+    const shift = (keptResult(key) as Shift | undefined) ?? shiftOf(context, standing, after)
+    spend(key, attemptBytesMax / shiftsInTurn, shift)
+    return shift
+  })
+  const namesWhere = (test: (shift: Shift) => boolean): string =>
+    names(shifts.filter(test).map(({ name }) => name))
+  const stopped = namesWhere(({ held, holds }) => held && !holds)
+  if (stopped !== '') {
+    yield `It stops these standing approvals, which would no longer satisfy their rules: ${stopped}. Renew each afterwards: countersign allow NAME --renew`
+  }
+  const revived = namesWhere(({ held, holds }) => !held && holds)
+  if (revived !== '') yield `It puts these standing approvals back in force: ${revived}.`
+  const gainers = sortedIds(new Set(shifts.flatMap(({ gained }) => gained)))
+  if (gainers.length > 0) {
+    yield `It lets ${names(gainers)} change values alone, under these standing approvals: ${namesWhere(({ gained }) => gained.length > 0)}. See them with: countersign allow`
+  }
+}
+
+function shiftOf(context: ReadContext, standing: Standing, after: Governed): Shift {
+  const { governance } = context.state
+  const { name, document, change } = standing
+  const { kind, paths } = change
+  const policies = { featureLevel: governance.featureLevel, policies: () => after.policies() }
+  const effect = new Effect(paths, policies, () => [], [], effectOfStanding(document, policies))
+  const rules = effectiveRules(policies, { kind, paths, effect })
+  const held = checkStillApproved(context, standing, context.reader.binding(change)) === null
+  const holds = checkStillApproved(context, standing, { rules }, after) === null
+  const named = [
+    ...document.people,
+    ...document.groups.flatMap((group) => [...membersOf(after, group)]),
+  ]
+  const isNew = (id: Id): boolean =>
+    mayUse(document, id, after) && !mayUse(document, id, governance)
+  return { name, held, holds, gained: holds && document.choices ? named.filter(isNew) : [] }
+}
